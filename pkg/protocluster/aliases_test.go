@@ -77,8 +77,8 @@ func exportedParts(t testing.TB, dir, name string) (parts []string) {
 			parts = append(parts, id.Name)
 		}
 	}
-	for _, file := range goFilesIn(t, dir) {
-		if strings.HasSuffix(file, "_test.go") {
+	for _, file := range goFiles(t, dir) {
+		if path.Dir(file) != dir || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
