@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// What go doc shows of an alias is its comment. So if the type is in an internal package,
-// where nobody finds it, the comment has to name its fields and methods.
+// For an alias, go doc shows only the alias's comment. If the aliased type is in an
+// internal package, that comment must therefore list the type's fields and methods.
 func TestAliases_SayWhatTheyHave(t *testing.T) {
 	aliases := 0
 	for _, file := range goFiles(t, ".") {
@@ -27,21 +27,21 @@ func TestAliases_SayWhatTheyHave(t *testing.T) {
 			aliases++
 			for _, part := range exportedParts(t, alias.dir, alias.name) {
 				if !regexp.MustCompile(`\b` + part + `\b`).MatchString(alias.comment) {
-					t.Errorf("%s: the comment on %s does not name %s, which go doc hides", file, name, part)
+					t.Errorf("%s: the comment on %s does not mention %s, which go doc does not show", file, name, part)
 				}
 			}
 		}
 	}
 	if aliases == 0 {
-		t.Error("no alias was found; is the test still right?")
+		t.Error("found no aliases of internal types; the test may be out of date")
 	}
 }
 
 type alias struct{ dir, name, comment string }
 
-// internalAliases are the exported types of a file that are others of internal packages.
+// internalAliases returns the file's exported aliases of types in internal packages.
 func internalAliases(file *ast.File) map[string]alias {
-	dirs := map[string]string{} // of internal packages, by their names
+	dirs := map[string]string{} // directories of internal packages, by package name
 	for _, spec := range file.Imports {
 		where, _ := strconv.Unquote(spec.Path.Value)
 		if dir, ours := strings.CutPrefix(where, library); ours && strings.Contains(dir, "internal/") {
@@ -68,8 +68,8 @@ func internalAliases(file *ast.File) map[string]alias {
 	return found
 }
 
-// exportedParts are the fields and methods of a type that others may use. Error, Is, As
-// and Unwrap are what any error has.
+// exportedParts returns the exported fields and methods of a type, except the standard
+// error methods Error, Is, As and Unwrap.
 func exportedParts(t testing.TB, dir, name string) (parts []string) {
 	t.Helper()
 	add := func(id *ast.Ident) {

@@ -16,12 +16,12 @@ import (
 
 const library = "github.com/protocluster/workshop/pkg/protocluster/"
 
-// A layer is a package, or every package below a path that ends in a slash, and
-// what it may import beside the standard library.
+// A layer lists the packages outside the standard library that pkg may import. A path
+// that ends in a slash matches every package below it.
 type layer struct {
 	pkg     string
-	ours    []string // packages of the library, written like pkg
-	modules []string // and of others
+	ours    []string // packages of this library, in the same form as pkg
+	modules []string // packages of other modules
 }
 
 const (
@@ -30,8 +30,8 @@ const (
 	otel     = "go.opentelemetry.io/otel"
 )
 
-// layers is the law: a package imports only what stands above it. Of several
-// that fit the last counts.
+// layers defines the allowed imports. A package may import only packages listed before
+// it. If several rows match a package, the last one applies.
 var layers = []layer{
 	{pkg: "internal/mpsc"},
 	{pkg: "internal/rendezvous"},
@@ -83,7 +83,7 @@ var layers = []layer{
 	{pkg: "cluster/parent", ours: []string{"internal/family", "internal/logs", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
 	{pkg: "cluster/grain", ours: []string{"actor", "cluster", "internal/grains", "internal/gen/"}, modules: []string{protobuf}},
 	{pkg: "cluster/grain/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf}},
-	// OpenTelemetry's API, and not its SDK, which programs choose.
+	// The OpenTelemetry API only. The application chooses the SDK.
 	{
 		pkg: "cluster/otelcluster", ours: []string{"actor", "cluster"},
 		modules: []string{otel, otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/semconv/", otel + "/trace"},
@@ -99,7 +99,7 @@ var layers = []layer{
 	},
 	{pkg: "admin", ours: []string{"internal/gen/"}, modules: []string{grpc}},
 	{pkg: "monitor", ours: []string{"actor", "cluster"}, modules: []string{"github.com/prometheus/client_golang/"}},
-	// remote, because a provider works over the remote.Network it is given.
+	// Providers import remote because they connect through a remote.Network.
 	{pkg: "cluster/clusterproviders/", ours: []string{"cluster", "remote"}},
 	{pkg: "cluster/clusterproviders/test", ours: []string{"cluster", "cluster/clusterproviders/test/memstore", "internal/membership"}},
 	{
@@ -147,8 +147,8 @@ var layers = []layer{
 	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/"}, modules: []string{protobuf, grpc}},
 }
 
-// inTests may be imported by the tests inside a package too. Tests outside it,
-// of package x_test, may import what they like.
+// inTests lists additional packages that in-package tests may import. External tests
+// (package x_test) may import anything.
 var inTests = []string{"github.com/stretchr/testify/"}
 
 func TestLayering(t *testing.T) {
@@ -161,26 +161,25 @@ func TestLayering(t *testing.T) {
 	}
 	for _, l := range layers {
 		if !strings.HasSuffix(l.pkg, "/") && !seen[l.pkg] {
-			t.Errorf("%s has a layer and no files; take its row out of layers", l.pkg)
+			t.Errorf("%s has a layer but no files; remove its row from layers", l.pkg)
 		}
 	}
 }
 
-// The law is worth what it finds.
 func TestLayering_FindsFaults(t *testing.T) {
 	rows := []struct{ name, file, source, want string }{
 		{"a lower layer", "remote/x.go", `package remote; import _ "` + library + `actor"`, ""},
 		{"a generated package", "cluster/x.go", `package cluster; import _ "` + library + `internal/gen/clusterpb"`, ""},
 		{"the standard library", "actor/x.go", `package actor; import _ "log/slog"`, ""},
 		{"an allowed module", "internal/link/x.go", `package link; import _ "google.golang.org/grpc"`, ""},
-		{"an outside test", "actor/x_test.go", `package actor_test; import _ "` + library + `testkit"`, ""},
-		{"testify in an inside test", "actor/x_test.go", `package actor; import _ "github.com/stretchr/testify/require"`, ""},
+		{"an external test", "actor/x_test.go", `package actor_test; import _ "` + library + `testkit"`, ""},
+		{"testify in an in-package test", "actor/x_test.go", `package actor; import _ "github.com/stretchr/testify/require"`, ""},
 		{"a higher layer", "actor/x.go", `package actor; import _ "` + library + `remote"`, "actor/x.go imports remote"},
 		{"a module", "actor/x.go", `package actor; import _ "google.golang.org/grpc"`, "actor/x.go imports google.golang.org/grpc"},
-		{"a module of a like name", "internal/link/x.go", `package link; import _ "google.golang.org/grpcx"`, "internal/link/x.go imports google.golang.org/grpcx"},
+		{"a module with a similar name", "internal/link/x.go", `package link; import _ "google.golang.org/grpcx"`, "internal/link/x.go imports google.golang.org/grpcx"},
 		{"an SDK", "cluster/otelcluster/x.go", `package otelcluster; import _ "go.opentelemetry.io/otel/sdk/trace"`, "cluster/otelcluster/x.go imports go.opentelemetry.io/otel/sdk/trace"},
-		{"a higher layer in an inside test", "actor/x_test.go", `package actor; import _ "` + library + `testkit"`, "actor/x_test.go imports testkit"},
-		{"a folder outside the library", "testkit/x.go", `package testkit; import _ "github.com/protocluster/workshop/cmd/x"`, "testkit/x.go imports github.com/protocluster/workshop/cmd/x"},
+		{"a higher layer in an in-package test", "actor/x_test.go", `package actor; import _ "` + library + `testkit"`, "actor/x_test.go imports testkit"},
+		{"a directory outside the library", "testkit/x.go", `package testkit; import _ "github.com/protocluster/workshop/cmd/x"`, "testkit/x.go imports github.com/protocluster/workshop/cmd/x"},
 		{"a package without a layer", "util/x.go", `package util`, "util/x.go: package util has no layer"},
 		{"testify outside tests", "cluster/x.go", `package cluster; import _ "github.com/stretchr/testify/require"`, "cluster/x.go imports github.com/stretchr/testify/require"},
 	}
@@ -188,14 +187,14 @@ func TestLayering_FindsFaults(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			got := strings.Join(importFaults(t, row.file, row.source), "\n")
 			if (got == "") != (row.want == "") || !strings.HasPrefix(got, row.want) {
-				t.Errorf("faults of %s = %q, want %q", row.source, got, row.want)
+				t.Errorf("importFaults(%s) = %q, want %q", row.source, got, row.want)
 			}
 		})
 	}
 }
 
-// importFaults parses source, or else the file of that name, and returns what
-// it may not import.
+// importFaults returns the file's forbidden imports. If source is nil, it reads the file
+// from disk.
 func importFaults(t testing.TB, file string, source any) []string {
 	t.Helper()
 	parsed := parse(t, file, source)
@@ -233,7 +232,7 @@ func layerOf(pkg string) (layer, bool) {
 	return layer{}, false
 }
 
-// fits reports whether name is one of packages, or below one that ends in a slash.
+// fits reports whether name is in packages, or below an entry that ends in a slash.
 func fits(packages []string, name string) bool {
 	return slices.ContainsFunc(packages, func(p string) bool {
 		return p == name || strings.HasSuffix(p, "/") && strings.HasPrefix(name+"/", p)
@@ -245,7 +244,7 @@ func standard(name string) bool {
 	return !strings.Contains(first, ".")
 }
 
-// goFiles returns the paths of the Go files below root, with slashes.
+// goFiles returns the slash-separated paths of the Go files below root.
 func goFiles(t testing.TB, root string) []string {
 	t.Helper()
 	var files []string

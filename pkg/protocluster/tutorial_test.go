@@ -17,9 +17,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// The programs of the chapters, in Proto.Actor's spelling and in our own.
+// These tests run the same introductory program with the Proto.Actor aliases and with the
+// library's own API.
 
-// greeter says hello, and where it is.
+// greeter replies with a greeting that includes its address.
 type greeter struct{}
 
 func (*greeter) Receive(ctx actor.Context) {
@@ -29,8 +30,8 @@ func (*greeter) Receive(ctx actor.Context) {
 	}
 }
 
-// Two members in one process share a configuration; one asks a grain that lives
-// on either.
+// Two members in one process share a configuration, and each calls a virtual actor that
+// either of them may host.
 func TestTutorial_ProtoActorSpelling_AutoManaged(t *testing.T) {
 	provider := automanaged.NewWithLease(func() string { return "127.0.0.1:0" })
 	config := cluster.Configure("MyCluster", provider, disthash.New(), remote.Configure("127.0.0.1", 0)).
@@ -61,12 +62,12 @@ func TestTutorial_ProtoActorSpelling_AutoManaged(t *testing.T) {
 func greeted(t *testing.T, message string) {
 	t.Helper()
 	if want := "Hello, Proto from 127.0.0.1:"; !strings.HasPrefix(message, want) {
-		t.Errorf("the grain said %q, want %q and a port", message, want)
+		t.Errorf("reply = %q, want %q followed by a port", message, want)
 	}
 }
 
-// The same in the library's own spelling, in a bubble: an in-memory agent knows
-// the members, and a client asks.
+// A client calls a virtual actor through the library's own API, with an in-memory
+// provider.
 func TestTutorial_OwnSpelling_TestProvider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -88,7 +89,7 @@ func TestTutorial_OwnSpelling_TestProvider(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want := "Hello, Proto from 10.0.0.1:8080"; reply.Message != want {
-			t.Errorf("the grain said %q, want %q", reply.Message, want)
+			t.Errorf("reply = %q, want %q", reply.Message, want)
 		}
 		for _, c := range []*cluster.Cluster{client, member} {
 			if err := c.Leave(context.WithoutCancel(ctx)); err != nil {
@@ -98,8 +99,7 @@ func TestTutorial_OwnSpelling_TestProvider(t *testing.T) {
 	})
 }
 
-// A probe stands in for whoever talks to an actor: it asks, and expects the
-// answer.
+// A probe acts as the caller: it sends a request and checks the reply.
 func TestTutorial_PingPongWithAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewActorSystem()
@@ -114,7 +114,7 @@ func TestTutorial_PingPongWithAProbe(t *testing.T) {
 
 		probe.Request(pong, "ping")
 		if got, err := testkit.GetNextMessageOf[string](probe, time.Second); err != nil || got != "pong" {
-			t.Errorf("the answer to ping = %q, %v; want pong", got, err)
+			t.Errorf("reply to ping = %q, %v; want pong", got, err)
 		}
 		if err := probe.ExpectNoMessage(100 * time.Millisecond); err != nil {
 			t.Error(err)

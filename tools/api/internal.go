@@ -9,23 +9,23 @@ import (
 	"strings"
 )
 
-// An exported name may be an alias of a type below a folder called internal. apidiff knows
-// such a type by its path alone: it takes one that has moved for another, and does not
-// notice what it has lost. So here moves are allowed, and what the types have is compared.
+// An exported name may be an alias of a type in an internal package. apidiff identifies
+// such a type only by its import path, so it reports a move as a break and misses removed
+// fields and methods. This file allows the move and compares the types' members instead.
 
-// hiddenPath is what comes before the name of a type below internal.
+// hiddenPath matches the package qualifier of an internal type.
 var hiddenPath = regexp.MustCompile(`[\w./-]*/internal(/[\w.-]+)*\.`)
 
-// moved reports whether a change is only that a type is in another package below internal,
-// or was: "R: changed from m/internal/a.R to m/internal/b.R".
+// moved reports whether change only moves a type into, out of or between internal
+// packages, as in "R: changed from m/internal/a.R to m/internal/b.R".
 func moved(change string) bool {
 	_, types, _ := strings.Cut(hiddenPath.ReplaceAllString(change, ""), ": changed from ")
 	before, after, changed := strings.Cut(types, " to ")
 	return changed && before == after
 }
 
-// lost returns what the types below internal that old has exported do not have in now any
-// more, a line each.
+// lost returns one line for each member of an aliased internal type that was removed or
+// changed between old and now.
 func lost(old, now *types.Package) (breaks []string) {
 	for _, name := range old.Scope().Names() {
 		was, ok := old.Scope().Lookup(name).(*types.TypeName)
@@ -50,7 +50,8 @@ func lost(old, now *types.Package) (breaks []string) {
 	return breaks
 }
 
-// members are the exported fields and methods of t, and what it is if that is no struct.
+// members returns the types of t's exported fields and methods, by name. If t is not a
+// struct, the empty name maps to its underlying type.
 func members(t types.Type) map[string]string {
 	text := func(t types.Type) string {
 		return types.TypeString(t, func(p *types.Package) string {

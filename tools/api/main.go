@@ -1,9 +1,9 @@
-// Command api compares the exported API of two checkouts of a module, and fails if a
-// program that was written for the first may not compile with the second:
+// Command api compares the exported API of two checkouts of a module. It fails if a
+// program written for OLD might not compile with NEW:
 //
 //	api OLD NEW ./pkg/...
 //
-// Packages below a folder called internal are nobody's to import, and are left out.
+// Internal packages are ignored, because other modules cannot import them.
 package main
 
 import (
@@ -20,8 +20,8 @@ import (
 
 func main() {
 	if len(os.Args) < 4 {
-		fmt.Fprintln(os.Stderr, "usage: api OLD NEW PATTERN...;"+
-			" OLD and NEW are folders of one module, PATTERN is a package's as go list takes it")
+		fmt.Fprintln(os.Stderr, "usage: api OLD NEW PATTERN...; OLD and NEW are checkouts of one module, and PATTERN "+
+			"is a package pattern for go list")
 		os.Exit(2)
 	}
 	breaks, compared, err := compare(os.Args[1], os.Args[2], os.Args[3:]...)
@@ -33,15 +33,15 @@ func main() {
 		fmt.Println(b)
 	}
 	if len(breaks) > 0 {
-		fmt.Printf("%d changes break programs that were written for the version before;"+
-			" keep what they use, as an alias if its name changes\n", len(breaks))
+		fmt.Printf("%d changes break programs written for the old version; restore the old API, using an alias if a "+
+			"name changed\n", len(breaks))
 		os.Exit(1)
 	}
-	fmt.Printf("%d packages have all that they had\n", compared)
+	fmt.Printf("%d packages are backward compatible\n", compared)
 }
 
-// compare returns what is not as it was in the packages of before, a line each, and how
-// many packages that are.
+// compare returns one line for each incompatible change, and the number of packages it
+// compared.
 func compare(before, after string, patterns ...string) (breaks []string, compared int, err error) {
 	was, err := load(before, patterns)
 	if err != nil {
@@ -57,7 +57,7 @@ func compare(before, after string, patterns ...string) (breaks []string, compare
 	for path, old := range was {
 		now, ok := is[path]
 		if !ok {
-			breaks = append(breaks, path+": the package is gone")
+			breaks = append(breaks, path+": package removed")
 			continue
 		}
 		for _, change := range apidiff.Changes(old, now).Changes {
@@ -73,7 +73,7 @@ func compare(before, after string, patterns ...string) (breaks []string, compare
 	return breaks, len(was), nil
 }
 
-// load returns the packages of the module in dir that others may import, by their paths.
+// load returns the public packages of the module in dir, by import path.
 func load(dir string, patterns []string) (map[string]*types.Package, error) {
 	mode := packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedDeps | packages.NeedExportFile
 	all, err := packages.Load(&packages.Config{Mode: mode, Dir: dir}, patterns...)

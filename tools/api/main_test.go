@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// module writes a module of those files to a folder of its own.
+// module writes files to a new module in a temporary directory.
 func module(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -35,7 +35,7 @@ func TestCompare(t *testing.T) {
 	})
 	breaks, compared, err := compare(before, same, "./...")
 	require.NoError(t, err)
-	require.Empty(t, breaks, "what is added, and what has another name, breaks nobody")
+	require.Empty(t, breaks, "additions and aliased renames are compatible")
 	require.Equal(t, 2, compared)
 
 	broken := module(t, map[string]string{"a/a.go": "package a\n\ntype T struct{ N string }\n\nfunc F(n int, more ...int) {}\n"})
@@ -45,16 +45,16 @@ func TestCompare(t *testing.T) {
 		"example.com/m/a: F: changed from func(int) to func(int, ...int)",
 		"example.com/m/a: G: removed",
 		"example.com/m/a: T.N: changed from int to string",
-		"example.com/m/b: the package is gone",
+		"example.com/m/b: package removed",
 	}, breaks)
 
 	_, _, err = compare(before, module(t, map[string]string{"a/a.go": "package a\n\nfunc F( {}\n"}), "./...")
-	require.Error(t, err, "what does not compile is no answer")
+	require.Error(t, err, "a module that does not compile cannot be compared")
 	_, _, err = compare(before, same, "./cmd/...")
 	require.ErrorContains(t, err, "no packages that match")
 }
 
-// What an exported name hides below internal may move, and must keep what it has.
+// An aliased internal type may move, but must keep its fields and methods.
 func TestCompare_AliasesOfInternalTypes(t *testing.T) {
 	const record = "\n\ntype R struct{ Data []byte }\n\nfunc (R) Size() int { return 0 }\n"
 	before := module(t, map[string]string{

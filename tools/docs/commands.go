@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// commands are what CI runs: .ci/run, and the Makefile's targets it asks for.
+// commands describes what CI runs: .ci/run and the Makefile targets that it calls.
 type commands struct {
 	targets map[string]target
-	run     map[string]bool // targets by name, other commands by their words
+	run     map[string]bool // keyed by "make TARGET" or by the normalized command line
 }
 
 type target struct {
@@ -18,26 +18,26 @@ type target struct {
 	recipe []string
 }
 
-const untilSolved = "is red until somebody has solved the exercises; make verify-workshop shows that"
+const untilSolved = "fails until the exercises are solved; make verify-workshop checks that"
 
-// notInCI are the first words of commands that a reader may be told to run
-// though CI cannot, and why it cannot.
+// notInCI lists the command prefixes that documents may show even though CI does not run
+// them, each with the reason.
 var notInCI = map[string]string{
-	"git clone":          "CI has the repository already",
+	"git clone":          "CI already has the repository",
 	"cd":                 "has no effect of its own",
-	"make check":         "is CI",
-	"make learn":         "is go tool workshop",
-	"make slides":        "serves until it is stopped; make slides-test has the same program show each deck",
+	"make check":         "runs CI",
+	"make learn":         "runs go tool workshop",
+	"make slides":        "serves until stopped; make slides-test renders each deck with the same program",
 	"make test-chapter1": untilSolved,
 	"make test-chapter2": untilSolved,
 	"make test-chapter3": untilSolved,
 	"make test-chapter4": untilSolved,
-	"go run ./chapters/chapter2/07_system/compare":     "measures what the learner has written; the tests of 2.7 run it on the solutions",
-	"go run ./chapters/chapter3/07_processes/pingpong": "likewise; the tests of 3.7 do the same",
+	"go run ./chapters/chapter2/07_system/compare":     "measures the learner's code; the tests of 2.7 run it on the solutions",
+	"go run ./chapters/chapter3/07_processes/pingpong": "runs the learner's code; the tests of 3.7 run it on the solutions",
 	"go tool workshop":                              "the tests of cmd/workshop run each command",
 	"go get github.com/protocluster/workshop":       "TestFirstProgram runs it in a module of its own",
-	"go get -tool github.com/protocluster/workshop": "CI tests what is not published yet",
-	"go get -tool google.golang.org/protobuf":       "it is for the reader's own module",
+	"go get -tool github.com/protocluster/workshop": "CI tests unpublished code",
+	"go get -tool google.golang.org/protobuf":       "applies to the reader's own module",
 }
 
 var (
@@ -84,7 +84,7 @@ func parseCommands(makefile, ci string) *commands {
 	return c
 }
 
-// runTarget marks a target and all that make does for it.
+// runTarget records that CI runs a target, its prerequisites and their recipes.
 func (c *commands) runTarget(name string) {
 	if c.run["make "+name] {
 		return
@@ -103,7 +103,7 @@ func (c *commands) runTarget(name string) {
 	}
 }
 
-// faults finds the commands that do not exist or that CI does not run.
+// faults reports the commands in d that do not exist or that CI does not run.
 func (c *commands) faults(d document) []Fault {
 	var faults []Fault
 	for _, f := range d.fences {
@@ -127,7 +127,7 @@ func (c *commands) faults(d document) []Fault {
 	return faults
 }
 
-// missing says why command is not among what CI runs, or "".
+// missing explains why command is not covered by CI. It returns "" if it is covered.
 func (c *commands) missing(command string) string {
 	if command == "" || strings.HasPrefix(command, "#") || command == "make" || c.run[command] {
 		return ""
@@ -139,7 +139,7 @@ func (c *commands) missing(command string) string {
 	}
 	rest, ok := strings.CutPrefix(command, "make ")
 	if !ok {
-		return "CI does not run " + command + "; run it in .ci/run or in a target that .ci/run makes, word for word"
+		return "CI does not run " + command + "; add the same command to .ci/run or to a target that .ci/run calls"
 	}
 	for word := range strings.FieldsSeq(rest) {
 		if _, exists := c.targets[word]; !exists && !strings.Contains(word, "=") {
@@ -152,8 +152,8 @@ func (c *commands) missing(command string) string {
 	return ""
 }
 
-// unfold returns the lines of text, those that end in a backslash joined to the
-// next and followed by empty ones, so that line numbers stay.
+// unfold splits text into lines and joins continuation lines. It leaves an empty line for
+// each joined one to preserve line numbers.
 func unfold(text string) []string {
 	lines := strings.Split(text, "\n")
 	for i := len(lines) - 2; i >= 0; i-- {

@@ -1,17 +1,15 @@
-// Package docs checks that what the repository's Markdown says is so: every go
-// fence compiles, every sh fence runs in CI, every relative link leads
-// somewhere, and every file, function and line of a log that is named is there. A
-// fence in a language that no check knows is a fault.
+// Package docs checks the repository's Markdown files. Every go code block must compile,
+// every command in an sh block must run in CI, every relative link must resolve, and
+// every file, function and log message that a document names must exist. A code block in
+// an unknown language is an error.
 //
-// The go fences of a document are read from top to bottom as one program: a
-// declaration is visible everywhere in the document, a statement sees the
-// variables of the statements above it, of ctx (a context.Context) and of t (a
-// *testing.T), and may return an error. A fence with a package clause stands for
-// itself. Imports may be left out. What the reader need not see goes into an
-// HTML comment that starts with "<!-- go".
+// The go blocks of a document form one program. Declarations are visible throughout the
+// document. A statement can use the variables of earlier statements, as well as ctx (a
+// context.Context) and t (a *testing.T), and may return an error. A block with a package
+// clause is compiled separately. Imports may be omitted. Code that the reader does not
+// need to see goes in an HTML comment that starts with "<!-- go".
 //
-// It starts no goroutine, and runs only go list. Read markdown.go, then
-// gocode.go, commands.go, links.go and logs.go. The package's test is its only user.
+// The package is used only by its own test.
 package docs
 
 import (
@@ -24,17 +22,17 @@ import (
 	"strings"
 )
 
-// Fault is something a document says that is not so.
+// A Fault is an error in a document.
 type Fault struct {
-	File string // relative to the root, with slashes
+	File string // slash-separated path relative to the root
 	Line int
 	Text string
 }
 
 func (f Fault) String() string { return fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Text) }
 
-// Check returns the faults of all Markdown files below root, which is the
-// folder of the main module. It blocks while go list compiles what they import.
+// Check returns the faults in all Markdown files below root, the directory of the main
+// module. It runs go list to compile the packages that their code imports.
 func Check(ctx context.Context, root string) ([]Fault, error) {
 	documents, err := documents(root)
 	if err != nil {

@@ -21,28 +21,28 @@ func TestRepository(t *testing.T) {
 	}
 }
 
-// In the rows ' stands for a backquote.
+// markdown parses s, in which a single quote stands for a backquote.
 func markdown(s string) document { return parse("x.md", strings.ReplaceAll(s, "'", "`")) }
 
 func TestGoFences(t *testing.T) {
 	rows := []struct{ name, text, want string }{
 		{"a program", "'''go\npackage main\n\nimport \"fmt\"\n\nfunc main() { fmt.Println() }\n'''", ""},
-		{"imports may be left out", "'''go\nfmt.Println(time.Second)\n'''", ""},
-		{"and are found in each declaration", "'''go\nvar a fmt.Stringer\n\nvar b io.Reader\n\nvar c time.Time\n\nvar d url.URL\n\nvar e big.Int\n'''", ""},
+		{"imports may be omitted", "'''go\nfmt.Println(time.Second)\n'''", ""},
+		{"imports are added for every declaration", "'''go\nvar a fmt.Stringer\n\nvar b io.Reader\n\nvar c time.Time\n\nvar d url.URL\n\nvar e big.Int\n'''", ""},
 		{"variables may be unused", "'''go\nn := 1\n'''", ""},
 		{"later statements see earlier variables", "'''go\nn := 1\n'''\ntext\n'''go\nn++\nn, err := n, ctx.Err()\n'''", ""},
 		{"statements see all declarations", "'''go\nx := T{}\n'''\n'''go\ntype T struct{}\n'''", ""},
 		{"statements may return an error", "'''go\nif err := ctx.Err(); err != nil {\n\treturn err\n}\n'''", ""},
-		{"a hidden part", "<!-- go\nvar hidden int\n-->\n'''go\nhidden++\n'''", ""},
-		{"the library is known by name", "'''go\nvar a actor.Actor\n'''", ""},
+		{"a hidden block", "<!-- go\nvar hidden int\n-->\n'''go\nhidden++\n'''", ""},
+		{"library packages resolve by name", "'''go\nvar a actor.Actor\n'''", ""},
 		{"a syntax error", "one\n'''go\nx := := 1\n'''", "x.md:3: expected operand, found ':='"},
 		{"an undefined name", "one\n\n'''go\nx := 1\nx = nowhere\n'''", "x.md:5: undefined: nowhere"},
-		{"a method that is not there", "'''go\nctx.Cancel()\n'''", "x.md:2: ctx.Cancel undefined"},
+		{"a missing method", "'''go\nctx.Cancel()\n'''", "x.md:2: ctx.Cancel undefined"},
 		{"a wrong type", "'''go\ntype T struct{}\n\nfunc f() int { return T{} }\n'''", "x.md:4: cannot use T{}"},
-		{"a package that is not there", "'''go\nimport \"example.com/nowhere\"\n\nvar x = nowhere.X\n'''", "x.md:2: could not import example.com/nowhere"},
-		{"a program sees nothing else", "'''go\ntype T struct{}\n'''\n'''go\npackage main\n\nvar x T\n'''", "x.md:7: undefined: T"},
+		{"a missing package", "'''go\nimport \"example.com/nowhere\"\n\nvar x = nowhere.X\n'''", "x.md:2: could not import example.com/nowhere"},
+		{"a program is compiled separately", "'''go\ntype T struct{}\n'''\n'''go\npackage main\n\nvar x T\n'''", "x.md:7: undefined: T"},
 	}
-	var documents []document // all at once, because go list takes its time
+	var documents []document // checked together, because go list is slow
 	for i, row := range rows {
 		d := markdown(row.text)
 		d.file = fmt.Sprint(i)
@@ -69,16 +69,16 @@ func TestCommands(t *testing.T) {
 	const makefile = "demo: member ## Show it.\n\t@$(GO) run ./cmd/demo -fast\nmember:\n\t@$(MAKE) deep\ndeep:\nbench:\nGO := go\n"
 	c := parseCommands(makefile, "set -e\nstep make demo # not make bench\nstep go vet ./...\n")
 	rows := []struct{ name, text, want string }{
-		{"a target of CI", "'''sh\nmake demo\n'''", ""},
-		{"a target that it needs", "'''sh\nmake member deep SECONDS=5\n'''", ""},
+		{"a target that CI runs", "'''sh\nmake demo\n'''", ""},
+		{"a prerequisite of that target", "'''sh\nmake member deep SECONDS=5\n'''", ""},
 		{"a line of a recipe", "'''sh\ngo run  ./cmd/demo \\\n  -fast # it is\n'''", ""},
 		{"a line of CI", "'''sh\n# a comment\n\ngo vet ./...\n'''", ""},
-		{"what CI need not run", "'''sh\ngit clone https://example.com/x\ncd x\nmake\ngo tool workshop hint 4.1\nmake test-chapter4\n'''", ""},
-		{"a target that CI does not make", "'''sh\n\nmake demo bench\n'''", "x.md:3: CI does not run make bench"},
-		{"a target that is not there", "'''sh\nmake dmeo\n'''", "x.md:2: the Makefile has no target \"dmeo\""},
+		{"exempt commands", "'''sh\ngit clone https://example.com/x\ncd x\nmake\ngo tool workshop hint 4.1\nmake test-chapter4\n'''", ""},
+		{"a target that CI does not run", "'''sh\n\nmake demo bench\n'''", "x.md:3: CI does not run make bench"},
+		{"a missing target", "'''sh\nmake dmeo\n'''", "x.md:2: the Makefile has no target \"dmeo\""},
 		{"a target in the text", "run 'make dmeo' now", "x.md:1: the Makefile has no target \"dmeo\""},
 		{"a command that CI does not run", "'''sh\ngo run ./cmd/demo\n'''", "x.md:2: CI does not run go run ./cmd/demo"},
-		{"a command that starts like a free one", "'''sh\ngit clones\n'''", "x.md:2: CI does not run git clones"},
+		{"a command that only resembles an exempt one", "'''sh\ngit clones\n'''", "x.md:2: CI does not run git clones"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) { expect(t, c.faults(markdown(row.text)), row.want) })
@@ -93,13 +93,13 @@ func TestLinks(t *testing.T) {
 	}
 	rows := []struct{ name, text, want string }{
 		{"a file", "[a](d/file.txt)", ""},
-		{"a folder", "[a](d/)", ""},
-		{"a heading here", "[a](#where-to-go-next)", ""},
-		{"a heading there", "[a](d/y.md#a)", ""},
-		{"the web", "[a](https://example.com/x) [b](mailto:a@example.com)", ""},
+		{"a directory", "[a](d/)", ""},
+		{"a heading in the same file", "[a](#where-to-go-next)", ""},
+		{"a heading in another file", "[a](d/y.md#a)", ""},
+		{"external URLs", "[a](https://example.com/x) [b](mailto:a@example.com)", ""},
 		{"code", "'[a](nowhere)' and\n'''text\n[a](nowhere)\n'''", ""},
-		{"a missing file", "\n[a](nowhere.md)", "x.md:2: the link nowhere.md leads to nowhere.md, which is not there"},
-		{"a missing heading", "[a](d/y.md#b)", "x.md:1: the link d/y.md#b leads to a heading that d/y.md does not have"},
+		{"a missing file", "\n[a](nowhere.md)", "x.md:2: the link nowhere.md points to nowhere.md, which does not exist"},
+		{"a missing heading", "[a](d/y.md#b)", "x.md:1: the link d/y.md#b points to a heading that d/y.md does not have"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) { expect(t, linkFaults(root, markdown(row.text)), row.want) })
@@ -116,14 +116,14 @@ func TestNames(t *testing.T) {
 		{"a method", "['T.Do'](d/x.go)", ""},
 		{"a field", "['T.F'](d/x.go)", ""},
 		{"a method of an interface", "['I.Go'](d/x.go)", ""},
-		{"a name with its package", "['d.A'](d/x.go)", ""},
+		{"a qualified name", "['d.A'](d/x.go)", ""},
 		{"a pointer", "['*d.T'](d/x.go)", ""},
-		{"what is no name", "[Nothing](d/x.go) ['ctx.Done()'](d/x.go)", ""},
-		{"a function that is not there", "\n['Done'](d/x.go)", "x.md:2: d/x.go does not declare Done"},
-		{"a method that is not there", "['T.A'](d/x.go)", "x.md:1: d/x.go does not declare T.A"},
+		{"link text that is not a name", "[Nothing](d/x.go) ['ctx.Done()'](d/x.go)", ""},
+		{"a missing function", "\n['Done'](d/x.go)", "x.md:2: d/x.go does not declare Done"},
+		{"a missing method", "['T.A'](d/x.go)", "x.md:1: d/x.go does not declare T.A"},
 		{"a file", "'d/x.go'", ""},
-		{"a file of another place", "'elsewhere/x.go' and 'x.go'", ""},
-		{"a file that is not there", "open 'd/y.go'", "x.md:1: there is no d/y.go"},
+		{"a path that is not relative to the root", "'elsewhere/x.go' and 'x.go'", ""},
+		{"a missing file", "open 'd/y.go'", "x.md:1: d/y.go does not exist"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) { expect(t, nameFaults(root, markdown(row.text)), row.want) })
@@ -141,7 +141,7 @@ func TestLogs(t *testing.T) {
 	}
 	rows := []struct{ name, text, want string }{
 		{"a line", "| WARN | 'a: the disk is full' | |", ""},
-		{"its beginning", "| WARN | 'a: the disk …' | |", ""},
+		{"a prefix", "| WARN | 'a: the disk …' | |", ""},
 		{"another table", "| disk | 'a: the disk is empty' | |", ""},
 		{"a line that is not logged", "| INFO | 'a: the disk is empty' | |", "x.md:1: nothing in pkg logs \"the disk is empty\""},
 	}
@@ -155,11 +155,11 @@ func TestForm(t *testing.T) {
 		{"languages", "'''text\nx\n'''\n~~~json\n{\"a\": [\"'''\"]}\n~~~\n- item\n  '''sh\n  make\n  '''", ""},
 		{"an unknown language", "'''rust\n'''", "x.md:1: no check covers fences in \"rust\""},
 		{"no language", "'''\nmake demo\n'''", "x.md:1: no check covers fences in \"\""},
-		{"a drawing", "'''mermaid\nsequenceDiagram\n    a->>b: hello, b\n'''", ""},
-		{"a drawing of no kind", "'''mermaid\na->>b: hello\n'''", "x.md:2: \"a->>b:\" is no kind of drawing"},
-		{"a drawing with a semicolon", "'''mermaid\nsequenceDiagram\n    a->>b: hello; b\n'''", "x.md:3: mermaid ends the line at the semicolon"},
-		{"bad JSON", "'''json\n{a: 1}\n'''", "x.md:2: this is not JSON"},
-		{"an open fence", "\n'''go\nfunc", "x.md:2: this block is never closed"},
+		{"a diagram", "'''mermaid\nsequenceDiagram\n    a->>b: hello, b\n'''", ""},
+		{"a diagram without a type", "'''mermaid\na->>b: hello\n'''", "x.md:2: \"a->>b:\" is not a known Mermaid diagram type"},
+		{"a diagram with a semicolon", "'''mermaid\nsequenceDiagram\n    a->>b: hello; b\n'''", "x.md:3: Mermaid treats a semicolon as the end of the line"},
+		{"bad JSON", "'''json\n{a: 1}\n'''", "x.md:2: invalid JSON"},
+		{"an unclosed block", "\n'''go\nfunc", "x.md:2: this block is never closed"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -169,7 +169,8 @@ func TestForm(t *testing.T) {
 	}
 }
 
-// expect wants no fault, or only one that starts with want.
+// expect checks that got is exactly one fault that starts with want, or is empty if want
+// is "".
 func expect(t testing.TB, got []Fault, want string) {
 	t.Helper()
 	if want == "" && len(got) == 0 {

@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// goGet finds the commands by which a reader adds the library to a module.
+// goGet matches the go get commands in a document.
 var goGet = regexp.MustCompile("(?m)(?:^|`)(go get [^`\n]+)")
 
-// TestFirstProgram has a new module get what the README's program needs, as the
-// README says, from this repository and the modules that it uses itself.
+// TestFirstProgram follows the README's instructions in a new module and checks that they
+// fetch everything the example imports.
 func TestFirstProgram(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
@@ -34,7 +34,7 @@ func TestFirstProgram(t *testing.T) {
 	for name, text := range map[string]string{
 		"main.go": program,
 		"go.mod":  fmt.Sprintf("module example.com/hello\n\ngo 1.26.0\n\nreplace github.com/protocluster/workshop => %q\n", root),
-		"go.sum":  string(sums), // so that nobody has to be asked for them
+		"go.sum":  string(sums), // avoids checksum database lookups
 	} {
 		if err := os.WriteFile(filepath.Join(module, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -44,7 +44,7 @@ func TestFirstProgram(t *testing.T) {
 	for _, match := range goGet.FindAllStringSubmatch(string(readme), -1) {
 		commands = append(commands, match[1])
 	}
-	for _, command := range append(commands, "go list -deps .") { // which fails where go run would, and compiles nothing
+	for _, command := range append(commands, "go list -deps .") { // go list finds missing imports without compiling
 		words := strings.Fields(command)
 		cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
 		cmd.Dir = module

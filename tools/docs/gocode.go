@@ -21,7 +21,7 @@ import (
 	"strings"
 )
 
-// goFaults compiles the go fences of all documents, as far as types go.
+// goFaults type-checks the go blocks of all documents.
 func goFaults(ctx context.Context, root string, documents []document) ([]Fault, error) {
 	var faults []Fault
 	c := &checker{root: root, fset: token.NewFileSet()}
@@ -42,7 +42,7 @@ func goFaults(ctx context.Context, root string, documents []document) ([]Fault, 
 	return faults, nil
 }
 
-// program is a package made of the fences of a document.
+// A program is a package built from the code blocks of one document.
 type program struct {
 	file  string
 	files []*ast.File
@@ -55,14 +55,14 @@ type checker struct {
 	importer types.Importer
 }
 
-// statementsHead and statementsTail make a function of a document's statements.
+// statementsHead and statementsTail wrap a document's statements in a function.
 const (
 	statementsHead = "func _(ctx context.Context, t *testing.T) error {"
 	statementsTail = "return nil\n}\n"
 )
 
-// programs takes the fences of one document apart: one program for each that
-// has a package clause, one for all others together.
+// programs returns one program for each block of d that has a package clause, and one for
+// all remaining blocks.
 func (c *checker) programs(d document) ([]program, []Fault) {
 	var alone []program
 	var faults []Fault
@@ -87,8 +87,8 @@ func (c *checker) programs(d document) ([]program, []Fault) {
 			faults = append(faults, syntaxFault(d, err))
 			continue
 		}
-		// A block in the block above, which sees its variables and may
-		// declare its own of the same name.
+		// Nest each block in the previous one, so that it can use or shadow that block's
+		// variables.
 		statements.WriteString("{\n" + at + f.text)
 		depth++
 	}
@@ -117,8 +117,7 @@ func syntaxFault(d document, err error) Fault {
 	return d.fault(1, "%v", err)
 }
 
-// load adds the imports that were left out, and has everything that is imported
-// compiled.
+// load adds omitted imports and compiles all imported packages.
 func (c *checker) load(ctx context.Context, programs []program) error {
 	if err := c.listPackages(ctx); err != nil {
 		return err
@@ -135,7 +134,7 @@ func (c *checker) load(ctx context.Context, programs []program) error {
 			}
 		}
 	}
-	// An import that does not exist is for the type checker to tell, hence -e.
+	// With -e, a missing import is reported later by the type checker.
 	args := append(append(likeThis(), "-e", "-export", "-deps", "-f", "{{if .Export}}{{.ImportPath}} {{.Export}}{{end}}", "context"),
 		slices.Sorted(maps.Keys(imported))...)
 	exports, err := c.golist(ctx, args...)
@@ -149,8 +148,8 @@ func (c *checker) load(ctx context.Context, programs []program) error {
 	return err
 }
 
-// likeThis are the flags with which this program was built: with them most of
-// what go list has to compile is there already.
+// likeThis returns the build flags of this binary. Passing them to go list lets it reuse
+// the build cache.
 func likeThis() []string {
 	build, ok := debug.ReadBuildInfo()
 	if ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
@@ -159,12 +158,13 @@ func likeThis() []string {
 	return nil
 }
 
-// listPackages finds what a package name stands for: a package of this module,
-// or else the one of the standard library with the shortest path.
+// listPackages maps package names to import paths. It prefers this module's packages to
+// the standard library's, and shorter paths to longer ones.
 func (c *checker) listPackages(ctx context.Context) error {
 	c.packages = map[string]string{
-		"rand":   "math/rand/v2",
-		"shoppb": "github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb", // what readers generate themselves
+		"rand": "math/rand/v2",
+		// stands in for the reader's generated code
+		"shoppb": "github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb",
 	}
 	for _, pattern := range []string{"./pkg/...", "std"} {
 		paths, err := c.golist(ctx, "-e", "-f", "{{.ImportPath}} {{.Name}}", pattern)
@@ -182,7 +182,8 @@ func (c *checker) listPackages(ctx context.Context) error {
 	return nil
 }
 
-// golist runs go list in the root and returns the two words of each line.
+// golist runs go list in the root and maps the first word of each output line to the
+// rest.
 func (c *checker) golist(ctx context.Context, args ...string) (map[string]string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, "go", append([]string{"list"}, args...)...)
@@ -198,7 +199,7 @@ func (c *checker) golist(ctx context.Context, args ...string) (map[string]string
 	return lines, nil
 }
 
-// addImports imports what f names without declaring or importing it.
+// addImports imports the packages that f uses but neither declares nor imports.
 func (c *checker) addImports(f *ast.File, declared map[string]bool) {
 	has := maps.Clone(declared)
 	for _, spec := range f.Imports {
@@ -224,7 +225,7 @@ func (c *checker) addImports(f *ast.File, declared map[string]bool) {
 		}
 		return true
 	})
-	for _, quoted := range missing { // not above, where it would move what is inspected
+	for _, quoted := range missing { // f must not be modified during Inspect
 		addImport(f, quoted)
 	}
 }
@@ -238,7 +239,7 @@ func addImport(f *ast.File, quoted string) {
 	f.Decls = slices.Insert(f.Decls, 0, ast.Decl(&ast.GenDecl{Tok: token.IMPORT, Specs: []ast.Spec{spec}}))
 }
 
-// declarations are the names declared at the top of files.
+// declarations returns the top-level function, variable and constant names in files.
 func declarations(files []*ast.File) map[string]bool {
 	names := map[string]bool{}
 	for _, f := range files {
@@ -260,7 +261,7 @@ func declarations(files []*ast.File) map[string]bool {
 	return names
 }
 
-// faults are the compiler's, except that a variable or an import may be unused.
+// faults returns the type errors in p. Unused variables and imports are allowed.
 func (c *checker) faults(p program) []Fault {
 	var faults []Fault
 	config := types.Config{
@@ -271,7 +272,7 @@ func (c *checker) faults(p program) []Fault {
 			}
 		},
 	}
-	// The error is the first of those that Error was told.
+	// config.Error has already received the returned error.
 	_, _ = config.Check("docs", c.fset, p.files, nil)
 	return faults
 }

@@ -21,7 +21,7 @@ var (
 	notInSlugs = regexp.MustCompile(`[^\p{L}\p{N}\s_-]`)
 )
 
-// linkFaults finds the links to files and headings that are not in root.
+// linkFaults reports links to files or headings that do not exist.
 func linkFaults(root fs.FS, d document) []Fault {
 	var faults []Fault
 	for i, line := range d.prose {
@@ -35,17 +35,17 @@ func linkFaults(root fs.FS, d document) []Fault {
 				target = d.file
 			}
 			if _, err := fs.Stat(root, target); err != nil {
-				faults = append(faults, d.fault(i+1, "the link %s leads to %s, which is not there", match[1], target))
+				faults = append(faults, d.fault(i+1, "the link %s points to %s, which does not exist", match[1], target))
 			} else if heading != "" && !hasHeading(root, target, heading) {
-				faults = append(faults, d.fault(i+1, "the link %s leads to a heading that %s does not have", match[1], target))
+				faults = append(faults, d.fault(i+1, "the link %s points to a heading that %s does not have", match[1], target))
 			}
 		}
 	}
 	return faults
 }
 
-// nameFaults finds links such as [`Type.Method`](file.go) to a file that does not
-// declare that, and paths of files between backquotes that are not there.
+// nameFaults reports links such as [`Type.Method`](file.go) whose file does not declare
+// the name, and backquoted file paths that do not exist.
 func nameFaults(root fs.FS, d document) []Fault {
 	var faults []Fault
 	for i, line := range d.prose {
@@ -58,18 +58,18 @@ func nameFaults(root fs.FS, d document) []Fault {
 		for _, match := range toFile.FindAllStringSubmatch(line, -1) {
 			top, _, _ := strings.Cut(match[1], "/")
 			if _, err := fs.Stat(root, top); err != nil {
-				continue // it is not a path from the root
+				continue // not relative to the root
 			}
 			if _, err := fs.Stat(root, match[1]); err != nil {
-				faults = append(faults, d.fault(i+1, "there is no %s", match[1]))
+				faults = append(faults, d.fault(i+1, "%s does not exist", match[1]))
 			}
 		}
 	}
 	return faults
 }
 
-// declares says whether Go source declares a name: Name, Type.Method, Type.Field
-// or package.Name.
+// declares reports whether source declares name, which has the form Name, Type.Method,
+// Type.Field or package.Name.
 func declares(source []byte, name string) bool {
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
 	if err != nil {
@@ -107,7 +107,7 @@ func declared(decl ast.Decl) []string {
 	return nil
 }
 
-// parts are the fields of a struct, or the methods of an interface.
+// parts returns the fields of a struct or the methods of an interface.
 func parts(t ast.Expr) []*ast.Ident {
 	var list []*ast.Field
 	switch t := t.(type) {
@@ -123,7 +123,7 @@ func parts(t ast.Expr) []*ast.Ident {
 	return names
 }
 
-// hasHeading says whether GitHub would give a heading of the file that anchor.
+// hasHeading reports whether file has a heading for which GitHub generates anchor.
 func hasHeading(root fs.FS, file, anchor string) bool {
 	text, err := fs.ReadFile(root, file)
 	if err != nil {

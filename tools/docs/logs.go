@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// logRow is a row of a table that explains a line of a log: its level, and its
-// text up to where it varies.
+// logRow matches a table row that documents a log message. It captures the message up to
+// its first variable part.
 var logRow = regexp.MustCompile("^\\| (?:DEBUG|INFO|WARN|ERROR) \\| `(?:\\w+: )?([^`…]+)")
 
-// source is all Go of the library but its tests.
+// source returns the library's Go source, without tests, as one string.
 func source(root fs.FS) (string, error) {
 	var all strings.Builder
 	err := fs.WalkDir(root, "pkg", func(name string, d fs.DirEntry, err error) error {
@@ -25,7 +25,7 @@ func source(root fs.FS) (string, error) {
 	return all.String(), err
 }
 
-// logFaults finds lines of logs that nothing in source writes.
+// logFaults reports documented log messages that do not appear in source.
 func logFaults(source string, d document) []Fault {
 	var faults []Fault
 	for i, line := range d.prose {

@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// document is a Markdown file taken apart.
+// A document is a parsed Markdown file.
 type document struct {
 	file   string
 	fences []fence
-	prose  []string // line by line, empty where a fence is
-	faults []Fault  // of its form
+	prose  []string // one entry per line; empty inside code blocks
+	faults []Fault  // syntax errors
 }
 
-// fence is a fenced code block, or a comment that starts with "<!-- go".
+// A fence is a fenced code block, or an HTML comment that starts with "<!-- go".
 type fence struct {
-	line     int // of the first line of text
+	line     int // line number at which text starts
 	language string
 	text     string
 }
@@ -27,7 +27,7 @@ func (d *document) fault(line int, format string, args ...any) Fault {
 
 func parse(file, text string) document {
 	d := document{file: file}
-	var open *fence // the one being read
+	var open *fence // the block being read
 	var closing, indent string
 	for i, line := range strings.Split(text, "\n") {
 		prose, trimmed := "", strings.TrimLeft(line, " \t>")
@@ -59,7 +59,7 @@ func opensFence(line string) bool {
 	return strings.HasPrefix(line, "```") || strings.HasPrefix(line, "~~~")
 }
 
-// languageFaults finds the fences that no check covers.
+// languageFaults checks json and mermaid blocks and reports blocks in unknown languages.
 func languageFaults(d document) []Fault {
 	var faults []Fault
 	for _, f := range d.fences {
@@ -70,7 +70,7 @@ func languageFaults(d document) []Fault {
 			faults = append(faults, drawingFaults(d, f)...)
 		case "json":
 			if !json.Valid([]byte(f.text)) {
-				faults = append(faults, d.fault(f.line, "this is not JSON"))
+				faults = append(faults, d.fault(f.line, "invalid JSON"))
 			}
 		default:
 			faults = append(faults, d.fault(f.line-1,
@@ -80,18 +80,18 @@ func languageFaults(d document) []Fault {
 	return faults
 }
 
-// drawingFaults finds the two slips that make a page show an error in place of a
-// mermaid drawing and that need no mermaid to be seen.
+// drawingFaults reports two common Mermaid syntax errors that can be found without
+// running Mermaid.
 func drawingFaults(d document, f fence) []Fault {
 	var faults []Fault
 	switch kind := strings.Fields(f.text + " ?")[0]; kind {
 	case "flowchart", "sequenceDiagram", "stateDiagram-v2", "classDiagram", "gantt":
 	default:
-		faults = append(faults, d.fault(f.line, "%q is no kind of drawing that mermaid knows", kind))
+		faults = append(faults, d.fault(f.line, "%q is not a known Mermaid diagram type", kind))
 	}
 	for i, line := range strings.Split(f.text, "\n") {
 		if strings.Contains(line, ";") {
-			faults = append(faults, d.fault(f.line+i, "mermaid ends the line at the semicolon; use a comma"))
+			faults = append(faults, d.fault(f.line+i, "Mermaid treats a semicolon as the end of the line; use a comma"))
 		}
 	}
 	return faults

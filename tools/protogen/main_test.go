@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Emacs keeps a link that leads nowhere beside a file that is not saved yet.
+// Emacs creates a dangling symlink next to a file with unsaved changes.
 func TestProtos_LeavesOutWhatEditorsKeep(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"show.proto", "_old.proto"} {
@@ -16,7 +16,7 @@ func TestProtos_LeavesOutWhatEditorsKeep(t *testing.T) {
 		}
 	}
 	if err := os.Symlink("ada@laptop.4711", filepath.Join(dir, ".#show.proto")); err != nil {
-		t.Skip("no links here:", err)
+		t.Skip("symlinks are not supported:", err)
 	}
 	got, err := protos([]string{dir})
 	if want := []string{"show.proto"}; err != nil || !slices.Equal(got, want) {
