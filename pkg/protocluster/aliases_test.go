@@ -13,7 +13,7 @@ import (
 
 // For an alias, go doc shows only the alias's comment. If the aliased type is in an
 // internal package, that comment must therefore list the type's fields and methods.
-func TestAliases_SayWhatTheyHave(t *testing.T) {
+func TestAliases_DocumentTheirMembers(t *testing.T) {
 	aliases := 0
 	for _, file := range goFiles(t, ".") {
 		if strings.HasSuffix(file, "_test.go") || strings.Contains(file, "internal/") {

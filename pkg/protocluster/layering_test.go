@@ -201,7 +201,7 @@ func importFaults(t testing.TB, file string, source any) []string {
 	if strings.HasSuffix(parsed.Name.Name, "_test") || path.Dir(file) == "." {
 		return nil
 	}
-	law, ok := layerOf(path.Dir(file))
+	rule, ok := layerOf(path.Dir(file))
 	if !ok {
 		return []string{fmt.Sprintf("%s: package %s has no layer; decide what it may import and add it to layers in layering_test.go", file, path.Dir(file))}
 	}
@@ -211,29 +211,29 @@ func importFaults(t testing.TB, file string, source any) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if ours, ok := strings.CutPrefix(name, library); ok && fits(law.ours, ours) || fits(law.modules, name) || standard(name) {
+		if ours, ok := strings.CutPrefix(name, library); ok && matches(rule.ours, ours) || matches(rule.modules, name) || standard(name) {
 			continue
 		}
-		if strings.HasSuffix(file, "_test.go") && fits(inTests, name) {
+		if strings.HasSuffix(file, "_test.go") && matches(inTests, name) {
 			continue
 		}
 		faults = append(faults, fmt.Sprintf("%s imports %s; %s may import only the standard library and %q",
-			file, strings.TrimPrefix(name, library), path.Dir(file), slices.Concat(law.ours, law.modules)))
+			file, strings.TrimPrefix(name, library), path.Dir(file), slices.Concat(rule.ours, rule.modules)))
 	}
 	return faults
 }
 
 func layerOf(pkg string) (layer, bool) {
 	for _, l := range slices.Backward(layers) {
-		if fits([]string{l.pkg}, pkg) {
+		if matches([]string{l.pkg}, pkg) {
 			return l, true
 		}
 	}
 	return layer{}, false
 }
 
-// fits reports whether name is in packages, or below an entry that ends in a slash.
-func fits(packages []string, name string) bool {
+// matches reports whether name is in packages, or below an entry that ends in a slash.
+func matches(packages []string, name string) bool {
 	return slices.ContainsFunc(packages, func(p string) bool {
 		return p == name || strings.HasSuffix(p, "/") && strings.HasPrefix(name+"/", p)
 	})

@@ -32,7 +32,7 @@ func (*greeter) Receive(ctx actor.Context) {
 
 // Two members in one process share a configuration, and each calls a virtual actor that
 // either of them may host.
-func TestTutorial_ProtoActorSpelling_AutoManaged(t *testing.T) {
+func TestTutorial_ProtoActorAliases(t *testing.T) {
 	provider := automanaged.NewWithLease(func() string { return "127.0.0.1:0" })
 	config := cluster.Configure("MyCluster", provider, disthash.New(), remote.Configure("127.0.0.1", 0)).
 		WithClusterKind("hello", actor.PropsFromProducer(func() actor.Actor { return &greeter{} }))
@@ -68,7 +68,7 @@ func greeted(t *testing.T, message string) {
 
 // A client calls a virtual actor through the library's own API, with an in-memory
 // provider.
-func TestTutorial_OwnSpelling_TestProvider(t *testing.T) {
+func TestTutorial_NativeAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
 		hello := cluster.NewKind("hello", actor.PropsFromProducer(func() actor.Actor { return &greeter{} }))

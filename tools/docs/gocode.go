@@ -135,7 +135,7 @@ func (c *checker) load(ctx context.Context, programs []program) error {
 		}
 	}
 	// With -e, a missing import is reported later by the type checker.
-	args := append(append(likeThis(), "-e", "-export", "-deps", "-f", "{{if .Export}}{{.ImportPath}} {{.Export}}{{end}}", "context"),
+	args := append(append(buildFlags(), "-e", "-export", "-deps", "-f", "{{if .Export}}{{.ImportPath}} {{.Export}}{{end}}", "context"),
 		slices.Sorted(maps.Keys(imported))...)
 	exports, err := c.golist(ctx, args...)
 	c.importer = importer.ForCompiler(c.fset, "gc", func(importPath string) (io.ReadCloser, error) {
@@ -148,9 +148,9 @@ func (c *checker) load(ctx context.Context, programs []program) error {
 	return err
 }
 
-// likeThis returns the build flags of this binary. Passing them to go list lets it reuse
+// buildFlags returns the build flags of this binary. Passing them to go list lets it reuse
 // the build cache.
-func likeThis() []string {
+func buildFlags() []string {
 	build, ok := debug.ReadBuildInfo()
 	if ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		return []string{"-race"}

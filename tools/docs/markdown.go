@@ -67,7 +67,7 @@ func languageFaults(d document) []Fault {
 		case "go", "sh": // gocode.go, commands.go
 		case "text": // output
 		case "mermaid":
-			faults = append(faults, drawingFaults(d, f)...)
+			faults = append(faults, diagramFaults(d, f)...)
 		case "json":
 			if !json.Valid([]byte(f.text)) {
 				faults = append(faults, d.fault(f.line, "invalid JSON"))
@@ -80,9 +80,9 @@ func languageFaults(d document) []Fault {
 	return faults
 }
 
-// drawingFaults reports two common Mermaid syntax errors that can be found without
+// diagramFaults reports two common Mermaid syntax errors that can be found without
 // running Mermaid.
-func drawingFaults(d document, f fence) []Fault {
+func diagramFaults(d document, f fence) []Fault {
 	var faults []Fault
 	switch kind := strings.Fields(f.text + " ?")[0]; kind {
 	case "flowchart", "sequenceDiagram", "stateDiagram-v2", "classDiagram", "gantt":

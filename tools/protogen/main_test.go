@@ -8,7 +8,7 @@ import (
 )
 
 // Emacs creates a dangling symlink next to a file with unsaved changes.
-func TestProtos_LeavesOutWhatEditorsKeep(t *testing.T) {
+func TestProtos_IgnoresEditorFiles(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"show.proto", "_old.proto"} {
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
