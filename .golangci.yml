@@ -1,11 +1,11 @@
-# The linters whose findings we always fix. A //nolint names the linter and the
-# reason; a linter that is wrong twice goes.
+# Every finding of these linters must be fixed. A //nolint directive must name the linter and
+# give a reason. Remove a linter that keeps reporting false positives.
 version: "2"
 
 linters:
   default: none
   enable:
-    # faults
+    # bugs
     - errcheck
     - errorlint
     - govet
@@ -16,14 +16,14 @@ linters:
     - unconvert
     - unused
     - wastedassign
-    # ctx comes first, is never stored, and bounds every call
+    # context usage
     - containedctx
     - noctx
-    # no state of a package, no printing, no sleeping
+    # no global state, printing or sleeping
     - forbidigo
     - gochecknoglobals
     - gochecknoinits
-    # what a reader sees
+    # readability
     - copyloopvar
     - dupword
     - funlen
@@ -39,7 +39,7 @@ linters:
 
   settings:
     errcheck:
-      exclude-functions: # starting and stopping return errors that a program may ignore
+      exclude-functions: # programs may ignore these errors
         - (*github.com/protocluster/workshop/pkg/protocluster/actor.System).Shutdown
         - (*github.com/protocluster/workshop/chapters/chapter2/07_system.System).Shutdown
         - (*github.com/protocluster/workshop/pkg/protocluster/cluster.Cluster).Shutdown
@@ -63,7 +63,7 @@ linters:
     govet:
       enable-all: true
       disable:
-        - fieldalignment # the order that reads best wins
+        - fieldalignment # fields are ordered for readability
         - shadow # err is shadowed on purpose
     lll:
       line-length: 140
@@ -100,9 +100,9 @@ linters:
         - name: var-naming
     thelper:
       tb:
-        name: false # t, whether it is a *testing.T or a testing.TB
+        name: false # t is used for both *testing.T and testing.TB
       test:
-        begin: false # the body of a test in a bubble is no helper
+        begin: false # the body of a synctest bubble is not a helper
     staticcheck:
       checks: [all, -ST1000, -ST1020, -ST1021, -ST1022] # revive checks comments
 
@@ -110,18 +110,18 @@ linters:
     generated: strict
     presets: [std-error-handling] # Close, Flush, Remove
     rules:
-      # A test may print its Example, give up, hold a table, and be long.
+      # Tests may print, panic, use global tables and be long.
       - path: _test\.go$
         linters: [containedctx, dupword, forbidigo, funlen, gochecknoglobals, lll, noctx]
-      # Where programs begin, and the two files whose spelling has no ctx.
+      # Programs, and the two files whose APIs take no context, may create a root context.
       - path: ^(benchmarks|cmd|tools)/|^chapters/chapter\d/hello/|(system|protoactor)\.go$
         linters: [forbidigo]
         text: context\.
-      # Proto.Actor says actor.ActorSystem.
+      # actor.ActorSystem is Proto.Actor's name.
       - path: protoactor\.go$
         linters: [revive]
         text: that stutters
-      # What learners write here are tests, and the judge runs those as programs.
+      # In chapter 5 learners write tests, which the judge runs as programs.
       - path: ^(chapters|solutions)/chapter5/|^exercises_test/internal/judge/
         linters: [forbidigo, gochecknoglobals]
       # Programs print and exit.
@@ -138,4 +138,4 @@ formatters:
   exclusions:
     generated: strict
     paths:
-      - ^solutions/ # goimports does not see what a marker encloses; go tool workshop verify formats them
+      - ^solutions/ # goimports mishandles the solution markers; go tool workshop verify checks the formatting

@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "0 3 * * *"
 
 permissions:
   contents: read
@@ -15,9 +17,12 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # what was released is compared with what is here
+          fetch-depth: 0 # the compatibility checks need the released commits
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
       - run: .ci/run
+        env:
+          # Only the nightly run rotates seeds and samples.
+          TURN: ${{ github.event_name == 'schedule' && github.run_number || 0 }}

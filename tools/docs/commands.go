@@ -42,6 +42,7 @@ var notInCI = map[string]string{
 
 var (
 	rule       = regexp.MustCompile(`^([a-z][a-z0-9-]*):([^=]*)$`)
+	included   = regexp.MustCompile(`tools/make/\w+\.mk`)
 	makes      = regexp.MustCompile(`\bmake ([a-z][a-z0-9-]*)`)
 	inlineMake = regexp.MustCompile("`make ([a-z][a-z0-9-]*)")
 )
@@ -50,6 +51,13 @@ func readCommands(root string) (*commands, error) {
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
 		return nil, err
+	}
+	for _, name := range included.FindAllString(string(makefile), -1) {
+		part, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(name)))
+		if err != nil {
+			return nil, err
+		}
+		makefile = append(makefile, part...)
 	}
 	ci, err := os.ReadFile(filepath.Join(root, ".ci", "run"))
 	if err != nil {

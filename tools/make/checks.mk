@@ -1,0 +1,98 @@
+# Tests and static checks that need no servers.
+
+# Targets that sample their work run one part in SAMPLE. TURN selects the part and the seeds.
+SAMPLE ?= 1
+TURN ?= 0
+
+# CI clears SHUFFLE so that test results can be cached, and shuffles in make test-repeat instead.
+SHUFFLE ?= -shuffle=on
+TEST = $(GO) test -vet=off $(SHUFFLE) -timeout=10m
+
+# These packages use a single goroutine, and the race detector would make them ten times slower.
+SEALEDVIEW := ./pkg/protocluster/internal/sealedview
+SEQUENTIAL = $(shell $(GO) list $(SEALEDVIEW)/... ./pkg/protocluster/internal/gossip ./pkg/protocluster/internal/rendezvous)
+
+# By default a binary built with -race sleeps for a second before it exits. The tests wait for
+# their goroutines, so the delay finds nothing.
+test test-long: export GORACE ?= atexit_sleep_ms=10
+
+LONG = $(shell $(GO) list $(addprefix ./,$(sort $(dir $(shell grep -rl --include='*_test.go' 'testing\.Short()' pkg cmd)))))
+
+.PHONY: check test-long test-repeat
+check: ## Run everything that CI runs (needs Docker; installs missing Debian packages)
+	@.ci/run
+test-long: ## Run the tests that make test shortens or skips
+	$(TEST) $(RACE) $(filter-out $(SEQUENTIAL),$(LONG))
+	$(TEST) $(filter $(SEQUENTIAL),$(LONG))
+test-repeat: ## Run the library's tests 20 times in random order to find flaky ones
+	$(GO) test -vet=off -count=20 -short -shuffle=on -timeout=20m \
+		$(filter-out $(SEQUENTIAL),$(shell $(GO) list ./pkg/... | awk 'NR % $(SAMPLE) == $(TURN) % $(SAMPLE)'))
+
+# FUZZTIME is a count, because fuzzing for a duration can fail spuriously (go.dev/issue/75804).
+FUZZTIME ?= 50000x
+
+.PHONY: fuzz
+fuzz: ## Run each fuzz target on FUZZTIME inputs
+	@GO=$(GO) tools/scripts/fuzz.sh $(FUZZTIME)
+
+SEEDS ?= 1000
+SIMULATE = $(GO) run $(SEALEDVIEW)/simulate -seed $$(($(TURN) * $(SEEDS) + 1)) -seeds $(SEEDS)
+
+.PHONY: explore explore-plain simulate
+explore: ## Model-check the membership protocol and each of its mutations (4 min)
+	EXPLORE=all $(GO) test -vet=off -v -timeout=60m -run='^TestExplore$$' $(SEALEDVIEW)/explore
+explore-plain: ## Check the model checker's state reductions against a full search (5 min)
+	$(GO) test -tags=heavy -count=1 -v -timeout=60m -run='^TestHeavy$$' $(SEALEDVIEW)/model
+simulate: ## Simulate SEEDS clusters each for safety, liveness and rolling restarts (2 min)
+	$(SIMULATE) -mode safety
+	$(SIMULATE) -mode liveness
+	$(SIMULATE) -mode liveness -profile rolling
+
+EACH ?= 200
+TIMES ?= 300
+# CHAPTERS limits make verify-mutants to some chapters, as in CHAPTERS=4.
+CHAPTERS ?=
+MUTATED = $(foreach c,$(CHAPTERS),$(shell sed -n 's/^ *"id": "\($(c)\.[0-9]*\)".*/\1/p' chapters/chapter$(c)/exercises.json))
+
+.PHONY: test-solutions verify-workshop verify-mutants slides-test
+test-solutions: $(WORKSHOP) ## Test the reference solutions with EACH seeds
+	$(WORKSHOP) verify -solutions -seeds=$(EACH) -turn=$(TURN) $(RACE)
+verify-workshop: $(WORKSHOP) ## Check that each exercise rejects its stub and the incorrect solutions
+	$(WORKSHOP) verify -times=$(TIMES) -sample=$(SAMPLE) -turn=$(TURN) -load
+verify-mutants: $(WORKSHOP) ## Check that the exercise tests catch 90% of the solutions' mutants
+	$(WORKSHOP) verify -mutants -sample=$(SAMPLE) -turn=$(TURN) $(MUTATED)
+# The results are not cached, because go test does not track files outside the module.
+slides-test: ## Check the slides' code excerpts and the agendas' times
+	$(GO) test -C slides -count=1 ./...
+
+# The nested modules that contain code, and the build tags that their checks need.
+MODULES := tools/protogen tools/api tools/browser slides benchmarks
+TAGS := integration,pictures,containers
+
+.PHONY: api vet vet-others lint fmt tidy tidy-check
+api: $(RELEASED) ## Check that the exported API is compatible with the released versions
+	$(GO) test -C tools/api ./...
+	for old in $(RELEASED); do $(GO) run -C tools/api . "$(CURDIR)/$$old" "$(CURDIR)" ./pkg/protocluster/... || exit 1; done
+vet: ## Run go vet
+	$(GO) vet $(PACKAGES) ./exercises_test/...
+	$(GO) vet -tags=integration,measure $(PACKAGES)
+	for dir in $(MODULES); do $(GO) vet -C $$dir -tags=$(TAGS) ./... || exit 1; done
+vet-others: ## Run go vet for Windows and macOS
+	CGO_ENABLED=0 GOOS=windows $(GO) vet $(PACKAGES) ./exercises_test/...
+	CGO_ENABLED=0 GOOS=darwin $(GO) vet $(PACKAGES) ./exercises_test/...
+lint: $(BIN)/golangci-lint ## Run the linters in .golangci.yml
+	$(BIN)/golangci-lint run $(PACKAGES) ./exercises_test/...
+	for dir in $(MODULES); do (cd $$dir && $(ABS_BIN)/golangci-lint run --build-tags=$(TAGS)) || exit 1; done
+fmt: $(BIN)/golangci-lint ## Format the code
+	$(BIN)/golangci-lint fmt $(PACKAGES) ./exercises_test/...
+tidy: ## Run go mod tidy in every module
+	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks; do $(GO) mod tidy -C $$dir || exit 1; done
+tidy-check: ## Check that this module and the modules that import it are tidy
+	for dir in . benchmarks slides tools/browser; do $(GO) mod tidy -C $$dir -diff || exit 1; done
+
+.PHONY: generate generate-check
+generate: $(BIN)/protogen ## Generate Go code from the .proto files
+	tools/scripts/generate.sh $(ABS_BIN)/protogen
+generate-check: $(BIN)/protogen ## Check that the generated code is up to date
+	$(GO) test -C tools/protogen ./...
+	tools/scripts/generate.sh $(ABS_BIN)/protogen -check

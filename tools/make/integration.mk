@@ -1,0 +1,34 @@
+# Tests that use real servers, processes, containers or a browser.
+
+PROCESSES := ./pkg/protocluster/integration/
+# CHAOS is how long to inject faults. STORE is the view store: consul, etcd or kubernetes. ONLY
+# selects faults by a substring of their names, as in ONLY='no store'.
+CHAOS ?= 5m
+STORE ?= etcd
+ONLY ?=
+
+.PHONY: test-integration chaos chaos-state
+test-integration: $(CONSUL) $(KUBERNETES) $(BIN)/kustomize $(RELEASED) $(PROMETHEUS) ## Test against real servers and processes (10 min)
+	@GO=$(GO) CHAOS=$(CHAOS) tools/scripts/test-integration.sh $(BIN)/test-integration.log $(RACE)
+chaos: $(CONSUL) $(KUBERNETES) ## Inject faults into a cluster on STORE for CHAOS
+	STORE=$(STORE) CHAOS=$(CHAOS) CHAOS_ONLY='$(ONLY)' $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestChaos$$' $(PROCESSES)
+chaos-state: $(CONSUL) ## Inject faults into members and their database for CHAOS, with SQLite and then PostgreSQL
+	STATE_CHAOS=$(CHAOS) $(GO) test $(RACE) -v -count=1 -tags=integration -timeout=0 -run='^TestStateChaos$$' $(PROCESSES)
+
+.PHONY: images verify-lab test-lab
+images: $(WORKSHOP) $(BIN)/consul ## Build the lab's images from local programs, without a registry
+	@$(WORKSHOP) lab images
+verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
+	$(WORKSHOP) verify -lab
+test-lab: images ## Test the lab with real containers (4 min)
+	$(GO) test -v -count=1 -tags=integration -timeout=20m ./exercises_test/lab
+
+BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
+
+.PHONY: test-page test-lab-page pictures
+test-page: $(CONSUL) ## Test the dashboard and the classroom page in Chromium; screenshots go to .bin/artifacts
+	$(BROWSER) -tags=integration -run='^Test(Page|Room)$$' .
+test-lab-page: ## Test the dashboard of a running lab in Chromium
+	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
+pictures: $(CONSUL) ## Regenerate the screenshots in the docs
+	$(BROWSER) -tags=pictures -run='^Test(Pictures|Terminal)$$' .

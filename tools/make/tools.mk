@@ -1,0 +1,54 @@
+# Programs that other targets need. Each third-party tool is pinned in its own module under
+# tools, so that users of the library do not download it.
+
+# Targets run this binary rather than "go tool workshop", because in Go 1.26 go tool reports
+# success when a signal kills the tool.
+WORKSHOP := $(BIN)/workshop
+.PHONY: $(WORKSHOP)
+$(WORKSHOP):
+	@$(GO) build -o $@ ./cmd/workshop
+
+$(BIN)/golangci-lint: tools/lint/go.mod tools/lint/go.sum
+	$(GO) build -C tools/lint -o $(ABS_BIN)/ tool
+	@touch $@
+
+$(BIN)/kustomize: tools/kustomize/go.mod tools/kustomize/go.sum
+	$(GO) build -C tools/kustomize -o $(ABS_BIN)/ tool
+	@touch $@
+
+$(BIN)/protogen: tools/protogen/go.mod tools/protogen/go.sum tools/protogen/main.go $(wildcard cmd/protoc-gen-go-grain/*.go)
+	$(GO) build -C tools/protogen -o $(ABS_BIN)/ . tool
+	$(GO) build -o $(BIN)/ ./cmd/protoc-gen-go-grain
+	@touch $@
+
+# Each variable is empty if the server is already installed, and otherwise names the file to build.
+CONSUL := $(if $(or $(CONSUL_BIN),$(shell command -v consul)),,$(BIN)/consul)
+ETCD := $(if $(or $(ETCD_BIN),$(shell command -v etcd)),,$(BIN)/etcd)
+KUBERNETES := $(ETCD) $(if $(or $(KUBE_APISERVER_BIN),$(shell command -v kube-apiserver)),,$(BIN)/kube-apiserver)
+PROMETHEUS := $(if $(shell command -v promtool),,$(if $(shell command -v apt-get),$(BIN)/promtool))
+SERVERS_consul := $(CONSUL)
+SERVERS_etcd := $(ETCD)
+SERVERS_kubernetes := $(KUBERNETES)
+
+$(BIN)/consul: tools/consul/go.mod tools/consul/go.sum
+	@GO=$(GO) tools/scripts/build-server.sh $@ $(<D) github.com/hashicorp/consul
+$(BIN)/etcd: tools/etcd/go.mod tools/etcd/go.sum
+	@GO=$(GO) tools/scripts/build-server.sh $@ $(<D) go.etcd.io/etcd/server/v3
+$(BIN)/kube-apiserver: tools/kubernetes/go.mod tools/kubernetes/go.sum
+	@GO=$(GO) tools/scripts/build-server.sh $@ $(<D) k8s.io/kubernetes/cmd/kube-apiserver
+$(BIN)/promtool:
+	@tools/scripts/fetch-prometheus.sh $(BIN)
+
+# Programs written for these commits must keep working.
+RELEASES := 7abffdc c213977
+RELEASED := $(addprefix $(BIN)/released-,$(RELEASES))
+$(RELEASED):
+	@tools/scripts/export-commit.sh $(@:$(BIN)/released-%=%) $@
+
+.PHONY: consul etcd kube-apiserver kustomize prometheus released
+consul: $(BIN)/consul ## Build Consul into .bin (10 min)
+etcd: $(BIN)/etcd ## Build etcd into .bin (2 min)
+kube-apiserver: $(BIN)/kube-apiserver ## Build the Kubernetes API server into .bin (10 min)
+kustomize: $(BIN)/kustomize ## Build kustomize into .bin
+prometheus: $(BIN)/promtool ## Unpack Debian's Prometheus package into .bin
+released: $(RELEASED) ## Export the sources of the released versions into .bin

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Usage: build-server.sh OUTPUT MODULE_DIR PACKAGE
+#
+# Builds a server that the tests run. If $PREBUILT names a directory with an xz-compressed
+# linux/amd64 build of the server, that build is unpacked and verified instead.
+set -euo pipefail
+output=$1 module=$2 package=$3 go=${GO:-go}
+name=$(basename "$output")
+archive=${PREBUILT:-}/$name.xz
+
+mkdir -p "$(dirname "$output")"
+partial=$(cd "$(dirname "$output")" && pwd)/$name.new
+trap 'rm -f "$partial"' EXIT
+
+if [ -n "${PREBUILT:-}" ] && [ -f "$archive" ] && command -v xz >/dev/null &&
+	[ "$("$go" env GOOS GOARCH | xargs)" = 'linux amd64' ]; then
+	echo "Unpacking $archive"
+	xz -dc "$archive" >"$partial"
+	echo "$(cat "$module/prebuilt.sha256")  $partial" | sha256sum -c --quiet -
+else
+	echo "Building $name. This takes up to ten minutes, and is needed only once."
+	CGO_ENABLED=0 "$go" build -C "$module" -trimpath -ldflags='-s -w' -o "$partial" "$package"
+fi
+chmod +x "$partial"
+mv "$partial" "$output"

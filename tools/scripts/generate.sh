@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Usage: generate.sh PROTOGEN [-check]
+#
+# Runs tools/protogen on every directory of .proto files.
+set -euo pipefail
+shopt -s nullglob
+module=github.com/protocluster/workshop
+library=pkg/protocluster
+grain=protoc-gen-go,protoc-gen-go-grain
+
+"$@" -module $module $library/internal/proto
+"$@" -module $module -plugins $grain $library/cluster/grain/internal/proto cmd/internal/proto
+"$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
+
+# In exercises, the generated code goes next to each solution.
+for file in solutions/*/*/*.proto exercises_test/testdata/*/*/*/*/*.proto; do dirname "$file"; done |
+	sort -u | xargs "$@" -plugins $grain,protoc-gen-go-grpc
+
+cd benchmarks
+"$@" -module $module/benchmarks internal/proto
+"$@" -module $module/benchmarks -plugins $grain internal/service/internal/proto
