@@ -61,7 +61,7 @@ var layers = []layer{
 	{pkg: "internal/refusal", modules: []string{grpc + "codes/", grpc + "status/"}},
 	{pkg: "internal/link", ours: []string{"actor", "internal/backoff", "internal/refusal", "internal/grains", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "remote", ours: []string{"actor", "internal/wire", "internal/link", "internal/gen/"}, modules: []string{grpc}},
-	{pkg: "remote/certificates"},
+	{pkg: "remote/certificates", modules: []string{"github.com/protocluster/workshop/internal/textfile"}},
 	{
 		pkg:  "internal/membership",
 		ours: []string{"internal/background", "internal/backoff", "internal/latest", "internal/refusal", "internal/sealedview", "internal/family", "internal/gen/"}, modules: []string{protobuf, grpc, "golang.org/x/sys/"},

@@ -4,13 +4,14 @@ package certificates
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // Files are the files, as PEM, from which a node has what remote.WithTLS takes.
@@ -38,13 +39,9 @@ func (f Files) Load() (*tls.Config, error) {
 	if _, err := pair.load(); err != nil {
 		faults = append(faults, fmt.Errorf("certificates: the one to show, and its key: %w", err))
 	}
-	trusted := x509.NewCertPool()
-	switch text, err := os.ReadFile(f.Authorities); {
-	case err != nil:
+	trusted, err := textfile.CertPool(f.Authorities)
+	if err != nil {
 		faults = append(faults, fmt.Errorf("certificates: authorities to trust: %w", err))
-	case !trusted.AppendCertsFromPEM(text):
-		faults = append(faults, fmt.Errorf("certificates: authorities to trust: %s has no certificate as PEM, which begins with "+
-			"-----BEGIN CERTIFICATE-----", f.Authorities))
 	}
 	if len(faults) > 0 {
 		return nil, errors.Join(faults...)
@@ -77,7 +74,7 @@ func (k *keypair) load() (*tls.Certificate, error) {
 		k.faulty = nil
 		return k.loaded, nil
 	}
-	cert, err := tls.LoadX509KeyPair(k.cert, k.key)
+	cert, err := textfile.KeyPair(k.cert, k.key)
 	switch {
 	case err == nil && k.loaded != nil:
 		k.logger.Info("certificates: another certificate from now on", "until", cert.Leaf.NotAfter)

@@ -191,5 +191,24 @@ func TestFiles_Faults(t *testing.T) {
 	files := newAuthority(t).files(t.TempDir(), "a", time.Hour)
 	files.Authorities = files.Key
 	_, err = files.Load()
-	require.ErrorContains(t, err, "has no certificate as PEM")
+	require.ErrorContains(t, err, "contains no PEM certificate")
+}
+
+func TestFiles_ByteOrderMark(t *testing.T) {
+	first, second := newAuthority(t), newAuthority(t)
+	files := first.files(t.TempDir(), "m1", time.Hour)
+	for _, name := range []string{files.Certificate, files.Key, files.Authorities} {
+		text, err := os.ReadFile(name)
+		require.NoError(t, err)
+		if name == files.Authorities {
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: second.cert.Raw})...)
+		}
+		require.NoError(t, os.WriteFile(name, append([]byte("\ufeff"), text...), 0o600))
+	}
+	config, err := files.Load()
+	require.NoError(t, err)
+	want := x509.NewCertPool()
+	want.AddCert(first.cert)
+	want.AddCert(second.cert)
+	assert.True(t, config.RootCAs.Equal(want), "both CAs of the bundle must be trusted")
 }

@@ -1,0 +1,86 @@
+// Package textfile reads PEM and token files in the encodings that editors and shells
+// produce: UTF-8 or UTF-16 with a byte-order mark, and any line ending.
+package textfile
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"strings"
+	"unicode/utf16"
+)
+
+// Read returns the contents of the named file as UTF-8, with "\n" line endings and no
+// byte-order marks. Marks in the middle of the file, which result from concatenating
+// files, are removed too.
+func Read(name string) ([]byte, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	text := string(data)
+	switch {
+	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
+		text = decodeUTF16(data, binary.LittleEndian)
+	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
+		text = decodeUTF16(data, binary.BigEndian)
+	}
+	return []byte(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text)), nil
+}
+
+func decodeUTF16(data []byte, order binary.ByteOrder) string {
+	units := make([]uint16, len(data)/2)
+	for i := range units {
+		units[i] = order.Uint16(data[2*i:])
+	}
+	return string(utf16.Decode(units))
+}
+
+// Token returns the contents of the named file without surrounding white space.
+func Token(name string) (string, error) {
+	text, err := Read(name)
+	return string(bytes.TrimSpace(text)), err
+}
+
+// PEM is like [Read], but also repairs what would make encoding/pem skip a block
+// silently: indentation, and a missing newline between two concatenated files.
+func PEM(name string) ([]byte, error) {
+	text, err := Read(name)
+	if err != nil {
+		return nil, err
+	}
+	var out []byte
+	for line := range bytes.Lines(bytes.ReplaceAll(text, []byte("-----BEGIN "), []byte("\n-----BEGIN "))) {
+		out = append(append(out, bytes.TrimSpace(line)...), '\n')
+	}
+	return out, nil
+}
+
+// CertPool returns the certificates in the named PEM file. It fails if there are none.
+func CertPool(name string) (*x509.CertPool, error) {
+	text, err := PEM(name)
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s contains no PEM certificate; expected a line -----BEGIN CERTIFICATE-----", name)
+	}
+	return pool, nil
+}
+
+// KeyPair is like [tls.LoadX509KeyPair], but reads the files with [PEM].
+func KeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := PEM(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := PEM(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
