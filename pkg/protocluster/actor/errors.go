@@ -24,6 +24,11 @@ var (
 	ErrStopped = fmt.Errorf("%w: stopped", ErrNotDelivered)
 	// ErrMailboxFull: the mailbox has reached its limit. Is ErrNotDelivered.
 	ErrMailboxFull = fmt.Errorf("%w: mailbox full", ErrNotDelivered)
+	// ErrPermanent reports that the message was not executed and that sending it again
+	// would fail in the same way, for example because it is too large or cannot be
+	// encoded. It wraps [ErrNotDelivered], so check for it first when deciding whether to
+	// retry.
+	ErrPermanent = fmt.Errorf("%w: permanent failure", ErrNotDelivered)
 	// ErrSuspended is the cause, by context.Cause, of a Context that
 	// System.Suspend ended. Is context.Canceled.
 	ErrSuspended = lifetime.ErrSuspended
@@ -73,7 +78,7 @@ func (e *ReplyError) Error() string { return e.Err.Error() }
 
 // Is reports whether the actor's error is target.
 func (e *ReplyError) Is(target error) bool {
-	return target != ErrNotDelivered && target != ErrUnknownOutcome && errors.Is(e.Err, target)
+	return target != ErrNotDelivered && target != ErrUnknownOutcome && target != ErrPermanent && errors.Is(e.Err, target)
 }
 
 // As finds target in the actor's error.

@@ -12,11 +12,11 @@ import (
 
 // Why a message did not reach its actor, as package remote documents.
 var (
-	ErrUnknownType = fmt.Errorf("%w: unknown type", actor.ErrNotDelivered) // ErrUnknownType is remote.ErrUnknownType.
-	ErrTooLarge    = fmt.Errorf("%w: too large", actor.ErrNotDelivered)    // ErrTooLarge is remote.ErrTooLarge.
-	ErrMalformed   = fmt.Errorf("%w: malformed", actor.ErrNotDelivered)    // ErrMalformed is remote.ErrMalformed.
-	ErrForbidden   = fmt.Errorf("%w: forbidden", actor.ErrNotDelivered)    // ErrForbidden is remote.ErrForbidden.
-	ErrUnreachable = fmt.Errorf("%w: unreachable", actor.ErrNotDelivered)  // ErrUnreachable is remote.ErrUnreachable.
+	ErrUnknownType = fmt.Errorf("%w: unknown type", actor.ErrPermanent)   // ErrUnknownType is remote.ErrUnknownType.
+	ErrTooLarge    = fmt.Errorf("%w: too large", actor.ErrPermanent)      // ErrTooLarge is remote.ErrTooLarge.
+	ErrMalformed   = fmt.Errorf("%w: malformed", actor.ErrPermanent)      // ErrMalformed is remote.ErrMalformed.
+	ErrForbidden   = fmt.Errorf("%w: forbidden", actor.ErrPermanent)      // ErrForbidden is remote.ErrForbidden.
+	ErrUnreachable = fmt.Errorf("%w: unreachable", actor.ErrNotDelivered) // ErrUnreachable is remote.ErrUnreachable.
 
 	ErrReplyLost = errors.New("remote: reply lost") // ErrReplyLost is remote.ErrReplyLost.
 )
