@@ -60,6 +60,11 @@ type Config struct {
 	// its node is connected to this one; an error refuses the message. It
 	// is called concurrently and must not block.
 	DialFilter func(address string) error
+	// IsMember reports whether the node at address belongs to the cluster. A node that
+	// does not has only a client's permissions. If IsMember is nil, every node that
+	// listens is a member. It is called concurrently and must not block. Package cluster
+	// sets it to consult the current view.
+	IsMember func(address string) bool
 	// ClientsMayStop lets clients stop and poison actors of this node.
 	ClientsMayStop bool
 }
@@ -137,6 +142,11 @@ func WithQueueBytes(n int) Option { return func(c *Config) { c.QueueBytes = n } 
 // WithDialFilter sets who decides which addresses are dialled; nil allows all.
 func WithDialFilter(f func(address string) error) Option {
 	return func(c *Config) { c.DialFilter = f }
+}
+
+// WithMembership sets [Config.IsMember].
+func WithMembership(isMember func(address string) bool) Option {
+	return func(c *Config) { c.IsMember = isMember }
 }
 
 // complete is c with its defaults filled in.

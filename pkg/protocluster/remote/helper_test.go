@@ -3,6 +3,7 @@ package remote_test
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,7 +35,23 @@ func start(t testing.TB, config *remote.Config) *node {
 // prepare makes a node that has not been started.
 func prepare(t testing.TB, config *remote.Config) *node {
 	t.Helper()
-	system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
+	return prepareWith(t, config, slog.DiscardHandler)
+}
+
+// startLogged is like start, but also returns the node's log. Read it only while the node is idle.
+func startLogged(t testing.TB, config *remote.Config) (*node, *strings.Builder) {
+	t.Helper()
+	log := new(strings.Builder)
+	n := prepareWith(t, config, slog.NewTextHandler(log, nil))
+	if err := n.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	return n, log
+}
+
+func prepareWith(t testing.TB, config *remote.Config, h slog.Handler) *node {
+	t.Helper()
+	system := actor.NewSystem(actor.WithLogger(slog.New(h)))
 	n := &node{remote.New(system, config), system, make(chan *actor.DeadLetter, 10_000)}
 	system.Events().Subscribe(func(event any) {
 		if d, ok := event.(*actor.DeadLetter); ok {

@@ -65,10 +65,17 @@ func (r inbound) hand(from link.Peer, m wire.Message) (err error) {
 // MayStop returns nil if the node at address may stop actors of this one, and else an
 // ErrForbidden: see Config.ClientsMayStop. It is for actors that pass on what ends others.
 func (r *Remote) MayStop(address string) error {
-	if r.config.ClientsMayStop || !strings.HasPrefix(address, link.ClientPrefix) {
+	c := r.config
+	switch {
+	case c.ClientsMayStop, address == r.Address(), address == localAddress, address == "":
 		return nil
+	case strings.HasPrefix(address, link.ClientPrefix):
+		return wire.Fault(ErrForbidden, "clients may not stop actors of %s; Config.ClientsMayStop would let them", r.Address())
+	case c.IsMember != nil && !c.IsMember(address):
+		return wire.Fault(ErrForbidden, "%s is not a cluster member and may not stop actors on %s; "+
+			"join the cluster, or set Config.ClientsMayStop there", address, r.Address())
 	}
-	return wire.Fault(ErrForbidden, "clients may not stop actors of %s; Config.ClientsMayStop would let them", r.Address())
+	return nil
 }
 
 // GaveUp tells the handlers that want to know that an asker at address waits no more.

@@ -47,11 +47,16 @@ func New(system *actor.System, config *Config) *Remote {
 	wire.TellLosses(types, func(text string) { system.Logger().Warn(text) })
 	wire.Foretell(types)
 	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}), warnings: &warnings{system: system}}
+	clientCertificates := !config.Client && config.TLS != nil && link.AcceptsClientCertificates(config.TLS)
+	if clientCertificates {
+		system.Logger().Warn("remote: this TLS configuration cannot tell members from clients whose certificates name a member's host; " +
+			"give each member one certificate for both server and client authentication, and leave InsecureSkipVerify unset")
+	}
 	r.endpoint = link.New(inbound{r}, link.Config{
 		System: system.ID(), Cluster: config.Cluster, Client: config.Client, Types: types, TLS: config.TLS,
 		Dial: config.Network.Dial, DialFilter: config.DialFilter, Services: config.Services, Lanes: config.Lanes,
 		MaxMessageBytes: config.MaxMessageBytes, QueueBytes: config.QueueBytes,
-		Heartbeat: config.Heartbeat, Sparing: sparing, DeadAfter: config.DeadAfter,
+		Heartbeat: config.Heartbeat, Sparing: sparing, DeadAfter: config.DeadAfter, ClientCertificates: clientCertificates,
 	})
 	return r
 }

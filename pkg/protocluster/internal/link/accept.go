@@ -2,14 +2,12 @@ package link
 
 import (
 	"context"
-	"errors"
 	"net"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
-	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
@@ -156,16 +154,6 @@ func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error
 		}
 	}
 	return p, e.alive(p.System)
-}
-
-// Verify checks that whoever made the call that ctx belongs to has shown the
-// certificate which it would have to show if it were dialled on host.
-func (e *Endpoint) Verify(ctx context.Context, host string) error {
-	conn, ok := grpcpeer.FromContext(ctx)
-	if !ok {
-		return errors.New("ctx belongs to no call")
-	}
-	return owns(e.config.TLS, host, conn.AuthInfo)
 }
 
 // admit registers a session that a peer opened. An older one of the same peer

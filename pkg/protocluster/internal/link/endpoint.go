@@ -75,6 +75,8 @@ type Config struct {
 	Heartbeat       time.Duration
 	Sparing         bool // of heartbeats that the peer can do without
 	DeadAfter       time.Duration
+
+	ClientCertificates bool // see AcceptsClientCertificates
 }
 
 // Peer is the node at the other end of a connection.

@@ -76,19 +76,3 @@ func clientTLS(c *tls.Config) credentials.TransportCredentials {
 	}
 	return credentials.NewTLS(c)
 }
-
-// owns checks that the peer which announces an address on host shows the
-// certificate that it would have to show when dialled there.
-func owns(c *tls.Config, host string, info credentials.AuthInfo) error {
-	if c == nil {
-		return nil
-	}
-	if c.ServerName != "" {
-		host = c.ServerName
-	}
-	shown, ok := info.(credentials.TLSInfo)
-	if !ok || len(shown.State.PeerCertificates) == 0 {
-		return errors.New("none was shown")
-	}
-	return shown.State.PeerCertificates[0].VerifyHostname(host)
-}
