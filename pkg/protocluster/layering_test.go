@@ -77,7 +77,7 @@ var layers = []layer{
 		ours: []string{"actor", "remote", "internal/background", "internal/latest", "internal/sealedview", "internal/membership", "internal/gossip",
 			"internal/pidcache", "internal/singleflight", "internal/lru",
 			"internal/memo", "internal/patience", "internal/tally", "internal/timers", "internal/grains",
-			"internal/backoff", "internal/mpsc", "internal/absence", "internal/family", "internal/gen/"},
+			"internal/backoff", "internal/mpsc", "internal/absence", "internal/family", "internal/wire", "internal/gen/"},
 		modules: []string{protobuf},
 	},
 	{pkg: "cluster/parent", ours: []string{"internal/family", "internal/logs", "internal/gen/"}, modules: []string{grpc, "golang.org/x/sys/"}},
@@ -90,7 +90,7 @@ var layers = []layer{
 	},
 	{pkg: "cluster/gateway", ours: []string{"actor", "remote", "cluster", "cluster/grain"}, modules: []string{protobuf, grpc}},
 	{pkg: "cluster/gateway/internal/gen/", ours: []string{"cluster", "cluster/grain"}, modules: []string{protobuf, grpc}},
-	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/membership"}, modules: []string{protobuf}},
+	{pkg: "cluster/pubsub", ours: []string{"actor", "remote", "cluster", "internal/gen/", "internal/grains", "internal/membership", "internal/wire"}, modules: []string{protobuf}},
 	{pkg: "dashboard/internal/journal", ours: []string{"actor", "cluster", "internal/tally"}},
 	{
 		pkg:     "dashboard",

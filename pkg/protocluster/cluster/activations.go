@@ -148,6 +148,9 @@ func (t *activations) find(id Identity) (a *activation, ending bool, kind *hoste
 		return nil, false, nil, fmt.Errorf("cluster: %s is not activated on %s, which %s: %w",
 			id.text(), t.node.Self().Address, why, actor.ErrNotDelivered)
 	}
+	if err := t.node.config.checkIdentity(id); err != nil {
+		return nil, false, nil, &ActivationError{ID: id, Err: err}
+	}
 	return nil, false, kind, nil
 }
 

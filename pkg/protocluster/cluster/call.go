@@ -28,6 +28,8 @@ type Call struct {
 	// Pointers, so that calls can be compared.
 	header *map[string]string // never changed
 	passes *[]string          // headers of the caller's own message; an empty one means all
+
+	carrier any // delivered in place of Message if not nil; see node.unwrap
 }
 
 // Header returns what goes with the message under key, or "". The handler reads it by
@@ -147,7 +149,7 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	began := n.activations.began.Add(time.Since(n.activations.began))
 	defer n.calls.Leave()
 	var pid *actor.PID
-	if !call.OneWay && call.passes == nil {
+	if !call.OneWay && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
 		pid = n.near(call.ID)
 	}
 	if pid != nil {
@@ -171,7 +173,10 @@ func (n *node) callAgain(ctx context.Context, call *Call, began time.Time, pid *
 // came to err, unless pid is nil.
 func (n *node) throughFilters(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
 	call.pass(ctx)
-	if n.outgoing != nil {
+	if n.outgoing != nil && !skipsOutgoing(call.Message) {
+		if err := n.unwrap(call); err != nil {
+			return nil, err
+		}
 		return n.outgoing(ctx, call)
 	}
 	return n.deliver(ctx, call, began, pid, err)

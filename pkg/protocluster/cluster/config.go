@@ -34,6 +34,12 @@ type Config struct {
 	RequestTimeout time.Duration
 	// GossipInterval is how often a node tells of its load; 0 means 1 s.
 	GossipInterval time.Duration
+	// MaxIdentityBytes limits the length of an identity; see
+	// [WithMaxIdentityBytes]. Zero means 4 KiB.
+	MaxIdentityBytes int
+	// MaxHeaderBytes limits the size of a call's header; see
+	// [WithMaxHeaderBytes]. Zero means 64 KiB.
+	MaxHeaderBytes int
 	// Outgoing filters wrap the node's calls; see WithOutgoingFilters.
 	Outgoing []Filter
 	// Incoming filters wrap its virtual actors' handlers; see WithIncomingFilters.
@@ -110,6 +116,7 @@ func (c *Config) Validate() error {
 	missing(absent(c.Lookup), "no lookup says where identities live; configure one, such as disthash.New()")
 	missing(c.Remote == nil, "no remote is configured; give remote.Configure(\"127.0.0.1\", 0)")
 	missing(c.RequestTimeout < 0 || c.GossipInterval < 0, "a timeout or interval is negative; 0 means its default")
+	missing(c.MaxIdentityBytes < 0 || c.MaxHeaderBytes < 0, "a size limit is negative; use 0 for the default")
 	missing(!(c.Weight >= 0 && c.Weight <= 1e6), "a weight is from 0, which means 1, to a million")
 	noFilter := func(f Filter) bool { return f == nil }
 	missing(slices.ContainsFunc(c.Outgoing, noFilter) || slices.ContainsFunc(c.Incoming, noFilter), "a filter is nil; leave it out")

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
 // delivery is one call on its way: it finds the activation and hands over the message, and
@@ -28,7 +28,7 @@ func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *del
 
 // send hands the message over, and waits for nothing.
 func (d *delivery) send(ctx context.Context) (any, error) {
-	e := actor.Envelope{Message: d.call.Message}
+	e := actor.Envelope{Message: d.call.outbound()}
 	if d.call.header != nil || d.call.Method != "" {
 		e.Meta = &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	}
@@ -44,14 +44,17 @@ func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply an
 	} else if err = d.fail(ctx, pid, err); err != nil {
 		return nil, err
 	}
-	meta := &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
-	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return d.system.AskWith(ctx, d.until, pid, d.call.Message, meta) })
+	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
+	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return d.system.AskWith(ctx, d.until, pid, message, meta) })
 }
 
 // deliver delivers to id, again while that was definitely not done, until ctx ends.
 func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, error)) (any, error) {
-	if err := d.id.Validate(); err != nil {
+	if err := cmp.Or(d.config.checkIdentity(d.id), d.id.Validate()); err != nil {
 		return nil, err
+	}
+	if err := d.config.checkHeader(d.call); err != nil {
+		return nil, d.fail(ctx, nil, err)
 	}
 	for try := ctx; ; d.direct = false {
 		pid, direct, err := d.locate(try, d.until, d.id, d.direct)
@@ -127,11 +130,7 @@ func (e *RequestError) transient(idempotent bool) bool {
 	_, failed := errors.AsType[*ActivationError](e.Err)
 	_, cycle := errors.AsType[*actor.CycleError](e.Err)
 	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
-	switch {
-	case failed, cycle, nowhere && nobody.swapped():
-		return false
-	case errors.Is(e.Err, remote.ErrUnknownType), errors.Is(e.Err, remote.ErrTooLarge),
-		errors.Is(e.Err, remote.ErrMalformed), errors.Is(e.Err, remote.ErrForbidden):
+	if failed || cycle || nowhere && nobody.swapped() || isPermanent(e.Err) {
 		return false
 	}
 	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)

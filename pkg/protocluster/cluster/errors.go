@@ -79,6 +79,11 @@ func (e *RequestError) Error() string {
 // Unwrap returns why the request ended.
 func (e *RequestError) Unwrap() error { return e.Err }
 
+// Is reports whether target is [ErrPermanent] and the failure is permanent.
+func (e *RequestError) Is(target error) bool {
+	return target == ErrPermanent && !e.unknown && isPermanent(e.Err)
+}
+
 // because adds why no further try is made.
 func (e *RequestError) because(err error) *RequestError {
 	e.After = time.Since(e.began)

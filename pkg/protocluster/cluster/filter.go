@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // CallFunc makes a call and returns the reply, or the error; or it handles one. A filter
@@ -69,7 +70,7 @@ func filterIncoming(filters []Filter) []actor.PropsOption {
 	}
 	wrap := func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
-			if ofLife(ctx.Message()) {
+			if skipsIncoming(ctx) {
 				next(ctx)
 				return
 			}
@@ -100,6 +101,12 @@ func (h *handling) run(through CallFunc) {
 	call := &Call{ID: id, Message: e.Message, OneWay: e.Sender == nil}
 	if e.Meta != nil {
 		call.header, call.Method = &e.Meta.Header, e.Meta.Method
+	}
+	if grains.IsPrivate(h.ctx.Actor()) {
+		if err := activationOf(h.ctx).node.unwrap(call); err != nil {
+			h.ctx.Respond(err)
+			return
+		}
 	}
 	reply, err := through(context.WithValue(h.ctx, handlingKey{}, h), call)
 	returned = true
@@ -162,7 +169,7 @@ func handle(ctx context.Context, call *Call) (reply any, err error) {
 	h.mu.Lock()
 	h.replies = nil // of the call before, if a filter tries again
 	h.mu.Unlock()
-	h.next(h.ctx.WithValues(ctx).WithMessage(call.Message))
+	h.next(h.ctx.WithValues(ctx).WithMessage(call.outbound()))
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.replies) == 0 {

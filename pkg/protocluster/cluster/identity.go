@@ -32,9 +32,9 @@ func (id Identity) String() string { return id.Kind + "/" + id.Identity }
 func (id Identity) Validate() error {
 	kind := validateKind(id.Kind)
 	if id.Identity != "" {
-		return kind
+		return invalidIdentity(kind)
 	}
-	return errors.Join(kind, fmt.Errorf("cluster: identity %q has no part after the kind; write it as kind/identity, such as user/123", id))
+	return invalidIdentity(errors.Join(kind, fmt.Errorf("cluster: identity %q has no part after the kind; write it as kind/identity, such as user/123", id)))
 }
 
 // grain is the id of the actor behind id.

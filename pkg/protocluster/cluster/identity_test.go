@@ -62,7 +62,9 @@ func TestIdentity_MayBeAnyString(t *testing.T) {
 		if got, want := ask(t, c.Node(0), user("\x00"), "who"), "user/\x00"; got != want {
 			t.Errorf("IdentityOf = %q, want %q", got, want)
 		}
-	}, testkit.WithKinds(l.kind("user")))
+	}, testkit.WithKinds(l.kind("user")), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+		return c.With(cluster.WithMaxIdentityBytes(2 << 20))
+	}))
 }
 
 func TestIdentity_EmptyPartsAreRefused(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
@@ -31,6 +32,8 @@ const (
 
 // topic is the virtual actor of a topic.
 type topic struct {
+	grains.Private
+
 	members  *members
 	settling bool // publications wait
 	sending  bool // one goes to virtual actors, and others wait; these may subscribe as they start
@@ -209,7 +212,7 @@ func send(ctx context.Context, c *cluster.Cluster, to subscriber, last *place, m
 			case <-ctx.Done():
 			}
 		}
-		err = c.Send(ctx, id, message)
+		err = cluster.Send(ctx, c, id, message, cluster.PassHeaders())
 	}
 	if err != nil {
 		c.System().Logger().Warn("pubsub: a subscriber was not reached", "error", err)
