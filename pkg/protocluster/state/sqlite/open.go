@@ -13,6 +13,7 @@ import (
 
 	_ "modernc.org/sqlite" // the driver
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
@@ -64,6 +65,11 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	if err == nil {
 		err = s.migrate(ctx, !o.byHand)
 	}
+	// When several processes switch a new file to WAL mode at once, SQLite fails
+	// all but one of them immediately, ignoring the busy timeout.
+	for deadline := time.Now().Add(within); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
+		err = s.migrate(ctx, !o.byHand)
+	}
 	if err == nil { // from now on begin waits
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")
 	}
@@ -85,7 +91,7 @@ func (s *Store) open(path string, byHand bool) (err error) {
 	file := uri(filepath.ToSlash(path))
 	// In this order: the mode is changed under a lock, for which it may have to wait. FULL
 	// has what was acknowledged be there after the machine's power has failed, too.
-	settings := "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)&_txlock=immediate"
+	settings := "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)&_pragma=fullfsync(1)&_txlock=immediate"
 	if byHand {
 		settings += "&mode=rw" // makes no file
 	}

@@ -1,6 +1,21 @@
 package sqlite
 
-import "testing"
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// On macOS, a plain fsync leaves the data in the drive's cache.
+func TestOpen_EnablesFullFsync(t *testing.T) {
+	s, err := Open(t.Context(), filepath.Join(t.TempDir(), "shop.db"))
+	require.NoError(t, err)
+	defer s.Close()
+	var on bool
+	require.NoError(t, s.writer.db.QueryRowContext(t.Context(), "PRAGMA fullfsync").Scan(&on))
+	require.True(t, on)
+}
 
 func TestURI_OfEachSystem(t *testing.T) {
 	for path, want := range map[string]string{
