@@ -90,6 +90,31 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 }
 
+// SetStandby selects whether the next Start runs the server as a read-only standby.
+func (s *Server) SetStandby(standby bool) error {
+	signal := filepath.Join(s.data(), "standby.signal")
+	if standby {
+		return os.WriteFile(signal, nil, 0o644) //nolint:gosec // the server may run as another user
+	}
+	return os.Remove(signal)
+}
+
+// PgBouncer returns a command that runs binary in transaction mode in front of
+// the server, and the connection string for it. Its sessions use the given schema.
+func (s *Server) PgBouncer(ctx context.Context, binary, schema string) (cmd *exec.Cmd, url string, err error) {
+	config := filepath.Join(s.dir, "pgbouncer.ini")
+	err = os.WriteFile(config, fmt.Appendf(nil, `[databases]
+postgres = host=%[1]s user=shop connect_query='SET search_path = %[2]s'
+[pgbouncer]
+unix_socket_dir = %[1]s
+listen_port = 6432
+auth_type = any
+pool_mode = transaction
+default_pool_size = 2
+`, s.dir, schema), 0o644) //nolint:gosec // PgBouncer may run as another user
+	return s.command(ctx, binary, config), s.Place() + " port=6432", err
+}
+
 // Place is where the database is, for those who connect.
 func (s *Server) Place() string {
 	return "host=" + s.dir + " user=shop dbname=postgres sslmode=disable"

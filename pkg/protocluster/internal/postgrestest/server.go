@@ -8,6 +8,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -30,11 +32,7 @@ func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
 	binary, err := installed.Postgres()
 	if err != nil {
-		skip := t.Skipf
-		if os.Getenv("CI") == "true" {
-			skip = t.Fatalf
-		}
-		skip("no PostgreSQL: run apt-get install postgresql, or set POSTGRES_BIN: %v", err)
+		missing(t, "PostgreSQL is not installed; run apt-get install postgresql, or set POSTGRES_BIN", err)
 	}
 	server, err := pgserver.New(t.Context(), binary, append([]string{"max_connections = 50", "shared_buffers = 32MB"}, settings...)...)
 	if err != nil {
@@ -44,6 +42,52 @@ func Start(t testing.TB, settings ...string) *Server {
 	s := &Server{t: t, ctx: t.Context(), server: server}
 	s.Restart()
 	return s
+}
+
+// missing skips the test, or fails it in CI.
+func missing(t testing.TB, advice string, err error) {
+	t.Helper()
+	if os.Getenv("CI") == "true" {
+		t.Fatalf("%s: %v", advice, err)
+	}
+	t.Skipf("%s: %v", advice, err)
+}
+
+// RestartAs restarts the server, either as a read-only standby or as a primary again.
+func (s *Server) RestartAs(standby bool) {
+	s.t.Helper()
+	s.Stop()
+	if err := s.server.SetStandby(standby); err != nil {
+		s.t.Fatal(err)
+	}
+	s.Restart()
+}
+
+// PgBouncer runs PgBouncer in transaction mode until t ends, and returns a
+// connection string that leads through it to an empty schema. PgBouncer may
+// take a moment to start listening.
+func (s *Server) PgBouncer(t testing.TB) string {
+	t.Helper()
+	binary, err := exec.LookPath("pgbouncer")
+	if err != nil {
+		binary, err = exec.LookPath("/usr/sbin/pgbouncer")
+	}
+	if err != nil {
+		missing(t, "PgBouncer is not installed; run apt-get install pgbouncer", err)
+	}
+	_, schema, _ := strings.Cut(s.URL(), "search_path=")
+	cmd, url, err := s.server.PgBouncer(s.ctx, binary, schema)
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	return url
 }
 
 // Restart starts the server again after Stop or Kill, with the same files.

@@ -44,7 +44,10 @@ func TestPostgres(t *testing.T) {
 	})
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
 		"versions of the tables": versions, "a changed table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
-		"a locked row": lockedRow,
+		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,
+		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
+		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
+		"an existing pool": existingPool,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
 	}
