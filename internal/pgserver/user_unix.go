@@ -9,7 +9,8 @@ import (
 	"syscall"
 )
 
-// ordinary has a process run as another user if this one is root, whom PostgreSQL refuses.
+// ordinary returns attributes that run a process as an unprivileged user if this process
+// is root. PostgreSQL refuses to run as root.
 func ordinary() *syscall.SysProcAttr {
 	uid, gid, ok := another()
 	if !ok {
@@ -18,7 +19,7 @@ func ordinary() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 }
 
-// own gives dir to that user.
+// own makes the unprivileged user the owner of dir.
 func own(dir string) error {
 	if uid, gid, ok := another(); ok {
 		return os.Chown(dir, uid, gid)

@@ -1,7 +1,6 @@
-// Package postgrestest runs a PostgreSQL server for tests: a process of its own, with its
-// files in a temporary folder, that listens at a socket there and at no port.
-//
-// It starts the server and what initdb does, and ends both with the test.
+// Package postgrestest runs a PostgreSQL server for the duration of a test. The server is
+// a separate process that keeps its files in a temporary directory and listens only on a
+// Unix socket there.
 package postgrestest
 
 import (
@@ -18,16 +17,17 @@ import (
 	"github.com/protocluster/workshop/internal/pgserver"
 )
 
-// Server is a PostgreSQL server. Its methods are for the test's goroutine.
+// A Server is a PostgreSQL server. Call its methods only from the test's goroutine.
 type Server struct {
 	t      testing.TB
-	ctx    context.Context //nolint:containedctx // the test's, which outlives no call
+	ctx    context.Context //nolint:containedctx // the server lives only as long as the test
 	server *pgserver.Server
 	count  int
 }
 
-// Start runs a server until the test ends, and returns once it answers. If there is no
-// PostgreSQL the test is skipped, or fails if CI is "true".
+// Start starts a server, waits until it accepts connections, and stops it when the test
+// ends. If PostgreSQL is not installed, Start skips the test, or fails it if the CI
+// environment variable is "true".
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
 	binary, err := installed.Postgres()
@@ -90,7 +90,7 @@ func (s *Server) PgBouncer(t testing.TB) string {
 	return url
 }
 
-// Restart starts the server again after Stop or Kill, with the same files.
+// Restart starts the server again after Stop or Kill, keeping its data.
 func (s *Server) Restart() {
 	s.t.Helper()
 	if err := s.server.Start(s.ctx); err != nil {
@@ -98,13 +98,13 @@ func (s *Server) Restart() {
 	}
 }
 
-// Kill ends the server without warning, as a crash does, and returns when it has ended.
+// Kill simulates a crash and waits for the server to exit.
 func (s *Server) Kill() { s.server.End(os.Kill) }
 
-// Stop ends the server, which breaks its connections, and returns when it has ended.
+// Stop shuts the server down, dropping its connections, and waits for it to exit.
 func (s *Server) Stop() { s.server.End(os.Interrupt) }
 
-// URL returns where a part of the database is that holds nothing yet.
+// URL creates an empty schema and returns a connection string for it.
 func (s *Server) URL() string {
 	s.t.Helper()
 	s.count++
@@ -113,7 +113,7 @@ func (s *Server) URL() string {
 	return s.server.Place() + " search_path=" + name
 }
 
-// Exec runs statements where url says.
+// Exec connects to url and runs the statements.
 func (s *Server) Exec(url, statements string) {
 	s.t.Helper()
 	conn, err := pgx.Connect(s.ctx, url)

@@ -30,7 +30,7 @@ func class(err error) string {
 	return code[:min(2, len(code))]
 }
 
-// classified says by err whether a transaction was made.
+// classified wraps err to indicate whether the transaction may have committed.
 func classified(err error) error {
 	if err == nil {
 		return nil
@@ -40,7 +40,7 @@ func classified(err error) error {
 		return fmt.Errorf("%w: %w", state.ErrRefused, explained(err))
 	case pgconn.SafeToRetry(err):
 		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
-	case c == "", c == "08", c == "57", c == "XX": // the connection ended, perhaps right after the commit
+	case c == "", c == "08", c == "57", c == "XX": // the connection broke, possibly just after the commit
 		return explained(err)
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
@@ -48,14 +48,14 @@ func classified(err error) error {
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explained adds what to do about err.
+// explained appends a suggested remedy to err, if one is known.
 func explained(err error) error {
 	advice := map[string]string{
-		"28": "check the name and the password",
-		"3D": "make the database first, with createdb",
-		"42": "the tables may have been changed, or this user may not use them; compare them with the folder schema of package postgres",
-		"53": "make room on the server",
-		"55": "another session keeps a row locked; end its transaction",
+		"28": "check the user name and password",
+		"3D": "create the database first, for example with createdb",
+		"42": "check this user's privileges, and compare the tables with the schema directory of package postgres",
+		"53": "free up disk space, memory or connections on the server",
+		"55": "another session holds a lock; end its transaction",
 	}[class(err)]
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		switch {

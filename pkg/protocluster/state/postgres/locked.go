@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// locked finds the identities of which somebody keeps a row locked.
+	// locked selects the identities that have a row locked by another transaction.
 	locked = `WITH free AS (
 			SELECT s.ctid FROM %[1]s s JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)
 			FOR NO KEY UPDATE OF s SKIP LOCKED)
@@ -19,12 +19,12 @@ const (
 		WHERE s.ctid NOT IN (SELECT ctid FROM free)`
 )
 
-// batch has a function make calls.
+// A batch is a function that executes a batch of calls.
 type batch[In, Out any] = func(ctx context.Context, calls []*group.Call[cluster.Identity, In, Out]) error
 
-// sparing has run make the calls that it could not make because of a locked row once more,
-// without those for that row: somebody may have changed it by hand, and not ended the
-// transaction.
+// sparing wraps run so that a locked row fails only its own identity's call. After a lock
+// timeout, it reruns the batch without those calls. The usual cause is a manual edit that
+// has not been committed.
 func sparing[In, Out any](s *Store, run batch[In, Out]) batch[In, Out] {
 	return func(ctx context.Context, calls []*group.Call[cluster.Identity, In, Out]) error {
 		err := run(ctx, calls)
@@ -54,7 +54,7 @@ func sparing[In, Out any](s *Store, run batch[In, Out]) batch[In, Out] {
 	}
 }
 
-// locked returns which identities have a row that somebody keeps locked.
+// locked returns the identities that have a row locked by another transaction.
 func (s *Store) locked(ctx context.Context, ids columns) (map[cluster.Identity]bool, error) {
 	stuck := make(map[cluster.Identity]bool)
 	p := newPipeline()

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
-// Store is a state.Store in a database of PostgreSQL.
+// Store is a [state.Store] backed by PostgreSQL. It is safe for concurrent use.
 type Store struct {
 	pool     *pgxpool.Pool
 	ownsPool bool
@@ -26,15 +26,15 @@ type Store struct {
 
 var _ state.Store = (*Store)(nil)
 
-// load is who wants to know.
+// load is the input of a Load call.
 type load struct{ token actor.Token }
 
 const (
-	// look reads rows.
+	// look reads rows without claiming them.
 	look = `SELECT kind, identity, version, type, state::text, taken, changed
 		FROM grain_state JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)`
-	// claim reads rows, and lets nobody with an older token change them from now on. Those
-	// that a newer activation has are left out.
+	// claim reads rows and records the fencing token, so that writes with an older token
+	// are rejected. It omits rows that a newer activation has claimed.
 	claim = `INSERT INTO grain_state AS s (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, epoch, counter, 0, 0, 0
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) AS q (kind, identity, epoch, counter) ORDER BY kind, identity
@@ -43,7 +43,7 @@ const (
 		RETURNING kind, identity, version, type, state::text, taken, changed`
 )
 
-// Load implements state.Store.
+// Load implements [state.Store].
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
 	return s.loads.Do(ctx, id, load{token})
 }
@@ -64,7 +64,7 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		row := []any{&id.Kind, &id.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed}
 		_, err := pgx.ForEachRow(rows, row, func() error {
 			found[id] = r
-			r.State.JSON = nil // the next one has its own
+			r.State.JSON = nil // don't share the buffer with the next row
 			return nil
 		})
 		return err
@@ -82,19 +82,21 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	for _, c := range batch {
 		var ok bool
 		if c.Out, ok = found[c.Key]; !ok && c.In.token != (actor.Token{}) {
-			c.Err = fmt.Errorf("%w: its token is later than %v", state.ErrStale, c.In.token)
+			c.Err = fmt.Errorf("%w: the stored fencing token is newer than %v", state.ErrStale, c.In.token)
 		}
 	}
 	return nil
 }
 
 const (
-	// reserve makes rows for those who have none; others do not see them before the commit.
+	// reserve inserts placeholder rows for new identities. They are invisible until the
+	// commit.
 	reserve = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, 0, 0, 0, 0, 0 FROM unnest($1::text[], $2::text[]) AS q (kind, identity) ORDER BY kind, identity
 		ON CONFLICT DO NOTHING`
-	// change changes the rows that are at the version and have no later token, or have this
-	// very change.
+	// change updates each row that has the expected version and no newer fencing token.
+	// It also matches a row that already holds this change, which makes retries
+	// idempotent.
 	change = `UPDATE grain_state s SET version = c.version, writer = c.writer, changed = now(),
 			epoch   = greatest(s.epoch, c.epoch),
 			counter = CASE WHEN (s.epoch, s.counter) > (c.epoch, c.counter) THEN s.counter ELSE c.counter END,
@@ -108,8 +110,9 @@ const (
 			AND (s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))
 				OR s.version = c.version AND s.writer = c.writer)
 		RETURNING s.kind, s.identity`
-	// What comes with a change goes by the row, which has its version and writer if the
-	// change was made. record skips the events of a duplicate change; any other conflict is an error.
+	// The remaining statements join on the row's version and writer, so they apply only
+	// if change matched. record skips the events of a duplicate change; any other
+	// conflict is an error.
 	record = `INSERT INTO grain_event (kind, identity, version, type, event)
 		SELECT s.kind, s.identity, e.version, e.type, e.event::json
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::integer[], $7::text[])
@@ -132,7 +135,7 @@ const (
 			every_ms = excluded.every_ms, each = excluded.each, wake = excluded.wake`
 )
 
-// Save implements state.Store.
+// Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	_, err := s.saves.Do(ctx, c.ID, c)
 	return err
@@ -185,7 +188,8 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	}
 	for _, c := range batch {
 		if !made[c.Key] {
-			c.Err = fmt.Errorf("%w: it is no longer at version %d, or its token is later than %v", state.ErrStale, c.In.From, c.In.Token)
+			c.Err = fmt.Errorf("%w: the stored version is no longer %d, or "+
+				"the stored fencing token is newer than %v", state.ErrStale, c.In.From, c.In.Token)
 		}
 	}
 	return nil
