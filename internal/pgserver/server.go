@@ -40,7 +40,7 @@ func New(ctx context.Context, binary string, settings ...string) (*Server, error
 }
 
 func (s *Server) install(ctx context.Context, settings []string) error {
-	if err := own(s.dir); err != nil {
+	if err := chown(s.dir); err != nil {
 		return err
 	}
 	init := s.command(ctx, filepath.Join(filepath.Dir(s.binary), "initdb"), "--pgdata="+s.data(), "--username=shop", "--auth=trust",
@@ -59,7 +59,7 @@ func (s *Server) data() string { return filepath.Join(s.dir, "data") }
 func (s *Server) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), name, args...)
 	cmd.Dir = s.dir
-	cmd.SysProcAttr = ordinary()
+	cmd.SysProcAttr = unprivileged()
 	return cmd
 }
 

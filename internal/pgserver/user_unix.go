@@ -9,25 +9,25 @@ import (
 	"syscall"
 )
 
-// ordinary returns attributes that run a process as an unprivileged user if this process
+// unprivileged returns attributes that run a process as an unprivileged user if this process
 // is root. PostgreSQL refuses to run as root.
-func ordinary() *syscall.SysProcAttr {
-	uid, gid, ok := another()
+func unprivileged() *syscall.SysProcAttr {
+	uid, gid, ok := unprivilegedUser()
 	if !ok {
 		return nil
 	}
 	return &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 }
 
-// own makes the unprivileged user the owner of dir.
-func own(dir string) error {
-	if uid, gid, ok := another(); ok {
+// chown makes the unprivileged user the owner of dir.
+func chown(dir string) error {
+	if uid, gid, ok := unprivilegedUser(); ok {
 		return os.Chown(dir, uid, gid)
 	}
 	return nil
 }
 
-func another() (uid, gid int, ok bool) {
+func unprivilegedUser() (uid, gid int, ok bool) {
 	if os.Getuid() != 0 {
 		return 0, 0, false
 	}

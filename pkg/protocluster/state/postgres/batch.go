@@ -67,12 +67,12 @@ func (s *Store) send(ctx context.Context, p *pipeline) error {
 	case code == codeLockTimeout:
 		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
 	}
-	return classified(err)
+	return classify(err)
 }
 
 // unsent classifies a failure to get a connection, which means that nothing was sent.
 func unsent(err error) error {
-	if err = classified(err); errors.Is(err, actor.ErrNotDelivered) {
+	if err = classify(err); errors.Is(err, actor.ErrNotDelivered) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)

@@ -28,7 +28,7 @@ func connect(ctx context.Context, url string) (*pgxpool.Pool, error) {
 	case err != nil && misparsed(config.ConnConfig):
 		return nil, errors.New("postgres: cannot connect, and the connection string looks malformed; " + syntaxHint)
 	case err != nil:
-		return nil, fmt.Errorf("postgres: open %s: %w", where(config.ConnConfig), explained(err))
+		return nil, fmt.Errorf("postgres: open %s: %w", where(config.ConnConfig), explain(err))
 	case pooled && config.ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement:
 		// Each transaction may get a different server session, so named prepared
 		// statements cannot be reused.

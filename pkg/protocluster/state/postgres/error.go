@@ -30,26 +30,26 @@ func class(err error) string {
 	return code[:min(2, len(code))]
 }
 
-// classified wraps err to indicate whether the transaction may have committed.
-func classified(err error) error {
+// classify wraps err to indicate whether the transaction may have committed.
+func classify(err error) error {
 	if err == nil {
 		return nil
 	}
 	switch c := class(err); {
 	case c == "0A", c == "22", c == "23", c == "28", c == "3D", c == "3F", c == "42", c == "54":
-		return fmt.Errorf("%w: %w", state.ErrRefused, explained(err))
+		return fmt.Errorf("%w: %w", state.ErrRefused, explain(err))
 	case pgconn.SafeToRetry(err):
-		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
+		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
 	case c == "", c == "08", c == "57", c == "XX": // the connection broke, possibly just after the commit
-		return explained(err)
+		return explain(err)
 	}
-	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
+	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
 }
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explained appends a suggested remedy to err, if one is known.
-func explained(err error) error {
+// explain appends a suggested remedy to err, if one is known.
+func explain(err error) error {
 	advice := map[string]string{
 		"28": "check the user name and password",
 		"3D": "create the database first, for example with createdb",

@@ -22,10 +22,10 @@ const (
 // A batch is a function that executes a batch of calls.
 type batch[In, Out any] = func(ctx context.Context, calls []*group.Call[cluster.Identity, In, Out]) error
 
-// sparing wraps run so that a locked row fails only its own identity's call. After a lock
+// skippingLocked wraps run so that a locked row fails only its own identity's call. After a lock
 // timeout, it reruns the batch without those calls. The usual cause is a manual edit that
 // has not been committed.
-func sparing[In, Out any](s *Store, run batch[In, Out]) batch[In, Out] {
+func skippingLocked[In, Out any](s *Store, run batch[In, Out]) batch[In, Out] {
 	return func(ctx context.Context, calls []*group.Call[cluster.Identity, In, Out]) error {
 		err := run(ctx, calls)
 		if sqlState(err) != codeLockTimeout || len(calls) == 1 {

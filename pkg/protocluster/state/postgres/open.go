@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// most is the maximum number of identities that one statement reads or writes.
-	most = 500
+	// maxBatch is the maximum number of identities that one statement reads or writes.
+	maxBatch = 500
 	// parallel is the maximum number of load batches, and of save batches, in
 	// flight. Calls that arrive in the meantime form the next batch.
 	parallel = 2
@@ -29,12 +29,12 @@ const (
 // An Option configures a [Store].
 type Option func(*options)
 
-type options struct{ byHand bool }
+type options struct{ noMigration bool }
 
 // WithoutMigration prevents [Open] and [OpenPool] from creating or altering
 // tables. They only check that an administrator has applied the files in this
 // package's schema directory.
-func WithoutMigration() Option { return func(o *options) { o.byHand = true } }
+func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open connects to a database and creates the tables if necessary. The url is
 // either a URL, such as postgres://shop:secret@db.example:5432/shop, or a list
@@ -78,18 +78,18 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	s := &Store{pool: pool}
-	err := migrate(ctx, pool, !o.byHand)
+	err := migrate(ctx, pool, !o.noMigration)
 	if err == nil {
 		err = pool.QueryRow(ctx, "SELECT pg_is_in_recovery()", pgx.QueryExecModeExec).Scan(&s.replica)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explained(err))
+		return nil, fmt.Errorf("postgres: open %s: %w", where(pool.Config().ConnConfig), explain(err))
 	}
 	s.loads = group.Group[cluster.Identity, load, state.Record]{
-		Run: sparing(s, s.load), Alone: refused, Most: most, Parallel: parallel, Within: batchTimeout,
+		Run: skippingLocked(s, s.load), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
 	}
 	s.saves = group.Group[cluster.Identity, *state.Change, struct{}]{
-		Run: sparing(s, s.save), Alone: refused, Most: most, Parallel: parallel, Within: batchTimeout,
+		Run: skippingLocked(s, s.save), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
 	}
 	return s, nil
 }

@@ -30,8 +30,8 @@ var _ state.Store = (*Store)(nil)
 type load struct{ token actor.Token }
 
 const (
-	// look reads rows without claiming them.
-	look = `SELECT kind, identity, version, type, state::text, taken, changed
+	// selectState reads rows without claiming them.
+	selectState = `SELECT kind, identity, version, type, state::text, taken, changed
 		FROM grain_state JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)`
 	// claim reads rows and records the fencing token, so that writes with an older token
 	// are rejected. It omits rows that a newer activation has claimed.
@@ -71,7 +71,7 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	}
 	p := newPipeline()
 	if len(plain) > 0 {
-		p.queue(look, plain...).Query(read)
+		p.queue(selectState, plain...).Query(read)
 	}
 	if len(strict) > 0 {
 		p.queue(claim, strict...).Query(read)
@@ -121,11 +121,11 @@ const (
 		WHERE NOT coalesce(e.event =
 			(SELECT event::text FROM grain_event d WHERE d.kind = e.kind AND d.identity = e.identity AND d.version = e.version), false)
 		ORDER BY e.n`
-	forget = `DELETE FROM grain_reminder r
+	deleteReminder = `DELETE FROM grain_reminder r
 		USING unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[]) AS a (kind, identity, made, writer, name)
 			JOIN grain_state s ON s.kind = a.kind AND s.identity = a.identity AND s.version = a.made AND s.writer = a.writer
 		WHERE r.kind = a.kind AND r.identity = a.identity AND r.name = a.name`
-	remind = `INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
+	upsertReminder = `INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 		SELECT a.kind, a.identity, a.name, a.serial, a.slot, a.due, a.every_ms, a.each, a.wake
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::bigint[], $7::integer[], $8::timestamptz[],
 				$9::bigint[], $10::boolean[], $11::timestamptz[])
@@ -178,7 +178,7 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		})
 		return err
 	})
-	for query, with := range map[string]columns{record: events, forget: gone, remind: planned} {
+	for query, with := range map[string]columns{record: events, deleteReminder: gone, upsertReminder: planned} {
 		if len(with) > 0 {
 			p.queue(query, with...)
 		}
@@ -211,11 +211,11 @@ func scanEvent(row pgx.CollectableRow) (e state.Event, err error) {
 }
 
 // Journal implements [state.Store].
-func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]state.Event, error) {
+func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
 	var events []state.Event
 	p := newPipeline()
 	queueRows(p, &events, scanEvent, event+`WHERE kind = $1 AND identity = $2 AND version > $3 ORDER BY version LIMIT $4`,
-		id.Kind, id.Identity, int64(after), most)
+		id.Kind, id.Identity, int64(after), limit)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ const (
 // Feed implements [state.Store]. If the store was opened on a read replica,
 // Feed returns an error that wraps [state.ErrRefused], because only the primary
 // can tell whether an event with a lower position is still to be committed.
-func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) ([]state.Event, error) {
+func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
 	var pending bool
 	p := newPipeline()
 	p.queue(`SELECT coalesce(max(position), 0) > $2 FROM grain_event WHERE kind = $1`, kind, int64(after)).
@@ -255,7 +255,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) (
 	var events []state.Event
 	p = newPipeline()
 	queueRows(p, &events, scanEvent, event+`WHERE kind = $1 AND position > $2 AND position <= $3 ORDER BY position LIMIT $4`,
-		kind, int64(after), highest, most)
+		kind, int64(after), highest, limit)
 	if err := s.sendToPrimary(ctx, p); err != nil {
 		return nil, err
 	}
@@ -273,7 +273,7 @@ func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
 
 // Due implements [state.Store]. It omits reminders whose rows another
 // transaction has locked, since [Store.Settle] could not update them.
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([]state.Appointment, error) {
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
 	// A row whose xmax is zero is not locked. Testing that first keeps most polls read-only.
 	const unlocked = `AND (xmax = 0 OR EXISTS (SELECT FROM grain_reminder l WHERE l.ctid = r.ctid FOR SHARE SKIP LOCKED))`
 	var due []state.Appointment
@@ -284,7 +284,7 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([
 		a.Every = time.Duration(every) * time.Millisecond
 		return a, err
 	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
-		WHERE slot = $1 AND wake <= $2 `+unlocked+` ORDER BY wake LIMIT $3`, slot, until, most)
+		WHERE slot = $1 AND wake <= $2 `+unlocked+` ORDER BY wake LIMIT $3`, slot, until, limit)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err
 	}
@@ -294,12 +294,12 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([
 // Settle implements [state.Store]. It skips rows that another transaction has
 // locked, so that they do not delay other reminders. A skipped reminder is
 // delivered again once its row is unlocked.
-func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
-	if len(those) == 0 {
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
+	if len(reminders) == 0 {
 		return nil
 	}
 	var rows columns
-	for _, a := range those {
+	for _, a := range reminders {
 		rows.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial), a.At.IsZero(), a.At, a.Wake)
 	}
 	p := newPipeline()

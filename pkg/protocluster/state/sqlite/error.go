@@ -33,39 +33,39 @@ func code(err error) int {
 	return 0
 }
 
-// undone classifies the error of a query, or of a transaction that did not commit.
-func (s *Store) undone(err error) error {
+// notApplied classifies the error of a query, or of a transaction that did not commit.
+func (s *Store) notApplied(err error) error {
 	if err == nil {
 		return nil
 	}
 	switch code(err) {
 	case codeError, codeReadOnly, codeCorrupt, codeTooBig, codeConstraint, codeMismatch, codeNoDatabase:
-		return fmt.Errorf("%w: %w", state.ErrRefused, s.explained(err))
+		return fmt.Errorf("%w: %w", state.ErrRefused, s.explain(err))
 	}
-	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explained(err))
+	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explain(err))
 }
 
-// committing classifies the error of a commit. After an I/O error, the outcome is
+// commitError classifies the error of a commit. After an I/O error, the outcome is
 // unknown.
-func (s *Store) committing(err error) error {
+func (s *Store) commitError(err error) error {
 	if code(err) == codeIO || code(err) == 0 {
-		return s.explained(err)
+		return s.explain(err)
 	}
-	return s.undone(err)
+	return s.notApplied(err)
 }
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explained adds the file name and a suggested remedy to an SQLite error.
-func (s *Store) explained(err error) error {
+// explain adds the file name and a suggested remedy to an SQLite error.
+func (s *Store) explain(err error) error {
 	if code(err) == 0 {
 		return err
 	}
-	return fmt.Errorf("sqlite: %s: %w", s.path, advised(err))
+	return fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err))
 }
 
-// advised appends a suggested remedy to err, if one is known.
-func advised(err error) error {
+// withAdvice appends a suggested remedy to err, if one is known.
+func withAdvice(err error) error {
 	advice := map[int]string{
 		codeError:      "the tables may have been altered; compare them with the schema directory of package sqlite",
 		codeReadOnly:   "this process needs write permission for the file and its directory",

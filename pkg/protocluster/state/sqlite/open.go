@@ -25,14 +25,14 @@ var schemas embed.FS
 const (
 	// readers is the number of read connections. There is one write connection.
 	readers = 4
-	// most is the maximum number of changes in a transaction.
-	most = 500
-	// within bounds a transaction, and lockedFor bounds its wait for other processes.
-	// Callers wait two seconds per attempt. Because lockedFor is less than half of that,
+	// maxBatch is the maximum number of changes in a transaction.
+	maxBatch = 500
+	// txTimeout bounds a transaction, and lockTimeout bounds its wait for other processes.
+	// Callers wait two seconds per attempt. Because lockTimeout is less than half of that,
 	// even a caller queued behind another batch learns that the file was locked and
 	// nothing changed.
-	within    = 5 * time.Second
-	lockedFor = 900 * time.Millisecond
+	txTimeout   = 5 * time.Second
+	lockTimeout = 900 * time.Millisecond
 	// gap is how long a busy process pauses between transactions, and poll is how often
 	// other processes try for the lock. SQLite's own busy handler sleeps for increasing
 	// intervals, which would starve them.
@@ -43,12 +43,12 @@ const (
 // An Option configures a [Store].
 type Option func(*options)
 
-type options struct{ byHand bool }
+type options struct{ noMigration bool }
 
 // WithoutMigration prevents [Open] from creating the file and from creating or altering
 // tables. Open only checks that an administrator has applied the files in this package's
 // schema directory.
-func WithoutMigration() Option { return func(o *options) { o.byHand = true } }
+func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open opens the database at path, creating the file and its tables if necessary. Any
 // number of processes on one machine can open the same file, but it must not be on a
@@ -66,29 +66,29 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		return nil, errors.New("sqlite: the path is empty; use a file name such as shop.db")
 	}
 	s := &Store{path: path, writer: new(statements), reader: new(statements)}
-	err := s.open(path, o.byHand)
+	err := s.open(path, o.noMigration)
 	if err == nil {
-		err = s.migrate(ctx, !o.byHand)
+		err = s.migrate(ctx, !o.noMigration)
 	}
 	// When several processes switch a new file to WAL mode at once, SQLite fails
 	// all but one of them immediately, ignoring the busy timeout.
-	for deadline := time.Now().Add(within); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
-		err = s.migrate(ctx, !o.byHand)
+	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
+		err = s.migrate(ctx, !o.noMigration)
 	}
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, advised(err)), s.close())
+		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, withAdvice(err)), s.close())
 	}
 	s.writes = group.Group[*op, op, state.Record]{
-		Run: s.write, Alone: refused, Most: most, Parallel: 1, Within: within, Gap: gap,
+		Run: s.write, Split: refused, MaxBatch: maxBatch, Parallel: 1, Timeout: txTimeout, Gap: gap,
 	}
 	return s, nil
 }
 
 // open sets up the connection pools. Connections are opened on demand.
-func (s *Store) open(path string, byHand bool) (err error) {
+func (s *Store) open(path string, noMigration bool) (err error) {
 	path, err = filepath.Abs(path)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (s *Store) open(path string, byHand bool) (err error) {
 	// synchronous(full) makes commits survive a power failure; on macOS, that also
 	// requires fullfsync.
 	settings := "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)&_pragma=fullfsync(1)&_txlock=immediate"
-	if byHand {
+	if noMigration {
 		settings += "&mode=rw" // don't create the file
 	}
 	if s.writer.db, err = sql.Open("sqlite", file+settings); err != nil {

@@ -17,7 +17,7 @@ func TestOpen_EnablesFullFsync(t *testing.T) {
 	require.True(t, on)
 }
 
-func TestURI_OfEachSystem(t *testing.T) {
+func TestURI_UnixAndWindowsPaths(t *testing.T) {
 	for path, want := range map[string]string{
 		"/srv/shop 1.db":          "file:///srv/shop%201.db",
 		"C:/Users/Ann Lee/50%.db": "file:///C:/Users/Ann%20Lee/50%25.db",

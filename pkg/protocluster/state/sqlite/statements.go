@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	look = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
+	selectState = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
 	// claim reads or creates a row and records the fencing token, so that writes with an
 	// older token are rejected. It returns no row if a newer activation has claimed the
 	// identity.
@@ -29,9 +29,9 @@ const (
 	create = `INSERT INTO grain_state (kind, identity, version, writer, changed, epoch, counter, type, state, taken)
 		SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9, ?10, CASE WHEN ?8 THEN 0 ELSE ?3 END WHERE ?11 = 0`
 
-	happen = `INSERT INTO grain_event (kind, identity, version, type, event, recorded) VALUES (?, ?, ?, ?, ?, ?)`
-	forget = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ?`
-	remind = `INSERT OR REPLACE INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
+	insertEvent    = `INSERT INTO grain_event (kind, identity, version, type, event, recorded) VALUES (?, ?, ?, ?, ?, ?)`
+	deleteReminder = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ?`
+	upsertReminder = `INSERT OR REPLACE INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	settle = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
 	delay  = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`

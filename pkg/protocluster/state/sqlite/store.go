@@ -30,34 +30,34 @@ type op func(ctx context.Context, tx transaction) (state.Record, error)
 // write runs a batch of ops in one transaction.
 func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Record]) error {
 	ready := make(map[string]*sql.Stmt)
-	for _, query := range [...]string{look, claim, change, create, happen, forget, remind, settle, delay} {
+	for _, query := range [...]string{selectState, claim, change, create, insertEvent, deleteReminder, upsertReminder, settle, delay} {
 		ready[query] = s.writer.get(ctx, query) // prepare now; the transaction will hold the only connection
 	}
 	tx, err := s.begin(ctx)
 	if err != nil {
-		return s.undone(err)
+		return s.notApplied(err)
 	}
 	defer tx.Rollback() //nolint:errcheck // a no-op after Commit
-	unwatched := context.WithoutCancel(ctx)
+	uncancelable := context.WithoutCancel(ctx)
 	for _, c := range batch {
 		if ctx.Err() != nil {
-			return s.undone(context.Cause(ctx))
+			return s.notApplied(context.Cause(ctx))
 		}
 		// The lock is held, so no statement can block. A cancelable context would cost
 		// one goroutine per statement.
-		if c.Out, c.Err = c.In(unwatched, transaction{tx, ready}); c.Err != nil && !errors.Is(c.Err, state.ErrStale) {
-			return s.undone(c.Err)
+		if c.Out, c.Err = c.In(uncancelable, transaction{tx, ready}); c.Err != nil && !errors.Is(c.Err, state.ErrStale) {
+			return s.notApplied(c.Err)
 		}
 	}
 	if err := tx.Commit(); err != nil {
-		return s.committing(err)
+		return s.commitError(err)
 	}
 	return nil
 }
 
-// begin starts a write transaction, waiting up to lockedFor for other processes.
+// begin starts a write transaction, waiting up to lockTimeout for other processes.
 func (s *Store) begin(ctx context.Context) (*sql.Tx, error) {
-	for deadline := time.Now().Add(lockedFor); ; {
+	for deadline := time.Now().Add(lockTimeout); ; {
 		tx, err := s.writer.db.BeginTx(ctx, nil)
 		if code(err) != codeBusy || time.Now().After(deadline) || !background.Sleep(ctx, poll) {
 			return tx, err
@@ -70,9 +70,9 @@ func (s *Store) do(ctx context.Context, o op) (state.Record, error) { return s.w
 // Load implements [state.Store].
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
 	if (token == actor.Token{}) {
-		found, err := collect(ctx, s.reader.query, scanEntry, look, id.Kind, id.Identity)
+		found, err := collect(ctx, s.reader.query, scanEntry, selectState, id.Kind, id.Identity)
 		if err != nil || len(found) == 0 {
-			return state.Record{}, s.undone(err)
+			return state.Record{}, s.notApplied(err)
 		}
 		return found[0].Record, nil
 	}
@@ -100,7 +100,7 @@ type entry struct {
 func scanEntry(rows *sql.Rows, e *entry) error {
 	var changed string
 	err := rows.Scan(&e.Version, &e.token.Epoch, &e.token.Counter, &e.writer, &e.State.Type, &e.State.JSON, &e.Taken, &changed)
-	return errors.Join(err, times(changed, &e.Changed))
+	return errors.Join(err, parseTime(changed, &e.Changed))
 }
 
 // Save implements [state.Store].
@@ -113,9 +113,9 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 		if err != nil {
 			return none, err
 		} else if changed > 0 {
-			return none, note(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now)
 		}
-		found, err := collect(ctx, tx.query, scanEntry, look, c.ID.Kind, c.ID.Identity)
+		found, err := collect(ctx, tx.query, scanEntry, selectState, c.ID.Kind, c.ID.Identity)
 		switch {
 		case err != nil:
 			return none, err
@@ -123,7 +123,7 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 			if _, err := tx.exec(ctx, create, row...); err != nil {
 				return none, err
 			}
-			return none, note(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now)
 		case len(found) == 0:
 			return none, fmt.Errorf("%w: nothing is stored, but the change is based on version %d", state.ErrStale, c.From)
 		}
@@ -140,10 +140,10 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	return err
 }
 
-// note writes the events and reminders of a change.
-func note(ctx context.Context, tx transaction, c *state.Change, now string) error {
+// writeAttachments writes the events and reminders of a change.
+func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string) error {
 	for i, v := range c.Events {
-		if _, err := tx.exec(ctx, happen, c.ID.Kind, c.ID.Identity, int64(c.From)+int64(i)+1, v.Type,
+		if _, err := tx.exec(ctx, insertEvent, c.ID.Kind, c.ID.Identity, int64(c.From)+int64(i)+1, v.Type,
 			string(v.JSON), now); err != nil {
 			return err
 		}
@@ -151,9 +151,9 @@ func note(ctx context.Context, tx transaction, c *state.Change, now string) erro
 	for _, a := range c.Appointments {
 		var err error
 		if a.At.IsZero() {
-			_, err = tx.exec(ctx, forget, c.ID.Kind, c.ID.Identity, a.Name)
+			_, err = tx.exec(ctx, deleteReminder, c.ID.Kind, c.ID.Identity, a.Name)
 		} else {
-			_, err = tx.exec(ctx, remind, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At), a.Every.Milliseconds(),
+			_, err = tx.exec(ctx, upsertReminder, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At), a.Every.Milliseconds(),
 				a.Each, text(a.Wake))
 		}
 		if err != nil {
@@ -164,15 +164,15 @@ func note(ctx context.Context, tx transaction, c *state.Change, now string) erro
 }
 
 // Journal implements [state.Store].
-func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]state.Event, error) {
+func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
 	return s.events(ctx, `SELECT kind, identity, version, position, recorded, type, event FROM grain_event
-		WHERE kind = ? AND identity = ? AND version > ? ORDER BY version LIMIT ?`, id.Kind, id.Identity, int64(after), most)
+		WHERE kind = ? AND identity = ? AND version > ? ORDER BY version LIMIT ?`, id.Kind, id.Identity, int64(after), limit)
 }
 
 // Feed implements [state.Store].
-func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) ([]state.Event, error) {
+func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
 	return s.events(ctx, `SELECT kind, identity, version, position, recorded, type, event FROM grain_event
-		WHERE kind = ? AND position > ? ORDER BY position LIMIT ?`, kind, int64(after), most)
+		WHERE kind = ? AND position > ? ORDER BY position LIMIT ?`, kind, int64(after), limit)
 }
 
 func (s *Store) events(ctx context.Context, query string, args ...any) ([]state.Event, error) {
@@ -181,9 +181,9 @@ func (s *Store) events(ctx context.Context, query string, args ...any) ([]state.
 		if err := rows.Scan(&e.ID.Kind, &e.ID.Identity, &e.Version, &e.Position, &at, &e.Type, &e.JSON); err != nil {
 			return err
 		}
-		return times(at, &e.At)
+		return parseTime(at, &e.At)
 	}, query, args...)
-	return found, s.undone(err)
+	return found, s.notApplied(err)
 }
 
 // collect runs a query and returns its rows, converted by scan.
@@ -206,7 +206,7 @@ func collect[T any](ctx context.Context, query func(context.Context, string, ...
 }
 
 // Due implements [state.Store].
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([]state.Appointment, error) {
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
 	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, a *state.Appointment) error {
 		var due, wake string
 		var every int64
@@ -214,15 +214,15 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([
 			return err
 		}
 		a.Every = time.Duration(every) * time.Millisecond
-		return errors.Join(times(due, &a.At), times(wake, &a.Wake))
-	}, due, slot, text(until), most)
-	return found, s.undone(err)
+		return errors.Join(parseTime(due, &a.At), parseTime(wake, &a.Wake))
+	}, due, slot, text(until), limit)
+	return found, s.notApplied(err)
 }
 
 // Settle implements [state.Store].
-func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
 	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
-		for _, a := range those {
+		for _, a := range reminders {
 			if a.At.IsZero() {
 				_, err = tx.exec(ctx, settle, a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial))
 			} else {
@@ -242,9 +242,9 @@ const layout = "2006-01-02 15:04:05.000"
 
 func text(t time.Time) string { return t.UTC().Format(layout) }
 
-// times parses a time written by text, or by hand with an SQL function such as
+// parseTime parses a time written by text, or by hand with an SQL function such as
 // datetime('now').
-func times(s string, t *time.Time) (err error) {
+func parseTime(s string, t *time.Time) (err error) {
 	// DateTime also accepts fractional seconds
 	for _, layout := range [...]string{time.DateTime, "2006-01-02 15:04", time.DateOnly} {
 		if *t, err = time.Parse(layout, s); err == nil {

@@ -99,7 +99,7 @@ func TestStore_ChangedTable(t *testing.T) {
 }
 
 // The store accepts times that an administrator wrote with SQLite's date functions.
-func TestStore_TimesByHand(t *testing.T) {
+func TestStore_ParsesManuallyWrittenTimes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	s := open(t, path)
 	c, at := change(0, `1`), time.Now().Add(time.Hour)

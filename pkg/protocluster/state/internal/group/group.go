@@ -23,15 +23,15 @@ type Group[K comparable, In, Out any] struct {
 	// Run executes a batch and sets the result of each call. The keys in a batch are
 	// distinct. If Run returns an error, every call fails with it.
 	Run func(ctx context.Context, batch []*Call[K, In, Out]) error
-	// Alone reports whether a batch's error could have been caused by a single call. If
+	// Split reports whether a batch's error could have been caused by a single call. If
 	// so, the calls are retried one at a time. If Alone is nil, they never are.
-	Alone func(error) bool
-	// Most is the maximum number of calls in a batch.
-	Most int
+	Split func(error) bool
+	// MaxBatch is the maximum number of calls in a batch.
+	MaxBatch int
 	// Parallel is the maximum number of batches in flight.
 	Parallel int
-	// Within is the timeout for one batch.
-	Within time.Duration
+	// Timeout is the timeout for one batch.
+	Timeout time.Duration
 	// Gap is the pause between back-to-back batches. It gives other processes a chance to
 	// acquire the resource that the batches use.
 	Gap time.Duration
@@ -107,7 +107,7 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 			background.Sleep(ctx, g.Gap)
 		}
 		again = true
-		if err := g.run(ctx, batch); err != nil && len(batch) > 1 && g.Alone != nil && g.Alone(err) {
+		if err := g.run(ctx, batch); err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
 			for i := range batch {
 				_ = g.run(ctx, batch[i:i+1]) // run stores the error in the call
 			}
@@ -124,9 +124,9 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var batch, rest []*Call[K, In, Out]
-	seen := make(map[K]bool, min(len(g.waiting), g.Most))
+	seen := make(map[K]bool, min(len(g.waiting), g.MaxBatch))
 	for i, c := range g.waiting {
-		if len(batch) == g.Most {
+		if len(batch) == g.MaxBatch {
 			rest = append(rest, g.waiting[i:]...)
 			break
 		}
@@ -145,7 +145,7 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 }
 
 func (g *Group[K, In, Out]) run(ctx context.Context, batch []*Call[K, In, Out]) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, g.Within, errSlow)
+	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, errSlow)
 	defer cancel()
 	for _, c := range batch {
 		c.Err = nil

@@ -28,8 +28,8 @@ type slow struct {
 
 func newSlow() *slow {
 	s := &slow{}
-	s.Most, s.Parallel, s.Within = 3, 1, time.Minute
-	s.Alone = func(err error) bool { return errors.Is(err, errBad) }
+	s.MaxBatch, s.Parallel, s.Timeout = 3, 1, time.Minute
+	s.Split = func(err error) bool { return errors.Is(err, errBad) }
 	s.Run = func(ctx context.Context, batch []*group.Call[int, int, int]) error {
 		select {
 		case <-time.After(time.Second):
@@ -72,7 +72,7 @@ func (s *slow) call(ctx context.Context, keys, ins []int) []error {
 	return errs
 }
 
-func TestGroup_CallsThatComeMeanwhileGoTogether(t *testing.T) {
+func TestGroup_BatchesConcurrentCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
@@ -85,7 +85,7 @@ func TestGroup_CallsThatComeMeanwhileGoTogether(t *testing.T) {
 	})
 }
 
-func TestGroup_ABadCallFailsAlone(t *testing.T) {
+func TestGroup_IsolatesFailingCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
@@ -100,7 +100,7 @@ func TestGroup_ABadCallFailsAlone(t *testing.T) {
 	})
 }
 
-func TestGroup_WhoWaitsNoLonger(t *testing.T) {
+func TestGroup_CallerTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
@@ -116,11 +116,11 @@ func TestGroup_WhoWaitsNoLonger(t *testing.T) {
 	})
 }
 
-func TestGroup_ABatchIsBounded(t *testing.T) {
+func TestGroup_BatchTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
-		s.Within = time.Millisecond
+		s.Timeout = time.Millisecond
 		_, err := s.Do(t.Context(), 1, 1)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	})
