@@ -31,7 +31,8 @@ func Missing(steps []string, version int, create bool) ([]string, error) {
 			version, len(steps))
 	case version < len(steps) && !create:
 		return nil, fmt.Errorf("the database has schema version %d, but this program needs version %d; apply %v from "+
-			"the store package's schema directory, or open the store without WithoutMigration", version, len(steps), names(version, len(steps)))
+			"the store package's schema directory, or open the store without WithoutMigration",
+			version, len(steps), names(version, len(steps)))
 	}
 	return slices.Clone(steps[max(version, 0):]), nil
 }

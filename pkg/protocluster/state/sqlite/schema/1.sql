@@ -49,7 +49,7 @@ CREATE TABLE grain_reminder (
 	slot     INTEGER NOT NULL, -- the scheduler shard that delivers it
 	due      TEXT    NOT NULL,
 	every_ms INTEGER NOT NULL, -- repeat interval; 0 for a one-time reminder
-	each     INTEGER NOT NULL, -- 1: as often as it was missed, repeat interval; 0 for a one-time reminder for all
+	each     INTEGER NOT NULL, -- 1 to deliver every missed occurrence, 0 to deliver just one
 	wake     TEXT    NOT NULL, -- time of the next delivery attempt
 	PRIMARY KEY (kind, identity, name)
 ) STRICT;
