@@ -91,8 +91,9 @@ tidy-check: ## Check that this module and the modules that import it are tidy
 	for dir in . benchmarks slides tools/browser; do $(GO) mod tidy -C $$dir -diff || exit 1; done
 
 .PHONY: generate generate-check
-generate: $(BIN)/protogen ## Generate Go code from the .proto files
+generate: $(BIN)/protogen ## Generate Go code from the .proto files, and the options reference
 	tools/scripts/generate.sh $(ABS_BIN)/protogen
+	$(GO) test ./tools/docs -run=TestOptionsPage_IsCurrent -update
 generate-check: $(BIN)/protogen ## Check that the generated code is up to date
 	$(GO) test -C tools/protogen ./...
 	tools/scripts/generate.sh $(ABS_BIN)/protogen -check

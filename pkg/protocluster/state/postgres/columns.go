@@ -2,10 +2,10 @@ package postgres
 
 import "time"
 
-// columns holds rows in the form that unnest expects: one array per column.
+// columns are rows as unnest takes them: an array for each column.
 type columns []any
 
-// add appends a row. Each column must have the same type in every row.
+// add adds a row. The same column always has the same type.
 func (c *columns) add(values ...any) {
 	if *c == nil {
 		*c = make(columns, len(values))

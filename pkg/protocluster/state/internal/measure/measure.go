@@ -1,4 +1,4 @@
-// Package measure provides helpers for the store benchmarks.
+// Package measure has what the benchmarks of the stores share.
 package measure
 
 import (
@@ -18,8 +18,8 @@ import (
 
 type account struct{ Cents int64 }
 
-// Changes returns the time taken by b.N requests that each change an actor's state. Every
-// caller has its own virtual actor and sends one request at a time.
+// Changes returns how long b.N changes of states take that are made by messages, one at a
+// time by each caller, to as many virtual actors.
 func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 	b.Helper()
 	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -40,12 +40,11 @@ func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 		_, err := cluster.Request[int64](context.WithoutCancel(b.Context()), node, kind.ID(fmt.Sprint(caller)), int64(1))
 		return err
 	}
-	concurrently(b, callers, callers, change) // activate the actors before timing
+	concurrently(b, callers, callers, change) // they are active before the clock starts
 	return Concurrently(b, callers, change)
 }
 
-// Concurrently returns the time taken by b.N calls of f, divided among the given number
-// of goroutines.
+// Concurrently returns how long b.N calls of f take, made by that many callers.
 func Concurrently(b *testing.B, callers int, f func(caller, i int) error) time.Duration {
 	b.Helper()
 	return concurrently(b, callers, b.N, f)
@@ -69,11 +68,10 @@ func concurrently(b *testing.B, callers, calls int, f func(caller, i int) error)
 	return time.Since(begin)
 }
 
-// Report reports the library's throughput, both absolute and relative to the plain
-// driver.
+// Report says how the library fares beside the plain driver.
 func Report(b *testing.B, kept, plain time.Duration) {
 	b.Helper()
 	b.ReportMetric(float64(plain)/float64(kept), "x-plain")
 	b.ReportMetric(float64(b.N)/kept.Seconds(), "changes/s")
-	b.ReportMetric(0, "ns/op") // suppress it, since it would cover both measurements
+	b.ReportMetric(0, "ns/op") // of both together, which says nothing
 }
