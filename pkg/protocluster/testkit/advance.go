@@ -5,10 +5,9 @@ import (
 	"time"
 )
 
-// Advance lets d pass in the bubble and returns when everything that then
-// happens has happened, that is when every other goroutine waits. It panics
-// outside of a bubble.
+// Advance moves the bubble's clock forward by d, then waits until every other goroutine
+// is blocked. It panics outside a synctest bubble.
 func Advance(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // this is the one place
+	time.Sleep(d) //nolint:forbidigo // the only sleep allowed in the library
 	synctest.Wait()
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// However hosts fail, what is read is a prefix of what was written, and nobody
-// waits for ever once all is well again.
+// Under any sequence of faults, the bytes read are a prefix of the bytes written, and
+// nothing stays blocked once the faults end.
 func TestAnyFaultsKeepStreamsWhole(t *testing.T) {
 	seeds := uint64(10)
 	if testing.Short() {
@@ -73,7 +73,7 @@ func strike(n *testkit.Network, dice *rand.Rand, a, b string) {
 	faults[dice.IntN(len(faults))]()
 }
 
-// accept checks what comes to host, by whichever process it has.
+// accept verifies the data sent to host, listening again whenever the host restarts.
 func accept(ctx context.Context, t testing.TB, n *testkit.Network, host string) {
 	t.Helper()
 	var w sync.WaitGroup
@@ -102,7 +102,7 @@ func accept(ctx context.Context, t testing.TB, n *testkit.Network, host string) 
 	}
 }
 
-// dialAll writes to any host that it reaches.
+// dialAll repeatedly writes to every host that it can reach.
 func dialAll(ctx context.Context, n *testkit.Network, host string, hosts []string) {
 	text := make([]byte, 10_000)
 	for i := range text {

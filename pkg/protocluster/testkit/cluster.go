@@ -19,13 +19,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// settleTime bounds how long, in virtual time, a cluster may take to agree.
+// settleTime is how long, in virtual time, a cluster may take to converge.
 const settleTime = time.Minute
 
-// Cluster is a cluster of nodes in one bubble, over a Network and an InMemAgent
-// that the test can break. Nodes are numbered from 0 in the order in which they
-// started; a number stays with its node after its end. Its methods are for the
-// test's goroutine.
+// A Cluster is a group of nodes in one synctest bubble. The nodes communicate over a
+// [Network] and an in-memory membership agent, both of which the test can disrupt. Nodes
+// are numbered from 0 in the order they were created, and numbers are not reused. Call
+// the methods only from the test's goroutine.
 type Cluster struct {
 	Network *Network
 	Agent   *test.InMemAgent
@@ -34,10 +34,10 @@ type Cluster struct {
 	config clusterConfig
 	nodes  []*Node
 	ending sync.WaitGroup
-	over   atomic.Bool // nothing may be logged any more
+	over   atomic.Bool // the test has ended, so logging would panic
 }
 
-// Node is one node of a Cluster.
+// A Node is one node of a [Cluster].
 type Node struct {
 	*cluster.Cluster
 
@@ -46,7 +46,7 @@ type Node struct {
 	gone bool
 }
 
-// ClusterOption sets one property of a Cluster.
+// A ClusterOption configures a [Cluster].
 type ClusterOption func(*clusterConfig)
 
 type clusterConfig struct {
@@ -55,33 +55,34 @@ type clusterConfig struct {
 	lookup cluster.IdentityLookup
 	adapt  []func(node int, c *cluster.Config) *cluster.Config
 	logger *slog.Logger
-	shared bool // messages on one node, by those who send and get them
+	shared bool // don't copy messages between actors on one node
 }
 
-// WithKinds has every member host those kinds.
+// WithKinds registers kinds on every member.
 func WithKinds(kinds ...cluster.Kind) ClusterOption {
 	return func(c *clusterConfig) { c.kinds = append(c.kinds, kinds...) }
 }
 
-// WithTTL sets how soon a member that fell silent is dropped; 0 means 3 s.
+// WithTTL sets how long a member may be silent before it is removed. Zero means the
+// default, 3 seconds.
 func WithTTL(d time.Duration) ClusterOption { return func(c *clusterConfig) { c.ttl = d } }
 
-// WithLookup sets where identities live; disthash by default.
+// WithLookup sets the identity lookup. The default is disthash.
 func WithLookup(l cluster.IdentityLookup) ClusterOption {
 	return func(c *clusterConfig) { c.lookup = l }
 }
 
-// WithConfig has f adapt the configuration of each node before it starts.
+// WithConfig calls f to adjust each node's configuration before the node starts.
 func WithConfig(f func(node int, c *cluster.Config) *cluster.Config) ClusterOption {
 	return func(c *clusterConfig) { c.adapt = append(c.adapt, f) }
 }
 
-// WithClusterLogger sets where the nodes log; nowhere by default.
+// WithClusterLogger sets the nodes' logger. By default, logs are discarded.
 func WithClusterLogger(l *slog.Logger) ClusterOption { return func(c *clusterConfig) { c.logger = l } }
 
-// Run calls f in a bubble of testing/synctest with a cluster of n members that
-// see each other, and closes whatever runs of it in the end. A goroutine that is
-// left over fails the test.
+// Run starts a cluster of n members in a [testing/synctest] bubble, waits for the members
+// to see each other, and calls f. It closes the cluster when f returns. A leaked
+// goroutine fails the test.
 func Run(t *testing.T, n int, f func(t *testing.T, c *Cluster), opts ...ClusterOption) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -91,8 +92,8 @@ func Run(t *testing.T, n int, f func(t *testing.T, c *Cluster), opts ...ClusterO
 	})
 }
 
-// NewCluster is Run for tests that have a bubble: it returns once the n members
-// see each other. End it with Close.
+// NewCluster is like [Run], for a test that is already in a bubble. It returns once the n
+// members see each other. The caller must call [Cluster.Close].
 func NewCluster(t testing.TB, n int, opts ...ClusterOption) *Cluster {
 	t.Helper()
 	c := &Cluster{Network: NewNetwork(), Agent: test.NewInMemAgent(), t: t}
@@ -102,7 +103,7 @@ func NewCluster(t testing.TB, n int, opts ...ClusterOption) *Cluster {
 	}
 	up := false
 	defer func() {
-		if !up { // the test ends here, and its bubble must be empty then
+		if !up { // the test is failing, and must not leave goroutines in the bubble
 			c.Close()
 		}
 	}()
@@ -114,21 +115,21 @@ func NewCluster(t testing.TB, n int, opts ...ClusterOption) *Cluster {
 	return c
 }
 
-// Node returns the node of that number.
+// Node returns node number i.
 func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 
-// Nodes returns the nodes that have not ended.
+// Nodes returns the nodes that have not stopped.
 func (c *Cluster) Nodes() []*Node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *Node) bool { return n.gone || errors.Is(n.Ready(), cluster.ErrClosed) })
 }
 
-// Add starts one more member and returns it once it is up in its own view.
+// Add starts another member, and returns it once its own view shows it as up.
 func (c *Cluster) Add(opts ...cluster.Option) *Node {
 	c.t.Helper()
 	return c.start((*cluster.Cluster).Join, opts)
 }
 
-// AddClient is Add for a client.
+// AddClient is like [Cluster.Add], but starts a client.
 func (c *Cluster) AddClient(opts ...cluster.Option) *Node {
 	c.t.Helper()
 	return c.start((*cluster.Cluster).Connect, opts)
@@ -140,21 +141,20 @@ func (c *Cluster) start(begin func(*cluster.Cluster, context.Context) error, opt
 	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
 	defer cancel()
 	if err := begin(n.Cluster, ctx); err != nil {
-		c.t.Fatalf("start of node %d: %v", len(c.nodes)-1, err)
+		c.t.Fatalf("starting node %d: %v", len(c.nodes)-1, err)
 	}
 	return n
 }
 
-// New returns a node with the next number and a host of its own that has not
-// been started.
+// New creates the next node, on its own host, without starting it.
 func (c *Cluster) New(opts ...cluster.Option) *Node {
 	n := c.node(len(c.nodes), opts)
 	c.nodes = append(c.nodes, n)
 	return n
 }
 
-// Restart starts a node that was killed or crashed anew, at its old address. It
-// takes the number over.
+// Restart replaces node i, which was killed or crashed, with a new member that has the
+// same address and number.
 func (c *Cluster) Restart(i int, opts ...cluster.Option) *Node {
 	c.t.Helper()
 	c.Network.Restart(c.nodes[i].host)
@@ -162,7 +162,7 @@ func (c *Cluster) Restart(i int, opts ...cluster.Option) *Node {
 	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
 	defer cancel()
 	if err := c.nodes[i].Join(ctx); err != nil {
-		c.t.Fatalf("restart of node %d: %v", i, err)
+		c.t.Fatalf("restarting node %d: %v", i, err)
 	}
 	return c.nodes[i]
 }
@@ -188,27 +188,29 @@ func (c *Cluster) log(text string) {
 	}
 }
 
-// Leave has a node leave, for a minute at most.
+// Leave makes node i leave gracefully. It fails the test if that takes more than a
+// minute.
 func (c *Cluster) Leave(i int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
 	defer cancel()
 	if err := c.nodes[i].Leave(ctx); err != nil {
-		c.t.Errorf("leave of node %d: %v", i, err)
+		c.t.Errorf("node %d failed to leave: %v", i, err)
 	}
 	c.nodes[i].gone = true
 }
 
-// Kill ends a node's process, as SIGKILL does: connections break at once, and the
-// provider learns nothing until the member's time to live is over.
+// Kill simulates SIGKILL of node i. Its connections are reset immediately, but the
+// provider removes the member only when its TTL expires.
 //
-// Unlike after SIGKILL, the node's actors still get *actor.Stopping, and what they save
-// then reaches a store of the test's own. Where that matters, have them save nothing once
-// their Context.System is one that the test has marked as dead, before it calls Kill.
+// Unlike after a real SIGKILL, the node's actors still receive [*actor.Stopping] and can
+// write to a store that the test provides. If that matters, mark the node's actor system
+// as dead before calling Kill, and make the actors check [actor.Context.System] before
+// they save.
 func (c *Cluster) Kill(i int) { c.end(i, c.Network.Kill) }
 
-// Crash takes a node's machine away: connections stall instead of breaking. Its actors
-// still get *actor.Stopping, as after Kill.
+// Crash simulates a power failure of node i's machine, so that its connections stall
+// rather than reset. As with [Cluster.Kill], its actors still receive [*actor.Stopping].
 func (c *Cluster) Crash(i int) { c.end(i, c.Network.Crash) }
 
 func (c *Cluster) end(i int, fault func(host string)) {
@@ -217,36 +219,36 @@ func (c *Cluster) end(i int, fault func(host string)) {
 	c.Agent.Cut(n.id)
 	c.Agent.Store().Crash(n.id)
 	n.gone = true
-	c.ending.Go(func() { _ = n.Close() }) // what is left of it reaches nothing, so it cannot end well
+	c.ending.Go(func() { _ = n.Close() }) // fails, because the node is disconnected
 }
 
-// Pause keeps a node from the network and from the provider, without breaking
-// connections, until Resume. Its goroutines and timers go on.
+// Pause disconnects node i from the network and the provider until [Cluster.Resume],
+// without closing its connections. Its goroutines and timers keep running.
 func (c *Cluster) Pause(i int) {
 	c.Network.Pause(c.nodes[i].host)
 	c.Agent.Cut(c.nodes[i].id)
 }
 
-// Resume undoes Pause.
+// Resume undoes [Cluster.Pause].
 func (c *Cluster) Resume(i int) {
 	c.Network.Resume(c.nodes[i].host)
 	c.Agent.Restore(c.nodes[i].id)
 }
 
-// Partition cuts two nodes off from each other; the provider goes on to see both.
+// Partition blocks all traffic between nodes i and j. Both can still reach the provider.
 func (c *Cluster) Partition(i, j int) { c.Network.Partition(c.nodes[i].host, c.nodes[j].host) }
 
-// Heal undoes Partition.
+// Heal undoes [Cluster.Partition].
 func (c *Cluster) Heal(i, j int) { c.Network.Heal(c.nodes[i].host, c.nodes[j].host) }
 
-// AwaitMembers waits until every node that runs sees exactly n members, all up.
+// AwaitMembers waits until every running node sees exactly n members, all of them up.
 func (c *Cluster) AwaitMembers(n int) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
 	defer cancel()
 	idle := func(node *Node) bool { return errors.Is(node.Ready(), cluster.ErrNotJoined) }
 	if slices.ContainsFunc(c.Nodes(), idle) {
-		synctest.Wait() // another goroutine may be about to start it
+		synctest.Wait() // another goroutine may be about to start the node
 	}
 	var begun, rest []*Node
 	for _, node := range c.Nodes() {
@@ -258,7 +260,7 @@ func (c *Cluster) AwaitMembers(n int) {
 	}
 	for i, node := range slices.Concat(begun, rest) {
 		if i > 0 && idle(node) {
-			continue // others see n members without it
+			continue // the other nodes already see n members without this one
 		}
 		if !sees(ctx, node, n) {
 			c.t.Fatalf("node %d sees %v, want %d members that are up", slices.Index(c.nodes, node), node.View().Members, n)
@@ -276,8 +278,8 @@ func sees(ctx context.Context, node *Node, n int) bool {
 	return false
 }
 
-// NodeOf returns the node that hosts id, which it activates, by what the node
-// asked says.
+// NodeOf returns the number of the node that hosts id, according to the given node. It
+// activates id if necessary.
 func (c *Cluster) NodeOf(asked *Node, id cluster.Identity) int {
 	c.t.Helper()
 	pid, err := asked.Locate(c.t.Context(), id)
@@ -287,12 +289,12 @@ func (c *Cluster) NodeOf(asked *Node, id cluster.Identity) int {
 	return slices.IndexFunc(c.nodes, func(n *Node) bool { return NodeAddress(slices.Index(c.nodes, n)) == pid.Address })
 }
 
-// Close ends all nodes at once and waits until they have ended.
+// Close stops all nodes concurrently and waits for them to finish.
 func (c *Cluster) Close() {
 	for _, n := range c.nodes {
 		if !n.gone {
 			n.gone = true
-			c.ending.Go(func() { _ = n.Close() }) // the test may have broken what it needs
+			c.ending.Go(func() { _ = n.Close() }) // may fail because of injected faults
 		}
 	}
 	c.ending.Wait()
@@ -301,6 +303,5 @@ func (c *Cluster) Close() {
 
 const nodePort = 8090
 
-// NodeAddress is where the node of that number listens: "10.0.0.1:8090" is the
-// first.
+// NodeAddress returns the address of node i. Node 0 listens on "10.0.0.1:8090".
 func NodeAddress(i int) string { return fmt.Sprintf("10.0.0.%d:%d", i+1, nodePort) }

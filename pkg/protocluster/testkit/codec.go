@@ -16,33 +16,34 @@ import (
 
 const library = "github.com/protocluster/workshop/pkg/protocluster/"
 
-// WithSharedMessages hands what a virtual actor and who asks it send each other on one
-// node over as it is, as a program does.
+// WithSharedMessages passes messages between a virtual actor and a caller on the same
+// node by reference, as in production.
 //
-// Otherwise both get a copy, made as if it had crossed to another node, so that a test
-// of one member finds what would go wrong between two: that one changes what the other
-// still has, or that something of a message gets lost. What cannot cross at all is
-// handed over as it is, and the test's log says why.
+// By default, each message is serialized and deserialized as if it had been sent to
+// another node. A single-member test therefore catches problems that would otherwise
+// appear only between members, such as a dependence on shared memory or a field that is
+// lost in transit. A message that cannot be serialized is passed by reference, and the
+// reason is written to the test log.
 func WithSharedMessages() ClusterOption { return func(c *clusterConfig) { c.shared = true } }
 
-// copier copies the messages of one node's virtual actors.
+// A copier copies the messages of one node's virtual actors.
 type copier struct {
 	types *remote.Types
-	limit int // bytes in one message
+	limit int // maximum message size in bytes
 	log   func(text string)
 
 	mu   sync.Mutex
 	told map[reflect.Type]bool
 }
 
-// copying returns c, whose kinds get copies and reply with copies.
+// copying returns a copy of c whose kinds copy their incoming messages and replies.
 func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 	if c.Remote == nil {
-		return c // Join says so
+		return c // Join reports the invalid configuration
 	}
 	types, err := remote.NewTypes(c.Remote.Types...)
 	if err != nil {
-		return c // likewise
+		return c // Join reports the invalid types
 	}
 	wire.TellLosses(types, log)
 	copier := &copier{types: types, limit: c.Remote.MaxMessageBytes, log: log, told: map[reflect.Type]bool{}}
@@ -61,7 +62,7 @@ func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 
 func (c *copier) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
-		if s := ctx.Sender(); s == nil || s.Address == ctx.Self().Address { // others send copies
+		if s := ctx.Sender(); s == nil || s.Address == ctx.Self().Address { // remote messages are already copies
 			ctx = ctx.WithMessage(c.copy(ctx.Message(), s != nil))
 		}
 		next(ctx)
@@ -77,8 +78,9 @@ func (c *copier) send(next actor.SendFunc) actor.SendFunc {
 	}
 }
 
-// copy is message as it would be on another node. That an actor tells something to
-// itself, which need not cross, cannot be told from others that tell it.
+// copy returns message as another node would receive it. A one-way message of an
+// unexported type may be one that the actor sent to itself, so failing to copy it is not
+// logged.
 func (c *copier) copy(message any, asked bool) any {
 	t := reflect.TypeOf(message)
 	if t == nil || ours(t) {
@@ -86,7 +88,7 @@ func (c *copier) copy(message any, asked bool) any {
 	}
 	name, payload, err := c.types.Encode(message)
 	if err == nil && len(payload) > c.limit {
-		err = fmt.Errorf("%d bytes are more than MaxMessageBytes, %d", len(payload), c.limit)
+		err = fmt.Errorf("size of %d bytes exceeds MaxMessageBytes (%d)", len(payload), c.limit)
 	}
 	var copied any
 	if err == nil {
@@ -103,12 +105,12 @@ func (c *copier) copy(message any, asked bool) any {
 	c.told[t] = true
 	c.mu.Unlock()
 	if first && (asked || t.PkgPath() == "" || exported(t)) {
-		c.log(fmt.Sprintf("testkit: a %v was handed over as it is, for it cannot cross to another node: %v", t, err))
+		c.log(fmt.Sprintf("testkit: a %v was passed by reference, because it cannot be sent to another node: %v", t, err))
 	}
 	return message
 }
 
-// ours reports whether t is of the library, or a pointer to such a type.
+// ours reports whether t, or the type it points to, is defined by the library.
 func ours(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -116,7 +118,7 @@ func ours(t reflect.Type) bool {
 	return strings.HasPrefix(t.PkgPath(), library) && !strings.Contains(t.PkgPath(), "/gen/") && !strings.HasSuffix(t.PkgPath(), "_test")
 }
 
-// exported reports whether other packages may send a t.
+// exported reports whether t, or the type it points to, has an exported name.
 func exported(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -124,7 +126,7 @@ func exported(t reflect.Type) bool {
 	return t.Name() != "" && strings.ToUpper(t.Name()[:1]) == t.Name()[:1]
 }
 
-// lost says which type of err's tree errors.AsType does not find in copied.
+// lost returns an error if a type in err's tree can no longer be found in copied.
 func lost(err error, copied any) error {
 	there, _ := copied.(error)
 	var missing error
@@ -134,16 +136,16 @@ func lost(err error, copied any) error {
 			return
 		}
 		if !errors.As(there, reflect.New(t).Interface()) && !errors.Is(there, e) {
-			missing = fmt.Errorf("errors.AsType would not find the %v in it; add that to remote.WithTypes", t)
+			missing = fmt.Errorf("errors.AsType would not find the wrapped %v; add the type to remote.WithTypes", t)
 		}
 	})
 	return missing
 }
 
-// each calls f with each error of err's tree.
+// each calls f for every error in err's tree.
 func each(err error, f func(error)) {
 	f(err)
-	switch e := err.(type) { //nolint:errorlint // the tree itself
+	switch e := err.(type) { //nolint:errorlint // walks the tree
 	case interface{ Unwrap() error }:
 		if cause := e.Unwrap(); cause != nil {
 			each(cause, f)

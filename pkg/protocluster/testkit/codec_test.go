@@ -45,7 +45,7 @@ func types(_ int, c *cluster.Config) *cluster.Config {
 	return &d
 }
 
-// Who asks, and the actor that replies, have a message of their own each.
+// The caller and the actor never share a message.
 func TestCluster_CopiesMessages(t *testing.T) {
 	for _, row := range []struct {
 		name       string
@@ -70,7 +70,7 @@ func TestCluster_CopiesMessages(t *testing.T) {
 	}
 }
 
-// listener is a test whose log is read.
+// listener is a testing.TB that records its log.
 type listener struct {
 	testing.TB
 
@@ -79,7 +79,8 @@ type listener struct {
 
 func (l *listener) Log(args ...any) { l.said = append(l.said, fmt.Sprint(args...)) }
 
-// What cannot cross to another node works on one, and the log says what would not.
+// A message that cannot be serialized is still delivered locally, and the log explains
+// the problem.
 func TestCluster_TellsWhatCannotCross(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, _ *testkit.Cluster) {
 		log := &listener{TB: t}
@@ -93,17 +94,17 @@ func TestCluster_TellsWhatCannotCross(t *testing.T) {
 			assert.Same(t, m, got)
 		}
 		require.Len(t, log.said, 1)
-		assert.Contains(t, log.said[0], "*testkit_test.Private was handed over as it is")
+		assert.Contains(t, log.said[0], "*testkit_test.Private was passed by reference")
 		assert.Contains(t, log.said[0], "remote.WithTypes(&testkit_test.Private{})")
 
 		_, err := node.Request(t.Context(), baskets.ID("a"), "empty")
 		gone, ok := errors.AsType[*empty](err)
 		assert.True(t, ok && gone.Shop == "ours", "got %v", err)
-		require.Len(t, log.said, 1, "that error can cross")
+		require.Len(t, log.said, 1, "a registered error type must not be logged")
 		_, err = node.Request(t.Context(), baskets.ID("a"), "late")
 		_, ok = errors.AsType[*late](err)
 		assert.True(t, ok, "got %v", err)
 		require.Len(t, log.said, 2)
-		assert.Contains(t, log.said[1], "errors.AsType would not find the *testkit_test.late in it")
+		assert.Contains(t, log.said[1], "errors.AsType would not find the wrapped *testkit_test.late")
 	})
 }

@@ -11,37 +11,37 @@ import (
 	"time"
 )
 
-// state is how far an end of a connection has come.
+// state is the state of one end of a connection.
 type state uint8
 
 const (
-	unborn  state = iota // the end that is dialled, before the dial arrived
-	opening              // the handshake is under way
+	unborn  state = iota // the accepting end, before the SYN arrives
+	opening              // the handshake is in progress
 	open
-	closed // by its owner, or with its process or machine
-	broken // by the other side or by the network
+	closed // closed locally, or its process or machine is gone
+	broken // reset by the peer or the network
 )
 
-// conn is one end of a connection, a net.Conn. The network's lock guards it,
-// and whatever waits does so on changed, so that a bubble's time may pass.
+// A conn is one end of a connection. It is guarded by the network's mutex. All waits use
+// the changed condition variable, so that a bubble's clock can advance.
 type conn struct {
-	host          *Host // nil while unborn
+	host          *Host // nil until the SYN arrives
 	machine       *machine
-	listener      *listener // of the end that is dialled
+	listener      *listener // set at the accepting end
 	peer          *conn
 	local, remote addr
 	in, out       *flow
 
-	mu      *sync.Mutex // the network's
-	changed *sync.Cond  // on mu
+	mu      *sync.Mutex // the network's mutex
+	changed *sync.Cond  // uses mu
 	state   state
-	cause   error // of broken
-	writing bool  // a Write is half done
+	cause   error // why the state is broken
+	writing bool  // a Write is in progress
 	readBy  deadline
 	writeBy deadline
 }
 
-// connect makes both ends of a connection that host is about to ask for.
+// connect creates both ends of a connection that h is about to dial.
 func connect(h *Host, to *machine, port int) *conn {
 	n, m := h.network, h.machine
 	there, back := n.link(Route{m.name, to.name}), n.link(Route{to.name, m.name})
@@ -52,7 +52,8 @@ func connect(h *Host, to *machine, port int) *conn {
 	c.local, c.remote = addr{m.name, m.pick()}, addr{to.name, port}
 	s.local, s.remote = c.remote, c.local
 	c.out = &flow{link: there, from: c, to: s, key: there.key(there.dials)}
-	s.out = &flow{link: back, from: s, to: c, key: back.key(-there.dials)} // negative: not one dialled from there
+	// negative, to differ from connections dialed in that direction
+	s.out = &flow{link: back, from: s, to: c, key: back.key(-there.dials)}
 	c.in, s.in = s.out, c.out
 	there.flows = append(there.flows, c.out)
 	back.flows = append(back.flows, s.out)
@@ -60,7 +61,7 @@ func connect(h *Host, to *machine, port int) *conn {
 	return c
 }
 
-// greet answers a dial that arrived.
+// greet responds to a SYN. l is nil if nothing listens on the port.
 func (c *conn) greet(l *listener) {
 	if l == nil {
 		c.out.send(segment{kind: rst})
@@ -71,7 +72,7 @@ func (c *conn) greet(l *listener) {
 	c.out.send(segment{kind: synack})
 }
 
-// granted completes the handshake at the end that dialled.
+// granted completes the handshake at the dialing end.
 func (c *conn) granted() {
 	if c.state != opening {
 		c.out.send(segment{kind: rst})
@@ -81,7 +82,7 @@ func (c *conn) granted() {
 	c.out.send(segment{kind: ack})
 }
 
-// offered completes the handshake at the end that was dialled.
+// offered completes the handshake at the accepting end.
 func (c *conn) offered() {
 	if c.state != opening {
 		c.out.send(segment{kind: rst})
@@ -96,7 +97,7 @@ func (c *conn) offered() {
 	c.listener.changed.Broadcast()
 }
 
-// reset breaks this end, as the other side or the network says.
+// reset breaks this end in response to an RST or a network fault.
 func (c *conn) reset() {
 	if c.over() {
 		return
@@ -109,8 +110,8 @@ func (c *conn) reset() {
 	c.end(broken)
 }
 
-// abort closes this end the way a killed process does: what had not left the
-// machine is lost, and the other side is told if the link lets it be.
+// abort closes this end as a killed process would. If the link is open, the peer receives
+// an RST. Otherwise, undelivered data is lost.
 func (c *conn) abort() {
 	switch {
 	case c.over():
@@ -124,11 +125,11 @@ func (c *conn) abort() {
 
 func (c *conn) over() bool { return c.state == unborn || c.state >= closed }
 
-// end puts this end into its state for good. The connection is over, and its
-// flows with it, when both ends are.
+// end moves this end to its final state. Once both ends have done so, the connection's
+// flows are removed.
 func (c *conn) end(s state) {
 	c.state = s
-	if s == closed { // a broken end may still be read
+	if s == closed { // a broken end can still read buffered data
 		delete(c.host.conns, c)
 		c.readBy.stop()
 		c.writeBy.stop()
@@ -197,7 +198,7 @@ func (c *conn) Write(p []byte) (written int, err error) {
 	}
 }
 
-// Close implements net.Conn. What was written still arrives, then the end.
+// Close implements net.Conn. The peer receives the data already written, then EOF.
 func (c *conn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -252,14 +253,15 @@ func (c *conn) fault(op string, err error) error {
 	return &net.OpError{Op: op, Net: c.local.Network(), Source: c.local, Addr: c.remote, Err: err}
 }
 
-// deadline is one of a connection's two.
+// A deadline is a connection's read or write deadline.
 type deadline struct {
-	at    time.Time // zero is never
+	at    time.Time // zero means no deadline
 	timer *time.Timer
-	rang  bool // even if the wall clock was set back meanwhile
+	rang  bool // the timer fired; stays true if the wall clock is set back
 }
 
-// passed asks the clock too: two timers of one instant go off in any order.
+// passed reports whether the deadline has expired. It also checks the clock, because
+// timers due at the same instant fire in any order.
 func (d *deadline) passed() bool {
 	return d.rang || !d.at.IsZero() && time.Until(d.at) <= 0
 }
@@ -271,7 +273,7 @@ func (d *deadline) stop() {
 	*d = deadline{}
 }
 
-// set is called with changed.L held, which the timer takes too.
+// set changes the deadline. The caller must hold changed.L.
 func (d *deadline) set(t time.Time, changed *sync.Cond) {
 	d.stop()
 	d.at = t

@@ -53,12 +53,12 @@ func TestCloseDeliversWhatWasWritten(t *testing.T) {
 		if err := a.Close(); err != nil {
 			t.Error(err)
 		}
-		takes(t, "the rest and the end", 2*time.Second, func() {
+		takes(t, "remaining data and EOF", 2*time.Second, func() {
 			if got, err := io.ReadAll(b); err != nil || string(got) != "goodbye..." {
 				t.Errorf("read %q, %v", got, err)
 			}
 		})
-		write(t, b, "x") // which finds nobody
+		write(t, b, "x") // the peer has closed
 		testkit.Advance(3 * time.Second)
 		if _, err := io.WriteString(b, "x"); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("write to a closed end failed with %v, want %v", err, syscall.ECONNRESET)

@@ -1,55 +1,44 @@
-// Package testkit has what tests of actors and of whole clusters need: probes,
-// a network with faults, and virtual time to run them in.
+// Package testkit provides tools for testing actors and clusters: probes, an in-memory
+// network with fault injection, and clusters that run in virtual time. Start with [Run].
 //
-// # In a bubble
+// # Virtual time
 //
-// Tests run in a bubble of testing/synctest: its clock stands still while
-// anything can run and jumps when nothing can, so ten minutes of partition take
-// a millisecond, and a goroutine that is left over fails the test. Make
-// everything inside the bubble. A goroutine that waits for a sync.Mutex or a
-// socket stops the bubble's clock: hold no lock across a call that may wait.
-// Advance lets time pass; no test sleeps.
+// Tests run in a [testing/synctest] bubble. The bubble's clock advances only when every
+// goroutine is blocked, so a ten-minute partition takes milliseconds, and a leaked
+// goroutine fails the test. Create everything inside the bubble, and use [Advance] to let
+// time pass. A goroutine that waits for a [sync.Mutex] or a real socket stops the clock,
+// so don't hold a lock across a call that may block.
 //
 // # Probes
 //
-// A Probe is an actor that keeps what it is sent until the test asks with
-// Expect, FishFor or ExpectNothing, and that sends, requests and responds as
-// itself. WithMailboxProbe, WithReceiveProbe and WithSendProbe have one look on
-// at an actor. Proto.Actor's names for all that are in protoactor.go.
+// A [Probe] is an actor that queues the messages it receives until the test reads them
+// with [Expect], [FishFor] or [Probe.ExpectNothing]. It can also send requests and
+// replies. [WithMailboxProbe], [WithReceiveProbe] and [WithSendProbe] let a probe observe
+// another actor.
 //
 // # Messages
 //
-// Outside of tests, messages on one node are shared by who sends and who gets them, and
-// those to another node are copied. A Cluster copies all that its virtual actors are
-// asked and reply, so a test of one member finds what would go wrong between two; its
-// log tells what cannot cross. WithSharedMessages turns that off.
+// In production, actors on the same node share a message, while actors on different nodes
+// get a copy. A [Cluster] copies every request and reply, so that a single-member test
+// catches serialization problems. [WithSharedMessages] turns this off.
 //
 // # The network
 //
-// A Network connects hosts by name. Host gives one node's view of it, which is a
-// remote.Network, so the real gRPC stack runs over it. Promised: the bytes of a
-// connection arrive whole, in order and exactly as late as its Link says; a
-// fault has taken effect when its method returns; the same seed gives the same
-// delays to the same messages of the same connections. Not promised: that
-// goroutines which run at the same instant do so in the same order twice.
+// A [Network] connects named hosts. [Network.Host] returns a remote.Network for one node,
+// so the real gRPC stack runs on top of it. A connection's bytes arrive intact, in order,
+// and with exactly the delay that its [Link] specifies. A fault takes effect before its
+// method returns. The same seed produces the same delays, but goroutines that become
+// runnable at the same instant may run in any order.
 //
-// What each fault looks like from the other side:
+// A peer observes each fault as follows:
 //
-//	Cut, Partition, Split, Isolate   silence, until Heal: then all that was held
-//	Pause                            silence, but dials succeed, until Resume
-//	Reset                            ECONNRESET at both ends, at once
+//	Cut, Partition, Split, Isolate   silence until Heal, then the delayed data
+//	Pause                            silence until Resume, although dials succeed
+//	Reset                            ECONNRESET at both ends, immediately
 //	Kill                             ECONNRESET after the link's latency
-//	Crash                            silence; after Restart, ECONNRESET to who writes
-//	nobody listens                   ECONNREFUSED after a round trip
+//	Crash                            silence; after Restart, ECONNRESET on write
+//	no listener                      ECONNREFUSED after a round trip
 //
-// # Goroutines
-//
-// None stays: the package uses timers, whose functions end at once. Nothing
-// needs to be closed but the listeners and connections that a test opened.
-//
-// # Reading order
-//
-// network.go, link.go and fault.go are what a test sees; flow.go is how bytes
-// travel; conn.go, host.go and listener.go make a net package of it. probe.go
-// and expect.go are the probes, cluster.go a whole cluster, codec.go its copies.
+// The network starts no goroutines. A test needs to close only the listeners and
+// connections that it opened.
 package testkit

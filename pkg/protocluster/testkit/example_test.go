@@ -30,7 +30,7 @@ func ExampleNewTestProbe() {
 	// <nil>
 }
 
-// Tests do this in a bubble, where no time is lost.
+// In a test, run this in a synctest bubble so that it takes no real time.
 func ExampleNetwork() {
 	ctx := context.Background()
 	network := testkit.NewNetwork(1)

@@ -15,12 +15,12 @@ const (
 	longestStory    = 20
 	longestMessage  = 200
 
-	noTest = "testkit: Expect, FishFor and ExpectNothing need a probe made by NewProbe; " +
-		"for others there are GetNextMessageOf, FishForMessage and ExpectNoMessage"
+	noTest = "testkit: Expect, FishFor and ExpectNothing require a probe created by NewProbe; with other probes, use " +
+		"GetNextMessageOf, FishForMessage and ExpectNoMessage"
 )
 
-// Expect takes the next message, which has to be a T, or ends the test. It needs
-// a probe made by NewProbe.
+// Expect returns the next message. It fails the test if the message is not a T, or if
+// none arrives within [Probe.Patience]. The probe must have been created by [NewProbe].
 func Expect[T any](p *Probe) T {
 	t := p.test()
 	t.Helper()
@@ -31,9 +31,9 @@ func Expect[T any](p *Probe) T {
 	return message
 }
 
-// FishFor takes messages, and drops them, until one is a T for which when is
-// true, or ends the test. A nil when wants any T. The Patience is for all
-// messages together. It needs a probe made by NewProbe.
+// FishFor discards messages until it finds a T for which when returns true, and returns
+// that message. A nil when matches any T. FishFor fails the test if the whole search
+// takes longer than [Probe.Patience]. The probe must have been created by [NewProbe].
 func FishFor[T any](p *Probe, when func(T) bool) T {
 	t := p.test()
 	t.Helper()
@@ -44,8 +44,8 @@ func FishFor[T any](p *Probe, when func(T) bool) T {
 	return message
 }
 
-// ExpectNothing ends the test if a message is left or one comes within d; 0
-// means the Patience. It needs a probe made by NewProbe.
+// ExpectNothing fails the test if a message is queued or arrives within d. Zero means
+// [Probe.Patience]. The probe must have been created by [NewProbe].
 func (p *Probe) ExpectNothing(d time.Duration) {
 	t := p.test()
 	t.Helper()
@@ -54,15 +54,15 @@ func (p *Probe) ExpectNothing(d time.Duration) {
 	}
 }
 
-// test is what the functions that may end the test need.
+// test returns the probe's test, and panics if it has none.
 func (p *Probe) test() testing.TB {
 	if p.t == nil {
-		panic(noTest) //nolint:forbidigo // there is neither a test to fail nor an error to return
+		panic(noTest) //nolint:forbidigo // there is no test to fail and no error to return
 	}
 	return p.t
 }
 
-// next takes the next message, which has to be a T for which when is true.
+// next removes the next message, which must be a T for which when returns true.
 func next[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) {
 	timeout = p.patience(timeout)
 	message, came := p.take(time.Now().Add(timeout))
@@ -73,12 +73,12 @@ func next[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) 
 	case !ok:
 		return typed, p.unwanted(message, nameOf[T]())
 	case when != nil && !when(typed):
-		return typed, p.unwanted(message, "another one")
+		return typed, p.unwanted(message, "a message that matches the condition")
 	}
 	return typed, nil
 }
 
-// fish drops messages until one is a T for which when is true.
+// fish discards messages until it finds a T for which when returns true.
 func fish[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) {
 	timeout = p.patience(timeout)
 	for end := time.Now().Add(timeout); ; {
@@ -93,8 +93,8 @@ func fish[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) 
 	}
 }
 
-// none fails if a message is left or one comes within d; that message stays
-// the next one.
+// none returns an error if a message is queued or arrives within d. The message stays in
+// the queue.
 func (p *Probe) none(d time.Duration) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,7 +105,7 @@ func (p *Probe) none(d time.Duration) error {
 	return nil
 }
 
-// take takes the next message unless none comes until end.
+// take removes the next message, waiting for one until end.
 func (p *Probe) take(end time.Time) (message any, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -117,7 +117,7 @@ func (p *Probe) take(end time.Time) (message any, ok bool) {
 	return p.last.Message, true
 }
 
-// wait is called with mu held.
+// wait blocks until the condition holds or the time is end. The caller must hold p.mu.
 func (p *Probe) wait(end time.Time, until func() bool) bool {
 	defer time.AfterFunc(time.Until(end), func() {
 		p.mu.Lock()
@@ -130,14 +130,14 @@ func (p *Probe) wait(end time.Time, until func() bool) bool {
 	return until()
 }
 
-// missing is the error of a message that did not come.
+// missing returns the error for a message that did not arrive.
 func (p *Probe) missing(what string, timeout time.Duration) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return fmt.Errorf("testkit: probe %v got no %s within %v: %w%s", p.self, what, timeout, context.DeadlineExceeded, p.tale())
 }
 
-// unwanted is the error of a message that came instead of another.
+// unwanted returns the error for an unexpected message.
 func (p *Probe) unwanted(message any, want string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -148,23 +148,23 @@ func (p *Probe) patience(timeout time.Duration) time.Duration {
 	return cmp.Or(timeout, p.Patience, defaultPatience)
 }
 
-// tale tells what came to the probe so far. It is called with mu held.
+// tale describes the messages received so far. The caller must hold p.mu.
 func (p *Probe) tale() string {
 	switch {
 	case len(p.story) == 0 && p.self == nil:
-		return "; it never got anything, and is not spawned: system.Spawn(probe.Props()) does that"
+		return "; it has received no messages and is not spawned: call system.Spawn(probe.Props())"
 	case len(p.story) == 0:
-		return "; it never got anything"
+		return "; it has received no messages"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "; of the %d messages that it got so far", p.earlier+len(p.story))
+	fmt.Fprintf(&b, "; it has received %d messages", p.earlier+len(p.story))
 	if p.earlier > 0 {
-		fmt.Fprintf(&b, ", the last %d", len(p.story))
+		fmt.Fprintf(&b, ", of which these are the last %d", len(p.story))
 	}
 	for i, a := range p.story {
 		left := ""
 		if i >= len(p.story)-len(p.queue) {
-			left = " (not taken yet)"
+			left = " (still queued)"
 		}
 		fmt.Fprintf(&b, "\n\tafter %v: %s from %v%s", a.after, inWords(a.envelope.Message), a.envelope.Sender, left)
 	}
@@ -179,7 +179,7 @@ func inWords(message any) string {
 	return text
 }
 
-// nameOf is what an error calls a T.
+// nameOf returns the name of T for use in errors.
 func nameOf[T any]() string {
 	if t := reflect.TypeFor[T](); t != reflect.TypeFor[any]() {
 		return t.String()

@@ -2,9 +2,9 @@ package testkit
 
 import "slices"
 
-// Cut stops what goes over the routes from now on and what is under way, in
-// that direction only. Writers fill their windows and then block, dials wait
-// for their ctx.
+// Cut blocks traffic on the given routes, in that direction only, including data already
+// in flight. Writers block once their window is full, and dials block until their context
+// is done.
 func (n *Network) Cut(routes ...Route) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -14,12 +14,12 @@ func (n *Network) Cut(routes ...Route) {
 	}
 }
 
-// Partition cuts two hosts off from each other, in both directions.
+// Partition blocks traffic between two hosts in both directions.
 func (n *Network) Partition(a, b string) {
 	n.Cut(Route{From: a, To: b}, Route{From: b, To: a})
 }
 
-// Split cuts every host of one side off from every host of the other.
+// Split partitions every host in left from every host in right.
 func (n *Network) Split(left, right []string) {
 	for _, a := range left {
 		for _, b := range right {
@@ -28,7 +28,7 @@ func (n *Network) Split(left, right []string) {
 	}
 }
 
-// Isolate cuts a host off from all others that the network knows.
+// Isolate partitions host from every other host that exists at the time of the call.
 func (n *Network) Isolate(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -53,8 +53,8 @@ func (n *Network) cut(r Route) {
 	l.hold()
 }
 
-// Heal ends what was cut between two hosts, in both directions. All that was
-// held is sent again at once and takes as long as the link then takes.
+// Heal restores traffic between two hosts in both directions. Blocked data is
+// retransmitted immediately, subject to the link's usual delay.
 func (n *Network) Heal(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -62,7 +62,7 @@ func (n *Network) Heal(a, b string) {
 	n.heal(Route{b, a})
 }
 
-// HealAll ends every cut.
+// HealAll restores traffic on every route.
 func (n *Network) HealAll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -78,8 +78,8 @@ func (n *Network) heal(r Route) {
 	}
 }
 
-// Reset breaks the connections between two hosts at both ends, at once, as a
-// firewall that forgets them does. What had arrived can still be read.
+// Reset immediately breaks every connection between two hosts at both ends, as a firewall
+// might. Data that has already arrived can still be read.
 func (n *Network) Reset(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,13 +92,12 @@ func (n *Network) Reset(a, b string) {
 	}
 }
 
-// Pause stops a host as SIGSTOP stops a process: its Reads, Writes, Accepts and
-// Dials block, bytes for it queue until the windows are full, and the machine
-// still completes handshakes for it. Its timers go on, which a stopped
-// process's would not.
+// Pause simulates SIGSTOP of a host's process. Its Read, Write, Accept and Dial calls
+// block, and incoming data queues until the windows are full. The machine still completes
+// handshakes. Unlike those of a stopped process, its timers keep running.
 func (n *Network) Pause(host string) { n.pause(host, true) }
 
-// Resume ends Pause.
+// Resume undoes [Network.Pause].
 func (n *Network) Resume(host string) { n.pause(host, false) }
 
 func (n *Network) pause(host string, paused bool) {
@@ -117,11 +116,11 @@ func (n *Network) pause(host string, paused bool) {
 	}
 }
 
-// Kill ends a host's process: its listeners are gone, its connections are
-// closed for it and reset for their other ends as soon as that news arrives;
-// over a route that is cut it never does, and they learn it when they write
-// after the heal. Whatever still runs of the process reaches nothing any more.
-// The machine is up: the next Host of that name starts at once.
+// Kill simulates SIGKILL of a host's process. Its listeners and connections are closed,
+// and its peers see a reset after the link's latency. A peer that is partitioned from the
+// host sees the reset only when it writes after the partition has healed. Goroutines left
+// over from the process can no longer use the network. The machine stays up, so
+// [Network.Host] can start a new process on it immediately.
 func (n *Network) Kill(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -137,9 +136,9 @@ func (n *Network) kill(m *machine) {
 	m.kills++
 }
 
-// Crash takes a host's machine away without a word: the others' connections
-// stay and stall, dials to it wait for their ctx. Whatever still runs on it
-// reaches nothing any more, and neither does a new Host until Restart.
+// Crash simulates a power failure of a host's machine. Its peers' connections stall, and
+// dials to it block until their context is done. No process on the machine can use the
+// network until [Network.Restart].
 func (n *Network) Crash(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -155,9 +154,9 @@ func (n *Network) Crash(host string) {
 	}
 }
 
-// Restart brings a crashed host's machine back. It knows nothing of the
-// connections of before, and resets them when their other ends write, or have
-// written meanwhile. The next Host of that name can listen and dial.
+// Restart boots a crashed machine. The machine has no record of its old connections, and
+// resets each one when data arrives on it. The next [Host] with that name can listen and
+// dial.
 func (n *Network) Restart(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

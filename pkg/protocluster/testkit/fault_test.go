@@ -15,14 +15,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// errAny stands for an error that a test does not look at closely.
+// errAny matches any non-nil error.
 var errAny = errors.New("any error")
 
 func is(err, want error) bool {
 	return errors.Is(want, errAny) && err != nil || errors.Is(err, want)
 }
 
-// readFails expects that nothing but the error can be read.
+// readFails checks that Read returns want and no data.
 func readFails(t testing.TB, c net.Conn, want error) {
 	t.Helper()
 	if n, err := c.Read(make([]byte, 1)); n > 0 || !is(err, want) {
@@ -30,7 +30,7 @@ func readFails(t testing.TB, c net.Conn, want error) {
 	}
 }
 
-// silent expects that c stays without news for d.
+// silent checks that nothing arrives on c for d.
 func silent(t testing.TB, c net.Conn, d time.Duration) {
 	t.Helper()
 	_ = c.SetReadDeadline(time.Now().Add(d))
@@ -40,7 +40,7 @@ func silent(t testing.TB, c net.Conn, d time.Duration) {
 
 const latency = 10 * time.Millisecond
 
-// faulty is a network of hosts with that latency, and a connection from a to b.
+// faulty returns a network with the standard latency, and a connection from a to b.
 func faulty(t testing.TB) (n *testkit.Network, a, b net.Conn) {
 	t.Helper()
 	n = testkit.NewNetwork()
@@ -57,7 +57,7 @@ func TestCutIsOneWay(t *testing.T) {
 		silent(t, b, time.Minute)
 		takes(t, "the other way", latency, func() { write(t, b, "there"); read(t, a, "there") })
 		n.Heal("b", "a")
-		takes(t, "what was held", latency, func() { read(t, b, "lost") })
+		takes(t, "the delayed data", latency, func() { read(t, b, "lost") })
 	})
 }
 
@@ -86,16 +86,16 @@ func TestDialOfUnreachableHost(t *testing.T) {
 		takes   time.Duration
 		want    error
 	}{
-		{name: "nobody listens", takes: 2 * latency, want: syscall.ECONNREFUSED},
+		{name: "no listener", takes: 2 * latency, want: syscall.ECONNREFUSED},
 		{name: "partition", timeout: 5 * time.Second, takes: 5 * time.Second, want: context.DeadlineExceeded,
 			fault: func(n *testkit.Network) { n.Partition("a", "b") }},
-		{name: "the answer is cut off", timeout: 5 * time.Second, takes: 5 * time.Second, want: context.DeadlineExceeded,
+		{name: "the response is blocked", timeout: 5 * time.Second, takes: 5 * time.Second, want: context.DeadlineExceeded,
 			fault: func(n *testkit.Network) { n.Cut(ba) }},
 		{name: "crash", timeout: 5 * time.Second, takes: 5 * time.Second, want: context.DeadlineExceeded,
 			fault: func(n *testkit.Network) { n.Crash("b") }},
 		{name: "no timeout", takes: 127 * time.Second, want: context.DeadlineExceeded,
 			fault: func(n *testkit.Network) { n.Isolate("b") }},
-		{name: "healed meanwhile", takes: time.Minute + 2*latency, want: syscall.ECONNREFUSED,
+		{name: "healed during the dial", takes: time.Minute + 2*latency, want: syscall.ECONNREFUSED,
 			fault: func(n *testkit.Network) { n.Isolate("b"); time.AfterFunc(time.Minute, n.HealAll) }},
 	}
 	for _, tt := range tests {
@@ -127,7 +127,7 @@ func TestAbandonedDialLeavesNoGhost(t *testing.T) {
 		fault func(*testkit.Network)
 	}{
 		{name: "before it arrived", after: latency / 2},
-		{name: "before the answer arrived", after: latency * 3 / 2},
+		{name: "before the response arrived", after: latency * 3 / 2},
 		{name: "during a partition", after: time.Second, fault: func(n *testkit.Network) { n.Partition("a", "b") }},
 	}
 	for _, tt := range tests {
@@ -149,7 +149,7 @@ func TestAbandonedDialLeavesNoGhost(t *testing.T) {
 					t.Errorf("accepted %v, %v; want nothing", c, err)
 				}
 				if got := n.Dials(ab); got != 2 {
-					t.Errorf("%d dials, want this one and that of before", got)
+					t.Errorf("%d dials, want 2", got)
 				}
 			})
 		})
@@ -159,7 +159,7 @@ func TestAbandonedDialLeavesNoGhost(t *testing.T) {
 func TestListenerThatClosesResetsItsBacklog(t *testing.T) {
 	tests := []struct {
 		name  string
-		after time.Duration // of the dial's success
+		after time.Duration // delay after the dial succeeds
 	}{
 		{name: "before the handshake ended"},
 		{name: "after it", after: time.Minute},
@@ -209,7 +209,7 @@ func TestKillResetsConnections(t *testing.T) {
 		l := listen(t, zombie, "b:1")
 		write(t, b, "last words")
 		n.Kill("b")
-		takes(t, "the news", latency, func() { read(t, a, "last words"); readFails(t, a, syscall.ECONNRESET) })
+		takes(t, "the reset", latency, func() { read(t, a, "last words"); readFails(t, a, syscall.ECONNRESET) })
 		readFails(t, b, net.ErrClosed)
 		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("the killed process's Accept failed with %v, want %v", err, net.ErrClosed)
@@ -262,7 +262,7 @@ func TestPauseQueuesUntilResume(t *testing.T) {
 		n.Pause("b")
 		time.AfterFunc(time.Minute, func() { n.Resume("b") })
 		write(t, a, "hello")
-		takes(t, "dial of a paused host", 2*latency, func() {
+		takes(t, "dial to a paused host", 2*latency, func() {
 			c, err := n.Host("a").Dial(t.Context(), "b:1")
 			if err != nil {
 				t.Fatal(err)
@@ -272,7 +272,7 @@ func TestPauseQueuesUntilResume(t *testing.T) {
 		_ = b.SetReadDeadline(time.Now().Add(time.Second))
 		takes(t, "deadline", time.Second, func() { readFails(t, b, os.ErrDeadlineExceeded) })
 		_ = b.SetReadDeadline(time.Time{})
-		takes(t, "the pause's rest", time.Minute-time.Second-2*latency, func() { read(t, b, "hello") })
+		takes(t, "the rest of the pause", time.Minute-time.Second-2*latency, func() { read(t, b, "hello") })
 		takes(t, "accept", 0, func() {
 			c, err := l.Accept()
 			if err != nil {
@@ -282,10 +282,10 @@ func TestPauseQueuesUntilResume(t *testing.T) {
 		})
 		n.Pause("b")
 		time.AfterFunc(time.Minute, func() { n.Resume("b") })
-		takes(t, "write of a paused host", time.Minute, func() { write(t, b, "hello") })
+		takes(t, "write from a paused host", time.Minute, func() { write(t, b, "hello") })
 		n.Pause("b")
 		time.AfterFunc(time.Minute, func() { n.Resume("b") })
-		takes(t, "dial of a paused host's", time.Minute+2*latency, func() {
+		takes(t, "dial from a paused host", time.Minute+2*latency, func() {
 			if _, err := n.Host("b").Dial(t.Context(), "a:1"); !errors.Is(err, syscall.ECONNREFUSED) {
 				t.Errorf("dial failed with %v, want %v", err, syscall.ECONNREFUSED)
 			}
@@ -314,7 +314,7 @@ func TestResetBreaksBothEnds(t *testing.T) {
 		testkit.Advance(latency)
 		write(t, a, "lost")
 		n.Reset("a", "b")
-		n.Restart("b") // of a machine that is up: nothing
+		n.Restart("b") // no effect, because the machine is up
 		read(t, b, "arrived")
 		for _, c := range []net.Conn{a, b} {
 			takes(t, "reset", 0, func() { readFails(t, c, syscall.ECONNRESET) })

@@ -5,42 +5,42 @@ import (
 	"time"
 )
 
-// kind says what a segment is; the names are TCP's.
+// kind is the type of a segment, named as in TCP.
 type kind uint8
 
 const (
 	data   kind = iota
-	syn         // asks for a connection
-	synack      // grants it
-	ack         // the connection is there: the other end may be accepted
-	fin         // no more is coming
-	rst         // there is no such connection (any more)
+	syn         // requests a connection
+	synack      // accepts the request
+	ack         // completes the handshake
+	fin         // ends the data
+	rst         // reports that the connection does not exist
 )
 
-// segment is what one Write, or one step of a handshake, puts on the link.
+// A segment is the data of one Write, or one step of a handshake.
 type segment struct {
 	kind kind
 	data []byte
-	due  time.Time // when it arrives; zero while the link holds it
+	due  time.Time // arrival time; zero while the link is cut
 }
 
-// flow is one direction of a connection. The network's lock guards it.
+// A flow is one direction of a connection. It is guarded by the network's mutex.
 type flow struct {
 	link     *link
 	from, to *conn
-	key      uint64 // seeds the chance of each segment
-	number   uint64 // segments put on the link so far
+	key      uint64 // seeds each segment's random delay
+	number   uint64 // number of segments scheduled so far
 
-	flight  []segment // sent and not arrived, in order
-	arrived [][]byte  // and not read
-	size    int       // bytes of both
-	ended   bool      // a fin arrived
-	last    time.Time // due time of the segment sent last: no later one overtakes it
+	flight  []segment // segments in flight, in order
+	arrived [][]byte  // data that has arrived but is unread
+	size    int       // bytes in flight and arrived
+	ended   bool      // a FIN has arrived
+	last    time.Time // arrival time of the latest segment, which keeps segments in order
 	alarm   *time.Timer
-	armed   time.Time // when alarm goes off, zero if it does not
+	armed   time.Time // when alarm fires; zero if it is not set
 }
 
-// send puts s on the link behind what is there already.
+// send queues s on the link.
 func (f *flow) send(s segment) {
 	f.flight = append(f.flight, s)
 	f.size += len(s.data)
@@ -67,8 +67,8 @@ func (f *flow) schedule(s *segment) {
 	s.due, f.last = due, due
 }
 
-// settle lets arrive what is due and sets the alarm for what is next. A
-// segment without delay arrives inside send, without a timer.
+// settle delivers the segments that are due and sets the alarm for the next one. A
+// segment with no delay is delivered during send, without a timer.
 func (f *flow) settle() {
 	for len(f.flight) > 0 && f.link.open() {
 		if next := f.flight[0].due; time.Until(next) > 0 {
@@ -114,7 +114,7 @@ func (f *flow) release() {
 	f.settle()
 }
 
-// room is how much more may be written now.
+// room returns the free space in the window.
 func (f *flow) room() int {
 	if w := f.link.policy().Window; w > 0 {
 		return w - f.size
@@ -122,7 +122,7 @@ func (f *flow) room() int {
 	return defaultWindow - f.size
 }
 
-// drop forgets what has not arrived.
+// drop discards the segments in flight.
 func (f *flow) drop() {
 	for _, s := range f.flight {
 		f.size -= len(s.data)
@@ -130,7 +130,7 @@ func (f *flow) drop() {
 	f.flight = nil
 }
 
-// discard forgets what has arrived and will not be read.
+// discard discards the data that has arrived but is unread.
 func (f *flow) discard() {
 	for _, b := range f.arrived {
 		f.size -= len(b)
@@ -138,7 +138,7 @@ func (f *flow) discard() {
 	f.arrived = nil
 }
 
-// finish takes a flow that carries nothing any more off its link.
+// finish removes a finished flow from its link.
 func (f *flow) finish() {
 	f.drop()
 	if f.alarm != nil {
@@ -147,9 +147,9 @@ func (f *flow) finish() {
 	f.link.flows = slices.DeleteFunc(f.link.flows, func(g *flow) bool { return g == f })
 }
 
-// arrive is what the machine at the end of the link does with s. Whatever it
-// has no connection for is answered with rst, which waits out a cut as the
-// answer to a retransmission would.
+// arrive handles s at the destination machine. A segment for an unknown connection gets
+// an RST in response. A cut delays the RST, just as it would delay the response to a
+// retransmission.
 func (f *flow) arrive(s segment) {
 	c := f.to
 	switch s.kind {
@@ -174,7 +174,7 @@ func (f *flow) arrive(s segment) {
 	c.changed.Broadcast()
 }
 
-// take moves what has arrived into p.
+// take moves received data into p.
 func (f *flow) take(p []byte) (n int) {
 	for n < len(p) && len(f.arrived) > 0 {
 		k := copy(p[n:], f.arrived[0])

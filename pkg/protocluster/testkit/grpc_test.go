@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// echo is a service with one bidirectional stream that returns what it gets.
+// echo is a service with one bidirectional stream that echoes its input.
 var echo = grpc.ServiceDesc{
 	ServiceName: "testkit.Echo",
 	HandlerType: (*any)(nil),
@@ -48,7 +48,7 @@ func serve(t testing.TB, host *testkit.Host) (address string) {
 	server := grpc.NewServer(grpc.WaitForHandlers(true))
 	server.RegisterService(&echo, nil)
 	var w sync.WaitGroup
-	w.Go(func() { _ = server.Serve(l) }) // ends with an error if the host is killed
+	w.Go(func() { _ = server.Serve(l) }) // returns an error if the host is killed
 	t.Cleanup(func() {
 		server.Stop()
 		w.Wait()
@@ -77,7 +77,7 @@ func talk(t testing.TB, c *grpc.ClientConn) grpc.ClientStream {
 	return s
 }
 
-// say expects text to come back.
+// say sends text and checks that it is echoed.
 func say(t testing.TB, s grpc.ClientStream, text string) {
 	t.Helper()
 	if err := s.SendMsg(wrapperspb.String(text)); err != nil {
@@ -89,7 +89,7 @@ func say(t testing.TB, s grpc.ClientStream, text string) {
 	}
 }
 
-// grpcOver gives a stream to an echo service over a network of 5 ms links.
+// grpcOver returns a stream to an echo service, over a network with 5 ms of latency.
 func grpcOver(t testing.TB, opts ...grpc.DialOption) (*testkit.Network, grpc.ClientStream) {
 	t.Helper()
 	n := testkit.NewNetwork()
@@ -123,14 +123,14 @@ func TestGRPCStreamEndsWithItsPeer(t *testing.T) {
 	}{
 		{name: "reset", fault: func(n *testkit.Network) { n.Reset("a", "b") }},
 		{name: "kill", fault: func(n *testkit.Network) { n.Kill("b") }, takes: 5 * time.Millisecond},
-		{name: "crash, found by keepalive", fault: func(n *testkit.Network) { n.Crash("b") }, takes: 11 * time.Second},
+		{name: "crash detected by keepalive", fault: func(n *testkit.Network) { n.Crash("b") }, takes: 11 * time.Second},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n, s := grpcOver(t, grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: time.Second}))
 				tt.fault(n)
-				takes(t, "the end", tt.takes, func() {
+				takes(t, "detecting the failure", tt.takes, func() {
 					if err := s.RecvMsg(new(wrapperspb.StringValue)); status.Code(err) != codes.Unavailable {
 						t.Errorf("got %v, want %v", err, codes.Unavailable)
 					}
@@ -140,8 +140,8 @@ func TestGRPCStreamEndsWithItsPeer(t *testing.T) {
 	}
 }
 
-// Everything blocks here: senders on flow control, the transport on a window of
-// a kilobyte. It must do so in ways that let virtual time pass.
+// Senders block on gRPC flow control, and the transport blocks on a 1 KiB window. Virtual
+// time must still advance.
 func TestGRPCUnderBackPressure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := testkit.NewNetwork(1)

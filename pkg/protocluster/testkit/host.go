@@ -11,29 +11,27 @@ import (
 	"time"
 )
 
-// dialTimeout ends a dial that nobody answers, as Linux does after six
-// retransmissions.
+// dialTimeout limits an unanswered dial. It matches Linux's six SYN retransmissions.
 const dialTimeout = 127 * time.Second
 
-// Host is what one process sees of a Network: a remote.Network whose
-// connections come from and go to the machine of its name. It lasts until Kill
-// or Crash; Network.Host then gives out the next one. Its methods may be called
-// concurrently.
+// A Host is one process's view of a [Network]. It implements remote.Network. A Host stops
+// working after [Network.Kill] or [Network.Crash], and [Network.Host] then returns a new
+// one. It is safe for concurrent use.
 type Host struct {
 	network *Network
 	machine *machine
 
-	gone      bool // guarded by network.mu, as is all below
+	gone      bool // this and the following fields are guarded by network.mu
 	conns     map[*conn]bool
 	listeners map[*listener]bool
 }
 
-// Name is the host's name, which is the first half of its addresses.
+// Name returns the host part of h's addresses.
 func (h *Host) Name() string { return h.machine.name }
 
-// Listen accepts connections at address, whose host is h's name or one that
-// means the own host: "", "127.0.0.1", "localhost", "0.0.0.0". Port 0 picks a
-// free one. The listener's Addr has h's name in it, so others can dial it.
+// Listen accepts connections on address, whose host must be h's name, "", "127.0.0.1",
+// "localhost" or "0.0.0.0". Port 0 selects a free port. The listener's Addr contains h's
+// name, so other hosts can dial it.
 func (h *Host) Listen(ctx context.Context, address string) (net.Listener, error) {
 	name, port, err := h.resolve(address)
 	if err == nil {
@@ -62,9 +60,9 @@ func (h *Host) Listen(ctx context.Context, address string) (net.Listener, error)
 	return l, nil
 }
 
-// Dial connects to address, where a host that is empty or a loopback name means
-// h's own. It blocks for a round trip; while nothing comes back, until ctx ends
-// or two minutes passed.
+// Dial connects to address. An empty or loopback host refers to h itself. Dial takes one
+// round trip. If there is no response, it blocks until ctx is done or about two minutes
+// have passed.
 func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -99,13 +97,13 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		case !asked:
 			asked = true
 			c.out.send(segment{kind: syn})
-			continue // it may be answered already
+			continue // the response may have arrived already
 		}
 		c.changed.Wait()
 	}
 }
 
-// resolve splits address and replaces the names of the own host.
+// resolve splits address, replacing a loopback name with h's name.
 func (h *Host) resolve(address string) (name string, port int, err error) {
 	name, digits, err := net.SplitHostPort(address)
 	if err != nil {
@@ -121,7 +119,7 @@ func (h *Host) resolve(address string) (name string, port int, err error) {
 	return name, int(number), nil
 }
 
-// end takes away all that the process had.
+// end closes the process's listeners and connections.
 func (h *Host) end() {
 	h.gone = true
 	for l := range h.listeners {
@@ -132,7 +130,7 @@ func (h *Host) end() {
 	}
 }
 
-var errGone = fmt.Errorf("the host was killed or has crashed; Network.Host gives its successor: %w", net.ErrClosed)
+var errGone = fmt.Errorf("the host was killed or has crashed; call Network.Host to get a new one: %w", net.ErrClosed)
 
 func fault(op, address string, err error) error {
 	return fmt.Errorf("testkit: %s %s: %w", op, address, err)

@@ -10,40 +10,39 @@ import (
 
 const (
 	defaultWindow = 256 << 10
-	firstRetry    = 200 * time.Millisecond // TCP's first retransmission in a local network
+	firstRetry    = 200 * time.Millisecond // TCP's minimum retransmission timeout
 	mostRetries   = 8
 )
 
-// Route is one direction between two hosts.
+// A Route is one direction between two hosts.
 type Route struct{ From, To string }
 
-// Back is the other direction of r.
+// Back returns the opposite direction of r.
 func (r Route) Back() Route { return Route{From: r.To, To: r.From} }
 
-// Link says how one direction between two hosts behaves. The zero Link is a
-// perfect one: what is written arrives at the same instant. What one
-// connection carries always arrives whole and in order, as with TCP, however
-// bad the link.
+// A Link describes the behavior of one [Route]. The zero Link delivers data instantly. As
+// with TCP, a connection's data always arrives intact and in order, however bad the link
+// is.
 type Link struct {
-	// Latency is how long each message, that is each Write, is under way.
+	// Latency is the delay of each message. A message is the data of one Write.
 	Latency time.Duration
-	// Jitter adds between nothing and this much to each message.
+	// Jitter is the maximum random delay added to each message.
 	Jitter time.Duration
-	// Loss is the share of messages, from 0 to 1, that get lost. A lost one is
-	// sent again 200 ms later, and twice as long after each further loss, at
-	// most eight times; what was written after it waits for it.
+	// Loss is the probability, from 0 to 1, that a message is lost. A lost message is
+	// retransmitted after 200 ms, and the delay doubles with each further loss, up to
+	// eight times. Later messages wait for it.
 	Loss float64
-	// Rate is how many bytes per second all connections together may carry;
-	// 0 is no bound.
+	// Rate is the bandwidth in bytes per second, shared by all connections. Zero means
+	// unlimited.
 	Rate int
-	// Window is how many bytes of one connection may be written and not yet
-	// read before Write blocks; 0 means 256 KiB.
+	// Window is the number of unread bytes per connection at which Write blocks. Zero
+	// means 256 KiB.
 	Window int
 }
 
-// delay draws how long a message is under way. It depends on the seed, the
-// connection (both in key) and the number of the message in it, and on nothing
-// else, so goroutines that run in another order do not change it.
+// delay returns a message's random delay. The result depends only on the key, which
+// combines the seed and the connection, and on the message's number, so goroutine
+// scheduling does not affect it.
 func (l Link) delay(key, number uint64) time.Duration {
 	d := l.Latency
 	if l.Jitter <= 0 && l.Loss <= 0 {
@@ -59,54 +58,54 @@ func (l Link) delay(key, number uint64) time.Duration {
 	return d
 }
 
-// link is one direction between two machines at work.
+// A link is the runtime state of one direction between two machines.
 type link struct {
 	network  *Network
 	from, to *machine
-	shape    *Link     // nil: the network's
-	cut      bool      // nothing arrives
-	free     time.Time // when the last byte has left, if Rate bounds it
-	dials    int       // connections asked for so far
-	flows    []*flow   // of connections not yet over, oldest first
+	shape    *Link     // nil means the network's default
+	cut      bool      // traffic is blocked
+	free     time.Time // when the last queued byte will have been sent, if Rate is set
+	dials    int       // number of dials so far
+	flows    []*flow   // flows of live connections, oldest first
 }
 
 func (l *link) policy() Link {
 	switch {
 	case l.shape != nil:
 		return *l.shape
-	case l.from == l.to: // a host reaches itself without a network
+	case l.from == l.to: // loopback traffic is not shaped
 		return Link{}
 	default:
 		return l.network.shape
 	}
 }
 
-// open tells whether what is under way arrives.
+// open reports whether the link delivers data.
 func (l *link) open() bool { return !l.cut && !l.to.down }
 
-// key is the seed of all that chance decides on one connection's flow.
+// key returns the random seed for one connection's flow.
 func (l *link) key(connection int) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %q %q %d", l.network.seed, l.from.name, l.to.name, connection)
 	return h.Sum64()
 }
 
-// settle lets arrive what is due this instant, before a fault strikes, so that
-// it does not matter whether an alarm of this instant went off before.
+// settle delivers everything that is due now. Faults call it first, so that their effect
+// does not depend on the order of timers that fire at the same instant.
 func (l *link) settle() {
-	for _, f := range slices.Clone(l.flows) { // an arrival may end a flow
+	for _, f := range slices.Clone(l.flows) { // a delivery may remove a flow
 		f.settle()
 	}
 }
 
-// hold stops whatever is under way: it is lost, and its sender keeps it.
+// hold suspends the segments in flight, as if they were lost and awaiting retransmission.
 func (l *link) hold() {
 	for _, f := range l.flows {
 		f.hold()
 	}
 }
 
-// release sends on what was held, from now.
+// release retransmits the segments that were held.
 func (l *link) release() {
 	if !l.open() {
 		return

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// listener is a net.Listener of a Host. The network's lock guards it.
+// A listener is a Host's net.Listener. It is guarded by the network's mutex.
 type listener struct {
 	host    *Host
 	addr    addr
@@ -30,7 +30,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// Close implements net.Listener. Connections that nobody accepted are reset.
+// Close implements net.Listener. It resets the connections that have not been accepted.
 func (l *listener) Close() error {
 	l.changed.L.Lock()
 	defer l.changed.L.Unlock()
@@ -41,7 +41,7 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// Addr is the host's name and the port.
+// Addr implements net.Listener.
 func (l *listener) Addr() net.Addr { return l.addr }
 
 func (l *listener) end() {
@@ -54,7 +54,7 @@ func (l *listener) end() {
 	l.changed.Broadcast()
 }
 
-// addr is a net.Addr: a host's name and a port.
+// addr implements net.Addr with a host name and a port.
 type addr struct {
 	name string
 	port int

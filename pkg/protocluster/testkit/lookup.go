@@ -14,25 +14,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// TestLookup tests what every cluster.IdentityLookup promises: first its
-// Locators alone, on hosts that do nothing, then in a cluster.
+// TestLookup is the conformance suite for [cluster.IdentityLookup] implementations. It
+// tests the lookup's locators against fake hosts, and then in a real cluster.
 func TestLookup(t *testing.T, lookup func(t testing.TB) cluster.IdentityLookup) {
 	tests := []struct {
 		name string
 		run  func(t *testing.T, lookup cluster.IdentityLookup)
 	}{
 		{"all members agree", lookupAgreement},
-		{"a member serves what it owns only", lookupServe},
-		{"nobody hosts the kind", lookupNobody},
-		{"a kind lives where it is hosted", lookupKinds},
-		{"only a leaver's identities move", lookupLeave},
-		{"only a joiner's identities move", lookupJoin},
-		{"what moved is evicted", lookupEvicts},
-		{"what moves while it starts is evicted", lookupMoves},
+		{"a member serves only the identities it owns", lookupServe},
+		{"no member hosts the kind", lookupNobody},
+		{"a kind is placed only on its hosts", lookupKinds},
+		{"only a departing member's identities move", lookupLeave},
+		{"identities move only to a joining member", lookupJoin},
+		{"a moved identity is evicted", lookupEvicts},
+		{"an identity that moves during activation is evicted", lookupMoves},
 		{"100 callers, one activation", lookupOne},
-		{"a failed activation is told and forgotten", lookupFailed},
-		{"a caller that gives up disturbs nobody", lookupGiveUp},
-		{"a slow identity blocks no other", lookupSlow},
+		{"a failed activation is reported and not cached", lookupFailed},
+		{"a canceled caller does not affect others", lookupGiveUp},
+		{"a slow identity does not block others", lookupSlow},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -41,14 +41,14 @@ func TestLookup(t *testing.T, lookup func(t testing.TB) cluster.IdentityLookup) 
 	}
 }
 
-// lookupHosts are members without a cluster, whose Locators are tested.
+// lookupHosts is a set of fake members for testing locators.
 type lookupHosts struct {
 	t     *testing.T
 	view  *cluster.View
 	hosts []*lookupHost
 }
 
-// lookupHost is a cluster.Host that activates by writing it down.
+// lookupHost is a cluster.Host that only records its activations.
 type lookupHost struct {
 	all     *lookupHosts
 	self    cluster.Member
@@ -57,13 +57,12 @@ type lookupHost struct {
 	mu     sync.Mutex
 	active map[cluster.Identity]bool
 	starts int
-	during func() // each Activate, if not nil
+	during func() // if not nil, called by each Activate
 }
 
 var _ cluster.Host = (*lookupHost)(nil)
 
-// newLookupHosts returns members that are up and host the kinds of the same
-// place.
+// newLookupHosts returns one member for each list of kinds. All of them are up.
 func newLookupHosts(t *testing.T, lookup cluster.IdentityLookup, kinds ...[]string) *lookupHosts {
 	t.Helper()
 	all := &lookupHosts{t: t, view: &cluster.View{}}
@@ -87,7 +86,7 @@ func newLookupHosts(t *testing.T, lookup cluster.IdentityLookup, kinds ...[]stri
 	return all
 }
 
-// show makes these the members.
+// show installs a new view with the given members.
 func (a *lookupHosts) show(members ...cluster.Member) {
 	a.view = &cluster.View{Epoch: a.view.Epoch + 1, Members: members}
 	for _, h := range a.hosts {
@@ -96,8 +95,7 @@ func (a *lookupHosts) show(members ...cluster.Member) {
 	synctest.Wait()
 }
 
-// locate asks host for where identities live, and checks that it is on one of
-// the hosts.
+// locate returns the address of each identity according to h.
 func (a *lookupHosts) locate(h *lookupHost, ids []cluster.Identity) map[cluster.Identity]string {
 	a.t.Helper()
 	homes := make(map[cluster.Identity]string)
@@ -152,12 +150,11 @@ func identities(kind string, n int) []cluster.Identity {
 	return ids
 }
 
-// lookupGrains counts the activations of a cluster of its own, and has them
-// fail or take their time.
+// lookupGrains counts activations, and can make them fail or start slowly.
 type lookupGrains struct {
 	started, handled atomic.Int64
 	broken           atomic.Bool
-	pause            map[string]time.Duration // in *Started, by identity
+	pause            map[string]time.Duration // delay in the Started handler, by identity
 }
 
 func (g *lookupGrains) receive(ctx actor.Context) {
@@ -172,7 +169,7 @@ func (g *lookupGrains) receive(ctx actor.Context) {
 			}
 		}
 		if g.broken.Load() {
-			panic("broken") //nolint:forbidigo // as a handler may
+			panic("broken") //nolint:forbidigo // simulates a failing handler
 		}
 	case string:
 		g.handled.Add(1)

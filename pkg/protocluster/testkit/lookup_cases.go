@@ -23,12 +23,12 @@ func lookupAgreement(t *testing.T, lookup cluster.IdentityLookup) {
 	want := all.locate(all.hosts[0], ids)
 	for _, h := range all.hosts[1:] {
 		if got := all.locate(h, ids); !maps.Equal(got, want) {
-			t.Errorf("%s places 300 identities otherwise than %s", h.self.ID, all.hosts[0].self.ID)
+			t.Errorf("%s and %s disagree on the placement of 300 identities", h.self.ID, all.hosts[0].self.ID)
 		}
 	}
 	for _, h := range all.hosts {
 		if got := len(h.active); got < 50 {
-			t.Errorf("%s has %d of 300 identities, want a fair share of them", h.self.ID, got)
+			t.Errorf("%s has %d of 300 identities, want at least 50", h.self.ID, got)
 		}
 	}
 }
@@ -40,12 +40,12 @@ func lookupServe(t *testing.T, lookup cluster.IdentityLookup) {
 			starts := h.starts
 			pid, err := h.locator.Serve(t.Context(), id)
 			if h.self.Address != home && h.starts != starts {
-				t.Errorf("Serve(%s) on %s activated it, and it lives on %s", id, h.self.Address, home)
+				t.Errorf("Serve(%s) on %s activated it, but its owner is %s", id, h.self.Address, home)
 			}
 			moved, refused := errors.AsType[*cluster.MovedError](err)
 			switch {
 			case h.self.Address == home && (err != nil || pid.Address != home):
-				t.Errorf("Serve(%s) on its owner = %v, %v, want it there", id, pid, err)
+				t.Errorf("Serve(%s) on its owner = %v, %v, want a local PID", id, pid, err)
 			case h.self.Address != home && (!refused || moved.Owner.Address != home || !errors.Is(err, actor.ErrNotDelivered)):
 				t.Errorf("Serve(%s) on %s = %v, %v, want a MovedError to %s", id, h.self.Address, pid, err, home)
 			}
@@ -67,7 +67,7 @@ func lookupKinds(t *testing.T, lookup cluster.IdentityLookup) {
 	for kind, want := range map[string][]string{"order": {NodeAddress(1)}, "user": {NodeAddress(0), NodeAddress(1)}} {
 		homes := slices.Sorted(maps.Values(all.locate(all.hosts[2], identities(kind, 100))))
 		if got := slices.Compact(homes); !slices.Equal(got, want) {
-			t.Errorf("%q lives on %v, want %v", kind, got, want)
+			t.Errorf("kind %q is placed on %v, want %v", kind, got, want)
 		}
 	}
 }
@@ -82,10 +82,10 @@ func lookupLeave(t *testing.T, lookup cluster.IdentityLookup) {
 		all.show(members...)
 		for id, home := range all.locate(all.hosts[0], identities("user", 300)) {
 			if home == leaver.Address {
-				t.Errorf("%s lives on a member that leaves", id)
+				t.Errorf("%s is placed on a departing member", id)
 			}
 			if was := before[id]; was != leaver.Address && was != home {
-				t.Errorf("%s moved from %s to %s, neither of which leaves", id, was, home)
+				t.Errorf("%s moved from %s to %s, although neither is leaving", id, was, home)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func lookupJoin(t *testing.T, lookup cluster.IdentityLookup) {
 	all.show(all.hosts[0].self, all.hosts[1].self, joiner)
 	for id, home := range all.locate(all.hosts[0], identities("user", 300)) {
 		if was := before[id]; was != home && home != joiner.Address {
-			t.Errorf("%s moved from %s to %s, which did not join", id, was, home)
+			t.Errorf("%s moved from %s to %s, which is not the joining member", id, was, home)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func lookupEvicts(t *testing.T, lookup cluster.IdentityLookup) {
 	for _, h := range all.hosts {
 		for id := range h.active {
 			if homes[id] != h.self.Address {
-				t.Errorf("%s is still active on %s, and lives on %s", id, h.self.Address, homes[id])
+				t.Errorf("%s is still active on %s, but its owner is %s", id, h.self.Address, homes[id])
 			}
 		}
 	}
@@ -141,12 +141,13 @@ func lookupMoves(t *testing.T, lookup cluster.IdentityLookup) {
 		_, moved := errors.AsType[*cluster.MovedError](err)
 		followed := err == nil && pid.Address == members[2].Address
 		if !moved && !followed || all.hosts[0].active[id] {
-			t.Errorf("Locate(%s) = %v, %v while it moves to %s, active here: %v; want a MovedError or the PID there, and false",
+			t.Errorf("Locate(%s) = %v, %v during a move to %s, and active on the old owner = %v; want a MovedError or "+
+				"the new PID, and false",
 				id, pid, err, members[2].Address, all.hosts[0].active[id])
 		}
 		return
 	}
-	t.Fatal("none of 300 identities moves to a third member")
+	t.Fatal("none of 300 identities moved to the third member")
 }
 
 func lookupOne(t *testing.T, lookup cluster.IdentityLookup) {
@@ -167,7 +168,7 @@ func lookupOne(t *testing.T, lookup cluster.IdentityLookup) {
 	count := 0
 	homes.Range(func(any, any) bool { count++; return true })
 	if grains.started.Load() != 1 || grains.handled.Load() != 100 || count != 1 {
-		t.Errorf("%d activations at %d places handled %d messages, want one that handled 100",
+		t.Errorf("%d activations on %d members handled %d messages, want one activation to handle all 100",
 			grains.started.Load(), count, grains.handled.Load())
 	}
 }
@@ -182,7 +183,7 @@ func lookupFailed(t *testing.T, lookup cluster.IdentityLookup) {
 			t.Errorf("Request = %v, want an ActivationError with the reason", err)
 		}
 		if got, want := grains.started.Load(), int64(i+1); got != want {
-			t.Errorf("%d tries to activate, want %d: one for each request", got, want)
+			t.Errorf("%d activation attempts, want %d (one per request)", got, want)
 		}
 	}
 	grains.broken.Store(false)
@@ -198,7 +199,8 @@ func lookupGiveUp(t *testing.T, lookup cluster.IdentityLookup) {
 	c := grains.cluster(t, lookup, 3)
 	id := identities("user", 1)[0]
 	home := c.NodeOf(c.Node(0), id)
-	other := c.Node(slices.IndexFunc(c.Nodes(), func(n *Node) bool { return n != c.Node(0) && n != c.Node(home) })) // which has to ask
+	// not the owner, so its lookups are remote
+	other := c.Node(slices.IndexFunc(c.Nodes(), func(n *Node) bool { return n != c.Node(0) && n != c.Node(home) }))
 	if err := c.Node(home).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
 		t.Fatal(err)
 	}
@@ -207,20 +209,20 @@ func lookupGiveUp(t *testing.T, lookup cluster.IdentityLookup) {
 	ctx, cancel := context.WithCancel(t.Context())
 	callers.Go(func() {
 		if _, err := other.Locate(ctx, id); !errors.Is(err, context.Canceled) {
-			t.Errorf("Locate of a caller that gave up = %v, want context.Canceled", err)
+			t.Errorf("canceled Locate = %v, want context.Canceled", err)
 		}
 	})
 	synctest.Wait()
 	callers.Go(func() {
 		if _, err := other.Locate(t.Context(), id); err != nil {
-			t.Errorf("Locate beside a caller that gives up: %v", err)
+			t.Errorf("Locate concurrent with a canceled one: %v", err)
 		}
 	})
 	synctest.Wait()
 	cancel()
 	callers.Wait()
 	if got := grains.started.Load(); got != 2 {
-		t.Errorf("%d activations, want the two that were asked for", got)
+		t.Errorf("%d activations, want 2", got)
 	}
 }
 
@@ -242,12 +244,12 @@ func lookupSlow(t *testing.T, lookup cluster.IdentityLookup) {
 	for _, n := range c.Nodes() {
 		for _, id := range ids[1:] {
 			if _, err := n.Locate(t.Context(), id); err != nil {
-				t.Fatalf("Locate(%s) beside a slow identity: %v", id, err)
+				t.Fatalf("Locate(%s) concurrent with a slow identity: %v", id, err)
 			}
 		}
 	}
 	if took := time.Since(begin); took > time.Second {
-		t.Errorf("99 identities took %v beside a slow one, want no delay", took)
+		t.Errorf("locating 99 identities took %v while another was slow, want no delay", took)
 	}
 	slow.Wait()
 }

@@ -6,34 +6,34 @@ import (
 	"sync"
 )
 
-// Network is an in-memory network with addresses and faults, for tests of
-// whole nodes in a bubble of testing/synctest: every wait in it is a bubble's,
-// so virtual time passes while nodes talk. It works outside of bubbles too, in
-// real time. It starts no goroutine; make it inside the bubble that uses it.
+// A Network is an in-memory network with fault injection, for testing whole nodes. All
+// its waits are compatible with [testing/synctest], so virtual time advances while nodes
+// communicate. Create it inside the bubble that uses it. It also works outside a bubble,
+// in real time.
 //
-// A host is a name, and one node's place. What goes from one host to another
-// obeys the Link of that Route, and the faults: a network that is cut swallows
-// bytes and their senders keep them, as TCP does, until it is healed. Nothing
-// breaks a connection but its ends, Reset, Kill and a restart after Crash.
+// Each node runs on a named host. Traffic between two hosts follows the [Link] of its
+// [Route]. As with TCP, a cut link delays data until it is healed, rather than losing it.
+// A connection breaks only when an end closes it, or after [Network.Reset],
+// [Network.Kill], or a restart following [Network.Crash].
 //
-// All methods may be called concurrently and take effect before they return.
+// A Network is safe for concurrent use, and each method takes effect before it returns.
 type Network struct {
 	seed uint64
 
 	mu       sync.Mutex
-	shape    Link // of the routes that have none of their own
+	shape    Link // default for routes without their own link
 	machines map[string]*machine
 	links    map[Route]*link
 }
 
-// machine is what stays of a host when its process is killed.
+// A machine is the part of a host that survives when its process is killed.
 type machine struct {
 	name         string
-	host         *Host // the process that runs now
+	host         *Host // the current process
 	listeners    map[int]*listener
-	last         int // port picked last
+	last         int // last port allocated
 	down, paused bool
-	kills        int // of its processes
+	kills        int // number of processes killed
 	crashes      int
 }
 
@@ -43,18 +43,17 @@ const (
 	lastPort  = 65535
 )
 
-// NewNetwork is a network of perfect links. The seeds decide, with the number
-// of the connection and of the message in it, what jitter and loss do to it.
+// NewNetwork returns a network of perfect links. The seeds determine the jitter and loss
+// of any links configured later with [Network.Shape].
 func NewNetwork(seeds ...uint64) *Network {
 	h := fnv.New64a()
-	_ = binary.Write(h, binary.LittleEndian, seeds) // a hash takes every write
+	_ = binary.Write(h, binary.LittleEndian, seeds) // writing to a hash never fails
 	return &Network{seed: h.Sum64(), machines: map[string]*machine{}, links: map[Route]*link{}}
 }
 
-// Host is what the process that now runs on the host sees of the network. The
-// name may be anything that can stand before a port: "10.0.0.1", "node-a". An
-// empty or loopback name is the host 127.0.0.1, which several nodes may share
-// as they would share a laptop.
+// Host returns the current process on the named host, starting one if necessary. The name
+// can be any host part of an address, such as "10.0.0.1" or "node-a". An empty or
+// loopback name refers to the host 127.0.0.1, which several nodes may share.
 func (n *Network) Host(name string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -66,9 +65,9 @@ func (n *Network) Host(name string) *Host {
 	return m.host
 }
 
-// Shape gives the routes a link, or all routes if none is named, which then
-// forget links of their own. It holds for what is written from now on. A host
-// reaches itself over a perfect link whatever the network's is.
+// Shape sets the link of the given routes. With no routes, it sets the link of all
+// routes, replacing any earlier settings. The change applies to data written afterward.
+// Loopback traffic is not affected by the network-wide link.
 func (n *Network) Shape(l Link, routes ...Route) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -83,7 +82,7 @@ func (n *Network) Shape(l Link, routes ...Route) {
 	}
 }
 
-// Dials counts the connections that were asked for over a route.
+// Dials returns the number of connection attempts on a route.
 func (n *Network) Dials(r Route) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -111,7 +110,7 @@ func (n *Network) link(r Route) *link {
 	return l
 }
 
-// pick is a port that nobody listens at and that was not picked lately.
+// pick returns a free port that has not been used recently.
 func (m *machine) pick() int {
 	for {
 		if m.last++; m.last > lastPort {
@@ -123,7 +122,7 @@ func (m *machine) pick() int {
 	}
 }
 
-// canonical gives all names of the own host one spelling.
+// canonical maps all loopback names to one.
 func canonical(name string) string {
 	switch name {
 	case "", "localhost", "0.0.0.0", "::", "::1":

@@ -20,7 +20,7 @@ var (
 	ba = ab.Back()
 )
 
-// connect gives both ends of a connection from one host to another.
+// connect returns both ends of a new connection on route r.
 func connect(t testing.TB, n *testkit.Network, r testkit.Route) (from, to net.Conn) {
 	t.Helper()
 	l := listen(t, n.Host(r.To), ":0")
@@ -54,7 +54,7 @@ func write(t testing.TB, c net.Conn, text string) {
 	}
 }
 
-// read expects the next bytes to be want.
+// read checks that the next bytes on c are want.
 func read(t testing.TB, c net.Conn, want string) {
 	t.Helper()
 	got := make([]byte, len(want))
@@ -63,7 +63,7 @@ func read(t testing.TB, c net.Conn, want string) {
 	}
 }
 
-// takes expects f to last exactly want.
+// takes checks that f takes exactly the duration want.
 func takes(t testing.TB, what string, want time.Duration, f func()) {
 	t.Helper()
 	start := time.Now()
@@ -112,12 +112,12 @@ func TestRateIsSharedByConnections(t *testing.T) {
 		a2, b2 := connect(t, n, ab)
 		n.Shape(testkit.Link{Rate: 1000, Latency: time.Second}, ab)
 		text := strings.Repeat("x", 500)
-		takes(t, "two halves of a second and the latency", 2*time.Second, func() {
+		takes(t, "two half-second writes plus latency", 2*time.Second, func() {
 			write(t, a1, text)
 			write(t, a2, text)
 			read(t, b2, text)
 		})
-		takes(t, "the first", 0, func() { read(t, b1, text) })
+		takes(t, "the first write", 0, func() { read(t, b1, text) })
 	})
 }
 
@@ -134,10 +134,10 @@ func TestLossDelaysAndKeepsOrder(t *testing.T) {
 			read(t, b, string(rune('!'+i%90)))
 		}
 		if time.Since(start) < 200*time.Millisecond {
-			t.Errorf("took %v, want a retransmission at least", time.Since(start))
+			t.Errorf("took %v, want at least one retransmission", time.Since(start))
 		}
 		n.Shape(testkit.Link{Loss: 1})
-		takes(t, "eight losses of 200 ms, doubled", 255*200*time.Millisecond, func() {
+		takes(t, "eight losses with exponential backoff from 200 ms", 255*200*time.Millisecond, func() {
 			write(t, a, "x")
 			read(t, b, "x")
 		})
@@ -168,10 +168,10 @@ func TestSeedDecidesDeliveryTimes(t *testing.T) {
 	}
 	one, again, other := deliveries(1, 2), deliveries(1, 2), deliveries(1, 3)
 	if !slices.Equal(one, again) {
-		t.Errorf("same seed, other times:\n%v\n%v", one, again)
+		t.Errorf("the same seed gave different times:\n%v\n%v", one, again)
 	}
 	if slices.Equal(one, other) {
-		t.Errorf("another seed, same times: %v", one)
+		t.Errorf("a different seed gave the same times: %v", one)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestWriteWaitsForTheWindow(t *testing.T) {
 		a, b := connect(t, n, ab)
 		write(t, a, "0123456789")
 		time.AfterFunc(time.Minute, func() { read(t, b, "012") })
-		takes(t, "the next three", time.Minute, func() { write(t, a, "abc") })
+		takes(t, "writing three more bytes", time.Minute, func() { write(t, a, "abc") })
 		read(t, b, "3456789abc")
 	})
 }
@@ -201,7 +201,7 @@ func TestAddresses(t *testing.T) {
 		{name: "localhost", host: "a", address: "localhost:8003", want: "a:8003"},
 		{name: "picked", host: "a", address: "a:0", want: "a:40000"},
 		{name: "nameless host", host: "", address: "127.0.0.1:8000", want: "127.0.0.1:8000"},
-		{name: "another's name", host: "a", address: "b:9000", fails: syscall.EADDRNOTAVAIL},
+		{name: "another host's name", host: "a", address: "b:9000", fails: syscall.EADDRNOTAVAIL},
 		{name: "no port", host: "a", address: "a", fails: errAny},
 		{name: "port too large", host: "a", address: "a:70000", fails: errAny},
 	}
@@ -226,7 +226,7 @@ func TestHostIsTheSameUntilItEnds(t *testing.T) {
 	}
 	n.Kill("a")
 	if n.Host("a") == a {
-		t.Error("want another Host after Kill")
+		t.Error("want a new Host after Kill")
 	}
 }
 

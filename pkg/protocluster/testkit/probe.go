@@ -8,47 +8,49 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Probe is an actor for tests: it keeps what it is sent until the test asks for
-// it, and sends as itself. Its own lifecycle messages are not kept; *Terminated
-// and *ReceiveTimeout are. Its methods may be called concurrently; Expect,
-// FishFor and ExpectNothing, which may end the test, only by its goroutine.
+// A Probe is an actor that queues the messages it receives until the test reads them, and
+// that can send messages on the test's behalf. It ignores its own lifecycle messages, but
+// queues [*actor.Terminated] and [*actor.ReceiveTimeout].
+//
+// A Probe is safe for concurrent use, but [Expect], [FishFor] and [Probe.ExpectNothing]
+// can fail the test and must be called from the test's goroutine.
 type Probe struct {
-	// Patience is how long Expect and FishFor wait; 0 means one second. Set it
-	// before the probe is used.
+	// Patience is the timeout of [Expect] and [FishFor]. Zero means one second. Set it
+	// before using the probe.
 	Patience time.Duration
 
-	t    testing.TB // nil: made by NewTestProbe
+	t    testing.TB // nil if created by NewTestProbe
 	born time.Time
 
 	mu      sync.Mutex
 	changed *sync.Cond
-	system  *actor.System // nil until it is spawned, as is self
+	system  *actor.System // system and self are nil until the probe is spawned
 	self    *actor.PID
-	running bool             // early is done with
-	early   []func()         // sent before the probe runs
-	queue   []actor.Envelope // not asked for yet
-	last    actor.Envelope   // asked for last
-	story   []arrival        // the latest of all that came
-	earlier int              // how many came before story
+	running bool             // the early actions have run
+	early   []func()         // actions requested before the probe started
+	queue   []actor.Envelope // unread messages
+	last    actor.Envelope   // the message read most recently
+	story   []arrival        // recent messages, for failure reports
+	earlier int              // number of older messages
 }
 
-// arrival is one message in the story that a failure tells.
+// An arrival is a received message, as shown in a failure report.
 type arrival struct {
 	after    time.Duration
 	envelope actor.Envelope
 }
 
-// command is a message that has the probe's actor do something itself.
+// A command is a message that the probe's actor executes.
 type command func(actor.Context)
 
-// NewProbe spawns a probe. What it expects and does not get ends the test t and
-// says what came instead.
+// NewProbe spawns a probe in system. An unmet expectation fails t and reports the
+// messages that the probe did receive.
 func NewProbe(t testing.TB, system *actor.System) *Probe {
 	t.Helper()
 	p := newProbe()
 	p.t = t
 	if system.Spawn(p.Props()) == nil {
-		t.Fatal("testkit: the system has been shut down; make the probe before that")
+		t.Fatal("testkit: cannot spawn a probe, because the actor system has been shut down")
 	}
 	return p
 }
@@ -59,7 +61,7 @@ func newProbe() *Probe {
 	return p
 }
 
-// Props spawn the probe: once, as it is one actor.
+// Props returns the props for spawning the probe. Spawn it only once.
 func (p *Probe) Props() *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor { return p })
 }
@@ -76,8 +78,7 @@ func (p *Probe) Receive(ctx actor.Context) {
 	}
 }
 
-// start sends what the test sent before, in order, and then lets it send
-// directly.
+// start runs the actions that were requested before the probe started, in order.
 func (p *Probe) start(ctx actor.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,8 +112,8 @@ func (p *Probe) record(e actor.Envelope) {
 	p.changed.Broadcast()
 }
 
-// PID is the probe's. It waits until the probe runs; nil means that it was not
-// spawned within its Patience.
+// PID returns the probe's PID, waiting for the probe to start. It returns nil if the
+// probe is not spawned within [Probe.Patience].
 func (p *Probe) PID() *actor.PID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -120,47 +121,50 @@ func (p *Probe) PID() *actor.PID {
 	return p.self
 }
 
-// Send sends message to an actor, which cannot reply.
+// Send sends a one-way message.
 func (p *Probe) Send(to *actor.PID, message any) {
 	p.act(func() { p.system.Send(to, message) })
 }
 
-// Request sends message to an actor, whose reply comes to the probe.
+// Request sends a message with the probe as its sender, so that the probe receives the
+// reply.
 func (p *Probe) Request(to *actor.PID, message any) {
 	p.act(func() {
-		_ = p.system.SendEnvelope(to, actor.Envelope{Message: message, Sender: p.self}) // refused: a dead letter
+		// a rejected message becomes a dead letter
+		_ = p.system.SendEnvelope(to, actor.Envelope{Message: message, Sender: p.self})
 	})
 }
 
-// Respond replies to the sender of the message that the test took last.
+// Respond replies to the message that the test read most recently.
 func (p *Probe) Respond(message any) { p.Send(p.Sender(), message) }
 
-// Forward sends that message on to an actor as if its sender had.
+// Forward sends the most recently read message to another actor, keeping its original
+// sender.
 func (p *Probe) Forward(to *actor.PID) {
 	p.mu.Lock()
 	e := p.last
 	p.mu.Unlock()
-	p.act(func() { _ = p.system.SendEnvelope(to, e) }) // refused: a dead letter
+	p.act(func() { _ = p.system.SendEnvelope(to, e) }) // a rejected message becomes a dead letter
 }
 
-// Sender sent that message; nil is nobody.
+// Sender returns the sender of the most recently read message, or nil if it has none.
 func (p *Probe) Sender() *actor.PID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.last.Sender
 }
 
-// Watch has *Terminated sent to the probe when the actor ends.
+// Watch makes the probe receive [*actor.Terminated] when the actor stops.
 func (p *Probe) Watch(pid *actor.PID) {
 	p.act(func() { p.system.Send(p.self, command(func(ctx actor.Context) { ctx.Watch(pid) })) })
 }
 
-// Unwatch takes a Watch back.
+// Unwatch undoes [Probe.Watch].
 func (p *Probe) Unwatch(pid *actor.PID) {
 	p.act(func() { p.system.Send(p.self, command(func(ctx actor.Context) { ctx.Unwatch(pid) })) })
 }
 
-// act does f now, or in its turn when the probe starts.
+// act calls f, or queues it if the probe has not started yet.
 func (p *Probe) act(f func()) {
 	p.mu.Lock()
 	if !p.running {

@@ -18,14 +18,14 @@ type (
 	pong struct{ Number int }
 )
 
-// player answers each ping with a pong.
+// player replies to each ping with a pong.
 func player(ctx actor.Context) {
 	if m, ok := ctx.Message().(*ping); ok {
 		ctx.Respond(&pong{m.Number})
 	}
 }
 
-// newSystem is a system that ends with the test.
+// newSystem returns an actor system that is shut down when the test ends.
 func newSystem(t testing.TB) *actor.System {
 	t.Helper()
 	system := actor.NewSystem()
@@ -37,7 +37,7 @@ func newSystem(t testing.TB) *actor.System {
 	return system
 }
 
-// failed is a testing.TB that keeps what it fails with.
+// failed is a testing.TB that records its failure message.
 type failed struct {
 	testing.TB
 	story string
@@ -52,7 +52,7 @@ func (f *failed) Fatal(args ...any) {
 
 func (f *failed) Fatalf(format string, args ...any) { f.Fatal(fmt.Sprintf(format, args...)) }
 
-// fails returns what ends a test that does f.
+// fails runs f, which must fail, and returns the failure message.
 func fails(t testing.TB, f func(*failed)) string {
 	t.Helper()
 	inner := &failed{TB: t}
@@ -96,7 +96,7 @@ func TestProbeTalks(t *testing.T) {
 		if got := testkit.Expect[*actor.Terminated](probe); !got.Who.Equal(to) {
 			t.Errorf("%v terminated, want %v", got.Who, to)
 		}
-		takes(t, "an hour of nothing", time.Hour, func() { probe.ExpectNothing(time.Hour) })
+		takes(t, "an hour without messages", time.Hour, func() { probe.ExpectNothing(time.Hour) })
 	})
 }
 
@@ -109,7 +109,7 @@ func TestProbeWaitsForItsPatience(t *testing.T) {
 		takes(t, "a late message", 59*time.Second, func() { testkit.Expect[int](probe) })
 
 		time.AfterFunc(40*time.Second, func() { system.Send(probe.PID(), 2) })
-		takes(t, "fishing in vain", time.Minute, func() {
+		takes(t, "fishing without a match", time.Minute, func() {
 			_, err := testkit.FishForMessage(probe, func(i int) bool { return i > 2 }, 0)
 			if !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("got %v, want a timeout", err)
@@ -125,14 +125,14 @@ func TestProbeTellsTheStory(t *testing.T) {
 		want func(*testkit.Probe)
 		says []string
 	}{
-		{name: "nothing came", want: func(p *testkit.Probe) { testkit.Expect[string](p) },
-			says: []string{"got no string within 1s", "it never got anything"}},
-		{name: "another type", send: []any{7, "next"}, want: func(p *testkit.Probe) { testkit.Expect[*pong](p) },
-			says: []string{"got int 7, want *testkit_test.pong", "2 messages", "after 0s: int 7 from nobody\n", "string next from nobody (not taken yet)"}},
-		{name: "fished in vain", send: []any{1, 2}, want: func(p *testkit.Probe) { testkit.FishFor[string](p, nil) },
+		{name: "no message", want: func(p *testkit.Probe) { testkit.Expect[string](p) },
+			says: []string{"got no string within 1s", "it has received no messages"}},
+		{name: "wrong type", send: []any{7, "next"}, want: func(p *testkit.Probe) { testkit.Expect[*pong](p) },
+			says: []string{"got int 7, want *testkit_test.pong", "2 messages", "after 0s: int 7 from nobody\n", "string next from nobody (still queued)"}},
+		{name: "no match", send: []any{1, 2}, want: func(p *testkit.Probe) { testkit.FishFor[string](p, nil) },
 			says: []string{"got no string within 1s", "2 messages", "int 1", "int 2"}},
-		{name: "not nothing", send: []any{"boo"}, want: func(p *testkit.Probe) { p.ExpectNothing(time.Second) },
-			says: []string{"within 1s, want none", "string boo from nobody (not taken yet)"}},
+		{name: "unexpected message", send: []any{"boo"}, want: func(p *testkit.Probe) { p.ExpectNothing(time.Second) },
+			says: []string{"within 1s, want none", "string boo from nobody (still queued)"}},
 		{name: "long", send: make([]any, 30), want: func(p *testkit.Probe) { p.ExpectNothing(time.Second) },
 			says: []string{"30 messages", "the last 20"}},
 		{name: "large", send: []any{strings.Repeat("ä", 1000)}, want: func(p *testkit.Probe) { testkit.Expect[int](p) },
@@ -152,7 +152,7 @@ func TestProbeTellsTheStory(t *testing.T) {
 				})
 				for _, want := range tt.says {
 					if !strings.Contains(got, want) {
-						t.Errorf("it says\n%s\nwithout %q", got, want)
+						t.Errorf("failure message\n%s\ndoes not contain %q", got, want)
 					}
 				}
 			})
@@ -168,7 +168,7 @@ func TestProbeNeedsASystemThatRuns(t *testing.T) {
 		}
 		got := fails(t, func(inner *failed) { testkit.NewProbe(inner, system) })
 		if !strings.Contains(got, "shut down") {
-			t.Errorf("it says %q", got)
+			t.Errorf("unexpected failure message %q", got)
 		}
 	})
 }

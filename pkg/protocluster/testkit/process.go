@@ -6,17 +6,16 @@ import (
 	"strings"
 )
 
-// Process names the process that runs on the host, as the operating system can tell
-// those of one machine apart. Members use it, to see that a member before them has
-// ended.
+// Process returns a name that identifies the host's current process on its machine.
+// Members use it to detect that a previous member's process has exited.
 func (h *Host) Process() string {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
 	return h.machine.run() + strconv.Itoa(h.machine.kills)
 }
 
-// Ended reports whether the process of that name has ended, as far as its machine can
-// tell: after Kill it can, after Crash and Restart nobody can.
+// Ended reports whether the named process is known to have exited on this machine. That
+// is known after [Network.Kill], but not after [Network.Crash] and a restart.
 func (h *Host) Ended(process string) bool {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -25,5 +24,5 @@ func (h *Host) Ended(process string) bool {
 	return here && err == nil && kills < h.machine.kills
 }
 
-// run names the time since the machine was started.
+// run identifies the machine's current boot.
 func (m *machine) run() string { return fmt.Sprintf("%s/%p/%d/", m.name, m, m.crashes) }

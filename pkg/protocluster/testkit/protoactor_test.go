@@ -35,7 +35,7 @@ func TestTestProbe(t *testing.T) {
 		}
 		system.Root.Send(pid, "five")
 		if _, err := testkit.GetNextMessageWhere(probe, func(i int) bool { return i == 9 }, 0); err == nil || !strings.Contains(err.Error(), "got int 0") {
-			t.Errorf("got %v, want the message that is not 9", err)
+			t.Errorf("got %v, want an error about the non-matching message", err)
 		}
 		if got, err := testkit.FishForMessage(probe, func(i int) bool { return i == 2 }, 0); err != nil || got != 2 {
 			t.Errorf("got %v, %v; want 2", got, err)
@@ -88,8 +88,8 @@ func TestTestProbeThatIsNotSpawned(t *testing.T) {
 			t.Errorf("PID is %v", got)
 		}
 		_, err := probe.GetNextMessage(time.Minute)
-		if err == nil || !strings.Contains(err.Error(), "is not spawned: system.Spawn(probe.Props())") {
-			t.Errorf("got %v, want the way to spawn it", err)
+		if err == nil || !strings.Contains(err.Error(), "is not spawned: call system.Spawn(probe.Props())") {
+			t.Errorf("got %v, want instructions for spawning the probe", err)
 		}
 	})
 }

@@ -16,41 +16,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// ProviderSetup is what TestProvider knows of a provider, made anew, inside the
-// bubble, for each of its tests.
+// A ProviderSetup describes a provider to [TestProvider]. A new one is created inside
+// each subtest's bubble.
 type ProviderSetup struct {
-	// Provider returns the provider of a node, which announces NodeAddress of
-	// the same number. Node 0 starts first, and is up before others start.
+	// Provider returns the provider for the node at [NodeAddress](node). Node 0 starts
+	// first, and is up before the others start.
 	Provider func(node int) cluster.Provider
-	// Cut is what, beside the network, keeps a member from the others, and
-	// Restore undoes it. Nil: nothing.
+	// Cut disconnects a member from anything that it uses other than the network, and
+	// Restore reconnects it. Both may be nil.
 	Cut, Restore func(m cluster.Member)
-	// Settle is how soon everybody knows of a join, a leave or another
-	// status.
+	// Settle is the longest time that a join, leave or status change takes to reach every
+	// node.
 	Settle time.Duration
-	// Expiry is how soon everybody has dropped a member that fell silent, and
-	// taken back one that is heard of again. It takes longer than Settle.
+	// Expiry is the longest time that all nodes take to remove a silent member, or to
+	// readmit it once it is reachable again. It must be longer than Settle.
 	Expiry time.Duration
 }
 
-// TestProvider tests what every cluster.Provider promises, without a cluster.
+// TestProvider is the conformance suite for [cluster.Provider] implementations.
 func TestProvider(t *testing.T, setup func(t testing.TB) ProviderSetup) {
 	tests := []struct {
 		name string
 		run  func(s *providerSuite)
 	}{
-		{"the first report has the node itself", firstReport},
-		{"nodes agree on each other", agreement},
-		{"a status reaches everybody", statuses},
-		{"a client sees and is not seen", clients},
-		{"a leave is known at once", leaves},
-		{"a crash is known when the time is up", crashes},
-		{"a short cut loses nobody", shortCut},
-		{"who was cut off comes back", longCut},
-		{"a restart is another member", restarts},
-		{"clusters of two names do not mix", names},
-		{"one value serves two nodes", sharing},
-		{"Run ends without a network", deafEnd},
+		{"the first report includes the node itself", firstReport},
+		{"nodes agree on the membership", agreement},
+		{"a status change reaches every node", statuses},
+		{"a client sees members but is not one", clients},
+		{"a graceful leave is seen promptly", leaves},
+		{"a crash is seen after the expiry", crashes},
+		{"a short partition removes no member", shortCut},
+		{"a partitioned member rejoins", longCut},
+		{"a restarted node is a new member", restarts},
+		{"clusters with different names are separate", names},
+		{"two nodes can share one value", sharing},
+		{"Run returns while disconnected", deafEnd},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -70,14 +70,14 @@ type providerSuite struct {
 	nodes   []*providerNode
 }
 
-// providerNode is a cluster.Node without a cluster.
+// providerNode is a fake cluster.Node.
 type providerNode struct {
 	s       *providerSuite
 	name    string
 	client  bool
 	host    *Host
 	cancel  context.CancelFunc
-	done    chan struct{} // closed when Run has returned err
+	done    chan struct{} // closed once Run has returned and err is set
 	err     error
 	crashed bool
 
@@ -121,7 +121,7 @@ func (n *providerNode) become(status cluster.Status) {
 	n.changed = make(chan struct{})
 }
 
-// sees returns what was reported last, as lines in order.
+// sees returns the most recently reported members, formatted and sorted.
 func (n *providerNode) sees() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -142,7 +142,7 @@ func membership(members []cluster.Member) []string {
 	return lines
 }
 
-// start runs the provider of that number for a node at that number's address.
+// start runs the provider for the node with the given number.
 func (s *providerSuite) start(number int, adapt ...func(n *providerNode)) *providerNode {
 	host, _, _ := net.SplitHostPort(NodeAddress(number))
 	n := &providerNode{s: s, name: "shop", host: s.network.Host(host), done: make(chan struct{}), changed: make(chan struct{}),
@@ -160,7 +160,7 @@ func (s *providerSuite) start(number int, adapt ...func(n *providerNode)) *provi
 	return n
 }
 
-// up starts that many nodes, one after the other, which see each other then.
+// up starts count nodes in sequence and checks that they see each other.
 func (s *providerSuite) up(count int) []*providerNode {
 	s.Helper()
 	var nodes []*providerNode
@@ -175,7 +175,7 @@ func (s *providerSuite) up(count int) []*providerNode {
 	return nodes
 }
 
-// agree checks that each of the nodes sees the members and nobody else.
+// agree checks that each node sees exactly the given members.
 func (s *providerSuite) agree(nodes, members []*providerNode) {
 	s.Helper()
 	var all []cluster.Member
@@ -189,7 +189,7 @@ func (s *providerSuite) agree(nodes, members []*providerNode) {
 	}
 }
 
-// cut keeps n from everybody; only what it holds itself goes on.
+// cut disconnects n from all other nodes.
 func (s *providerSuite) cut(n *providerNode) {
 	s.network.Isolate(n.host.Name())
 	if s.Cut != nil {
@@ -204,7 +204,7 @@ func (s *providerSuite) restore(n *providerNode) {
 	}
 }
 
-// crash takes n's machine away; what runs there is ended unseen.
+// crash crashes n's machine and stops its provider without notifying other nodes.
 func (s *providerSuite) crash(n *providerNode) {
 	s.network.Crash(n.host.Name())
 	if s.Cut != nil {
@@ -214,13 +214,13 @@ func (s *providerSuite) crash(n *providerNode) {
 	n.cancel()
 }
 
-// leave ends Run and waits until it has returned.
+// leave cancels Run and waits for it to return.
 func (s *providerSuite) leave(n *providerNode) {
 	s.Helper()
 	n.cancel()
 	<-n.done
 	if n.err != nil && !n.crashed {
-		s.Errorf("Run = %v, want nil after its context ended", n.err)
+		s.Errorf("Run = %v, want nil after its context was canceled", n.err)
 	}
 }
 

@@ -97,7 +97,7 @@ func names(s *providerSuite) {
 	if slices.Contains(other.sees(), membership([]cluster.Member{one.Self()})[0]) {
 		s.Errorf("a node of another cluster sees %v", other.sees())
 	}
-	other.crashed = true // it may also have refused to run there
+	other.crashed = true // Run may have failed, which is acceptable here
 }
 
 func sharing(s *providerSuite) {
@@ -112,6 +112,6 @@ func deafEnd(s *providerSuite) {
 	begin := time.Now()
 	s.leave(nodes[1])
 	if took := time.Since(begin); took > s.Expiry {
-		s.Errorf("Run took %v to end, want %v at most", took, s.Expiry)
+		s.Errorf("Run took %v to return, want at most %v", took, s.Expiry)
 	}
 }

@@ -2,8 +2,8 @@ package testkit
 
 import "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test/memstore"
 
-// ViewStore is a view store in memory, with faults.
+// ViewStore is an in-memory view store with fault injection.
 type ViewStore = memstore.Store
 
-// NewViewStore returns a store that holds nothing and has no faults.
+// NewViewStore returns an empty [ViewStore].
 func NewViewStore() *ViewStore { return memstore.New() }

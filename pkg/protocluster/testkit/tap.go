@@ -2,12 +2,10 @@ package testkit
 
 import "github.com/protocluster/workshop/pkg/protocluster/actor"
 
-// The options in this file have a probe, which need not be spawned, watch an
-// actor without the actor's knowing. An actor's own lifecycle messages are left
-// out.
+// The options in this file let a probe observe an actor without affecting it. The probe
+// need not be spawned. The actor's lifecycle messages are not recorded.
 
-// WithMailboxProbe copies to p what the actor takes from its mailbox, before it
-// handles it.
+// WithMailboxProbe records each message in p before the actor handles it.
 func WithMailboxProbe(p *Probe) actor.PropsOption {
 	return actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
@@ -17,8 +15,8 @@ func WithMailboxProbe(p *Probe) actor.PropsOption {
 	})
 }
 
-// WithReceiveProbe copies to p what the actor has handled; a message whose
-// handler panicked is not among it.
+// WithReceiveProbe records each message in p after the actor has handled it. It omits
+// messages whose handler panicked.
 func WithReceiveProbe(p *Probe) actor.PropsOption {
 	return actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
@@ -28,8 +26,8 @@ func WithReceiveProbe(p *Probe) actor.PropsOption {
 	})
 }
 
-// WithSendProbe copies to p what the actor sends, requests, replies and
-// forwards, before it goes.
+// WithSendProbe records each of the actor's outgoing messages in p, including requests,
+// replies and forwarded messages, before it is sent.
 func WithSendProbe(p *Probe) actor.PropsOption {
 	return actor.WithSenderMiddleware(func(next actor.SendFunc) actor.SendFunc {
 		return func(from actor.Context, to *actor.PID, e actor.Envelope) {

@@ -12,63 +12,63 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// ViewStoreSetup is what TestViewStore knows of a view store, made anew for each
-// of its tests. Nodes are numbered from 0. A test that needs what is nil is
-// skipped.
+// A ViewStoreSetup describes a view store to [TestViewStore]. A new one is created for
+// each subtest. Nodes are numbered from 0. A subtest is skipped if it needs a function
+// that is nil.
 type ViewStoreSetup struct {
-	// Store is what node uses.
+	// Store returns the view store for a node.
 	Store func(node int) cluster.ViewStore
-	// Network is what node's connections use; nil if it has none.
+	// Network returns the network for a node's connections. It may be nil if the store
+	// makes no connections.
 	Network func(node int) remote.Network
-	// Name is the cluster's, which nobody else uses; "shop" if empty.
+	// Name is a cluster name that is not otherwise in use. The default is "shop".
 	Name string
-	// Overwrite replaces that cluster's record behind the nodes' backs, or
-	// deletes it if data is nil.
+	// Overwrite replaces the cluster's record directly in the store. If data is nil, it
+	// deletes the record.
 	Overwrite func(data []byte)
-	// Cut keeps a node from the store, in silence; Heal undoes it.
+	// Cut silently drops a node's traffic to the store, and Heal restores it.
 	Cut, Heal func(node int)
-	// LoseAnswer has the node's next Write happen and fail.
+	// LoseAnswer makes the node's next Write take effect but return an error.
 	LoseAnswer func(node int)
-	// Settle is how soon a Wait has noticed a change.
+	// Settle is the longest time that Wait takes to notice a change.
 	Settle time.Duration
-	// Linger is how long who has announced itself stays so at least without
-	// being heard of, and Expiry how long at most.
+	// Linger is the minimum time that a silent node's announcement remains in the store,
+	// and Expiry is the maximum.
 	Linger, Expiry time.Duration
 }
 
-// viewStoreTests are in the order in which somebody who writes a view store
-// wants to see them pass.
-var viewStoreTests = []struct { //nolint:gochecknoglobals // a table
+// viewStoreTests lists the subtests from the most basic to the most advanced.
+var viewStoreTests = []struct { //nolint:gochecknoglobals // constant table
 	name string
 	run  func(s *viewStoreSuite)
 }{
 	{"a new store is empty", emptyStore},
-	{"the first write makes the record", firstWrite},
-	{"a write needs the version", compareAndSwap},
-	{"an empty record is a record", emptyRecord},
+	{"the first write creates the record", firstWrite},
+	{"a write requires the current version", compareAndSwap},
+	{"an empty record differs from a missing one", emptyRecord},
 	{"a record of a thousand members", largeRecord},
 	{"versions never repeat", freshVersions},
-	{"of those who write at once one wins", writeRace},
-	{"a wait ends with a change", waitForWrite},
-	{"a wait knows of changes before it", waitAfterWrite},
-	{"a wait misses nothing", waitForAll},
-	{"a wait sees the record replaced by hand", waitForHand},
-	{"who announces itself is seen", announcing},
-	{"an announcement replaces the former", announcingAgain},
-	{"who announces itself stays", announcedLong},
-	{"a short silence loses no announcement", announcedShortCut},
-	{"who falls silent is forgotten, and comes back", announcedLongCut},
-	{"an answer that is lost", lostAnswer},
-	{"a call ends with its context", boundCalls},
-	{"a node that was cut off goes on", cutOff},
-	{"clusters of two names do not mix", storeNames},
-	{"one value serves two nodes", storeSharing},
-	{"a client reads", storeClient},
-	{"Close takes the announcement back", closing},
+	{"exactly one concurrent write succeeds", writeRace},
+	{"Wait returns after a change", waitForWrite},
+	{"Wait detects an earlier change", waitAfterWrite},
+	{"Wait misses no change", waitForAll},
+	{"Wait detects an external overwrite", waitForHand},
+	{"an announcement is visible", announcing},
+	{"an announcement replaces the previous one", announcingAgain},
+	{"an announcement is kept alive", announcedLong},
+	{"an announcement survives a short partition", announcedShortCut},
+	{"an announcement expires and is restored", announcedLongCut},
+	{"a lost response", lostAnswer},
+	{"calls respect their context", boundCalls},
+	{"a partitioned node recovers", cutOff},
+	{"clusters with different names are separate", storeNames},
+	{"two nodes can share one value", storeSharing},
+	{"a client can read", storeClient},
+	{"Close withdraws the announcement", closing},
 }
 
-// TestViewStore tests what every cluster.ViewStore promises, each test in a
-// bubble of testing/synctest; setup is called inside.
+// TestViewStore is the conformance suite for [cluster.ViewStore] implementations. It runs
+// each subtest, including the call to setup, in a [testing/synctest] bubble.
 func TestViewStore(t *testing.T, setup func(t testing.TB) ViewStoreSetup) {
 	for _, test := range viewStoreTests {
 		t.Run(test.name, func(t *testing.T) {
@@ -77,8 +77,8 @@ func TestViewStore(t *testing.T, setup func(t testing.TB) ViewStoreSetup) {
 	}
 }
 
-// TestLiveViewStore is TestViewStore for a store outside of the process: in real
-// time, all tests at once.
+// TestLiveViewStore is like [TestViewStore], for a store outside the process. It runs the
+// subtests in parallel and in real time.
 func TestLiveViewStore(t *testing.T, setup func(t testing.TB) ViewStoreSetup) {
 	for _, test := range viewStoreTests {
 		t.Run(test.name, func(t *testing.T) {
@@ -104,10 +104,10 @@ type viewStoreSuite struct {
 	opened []cluster.Store
 }
 
-// storePatience bounds calls that should not take long.
+// storePatience is the timeout for calls that should be fast.
 const storePatience = 5 * time.Second
 
-// storeUser is a cluster.Node that has only what a store asks for.
+// storeUser is a minimal cluster.Node for opening a store.
 type storeUser struct {
 	name    string
 	self    cluster.Member
@@ -126,7 +126,7 @@ func (u storeUser) Report([]cluster.Member)  {}
 func (u storeUser) Network() remote.Network  { return u.network }
 func (u storeUser) Logger() *slog.Logger     { return slog.New(slog.DiscardHandler) }
 
-// open has node use the store, until the test ends.
+// open opens the store for a node. The store is closed when the test ends.
 func (s *viewStoreSuite) open(node int, adapt ...func(u *storeUser)) *storeUse {
 	s.Helper()
 	u := storeUser{name: s.Name, network: remote.TCP{}}
@@ -155,7 +155,7 @@ func (s *viewStoreSuite) close() {
 	}
 }
 
-// needs skips the test if the setup lacks something.
+// needs skips the test if the setup lacks a capability.
 func (s *viewStoreSuite) needs(what string, has bool) {
 	s.Helper()
 	if !has {

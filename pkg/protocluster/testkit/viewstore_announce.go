@@ -24,9 +24,9 @@ func announcing(s *viewStoreSuite) {
 	a.withdraw()
 	ends()
 	c.until(0, "b", joining("b joins\x00"))
-	a.withdraw() // again does no harm
+	a.withdraw() // withdrawing is idempotent
 	b.withdraw()
-	c.until(0, "nobody", joining())
+	c.until(0, "an empty list", joining())
 	c.is("the view", version)
 }
 
@@ -38,7 +38,7 @@ func announcingAgain(s *viewStoreSuite) {
 	a.announce("a2", "three")
 	b.until(0, "the third announcement", joining("three"))
 	a.withdraw()
-	a.announce("a", "four") // at once, under a name that was just freed
+	a.announce("a", "four") // immediately reuses the name
 	b.until(0, "the fourth announcement", joining("four"))
 }
 
@@ -51,7 +51,7 @@ func announcedLong(s *viewStoreSuite) {
 	}
 }
 
-// pass lets time pass.
+// pass waits for d.
 func (s *viewStoreSuite) pass(d time.Duration) { <-time.After(d) }
 
 func announcedShortCut(s *viewStoreSuite) {
@@ -72,14 +72,14 @@ func announcedLongCut(s *viewStoreSuite) {
 	a, b := s.open(0), s.open(1)
 	a.announce("a", "a joins")
 	s.Cut(0)
-	took := b.until(s.Expiry, "nobody", joining())
+	took := b.until(s.Expiry, "an empty list", joining())
 	if took < s.Linger-time.Second {
-		s.Errorf("who fell silent was forgotten after %v, want %v at least", took, s.Linger)
+		s.Errorf("a silent node's announcement expired after %v, want at least %v", took, s.Linger)
 	}
 	s.Heal(0)
 	b.until(s.Linger, "a again", joining("a joins"))
 	a.withdraw()
-	b.until(0, "nobody", joining())
+	b.until(0, "an empty list", joining())
 }
 
 func closing(s *viewStoreSuite) {
@@ -91,13 +91,13 @@ func closing(s *viewStoreSuite) {
 		s.Errorf("Show = %v", err)
 	}
 	if err := a.Show(ctx, cluster.Member{ID: "a2", Address: NodeAddress(0), Status: cluster.Up}); err != nil {
-		s.Errorf("Show of another self = %v", err)
+		s.Errorf("Show with a new member ID = %v", err)
 	}
 	for range 2 {
 		if err := a.Close(ctx); err != nil {
 			s.Errorf("Close = %v", err)
 		}
 	}
-	b.until(0, "nobody", joining())
+	b.until(0, "an empty list", joining())
 	s.opened = slices.DeleteFunc(s.opened, func(o cluster.Store) bool { return o == a.Store })
 }

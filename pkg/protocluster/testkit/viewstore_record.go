@@ -28,11 +28,11 @@ func firstWrite(s *viewStoreSuite) {
 	b.is("first", version)
 }
 
-// is checks what a read shows.
+// is checks that Read returns the given data and version.
 func (u *storeUse) is(data string, version uint64) {
 	u.s.Helper()
 	if r := u.read(); string(r.Data) != data || r.Version != version {
-		u.s.Errorf("Read by node %d = %s, want %.40q of version %d", u.node, describe(r), data, version)
+		u.s.Errorf("Read by node %d = %s, want %.40q at version %d", u.node, describe(r), data, version)
 	}
 }
 
@@ -41,7 +41,7 @@ func compareAndSwap(s *viewStoreSuite) {
 	one := a.write("one", 0)
 	two := b.write("two", one)
 	if one == two {
-		s.Errorf("two writes have version %d", one)
+		s.Errorf("two writes returned the same version %d", one)
 	}
 	a.conflict("three", one)
 	a.conflict("three", 0)
@@ -55,7 +55,7 @@ func emptyRecord(s *viewStoreSuite) {
 	version := a.write("", 0)
 	r := a.read()
 	if r.Data == nil || len(r.Data) != 0 || r.Version != version {
-		s.Errorf("Read = %s, want empty data that is not nil, of version %d", describe(r), version)
+		s.Errorf("Read = %s, want empty, non-nil data at version %d", describe(r), version)
 	}
 	a.conflict("other", 0)
 	s.needs("Overwrite", s.Overwrite != nil)
@@ -87,7 +87,7 @@ func freshVersions(s *viewStoreSuite) {
 		}
 		version = a.write(fmt.Sprint("write ", i%2), version) // the data repeats
 		if seen[version] {
-			s.Fatalf("version %d has come twice", version)
+			s.Fatalf("version %d was returned twice", version)
 		}
 		seen[version] = true
 	}
@@ -120,7 +120,7 @@ func writeRace(s *viewStoreSuite) {
 		}
 		racing.Wait()
 		if len(won) != 1 {
-			s.Fatalf("in round %d %d of %d writes succeeded, want 1: %v", round, len(won), nodes, won)
+			s.Fatalf("in round %d, %d of %d writes succeeded, want 1: %v", round, len(won), nodes, won)
 		}
 		for data, now := range won {
 			all[round%nodes].is(data, now)
@@ -136,7 +136,7 @@ func storeNames(s *viewStoreSuite) {
 	for _, name := range []string{s.Name + "/view", s.Name + "x", s.Name + "/join", s.Name + " %2F", s.Name[:len(s.Name)-1]} {
 		other := s.open(1, func(u *storeUser) { u.name = name })
 		if r := other.read(); r.Data != nil || len(r.Joiners) != 0 {
-			s.Errorf("%q sees %s of %q", name, describe(r), s.Name)
+			s.Errorf("cluster %q sees %s, which belongs to %q", name, describe(r), s.Name)
 		}
 		other.is("theirs", other.write("theirs", 0))
 		other.announce("view", "x joins")

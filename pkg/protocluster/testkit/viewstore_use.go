@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// storeUse is a store as a test uses it.
+// storeUse wraps a store with test helpers.
 type storeUse struct {
 	cluster.Store
 	s    *viewStoreSuite
@@ -42,7 +42,7 @@ func (u *storeUse) write(data string, version uint64) uint64 {
 	return now
 }
 
-// conflict checks that a write fails because the version is another.
+// conflict checks that a write at version fails with ErrConflict.
 func (u *storeUse) conflict(data string, version uint64) {
 	u.s.Helper()
 	if now, err := u.tryWrite(data, version); !errors.Is(err, cluster.ErrConflict) {
@@ -68,7 +68,8 @@ func (u *storeUse) withdraw() {
 	}
 }
 
-// waiting begins a Wait and returns a function that checks that it ends in time.
+// waiting starts a Wait, and returns a function that checks that the Wait returns in
+// time.
 func (u *storeUse) waiting(since cluster.Record) (ends func()) {
 	u.s.Helper()
 	done := make(chan error, 1)
@@ -86,12 +87,13 @@ func (u *storeUse) waiting(since cluster.Record) (ends func()) {
 			}
 		case <-late.C:
 			cancel()
-			u.s.Errorf("Wait by node %d did not end within %v of the change, but with %v", u.node, u.s.Settle, <-done)
+			u.s.Errorf("Wait by node %d did not return within %v of the "+
+				"change; after cancellation it returned %v", u.node, u.s.Settle, <-done)
 		}
 	}
 }
 
-// until reads until is says so, and returns how long that took.
+// until polls the store until is returns true, and returns the elapsed time.
 func (u *storeUse) until(within time.Duration, what string, is func(r cluster.Record) bool) time.Duration {
 	u.s.Helper()
 	begin := time.Now()
@@ -104,17 +106,17 @@ func (u *storeUse) until(within time.Duration, what string, is func(r cluster.Re
 		case is(r):
 			return took
 		case took > within:
-			u.s.Fatalf("after %v node %d does not see %s, but %s", took, u.node, what, describe(r))
+			u.s.Fatalf("after %v, node %d does not see %s; it sees %s", took, u.node, what, describe(r))
 		}
 		<-tick.C
 	}
 }
 
 func describe(r cluster.Record) string {
-	return fmt.Sprintf("%.40q of version %d, joining %q", r.Data, r.Version, r.Joiners)
+	return fmt.Sprintf("%.40q at version %d, joining %q", r.Data, r.Version, r.Joiners)
 }
 
-// joining tells whether exactly those have announced themselves.
+// joining returns a predicate that matches records with exactly the given announcements.
 func joining(want ...string) func(cluster.Record) bool {
 	return func(r cluster.Record) bool {
 		seen := map[string]int{}

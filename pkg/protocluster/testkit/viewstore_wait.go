@@ -38,8 +38,8 @@ func waitAfterWrite(s *viewStoreSuite) {
 	b.waiting(cluster.Record{})()
 }
 
-// waitForAll has one node write and announce without pause, while another reads
-// and waits: after the last change its last read has to be of that.
+// waitForAll checks that a node alternating between Read and Wait observes the final
+// state while another node writes continuously.
 func waitForAll(s *viewStoreSuite) {
 	const writes = 40
 	a, b := s.open(0), s.open(1)
@@ -56,7 +56,7 @@ func waitForAll(s *viewStoreSuite) {
 				err = b.Wait(ctx, r)
 			}
 			if err != nil {
-				s.Errorf("the node that waits: %v; it last saw %s", err, describe(r))
+				s.Errorf("waiting node: %v; it last saw %s", err, describe(r))
 				return
 			}
 		}
@@ -72,7 +72,7 @@ func waitForAll(s *viewStoreSuite) {
 	last := time.Now()
 	watching.Wait()
 	if took := time.Since(last); took > s.Settle {
-		s.Errorf("the last change was noticed after %v, want %v at most", took, s.Settle)
+		s.Errorf("the last change was noticed after %v, want at most %v", took, s.Settle)
 	}
 }
 
@@ -97,11 +97,11 @@ func lostAnswer(s *viewStoreSuite) {
 	version := a.write("one", 0)
 	s.LoseAnswer(0)
 	if now, err := a.tryWrite("two", version); err == nil || errors.Is(err, cluster.ErrConflict) {
-		s.Errorf("Write whose answer got lost = %d, %v, want an error other than ErrConflict", now, err)
+		s.Errorf("Write with a lost response = %d, %v, want an error other than ErrConflict", now, err)
 	}
 	r := a.read()
 	if string(r.Data) != "two" || r.Version == version {
-		s.Errorf("Read = %s, want what was written, and a version other than %d", describe(r), version)
+		s.Errorf("Read = %s, want the written data at a version other than %d", describe(r), version)
 	}
 	a.conflict("three", version)
 	b.is("three", b.write("three", r.Version))
@@ -109,7 +109,7 @@ func lostAnswer(s *viewStoreSuite) {
 
 func boundCalls(s *viewStoreSuite) {
 	a := s.open(0)
-	a.read() // there is a connection to be used
+	a.read() // establishes a connection
 	calls := []struct {
 		name string
 		call func(ctx context.Context) error
@@ -124,7 +124,7 @@ func boundCalls(s *viewStoreSuite) {
 	cancel()
 	for _, c := range calls {
 		if err := c.call(late); !errors.Is(err, context.Canceled) {
-			s.Errorf("%s with a context that has ended = %v, want context.Canceled", c.name, err)
+			s.Errorf("%s with a canceled context = %v, want context.Canceled", c.name, err)
 		}
 	}
 	s.needs("Cut", s.Cut != nil)
@@ -135,17 +135,17 @@ func boundCalls(s *viewStoreSuite) {
 		err := c.call(ctx)
 		nowhere := c.name == "Show" && err == nil
 		if !nowhere && !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrConflict) {
-			s.Errorf("%s without the store = %v, want context.DeadlineExceeded", c.name, err)
+			s.Errorf("%s while partitioned = %v, want context.DeadlineExceeded", c.name, err)
 		}
 		cancel()
 		if took := time.Since(begin); took > time.Second {
-			s.Errorf("%s took %v to end with its context", c.name, took)
+			s.Errorf("%s took %v to respect its deadline", c.name, took)
 		}
 	}
 	s.Heal(0)
 }
 
-// last is a Record at which nothing happens: Wait does not return at once.
+// last returns a Record for which Wait blocks.
 func (u *storeUse) last() cluster.Record { return cluster.Record{Revision: 1 << 60} }
 
 func cutOff(s *viewStoreSuite) {
@@ -156,7 +156,7 @@ func cutOff(s *viewStoreSuite) {
 	version = b.write("two", version)
 	ctx, cancel := context.WithTimeout(s.Context(), time.Second)
 	if r, err := a.Read(ctx); err == nil {
-		s.Errorf("Read without the store = %s, want an error", describe(r))
+		s.Errorf("Read while partitioned = %s, want an error", describe(r))
 	}
 	cancel()
 	s.Heal(0)
