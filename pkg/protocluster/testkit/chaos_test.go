@@ -16,7 +16,7 @@ import (
 
 // Under any sequence of faults, the bytes read are a prefix of the bytes written, and
 // nothing stays blocked once the faults end.
-func TestAnyFaultsKeepStreamsWhole(t *testing.T) {
+func TestRandomFaultsPreserveStreams(t *testing.T) {
 	seeds := uint64(10)
 	if testing.Short() {
 		seeds = 3
@@ -33,10 +33,10 @@ func TestAnyFaultsKeepStreamsWhole(t *testing.T) {
 					w.Go(func() { accept(ctx, t, n, h) })
 					w.Go(func() { dialAll(ctx, n, h, hosts) })
 				}
-				dice := rand.New(rand.NewPCG(seed, 0))
+				rng := rand.New(rand.NewPCG(seed, 0))
 				for range 300 {
-					strike(n, dice, hosts[dice.IntN(3)], hosts[dice.IntN(3)])
-					testkit.Advance(time.Duration(dice.IntN(200)) * time.Millisecond)
+					strike(n, rng, hosts[rng.IntN(3)], hosts[rng.IntN(3)])
+					testkit.Advance(time.Duration(rng.IntN(200)) * time.Millisecond)
 				}
 				n.HealAll()
 				for _, h := range hosts {
@@ -53,7 +53,7 @@ func TestAnyFaultsKeepStreamsWhole(t *testing.T) {
 	}
 }
 
-func strike(n *testkit.Network, dice *rand.Rand, a, b string) {
+func strike(n *testkit.Network, rng *rand.Rand, a, b string) {
 	faults := []func(){
 		func() { n.Cut(testkit.Route{From: a, To: b}) },
 		func() { n.Partition(a, b) },
@@ -67,10 +67,10 @@ func strike(n *testkit.Network, dice *rand.Rand, a, b string) {
 		func() { n.Crash(a) },
 		func() { n.Restart(a) },
 		func() {
-			n.Shape(testkit.Link{Latency: time.Duration(dice.IntN(50)) * time.Millisecond, Loss: dice.Float64() / 4})
+			n.Shape(testkit.Link{Latency: time.Duration(rng.IntN(50)) * time.Millisecond, Loss: rng.Float64() / 4})
 		},
 	}
-	faults[dice.IntN(len(faults))]()
+	faults[rng.IntN(len(faults))]()
 }
 
 // accept verifies the data sent to host, listening again whenever the host restarts.

@@ -280,9 +280,9 @@ func sees(ctx context.Context, node *Node, n int) bool {
 
 // NodeOf returns the number of the node that hosts id, according to the given node. It
 // activates id if necessary.
-func (c *Cluster) NodeOf(asked *Node, id cluster.Identity) int {
+func (c *Cluster) NodeOf(from *Node, id cluster.Identity) int {
 	c.t.Helper()
-	pid, err := asked.Locate(c.t.Context(), id)
+	pid, err := from.Locate(c.t.Context(), id)
 	if err != nil {
 		c.t.Fatalf("Locate(%s): %v", id, err)
 	}

@@ -27,7 +27,7 @@ func TestClusterThatDoesNotStart(t *testing.T) {
 	})
 }
 
-func TestAwaitMembersOfThoseThatRun(t *testing.T) {
+func TestAwaitMembersIgnoresStoppedNodes(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		if err := c.Node(1).Leave(t.Context()); err != nil { // bypasses Cluster.Leave, as an operator's drain would
 			t.Error(err)

@@ -32,8 +32,8 @@ type copier struct {
 	limit int // maximum message size in bytes
 	log   func(text string)
 
-	mu   sync.Mutex
-	told map[reflect.Type]bool
+	mu     sync.Mutex
+	logged map[reflect.Type]bool
 }
 
 // copying returns a copy of c whose kinds copy their incoming messages and replies.
@@ -46,7 +46,7 @@ func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 		return c // Join reports the invalid types
 	}
 	wire.TellLosses(types, log)
-	copier := &copier{types: types, limit: c.Remote.MaxMessageBytes, log: log, told: map[reflect.Type]bool{}}
+	copier := &copier{types: types, limit: c.Remote.MaxMessageBytes, log: log, logged: map[reflect.Type]bool{}}
 	if copier.limit == 0 {
 		copier.limit = 4 << 20
 	}
@@ -81,9 +81,9 @@ func (c *copier) send(next actor.SendFunc) actor.SendFunc {
 // copy returns message as another node would receive it. A one-way message of an
 // unexported type may be one that the actor sent to itself, so failing to copy it is not
 // logged.
-func (c *copier) copy(message any, asked bool) any {
+func (c *copier) copy(message any, requested bool) any {
 	t := reflect.TypeOf(message)
-	if t == nil || ours(t) {
+	if t == nil || isLibraryType(t) {
 		return message
 	}
 	name, payload, err := c.types.Encode(message)
@@ -101,17 +101,17 @@ func (c *copier) copy(message any, asked bool) any {
 		return copied
 	}
 	c.mu.Lock()
-	first := !c.told[t]
-	c.told[t] = true
+	first := !c.logged[t]
+	c.logged[t] = true
 	c.mu.Unlock()
-	if first && (asked || t.PkgPath() == "" || exported(t)) {
+	if first && (requested || t.PkgPath() == "" || exported(t)) {
 		c.log(fmt.Sprintf("testkit: a %v was passed by reference, because it cannot be sent to another node: %v", t, err))
 	}
 	return message
 }
 
-// ours reports whether t, or the type it points to, is defined by the library.
-func ours(t reflect.Type) bool {
+// isLibraryType reports whether t, or the type it points to, is defined by the library.
+func isLibraryType(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -132,7 +132,7 @@ func lost(err error, copied any) error {
 	var missing error
 	each(err, func(e error) {
 		t := reflect.TypeOf(e)
-		if name := t.String(); strings.HasPrefix(name, "*errors.") || strings.HasPrefix(name, "*fmt.") || ours(t) {
+		if name := t.String(); strings.HasPrefix(name, "*errors.") || strings.HasPrefix(name, "*fmt.") || isLibraryType(t) {
 			return
 		}
 		if !errors.As(there, reflect.New(t).Interface()) && !errors.Is(there, e) {

@@ -81,7 +81,7 @@ func (l *listener) Log(args ...any) { l.said = append(l.said, fmt.Sprint(args...
 
 // A message that cannot be serialized is still delivered locally, and the log explains
 // the problem.
-func TestCluster_TellsWhatCannotCross(t *testing.T) {
+func TestCluster_LogsUnserializableMessages(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, _ *testkit.Cluster) {
 		log := &listener{TB: t}
 		c := testkit.NewCluster(log, 1, testkit.WithKinds(baskets), testkit.WithConfig(types))

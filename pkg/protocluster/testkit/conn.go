@@ -15,7 +15,7 @@ import (
 type state uint8
 
 const (
-	unborn  state = iota // the accepting end, before the SYN arrives
+	idle    state = iota // the accepting end, before the SYN arrives
 	opening              // the handshake is in progress
 	open
 	closed // closed locally, or its process or machine is gone
@@ -123,7 +123,7 @@ func (c *conn) abort() {
 	c.end(closed)
 }
 
-func (c *conn) over() bool { return c.state == unborn || c.state >= closed }
+func (c *conn) over() bool { return c.state == idle || c.state >= closed }
 
 // end moves this end to its final state. Once both ends have done so, the connection's
 // flows are removed.

@@ -44,7 +44,7 @@ func TestDeadlines(t *testing.T) {
 	})
 }
 
-func TestCloseDeliversWhatWasWritten(t *testing.T) {
+func TestCloseDeliversPendingData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := testkit.NewNetwork()
 		a, b := connect(t, n, ab)
@@ -66,7 +66,7 @@ func TestCloseDeliversWhatWasWritten(t *testing.T) {
 	})
 }
 
-func TestCloseEndsWaits(t *testing.T) {
+func TestCloseUnblocksCalls(t *testing.T) {
 	tests := []struct {
 		name string
 		wait func(net.Conn) error
@@ -89,7 +89,7 @@ func TestCloseEndsWaits(t *testing.T) {
 	}
 }
 
-func TestWritesStayWhole(t *testing.T) {
+func TestWritesAreAtomic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := testkit.NewNetwork()
 		n.Shape(testkit.Link{Window: 3, Latency: time.Millisecond})

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	defaultPatience = time.Second
-	longestStory    = 20
-	longestMessage  = 200
+	defaultTimeout = time.Second
+	maxHistory     = 20
+	maxMessageLen  = 200
 
 	noTest = "testkit: Expect, FishFor and ExpectNothing require a probe created by NewProbe; with other probes, use " +
 		"GetNextMessageOf, FishForMessage and ExpectNoMessage"
@@ -64,7 +64,7 @@ func (p *Probe) test() testing.TB {
 
 // next removes the next message, which must be a T for which when returns true.
 func next[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) {
-	timeout = p.patience(timeout)
+	timeout = p.timeoutOr(timeout)
 	message, came := p.take(time.Now().Add(timeout))
 	typed, ok := message.(T)
 	switch {
@@ -80,7 +80,7 @@ func next[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) 
 
 // fish discards messages until it finds a T for which when returns true.
 func fish[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) {
-	timeout = p.patience(timeout)
+	timeout = p.timeoutOr(timeout)
 	for end := time.Now().Add(timeout); ; {
 		message, came := p.take(end)
 		typed, ok := message.(T)
@@ -98,9 +98,9 @@ func fish[T any](p *Probe, when func(T) bool, timeout time.Duration) (T, error) 
 func (p *Probe) none(d time.Duration) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	d = p.patience(d)
+	d = p.timeoutOr(d)
 	if p.wait(time.Now().Add(d), func() bool { return len(p.queue) > 0 }) {
-		return fmt.Errorf("testkit: probe %v got a message within %v, want none%s", p.self, d, p.tale())
+		return fmt.Errorf("testkit: probe %v got a message within %v, want none%s", p.self, d, p.describeHistory())
 	}
 	return nil
 }
@@ -134,47 +134,47 @@ func (p *Probe) wait(end time.Time, until func() bool) bool {
 func (p *Probe) missing(what string, timeout time.Duration) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Errorf("testkit: probe %v got no %s within %v: %w%s", p.self, what, timeout, context.DeadlineExceeded, p.tale())
+	return fmt.Errorf("testkit: probe %v got no %s within %v: %w%s", p.self, what, timeout, context.DeadlineExceeded, p.describeHistory())
 }
 
 // unwanted returns the error for an unexpected message.
 func (p *Probe) unwanted(message any, want string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Errorf("testkit: probe %v got %s, want %s%s", p.self, inWords(message), want, p.tale())
+	return fmt.Errorf("testkit: probe %v got %s, want %s%s", p.self, formatMessage(message), want, p.describeHistory())
 }
 
-func (p *Probe) patience(timeout time.Duration) time.Duration {
-	return cmp.Or(timeout, p.Patience, defaultPatience)
+func (p *Probe) timeoutOr(timeout time.Duration) time.Duration {
+	return cmp.Or(timeout, p.Patience, defaultTimeout)
 }
 
-// tale describes the messages received so far. The caller must hold p.mu.
-func (p *Probe) tale() string {
+// describeHistory describes the messages received so far. The caller must hold p.mu.
+func (p *Probe) describeHistory() string {
 	switch {
-	case len(p.story) == 0 && p.self == nil:
+	case len(p.history) == 0 && p.self == nil:
 		return "; it has received no messages and is not spawned: call system.Spawn(probe.Props())"
-	case len(p.story) == 0:
+	case len(p.history) == 0:
 		return "; it has received no messages"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "; it has received %d messages", p.earlier+len(p.story))
+	fmt.Fprintf(&b, "; it has received %d messages", p.earlier+len(p.history))
 	if p.earlier > 0 {
-		fmt.Fprintf(&b, ", of which these are the last %d", len(p.story))
+		fmt.Fprintf(&b, ", of which these are the last %d", len(p.history))
 	}
-	for i, a := range p.story {
+	for i, a := range p.history {
 		left := ""
-		if i >= len(p.story)-len(p.queue) {
+		if i >= len(p.history)-len(p.queue) {
 			left = " (still queued)"
 		}
-		fmt.Fprintf(&b, "\n\tafter %v: %s from %v%s", a.after, inWords(a.envelope.Message), a.envelope.Sender, left)
+		fmt.Fprintf(&b, "\n\tafter %v: %s from %v%s", a.after, formatMessage(a.envelope.Message), a.envelope.Sender, left)
 	}
 	return b.String()
 }
 
-func inWords(message any) string {
+func formatMessage(message any) string {
 	text := fmt.Sprintf("%T %+v", message, message)
-	if len(text) > longestMessage {
-		text = strings.ToValidUTF8(text[:longestMessage], "") + "…"
+	if len(text) > maxMessageLen {
+		text = strings.ToValidUTF8(text[:maxMessageLen], "") + "…"
 	}
 	return text
 }

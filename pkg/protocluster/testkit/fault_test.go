@@ -61,7 +61,7 @@ func TestCutIsOneWay(t *testing.T) {
 	})
 }
 
-func TestPartitionHoldsWhatIsUnderWay(t *testing.T) {
+func TestPartitionDelaysDataInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, b := faulty(t)
 		write(t, a, "arrived ")
@@ -120,7 +120,7 @@ func TestDialOfUnreachableHost(t *testing.T) {
 	}
 }
 
-func TestAbandonedDialLeavesNoGhost(t *testing.T) {
+func TestAbandonedDialIsNotAccepted(t *testing.T) {
 	tests := []struct {
 		name  string
 		after time.Duration
@@ -225,7 +225,7 @@ func TestKillResetsConnections(t *testing.T) {
 	})
 }
 
-func TestKillBehindPartitionIsLearntByWriting(t *testing.T) {
+func TestKillBehindPartitionIsDetectedOnWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, a, _ := faulty(t)
 		n.Partition("a", "b")

@@ -81,7 +81,7 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		defer h.network.mu.Unlock()
 		c.changed.Broadcast()
 	})()
-	for asked := false; ; {
+	for requested := false; ; {
 		switch {
 		case c.state == closed:
 			return nil, fault("dial", address, errGone)
@@ -94,8 +94,8 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 		case h.machine.paused:
 		case c.state == open:
 			return c, nil
-		case !asked:
-			asked = true
+		case !requested:
+			requested = true
 			c.out.send(segment{kind: syn})
 			continue // the response may have arrived already
 		}

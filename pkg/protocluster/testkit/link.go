@@ -11,7 +11,7 @@ import (
 const (
 	defaultWindow = 256 << 10
 	firstRetry    = 200 * time.Millisecond // TCP's minimum retransmission timeout
-	mostRetries   = 8
+	maxRetries    = 8
 )
 
 // A Route is one direction between two hosts.
@@ -48,11 +48,11 @@ func (l Link) delay(key, number uint64) time.Duration {
 	if l.Jitter <= 0 && l.Loss <= 0 {
 		return d
 	}
-	dice := rand.New(rand.NewPCG(key, number))
+	rng := rand.New(rand.NewPCG(key, number))
 	if l.Jitter > 0 {
-		d += time.Duration(dice.Int64N(int64(l.Jitter) + 1))
+		d += time.Duration(rng.Int64N(int64(l.Jitter) + 1))
 	}
-	for i := 0; i < mostRetries && dice.Float64() < l.Loss; i++ {
+	for i := 0; i < maxRetries && rng.Float64() < l.Loss; i++ {
 		d += firstRetry << i
 	}
 	return d

@@ -23,7 +23,7 @@ func TestLookup(t *testing.T, lookup func(t testing.TB) cluster.IdentityLookup) 
 	}{
 		{"all members agree", lookupAgreement},
 		{"a member serves only the identities it owns", lookupServe},
-		{"no member hosts the kind", lookupNobody},
+		{"no member hosts the kind", lookupNoHost},
 		{"a kind is placed only on its hosts", lookupKinds},
 		{"only a departing member's identities move", lookupLeave},
 		{"identities move only to a joining member", lookupJoin},
@@ -31,7 +31,7 @@ func TestLookup(t *testing.T, lookup func(t testing.TB) cluster.IdentityLookup) 
 		{"an identity that moves during activation is evicted", lookupMoves},
 		{"100 callers, one activation", lookupOne},
 		{"a failed activation is reported and not cached", lookupFailed},
-		{"a canceled caller does not affect others", lookupGiveUp},
+		{"a canceled caller does not affect others", lookupCanceled},
 		{"a slow identity does not block others", lookupSlow},
 	}
 	for _, test := range tests {

@@ -53,7 +53,7 @@ func lookupServe(t *testing.T, lookup cluster.IdentityLookup) {
 	}
 }
 
-func lookupNobody(t *testing.T, lookup cluster.IdentityLookup) {
+func lookupNoHost(t *testing.T, lookup cluster.IdentityLookup) {
 	all := newLookupHosts(t, lookup, three()[:2]...)
 	id := cluster.Identity{Kind: "order", Identity: "1"}
 	_, err := all.hosts[0].locator.Locate(t.Context(), id)
@@ -194,7 +194,7 @@ func lookupFailed(t *testing.T, lookup cluster.IdentityLookup) {
 	}
 }
 
-func lookupGiveUp(t *testing.T, lookup cluster.IdentityLookup) {
+func lookupCanceled(t *testing.T, lookup cluster.IdentityLookup) {
 	grains := &lookupGrains{pause: map[string]time.Duration{"0": time.Second}}
 	c := grains.cluster(t, lookup, 3)
 	id := identities("user", 1)[0]

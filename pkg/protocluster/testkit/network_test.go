@@ -218,7 +218,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-func TestHostIsTheSameUntilItEnds(t *testing.T) {
+func TestHostIsStableUntilKilled(t *testing.T) {
 	n := testkit.NewNetwork()
 	a, nameless := n.Host("a"), n.Host("")
 	if n.Host("a") != a || n.Host("b") == a || n.Host("localhost") != nameless {

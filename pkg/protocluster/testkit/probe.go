@@ -19,8 +19,8 @@ type Probe struct {
 	// before using the probe.
 	Patience time.Duration
 
-	t    testing.TB // nil if created by NewTestProbe
-	born time.Time
+	t       testing.TB // nil if created by NewTestProbe
+	created time.Time
 
 	mu      sync.Mutex
 	changed *sync.Cond
@@ -30,7 +30,7 @@ type Probe struct {
 	early   []func()         // actions requested before the probe started
 	queue   []actor.Envelope // unread messages
 	last    actor.Envelope   // the message read most recently
-	story   []arrival        // recent messages, for failure reports
+	history []arrival        // recent messages, for failure reports
 	earlier int              // number of older messages
 }
 
@@ -56,7 +56,7 @@ func NewProbe(t testing.TB, system *actor.System) *Probe {
 }
 
 func newProbe() *Probe {
-	p := &Probe{born: time.Now()}
+	p := &Probe{created: time.Now()}
 	p.changed = sync.NewCond(&p.mu)
 	return p
 }
@@ -104,11 +104,11 @@ func (p *Probe) record(e actor.Envelope) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.queue = append(p.queue, e)
-	if len(p.story) == longestStory {
-		p.story = p.story[1:]
+	if len(p.history) == maxHistory {
+		p.history = p.history[1:]
 		p.earlier++
 	}
-	p.story = append(p.story, arrival{after: time.Since(p.born), envelope: e})
+	p.history = append(p.history, arrival{after: time.Since(p.created), envelope: e})
 	p.changed.Broadcast()
 }
 
@@ -117,7 +117,7 @@ func (p *Probe) record(e actor.Envelope) {
 func (p *Probe) PID() *actor.PID {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.wait(time.Now().Add(p.patience(0)), func() bool { return p.self != nil })
+	p.wait(time.Now().Add(p.timeoutOr(0)), func() bool { return p.self != nil })
 	return p.self
 }
 

@@ -40,13 +40,13 @@ func newSystem(t testing.TB) *actor.System {
 // failed is a testing.TB that records its failure message.
 type failed struct {
 	testing.TB
-	story string
+	history string
 }
 
 func (f *failed) Helper() {}
 
 func (f *failed) Fatal(args ...any) {
-	f.story = fmt.Sprint(args...)
+	f.history = fmt.Sprint(args...)
 	panic(f)
 }
 
@@ -65,10 +65,10 @@ func fails(t testing.TB, f func(*failed)) string {
 		f(inner)
 		t.Error("the test did not fail")
 	}()
-	return inner.story
+	return inner.history
 }
 
-func TestProbeTalks(t *testing.T) {
+func TestProbeSendsAndReceives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := newSystem(t)
 		probe, other := testkit.NewProbe(t, system), testkit.NewProbe(t, system)
@@ -100,7 +100,7 @@ func TestProbeTalks(t *testing.T) {
 	})
 }
 
-func TestProbeWaitsForItsPatience(t *testing.T) {
+func TestProbeTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := newSystem(t)
 		probe := testkit.NewProbe(t, system)
@@ -118,7 +118,7 @@ func TestProbeWaitsForItsPatience(t *testing.T) {
 	})
 }
 
-func TestProbeTellsTheStory(t *testing.T) {
+func TestProbeFailureMessages(t *testing.T) {
 	tests := []struct {
 		name string
 		send []any
@@ -160,7 +160,7 @@ func TestProbeTellsTheStory(t *testing.T) {
 	}
 }
 
-func TestProbeNeedsASystemThatRuns(t *testing.T) {
+func TestProbeRequiresRunningSystem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewSystem()
 		if err := system.Shutdown(t.Context()); err != nil {

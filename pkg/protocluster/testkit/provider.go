@@ -50,7 +50,7 @@ func TestProvider(t *testing.T, setup func(t testing.TB) ProviderSetup) {
 		{"a restarted node is a new member", restarts},
 		{"clusters with different names are separate", names},
 		{"two nodes can share one value", sharing},
-		{"Run returns while disconnected", deafEnd},
+		{"Run returns while disconnected", disconnectedExit},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

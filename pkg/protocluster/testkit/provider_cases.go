@@ -106,7 +106,7 @@ func sharing(s *providerSuite) {
 	s.up(2)
 }
 
-func deafEnd(s *providerSuite) {
+func disconnectedExit(s *providerSuite) {
 	nodes := s.up(2)
 	s.cut(nodes[1])
 	begin := time.Now()

@@ -52,13 +52,13 @@ var viewStoreTests = []struct { //nolint:gochecknoglobals // constant table
 	{"Wait returns after a change", waitForWrite},
 	{"Wait detects an earlier change", waitAfterWrite},
 	{"Wait misses no change", waitForAll},
-	{"Wait detects an external overwrite", waitForHand},
+	{"Wait detects an external overwrite", waitForOverwrite},
 	{"an announcement is visible", announcing},
 	{"an announcement replaces the previous one", announcingAgain},
 	{"an announcement is kept alive", announcedLong},
 	{"an announcement survives a short partition", announcedShortCut},
 	{"an announcement expires and is restored", announcedLongCut},
-	{"a lost response", lostAnswer},
+	{"a lost response", lostResponse},
 	{"calls respect their context", boundCalls},
 	{"a partitioned node recovers", cutOff},
 	{"clusters with different names are separate", storeNames},
@@ -104,8 +104,8 @@ type viewStoreSuite struct {
 	opened []cluster.Store
 }
 
-// storePatience is the timeout for calls that should be fast.
-const storePatience = 5 * time.Second
+// storeTimeout is the timeout for calls that should be fast.
+const storeTimeout = 5 * time.Second
 
 // storeUser is a minimal cluster.Node for opening a store.
 type storeUser struct {
@@ -147,7 +147,7 @@ func (s *viewStoreSuite) open(node int, adapt ...func(u *storeUser)) *storeUse {
 
 func (s *viewStoreSuite) close() {
 	for _, store := range s.opened {
-		ctx, cancel := context.WithTimeout(s.Context(), storePatience)
+		ctx, cancel := context.WithTimeout(s.Context(), storeTimeout)
 		if err := store.Close(ctx); err != nil {
 			s.Errorf("Close = %v", err)
 		}

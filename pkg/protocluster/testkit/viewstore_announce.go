@@ -85,7 +85,7 @@ func announcedLongCut(s *viewStoreSuite) {
 func closing(s *viewStoreSuite) {
 	a, b := s.open(0), s.open(1)
 	a.announce("a", "a joins")
-	ctx, cancel := context.WithTimeout(s.Context(), storePatience)
+	ctx, cancel := context.WithTimeout(s.Context(), storeTimeout)
 	defer cancel()
 	if err := a.Show(ctx, cluster.Member{ID: "a", Address: NodeAddress(0), Kinds: []string{"user"}}); err != nil {
 		s.Errorf("Show = %v", err)

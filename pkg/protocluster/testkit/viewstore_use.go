@@ -18,7 +18,7 @@ type storeUse struct {
 
 func (u *storeUse) read() cluster.Record {
 	u.s.Helper()
-	ctx, cancel := context.WithTimeout(u.s.Context(), storePatience)
+	ctx, cancel := context.WithTimeout(u.s.Context(), storeTimeout)
 	defer cancel()
 	r, err := u.Read(ctx)
 	if err != nil {
@@ -28,7 +28,7 @@ func (u *storeUse) read() cluster.Record {
 }
 
 func (u *storeUse) tryWrite(data string, version uint64) (uint64, error) {
-	ctx, cancel := context.WithTimeout(u.s.Context(), storePatience)
+	ctx, cancel := context.WithTimeout(u.s.Context(), storeTimeout)
 	defer cancel()
 	return u.Write(ctx, []byte(data), version)
 }
@@ -52,7 +52,7 @@ func (u *storeUse) conflict(data string, version uint64) {
 
 func (u *storeUse) announce(id, data string) {
 	u.s.Helper()
-	ctx, cancel := context.WithTimeout(u.s.Context(), storePatience)
+	ctx, cancel := context.WithTimeout(u.s.Context(), storeTimeout)
 	defer cancel()
 	if err := u.Announce(ctx, id, []byte(data)); err != nil {
 		u.s.Fatalf("Announce by node %d: %v", u.node, err)
@@ -61,7 +61,7 @@ func (u *storeUse) announce(id, data string) {
 
 func (u *storeUse) withdraw() {
 	u.s.Helper()
-	ctx, cancel := context.WithTimeout(u.s.Context(), storePatience)
+	ctx, cancel := context.WithTimeout(u.s.Context(), storeTimeout)
 	defer cancel()
 	if err := u.Withdraw(ctx); err != nil {
 		u.s.Fatalf("Withdraw by node %d: %v", u.node, err)

@@ -43,7 +43,7 @@ func waitAfterWrite(s *viewStoreSuite) {
 func waitForAll(s *viewStoreSuite) {
 	const writes = 40
 	a, b := s.open(0), s.open(1)
-	ctx, cancel := context.WithTimeout(s.Context(), writes*s.Settle+storePatience)
+	ctx, cancel := context.WithTimeout(s.Context(), writes*s.Settle+storeTimeout)
 	defer cancel()
 	var watching sync.WaitGroup
 	watching.Go(func() {
@@ -76,7 +76,7 @@ func waitForAll(s *viewStoreSuite) {
 	}
 }
 
-func waitForHand(s *viewStoreSuite) {
+func waitForOverwrite(s *viewStoreSuite) {
 	s.needs("Overwrite", s.Overwrite != nil)
 	a := s.open(0)
 	version := a.write("one", 0)
@@ -91,7 +91,7 @@ func waitForHand(s *viewStoreSuite) {
 	}
 }
 
-func lostAnswer(s *viewStoreSuite) {
+func lostResponse(s *viewStoreSuite) {
 	s.needs("LoseAnswer", s.LoseAnswer != nil)
 	a, b := s.open(0), s.open(1)
 	version := a.write("one", 0)
