@@ -107,17 +107,21 @@ var layers = []layer{
 		modules: []string{"github.com/hashicorp/memberlist/"},
 	},
 	{
-		pkg: "cluster/clusterproviders/consul/", ours: []string{"cluster", "remote", "internal/background", "internal/upkeep"},
-		modules: []string{"github.com/hashicorp/consul/api/"},
+		pkg:     "cluster/clusterproviders/consul/",
+		ours:    []string{"cluster", "remote", "internal/background", "internal/upkeep", "cluster/clusterproviders/internal/redact"},
+		modules: []string{"github.com/hashicorp/consul/api/", "github.com/protocluster/workshop/internal/textfile"},
 	},
 	{
-		pkg: "cluster/clusterproviders/etcd/", ours: []string{"cluster", "remote", "internal/upkeep"},
-		modules: []string{"go.etcd.io/etcd/", "go.uber.org/zap/", grpc},
+		pkg:     "cluster/clusterproviders/etcd/",
+		ours:    []string{"cluster", "remote", "internal/background", "internal/upkeep", "cluster/clusterproviders/internal/redact"},
+		modules: []string{"go.etcd.io/etcd/", "go.uber.org/zap/", grpc, "github.com/protocluster/workshop/internal/textfile"},
 	},
 	{
-		pkg:  "cluster/clusterproviders/kubernetes/",
-		ours: []string{"cluster", "remote", "internal/background", "internal/backoff", "internal/upkeep"},
+		pkg:     "cluster/clusterproviders/kubernetes/",
+		ours:    []string{"cluster", "remote", "internal/background", "internal/backoff", "internal/upkeep", "cluster/clusterproviders/internal/redact"},
+		modules: []string{"github.com/protocluster/workshop/internal/textfile"},
 	},
+	{pkg: "cluster/clusterproviders/internal/redact"},
 	{pkg: "cluster/clusterproviders/etcd/etcdtest", ours: []string{"internal/daemon", "internal/ports"}},
 	{
 		pkg:  "cluster/clusterproviders/kubernetes/kubetest",

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
@@ -28,18 +27,17 @@ const (
 	mostAnswer = 64 << 20
 )
 
-// agent is one node's way to etcd, a grpc.ClientConnInterface. The official client has
-// the connections, and logs in; that waits for an answer, so it begins with the first
-// request.
+// An agent is a node's connection to etcd. It implements [grpc.ClientConnInterface]
+// on top of the official client, which it creates on the first request.
 type agent struct {
 	config  Config
 	network remote.Network
 	address string // as errors name it
 	lost    atomic.Pointer[error]
+	token   atomic.Pointer[string] // nil until the next login
 
 	turn   upkeep.Turn
 	client *clientv3.Client // guarded by turn; nil if there is none yet
-	end    func()           // guarded by turn: ends what client does by itself
 }
 
 // newAgent reports all that is wrong with c, too.
@@ -48,7 +46,7 @@ func newAgent(c Config, network remote.Network) (*agent, error) {
 	if err := errors.Join(c.faults(), err); err != nil {
 		return nil, err
 	}
-	return &agent{config: c, network: network, address: strings.Join(c.endpoints(), ","), turn: upkeep.NewTurn()}, nil
+	return &agent{config: c, network: network, address: strings.Join(c.redactedEndpoints(), ","), turn: upkeep.NewTurn()}, nil
 }
 
 // Invoke implements grpc.ClientConnInterface.
@@ -57,20 +55,17 @@ func (a *agent) Invoke(ctx context.Context, method string, args, reply any, opts
 	if err != nil {
 		return err
 	}
-	err = conn.Invoke(ctx, method, args, reply, opts...)
-	a.review(err)
-	return err
+	return a.call(ctx, func(ctx context.Context) error { return conn.Invoke(ctx, method, args, reply, opts...) })
 }
 
-// NewStream implements grpc.ClientConnInterface.
+// NewStream implements [grpc.ClientConnInterface]. Errors on a stream arrive later,
+// so the caller must wrap its whole use of the stream in a.call.
 func (a *agent) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	conn, err := a.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	stream, err := conn.NewStream(ctx, desc, method, opts...)
-	a.review(err)
-	return stream, err
+	return conn.NewStream(ctx, desc, method, opts...)
 }
 
 // connect returns the connection, and logs in if need be.
@@ -82,18 +77,13 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if a.client != nil {
 		return a.client.ActiveConnection(), nil
 	}
-	name, password, err := a.config.user()
-	if err != nil {
-		return nil, err
-	}
 	encryption, err := a.config.encryption()
 	if err != nil {
 		return nil, err
 	}
-	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	inTime := context.AfterFunc(ctx, end)
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: a.config.endpoints(), Username: name, Password: password, TLS: encryption, Context: life, Logger: zap.NewNop(),
+		Endpoints: a.config.endpoints(), TLS: encryption, Context: context.WithoutCancel(ctx), Logger: zap.NewNop(),
+		MaxUnaryRetries:   1, // a single attempt; call does the retrying
 		DialKeepAliveTime: pingAfter, DialKeepAliveTimeout: pingTimeout,
 		DialOptions: []grpc.DialOption{
 			grpc.WithContextDialer(a.dial),
@@ -105,15 +95,10 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 			}),
 		},
 	})
-	if err == nil && !inTime() {
-		_ = client.Close() // it has ended with ctx
-		err = ctx.Err()
-	}
 	if err != nil {
-		end()
-		return nil, clientv3.ContextError(ctx, err)
+		return nil, err
 	}
-	a.client, a.end = client, end
+	a.client = client
 	return client.ActiveConnection(), nil
 }
 
@@ -130,20 +115,12 @@ func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
 	return conn, nil
 }
 
-// review has the next request log in anew if etcd does not take the password any more.
-func (a *agent) review(err error) {
-	if errors.Is(rpctypes.Error(err), rpctypes.ErrAuthFailed) {
-		a.close()
-	}
-}
-
 // close ends the connections; the next request makes others.
 func (a *agent) close() {
 	a.turn <- struct{}{}
 	defer a.turn.Pass()
 	if a.client != nil {
 		_ = a.client.Close() // it says that its context has ended, which it has
-		a.end()
 		a.client = nil
 	}
 }

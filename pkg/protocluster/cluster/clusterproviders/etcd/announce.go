@@ -99,16 +99,18 @@ func (a *announcement) put(ctx context.Context) error {
 // renew keeps the lease, or makes another if that is lost, and puts the key back if
 // somebody deleted it.
 func (a *announcement) renew(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // ends the stream
-	stream, err := a.store.leases.LeaseKeepAlive(ctx)
-	if err == nil {
-		err = stream.Send(&pb.LeaseKeepAliveRequest{ID: a.lease})
-	}
 	var left *pb.LeaseKeepAliveResponse
-	if err == nil {
+	err := a.store.call(ctx, func(ctx context.Context) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel() // ends the stream
+		stream, err := a.store.leases.LeaseKeepAlive(ctx)
+		if err != nil {
+			return err
+		}
+		_ = stream.Send(&pb.LeaseKeepAliveRequest{ID: a.lease}) // Recv returns any error
 		left, err = stream.Recv()
-	}
+		return err
+	})
 	if err != nil {
 		return a.store.failed("renew the lease of "+a.key, clientv3.ContextError(ctx, err))
 	}

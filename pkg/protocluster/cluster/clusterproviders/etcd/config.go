@@ -3,13 +3,15 @@ package etcd
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"os"
 	"strings"
+
+	"github.com/protocluster/workshop/internal/textfile"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
 // DefaultPrefix is what the keys of all clusters begin with.
@@ -70,6 +72,15 @@ func (c Config) endpoints() []string {
 	return strings.Split(cmp.Or(os.Getenv(endpointsVariable), "127.0.0.1:2379"), ",")
 }
 
+// redactedEndpoints returns the endpoints without credentials, for logs and errors.
+func (c Config) redactedEndpoints() []string {
+	var all []string
+	for _, endpoint := range c.endpoints() {
+		all = append(all, redact.URL(endpoint))
+	}
+	return all
+}
+
 // user is who the node is, and its password of this moment. Both are "" if it does not
 // say who it is.
 func (c Config) user() (name, password string, err error) {
@@ -79,11 +90,9 @@ func (c Config) user() (name, password string, err error) {
 		name, password = user, cmp.Or(password, inUser)
 	}
 	if c.PasswordFile != "" {
-		text, err := os.ReadFile(c.PasswordFile)
-		if err != nil {
+		if password, err = textfile.Token(c.PasswordFile); err != nil {
 			return "", "", fmt.Errorf("etcd: the password's file: %w", err)
 		}
-		password = strings.TrimSpace(string(text))
 	}
 	password = cmp.Or(password, os.Getenv(passwordVariable))
 	switch {
@@ -106,18 +115,14 @@ func (c Config) encryption() (*tls.Config, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
-		text, err := os.ReadFile(ca)
-		if err != nil {
+		var err error
+		if config.RootCAs, err = textfile.CertPool(ca); err != nil {
 			return nil, fmt.Errorf("etcd: %s: %w", caVariable, err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("etcd: %s: %s has no certificate in PEM", caVariable, ca)
 		}
 	}
 	if cert+key != "" {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(cert, key)
+			pair, err := textfile.KeyPair(cert, key)
 			return &pair, err
 		}
 		if _, err := config.GetClientCertificate(nil); err != nil {
@@ -138,15 +143,16 @@ func (c Config) faults() error {
 			scheme, host = u.Scheme, u.Host
 		}
 		schemes[scheme] = true
-		if _, port, err := net.SplitHostPort(host); err != nil || port == "" || scheme != "" && scheme != "http" && scheme != "https" {
-			fault("the endpoint %q is neither host:port, such as 127.0.0.1:2379, nor an http or https URL with a port", endpoint)
+		_, port, err := net.SplitHostPort(host)
+		if err != nil || port == "" || strings.ContainsAny(host, "@?") || scheme != "" && scheme != "http" && scheme != "https" {
+			fault("the endpoint %q is neither host:port, such as 127.0.0.1:2379, nor an http or https URL with a port", redact.URL(endpoint))
 		}
 	}
 	if len(schemes) > 1 {
-		fault("the endpoints %v are not all encrypted, or not all not; write all of them in the same way", c.endpoints())
+		fault("the endpoints %v are not all encrypted, or not all not; write all of them in the same way", c.redactedEndpoints())
 	}
 	if schemes["http"] && c.TLS != nil {
-		fault("the endpoints %v are http URLs, and there is a TLS; write https, or leave TLS out", c.endpoints())
+		fault("the endpoints %v are http URLs, and there is a TLS; write https, or leave TLS out", c.redactedEndpoints())
 	}
 	folders := strings.FieldsFunc(c.prefix(), func(r rune) bool { return r == '/' })
 	if plain := strings.Join(folders, "/"); plain != strings.TrimPrefix(c.prefix(), "/") {

@@ -44,9 +44,14 @@ type fake struct {
 // serve has a fake listen at example.com:2379 of the network.
 func serve(t testing.TB, network *testkit.Network, options ...grpc.ServerOption) *fake {
 	t.Helper()
+	return serveAt(t, network, "example.com", options...)
+}
+
+func serveAt(t testing.TB, network *testkit.Network, host string, options ...grpc.ServerOption) *fake {
+	t.Helper()
 	f := &fake{changed: make(chan struct{})}
 	f.reset()
-	listener, err := network.Host("example.com").Listen(t.Context(), ":2379")
+	listener, err := network.Host(host).Listen(t.Context(), ":2379")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,10 +153,12 @@ func (f *fake) wake() {
 	f.changed = make(chan struct{})
 }
 
-func (f *fake) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+func (f *fake) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch password, known := f.passwords[r.Name]; {
+	case len(metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)) > 0:
+		return nil, rpctypes.ErrGRPCInvalidAuthToken // as etcd 3.4 does once the token has expired
 	case f.passwords == nil:
 		return nil, rpctypes.ErrGRPCAuthNotEnabled
 	case !known || password != r.Password:

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"time"
 
@@ -91,7 +92,7 @@ func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	err := s.pace.Begin(ctx)
 	if err == nil {
-		err = s.watch(ctx, int64(since.Revision))
+		err = s.call(ctx, func(ctx context.Context) error { return s.watch(ctx, int64(since.Revision)) })
 		s.pace.End(err)
 	}
 	if err != nil {
@@ -114,6 +115,9 @@ func (s *store) watch(ctx context.Context, revision int64) error {
 		err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
 			Key: []byte(s.folder), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(s.folder)), StartRevision: revision + 1,
 		}}})
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil // the server ended the stream, and Recv returns the reason
 	}
 	for begun := false; ; {
 		var r *pb.WatchResponse

@@ -88,7 +88,7 @@ func TestStore_User(t *testing.T) {
 		_, err = b.store.Read(b.within(time.Second))
 		require.ErrorIs(t, err, cluster.ErrDenied)
 		assert.ErrorContains(t, err, "does not know the user, or it has another password")
-		writeFile(t, path, "two")
+		writeFile(t, path, "\ufefftwo\r\n")
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		assert.Equal(t, "x", string(r.Data))

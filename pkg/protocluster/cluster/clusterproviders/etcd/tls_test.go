@@ -26,14 +26,15 @@ func TestTLS_AsForEtcdctl(t *testing.T) {
 	pair, dir := server.TLS.Certificates[0], t.TempDir()
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	require.NoError(t, err)
-	writeFile(t, dir+"/cert", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]})))
-	writeFile(t, dir+"/key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+	writeFile(t, dir+"/cert", "\ufeff"+string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]})))
+	writeFile(t, dir+"/key", "\ufeff"+string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 	demanding := &tls.Config{Certificates: server.TLS.Certificates, ClientAuth: tls.RequireAnyClientCert}
 
 	network := testkit.NewNetwork()
 	serve(t, network, grpc.Creds(credentials.NewTLS(demanding)))
 	read := func() error {
-		store := open(t, storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)}, etcd.WithEndpoints("https://example.com:2379"))
+		store := open(t, storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)},
+			etcd.WithEndpoints("https://example.com:2379"))
 		defer store.Close(t.Context())
 		_, err := store.Read((&bench{T: t}).within(5 * time.Second))
 		return err
@@ -41,6 +42,8 @@ func TestTLS_AsForEtcdctl(t *testing.T) {
 	t.Setenv("ETCDCTL_CERT", dir+"/cert")
 	t.Setenv("ETCDCTL_KEY", dir+"/key")
 	assert.ErrorContains(t, read(), "certificate signed by unknown authority")
+	t.Setenv("ETCDCTL_USER", "shop:secret")
+	assert.ErrorContains(t, read(), "certificate signed by unknown authority", "logging in must not hide the cause")
 	t.Setenv("ETCDCTL_CACERT", dir+"/cert")
 	require.NoError(t, read())
 }
