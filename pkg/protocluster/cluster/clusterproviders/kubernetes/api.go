@@ -3,6 +3,7 @@ package kubernetes
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,13 +12,16 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
+	"github.com/protocluster/workshop/internal/textfile"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -28,6 +32,10 @@ const (
 	answerTimeout = 10 * time.Second
 	// mostAnswer is more than a ConfigMap may have, which is 1 MiB.
 	mostAnswer = 16 << 20
+	// maxRetryAfter caps the delay that a Retry-After header can impose.
+	maxRetryAfter = 30 * time.Second
+	// throttledRetries is how many times a request is retried after status 429.
+	throttledRetries = 3
 )
 
 // configMap is what a store needs of one. Its zero value is none.
@@ -103,10 +111,11 @@ type api struct {
 	server    string
 	all       string // the URL of the namespace's ConfigMaps
 	tokenFile string
+	notBefore atomic.Pointer[time.Time] // when the last Retry-After expires
 }
 
 func newAPI(c Config, network remote.Network) *api {
-	a := &api{server: c.Server, all: c.Server + "/api/v1/namespaces/" + c.Namespace + "/configmaps", tokenFile: c.TokenFile}
+	a := &api{server: redact.URL(c.Server), all: c.Server + "/api/v1/namespaces/" + c.Namespace + "/configmaps", tokenFile: c.TokenFile}
 	// HTTP/1.1, of which a request that got no answer takes its connection along.
 	a.transport = &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -117,12 +126,64 @@ func newAPI(c Config, network remote.Network) *api {
 		TLSClientConfig: c.TLS, TLSHandshakeTimeout: dialTimeout, ResponseHeaderTimeout: answerTimeout,
 		IdleConnTimeout: idleTimeout, MaxIdleConnsPerHost: 4,
 	}
+	if c.caFile != "" {
+		a.transport.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return dialTLS(ctx, c, network, address)
+		}
+	}
 	a.http.Transport = a.transport
 	return a
 }
 
-// do makes a request, and returns an answer whose status is that of success.
+// dialTLS connects to the API server, trusting the current contents of c.caFile.
+// The kubelet rewrites that file when the cluster's CA is rotated.
+func dialTLS(ctx context.Context, c Config, network remote.Network, address string) (net.Conn, error) {
+	config := c.TLS.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(address)
+	if roots, err := textfile.CertPool(c.caFile); err == nil { // otherwise use the CA read at startup
+		config.RootCAs = roots
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*dialTimeout)
+	defer cancel()
+	plain, err := network.Dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(plain, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = plain.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// do sends a request and returns the response if it succeeded. It waits out any
+// Retry-After delay first. It retries after status 429, which means that the
+// request was not executed.
 func (a *api) do(ctx context.Context, method, address, contentType string, body any) (*http.Response, error) {
+	for retries := 0; ; retries++ {
+		if t := a.notBefore.Load(); t != nil && time.Now().Before(*t) && !background.Sleep(ctx, time.Until(*t)) {
+			return nil, fmt.Errorf("throttled by the API server: %w", ctx.Err())
+		}
+		answer, err := a.send(ctx, method, address, contentType, body)
+		if !refused(err, http.StatusTooManyRequests) || retries == throttledRetries {
+			return answer, err
+		}
+	}
+}
+
+// retryAfter parses a Retry-After header. The result is at least one second.
+func retryAfter(header string) time.Duration {
+	seconds, _ := strconv.ParseInt(header, 10, 32)
+	d := time.Duration(seconds) * time.Second
+	if t, err := http.ParseTime(header); err == nil {
+		d = time.Until(t)
+	}
+	return min(max(d, time.Second), maxRetryAfter)
+}
+
+// send makes a single attempt at a request.
+func (a *api) send(ctx context.Context, method, address, contentType string, body any) (*http.Response, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
@@ -140,11 +201,11 @@ func (a *api) do(ctx context.Context, method, address, contentType string, body 
 		r.Header.Set("Content-Type", contentType)
 	}
 	if a.tokenFile != "" {
-		token, err := os.ReadFile(a.tokenFile)
+		token, err := textfile.Token(a.tokenFile)
 		if err != nil {
 			return nil, fmt.Errorf("the token's file: %w", err)
 		}
-		r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	answer, err := a.http.Do(r)
 	if err != nil {
@@ -154,6 +215,13 @@ func (a *api) do(ctx context.Context, method, address, contentType string, body 
 		return answer, nil
 	}
 	defer answer.Body.Close()
+	throttled := answer.StatusCode == http.StatusTooManyRequests
+	if header := answer.Header.Get("Retry-After"); throttled || header != "" {
+		a.notBefore.Store(new(time.Now().Add(retryAfter(header))))
+	}
+	if throttled { // the body is often plain text
+		return nil, &statusError{Code: answer.StatusCode, Reason: "TooManyRequests", Message: "throttled by the API server"}
+	}
 	refusal := &statusError{Code: answer.StatusCode}
 	words, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<16))
 	if json.Unmarshal(words, refusal) != nil || refusal.Kind != "Status" {

@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +10,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/protocluster/workshop/internal/textfile"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
 // Config says where the API server is, and in which namespace a cluster keeps its view. In
@@ -30,6 +32,7 @@ type Config struct {
 	Namespace string
 
 	account string // the folder of the pod's service account; "" is where Kubernetes puts it
+	caFile  string // if set, supplies TLS.RootCAs for each new connection
 }
 
 // Option sets one property of a Provider.
@@ -58,12 +61,12 @@ func (c Config) complete() (Config, error) {
 	if c.Server == "" {
 		faults = append(faults, c.asPod())
 	} else if u, err := url.Parse(c.Server); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		fault("the server %q is no URL; write it as https://10.0.0.1:6443", c.Server)
+		fault("the server %q is no URL; write it as https://10.0.0.1:6443", redact.URL(c.Server))
 	}
 	c.Server = strings.TrimRight(c.Server, "/")
 	if c.Namespace == "" {
-		text, _ := os.ReadFile(c.inAccount("namespace")) // outside of pods there is none
-		c.Namespace = cmp.Or(strings.TrimSpace(string(text)), "default")
+		text, _ := textfile.Token(c.inAccount("namespace")) // outside of pods there is none
+		c.Namespace = cmp.Or(text, "default")
 	}
 	if !isLabel(c.Namespace) {
 		fault("the namespace %q cannot be; a name has small letters, digits and hyphens", c.Namespace)
@@ -88,13 +91,11 @@ func (c *Config) asPod() error {
 	if c.TLS != nil {
 		return nil
 	}
-	text, err := os.ReadFile(c.inAccount("ca.crt"))
+	c.caFile = c.inAccount("ca.crt")
+	roots, err := textfile.CertPool(c.caFile)
 	if err != nil {
 		return fmt.Errorf("kubernetes: whom to trust as the API server: %w; let the pod have the token of its service account", err)
 	}
-	c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
-	if !c.TLS.RootCAs.AppendCertsFromPEM(text) {
-		return fmt.Errorf("kubernetes: %s has no certificate in PEM", c.inAccount("ca.crt"))
-	}
+	c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -49,7 +50,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", config.Server)
+	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", redact.URL(config.Server))
 	s := &store{
 		api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting),
 		announcing: upkeep.NewOutage(log, "kubernetes", "announced"), turn: upkeep.NewTurn(),
