@@ -96,6 +96,27 @@ func TestLive_Rules(t *testing.T) {
 	}
 }
 
+// protoactor-go discovers members by listing the service named after its cluster.
+// If the token allows only that name, the tags at least must not match any kind.
+func TestLive_ServiceName(t *testing.T) {
+	agent := guarded(t, false)
+	for name, tag := range map[string]string{"shop-protocluster": `"cart"`, "shop": `"kind:cart"`} {
+		l := goLive(t, agent, consul.WithToken(token(t, agent, fmt.Sprintf(`service %q { policy = "write" }`, name))))
+		for range 2 {
+			if err := l.store.Show(l.within(patience), storetest.Member()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got := string(agent.Get("agent/service/shop-m-1"))
+		if !strings.Contains(got, fmt.Sprintf(`"Service": %q`, name)) || !strings.Contains(got, tag) {
+			t.Errorf("registered %s, want service %q with tag %s", got, name, tag)
+		}
+		if err := l.store.Close(l.within(patience)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestLive_NoRules(t *testing.T) {
 	agent := guarded(t, false)
 	for name, opts := range map[string][]consul.Option{

@@ -3,18 +3,22 @@ package consul
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -49,7 +53,7 @@ func dial(c Config, network remote.Network) (*agent, error) {
 	config := api.DefaultConfig()
 	if c.TLS != nil {
 		a.transport.TLSClientConfig, config.Scheme = c.TLS.Clone(), "https"
-	} else if encrypted, err := api.SetupTLSConfig(&config.TLSConfig); err != nil {
+	} else if encrypted, err := loadTLS(config.TLSConfig); err != nil {
 		faults = append(faults, fmt.Errorf("consul: TLS from the environment: %w", err))
 	} else {
 		a.transport.TLSClientConfig = encrypted
@@ -71,6 +75,37 @@ func dial(c Config, network remote.Network) (*agent, error) {
 		return nil, fmt.Errorf("consul: %w", err)
 	}
 	return a, nil
+}
+
+// loadTLS is like [api.SetupTLSConfig], but accepts files with a byte-order mark.
+func loadTLS(c api.TLSConfig) (*tls.Config, error) {
+	var errs []error
+	read := func(name string) []byte {
+		text, err := textfile.PEM(name)
+		errs = append(errs, err)
+		return text
+	}
+	if c.CertFile != "" && c.KeyFile != "" {
+		c.CertPEM, c.KeyPEM, c.CertFile, c.KeyFile = read(c.CertFile), read(c.KeyFile), "", ""
+	}
+	if c.CAFile != "" {
+		c.CAPem = read(c.CAFile)
+	} else if c.CAPath != "" {
+		err := filepath.WalkDir(c.CAPath, func(name string, _ fs.DirEntry, err error) error {
+			if info, _ := os.Stat(name); info != nil && !info.IsDir() {
+				c.CAPem = append(c.CAPem, read(name)...)
+			}
+			return err
+		})
+		errs = append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	if len(c.CAPem) > 0 { // otherwise let SetupTLSConfig deal with the empty file
+		c.CAFile, c.CAPath = "", ""
+	}
+	return api.SetupTLSConfig(&c)
 }
 
 // proxy is the one that the environment has for r. To a host without a domain, such as
@@ -116,12 +151,12 @@ func (i *identified) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // now is the token; while the file is being replaced, the one that it had.
 func (i *identified) now() string {
-	var text []byte
+	var text string
 	if i.file != "" {
-		text, _ = os.ReadFile(i.file)
+		text, _ = textfile.Token(i.file)
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.token = cmp.Or(strings.TrimSpace(string(text)), i.token)
+	i.token = cmp.Or(text, i.token)
 	return i.token
 }

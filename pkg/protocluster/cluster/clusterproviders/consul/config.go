@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/consul/api"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
 // DefaultPrefix is the folder of Consul's key-value store that holds the
@@ -112,6 +114,8 @@ func (c Config) faults() error {
 	address := c.address()
 	scheme, rest, url := strings.Cut(address, "://")
 	switch {
+	case scheme != "unix" && redact.URL(address) != address:
+		fault("the address %q contains credentials or a query; use WithToken or %s instead", redact.URL(address), api.HTTPTokenEnvName)
 	case !url:
 		if _, port, err := net.SplitHostPort(address); err != nil || port == "" {
 			fault("the address %q is not host:port, such as 127.0.0.1:8500", address)

@@ -33,6 +33,7 @@ func TestCheck(t *testing.T) {
 		{"a socket", []consul.Option{consul.WithAddress("unix:///run/consul")}, nil, nil},
 		{"no port", []consul.Option{consul.WithAddress("10.0.0.1")}, nil, []string{`"10.0.0.1" is not host:port`}},
 		{"an unknown scheme", []consul.Option{consul.WithAddress("ftp://x")}, nil, []string{`begins with ftp`}},
+		{"credentials", []consul.Option{consul.WithAddress("http://ann:secret@x:1")}, nil, []string{`"http://xxxxx@x:1" contains credentials`}},
 		{"only a scheme", []consul.Option{consul.WithAddress("http://")}, nil, []string{"ends after its scheme"}},
 		{"an address in the environment", nil, map[string]string{"CONSUL_HTTP_ADDR": "10.0.0.1"}, []string{`"10.0.0.1" is not host:port`}},
 		{"a prefix", []consul.Option{consul.WithPrefix("a/b")}, nil, nil},
@@ -88,7 +89,7 @@ func TestTokenFile(t *testing.T) {
 		b.Permit("one")
 		reads(false)
 		b.Permit("two", "key:read")
-		write("two")
+		write("\ufefftwo\r\n")
 		reads(true)
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
@@ -128,7 +129,8 @@ func TestTLS(t *testing.T) {
 	roots.AddCert(server.Certificate())
 	address := server.Listener.Addr().String()
 	file := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	if err := os.WriteFile(file, append([]byte("\ufeff"), ca...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	rows := []struct {
@@ -140,6 +142,7 @@ func TestTLS(t *testing.T) {
 		{"by option", []consul.Option{consul.WithAddress(address), consul.WithTLS(&tls.Config{RootCAs: roots})}, nil, ""},
 		{"by environment", nil, map[string]string{"CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_SSL": "true", "CONSUL_CACERT": file}, ""},
 		{"by URL", []consul.Option{consul.WithAddress("https://" + address)}, map[string]string{"CONSUL_CACERT": file}, ""},
+		{"by directory", []consul.Option{consul.WithAddress("https://" + address)}, map[string]string{"CONSUL_CAPATH": filepath.Dir(file)}, ""},
 		{"of an unknown authority", []consul.Option{consul.WithAddress("https://" + address)}, nil, "certificate signed by unknown authority"},
 		{"not used", []consul.Option{consul.WithAddress(address)}, nil, "400"},
 	}

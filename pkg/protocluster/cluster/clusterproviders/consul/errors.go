@@ -119,6 +119,6 @@ func (s *store) keys() rule {
 func (s *store) sessions() rule { return `session_prefix "" { policy = "write" }` }
 
 // services is the rule for being seen.
-func (s *store) services() rule {
-	return rule(fmt.Sprintf("service %q { policy = \"write\" }", s.service))
+func serviceRule(name string) rule {
+	return rule(fmt.Sprintf("service %q { policy = \"write\" }", name))
 }

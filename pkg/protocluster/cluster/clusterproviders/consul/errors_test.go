@@ -25,7 +25,7 @@ func calls(s cluster.Store) []struct {
 		{"Read", keys, func(ctx context.Context) error { _, err := s.Read(ctx); return err }},
 		{"Write", keys, func(ctx context.Context) error { _, err := s.Write(ctx, nil, 0); return err }},
 		{"Announce", sessions, func(ctx context.Context) error { return s.Announce(ctx, "a", nil) }},
-		{"Show", `service "shop" { policy = "write" }`, func(ctx context.Context) error { return s.Show(ctx, storetest.Member()) }},
+		{"Show", `service "shop-protocluster" { policy = "write" }`, func(ctx context.Context) error { return s.Show(ctx, storetest.Member()) }},
 	}
 }
 

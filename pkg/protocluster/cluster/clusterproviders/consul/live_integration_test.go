@@ -162,7 +162,7 @@ func TestLive_NewConsul(t *testing.T) {
 	}
 	l.until("the announcement", func() bool { return len(l.read().Joiners) == 1 })
 	l.until("the service", func() bool {
-		return strings.Contains(string(l.agent.Get("health/checks/shop")), `"Status": "passing"`)
+		return strings.Contains(string(l.agent.Get("health/checks/shop-protocluster")), `"Status": "passing"`)
 	})
 	l.write("two", l.read().Version)
 }
@@ -250,7 +250,7 @@ func TestLive_Show(t *testing.T) {
 	}
 	l.agent.Put("agent/service/deregister/shop-m-1", nil)
 	l.until("the service's return", func() bool {
-		return strings.Contains(string(l.agent.Get("health/checks/shop")), `"Status": "passing"`)
+		return strings.Contains(string(l.agent.Get("health/checks/shop-protocluster")), `"Status": "passing"`)
 	})
 	if err := l.store.Close(l.within(patience)); err != nil {
 		t.Fatal(err)

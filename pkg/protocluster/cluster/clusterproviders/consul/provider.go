@@ -54,10 +54,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	s := &store{agent: agent, turn: upkeep.NewTurn(), log: node.Logger().With("cluster", name, "consul", agent.address)}
 	s.announcing, s.showing = upkeep.NewOutage(s.log, "consul", "announced"), upkeep.NewOutage(s.log, "consul", "visible")
 	s.folder = p.config.prefix() + "/" + segment(name) + "/"
-	s.service = p.config.Service
-	if s.service == "" {
-		s.service = name
-	}
+	s.cluster, s.service = name, p.config.Service
 	s.access = "write"
 	if node.Client() {
 		s.access = "read"

@@ -1,6 +1,7 @@
 package consul
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,11 @@ import (
 // forgetAfter is when the agent drops the service of a node that does not pass
 // its check: the least that Consul takes.
 const forgetAfter = "1m"
+
+// serviceSuffix follows the cluster's name in the default service name.
+// protoactor-go treats every healthy instance of the service that is named after
+// its cluster as a member, and the instance's tags as the kinds that it hosts.
+const serviceSuffix = "-protocluster"
 
 // appearance is a service with a check, by which people see a member in Consul.
 type appearance struct {
@@ -74,13 +80,13 @@ func (s *store) hide(ctx context.Context) error {
 func (s *store) appearance(m cluster.Member) *appearance {
 	a := &appearance{store: s, output: fmt.Sprintf("%s, hosts %d kinds", m.Status, len(m.Kinds))}
 	a.service = &api.AgentServiceRegistration{
-		ID:   segment(s.service) + "-" + segment(m.ID),
-		Name: s.service,
+		ID:   segment(cmp.Or(s.service, s.cluster)) + "-" + segment(m.ID),
+		Name: cmp.Or(s.service, s.cluster+serviceSuffix),
 		Tags: m.Kinds,
 		Meta: map[string]string{"member": m.ID, "status": m.Status.String()},
 	}
 	a.service.Check = &api.AgentServiceCheck{
-		CheckID: "service:" + a.service.ID, Name: "in touch", TTL: ttl.String(), Status: api.HealthPassing,
+		CheckID: "service:" + a.service.ID, Name: "member heartbeat", TTL: ttl.String(), Status: api.HealthPassing,
 		DeregisterCriticalServiceAfter: forgetAfter,
 	}
 	host, digits, _ := net.SplitHostPort(m.Address)
@@ -102,10 +108,30 @@ func (a *appearance) pass(ctx context.Context) error {
 	return a.failed("pass the check of", err)
 }
 
+// register registers the service. If the token may not use the default name, it
+// falls back to the cluster's name, which existing ACL policies grant.
 func (a *appearance) register(ctx context.Context) error {
-	err := a.store.Agent().ServiceRegisterOpts(a.service, api.ServiceRegisterOpts{}.WithContext(ctx))
+	err := a.registerAs(ctx, a.service.Name)
+	if a.store.service == "" && errors.Is(err, cluster.ErrDenied) && a.registerAs(ctx, a.store.cluster) == nil {
+		a.store.log.Info("consul: the token may not register the default service, so the cluster's name is used instead",
+			"missing_rule", serviceRule(a.service.Name))
+		err = nil
+	}
 	a.registered = err == nil
-	return a.failed("register", err)
+	return err
+}
+
+func (a *appearance) registerAs(ctx context.Context, name string) error {
+	service := *a.service
+	service.Name = name
+	if name == a.store.cluster {
+		// Keep a protoactor-go cluster of the same name from placing actors here.
+		service.Tags = nil
+		for _, kind := range a.service.Tags {
+			service.Tags = append(service.Tags, "kind:"+kind)
+		}
+	}
+	return a.failed("register", a.store.Agent().ServiceRegisterOpts(&service, api.ServiceRegisterOpts{}.WithContext(ctx)))
 }
 
 // deregister tells the agent to forget the service, which it may have done.
@@ -121,7 +147,7 @@ func (a *appearance) failed(doing string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return a.store.failed(doing+" "+a.service.ID, a.store.services(), err)
+	return a.store.failed(doing+" "+a.service.ID, serviceRule(a.service.Name), err)
 }
 
 // unknown reports that the agent does not know the service or its check: it

@@ -13,7 +13,7 @@ import (
 )
 
 var appearance = consultest.Service{
-	ID: "shop-m-1", Name: "shop", Address: "10.0.0.1", Port: 8090, Tags: []string{"cart", "user"},
+	ID: "shop-m-1", Name: "shop-protocluster", Address: "10.0.0.1", Port: 8090, Tags: []string{"cart", "user"},
 	Meta: map[string]string{"member": "m-1", "status": "up"}, Output: "up, hosts 2 kinds", Passing: true,
 }
 
@@ -94,11 +94,11 @@ func TestShow_FailsAtFirst(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.Permit("", "key:write")
 		err := b.store.Show(b.within(time.Second), storetest.Member())
-		if err == nil || !strings.Contains(err.Error(), `service "shop" { policy = "write" }`) {
+		if err == nil || !strings.Contains(err.Error(), `service "shop-protocluster" { policy = "write" }`) {
 			t.Errorf("Show without the right = %v, want the rule", err)
 		}
 		testkit.Advance(10 * time.Minute)
-		if got := len(b.Requests("PUT", "service/register")); got < 10 || got > 300 {
+		if got := len(b.Requests("PUT", "service/register")) / 2; got < 10 || got > 300 { // each attempt tries two names
 			t.Errorf("%d attempts in 10 minutes, want between 10 and 300", got)
 		}
 		if got := b.node.Log.Lines("not visible"); got != 1 {

@@ -39,7 +39,8 @@ type store struct {
 	*agent
 
 	folder  string // ends in a slash
-	service string
+	cluster string // the cluster's name
+	service string // Config.Service; empty means the default
 	access  string // what the node needs: "read" or "write"
 	log     *slog.Logger
 	waits   upkeep.Pace
