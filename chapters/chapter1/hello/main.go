@@ -1,4 +1,4 @@
-// Command hello runs one actor, which greets.
+// Command hello runs a single actor that replies with a greeting.
 package main
 
 import (

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// room is where greeters are.
+// room is the test fixture: an actor system in which to spawn greeters.
 type room struct {
 	t      *testing.T
 	s      *story.Story
@@ -34,7 +34,7 @@ func (r *room) greeter() *actor.PID {
 	return r.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return &first.Greeter{} }))
 }
 
-// says has somebody say hello to a greeter, and returns the answer.
+// says sends a Hello from name to a greeter and returns the reply.
 func (r *room) says(name string, to *actor.PID) first.Greeting {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), time.Second)
@@ -43,23 +43,24 @@ func (r *room) says(name string, to *actor.PID) first.Greeting {
 	return r.greeting(name, reply, err)
 }
 
-// greeting is what came back, if that is one.
+// greeting returns reply as a Greeting. It fails the test if there was no reply or the
+// reply has another type.
 func (r *room) greeting(name string, reply any, err error) first.Greeting {
 	r.t.Helper()
 	r.s.Need(err, story.Failure{
 		Misconception: "answers-nobody",
-		Happened:      fmt.Sprintf("%s said hello, and heard nothing for a second.", name), Got: "no answer", Want: "a Greeting",
-		Lesson: "Receive returns nothing. What does an actor do to say something?", Read: "the-answer",
+		Happened:      fmt.Sprintf("%s sent a Hello and received no reply within a second.", name), Got: "no reply", Want: "a Greeting",
+		Lesson: "Receive has no return value. How does an actor send a reply?", Read: "the-reply",
 	})
 	greeting, ok := reply.(first.Greeting)
 	if ok && greeting == (first.Greeting{}) {
-		r.s.Need(todo.Error("1.1"), story.Failure{Read: "what-to-write"}) // that is what the stub says
+		r.s.Need(todo.Error("1.1"), story.Failure{Read: "what-to-write"}) // the stub replies with a zero Greeting
 	}
 	if !ok {
 		f := story.Failure{
-			Happened: fmt.Sprintf("%s said hello, and the answer is of another type.", name),
+			Happened: fmt.Sprintf("%s sent a Hello, and the reply has the wrong type.", name),
 			Got:      fmt.Sprintf("%T", reply), Want: "first.Greeting",
-			Lesson: "Whoever asks looks at the type of the answer, as you do with a message.", Read: "the-answer",
+			Lesson: "The caller checks the type of the reply, just as you check the type of a message.", Read: "the-reply",
 		}
 		if _, pointer := reply.(*first.Greeting); pointer {
 			f.Misconception = "a-pointer-will-do"
@@ -70,19 +71,19 @@ func (r *room) greeting(name string, reply any, err error) first.Greeting {
 }
 
 func TestGreeter_AnswersEachHello(t *testing.T) {
-	story.Bubble(t, "Whoever says hello is greeted by name.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The greeter replies to each Hello with the sender's name.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		for _, name := range []string{"Ann", "Bob"} {
 			got := r.says(name, greeter)
-			s.Note("", "%s says hello, and hears %q", name, got.Text)
+			s.Note("", "%s sends a Hello and receives %q", name, got.Text)
 			if want := "Hello, " + name + "!"; got.Text != want {
 				f := story.Failure{
-					Happened: fmt.Sprintf("%s said hello, and was not greeted by name.", name), Got: got.Text, Want: want,
-					Lesson: "The name is in the message.", Read: "the-answer",
+					Happened: fmt.Sprintf("%s sent a Hello, but the greeting doesn't include the name.", name), Got: got.Text, Want: want,
+					Lesson: "The name is a field of the message.", Read: "the-reply",
 				}
 				if strings.Contains(got.Text, name) {
-					f.Happened, f.Lesson = fmt.Sprintf("%s said hello, and was greeted in other words.", name), "Compare the two, sign by sign."
+					f.Happened, f.Lesson = fmt.Sprintf("%s sent a Hello, and the greeting has the wrong text.", name), "Compare the two strings character by character."
 				}
 				s.Fatal(f)
 			}
@@ -91,7 +92,7 @@ func TestGreeter_AnswersEachHello(t *testing.T) {
 }
 
 func TestGreeter_CountsItsGreetings(t *testing.T) {
-	story.Bubble(t, "The first greeting is number 1, the next is number 2, whoever gets it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Greetings are numbered 1, 2, 3 and so on, no matter who receives them.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		var got []int
@@ -103,23 +104,23 @@ func TestGreeter_CountsItsGreetings(t *testing.T) {
 			return
 		}
 		f := story.Failure{
-			Happened: "Ann, Bob and Ann again said hello, one after another.", Got: got, Want: []int{1, 2, 3},
-			Lesson: "Count one up for each Hello, and before you answer.", Read: "the-count",
+			Happened: "Ann, Bob and then Ann again each sent a Hello.", Got: got, Want: []int{1, 2, 3},
+			Lesson: "Increment the count for each Hello, before you reply.", Read: "counting-greetings",
 		}
 		switch fmt.Sprint(got) {
 		case "[0 1 2]":
-			f.Misconception, f.Lesson = "answers-before-it-counts", "The answer is sent at the moment in which you call Respond. What is the count by then?"
+			f.Misconception, f.Lesson = "answers-before-it-counts", "The reply is sent as soon as you call Respond. What is the count at that point?"
 		case "[1 1 1]":
-			f.Misconception, f.Lesson = "a-copy-counts", "The actor has forgotten Ann by the time Bob comes. Where is what it counts, and for how long is that there?"
+			f.Misconception, f.Lesson = "a-copy-counts", "The count was reset between Ann's message and Bob's. Where is the count stored, and how long does that variable live?"
 		case "[2 3 4]":
-			f.Misconception, f.Lesson = "every-message-counts", "Before Ann there was a message that was no Hello. Count greetings, not messages."
+			f.Misconception, f.Lesson = "every-message-counts", "The actor received another message before Ann's Hello. Count greetings, not messages."
 		case "[1 1 2]":
-			f.Misconception, f.Lesson = "a-count-for-each-guest", "The number is the greeter's: how many it has greeted by then, all guests together."
+			f.Misconception, f.Lesson = "a-count-for-each-guest", "The count belongs to the greeter. It is the total number of greetings so far, across all guests."
 		case "[1 2 2]":
-			f.Misconception, f.Lesson = "counts-names", "Ann came twice and was greeted twice."
+			f.Misconception, f.Lesson = "counts-names", "Ann sent two messages, so she was greeted twice. Both greetings count."
 		default:
 			if got[0] > 2 && got[2] == got[0]+2 {
-				f.Lesson = "This greeter had greeted nobody before Ann. Others had, so whose is the count?"
+				f.Lesson = "Ann is this greeter's first guest, but earlier tests used other greeters. Do they share a count?"
 			}
 		}
 		s.Fatal(f)
@@ -127,26 +128,25 @@ func TestGreeter_CountsItsGreetings(t *testing.T) {
 }
 
 func TestGreeter_CountsForItself(t *testing.T) {
-	story.Bubble(t, "Two greeters have two counts.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each greeter has its own count.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		one, two := r.greeter(), r.greeter()
 		before := r.says("Ann", one).Number
 		after := r.says("Ann", one).Number
 		other := r.says("Bob", two).Number
-		s.Note("", "Ann is greeted twice by the first greeter, then Bob by the second")
+		s.Note("", "the first greeter greets Ann twice, then the second greets Bob")
 		if after-before == 1 && other == after+1 {
 			s.Fatal(story.Failure{
 				Misconception: "counts-in-a-global",
-				Happened:      "Bob came to a greeter who had greeted nobody yet.", Got: fmt.Sprint("number ", other), Want: "number 1",
-				Lesson: "What an actor remembers belongs to that actor alone. What belongs to the package is shared by all.", Read: "the-count",
+				Happened:      "Bob was the first guest of a new greeter.", Got: fmt.Sprint("number ", other), Want: "number 1",
+				Lesson: "An actor's state belongs to that actor alone. A package-level variable is shared by every actor.", Read: "counting-greetings",
 			})
 		}
 	})
 }
 
-// Fifty people come at the same time.
 func TestGreeter_FiftyAtOnce(t *testing.T) {
-	story.Bubble(t, "Of fifty who say hello at the same time, each gets a number of his own, from 1 to 50.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Fifty concurrent guests each get a different number from 1 to 50.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		var numbers []int
@@ -167,8 +167,8 @@ func TestGreeter_FiftyAtOnce(t *testing.T) {
 		for i, number := range numbers {
 			if number != numbers[0]+i {
 				s.Fatal(story.Failure{
-					Happened: "Fifty guests said hello at the same time.", Got: fmt.Sprint(numbers), Want: "fifty numbers, one after another",
-					Lesson: "The actor is called for one message at a time, so nothing can come in between. Unless you do something later, or elsewhere.", Read: "the-count",
+					Happened: "Fifty guests sent a Hello concurrently.", Got: fmt.Sprint(numbers), Want: "fifty consecutive numbers",
+					Lesson: "Receive handles one message at a time, so updates can't interleave unless you move the work to another goroutine.", Read: "counting-greetings",
 				})
 			}
 		}
@@ -176,7 +176,7 @@ func TestGreeter_FiftyAtOnce(t *testing.T) {
 }
 
 func TestGreeter_OneAfterAnother(t *testing.T) {
-	story.Bubble(t, "Who comes first is greeted first.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Guests are greeted in the order their messages arrive.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		for range 20 {
 			greeter := r.greeter()
@@ -192,9 +192,9 @@ func TestGreeter_OneAfterAnother(t *testing.T) {
 				if number < last {
 					s.Fatal(story.Failure{
 						Misconception: "a-goroutine-for-each",
-						Happened:      "Fifty guests stood in a line. " + guest + " was greeted before one who stood in front of him.",
-						Got:           fmt.Sprint("number ", number), Want: fmt.Sprintf("more than %d, which the one before has", last),
-						Lesson: "An actor gets its messages in order, one at a time. Who else decides what comes first here?", Read: "one-after-another",
+						Happened:      "Fifty messages were sent in order. " + guest + " was greeted ahead of an earlier guest.",
+						Got:           fmt.Sprint("number ", number), Want: fmt.Sprintf("more than %d, the previous guest's number", last),
+						Lesson: "An actor receives its messages in order, one at a time. What else could be deciding the order in your code?", Read: "message-order",
 					})
 				}
 				last = number
@@ -203,16 +203,16 @@ func TestGreeter_OneAfterAnother(t *testing.T) {
 	})
 }
 
-// What is not guaranteed: that the count outlives the actor.
+// The count does not survive the actor.
 func TestLedger_ANewGreeterKnowsNobody(t *testing.T) {
-	story.Bubble(t, "When an actor ends, so does what it remembers.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An actor's state is lost when the actor stops.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		s.Note("", "Ann is number %d", r.says("Ann", greeter).Number)
 		if err := r.system.StopAndWait(t.Context(), greeter); err != nil {
-			s.Fatal(story.Failure{Happened: "The greeter does not stop.", Got: err, Lesson: "Receive has to return.", Read: "what-this-does-not-guarantee"})
+			s.Fatal(story.Failure{Happened: "The greeter did not stop.", Got: err, Lesson: "Receive must return.", Read: "what-this-does-not-guarantee"})
 		}
-		s.Note("", "the greeter is stopped, and another one started")
+		s.Note("", "the greeter stops, and a new one starts")
 		s.Note("", "Ann is number %d", r.says("Ann", r.greeter()).Number)
 	})
 }

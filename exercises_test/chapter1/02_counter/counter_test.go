@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// town is where the banks are.
+// town is the test fixture: an actor system in which to spawn banks.
 type town struct {
 	t      *testing.T
 	s      *story.Story
@@ -32,7 +32,8 @@ func (w *town) bank(options ...actor.PropsOption) *actor.PID {
 	return w.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return counter.New() }, options...))
 }
 
-// ask returns the answer of a bank.
+// ask sends message to bank and returns the reply. If none arrives, it fails the test
+// with f, or with a default failure if f is zero.
 func (w *town) ask(bank *actor.PID, message any, f story.Failure) any {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
@@ -40,64 +41,64 @@ func (w *town) ask(bank *actor.PID, message any, f story.Failure) any {
 	reply, err := w.system.Ask(ctx, bank, message)
 	if f.Happened == "" {
 		f = story.Failure{
-			Happened: fmt.Sprintf("A bank was sent %T, and nothing came back for a second.", message), Got: "no answer", Want: "an answer",
-			Lesson: "Each Add and each Counts is answered with ctx.Respond. The messages are values, so that a case for *Add sees none.", Read: "what-to-write",
+			Happened: fmt.Sprintf("A bank received %T and did not reply within a second.", message), Got: "no reply", Want: "a reply",
+			Lesson: "Reply to every Add and Counts with ctx.Respond. The messages are values, so a case for *Add never matches.", Read: "what-to-write",
 		}
 	}
 	w.s.Need(err, f)
 	return reply
 }
 
-// add adds, and returns the new value.
+// add adds n to the named counter and returns its new value.
 func (w *town) add(bank *actor.PID, name string, n int) int {
 	w.t.Helper()
 	reply := w.ask(bank, counter.Add{Name: name, N: n}, story.Failure{})
 	value, ok := reply.(int)
 	if !ok {
-		w.s.Fatal(story.Failure{Happened: "The answer to an Add is no int.", Got: fmt.Sprintf("%T", reply), Want: "int", Lesson: "The answer is the counter's new value.", Read: "what-to-write"})
+		w.s.Fatal(story.Failure{Happened: "The reply to Add is not an int.", Got: fmt.Sprintf("%T", reply), Want: "int", Lesson: "Reply with the counter's new value.", Read: "what-to-write"})
 	}
 	return value
 }
 
-// counts returns all counters of a bank.
+// counts returns all of a bank's counters.
 func (w *town) counts(bank *actor.PID, f story.Failure) map[string]int {
 	w.t.Helper()
 	reply := w.ask(bank, counter.Counts{}, f)
 	all, ok := reply.(map[string]int)
 	if !ok {
-		w.s.Fatal(story.Failure{Happened: "The answer to Counts is no map[string]int.", Got: fmt.Sprintf("%T", reply), Want: "map[string]int", Lesson: "Whoever asks looks at the type of the answer.", Read: "what-to-write"})
+		w.s.Fatal(story.Failure{Happened: "The reply to Counts is not a map[string]int.", Got: fmt.Sprintf("%T", reply), Want: "map[string]int", Lesson: "The caller checks the type of the reply.", Read: "what-to-write"})
 	}
 	return all
 }
 
 func TestAdd_AnswersTheNewValue(t *testing.T) {
-	story.Bubble(t, "An Add is answered with the new value of its counter.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The reply to Add is the counter's new value.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
 		w.add(bank, "coffee", 40)
 		first := w.add(bank, "tea", 3)
 		second := w.add(bank, "tea", 2)
 		third := w.add(bank, "tea", -4)
-		s.Note("", "tea: add 3, the answer is %d; add 2, the answer is %d; add -4, the answer is %d", first, second, third)
+		s.Note("", "tea: adding 3 returns %d, adding 2 returns %d, adding -4 returns %d", first, second, third)
 		if first == 3 && second == 5 && third == 1 {
 			return
 		}
 		f := story.Failure{
-			Happened: "To tea, 3 were added, then 2, then -4.", Got: []int{first, second, third}, Want: []int{3, 5, 1},
-			Lesson: "Each name has a counter of its own, which begins at 0.", Read: "what-to-write",
+			Happened: "The test added 3, then 2, then -4 to tea.", Got: []int{first, second, third}, Want: []int{3, 5, 1},
+			Lesson: "Each name has its own counter, which starts at 0.", Read: "what-to-write",
 		}
 		switch {
 		case first == 0 && second == 3 && third == 5:
-			f.Misconception, f.Lesson = "answers-before-it-applies", "An answer says what is so. Each of these says what was so before."
+			f.Misconception, f.Lesson = "answers-before-it-applies", "Each reply holds the value from before the addition. Update the counter first."
 		case first == 1 && second == 2 && third == 3:
-			f.Misconception, f.Lesson = "every-add-is-one", "The message says how much."
+			f.Misconception, f.Lesson = "every-add-is-one", "The amount to add is in the message."
 		}
 		s.Fatal(f)
 	})
 }
 
 func TestAdd_NothingIsLost(t *testing.T) {
-	story.Bubble(t, "Fifty who add at the same time lose nothing.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "No update is lost when fifty senders add concurrently.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
 		before := w.add(bank, "tea", 0)
@@ -112,121 +113,121 @@ func TestAdd_NothingIsLost(t *testing.T) {
 		people.Wait()
 		if got := w.add(bank, "tea", 0) - before; got != 3000 {
 			s.Fatal(story.Failure{
-				Happened: "Fifty people added 3 to tea, twenty times each.", Got: got, Want: 3000,
-				Lesson: "One message at a time means that nothing can get lost, as long as the work is done in Receive.", Read: "no-lock",
+				Happened: "Fifty senders each added 3 to tea twenty times.", Got: got, Want: 3000,
+				Lesson: "An actor handles one message at a time, so no update can be lost as long as Receive does the work itself.", Read: "private-state",
 			})
 		}
 	})
 }
 
 func TestCounts_BelongToWhoAsked(t *testing.T) {
-	story.Bubble(t, "What somebody does to the counts that he got changes nothing in the bank.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Modifying the map returned by Counts does not affect the bank.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
 		w.add(bank, "tea", 3)
 		mine := w.counts(bank, story.Failure{})
 		if len(mine) != 1 || mine["tea"] == 0 {
-			f := story.Failure{Happened: "Tea is all that was added in this bank.", Got: mine, Want: "a map with tea", Lesson: "Counts is answered with all counters.", Read: "a-copy"}
+			f := story.Failure{Happened: "Only tea was added to this bank.", Got: mine, Want: "a map that contains only tea", Lesson: "Reply to Counts with all of the bank's counters.", Read: "replying-with-a-copy"}
 			if len(mine) > 1 {
-				f.Lesson, f.Read = "Other banks were at work before this one. Whose is the map?", "no-lock"
+				f.Lesson, f.Read = "Earlier tests used other banks. Do they share a map with this one?", "private-state"
 			}
 			s.Fatal(f)
 		}
 		mine["sugar"] = 100
-		s.Note("", `the one who asked writes "sugar: 100" into the map that he got`)
+		s.Note("", `the caller writes "sugar: 100" to the map it received`)
 		if got := w.add(bank, "sugar", 1); got >= 100 {
 			s.Fatal(story.Failure{
 				Misconception: "returns-its-own-map",
-				Happened:      "Somebody wrote into the map that the bank had sent him. Then 1 was added to sugar, for the first time.", Got: got, Want: 1,
-				Lesson: "A map is a reference: who has it, has the map itself. Then two goroutines use it, and no mailbox stands between them.", Read: "a-copy",
+				Happened:      "A caller wrote to the map it had received from the bank, then added 1 to sugar for the first time.", Got: got, Want: 1,
+				Lesson: "Sending a map doesn't copy it. The caller and the actor now share one map without any synchronization, which is a data race.", Read: "replying-with-a-copy",
 			})
 		}
 	})
 }
 
 func TestCounts_EachGetsHisOwn(t *testing.T) {
-	story.Bubble(t, "Two who ask for the counts get two maps.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each reply to Counts is a separate map.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
 		w.add(bank, "tea", 3)
 		anns := w.counts(bank, story.Failure{})
 		anns["sugar"] = 100
 		left := maps.Clone(anns)
-		s.Note("", `Ann asks for the counts, and writes "sugar: 100" into her map`)
+		s.Note("", `Ann requests the counts and writes "sugar: 100" to her map`)
 		bobs := w.counts(bank, story.Failure{})
-		s.Note("", "Bob asks for the counts")
+		s.Note("", "Bob requests the counts")
 		if bobs["sugar"] != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "one-copy-for-all",
-				Happened:      "Bob found in his map what Ann had written into hers.", Got: bobs, Want: "no sugar",
-				Lesson: "A copy that two people have is shared again.", Read: "a-copy",
+				Happened:      "Bob's map contains the entry that Ann wrote to hers.", Got: bobs, Want: "no sugar",
+				Lesson: "A copy that is given to two callers is shared state again.", Read: "replying-with-a-copy",
 			})
 		}
 		if !maps.Equal(anns, left) {
 			s.Fatal(story.Failure{
 				Misconception: "fills-one-copy-anew",
-				Happened:      "Ann's map has changed, because Bob asked for one.", Got: anns, Want: fmt.Sprint(left, ", as she left it"),
-				Lesson: "What was sent belongs to whoever got it, for as long as he likes. The bank writes into it no more.", Read: "a-copy",
+				Happened:      "Ann's map changed when Bob requested the counts.", Got: anns, Want: fmt.Sprint(left, ", unchanged"),
+				Lesson: "Once you send a value, it belongs to the receiver. The bank must not write to it again.", Read: "replying-with-a-copy",
 			})
 		}
 	})
 }
 
 func TestBank_HasItsOwnCounters(t *testing.T) {
-	story.Bubble(t, "Two banks have nothing to do with each other.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Banks do not share counters.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		one, two := w.bank(), w.bank()
 		w.add(one, "honey", 3)
-		s.Note("", "3 are added to honey in one bank")
+		s.Note("", "3 is added to honey in the first bank")
 		if got := w.counts(two, story.Failure{}); got["honey"] != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "one-map-for-all",
-				Happened:      "Honey was found in a bank to which nobody had brought any.", Got: got, Want: "no honey",
-				Lesson: "State that two actors share needs a lock again, and cannot be on two machines.", Read: "no-lock",
+				Happened:      "The second bank has a honey counter, although honey was added only to the first.", Got: got, Want: "no honey",
+				Lesson: "State shared between two actors needs a lock again, and prevents them from running on different machines.", Read: "private-state",
 			})
 		}
 	})
 }
 
 func TestPour_MovesEverything(t *testing.T) {
-	story.Bubble(t, "What is poured from one bank into another is there, and nowhere else.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Pour moves every counter to the other bank and leaves the source empty.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		from, into := w.bank(), w.bank()
 		tea, more, milk := w.add(from, "tea", 3), w.add(into, "tea", 5), w.add(from, "milk", 2)
 		w.system.Send(from, counter.Pour{Into: into})
 		left := w.counts(from, story.Failure{})
 		got := w.counts(into, story.Failure{})
-		s.Note("", "after the Pour one has %v, and the other %v", left, got)
+		s.Note("", "after Pour, the source has %v and the destination has %v", left, got)
 		want := map[string]int{"tea": tea + more, "milk": milk}
 		if len(left) == 0 && maps.Equal(got, want) {
 			again := w.ask(from, counter.Add{Name: "milk", N: 1}, story.Failure{
-				Happened: "A bank was poured away. Then 1 was added to its milk, and the bank did not answer.",
-				Lesson:   "An empty bank is still a bank. Is its map there, so that something can be written into it?", Read: "pour",
+				Happened: "After Pour emptied a bank, the test added 1 to milk, and the bank did not reply.",
+				Lesson:   "An emptied bank must still work. Writing to a nil map panics.", Read: "pour",
 			})
-			s.Note("", "1 is added to milk in the empty bank, and the answer is %v", again)
+			s.Note("", "adding 1 to milk in the emptied bank returns %v", again)
 			if again != 1 {
-				s.Fatal(story.Failure{Happened: "A bank was poured away. Then 1 was added to its milk.", Got: again, Want: 1, Lesson: "An empty bank begins at 0 again.", Read: "pour"})
+				s.Fatal(story.Failure{Happened: "After Pour emptied a bank, the test added 1 to milk.", Got: again, Want: 1, Lesson: "The counters of an emptied bank start again at 0.", Read: "pour"})
 			}
 			return
 		}
 		f := story.Failure{
-			Happened: "A bank with tea and milk was poured into one with tea.", Got: fmt.Sprintf("%v and %v", left, got), Want: fmt.Sprintf("map[] and %v", want),
-			Lesson: "Send the other bank an Add for each of your counters, then forget them.", Read: "pour",
+			Happened: "A bank with tea and milk was poured into a bank with tea.", Got: fmt.Sprintf("%v and %v", left, got), Want: fmt.Sprintf("map[] and %v", want),
+			Lesson: "Send the other bank an Add for each counter, then clear your own.", Read: "pour",
 		}
 		switch {
 		case len(left) == 2 && left["tea"] == tea && maps.Equal(got, want):
-			f.Misconception, f.Lesson = "keeps-what-it-poured", "Now the same tea is there twice."
+			f.Misconception, f.Lesson = "keeps-what-it-poured", "The same tea is now counted in both banks."
 		case len(left) == 0 && maps.Equal(got, map[string]int{"tea": more}):
-			f.Misconception, f.Lesson = "an-assignment-copies", "It left one bank, and never came to the other. What was in your map at the moment in which you sent it?"
+			f.Misconception, f.Lesson = "an-assignment-copies", "The counters left one bank but never reached the other. What was in your map when you looped over it?"
 		}
 		s.Fatal(f)
 	})
 }
 
 func TestPour_TwoIntoEachOther(t *testing.T) {
-	story.Bubble(t, "Two banks that are poured into each other at the same time both go on.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Two banks that pour into each other concurrently do not deadlock.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
-		var pouring sync.WaitGroup // until both are at it, so that neither is done before the other begins
+		var pouring sync.WaitGroup // makes both banks start pouring before either can finish
 		pouring.Add(2)
 		together := actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
 			return func(ctx actor.Context) {
@@ -242,36 +243,37 @@ func TestPour_TwoIntoEachOther(t *testing.T) {
 		w.add(two, "milk", 2)
 		w.system.Send(one, counter.Pour{Into: two})
 		w.system.Send(two, counter.Pour{Into: one})
-		s.Note("", "each of two banks is told to pour into the other")
+		s.Note("", "each bank receives a Pour into the other")
 		f := story.Failure{
 			Misconception: "locks-and-asks",
-			Happened:      "Two banks were told to pour into each other. Then one of them was asked for its counts.",
-			Got:           "no answer for a second", Want: "its counts",
-			Lesson: "An actor that waits for an answer handles no message meanwhile. If the other one waits as well, who answers?", Read: "never-wait",
+			Happened:      "Two banks were told to pour into each other, then one of them was asked for its counts.",
+			Got:           "no reply within a second", Want: "its counts",
+			Lesson: "An actor can't handle messages while it waits for a reply. If two actors wait for each other, they deadlock.", Read: "avoiding-deadlock",
 		}
 		begin := time.Now()
 		w.counts(one, f)
 		w.counts(two, f)
-		if waited := time.Since(begin); waited > 0 { // to send takes no time in a bubble
-			f.Misconception, f.Got, f.Want = "waits-for-a-while", fmt.Sprint("an answer after ", waited), "an answer at once"
-			f.Lesson = "An actor that waits handles no message meanwhile. A limit ends that, and then nobody knows whether the other bank has the tea."
+		if waited := time.Since(begin); waited > 0 { // sending takes no virtual time
+			f.Misconception, f.Got, f.Want = "waits-for-a-while", fmt.Sprint("a reply after ", waited), "an immediate reply"
+			f.Lesson = "An actor can't handle messages while it waits. A timeout breaks the deadlock, but then you " +
+				"don't know whether the other bank received the tea."
 			s.Fatal(f)
 		}
 	})
 }
 
-// What is not guaranteed: that answers of two actors are of the same moment.
+// Replies from two actors are not a consistent snapshot.
 func TestLedger_ACountMayBeSeenTwice(t *testing.T) {
-	story.Bubble(t, "Each bank's answer is right, and both together may be wrong.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each bank's reply is correct, but their sum may be wrong.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		one, two := w.bank(), w.bank()
 		w.add(one, "tea", 5)
 		before := w.counts(one, story.Failure{})["tea"]
-		s.Note("", "somebody counts all tea: one bank says %d", before)
+		s.Note("", "a caller adds up all the tea: the first bank reports %d", before)
 		w.system.Send(one, counter.Pour{Into: two})
-		w.counts(one, story.Failure{}) // it has poured
-		s.Note("", "the tea is poured into the other bank")
+		w.counts(one, story.Failure{}) // wait until the Pour has been handled
+		s.Note("", "the tea is poured into the second bank")
 		after := w.counts(two, story.Failure{})["tea"]
-		s.Note("", "the other bank says %d, which makes %d", after, before+after)
+		s.Note("", "the second bank reports %d, for a total of %d", after, before+after)
 	})
 }

@@ -15,36 +15,36 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// post posts a message that has to be taken.
+// post posts message and fails the test unless the mailbox accepts it.
 func post(s *story.Story, m *mailbox.Mailbox, message any) {
 	var err error
 	s.Returns(func() { err = m.Post(message) }, story.Failure{
-		Happened: fmt.Sprintf("Post(%v) does not return, though the mailbox has room.", message),
-		Lesson:   "Whoever posts has other things to do: he leaves the message and goes on, also if nobody reads it yet.", Read: "post",
+		Happened: fmt.Sprintf("Post(%v) blocked, although the mailbox has room.", message),
+		Lesson:   "Post must queue the message and return, even if nothing is reading the mailbox yet.", Read: "posting-a-message",
 	})
 	s.Need(s.Did(fmt.Sprintf("Post(%v)", message), err), story.Failure{
-		Happened: fmt.Sprintf("Post refused %v, though the mailbox is open and has room.", message),
-		Lesson:   "Refuse only what does not fit, and what comes after Close.", Read: "post",
+		Happened: fmt.Sprintf("Post rejected %v, although the mailbox is open and has room.", message),
+		Lesson:   "Reject a message only if the mailbox is full or closed.", Read: "posting-a-message",
 	})
 }
 
-// closes calls Close, which has to return.
+// closes calls Close and fails the test if it blocks.
 func closes(s *story.Story, m *mailbox.Mailbox) {
 	s.Returns(m.Close, story.Failure{
-		Happened: "Close does not return. Nobody has called Run yet, or a handler is still at work.",
-		Lesson:   "Whoever closes says that nothing more comes. What there is to do is Run's part.", Read: "close",
+		Happened: "Close blocked. Either Run hasn't been called yet, or a handler is still running.",
+		Lesson:   "Close only stops the mailbox from accepting messages. Handling the remaining ones is Run's job.", Read: "closing-the-mailbox",
 	})
 	s.Note("", "Close()")
 }
 
-// run runs a mailbox that is closed, and returns what was handled.
+// run calls Run on a closed mailbox and returns the messages it handled.
 func run(s *story.Story, m *mailbox.Mailbox) []any {
 	handled := drain(s, m)
-	s.Note("", "Run handles %v, and returns", handled)
+	s.Note("", "Run handles %v and returns", handled)
 	return handled
 }
 
-// drain is run without a note.
+// drain is like run, but adds nothing to the trace.
 func drain(s *story.Story, m *mailbox.Mailbox) []any {
 	var handled []any
 	var mu sync.Mutex
@@ -55,8 +55,8 @@ func drain(s *story.Story, m *mailbox.Mailbox) []any {
 			handled = append(handled, message)
 		})
 	}, story.Failure{
-		Happened: "The mailbox is closed, and Run does not return.",
-		Lesson:   "How does Run learn that nothing more comes?", Read: "run",
+		Happened: "The mailbox is closed, but Run did not return.",
+		Lesson:   "How does Run find out that no more messages will arrive?", Read: "handling-messages",
 	})
 	mu.Lock()
 	defer mu.Unlock()
@@ -64,9 +64,9 @@ func drain(s *story.Story, m *mailbox.Mailbox) []any {
 }
 
 func TestRun_FirstInFirstOut(t *testing.T) {
-	s := story.Begin(t, "What was posted first is handled first.")
+	s := story.Begin(t, "Messages are handled in the order they were posted.")
 	m := mailbox.New(10)
-	want := []any{"open the account", "pay in 10", "pay out 5"}
+	want := []any{"open the account", "deposit 10", "withdraw 5"}
 	for _, message := range want {
 		post(s, m, message)
 	}
@@ -76,8 +76,8 @@ func TestRun_FirstInFirstOut(t *testing.T) {
 		return
 	}
 	f := story.Failure{
-		Happened: "One sender posted three messages, one after another.", Got: got, Want: want,
-		Lesson: "Whoever sends two messages counts on their order.", Read: "run",
+		Happened: "One sender posted three messages in order.", Got: got, Want: want,
+		Lesson: "Senders rely on their messages being handled in order: first in, first out.", Read: "handling-messages",
 	}
 	if slices.Equal(got, []any{want[2], want[1], want[0]}) {
 		f.Misconception = "last-in-first-out"
@@ -86,7 +86,7 @@ func TestRun_FirstInFirstOut(t *testing.T) {
 }
 
 func TestRun_AnyValueIsAMessage(t *testing.T) {
-	s := story.Begin(t, "A message is any value, also nil.")
+	s := story.Begin(t, "Any value can be a message, including nil.")
 	m := mailbox.New(10)
 	want := []any{"before", nil, "after"}
 	for _, message := range want {
@@ -97,13 +97,13 @@ func TestRun_AnyValueIsAMessage(t *testing.T) {
 		s.Fatal(story.Failure{
 			Misconception: "nil-is-the-end",
 			Happened:      "Three messages were posted, and the second was nil.", Got: got, Want: want,
-			Lesson: "Post took it, so it is a message. By what else can Run tell that the mailbox is closed?", Read: "run",
+			Lesson: "Post accepted nil, so Run must handle it. How else can Run tell that the mailbox is closed?", Read: "handling-messages",
 		})
 	}
 }
 
 func TestRun_NeverTwoAtOnce(t *testing.T) {
-	s := story.Begin(t, "The next message is handled when the one before is done.")
+	s := story.Begin(t, "Messages are handled one at a time.")
 	const messages = 200
 	m := mailbox.New(messages)
 	for n := range messages {
@@ -111,7 +111,7 @@ func TestRun_NeverTwoAtOnce(t *testing.T) {
 			post(s, m, n)
 		}
 	}
-	s.Note("", "%d messages wait", messages)
+	s.Note("", "%d messages are queued", messages)
 	closes(s, m)
 	var atWork, most atomic.Int64
 	s.Returns(func() {
@@ -120,22 +120,22 @@ func TestRun_NeverTwoAtOnce(t *testing.T) {
 				most.Store(now)
 			}
 			for range 10 {
-				runtime.Gosched() // whoever else can run gets his turn
+				runtime.Gosched() // give other goroutines a chance to run
 			}
 			atWork.Add(-1)
 		})
-	}, story.Failure{Happened: "The mailbox is closed, and Run does not return.", Lesson: "How does Run learn that nothing more comes?", Read: "run"})
+	}, story.Failure{Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages"})
 	if most.Load() > 1 {
 		s.Fatal(story.Failure{
 			Misconception: "a-goroutine-for-each",
-			Happened:      "Several messages were handled at the same time.", Got: "more than one handler at work", Want: "one",
-			Lesson: "Because there is never a second one, a handler can do without locks. That is all that an actor is about.", Read: "run",
+			Happened:      "Several messages were handled concurrently.", Got: "more than one handler running", Want: "one",
+			Lesson: "Handlers need no locks only because they never run concurrently. That is the core guarantee of an actor.", Read: "handling-messages",
 		})
 	}
 }
 
 func TestRun_WaitsWithoutLooking(t *testing.T) {
-	story.Bubble(t, "A message for an actor that has nothing to do is handled at once.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An idle mailbox handles a new message immediately.", func(t *testing.T, s *story.Story) {
 		m := mailbox.New(10)
 		var handled atomic.Int64
 		ran := make(chan struct{})
@@ -145,21 +145,21 @@ func TestRun_WaitsWithoutLooking(t *testing.T) {
 		}()
 		t.Cleanup(func() { m.Close(); <-ran })
 		synctest.Wait()
-		s.Note("", "Run waits, for the mailbox is empty")
-		s.Need(s.Did("Post(1)", m.Post(1)), story.Failure{Happened: "Post refused a message, though the mailbox is open and empty.", Lesson: "Refuse only what does not fit, and what comes after Close.", Read: "post"})
-		synctest.Wait() // all that can happen has happened, and no time has passed
+		s.Note("", "the mailbox is empty, so Run blocks")
+		s.Need(s.Did("Post(1)", m.Post(1)), story.Failure{Happened: "Post rejected a message, although the mailbox is open and empty.", Lesson: "Reject a message only if the mailbox is full or closed.", Read: "posting-a-message"})
+		synctest.Wait() // let every goroutine run, without advancing the clock
 		if handled.Load() != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "looks-now-and-then",
-				Happened:      "A message came to an actor that had nothing to do. It is not handled before some time has passed.",
-				Lesson:        "Let the one who posts wake the one who waits. A channel does, and so does a sync.Cond.", Read: "run",
+				Happened:      "A message was posted to an idle mailbox and was not handled immediately.",
+				Lesson:        "Don't poll. Post should wake Run, for example through a channel or a sync.Cond.", Read: "handling-messages",
 			})
 		}
 	})
 }
 
 func TestPost_SaysWhenItIsFull(t *testing.T) {
-	s := story.Begin(t, "A message that does not fit is refused, and its sender is told at once.")
+	s := story.Begin(t, "Post returns ErrFull immediately when the mailbox is full.")
 	m := mailbox.New(3)
 	for n := 1; n <= 3; n++ {
 		post(s, m, n)
@@ -167,16 +167,16 @@ func TestPost_SaysWhenItIsFull(t *testing.T) {
 	var err error
 	s.Returns(func() { err = m.Post(4) }, story.Failure{
 		Misconception: "waits-for-room",
-		Happened:      "Three messages wait, and there is room for three. Post(4) does not return.",
-		Lesson:        "The sender may be an actor, too: while it waits, it handles nothing. It may even be this one.", Read: "full",
+		Happened:      "Post(4) blocked on a mailbox that already holds its limit of three messages.",
+		Lesson:        "The sender may be an actor, which can't handle messages while it is blocked. If it is posting to its own mailbox, it deadlocks.", Read: "backpressure",
 	})
 	s.Note("", "Post(4): %v", err)
 	closes(s, m)
 	got := run(s, m)
 	f := story.Failure{
-		Happened: "Three messages waited in a mailbox for three, and a fourth was posted.",
-		Got:      fmt.Sprintf("%v, and Run handled %v", err, got), Want: "mailbox: full, and Run handles [1 2 3]",
-		Lesson: "Whoever is told that a message was refused can do something about it. Whoever is told nothing cannot.", Read: "full",
+		Happened: "A fourth message was posted to a mailbox that already held its limit of three.",
+		Got:      fmt.Sprintf("%v, and Run handled %v", err, got), Want: "mailbox: full, and Run handled [1 2 3]",
+		Lesson: "An error is backpressure: it lets the sender react. A silently dropped message doesn't.", Read: "backpressure",
 	}
 	handled := slices.Contains(got, any(4))
 	switch {
@@ -189,7 +189,7 @@ func TestPost_SaysWhenItIsFull(t *testing.T) {
 }
 
 func TestPost_HasTheRoomOfWhatIsHandled(t *testing.T) {
-	s := story.Begin(t, "Only what waits takes up room.")
+	s := story.Begin(t, "Only queued messages count toward the limit.")
 	m := mailbox.New(4)
 	for n := 1; n <= 3; n++ {
 		post(s, m, n)
@@ -207,40 +207,42 @@ func TestPost_HasTheRoomOfWhatIsHandled(t *testing.T) {
 			}
 		})
 	}()
-	s.Returns(func() { <-begun }, story.Failure{Happened: "Three messages wait, and Run handles none.", Lesson: "Run handles what waits.", Read: "run"})
-	s.Note("", "message 1 is being handled, 2 and 3 wait, and there is room for four")
+	s.Returns(func() { <-begun }, story.Failure{Happened: "Three messages are queued, but Run handles none of them.", Lesson: "Run must call handle for each queued message.", Read: "handling-messages"})
+	s.Note("", "message 1 is being handled, 2 and 3 are queued, and the limit is four")
 	for n := 4; n <= 5; n++ {
 		var err error
 		s.Returns(func() { err = m.Post(n) }, story.Failure{
-			Happened: "A handler is at work, and Post does not return.",
-			Lesson:   "While a handler runs, nothing may be locked that Post needs.", Read: "post",
+			Happened: "Post blocked while a handler was running.",
+			Lesson:   "Don't hold a lock that Post needs while you call the handler.", Read: "posting-a-message",
 		})
 		s.Note("", "Post(%d): %v", n, err)
 		if err != nil {
 			s.Fatal(story.Failure{
 				Misconception: "who-is-served-still-waits",
-				Happened:      "While message 1 was being handled, 4 and 5 were posted. With 2 and 3 that makes four who wait, in a mailbox for four.",
-				Got:           fmt.Sprintf("Post(%d): %v", n, err), Want: "no error",
-				Lesson: "Whose turn has come does not wait any more. With room for one, this handler could not even post to itself.", Read: "full",
+				Happened: "Messages 4 and 5 were posted while message 1 was being handled. Together with 2 and 3, " +
+					"that makes four queued messages, which is within the limit.",
+				Got: fmt.Sprintf("Post(%d): %v", n, err), Want: "no error",
+				Lesson: "A message that is being handled is no longer queued. Otherwise, with a limit of one, a " +
+					"handler could never post to its own mailbox.", Read: "backpressure",
 			})
 		}
 	}
 	letGo()
 	closes(s, m)
 	s.Returns(func() { <-ran }, story.Failure{
-		Happened: "The mailbox is closed, and Run does not return.", Lesson: "How does Run learn that nothing more comes?", Read: "run",
+		Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages",
 	})
 	if want := []any{1, 2, 3, 4, 5}; !slices.Equal(handled, want) {
 		s.Fatal(story.Failure{
 			Misconception: "an-emptied-slice-is-another",
-			Happened:      "Messages 4 and 5 were posted while Run was at work on those before them.", Got: handled, Want: want,
-			Lesson: "A message was overwritten before its turn. Which of your slices have the same memory?", Read: "run",
+			Happened:      "Messages 4 and 5 were posted while Run was handling earlier messages.", Got: handled, Want: want,
+			Lesson: "A message was overwritten before it was handled. Do two of your slices share a backing array?", Read: "handling-messages",
 		})
 	}
 }
 
 func TestPost_ByTheHandler(t *testing.T) {
-	s := story.Begin(t, "A handler may post to its own mailbox, and close it.")
+	s := story.Begin(t, "A handler can post to its own mailbox and close it.")
 	m := mailbox.New(10)
 	post(s, m, 3)
 	var got []int
@@ -249,38 +251,38 @@ func TestPost_ByTheHandler(t *testing.T) {
 			n := message.(int)
 			got = append(got, n)
 			if n == 0 {
-				go m.Close() // by another one, which TestClose_DoesNotWait is about
+				go m.Close() // in a goroutine, because TestClose_DoesNotWait covers a Close that blocks
 				return
 			}
 			_ = m.Post(n - 1)
 		})
 	}, story.Failure{
-		Happened: "A handler posted to its own mailbox, and closed it in the end. Run does not return.",
-		Lesson:   "While a handler runs, nothing may be locked that Post needs.", Read: "post",
+		Happened: "A handler posted to its own mailbox and then closed it, but Run did not return.",
+		Lesson:   "Don't hold a lock that Post needs while you call the handler.", Read: "posting-a-message",
 	})
 	if want := []int{3, 2, 1, 0}; !slices.Equal(got, want) {
 		s.Fatal(story.Failure{
-			Happened: "Each message has the handler post the next one, down to 0.", Got: got, Want: want,
-			Lesson: "A message from the handler itself is one like any other.", Read: "post",
+			Happened: "The handler counts down to 0 by posting the next number to its own mailbox.", Got: got, Want: want,
+			Lesson: "Treat a message posted by the handler like any other.", Read: "posting-a-message",
 		})
 	}
 }
 
 func TestClose_DoesNotWait(t *testing.T) {
-	s := story.Begin(t, "Close returns at once, whatever is still to do.")
+	s := story.Begin(t, "Close returns immediately, even if messages are still queued.")
 	m := mailbox.New(10)
 	post(s, m, "work")
 	s.Returns(m.Close, story.Failure{
 		Misconception: "close-waits-for-the-end",
-		Happened:      "A message waits, nobody has called Run yet, and Close does not return.",
-		Lesson:        "Often it is a handler that closes the mailbox of its own actor. If Close waits for the handler, and the handler for Close …", Read: "close",
+		Happened:      "Close blocked on a mailbox with one queued message, before Run was called.",
+		Lesson:        "A handler often closes its own mailbox. If Close waits for the handler while the handler waits for Close, they deadlock.", Read: "closing-the-mailbox",
 	})
 	s.Note("", "Close()")
 	run(s, m)
 }
 
 func TestClose_WhatWaitsIsHandled(t *testing.T) {
-	s := story.Begin(t, "What Post has taken is handled, also after Close.")
+	s := story.Begin(t, "Messages accepted before Close are still handled.")
 	m := mailbox.New(10)
 	for n := 1; n <= 3; n++ {
 		post(s, m, n)
@@ -288,8 +290,8 @@ func TestClose_WhatWaitsIsHandled(t *testing.T) {
 	closes(s, m)
 	if got := run(s, m); len(got) != 3 {
 		f := story.Failure{
-			Happened: "Three messages waited when the mailbox was closed.", Got: fmt.Sprintf("%d were handled", len(got)), Want: "all three",
-			Lesson: "Post returned nil for them: somebody counts on that.", Read: "close",
+			Happened: "Three messages were queued when the mailbox was closed.", Got: fmt.Sprintf("%d were handled", len(got)), Want: "all three",
+			Lesson: "Post returned nil for these messages, so their senders expect them to be handled.", Read: "closing-the-mailbox",
 		}
 		if len(got) == 0 {
 			f.Misconception = "drops-what-waits"
@@ -299,26 +301,26 @@ func TestClose_WhatWaitsIsHandled(t *testing.T) {
 }
 
 func TestClose_NothingComesAfterIt(t *testing.T) {
-	s := story.Begin(t, "Whoever posts to a mailbox that is closed is told so, at once.")
+	s := story.Begin(t, "Post returns ErrClosed immediately after Close.")
 	m := mailbox.New(2)
 	post(s, m, "last")
 	closes(s, m)
-	closes(s, m) // twice is once
+	closes(s, m) // Close is idempotent
 	run(s, m)
-	for range 3 { // more than fit, if somebody keeps them
+	for range 3 { // exceed the limit, in case Post queues them
 		var err error
 		s.Returns(func() { err = m.Post("late") }, story.Failure{
 			Misconception: "blocks-after-the-stop",
-			Happened:      "Run has returned. Somebody posts, and waits for ever.",
-			Lesson:        "Who could take this message? If it is nobody, say so.", Read: "close",
+			Happened:      "Post blocked after Run had returned.",
+			Lesson:        "Nothing will ever receive this message, so return an error.", Read: "closing-the-mailbox",
 		})
 		s.Note("", "Post(late): %v", err)
 		if errors.Is(err, mailbox.ErrClosed) {
 			continue
 		}
 		f := story.Failure{
-			Happened: "The mailbox was closed, Run has returned, and somebody posted.", Got: err, Want: mailbox.ErrClosed,
-			Lesson: "nil is a promise: this message will be handled. Who keeps it?", Read: "close",
+			Happened: "A message was posted after the mailbox was closed and Run had returned.", Got: err, Want: mailbox.ErrClosed,
+			Lesson: "Returning nil promises that the message will be handled, but nothing is left to handle it.", Read: "closing-the-mailbox",
 		}
 		if err == nil {
 			f.Misconception = "takes-what-nobody-handles"
@@ -331,16 +333,16 @@ func TestClose_NothingComesAfterIt(t *testing.T) {
 	if err := m.Post("late"); !errors.Is(err, mailbox.ErrClosed) {
 		s.Fatal(story.Failure{
 			Misconception: "full-comes-first",
-			Happened:      "A mailbox was full when it was closed. Then somebody posted.", Got: err, Want: mailbox.ErrClosed,
-			Lesson: "Who is told that it is full tries again later. What will that help him?", Read: "close",
+			Happened:      "A message was posted to a mailbox that is both full and closed.", Got: err, Want: mailbox.ErrClosed,
+			Lesson: "ErrFull invites the sender to retry later, but a retry can never succeed on a closed mailbox.", Read: "closing-the-mailbox",
 		})
 	}
 }
 
-// Somebody closes the mailbox between any two lines of a sender. No test can choose which, so
-// this one goes on until it has happened often.
+// Close can run between any two statements of Post. The test can't control the
+// interleaving, so it repeats the race many times.
 func TestClose_WhilePostIsAtIt(t *testing.T) {
-	s := story.Begin(t, "What Post takes at the moment of Close is handled, too.")
+	s := story.Begin(t, "A message accepted concurrently with Close is still handled.")
 	first := mailbox.New(1)
 	post(s, first, "hello")
 	closes(s, first)
@@ -368,28 +370,29 @@ func TestClose_WhilePostIsAtIt(t *testing.T) {
 			}
 			m.Run(func(any) { handled++; m.Close() })
 			all.Wait()
-		}, story.Failure{Happened: "Four senders post until they are told that the mailbox is closed. Somebody waits for ever.", Lesson: "Neither Post nor Close waits, and Run returns after Close.", Read: "close"})
+		}, story.Failure{Happened: "Four senders post until they get ErrClosed. A call to Post, Close or Run never returned.", Lesson: "Post and Close must not block, and Run must return after Close.", Read: "closing-the-mailbox"})
 		if got := taken.Load(); got != handled {
 			s.Fatal(story.Failure{
 				Misconception: "looks-and-then-sends",
-				Happened:      "Four senders posted while the mailbox was closed. Run has returned, and not all was handled.",
-				Got:           fmt.Sprint(got-handled, " are left"), Want: "none",
-				Lesson: "Between a look at whether it is closed and the moment in which you keep the message, somebody else may have closed it.", Read: "close",
+				Happened:      "The mailbox was closed while four senders were posting. Run returned without handling every accepted message.",
+				Got:           fmt.Sprint(got-handled, " left unhandled"), Want: "none",
+				Lesson: "This is a check-then-act race: another goroutine can close the mailbox after you check that " +
+					"it is open and before you queue the message.", Read: "closing-the-mailbox",
 			})
 		}
 	}
 }
 
-// letter is a message of one of many.
+// letter is a message that records its sender and its position in that sender's sequence.
 type letter struct{ sender, number int }
 
-// Fifty senders are at it while the mailbox is closed.
+// The mailbox is closed while fifty senders are posting.
 func TestMailbox_FiftySenders(t *testing.T) {
-	s := story.Begin(t, "Of fifty senders' messages each that was taken is handled once, and in its sender's order.")
+	s := story.Begin(t, "With fifty senders, every accepted message is handled exactly once and in its sender's order.")
 	const senders, letters = 50, 20
 	m := mailbox.New(senders * letters)
 	first := m.Post(letter{})
-	s.Need(s.Did("the first message", first), story.Failure{Happened: "Post refused the first message.", Lesson: "Refuse only what does not fit.", Read: "post"})
+	s.Need(s.Did("the first message", first), story.Failure{Happened: "Post rejected the first message.", Lesson: "Reject a message only if it doesn't fit.", Read: "posting-a-message"})
 	taken := make([]int, senders)
 	s.Returns(func() {
 		var halfway, all sync.WaitGroup
@@ -408,7 +411,7 @@ func TestMailbox_FiftySenders(t *testing.T) {
 			})
 		}
 		all.Wait()
-	}, story.Failure{Happened: "Fifty senders post, and somebody closes the mailbox meanwhile. One of them waits for ever.", Lesson: "Neither Post nor Close waits.", Read: "post"})
+	}, story.Failure{Happened: "The mailbox was closed while fifty senders were posting, and one of the calls never returned.", Lesson: "Post and Close must not block.", Read: "posting-a-message"})
 	handled := make([]int, senders)
 	for i, message := range drain(s, m) {
 		l := message.(letter)
@@ -417,26 +420,27 @@ func TestMailbox_FiftySenders(t *testing.T) {
 		}
 		if handled[l.sender]++; l.number != handled[l.sender] {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("Sender %d posted his messages one after another.", l.sender+1),
-				Got:      fmt.Sprintf("message %d is handled as number %d", l.number, handled[l.sender]), Want: "his own order",
-				Lesson: "Each sender counts on the order of what he has posted himself.", Read: "run",
+				Happened: fmt.Sprintf("Sender %d posted its messages in order.", l.sender+1),
+				Got:      fmt.Sprintf("message %d was handled in position %d", l.number, handled[l.sender]), Want: "the order in which they were posted",
+				Lesson: "Each sender relies on the order of its own messages.", Read: "handling-messages",
 			})
 		}
 	}
 	if !slices.Equal(handled, taken) {
 		s.Fatal(story.Failure{
-			Happened: "Fifty senders posted while somebody closed the mailbox.", Got: fmt.Sprint("handled, by sender: ", handled), Want: fmt.Sprint("what Post took: ", taken),
-			Lesson: "Between a look at whether it is closed and the moment in which you keep the message, somebody else may have closed it.", Read: "close",
+			Happened: "The mailbox was closed while fifty senders were posting.", Got: fmt.Sprint("handled per sender: ", handled), Want: fmt.Sprint("accepted per sender: ", taken),
+			Lesson: "This is a check-then-act race: another goroutine can close the mailbox after you check that it is " +
+				"open and before you queue the message.", Read: "closing-the-mailbox",
 		})
 	}
 }
 
-// What is not guaranteed: that what was taken has been handled.
+// An accepted message has not necessarily been handled.
 func TestLedger_TakenIsNotHandled(t *testing.T) {
-	s := story.Begin(t, "When Post returns nil, the message waits. Nothing has been done yet.")
+	s := story.Begin(t, "When Post returns nil, the message has been queued but not yet handled.")
 	m := mailbox.New(10)
-	post(s, m, "pay in 10")
-	s.Note("", "if the process ends now, nobody has paid in anything, and the sender thinks he has")
+	post(s, m, "deposit 10")
+	s.Note("", "if the process exits now, the deposit is lost, and the sender never finds out")
 	closes(s, m)
 	run(s, m)
 }

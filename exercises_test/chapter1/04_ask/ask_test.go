@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// desk is an actor whose messages the test itself handles.
+// desk stands in for an actor. The test handles its messages directly.
 type desk struct {
 	s    *story.Story
 	mail chan *ask.Request
@@ -20,25 +20,26 @@ type desk struct {
 
 func open(s *story.Story) *desk { return &desk{s, make(chan *ask.Request, 200)} }
 
-var errNoRequest = errors.New("no *ask.Request, so it cannot answer")
+var errNoRequest = errors.New("can only reply to a *ask.Request")
 
-// post is what a mailbox has.
+// post plays the role of a mailbox's Post method.
 func (d *desk) post(message any) error {
 	request, ok := message.(*ask.Request)
 	if !ok {
-		return fmt.Errorf("the actor got %T, and %w", message, errNoRequest)
+		return fmt.Errorf("the actor received %T, but %w", message, errNoRequest)
 	}
 	d.mail <- request
 	return nil
 }
 
-// answer is what Ask returned.
+// answer holds the results of Ask.
 type answer struct {
 	reply any
 	err   error
 }
 
-// asks has somebody ask, and returns the request once it is there.
+// asks calls Ask in a new goroutine. It returns the posted request and a channel that
+// will receive Ask's results.
 func (d *desk) asks(ctx context.Context, message any) (*ask.Request, <-chan answer) {
 	answered := make(chan answer, 1)
 	go func() {
@@ -52,32 +53,32 @@ func (d *desk) asks(ctx context.Context, message any) (*ask.Request, <-chan answ
 		case request = <-d.mail:
 		case early = <-answered:
 		}
-	}, story.Failure{Happened: fmt.Sprintf("Somebody asked %q, and the actor got no request.", message), Lesson: "Ask posts a *Request, with the message in it.", Read: "the-way-there"})
+	}, story.Failure{Happened: fmt.Sprintf("Ask(%q) was called, but the actor received no request.", message), Lesson: "Ask must post a *Request that contains the message.", Read: "sending-the-request"})
 	if request == nil {
-		f := story.Failure{Happened: fmt.Sprintf("Ask(%q) returned before the actor could answer.", message), Lesson: "Nobody has ended ctx.", Read: "the-way-there"}
+		f := story.Failure{Happened: fmt.Sprintf("Ask(%q) returned before the actor could reply.", message), Lesson: "ctx is not done, so Ask should still be waiting.", Read: "sending-the-request"}
 		if errors.Is(early.err, errNoRequest) {
-			f.Lesson = "The actor answers with Reply, which is a method of *Request. Give post a pointer to the request."
+			f.Lesson = "The actor replies by calling Reply, a method of *Request. Pass post a pointer to the request."
 		}
 		d.s.Need(early.err, f)
-		d.s.Fatal(story.Failure{Happened: fmt.Sprintf("Ask(%q) returned before the actor could answer.", message), Got: early.reply, Want: "it waits", Lesson: "An answer comes from the actor.", Read: "the-way-there"})
+		d.s.Fatal(story.Failure{Happened: fmt.Sprintf("Ask(%q) returned before the actor could reply.", message), Got: early.reply, Want: "Ask blocks", Lesson: "Ask must wait for the actor's reply.", Read: "sending-the-request"})
 	}
 	if request.Message != message {
-		d.s.Fatal(story.Failure{Happened: "The actor got another message than was asked.", Got: request.Message, Want: message, Lesson: "The message is in the request.", Read: "the-way-there"})
+		d.s.Fatal(story.Failure{Happened: "The actor received a different message from the one passed to Ask.", Got: request.Message, Want: message, Lesson: "Put the message in the request's Message field.", Read: "sending-the-request"})
 	}
 	return request, answered
 }
 
-// replies answers a request, which has to return.
+// replies calls Reply and fails the test with f if it blocks.
 func (d *desk) replies(request *ask.Request, reply any, f story.Failure) {
 	d.s.Returns(func() { request.Reply(reply) }, f)
 }
 
 var inTime = story.Failure{
-	Happened: "Somebody asks and waits. The actor answers, and Reply does not return.",
-	Lesson:   "The actor has other messages to handle. Reply leaves the answer and goes on.", Read: "the-way-back",
+	Happened: "Reply blocked while the caller was waiting in Ask.",
+	Lesson:   "The actor has other messages to handle, so Reply must hand over the reply and return.", Read: "returning-the-reply",
 }
 
-// hears waits for what Ask returns.
+// hears waits for Ask to return, and fails the test with f if it doesn't.
 func (d *desk) hears(answered <-chan answer, f story.Failure) answer {
 	var a answer
 	d.s.Returns(func() { a = <-answered }, f)
@@ -85,11 +86,11 @@ func (d *desk) hears(answered <-chan answer, f story.Failure) answer {
 }
 
 var answered = story.Failure{
-	Happened: "The actor has answered, and whoever asked waits for ever.",
-	Lesson:   "How does what Reply gets come to Ask?", Read: "the-way-back",
+	Happened: "The actor replied, but Ask never returned.",
+	Lesson:   "How does the value passed to Reply reach Ask?", Read: "returning-the-reply",
 }
 
-// tell writes an answer so that an error is seen to be one.
+// tell formats a reply so that an error value is recognizable as an error.
 func tell(reply any) string {
 	if err, ok := reply.(error); ok {
 		return fmt.Sprintf("an error (%v)", err)
@@ -98,26 +99,26 @@ func tell(reply any) string {
 }
 
 func TestAsk_TheAnswerComesBack(t *testing.T) {
-	s := story.Begin(t, "Whoever asks gets what the actor answers, whatever that is.")
+	s := story.Begin(t, "Ask returns the actor's reply, whatever its value.")
 	d := open(s)
 	for _, reply := range []any{"yes", 0, nil, errors.New("no tea")} {
 		request, waits := d.asks(t.Context(), "is there tea?")
 		d.replies(request, reply, inTime)
 		unheard := answered
-		unheard.Happened = fmt.Sprintf("The actor has answered %s, and whoever asked waits for ever.", tell(reply))
+		unheard.Happened = fmt.Sprintf("The actor replied with %s, but Ask never returned.", tell(reply))
 		got := d.hears(waits, unheard)
-		s.Note("", "the actor answers %s; Ask returns %s, %v", tell(reply), tell(got.reply), got.err)
+		s.Note("", "the actor replies with %s; Ask returns %s, %v", tell(reply), tell(got.reply), got.err)
 		if got.reply != reply || got.err != nil {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("The actor answered %s.", tell(reply)), Got: fmt.Sprintf("%s, %v", tell(got.reply), got.err), Want: tell(reply) + ", <nil>",
-				Lesson: "An answer is the actor's, whatever it is. An error of Ask says that there is no answer.", Read: "the-way-back",
+				Happened: fmt.Sprintf("The actor replied with %s.", tell(reply)), Got: fmt.Sprintf("%s, %v", tell(got.reply), got.err), Want: tell(reply) + ", <nil>",
+				Lesson: "Return the reply unchanged, whatever it is. Ask's own error only reports that there was no reply.", Read: "returning-the-reply",
 			})
 		}
 	}
 }
 
 func TestReply_AtOnce(t *testing.T) {
-	s := story.Begin(t, "An answer is not lost because it comes quickly.")
+	s := story.Begin(t, "A reply that arrives before Ask starts waiting is not lost.")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	quick := func(message any) error {
@@ -129,71 +130,71 @@ func TestReply_AtOnce(t *testing.T) {
 	var got answer
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, quick, "is there tea?") }, story.Failure{
 		Misconception: "room-for-none",
-		Happened:      "The actor answered before post returned, and whoever asked waits for ever.",
-		Lesson:        "An actor may be quicker than Ask. Then the answer has to be somewhere until Ask looks for it.", Read: "the-way-back",
+		Happened:      "The actor replied before post returned, and Ask never returned.",
+		Lesson:        "The actor may reply before Ask starts waiting, so the reply must be buffered until Ask reads it.", Read: "returning-the-reply",
 	})
-	s.Need(got.err, story.Failure{Happened: "The actor answered before post returned, and Ask returned an error.", Lesson: "A quick answer is an answer.", Read: "the-way-back"})
-	s.Note("", "the actor answers before post has returned; Ask returns %v", got.reply)
+	s.Need(got.err, story.Failure{Happened: "The actor replied before post returned, and Ask returned an error.", Lesson: "An early reply is still a valid reply.", Read: "returning-the-reply"})
+	s.Note("", "the actor replies before post returns; Ask returns %v", got.reply)
 	if got.reply != "yes" {
-		s.Fatal(story.Failure{Happened: "The actor answered yes, before post returned.", Got: got.reply, Want: "yes", Lesson: "A quick answer is an answer.", Read: "the-way-back"})
+		s.Fatal(story.Failure{Happened: "The actor replied yes before post returned.", Got: got.reply, Want: "yes", Lesson: "An early reply is still a valid reply.", Read: "returning-the-reply"})
 	}
 }
 
 func TestAsk_TheAnswerIsForWhoAsked(t *testing.T) {
-	s := story.Begin(t, "Of two who ask at the same time each gets his own answer.")
+	s := story.Begin(t, "Concurrent callers each receive their own reply.")
 	for range 50 {
 		d := open(s)
 		anns, annWaits := d.asks(t.Context(), "what do I have?")
-		bobs, bobWaits := d.asks(t.Context(), "what do I have?") // the same words
+		bobs, bobWaits := d.asks(t.Context(), "what do I have?") // the same message
 		d.replies(bobs, "Bob has 20", inTime)
 		d.replies(anns, "Ann has 10", inTime)
 		unheard := story.Failure{
 			Misconception: "a-question-finds-its-asker",
-			Happened:      "Ann and Bob asked the same at the same time. Both were answered, and one of them waits for ever.",
-			Lesson:        "By what does an answer find the one who asked?", Read: "the-way-back",
+			Happened:      "Ann and Bob sent the same message concurrently. The actor replied to both, but one call to Ask never returned.",
+			Lesson:        "How is a reply matched to its request?", Read: "returning-the-reply",
 		}
 		ann, bob := d.hears(annWaits, unheard), d.hears(bobWaits, unheard)
 		if ann.reply != "Ann has 10" || bob.reply != "Bob has 20" {
 			s.Fatal(story.Failure{
 				Misconception: "one-channel-for-all",
-				Happened:      "Ann and Bob asked the same at the same time. Bob was answered first.",
-				Got:           fmt.Sprintf("Ann hears %q, Bob hears %q", ann.reply, bob.reply), Want: "each his own",
-				Lesson: "By what does an answer find the one who asked?", Read: "the-way-back",
+				Happened:      "Ann and Bob sent the same message concurrently, and the actor replied to Bob first.",
+				Got:           fmt.Sprintf("Ann received %q, Bob received %q", ann.reply, bob.reply), Want: "each receives their own reply",
+				Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
 			})
 		}
 	}
-	s.Note("", "Ann and Bob ask; Bob is answered, then Ann")
+	s.Note("", "Ann and Bob call Ask; the actor replies to Bob, then to Ann")
 }
 
 func TestAsk_EndsWithItsContext(t *testing.T) {
-	s := story.Begin(t, "Whoever has no more time gets an error, and does not wait any longer.")
+	s := story.Begin(t, "Ask stops waiting and returns an error when its context is done.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	_, waits := d.asks(ctx, "is there tea?")
-	s.Note("", "somebody asks; the actor does not answer")
+	s.Note("", "a caller sends a request; the actor does not reply")
 	cancel()
-	s.Note("", "ctx ends")
+	s.Note("", "ctx is canceled")
 	got := d.hears(waits, story.Failure{
 		Misconception: "ignores-ctx",
-		Happened:      "Nobody answers, ctx has ended, and Ask goes on waiting.",
-		Lesson:        "ctx is how the caller says for how long he wants to wait. What else than an answer can end it?", Read: "in-time",
+		Happened:      "ctx was canceled before any reply arrived, but Ask is still waiting.",
+		Lesson:        "The caller uses ctx to limit how long it waits. Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation",
 	})
 	if errors.Is(got.err, context.Canceled) {
 		return
 	}
 	f := story.Failure{
-		Happened: "Nobody answered before ctx ended.", Got: fmt.Sprintf("%v, %v", got.reply, got.err), Want: "ctx.Err()",
-		Lesson: "An error that is ctx.Err() says why there is no answer.", Read: "in-time",
+		Happened: "ctx was canceled before any reply arrived.", Got: fmt.Sprintf("%v, %v", got.reply, got.err), Want: "ctx.Err()",
+		Lesson: "Return ctx.Err(), or an error that wraps it, so that the caller knows why there is no reply.", Read: "timeouts-and-cancellation",
 	}
 	if got.err == nil && got.reply == nil {
-		f.Misconception, f.Lesson = "no-answer-is-an-answer", "An actor may answer nil. How does the caller know which of the two it was?"
+		f.Misconception, f.Lesson = "no-answer-is-an-answer", "An actor may reply with nil. How can the caller tell that apart from no reply?"
 	}
 	s.Fatal(f)
 }
 
 func TestAsk_NotWhenTheTimeIsOver(t *testing.T) {
-	s := story.Begin(t, "Whoever asks when his time is over does not bother the actor.")
+	s := story.Begin(t, "Ask posts nothing if its context is already done.")
 	d := open(s)
 	request, waits := d.asks(t.Context(), "is there tea?")
 	d.replies(request, "yes", inTime)
@@ -203,23 +204,23 @@ func TestAsk_NotWhenTheTimeIsOver(t *testing.T) {
 	var got answer
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, d.post, "is there milk?") }, story.Failure{
 		Misconception: "ignores-ctx",
-		Happened:      "ctx had ended before somebody asked, and he waits.", Lesson: "ctx is how the caller says for how long he wants to wait.", Read: "in-time",
+		Happened:      "Ask blocked, although ctx was already done when it was called.", Lesson: "The caller uses ctx to limit how long it waits.", Read: "timeouts-and-cancellation",
 	})
-	s.Note("", "somebody asks, with a ctx that has ended: %v", got.err)
+	s.Note("", "Ask is called with an expired ctx: %v", got.err)
 	if !errors.Is(got.err, context.DeadlineExceeded) {
-		s.Fatal(story.Failure{Happened: "ctx had ended before somebody asked.", Got: fmt.Sprintf("%v, %v", got.reply, got.err), Want: "ctx.Err()", Lesson: "An error that is ctx.Err() says why there is no answer.", Read: "in-time"})
+		s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("%v, %v", got.reply, got.err), Want: "ctx.Err()", Lesson: "Return ctx.Err(), or an error that wraps it, so that the caller knows why there is no reply.", Read: "timeouts-and-cancellation"})
 	}
 	if len(d.mail) != 0 {
 		s.Fatal(story.Failure{
 			Misconception: "asks-for-nobody",
-			Happened:      "ctx had ended before somebody asked, and the actor was asked all the same.",
-			Lesson:        "It will do the work, and nobody hears the answer. A busy actor gets busier by it.", Read: "in-time",
+			Happened:      "ctx was already done when Ask was called, but the request was posted anyway.",
+			Lesson:        "The actor will do the work although no one is waiting for the result. That only adds load to a busy actor.", Read: "timeouts-and-cancellation",
 		})
 	}
 }
 
 func TestAsk_ARefusalIsToldAtOnce(t *testing.T) {
-	s := story.Begin(t, "If the mailbox refuses the question, whoever asks is told why, at once.")
+	s := story.Begin(t, "If the mailbox rejects the request, Ask returns that error immediately.")
 	d := open(s)
 	request, waits := d.asks(t.Context(), "is there tea?")
 	d.replies(request, "yes", inTime)
@@ -230,58 +231,58 @@ func TestAsk_ARefusalIsToldAtOnce(t *testing.T) {
 	var got answer
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, func(any) error { return closed }, "is there milk?") }, story.Failure{
 		Misconception: "a-refusal-is-silence",
-		Happened:      "The mailbox refused the question, and whoever asked waits for an answer.",
-		Lesson:        "post returns an error. What does it say about the answer?", Read: "the-way-there",
+		Happened:      "The mailbox rejected the request, but Ask is waiting for a reply.",
+		Lesson:        "If post returns an error, can a reply ever arrive?", Read: "sending-the-request",
 	})
 	s.Note("", "the mailbox is closed; Ask returns %v", got.err)
 	if !errors.Is(got.err, closed) {
-		s.Fatal(story.Failure{Happened: "The mailbox refused the question.", Got: got.err, Want: closed, Lesson: "The caller wants to know why: another time may do, or none.", Read: "the-way-there"})
+		s.Fatal(story.Failure{Happened: "The mailbox rejected the request.", Got: got.err, Want: closed, Lesson: "The caller needs the original error to decide whether to retry.", Read: "sending-the-request"})
 	}
 }
 
 func TestReply_TooLate(t *testing.T) {
-	s := story.Begin(t, "An answer for somebody who has gone is dropped, and the actor goes on.")
+	s := story.Begin(t, "A reply that arrives after the caller has given up is dropped without blocking the actor.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	request, waits := d.asks(ctx, "is there tea?")
 	cancel()
-	d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "Nobody answers, ctx has ended, and Ask goes on waiting.", Lesson: "What else than an answer can end it?", Read: "in-time"})
-	s.Note("", "somebody asks, and gives up")
+	d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
+	s.Note("", "a caller sends a request, then gives up")
 	d.replies(request, "yes", story.Failure{
 		Misconception: "a-late-answer-waits",
-		Happened:      "Somebody asked and gave up. Now the actor answers, and stands still.",
-		Lesson:        "Nobody takes this answer any more. An actor that waits for somebody to take it handles no other message, for ever.", Read: "the-way-back",
+		Happened:      "The caller gave up. When the actor replied later, Reply blocked.",
+		Lesson:        "Nothing will ever receive this reply. An actor that blocks in Reply never handles another message.", Read: "returning-the-reply",
 	})
-	s.Note("", "the actor answers, and goes on")
+	s.Note("", "the actor replies and continues")
 	next, waits := d.asks(t.Context(), "is there milk?")
 	d.replies(next, "no", inTime)
 	if got := d.hears(waits, answered); got.reply != "no" {
 		s.Fatal(story.Failure{
 			Misconception: "one-channel-for-all",
-			Happened:      "The late answer to one question was taken for the answer to the next.", Got: got.reply, Want: "no",
-			Lesson: "By what does an answer find the one who asked?", Read: "the-way-back",
+			Happened:      "A late reply to one request was returned as the reply to the next.", Got: got.reply, Want: "no",
+			Lesson: "How is a reply matched to its request?", Read: "returning-the-reply",
 		})
 	}
 }
 
 func TestReply_Twice(t *testing.T) {
-	s := story.Begin(t, "The first answer counts; a second one does no harm.")
+	s := story.Begin(t, "Ask returns the first reply, and later replies are dropped.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	request, waits := d.asks(ctx, "is there tea?")
 	d.replies(request, "yes", inTime)
 	got := d.hears(waits, answered)
-	s.Note("", "the actor answers yes, and Ask returns %v", got.reply)
+	s.Note("", "the actor replies yes, and Ask returns %v", got.reply)
 	for range 3 {
 		d.replies(request, "no", story.Failure{
 			Misconception: "answers-once-and-waits",
-			Happened:      "The actor had answered. It answers again, and stands still.",
-			Lesson:        "Whoever asked has his answer, and is gone. Where is there room for one more?", Read: "the-way-back",
+			Happened:      "The actor replied to the same request again, and Reply blocked.",
+			Lesson:        "The caller already has its reply and is no longer receiving. What should Reply do when the buffer is full?", Read: "returning-the-reply",
 		})
 	}
 	if got.reply != "yes" {
-		s.Fatal(story.Failure{Happened: "The actor answered yes.", Got: got.reply, Want: "yes", Lesson: "The first answer counts.", Read: "the-way-back"})
+		s.Fatal(story.Failure{Happened: "The actor replied yes.", Got: got.reply, Want: "yes", Lesson: "Ask must return the first reply.", Read: "returning-the-reply"})
 	}
 	quick := func(message any) error {
 		if request, ok := message.(*ask.Request); ok {
@@ -291,12 +292,12 @@ func TestReply_Twice(t *testing.T) {
 		return nil
 	}
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, quick, "is there milk?") }, story.Failure{
-		Happened: "The actor answered twice before post returned, and somebody waits for ever.",
-		Lesson:   "An actor may be quicker than Ask. Then its first answer has to be somewhere, and no further one may wait.", Read: "the-way-back",
+		Happened: "The actor replied twice before post returned, and Reply or Ask blocked.",
+		Lesson:   "The actor may reply before Ask starts waiting. Buffer the first reply, and drop later ones without blocking.", Read: "returning-the-reply",
 	})
-	s.Note("", "the actor answers yes, then no, before post has returned; Ask returns %v", got.reply)
+	s.Note("", "the actor replies yes, then no, before post returns; Ask returns %v", got.reply)
 	if got.reply != "yes" {
-		f := story.Failure{Happened: "The actor answered yes, and then no, before post returned.", Got: got.reply, Want: "yes", Lesson: "The first answer counts, also if nobody has read it yet.", Read: "the-way-back"}
+		f := story.Failure{Happened: "The actor replied yes, then no, before post returned.", Got: got.reply, Want: "yes", Lesson: "Keep the first reply, even if Ask hasn't read it yet.", Read: "returning-the-reply"}
 		if got.reply == "no" {
 			f.Misconception = "the-last-answer-counts"
 		}
@@ -305,7 +306,7 @@ func TestReply_Twice(t *testing.T) {
 }
 
 func TestAsk_LeavesNothingBehind(t *testing.T) {
-	s := story.Begin(t, "A hundred who asked in vain leave nothing behind.")
+	s := story.Begin(t, "Canceled requests do not leak goroutines.")
 	d := open(s)
 	request, waits := d.asks(t.Context(), "is there tea?")
 	d.replies(request, "yes", inTime)
@@ -315,30 +316,31 @@ func TestAsk_LeavesNothingBehind(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		_, waits := d.asks(ctx, "is there milk?")
 		cancel()
-		d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "Nobody answers, ctx has ended, and Ask goes on waiting.", Lesson: "What else than an answer can end it?", Read: "in-time"})
+		d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
 	}
-	s.Note("", "a hundred ask, get no answer, and give up")
+	s.Note("", "a hundred callers give up without a reply")
 	s.Returns(func() {
-		for runtime.NumGoroutine() > before+10 { // whoever is about to end is given time
+		for runtime.NumGoroutine() > before+10 { // give exiting goroutines time to finish
 			<-time.After(time.Millisecond)
 		}
 	}, story.Failure{
 		Misconception: "leaks-who-waits",
-		Happened:      "A hundred asked, got no answer, and gave up. Their goroutines are still there.",
-		Lesson:        "A goroutine that waits for an answer that never comes stays until the process ends. Who tells it to stop?", Read: "in-time",
+		Happened:      "A hundred callers gave up without a reply, and their goroutines are still running.",
+		Lesson: "This is a goroutine leak: a goroutine that waits for a reply that never comes lives until the " +
+			"process exits. What tells it to stop?", Read: "timeouts-and-cancellation",
 	})
 }
 
-// What is not guaranteed: that nothing was done when no answer came.
+// A request that gets no reply may still be executed.
 func TestLedger_NoAnswerIsNoNo(t *testing.T) {
-	s := story.Begin(t, "Who got no answer does not know whether it was done.")
+	s := story.Begin(t, "A caller that gets no reply can't know whether its request was executed.")
 	d := open(s)
 	balance := 100
 	ctx, cancel := context.WithCancel(t.Context())
-	_, waits := d.asks(ctx, "pay out 10")
-	s.Note("", "somebody asks for 10 of 100")
+	_, waits := d.asks(ctx, "withdraw 10")
+	s.Note("", "a caller asks to withdraw 10 from a balance of 100")
 	cancel()
-	s.Note("", "he gives up: %v", d.hears(waits, answered).err)
+	s.Note("", "the caller gives up: %v", d.hears(waits, answered).err)
 	balance -= 10
-	s.Note("", "the actor comes to his message, and pays; the balance is %d", balance)
+	s.Note("", "the actor handles the request anyway; the balance is %d", balance)
 }

@@ -9,35 +9,35 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// tell writes an identity by its parts, for String is the learner's.
+// tell formats id field by field, because its String method is under test.
 func tell(id identity.Identity) string { return fmt.Sprintf("kind %+q, name %+q", id.Kind, id.Name) }
 
-// parse reads a text that is an identity.
+// parse parses text, which must be a valid identity.
 func parse(s *story.Story, text string) identity.Identity {
 	id, err := identity.Parse(text)
 	s.Need(s.Did(fmt.Sprintf("Parse(%q)", text), err), story.Failure{
-		Happened: fmt.Sprintf("Parse refused %q, which has a kind and a name.", text),
-		Lesson:   "Refuse only what has no slash, no kind or no name.", Read: "what-to-write",
+		Happened: fmt.Sprintf("Parse rejected %q, which has both a kind and a name.", text),
+		Lesson:   "Reject a string only if it has no slash, no kind or no name.", Read: "what-to-write",
 	})
 	return id
 }
 
 func TestParse_AKindAndAName(t *testing.T) {
-	s := story.Begin(t, "user/123 is the 123 among the users.")
+	s := story.Begin(t, "user/123 has the kind user and the name 123.")
 	if got, want := parse(s, "user/123"), (identity.Identity{Kind: "user", Name: "123"}); got != want {
-		s.Fatal(story.Failure{Happened: `Parse("user/123") is something else.`, Got: tell(got), Want: tell(want), Lesson: "The kind stands before the slash, the name after it.", Read: "what-to-write"})
+		s.Fatal(story.Failure{Happened: `Parse("user/123") returned the wrong identity.`, Got: tell(got), Want: tell(want), Lesson: "The kind comes before the slash, and the name comes after it.", Read: "what-to-write"})
 	}
 }
 
 func TestParse_TheFirstSlashSeparates(t *testing.T) {
-	s := story.Begin(t, "A name may have slashes, a kind has none.")
+	s := story.Begin(t, "A name may contain slashes, but a kind may not.")
 	parse(s, "user/123")
 	id, err := identity.Parse("file/docs/a.txt")
 	s.Note("", `Parse("file/docs/a.txt"): %s, %v`, tell(id), err)
 	if want := (identity.Identity{Kind: "file", Name: "docs/a.txt"}); err != nil || id != want {
 		f := story.Failure{
-			Happened: "A file is called docs/a.txt, and its actor is addressed as file/docs/a.txt.", Got: fmt.Sprintf("%s, %v", tell(id), err), Want: tell(want),
-			Lesson: "What others call their things is not for you to choose. What you call your kinds is.", Read: "the-first-slash",
+			Happened: "The actor for the file docs/a.txt is addressed as file/docs/a.txt.", Got: fmt.Sprintf("%s, %v", tell(id), err), Want: tell(want),
+			Lesson: "You choose the kinds, so you can keep slashes out of them. Names come from outside your program and can contain anything.", Read: "splitting-at-the-first-slash",
 		}
 		switch {
 		case err != nil:
@@ -50,7 +50,7 @@ func TestParse_TheFirstSlashSeparates(t *testing.T) {
 }
 
 func TestParse_RefusesAHalf(t *testing.T) {
-	s := story.Begin(t, "Without a kind or without a name it is no identity.")
+	s := story.Begin(t, "Parse rejects a string that is missing the kind or the name.")
 	parse(s, "user/123")
 	for _, row := range []struct{ text, misconception string }{
 		{"/123", "an-empty-kind-is-a-kind"}, {"user", "a-kind-is-enough"}, {"user/", "a-kind-is-enough"}, {"/", ""}, {"", ""},
@@ -59,15 +59,15 @@ func TestParse_RefusesAHalf(t *testing.T) {
 		if s.Did(fmt.Sprintf("Parse(%q)", row.text), err) == nil {
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
-				Happened:      fmt.Sprintf("Parse took %q for an identity.", row.text), Got: tell(id), Want: "an error",
-				Lesson: "Somebody has forgotten something, and is told so here, or wonders later where his message went.", Read: "no-half",
+				Happened:      fmt.Sprintf("Parse accepted %q.", row.text), Got: tell(id), Want: "an error",
+				Lesson: "Report the mistake here, or the caller will be left wondering where its message went.", Read: "invalid-input",
 			})
 		}
 	}
 }
 
 func TestParse_ChangesNothing(t *testing.T) {
-	s := story.Begin(t, "Two texts that differ are two identities.")
+	s := story.Begin(t, "Different strings parse to different identities.")
 	parse(s, "user/123")
 	for _, row := range []struct{ one, other, misconception string }{
 		{"user/ann", "user/ ann", "tidies-up"}, {"user/a", "user//a", "tidies-up"}, {"user/aB3", "user/Ab3", "capitals-do-not-matter"},
@@ -76,29 +76,29 @@ func TestParse_ChangesNothing(t *testing.T) {
 		if one == other {
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
-				Happened:      fmt.Sprintf("%q and %q became one identity.", row.one, row.other), Got: tell(one) + " for both", Want: "two",
-				Lesson: "Now two customers have one account. Whether two names mean the same is known to whoever gives them.", Read: "as-it-is",
+				Happened:      fmt.Sprintf("%q and %q parsed to the same identity.", row.one, row.other), Got: tell(one) + " for both", Want: "two",
+				Lesson: "Two customers now share one account. Don't normalize names: only the application knows whether two of them mean the same thing.", Read: "no-normalization",
 			})
 		}
 	}
 }
 
 func TestString_TellsAllApart(t *testing.T) {
-	s := story.Begin(t, "Two identities are never written alike.")
+	s := story.Begin(t, "Different identities have different strings.")
 	parse(s, "user/123")
 	one, other := identity.Identity{Kind: "a", Name: "bc"}, identity.Identity{Kind: "ab", Name: "c"}
-	s.Note("", "%s is written %q, and %s is written %q", tell(one), one, tell(other), other)
+	s.Note("", "%s formats as %q, and %s formats as %q", tell(one), one, tell(other), other)
 	if one.String() == other.String() {
 		s.Fatal(story.Failure{
 			Misconception: "joins-without-a-mark",
-			Happened:      "The bc of kind a and the c of kind ab are written alike.", Got: fmt.Sprintf("%q for both", one), Want: "two texts",
-			Lesson: "Whoever reads it has to find out where the kind ends.", Read: "what-to-write",
+			Happened:      "Kind a with name bc formats the same as kind ab with name c.", Got: fmt.Sprintf("%q for both", one), Want: "two different strings",
+			Lesson: "Without a separator, Parse can't tell where the kind ends.", Read: "what-to-write",
 		})
 	}
 }
 
 func TestString_IsWhatParseReads(t *testing.T) {
-	story.Seeds(t, 50, "Whatever an identity is, Parse reads it out of what String writes.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 50, "Every identity survives a round trip through String and Parse.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		parse(s, "user/123")
 		word := func(letters string) string {
 			text := make([]rune, 1+r.IntN(6))
@@ -115,22 +115,22 @@ func TestString_IsWhatParseReads(t *testing.T) {
 				continue
 			}
 			f := story.Failure{
-				Happened: fmt.Sprintf("%s was written as %+q, and read again.", tell(id), text), Got: fmt.Sprintf("%s, %v", tell(got), err), Want: tell(id),
-				Lesson: "Write a kind, a slash and a name, as they are.", Read: "as-it-is",
+				Happened: fmt.Sprintf("%s was formatted as %+q and parsed again.", tell(id), text), Got: fmt.Sprintf("%s, %v", tell(got), err), Want: tell(id),
+				Lesson: "Return the kind, a slash and the name, all unchanged.", Read: "no-normalization",
 			}
 			if id.Kind+"/"+id.Name != text && len(text) > len(id.Kind)+len(id.Name)+1 {
 				f.Misconception = "a-name-is-a-url"
-				f.Lesson = "String has changed the name, and nobody changes it back."
+				f.Lesson = "String escaped the name, but Parse doesn't unescape it."
 			} else if id.Kind+"/"+id.Name == text {
-				f.Lesson = "It was written well. Parse takes a kind and a name as they are, whatever their letters."
+				f.Lesson = "The string is correct. Parse must return the kind and the name unchanged, whatever characters they contain."
 			}
 			s.Fatal(f)
 		}
 	})
 }
 
-// What is not guaranteed: that there is such an actor.
+// A valid identity does not imply that any member hosts its kind.
 func TestLedger_ANameIsNoActor(t *testing.T) {
-	s := story.Begin(t, "An identity is a name. Whether anybody hosts that kind is another question.")
-	s.Note("", "%s can be written, read and sent to; nobody may know what a unicorn is", parse(s, "unicorn/1"))
+	s := story.Begin(t, "An identity can be valid even if no member hosts its kind.")
+	s.Note("", "%s is a valid address, even if no member hosts the kind unicorn", parse(s, "unicorn/1"))
 }

@@ -1,4 +1,4 @@
-// Package identity is exercise 1.5: a name that cannot be misread.
+// Package identity is exercise 1.5: an unambiguous address for a virtual actor.
 package identity
 
 import (
@@ -9,27 +9,27 @@ import (
 	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
-// Identity names a virtual actor: Kind says what it is, Name which one. Neither is
-// empty, and Kind has no slash.
+// Identity names a virtual actor. Kind is the type of actor, and Name identifies one
+// actor of that kind. Neither may be empty, and Kind must not contain a slash.
 type Identity struct {
-	Kind string // such as "user"
-	Name string // such as "123"
+	Kind string // for example, "user"
+	Name string // for example, "123"
 }
 
-// Parse reads "user/123". All that comes after the first slash is the name, as it
-// is. A text without a slash, kind or name is an error.
+// Parse parses a string such as "user/123". Everything after the first slash is the name,
+// unchanged. Parse returns an error if the slash, the kind or the name is missing.
 func Parse(text string) (Identity, error) {
 	//workshop:solution
 	kind, name, _ := strings.Cut(text, "/")
 	if kind == "" || name == "" {
-		return Identity{}, fmt.Errorf("identity: %q has to be a kind, a slash and a name, such as user/123", text)
+		return Identity{}, fmt.Errorf("identity: invalid identity %q: want kind/name, such as user/123", text)
 	}
 	return Identity{Kind: kind, Name: name}, nil
 	//workshop:end
 	//workshop:stub return Identity{}, todo.Error("1.5")
 }
 
-// String returns the text that Parse reads as id.
+// String formats id so that Parse returns the same identity.
 func (id Identity) String() string {
 	//workshop:solution
 	return id.Kind + "/" + id.Name

@@ -1,4 +1,4 @@
-// Package first is exercise 1.1: an actor that greets, and counts its greetings.
+// Package first is exercise 1.1: an actor that greets callers and counts its greetings.
 package first
 
 import (
@@ -7,23 +7,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Hello asks for a greeting.
+// Hello requests a greeting.
 type Hello struct{ Name string }
 
-// Greeting is the answer.
+// Greeting is the reply to a Hello.
 type Greeting struct {
-	Text   string // such as "Hello, Ann!"
-	Number int    // 1 for the actor's first greeting, 2 for its second
+	Text   string // for example, "Hello, Ann!"
+	Number int    // 1 for the actor's first greeting, 2 for its second, and so on
 }
 
-// Greeter is the actor. What it remembers is in its fields.
+// Greeter is the actor. Its fields hold its state.
 type Greeter struct {
-	numbers chan int // the next greeting's; made by the goroutine that owns the count
+	numbers chan int // delivers the next greeting number; fed by the goroutine that owns the count
 	done    chan struct{}
 }
 
-// Receive is called for each message, one after another. It answers each Hello
-// with a Greeting.
+// Receive is called for one message at a time. It replies to each Hello with a Greeting.
 func (g *Greeter) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
@@ -36,7 +35,7 @@ func (g *Greeter) Receive(ctx actor.Context) {
 	}
 }
 
-// count is the goroutine; it ends with done.
+// count sends consecutive numbers until done is closed.
 func count(numbers chan<- int, done <-chan struct{}) {
 	for n := 1; ; n++ {
 		select {

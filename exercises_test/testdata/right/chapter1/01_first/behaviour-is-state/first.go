@@ -1,28 +1,28 @@
-// Package first is exercise 1.1: an actor that greets, and counts its greetings.
+// Package first is exercise 1.1: an actor that greets callers and counts its greetings.
 package first
 
 import "github.com/protocluster/workshop/pkg/protocluster/actor"
 
-// Hello asks for a greeting.
+// Hello requests a greeting.
 type Hello struct{ Name string }
 
-// Greeting is the answer.
+// Greeting is the reply to a Hello.
 type Greeting struct {
-	Text   string // such as "Hello, Ann!"
-	Number int    // 1 for the actor's first greeting, 2 for its second
+	Text   string // for example, "Hello, Ann!"
+	Number int    // 1 for the actor's first greeting, 2 for its second, and so on
 }
 
-// Greeter is the actor. What it remembers is in its fields.
+// Greeter is the actor. Its fields hold its state.
 type Greeter struct {
 }
 
-// Receive is called for each message, one after another. It answers each Hello
-// with a Greeting.
+// Receive is called for one message at a time. It replies to each Hello with a Greeting.
 func (g *Greeter) Receive(ctx actor.Context) {
 	greet(0)(ctx)
 }
 
-// greet handles messages after that many greetings. Nothing in it ever changes.
+// greet returns the behavior of a greeter that has already given that many greetings. It
+// mutates nothing.
 func greet(greetings int) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		if hello, ok := ctx.Message().(Hello); ok {

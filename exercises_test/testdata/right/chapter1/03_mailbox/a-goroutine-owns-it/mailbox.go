@@ -1,4 +1,4 @@
-// Package mailbox is exercise 1.3: what makes an actor handle one message at a
+// Package mailbox is exercise 1.3: the queue that makes an actor handle one message at a
 // time.
 package mailbox
 
@@ -6,37 +6,40 @@ import (
 	"errors"
 )
 
-// What Post says of a message that it did not take.
+// Errors returned by Post when it rejects a message.
 var (
 	ErrClosed = errors.New("mailbox: closed")
 	ErrFull   = errors.New("mailbox: full")
 )
 
-// Mailbox keeps the messages that wait for an actor. Post and Close may be called
-// by any goroutine, and by the handler.
+// Mailbox is a bounded queue of messages for one actor. Post and Close may be called from
+// any goroutine, including from the handler.
 type Mailbox struct {
-	posts   chan post     // to the goroutine that owns all
-	handled chan any      // from it
-	close   chan struct{} // to it
-	ended   chan struct{} // closed by it
+	posts   chan post     // received by the goroutine that owns the queue
+	handled chan any      // sent by that goroutine
+	close   chan struct{} // received by that goroutine
+	ended   chan struct{} // closed when that goroutine exits
 }
 
-// post is a message, and where its sender waits to hear what became of it.
+// post is a message, together with a channel for the result of posting it.
 type post struct {
 	message any
 	result  chan error
 }
 
-// New returns a mailbox in which so many messages can wait, one at least.
+// New returns a mailbox that can queue up to limit messages. The limit must be at least
+// 1.
 func New(limit int) *Mailbox {
 	m := &Mailbox{posts: make(chan post), handled: make(chan any), close: make(chan struct{}), ended: make(chan struct{})}
 	go m.own(limit)
 	return m
 }
 
-// Post has message handled later, once, and after all that the same sender posted
-// before. It does not wait. It returns ErrFull if as many wait already as can, and
-// ErrClosed after Close; such a message is never handled.
+// Post queues message without blocking. An accepted message is handled exactly once,
+// after every message that the same sender posted earlier.
+//
+// Post returns ErrClosed after Close, and otherwise ErrFull if the queue is at its limit.
+// A rejected message is never handled.
 func (m *Mailbox) Post(message any) error {
 	p := post{message, make(chan error, 1)}
 	select {
@@ -47,16 +50,17 @@ func (m *Mailbox) Post(message any) error {
 	}
 }
 
-// Run calls handle with one message after another, never with two at once, and
-// waits while there is none. It returns after Close, when all that Post took has
-// been handled. It is called once.
+// Run calls handle for each message, one at a time, and blocks while the mailbox is
+// empty. It returns once the mailbox is closed and every accepted message has been
+// handled. Run must be called only once.
 func (m *Mailbox) Run(handle func(message any)) {
 	for message := range m.handled {
 		handle(message)
 	}
 }
 
-// Close has Post take nothing more. It does not wait, and may be called twice.
+// Close stops the mailbox from accepting messages. It does not block, and it is safe to
+// call more than once.
 func (m *Mailbox) Close() {
 	select {
 	case m.close <- struct{}{}:
@@ -64,14 +68,14 @@ func (m *Mailbox) Close() {
 	}
 }
 
-// own has the only hands on what waits. It ends when that has been handled after
-// Close.
+// own is the only goroutine that accesses the queue. It exits when the mailbox is closed
+// and the queue is empty.
 func (m *Mailbox) own(limit int) {
 	defer close(m.ended)
 	defer close(m.handled)
 	var waiting []any
 	for closed := false; !closed || len(waiting) > 0; {
-		var next chan any // nil, to which nobody can send, if there is nothing to send
+		var next chan any // nil while the queue is empty, which disables the send case
 		var first any
 		if len(waiting) > 0 {
 			next, first = m.handled, waiting[0]

@@ -1,4 +1,4 @@
-// Package mailbox is exercise 1.3: what makes an actor handle one message at a
+// Package mailbox is exercise 1.3: the queue that makes an actor handle one message at a
 // time.
 package mailbox
 
@@ -7,21 +7,21 @@ import (
 	"sync/atomic"
 )
 
-// What Post says of a message that it did not take.
+// Errors returned by Post when it rejects a message.
 var (
 	ErrClosed = errors.New("mailbox: closed")
 	ErrFull   = errors.New("mailbox: full")
 )
 
-// Mailbox keeps the messages that wait for an actor. Post and Close may be called
-// by any goroutine, and by the handler.
+// Mailbox is a bounded queue of messages for one actor. Post and Close may be called from
+// any goroutine, including from the handler.
 type Mailbox struct {
-	state atomic.Pointer[state] // replaced whole, never changed
-	wake  chan struct{}         // has room for one
+	state atomic.Pointer[state] // immutable; replaced on every update
+	wake  chan struct{}         // capacity 1
 	limit int
 }
 
-// state is what waits, the newest first, and whether that is all.
+// state holds the queued messages, newest first, and whether the mailbox is closed.
 type state struct {
 	newest *entry
 	count  int
@@ -33,16 +33,19 @@ type entry struct {
 	older   *entry
 }
 
-// New returns a mailbox in which so many messages can wait, one at least.
+// New returns a mailbox that can queue up to limit messages. The limit must be at least
+// 1.
 func New(limit int) *Mailbox {
 	m := &Mailbox{wake: make(chan struct{}, 1), limit: limit}
 	m.state.Store(&state{})
 	return m
 }
 
-// Post has message handled later, once, and after all that the same sender posted
-// before. It does not wait. It returns ErrFull if as many wait already as can, and
-// ErrClosed after Close; such a message is never handled.
+// Post queues message without blocking. An accepted message is handled exactly once,
+// after every message that the same sender posted earlier.
+//
+// Post returns ErrClosed after Close, and otherwise ErrFull if the queue is at its limit.
+// A rejected message is never handled.
 func (m *Mailbox) Post(message any) error {
 	for {
 		old := m.state.Load()
@@ -58,9 +61,9 @@ func (m *Mailbox) Post(message any) error {
 	}
 }
 
-// Run calls handle with one message after another, never with two at once, and
-// waits while there is none. It returns after Close, when all that Post took has
-// been handled. It is called once.
+// Run calls handle for each message, one at a time, and blocks while the mailbox is
+// empty. It returns once the mailbox is closed and every accepted message has been
+// handled. Run must be called only once.
 func (m *Mailbox) Run(handle func(message any)) {
 	for {
 		old := m.state.Load()
@@ -81,7 +84,8 @@ func (m *Mailbox) Run(handle func(message any)) {
 	}
 }
 
-// Close has Post take nothing more. It does not wait, and may be called twice.
+// Close stops the mailbox from accepting messages. It does not block, and it is safe to
+// call more than once.
 func (m *Mailbox) Close() {
 	for {
 		old := m.state.Load()
@@ -92,7 +96,7 @@ func (m *Mailbox) Close() {
 	}
 }
 
-// tell wakes Run, if it waits.
+// tell wakes Run if it is blocked.
 func (m *Mailbox) tell() {
 	select {
 	case m.wake <- struct{}{}:

@@ -1,4 +1,4 @@
-// Package identity is exercise 1.5: a name that cannot be misread.
+// Package identity is exercise 1.5: an unambiguous address for a virtual actor.
 package identity
 
 import (
@@ -6,26 +6,26 @@ import (
 	"regexp"
 )
 
-// Identity names a virtual actor: Kind says what it is, Name which one. Neither is
-// empty, and Kind has no slash.
+// Identity names a virtual actor. Kind is the type of actor, and Name identifies one
+// actor of that kind. Neither may be empty, and Kind must not contain a slash.
 type Identity struct {
-	Kind string // such as "user"
-	Name string // such as "123"
+	Kind string // for example, "user"
+	Name string // for example, "123"
 }
 
 var pattern = regexp.MustCompile(`(?s)^([^/]+)/(.+)$`)
 
-// Parse reads "user/123". All that comes after the first slash is the name, as it
-// is. A text without a slash, kind or name is an error.
+// Parse parses a string such as "user/123". Everything after the first slash is the name,
+// unchanged. Parse returns an error if the slash, the kind or the name is missing.
 func Parse(text string) (Identity, error) {
 	parts := pattern.FindStringSubmatch(text)
 	if parts == nil {
-		return Identity{}, fmt.Errorf("identity: %q has to be a kind, a slash and a name, such as user/123", text)
+		return Identity{}, fmt.Errorf("identity: invalid identity %q: want kind/name, such as user/123", text)
 	}
 	return Identity{Kind: parts[1], Name: parts[2]}, nil
 }
 
-// String returns the text that Parse reads as id.
+// String formats id so that Parse returns the same identity.
 func (id Identity) String() string {
 	return fmt.Sprintf("%s/%s", id.Kind, id.Name)
 }

@@ -1,28 +1,27 @@
-// Package first is exercise 1.1: an actor that greets, and counts its greetings.
+// Package first is exercise 1.1: an actor that greets callers and counts its greetings.
 package first
 
 import "github.com/protocluster/workshop/pkg/protocluster/actor"
 
-// Hello asks for a greeting.
+// Hello requests a greeting.
 type Hello struct{ Name string }
 
-// Greeting is the answer.
+// Greeting is the reply to a Hello.
 type Greeting struct {
-	Text   string // such as "Hello, Ann!"
-	Number int    // 1 for the actor's first greeting, 2 for its second
+	Text   string // for example, "Hello, Ann!"
+	Number int    // 1 for the actor's first greeting, 2 for its second, and so on
 }
 
-// Greeter is the actor. What it remembers is in its fields.
+// Greeter is the actor. Its fields hold its state.
 type Greeter struct {
 	greetings int
 }
 
-// Receive is called for each message, one after another. It answers each Hello
-// with a Greeting.
+// Receive is called for one message at a time. It replies to each Hello with a Greeting.
 func (g *Greeter) Receive(ctx actor.Context) {
 	hello, ok := ctx.Message().(Hello)
 	if !ok {
-		return // something else, such as the news that the actor has started
+		return // ignore other messages, such as the notification that the actor has started
 	}
 	ctx.Respond(Greeting{Text: "Hello, " + hello.Name + "!", Number: g.greetings})
 	g.greetings++

@@ -1,4 +1,4 @@
-// Package counter is exercise 1.2: a bank of counters, which needs no lock.
+// Package counter is exercise 1.2: a bank of counters that needs no lock.
 package counter
 
 import (
@@ -8,37 +8,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Add adds N to the counter of that name, which begins at 0. The answer is the
-// counter's new value, an int.
+// Add adds N to the named counter, which starts at 0. The reply is the counter's new
+// value, as an int.
 type Add struct {
 	Name string
 	N    int
 }
 
-// Counts asks for all counters. The answer is a map[string]int that belongs to
-// whoever asked.
+// Counts requests all counters. The reply is a map[string]int that the caller may keep
+// and modify.
 type Counts struct{}
 
-// Pour adds all counters of this bank to those of another, and leaves this one
-// empty. It has no answer.
+// Pour adds all of this bank's counters to another bank and leaves this bank empty. It
+// has no reply.
 type Pour struct{ Into *actor.PID }
 
-// Bank is the actor.
+// Bank is an actor that holds named counters.
 type Bank struct {
 }
 
-// counts are everybody's, guarded by mu.
+// counts is shared by all banks and guarded by mu.
 var (
 	mu     sync.Mutex
 	counts = make(map[string]int)
 )
 
-// New returns a bank without counters.
+// New returns an empty bank.
 func New() *Bank {
 	return &Bank{}
 }
 
-// Receive handles an Add, a Counts or a Pour.
+// Receive handles Add, Counts and Pour messages.
 func (b *Bank) Receive(ctx actor.Context) {
 	mu.Lock()
 	defer mu.Unlock()

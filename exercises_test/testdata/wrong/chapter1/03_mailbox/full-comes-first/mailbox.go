@@ -1,4 +1,4 @@
-// Package mailbox is exercise 1.3: what makes an actor handle one message at a
+// Package mailbox is exercise 1.3: the queue that makes an actor handle one message at a
 // time.
 package mailbox
 
@@ -7,28 +7,31 @@ import (
 	"sync"
 )
 
-// What Post says of a message that it did not take.
+// Errors returned by Post when it rejects a message.
 var (
 	ErrClosed = errors.New("mailbox: closed")
 	ErrFull   = errors.New("mailbox: full")
 )
 
-// Mailbox keeps the messages that wait for an actor. Post and Close may be called
-// by any goroutine, and by the handler.
+// Mailbox is a bounded queue of messages for one actor. Post and Close may be called from
+// any goroutine, including from the handler.
 type Mailbox struct {
 	mu      sync.Mutex
 	closed  bool // guarded by mu
 	waiting chan any
 }
 
-// New returns a mailbox in which so many messages can wait, one at least.
+// New returns a mailbox that can queue up to limit messages. The limit must be at least
+// 1.
 func New(limit int) *Mailbox {
 	return &Mailbox{waiting: make(chan any, limit)}
 }
 
-// Post has message handled later, once, and after all that the same sender posted
-// before. It does not wait. It returns ErrFull if as many wait already as can, and
-// ErrClosed after Close; such a message is never handled.
+// Post queues message without blocking. An accepted message is handled exactly once,
+// after every message that the same sender posted earlier.
+//
+// Post returns ErrClosed after Close, and otherwise ErrFull if the queue is at its limit.
+// A rejected message is never handled.
 func (m *Mailbox) Post(message any) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -42,16 +45,17 @@ func (m *Mailbox) Post(message any) error {
 	return nil
 }
 
-// Run calls handle with one message after another, never with two at once, and
-// waits while there is none. It returns after Close, when all that Post took has
-// been handled. It is called once.
+// Run calls handle for each message, one at a time, and blocks while the mailbox is
+// empty. It returns once the mailbox is closed and every accepted message has been
+// handled. Run must be called only once.
 func (m *Mailbox) Run(handle func(message any)) {
 	for message := range m.waiting {
 		handle(message)
 	}
 }
 
-// Close has Post take nothing more. It does not wait, and may be called twice.
+// Close stops the mailbox from accepting messages. It does not block, and it is safe to
+// call more than once.
 func (m *Mailbox) Close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

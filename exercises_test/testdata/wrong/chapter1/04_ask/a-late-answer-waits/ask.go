@@ -1,26 +1,26 @@
-// Package ask is exercise 1.4: a question, and its answer in time.
+// Package ask is exercise 1.4: request-response messaging with a timeout.
 package ask
 
 import (
 	"context"
 )
 
-// Request is what an actor finds in its mailbox when somebody asks: the message,
-// and the way back. Only Ask makes one.
+// Request is the message that Ask posts to an actor. It carries the caller's message and
+// a way to reply. Only Ask creates Requests.
 type Request struct {
 	Message any
 	reply   chan any
 }
 
-// Reply answers the request. It does not wait. The first answer counts: others,
-// and one that nobody waits for any more, are dropped.
+// Reply sends reply to the caller without blocking. Only the first reply is delivered.
+// Later replies are dropped, as is a reply to a caller that has stopped waiting.
 func (r *Request) Reply(reply any) {
 	r.reply <- reply
 }
 
-// Ask posts a *Request with message, and returns the answer. If post refuses it,
-// Ask returns that error. If ctx ends first, it returns ctx.Err(). If ctx had ended
-// before, nothing is posted.
+// Ask posts a *Request containing message and returns the reply. If post fails, Ask
+// returns its error. If ctx is done before the reply arrives, Ask returns ctx.Err(). If
+// ctx is already done, Ask posts nothing.
 func Ask(ctx context.Context, post func(message any) error, message any) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
