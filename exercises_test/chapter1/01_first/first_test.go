@@ -16,26 +16,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// room is the test fixture: an actor system in which to spawn greeters.
-type room struct {
+// fixture is the test fixture: an actor system in which to spawn greeters.
+type fixture struct {
 	t      *testing.T
 	s      *story.Story
 	system *actor.System
 }
 
-func open(t *testing.T, s *story.Story) *room {
+func open(t *testing.T, s *story.Story) *fixture {
 	t.Helper()
-	r := &room{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
+	r := &fixture{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
 	t.Cleanup(func() { _ = r.system.Shutdown(context.WithoutCancel(t.Context())) })
 	return r
 }
 
-func (r *room) greeter() *actor.PID {
+func (r *fixture) greeter() *actor.PID {
 	return r.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return &first.Greeter{} }))
 }
 
-// says sends a Hello from name to a greeter and returns the reply.
-func (r *room) says(name string, to *actor.PID) first.Greeting {
+// sayHello sends a Hello from name to a greeter and returns the reply.
+func (r *fixture) sayHello(name string, to *actor.PID) first.Greeting {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), time.Second)
 	defer cancel()
@@ -45,7 +45,7 @@ func (r *room) says(name string, to *actor.PID) first.Greeting {
 
 // greeting returns reply as a Greeting. It fails the test if there was no reply or the
 // reply has another type.
-func (r *room) greeting(name string, reply any, err error) first.Greeting {
+func (r *fixture) greeting(name string, reply any, err error) first.Greeting {
 	r.t.Helper()
 	r.s.Need(err, story.Failure{
 		Misconception: "answers-nobody",
@@ -70,12 +70,12 @@ func (r *room) greeting(name string, reply any, err error) first.Greeting {
 	return greeting
 }
 
-func TestGreeter_AnswersEachHello(t *testing.T) {
+func TestGreeter_RepliesToHello(t *testing.T) {
 	story.Bubble(t, "The greeter replies to each Hello with the sender's name.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		for _, name := range []string{"Ann", "Bob"} {
-			got := r.says(name, greeter)
+			got := r.sayHello(name, greeter)
 			s.Note("", "%s sends a Hello and receives %q", name, got.Text)
 			if want := "Hello, " + name + "!"; got.Text != want {
 				f := story.Failure{
@@ -91,13 +91,13 @@ func TestGreeter_AnswersEachHello(t *testing.T) {
 	})
 }
 
-func TestGreeter_CountsItsGreetings(t *testing.T) {
+func TestGreeter_CountsGreetings(t *testing.T) {
 	story.Bubble(t, "Greetings are numbered 1, 2, 3 and so on, no matter who receives them.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
 		var got []int
 		for _, name := range []string{"Ann", "Bob", "Ann"} {
-			got = append(got, r.says(name, greeter).Number)
+			got = append(got, r.sayHello(name, greeter).Number)
 			s.Note("", "%s is number %d", name, got[len(got)-1])
 		}
 		if slices.Equal(got, []int{1, 2, 3}) {
@@ -127,13 +127,13 @@ func TestGreeter_CountsItsGreetings(t *testing.T) {
 	})
 }
 
-func TestGreeter_CountsForItself(t *testing.T) {
+func TestGreeter_CountIsPerActor(t *testing.T) {
 	story.Bubble(t, "Each greeter has its own count.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		one, two := r.greeter(), r.greeter()
-		before := r.says("Ann", one).Number
-		after := r.says("Ann", one).Number
-		other := r.says("Bob", two).Number
+		before := r.sayHello("Ann", one).Number
+		after := r.sayHello("Ann", one).Number
+		other := r.sayHello("Bob", two).Number
 		s.Note("", "the first greeter greets Ann twice, then the second greets Bob")
 		if after-before == 1 && other == after+1 {
 			s.Fatal(story.Failure{
@@ -145,7 +145,7 @@ func TestGreeter_CountsForItself(t *testing.T) {
 	})
 }
 
-func TestGreeter_FiftyAtOnce(t *testing.T) {
+func TestGreeter_ConcurrentCallers(t *testing.T) {
 	story.Bubble(t, "Fifty concurrent guests each get a different number from 1 to 50.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
@@ -175,7 +175,7 @@ func TestGreeter_FiftyAtOnce(t *testing.T) {
 	})
 }
 
-func TestGreeter_OneAfterAnother(t *testing.T) {
+func TestGreeter_GreetsInOrder(t *testing.T) {
 	story.Bubble(t, "Guests are greeted in the order their messages arrive.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		for range 20 {
@@ -204,15 +204,15 @@ func TestGreeter_OneAfterAnother(t *testing.T) {
 }
 
 // The count does not survive the actor.
-func TestLedger_ANewGreeterKnowsNobody(t *testing.T) {
+func TestLimitation_StateIsLostWhenActorStops(t *testing.T) {
 	story.Bubble(t, "An actor's state is lost when the actor stops.", func(t *testing.T, s *story.Story) {
 		r := open(t, s)
 		greeter := r.greeter()
-		s.Note("", "Ann is number %d", r.says("Ann", greeter).Number)
+		s.Note("", "Ann is number %d", r.sayHello("Ann", greeter).Number)
 		if err := r.system.StopAndWait(t.Context(), greeter); err != nil {
 			s.Fatal(story.Failure{Happened: "The greeter did not stop.", Got: err, Lesson: "Receive must return.", Read: "what-this-does-not-guarantee"})
 		}
 		s.Note("", "the greeter stops, and a new one starts")
-		s.Note("", "Ann is number %d", r.says("Ann", r.greeter()).Number)
+		s.Note("", "Ann is number %d", r.sayHello("Ann", r.greeter()).Number)
 	})
 }

@@ -14,27 +14,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// town is the test fixture: an actor system in which to spawn banks.
-type town struct {
+// fixture is the test fixture: an actor system in which to spawn banks.
+type fixture struct {
 	t      *testing.T
 	s      *story.Story
 	system *actor.System
 }
 
-func open(t *testing.T, s *story.Story) *town {
+func open(t *testing.T, s *story.Story) *fixture {
 	t.Helper()
-	w := &town{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
+	w := &fixture{t, s, actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))}
 	t.Cleanup(func() { _ = w.system.Shutdown(context.WithoutCancel(t.Context())) })
 	return w
 }
 
-func (w *town) bank(options ...actor.PropsOption) *actor.PID {
+func (w *fixture) bank(options ...actor.PropsOption) *actor.PID {
 	return w.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return counter.New() }, options...))
 }
 
 // ask sends message to bank and returns the reply. If none arrives, it fails the test
 // with f, or with a default failure if f is zero.
-func (w *town) ask(bank *actor.PID, message any, f story.Failure) any {
+func (w *fixture) ask(bank *actor.PID, message any, f story.Failure) any {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
 	defer cancel()
@@ -50,7 +50,7 @@ func (w *town) ask(bank *actor.PID, message any, f story.Failure) any {
 }
 
 // add adds n to the named counter and returns its new value.
-func (w *town) add(bank *actor.PID, name string, n int) int {
+func (w *fixture) add(bank *actor.PID, name string, n int) int {
 	w.t.Helper()
 	reply := w.ask(bank, counter.Add{Name: name, N: n}, story.Failure{})
 	value, ok := reply.(int)
@@ -61,7 +61,7 @@ func (w *town) add(bank *actor.PID, name string, n int) int {
 }
 
 // counts returns all of a bank's counters.
-func (w *town) counts(bank *actor.PID, f story.Failure) map[string]int {
+func (w *fixture) counts(bank *actor.PID, f story.Failure) map[string]int {
 	w.t.Helper()
 	reply := w.ask(bank, counter.Counts{}, f)
 	all, ok := reply.(map[string]int)
@@ -71,7 +71,7 @@ func (w *town) counts(bank *actor.PID, f story.Failure) map[string]int {
 	return all
 }
 
-func TestAdd_AnswersTheNewValue(t *testing.T) {
+func TestAdd_RepliesWithNewValue(t *testing.T) {
 	story.Bubble(t, "The reply to Add is the counter's new value.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
@@ -97,7 +97,7 @@ func TestAdd_AnswersTheNewValue(t *testing.T) {
 	})
 }
 
-func TestAdd_NothingIsLost(t *testing.T) {
+func TestAdd_NoLostUpdates(t *testing.T) {
 	story.Bubble(t, "No update is lost when fifty senders add concurrently.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
@@ -120,7 +120,7 @@ func TestAdd_NothingIsLost(t *testing.T) {
 	})
 }
 
-func TestCounts_BelongToWhoAsked(t *testing.T) {
+func TestCounts_ReturnsCopy(t *testing.T) {
 	story.Bubble(t, "Modifying the map returned by Counts does not affect the bank.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
@@ -145,7 +145,7 @@ func TestCounts_BelongToWhoAsked(t *testing.T) {
 	})
 }
 
-func TestCounts_EachGetsHisOwn(t *testing.T) {
+func TestCounts_ReturnsNewCopyEachTime(t *testing.T) {
 	story.Bubble(t, "Each reply to Counts is a separate map.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		bank := w.bank()
@@ -173,7 +173,7 @@ func TestCounts_EachGetsHisOwn(t *testing.T) {
 	})
 }
 
-func TestBank_HasItsOwnCounters(t *testing.T) {
+func TestBank_DoesNotShareCounters(t *testing.T) {
 	story.Bubble(t, "Banks do not share counters.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		one, two := w.bank(), w.bank()
@@ -189,7 +189,7 @@ func TestBank_HasItsOwnCounters(t *testing.T) {
 	})
 }
 
-func TestPour_MovesEverything(t *testing.T) {
+func TestPour_MovesAllCounters(t *testing.T) {
 	story.Bubble(t, "Pour moves every counter to the other bank and leaves the source empty.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		from, into := w.bank(), w.bank()
@@ -224,7 +224,7 @@ func TestPour_MovesEverything(t *testing.T) {
 	})
 }
 
-func TestPour_TwoIntoEachOther(t *testing.T) {
+func TestPour_MutualPourDoesNotDeadlock(t *testing.T) {
 	story.Bubble(t, "Two banks that pour into each other concurrently do not deadlock.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		var pouring sync.WaitGroup // makes both banks start pouring before either can finish
@@ -263,7 +263,7 @@ func TestPour_TwoIntoEachOther(t *testing.T) {
 }
 
 // Replies from two actors are not a consistent snapshot.
-func TestLedger_ACountMayBeSeenTwice(t *testing.T) {
+func TestLimitation_NoSnapshotAcrossActors(t *testing.T) {
 	story.Bubble(t, "Each bank's reply is correct, but their sum may be wrong.", func(t *testing.T, s *story.Story) {
 		w := open(t, s)
 		one, two := w.bank(), w.bank()

@@ -28,8 +28,8 @@ func post(s *story.Story, m *mailbox.Mailbox, message any) {
 	})
 }
 
-// closes calls Close and fails the test if it blocks.
-func closes(s *story.Story, m *mailbox.Mailbox) {
+// mustClose calls Close and fails the test if it blocks.
+func mustClose(s *story.Story, m *mailbox.Mailbox) {
 	s.Returns(m.Close, story.Failure{
 		Happened: "Close blocked. Either Run hasn't been called yet, or a handler is still running.",
 		Lesson:   "Close only stops the mailbox from accepting messages. Handling the remaining ones is Run's job.", Read: "closing-the-mailbox",
@@ -70,7 +70,7 @@ func TestRun_FirstInFirstOut(t *testing.T) {
 	for _, message := range want {
 		post(s, m, message)
 	}
-	closes(s, m)
+	mustClose(s, m)
 	got := run(s, m)
 	if slices.Equal(got, want) {
 		return
@@ -85,14 +85,14 @@ func TestRun_FirstInFirstOut(t *testing.T) {
 	s.Fatal(f)
 }
 
-func TestRun_AnyValueIsAMessage(t *testing.T) {
+func TestRun_HandlesNilMessage(t *testing.T) {
 	s := story.Begin(t, "Any value can be a message, including nil.")
 	m := mailbox.New(10)
 	want := []any{"before", nil, "after"}
 	for _, message := range want {
 		post(s, m, message)
 	}
-	closes(s, m)
+	mustClose(s, m)
 	if got := run(s, m); !slices.Equal(got, want) {
 		s.Fatal(story.Failure{
 			Misconception: "nil-is-the-end",
@@ -102,7 +102,7 @@ func TestRun_AnyValueIsAMessage(t *testing.T) {
 	}
 }
 
-func TestRun_NeverTwoAtOnce(t *testing.T) {
+func TestRun_HandlesOneAtATime(t *testing.T) {
 	s := story.Begin(t, "Messages are handled one at a time.")
 	const messages = 200
 	m := mailbox.New(messages)
@@ -112,17 +112,17 @@ func TestRun_NeverTwoAtOnce(t *testing.T) {
 		}
 	}
 	s.Note("", "%d messages are queued", messages)
-	closes(s, m)
-	var atWork, most atomic.Int64
+	mustClose(s, m)
+	var running, most atomic.Int64
 	s.Returns(func() {
 		m.Run(func(any) {
-			if now := atWork.Add(1); now > most.Load() {
+			if now := running.Add(1); now > most.Load() {
 				most.Store(now)
 			}
 			for range 10 {
 				runtime.Gosched() // give other goroutines a chance to run
 			}
-			atWork.Add(-1)
+			running.Add(-1)
 		})
 	}, story.Failure{Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages"})
 	if most.Load() > 1 {
@@ -134,7 +134,7 @@ func TestRun_NeverTwoAtOnce(t *testing.T) {
 	}
 }
 
-func TestRun_WaitsWithoutLooking(t *testing.T) {
+func TestRun_DoesNotPoll(t *testing.T) {
 	story.Bubble(t, "An idle mailbox handles a new message immediately.", func(t *testing.T, s *story.Story) {
 		m := mailbox.New(10)
 		var handled atomic.Int64
@@ -158,7 +158,7 @@ func TestRun_WaitsWithoutLooking(t *testing.T) {
 	})
 }
 
-func TestPost_SaysWhenItIsFull(t *testing.T) {
+func TestPost_ReturnsErrFull(t *testing.T) {
 	s := story.Begin(t, "Post returns ErrFull immediately when the mailbox is full.")
 	m := mailbox.New(3)
 	for n := 1; n <= 3; n++ {
@@ -171,7 +171,7 @@ func TestPost_SaysWhenItIsFull(t *testing.T) {
 		Lesson:        "The sender may be an actor, which can't handle messages while it is blocked. If it is posting to its own mailbox, it deadlocks.", Read: "backpressure",
 	})
 	s.Note("", "Post(4): %v", err)
-	closes(s, m)
+	mustClose(s, m)
 	got := run(s, m)
 	f := story.Failure{
 		Happened: "A fourth message was posted to a mailbox that already held its limit of three.",
@@ -188,26 +188,26 @@ func TestPost_SaysWhenItIsFull(t *testing.T) {
 	s.Fatal(f)
 }
 
-func TestPost_HasTheRoomOfWhatIsHandled(t *testing.T) {
+func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 	s := story.Begin(t, "Only queued messages count toward the limit.")
 	m := mailbox.New(4)
 	for n := 1; n <= 3; n++ {
 		post(s, m, n)
 	}
 	var handled []any
-	begun, goOn, ran := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	letGo := sync.OnceFunc(func() { close(goOn) })
-	defer letGo()
+	started, release, ran := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	unblock := sync.OnceFunc(func() { close(release) })
+	defer unblock()
 	go func() {
 		defer close(ran)
 		m.Run(func(message any) {
 			if handled = append(handled, message); len(handled) == 1 {
-				close(begun)
-				<-goOn
+				close(started)
+				<-release
 			}
 		})
 	}()
-	s.Returns(func() { <-begun }, story.Failure{Happened: "Three messages are queued, but Run handles none of them.", Lesson: "Run must call handle for each queued message.", Read: "handling-messages"})
+	s.Returns(func() { <-started }, story.Failure{Happened: "Three messages are queued, but Run handles none of them.", Lesson: "Run must call handle for each queued message.", Read: "handling-messages"})
 	s.Note("", "message 1 is being handled, 2 and 3 are queued, and the limit is four")
 	for n := 4; n <= 5; n++ {
 		var err error
@@ -227,8 +227,8 @@ func TestPost_HasTheRoomOfWhatIsHandled(t *testing.T) {
 			})
 		}
 	}
-	letGo()
-	closes(s, m)
+	unblock()
+	mustClose(s, m)
 	s.Returns(func() { <-ran }, story.Failure{
 		Happened: "The mailbox is closed, but Run did not return.", Lesson: "How does Run find out that no more messages will arrive?", Read: "handling-messages",
 	})
@@ -241,7 +241,7 @@ func TestPost_HasTheRoomOfWhatIsHandled(t *testing.T) {
 	}
 }
 
-func TestPost_ByTheHandler(t *testing.T) {
+func TestPost_FromHandler(t *testing.T) {
 	s := story.Begin(t, "A handler can post to its own mailbox and close it.")
 	m := mailbox.New(10)
 	post(s, m, 3)
@@ -281,13 +281,13 @@ func TestClose_DoesNotWait(t *testing.T) {
 	run(s, m)
 }
 
-func TestClose_WhatWaitsIsHandled(t *testing.T) {
+func TestClose_QueuedMessagesAreHandled(t *testing.T) {
 	s := story.Begin(t, "Messages accepted before Close are still handled.")
 	m := mailbox.New(10)
 	for n := 1; n <= 3; n++ {
 		post(s, m, n)
 	}
-	closes(s, m)
+	mustClose(s, m)
 	if got := run(s, m); len(got) != 3 {
 		f := story.Failure{
 			Happened: "Three messages were queued when the mailbox was closed.", Got: fmt.Sprintf("%d were handled", len(got)), Want: "all three",
@@ -300,12 +300,12 @@ func TestClose_WhatWaitsIsHandled(t *testing.T) {
 	}
 }
 
-func TestClose_NothingComesAfterIt(t *testing.T) {
+func TestClose_RejectsLaterPosts(t *testing.T) {
 	s := story.Begin(t, "Post returns ErrClosed immediately after Close.")
 	m := mailbox.New(2)
 	post(s, m, "last")
-	closes(s, m)
-	closes(s, m) // Close is idempotent
+	mustClose(s, m)
+	mustClose(s, m) // Close is idempotent
 	run(s, m)
 	for range 3 { // exceed the limit, in case Post queues them
 		var err error
@@ -329,7 +329,7 @@ func TestClose_NothingComesAfterIt(t *testing.T) {
 	}
 	m = mailbox.New(1)
 	post(s, m, "first and last")
-	closes(s, m)
+	mustClose(s, m)
 	if err := m.Post("late"); !errors.Is(err, mailbox.ErrClosed) {
 		s.Fatal(story.Failure{
 			Misconception: "full-comes-first",
@@ -341,11 +341,11 @@ func TestClose_NothingComesAfterIt(t *testing.T) {
 
 // Close can run between any two statements of Post. The test can't control the
 // interleaving, so it repeats the race many times.
-func TestClose_WhilePostIsAtIt(t *testing.T) {
+func TestClose_ConcurrentWithPost(t *testing.T) {
 	s := story.Begin(t, "A message accepted concurrently with Close is still handled.")
 	first := mailbox.New(1)
 	post(s, first, "hello")
-	closes(s, first)
+	mustClose(s, first)
 	run(s, first)
 	const senders = 4
 	for begin := time.Now(); time.Since(begin) < 300*time.Millisecond; {
@@ -387,7 +387,7 @@ func TestClose_WhilePostIsAtIt(t *testing.T) {
 type letter struct{ sender, number int }
 
 // The mailbox is closed while fifty senders are posting.
-func TestMailbox_FiftySenders(t *testing.T) {
+func TestMailbox_ConcurrentSenders(t *testing.T) {
 	s := story.Begin(t, "With fifty senders, every accepted message is handled exactly once and in its sender's order.")
 	const senders, letters = 50, 20
 	m := mailbox.New(senders * letters)
@@ -436,11 +436,11 @@ func TestMailbox_FiftySenders(t *testing.T) {
 }
 
 // An accepted message has not necessarily been handled.
-func TestLedger_TakenIsNotHandled(t *testing.T) {
+func TestLimitation_AcceptedIsNotHandled(t *testing.T) {
 	s := story.Begin(t, "When Post returns nil, the message has been queued but not yet handled.")
 	m := mailbox.New(10)
 	post(s, m, "deposit 10")
 	s.Note("", "if the process exits now, the deposit is lost, and the sender never finds out")
-	closes(s, m)
+	mustClose(s, m)
 	run(s, m)
 }

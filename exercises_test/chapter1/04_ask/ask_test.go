@@ -12,18 +12,18 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// desk stands in for an actor. The test handles its messages directly.
-type desk struct {
+// fakeActor stands in for an actor. The test handles its messages directly.
+type fakeActor struct {
 	s    *story.Story
 	mail chan *ask.Request
 }
 
-func open(s *story.Story) *desk { return &desk{s, make(chan *ask.Request, 200)} }
+func open(s *story.Story) *fakeActor { return &fakeActor{s, make(chan *ask.Request, 200)} }
 
 var errNoRequest = errors.New("can only reply to a *ask.Request")
 
 // post plays the role of a mailbox's Post method.
-func (d *desk) post(message any) error {
+func (d *fakeActor) post(message any) error {
 	request, ok := message.(*ask.Request)
 	if !ok {
 		return fmt.Errorf("the actor received %T, but %w", message, errNoRequest)
@@ -32,22 +32,22 @@ func (d *desk) post(message any) error {
 	return nil
 }
 
-// answer holds the results of Ask.
-type answer struct {
+// result holds the results of Ask.
+type result struct {
 	reply any
 	err   error
 }
 
-// asks calls Ask in a new goroutine. It returns the posted request and a channel that
+// startAsk calls Ask in a new goroutine. It returns the posted request and a channel that
 // will receive Ask's results.
-func (d *desk) asks(ctx context.Context, message any) (*ask.Request, <-chan answer) {
-	answered := make(chan answer, 1)
+func (d *fakeActor) startAsk(ctx context.Context, message any) (*ask.Request, <-chan result) {
+	answered := make(chan result, 1)
 	go func() {
 		reply, err := ask.Ask(ctx, d.post, message)
-		answered <- answer{reply, err}
+		answered <- result{reply, err}
 	}()
 	var request *ask.Request
-	var early answer
+	var early result
 	d.s.Returns(func() {
 		select {
 		case request = <-d.mail:
@@ -68,19 +68,19 @@ func (d *desk) asks(ctx context.Context, message any) (*ask.Request, <-chan answ
 	return request, answered
 }
 
-// replies calls Reply and fails the test with f if it blocks.
-func (d *desk) replies(request *ask.Request, reply any, f story.Failure) {
+// mustReply calls Reply and fails the test with f if it blocks.
+func (d *fakeActor) mustReply(request *ask.Request, reply any, f story.Failure) {
 	d.s.Returns(func() { request.Reply(reply) }, f)
 }
 
-var inTime = story.Failure{
+var replyBlocked = story.Failure{
 	Happened: "Reply blocked while the caller was waiting in Ask.",
 	Lesson:   "The actor has other messages to handle, so Reply must hand over the reply and return.", Read: "returning-the-reply",
 }
 
-// hears waits for Ask to return, and fails the test with f if it doesn't.
-func (d *desk) hears(answered <-chan answer, f story.Failure) answer {
-	var a answer
+// await waits for Ask to return, and fails the test with f if it doesn't.
+func (d *fakeActor) await(answered <-chan result, f story.Failure) result {
+	var a result
 	d.s.Returns(func() { a = <-answered }, f)
 	return a
 }
@@ -90,34 +90,34 @@ var answered = story.Failure{
 	Lesson:   "How does the value passed to Reply reach Ask?", Read: "returning-the-reply",
 }
 
-// tell formats a reply so that an error value is recognizable as an error.
-func tell(reply any) string {
+// describe formats a reply so that an error value is recognizable as an error.
+func describe(reply any) string {
 	if err, ok := reply.(error); ok {
 		return fmt.Sprintf("an error (%v)", err)
 	}
 	return fmt.Sprint(reply)
 }
 
-func TestAsk_TheAnswerComesBack(t *testing.T) {
+func TestAsk_ReturnsReply(t *testing.T) {
 	s := story.Begin(t, "Ask returns the actor's reply, whatever its value.")
 	d := open(s)
 	for _, reply := range []any{"yes", 0, nil, errors.New("no tea")} {
-		request, waits := d.asks(t.Context(), "is there tea?")
-		d.replies(request, reply, inTime)
-		unheard := answered
-		unheard.Happened = fmt.Sprintf("The actor replied with %s, but Ask never returned.", tell(reply))
-		got := d.hears(waits, unheard)
-		s.Note("", "the actor replies with %s; Ask returns %s, %v", tell(reply), tell(got.reply), got.err)
+		request, waits := d.startAsk(t.Context(), "is there tea?")
+		d.mustReply(request, reply, replyBlocked)
+		noReply := answered
+		noReply.Happened = fmt.Sprintf("The actor replied with %s, but Ask never returned.", describe(reply))
+		got := d.await(waits, noReply)
+		s.Note("", "the actor replies with %s; Ask returns %s, %v", describe(reply), describe(got.reply), got.err)
 		if got.reply != reply || got.err != nil {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("The actor replied with %s.", tell(reply)), Got: fmt.Sprintf("%s, %v", tell(got.reply), got.err), Want: tell(reply) + ", <nil>",
+				Happened: fmt.Sprintf("The actor replied with %s.", describe(reply)), Got: fmt.Sprintf("%s, %v", describe(got.reply), got.err), Want: describe(reply) + ", <nil>",
 				Lesson: "Return the reply unchanged, whatever it is. Ask's own error only reports that there was no reply.", Read: "returning-the-reply",
 			})
 		}
 	}
 }
 
-func TestReply_AtOnce(t *testing.T) {
+func TestReply_BeforePostReturns(t *testing.T) {
 	s := story.Begin(t, "A reply that arrives before Ask starts waiting is not lost.")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -127,7 +127,7 @@ func TestReply_AtOnce(t *testing.T) {
 		}
 		return nil
 	}
-	var got answer
+	var got result
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, quick, "is there tea?") }, story.Failure{
 		Misconception: "room-for-none",
 		Happened:      "The actor replied before post returned, and Ask never returned.",
@@ -140,20 +140,20 @@ func TestReply_AtOnce(t *testing.T) {
 	}
 }
 
-func TestAsk_TheAnswerIsForWhoAsked(t *testing.T) {
+func TestAsk_MatchesReplyToCaller(t *testing.T) {
 	s := story.Begin(t, "Concurrent callers each receive their own reply.")
 	for range 50 {
 		d := open(s)
-		anns, annWaits := d.asks(t.Context(), "what do I have?")
-		bobs, bobWaits := d.asks(t.Context(), "what do I have?") // the same message
-		d.replies(bobs, "Bob has 20", inTime)
-		d.replies(anns, "Ann has 10", inTime)
-		unheard := story.Failure{
+		anns, annWaits := d.startAsk(t.Context(), "what do I have?")
+		bobs, bobWaits := d.startAsk(t.Context(), "what do I have?") // the same message
+		d.mustReply(bobs, "Bob has 20", replyBlocked)
+		d.mustReply(anns, "Ann has 10", replyBlocked)
+		noReply := story.Failure{
 			Misconception: "a-question-finds-its-asker",
 			Happened:      "Ann and Bob sent the same message concurrently. The actor replied to both, but one call to Ask never returned.",
 			Lesson:        "How is a reply matched to its request?", Read: "returning-the-reply",
 		}
-		ann, bob := d.hears(annWaits, unheard), d.hears(bobWaits, unheard)
+		ann, bob := d.await(annWaits, noReply), d.await(bobWaits, noReply)
 		if ann.reply != "Ann has 10" || bob.reply != "Bob has 20" {
 			s.Fatal(story.Failure{
 				Misconception: "one-channel-for-all",
@@ -166,16 +166,16 @@ func TestAsk_TheAnswerIsForWhoAsked(t *testing.T) {
 	s.Note("", "Ann and Bob call Ask; the actor replies to Bob, then to Ann")
 }
 
-func TestAsk_EndsWithItsContext(t *testing.T) {
+func TestAsk_ReturnsWhenCanceled(t *testing.T) {
 	s := story.Begin(t, "Ask stops waiting and returns an error when its context is done.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, waits := d.asks(ctx, "is there tea?")
+	_, waits := d.startAsk(ctx, "is there tea?")
 	s.Note("", "a caller sends a request; the actor does not reply")
 	cancel()
 	s.Note("", "ctx is canceled")
-	got := d.hears(waits, story.Failure{
+	got := d.await(waits, story.Failure{
 		Misconception: "ignores-ctx",
 		Happened:      "ctx was canceled before any reply arrived, but Ask is still waiting.",
 		Lesson:        "The caller uses ctx to limit how long it waits. Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation",
@@ -193,15 +193,15 @@ func TestAsk_EndsWithItsContext(t *testing.T) {
 	s.Fatal(f)
 }
 
-func TestAsk_NotWhenTheTimeIsOver(t *testing.T) {
+func TestAsk_DoesNotPostAfterDeadline(t *testing.T) {
 	s := story.Begin(t, "Ask posts nothing if its context is already done.")
 	d := open(s)
-	request, waits := d.asks(t.Context(), "is there tea?")
-	d.replies(request, "yes", inTime)
-	d.hears(waits, answered)
+	request, waits := d.startAsk(t.Context(), "is there tea?")
+	d.mustReply(request, "yes", replyBlocked)
+	d.await(waits, answered)
 	ctx, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
-	var got answer
+	var got result
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, d.post, "is there milk?") }, story.Failure{
 		Misconception: "ignores-ctx",
 		Happened:      "Ask blocked, although ctx was already done when it was called.", Lesson: "The caller uses ctx to limit how long it waits.", Read: "timeouts-and-cancellation",
@@ -219,16 +219,16 @@ func TestAsk_NotWhenTheTimeIsOver(t *testing.T) {
 	}
 }
 
-func TestAsk_ARefusalIsToldAtOnce(t *testing.T) {
+func TestAsk_ReturnsPostError(t *testing.T) {
 	s := story.Begin(t, "If the mailbox rejects the request, Ask returns that error immediately.")
 	d := open(s)
-	request, waits := d.asks(t.Context(), "is there tea?")
-	d.replies(request, "yes", inTime)
-	d.hears(waits, answered)
+	request, waits := d.startAsk(t.Context(), "is there tea?")
+	d.mustReply(request, "yes", replyBlocked)
+	d.await(waits, answered)
 	closed := errors.New("mailbox: closed")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	var got answer
+	var got result
 	s.Returns(func() { got.reply, got.err = ask.Ask(ctx, func(any) error { return closed }, "is there milk?") }, story.Failure{
 		Misconception: "a-refusal-is-silence",
 		Happened:      "The mailbox rejected the request, but Ask is waiting for a reply.",
@@ -240,23 +240,23 @@ func TestAsk_ARefusalIsToldAtOnce(t *testing.T) {
 	}
 }
 
-func TestReply_TooLate(t *testing.T) {
+func TestReply_LateReplyIsDropped(t *testing.T) {
 	s := story.Begin(t, "A reply that arrives after the caller has given up is dropped without blocking the actor.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
-	request, waits := d.asks(ctx, "is there tea?")
+	request, waits := d.startAsk(ctx, "is there tea?")
 	cancel()
-	d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
+	d.await(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
 	s.Note("", "a caller sends a request, then gives up")
-	d.replies(request, "yes", story.Failure{
+	d.mustReply(request, "yes", story.Failure{
 		Misconception: "a-late-answer-waits",
 		Happened:      "The caller gave up. When the actor replied later, Reply blocked.",
 		Lesson:        "Nothing will ever receive this reply. An actor that blocks in Reply never handles another message.", Read: "returning-the-reply",
 	})
 	s.Note("", "the actor replies and continues")
-	next, waits := d.asks(t.Context(), "is there milk?")
-	d.replies(next, "no", inTime)
-	if got := d.hears(waits, answered); got.reply != "no" {
+	next, waits := d.startAsk(t.Context(), "is there milk?")
+	d.mustReply(next, "no", replyBlocked)
+	if got := d.await(waits, answered); got.reply != "no" {
 		s.Fatal(story.Failure{
 			Misconception: "one-channel-for-all",
 			Happened:      "A late reply to one request was returned as the reply to the next.", Got: got.reply, Want: "no",
@@ -265,17 +265,17 @@ func TestReply_TooLate(t *testing.T) {
 	}
 }
 
-func TestReply_Twice(t *testing.T) {
+func TestReply_FirstReplyWins(t *testing.T) {
 	s := story.Begin(t, "Ask returns the first reply, and later replies are dropped.")
 	d := open(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	request, waits := d.asks(ctx, "is there tea?")
-	d.replies(request, "yes", inTime)
-	got := d.hears(waits, answered)
+	request, waits := d.startAsk(ctx, "is there tea?")
+	d.mustReply(request, "yes", replyBlocked)
+	got := d.await(waits, answered)
 	s.Note("", "the actor replies yes, and Ask returns %v", got.reply)
 	for range 3 {
-		d.replies(request, "no", story.Failure{
+		d.mustReply(request, "no", story.Failure{
 			Misconception: "answers-once-and-waits",
 			Happened:      "The actor replied to the same request again, and Reply blocked.",
 			Lesson:        "The caller already has its reply and is no longer receiving. What should Reply do when the buffer is full?", Read: "returning-the-reply",
@@ -305,18 +305,18 @@ func TestReply_Twice(t *testing.T) {
 	}
 }
 
-func TestAsk_LeavesNothingBehind(t *testing.T) {
+func TestAsk_DoesNotLeakGoroutines(t *testing.T) {
 	s := story.Begin(t, "Canceled requests do not leak goroutines.")
 	d := open(s)
-	request, waits := d.asks(t.Context(), "is there tea?")
-	d.replies(request, "yes", inTime)
-	d.hears(waits, answered)
+	request, waits := d.startAsk(t.Context(), "is there tea?")
+	d.mustReply(request, "yes", replyBlocked)
+	d.await(waits, answered)
 	before := runtime.NumGoroutine()
 	for range 100 {
 		ctx, cancel := context.WithCancel(t.Context())
-		_, waits := d.asks(ctx, "is there milk?")
+		_, waits := d.startAsk(ctx, "is there milk?")
 		cancel()
-		d.hears(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
+		d.await(waits, story.Failure{Misconception: "ignores-ctx", Happened: "ctx was canceled before any reply arrived, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "timeouts-and-cancellation"})
 	}
 	s.Note("", "a hundred callers give up without a reply")
 	s.Returns(func() {
@@ -332,15 +332,15 @@ func TestAsk_LeavesNothingBehind(t *testing.T) {
 }
 
 // A request that gets no reply may still be executed.
-func TestLedger_NoAnswerIsNoNo(t *testing.T) {
+func TestLimitation_CanceledRequestMayStillRun(t *testing.T) {
 	s := story.Begin(t, "A caller that gets no reply can't know whether its request was executed.")
 	d := open(s)
 	balance := 100
 	ctx, cancel := context.WithCancel(t.Context())
-	_, waits := d.asks(ctx, "withdraw 10")
+	_, waits := d.startAsk(ctx, "withdraw 10")
 	s.Note("", "a caller asks to withdraw 10 from a balance of 100")
 	cancel()
-	s.Note("", "the caller gives up: %v", d.hears(waits, answered).err)
+	s.Note("", "the caller gives up: %v", d.await(waits, answered).err)
 	balance -= 10
 	s.Note("", "the actor handles the request anyway; the balance is %d", balance)
 }

@@ -9,8 +9,10 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// tell formats id field by field, because its String method is under test.
-func tell(id identity.Identity) string { return fmt.Sprintf("kind %+q, name %+q", id.Kind, id.Name) }
+// describe formats id field by field, because its String method is under test.
+func describe(id identity.Identity) string {
+	return fmt.Sprintf("kind %+q, name %+q", id.Kind, id.Name)
+}
 
 // parse parses text, which must be a valid identity.
 func parse(s *story.Story, text string) identity.Identity {
@@ -22,21 +24,21 @@ func parse(s *story.Story, text string) identity.Identity {
 	return id
 }
 
-func TestParse_AKindAndAName(t *testing.T) {
+func TestParse_KindAndName(t *testing.T) {
 	s := story.Begin(t, "user/123 has the kind user and the name 123.")
 	if got, want := parse(s, "user/123"), (identity.Identity{Kind: "user", Name: "123"}); got != want {
-		s.Fatal(story.Failure{Happened: `Parse("user/123") returned the wrong identity.`, Got: tell(got), Want: tell(want), Lesson: "The kind comes before the slash, and the name comes after it.", Read: "what-to-write"})
+		s.Fatal(story.Failure{Happened: `Parse("user/123") returned the wrong identity.`, Got: describe(got), Want: describe(want), Lesson: "The kind comes before the slash, and the name comes after it.", Read: "what-to-write"})
 	}
 }
 
-func TestParse_TheFirstSlashSeparates(t *testing.T) {
+func TestParse_SplitsAtFirstSlash(t *testing.T) {
 	s := story.Begin(t, "A name may contain slashes, but a kind may not.")
 	parse(s, "user/123")
 	id, err := identity.Parse("file/docs/a.txt")
-	s.Note("", `Parse("file/docs/a.txt"): %s, %v`, tell(id), err)
+	s.Note("", `Parse("file/docs/a.txt"): %s, %v`, describe(id), err)
 	if want := (identity.Identity{Kind: "file", Name: "docs/a.txt"}); err != nil || id != want {
 		f := story.Failure{
-			Happened: "The actor for the file docs/a.txt is addressed as file/docs/a.txt.", Got: fmt.Sprintf("%s, %v", tell(id), err), Want: tell(want),
+			Happened: "The actor for the file docs/a.txt is addressed as file/docs/a.txt.", Got: fmt.Sprintf("%s, %v", describe(id), err), Want: describe(want),
 			Lesson: "You choose the kinds, so you can keep slashes out of them. Names come from outside your program and can contain anything.", Read: "splitting-at-the-first-slash",
 		}
 		switch {
@@ -49,7 +51,7 @@ func TestParse_TheFirstSlashSeparates(t *testing.T) {
 	}
 }
 
-func TestParse_RefusesAHalf(t *testing.T) {
+func TestParse_RejectsMissingKindOrName(t *testing.T) {
 	s := story.Begin(t, "Parse rejects a string that is missing the kind or the name.")
 	parse(s, "user/123")
 	for _, row := range []struct{ text, misconception string }{
@@ -59,14 +61,14 @@ func TestParse_RefusesAHalf(t *testing.T) {
 		if s.Did(fmt.Sprintf("Parse(%q)", row.text), err) == nil {
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
-				Happened:      fmt.Sprintf("Parse accepted %q.", row.text), Got: tell(id), Want: "an error",
+				Happened:      fmt.Sprintf("Parse accepted %q.", row.text), Got: describe(id), Want: "an error",
 				Lesson: "Report the mistake here, or the caller will be left wondering where its message went.", Read: "invalid-input",
 			})
 		}
 	}
 }
 
-func TestParse_ChangesNothing(t *testing.T) {
+func TestParse_DoesNotNormalize(t *testing.T) {
 	s := story.Begin(t, "Different strings parse to different identities.")
 	parse(s, "user/123")
 	for _, row := range []struct{ one, other, misconception string }{
@@ -76,18 +78,18 @@ func TestParse_ChangesNothing(t *testing.T) {
 		if one == other {
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
-				Happened:      fmt.Sprintf("%q and %q parsed to the same identity.", row.one, row.other), Got: tell(one) + " for both", Want: "two",
+				Happened:      fmt.Sprintf("%q and %q parsed to the same identity.", row.one, row.other), Got: describe(one) + " for both", Want: "two",
 				Lesson: "Two customers now share one account. Don't normalize names: only the application knows whether two of them mean the same thing.", Read: "no-normalization",
 			})
 		}
 	}
 }
 
-func TestString_TellsAllApart(t *testing.T) {
+func TestString_IsUnambiguous(t *testing.T) {
 	s := story.Begin(t, "Different identities have different strings.")
 	parse(s, "user/123")
 	one, other := identity.Identity{Kind: "a", Name: "bc"}, identity.Identity{Kind: "ab", Name: "c"}
-	s.Note("", "%s formats as %q, and %s formats as %q", tell(one), one, tell(other), other)
+	s.Note("", "%s formats as %q, and %s formats as %q", describe(one), one, describe(other), other)
 	if one.String() == other.String() {
 		s.Fatal(story.Failure{
 			Misconception: "joins-without-a-mark",
@@ -97,7 +99,7 @@ func TestString_TellsAllApart(t *testing.T) {
 	}
 }
 
-func TestString_IsWhatParseReads(t *testing.T) {
+func TestString_RoundTrips(t *testing.T) {
 	story.Seeds(t, 50, "Every identity survives a round trip through String and Parse.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		parse(s, "user/123")
 		word := func(letters string) string {
@@ -115,7 +117,7 @@ func TestString_IsWhatParseReads(t *testing.T) {
 				continue
 			}
 			f := story.Failure{
-				Happened: fmt.Sprintf("%s was formatted as %+q and parsed again.", tell(id), text), Got: fmt.Sprintf("%s, %v", tell(got), err), Want: tell(id),
+				Happened: fmt.Sprintf("%s was formatted as %+q and parsed again.", describe(id), text), Got: fmt.Sprintf("%s, %v", describe(got), err), Want: describe(id),
 				Lesson: "Return the kind, a slash and the name, all unchanged.", Read: "no-normalization",
 			}
 			if id.Kind+"/"+id.Name != text && len(text) > len(id.Kind)+len(id.Name)+1 {
@@ -130,7 +132,7 @@ func TestString_IsWhatParseReads(t *testing.T) {
 }
 
 // A valid identity does not imply that any member hosts its kind.
-func TestLedger_ANameIsNoActor(t *testing.T) {
+func TestLimitation_KindMayNotExist(t *testing.T) {
 	s := story.Begin(t, "An identity can be valid even if no member hosts its kind.")
 	s.Note("", "%s is a valid address, even if no member hosts the kind unicorn", parse(s, "unicorn/1"))
 }

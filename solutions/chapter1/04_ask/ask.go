@@ -19,8 +19,8 @@ type Request struct {
 
 //workshop:solution
 
-// room is the capacity of the reply channel. Only the first reply is kept.
-const room = 1
+// replyBuffer is the capacity of the reply channel. Only the first reply is kept.
+const replyBuffer = 1
 
 //workshop:end
 
@@ -43,7 +43,7 @@ func Ask(ctx context.Context, post func(message any) error, message any) (any, e
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	r := &Request{Message: message, reply: make(chan any, room)}
+	r := &Request{Message: message, reply: make(chan any, replyBuffer)}
 	if err := post(r); err != nil {
 		return nil, err
 	}
