@@ -1,23 +1,22 @@
-// Package spawn is exercise 2.1: the names of a system's actors, and who is whose
-// child.
+// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
 package spawn
 
 import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-// Process is an actor as those see it who start and stop it.
+// Process is an actor that can be started and stopped.
 type Process interface {
-	// Start has the actor begin, under that id. Before it returns, the actor may
-	// have started children, and may even have ended.
+	// Start starts the actor with the given ID. The actor may spawn children, or even
+	// stop, before Start returns.
 	Start(id string)
-	// Stop asks the actor to end, and does not wait for that. It may be called
-	// before Start, and more than once.
+	// Stop tells the actor to stop, without waiting for it. It may be called before
+	// Start, and more than once.
 	Stop()
 }
 
-// path is the id of the actor that its parent knows by name. Root actors have no
-// parent: theirs is "".
+// path returns the ID of parent's child with the given name. For a root actor, parent is
+// "".
 func path(parent, name string) string {
 	if parent == "" {
 		return name
@@ -25,36 +24,37 @@ func path(parent, name string) string {
 	return parent + "/" + name
 }
 
-// Tree knows all actors of a system from their start to their end. Its methods may
-// be called concurrently.
+// Tree is the registry of a system's running actors. It is safe for concurrent use.
 type Tree struct {
-	// Your fields.
+	// Add your fields here.
 }
 
-// New returns a Tree without actors.
+// New returns an empty Tree.
 func New() *Tree {
 	return &Tree{}
 }
 
-// SpawnNamed starts p as the child of parent that is called name, or as a root
-// actor if parent is "", and returns its id. Nothing is started if the name is
-// taken, an actor.ErrNameTaken, or if the parent has ended, an actor.ErrStopped.
+// SpawnNamed starts p as a child of parent with the given name and returns its ID. If
+// parent is "", p becomes a root actor.
+//
+// If the name is taken, the error matches [actor.ErrNameTaken]. If the parent has
+// stopped, it matches [actor.ErrStopped]. In either case, p is not started.
 func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error) {
 	return path(parent, name), todo.Error("2.1")
 }
 
-// Spawn is SpawnNamed for whom no name matters: it picks one that is free, and never
-// the same one twice.
+// Spawn is like [Tree.SpawnNamed], but generates an unused name. It never generates the
+// same name twice.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	return "", todo.Error("2.1")
 }
 
-// StopChildren asks all children of parent to stop; theirs are their own business.
-// Each keeps its name until it has ended.
+// StopChildren calls Stop on each direct child of parent. The children keep their names
+// until Ended is called for them.
 func (t *Tree) StopChildren(parent string) {
 }
 
-// Ended says that an actor has ended, after all its children: nobody finds it any
-// more, and its name is free.
+// Ended removes a stopped actor from the tree and releases its name. It is called after
+// all of the actor's children have stopped.
 func (t *Tree) Ended(id string) {
 }

@@ -10,41 +10,41 @@ import (
 	silence "github.com/protocluster/workshop/chapters/chapter2/05_silence"
 )
 
-// limit is how many messages may wait for an actor.
+// limit is the capacity of each actor's mailbox.
 const limit = 4096
 
-// cell is one actor with all that belongs to it: a spawn.Process, and the lifecycle.Host
-// of itself. What has no other guard belongs to the actor's goroutine.
+// cell is the runtime state of one actor. It implements spawn.Process and lifecycle.Host.
+// Fields without a lock are accessed only by the actor's goroutine.
 type cell struct {
 	system  *System
-	parent  *cell // nil: a root actor
+	parent  *cell // nil for a root actor
 	props   *Props
 	pid     *PID // set by Start
 	mailbox *mailbox.Mailbox
 
 	life      *lifecycle.Life
 	silence   *silence.Timer
-	childcare *supervision.Supervisor // by this actor's strategy
+	childcare *supervision.Supervisor // supervises this actor's children
 	self      *supervision.Child
 
-	now       letter // what is being handled
-	childless bool   // no more children: this actor is about to hear Stopped
+	now       letter // the message being handled
+	childless bool   // set just before Stopped, to prevent new children
 
-	ctx    context.Context //nolint:containedctx // that of the handler
+	ctx    context.Context //nolint:containedctx // the context passed to handlers
 	cancel context.CancelFunc
-	ended  chan struct{} // closed when it has
+	ended  chan struct{} // closed when the actor has stopped
 
 	mu       sync.Mutex
 	children map[*cell]bool // guarded by mu
 }
 
-// What is in a mailbox beside letters and terminated.
+// Besides letter and terminated, a mailbox can hold these types.
 type (
-	own       struct{ message any } // Life has posted it
-	alarm     int                   // of the receive timeout
-	escalated struct {              // a child failed, and that is to be this actor's failure
+	own       struct{ message any } // posted by Life
+	alarm     int                   // a receive timeout fired
+	escalated struct {              // a child's failure, escalated to this actor
 		reason  error
-		decided chan struct{} // closed when that has been dealt with
+		decided chan struct{} // closed once the failure has been handled
 	}
 )
 
@@ -70,13 +70,13 @@ func (c *cell) Start(id string) {
 	c.system.news(func() {
 		c.system.board.Spawned(id)
 		if c.parent != nil {
-			_ = c.system.board.Watch(c.parent.pid.ID, id) // it lives: it has just called Spawn
+			_ = c.system.board.Watch(c.parent.pid.ID, id) // cannot fail: the parent is running Spawn
 		}
 	})
 	if c.system.ctx.Err() != nil {
-		c.Stop() // a Shutdown may have missed it
+		c.Stop() // a concurrent Shutdown may have missed this actor
 	}
-	go func() { // ends when the actor has, for which Shutdown waits
+	go func() { // exits when the actor stops; Shutdown waits for it
 		defer close(c.ended)
 		c.life.Start()
 		c.mailbox.Run(c.receive)
@@ -100,7 +100,7 @@ func (c *cell) wait(ctx context.Context) error {
 
 func (c *cell) post(item any) error { return unwanted(c.mailbox.Post(item)) }
 
-// receive is what the mailbox calls for each item.
+// receive handles one item from the mailbox.
 func (c *cell) receive(item any) {
 	c.now = letter{}
 	switch m := item.(type) {
@@ -125,7 +125,7 @@ func (c *cell) receive(item any) {
 	}
 }
 
-// wants asks the board whether news is to be heard.
+// wants reports whether the watcher should still receive the notification t.
 func (s *System) wants(t terminated) (wanted bool) {
 	s.news(func() { wanted = s.board.Wants(t.watcher, t.who) })
 	return wanted

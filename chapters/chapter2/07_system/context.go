@@ -8,37 +8,38 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Context is what a handler knows of the message that it handles, and can do with it. As
-// a context.Context it is done when the actor is told to stop. Only the handler may use
-// it, and only until it returns.
+// Context gives a handler access to the current message and to the actor system. It is
+// also a context.Context, which is canceled when the actor is told to stop. A Context is
+// valid only until the handler returns, and must not be shared with other goroutines.
 type Context struct {
-	context.Context //nolint:containedctx // it is one, as that of package actor is
+	context.Context //nolint:containedctx // embeds a context, like actor.Context
 
 	cell    *cell
 	message any
-	from    letter // what the message came in
+	from    letter // the envelope of message
 }
 
-// letter is a message that one actor sends to another.
+// letter is the envelope of a message: the message and where to send its reply.
 type letter struct {
 	message any
-	sender  *PID         // nil: nobody waits for a reply as a message
-	request *ask.Request // nil: nobody waits for a reply in Ask
+	sender  *PID         // the actor that expects a reply message, or nil
+	request *ask.Request // the Ask call that expects a reply, or nil
 }
 
-// Message is what the actor was sent.
+// Message returns the message being handled.
 func (c Context) Message() any { return c.message }
 
-// Self is the actor's PID.
+// Self returns the actor's own PID.
 func (c Context) Self() *PID { return c.cell.pid }
 
-// Sender is the actor that a reply goes to, or nil; also for one who waits in Ask.
+// Sender returns the actor that expects a reply. It returns nil if there is none, or if
+// the message was sent with Ask.
 func (c Context) Sender() *PID { return c.from.sender }
 
-// System is where the actor lives.
+// System returns the system that the actor belongs to.
 func (c Context) System() *System { return c.cell.system }
 
-// Parent is the PID of the actor that spawned this one, nil for a root actor.
+// Parent returns the PID of the actor that spawned this one, or nil for a root actor.
 func (c Context) Parent() *PID {
 	if c.cell.parent == nil {
 		return nil
@@ -46,16 +47,16 @@ func (c Context) Parent() *PID {
 	return c.cell.parent.pid
 }
 
-// Children lists the actors that this one spawned and that have not ended.
+// Children returns the PIDs of the actor's running children.
 func (c Context) Children() []*PID { return c.cell.livingChildren() }
 
-// Spawn starts a child under a name of its own, or returns nil if the actor has stopped.
+// Spawn starts a child with a generated name. It returns nil if the actor has stopped.
 func (c Context) Spawn(p *Props) *PID {
 	pid, _ := c.SpawnNamed(p, "")
 	return pid
 }
 
-// SpawnNamed starts a child called name; "" picks a name.
+// SpawnNamed starts a child with the given name. If name is empty, one is generated.
 func (c Context) SpawnNamed(p *Props, name string) (*PID, error) {
 	if c.cell.childless {
 		return nil, ErrStopped
@@ -63,18 +64,18 @@ func (c Context) SpawnNamed(p *Props, name string) (*PID, error) {
 	return c.cell.system.spawn(c.cell, p, name)
 }
 
-// Send sends message to an actor; nobody can reply to it.
+// Send sends message to an actor without a sender, so the receiver cannot reply.
 func (c Context) Send(to *PID, message any) { c.cell.system.Send(to, message) }
 
-// Request sends message to an actor, whose reply comes as a message to Self.
+// Request sends message to an actor. The reply arrives later as an ordinary message.
 func (c Context) Request(to *PID, message any) {
 	c.cell.system.send(to, letter{message: message, sender: c.cell.pid})
 }
 
-// Forward sends the message on as if its sender had sent it there.
+// Forward sends the current message to another actor, preserving its sender.
 func (c Context) Forward(to *PID) { c.cell.system.send(to, c.from) }
 
-// Respond sends message to the sender. Without a sender it is a dead letter.
+// Respond sends message to the sender. If there is no sender, it becomes a dead letter.
 func (c Context) Respond(message any) {
 	switch {
 	case c.from.request != nil:
@@ -84,29 +85,30 @@ func (c Context) Respond(message any) {
 	}
 }
 
-// Stop ends an actor after the message that it is handling.
+// Stop stops an actor after its current message.
 func (c Context) Stop(pid *PID) { c.cell.system.Stop(pid) }
 
-// Poison ends an actor after the messages that it has been sent.
+// Poison stops an actor after the messages that are already in its mailbox.
 func (c Context) Poison(pid *PID) { c.cell.system.Poison(pid) }
 
-// Watch has *Terminated sent to Self when the actor ends, at once if there is none.
-// Children are watched anyway.
+// Watch requests a *Terminated message when the actor at pid stops, or immediately if
+// there is no such actor. Children are watched automatically.
 func (c Context) Watch(pid *PID) {
-	c.cell.system.news(func() { _ = c.cell.system.board.Watch(c.cell.pid.ID, pid.ID) }) // it lives: it is calling
+	// cannot fail: the watcher is running
+	c.cell.system.news(func() { _ = c.cell.system.board.Watch(c.cell.pid.ID, pid.ID) })
 }
 
-// Unwatch takes a Watch back.
+// Unwatch cancels a Watch.
 func (c Context) Unwatch(pid *PID) {
 	c.cell.system.news(func() { c.cell.system.board.Unwatch(c.cell.pid.ID, pid.ID) })
 }
 
-// SetReceiveTimeout has *ReceiveTimeout sent to Self whenever no message came for d after
-// the last was handled; 0 means never.
+// SetReceiveTimeout requests a *ReceiveTimeout message whenever the actor has been idle
+// for d. Zero disables the timeout.
 func (c Context) SetReceiveTimeout(d time.Duration) { _ = c.cell.silence.Set(max(d, 0)) }
 
-// CancelReceiveTimeout takes SetReceiveTimeout back.
+// CancelReceiveTimeout disables the receive timeout.
 func (c Context) CancelReceiveTimeout() { c.SetReceiveTimeout(0) }
 
-// pidOf is how an id of this system looks to everybody.
+// pidOf returns the PID of the actor with the given ID.
 func pidOf(id string) *PID { return actor.NewPID("local", id) }

@@ -9,10 +9,10 @@ import (
 )
 
 // Post implements lifecycle.Host.
-func (c *cell) Post(message any) { _ = c.mailbox.Post(own{message}) } // if it is full, Receive is called anyway
+func (c *cell) Post(message any) { _ = c.mailbox.Post(own{message}) } // a full mailbox triggers Receive anyway
 
-// Handle implements lifecycle.Host: the instance handles a message, and if it fails, whoever
-// supervises this actor decides.
+// Handle implements lifecycle.Host. It passes message to the current instance. If the
+// instance panics, the actor's supervisor decides what happens next.
 func (c *cell) Handle(message any) {
 	switch message.(type) {
 	case *Stopping, *Stopped:
@@ -42,8 +42,8 @@ func (c *cell) Handle(message any) {
 	}
 }
 
-// escalate makes a failure that of the parent, and waits for what it leads to: this actor
-// goes on if its parent does, and ends if that restarts or stops.
+// escalate passes a failure to the parent and waits for the outcome. This actor resumes
+// if the parent resumes, and stops if the parent restarts or stops.
 func (c *cell) escalate(reason error) {
 	e := escalated{reason, make(chan struct{})}
 	if c.parent == nil || c.parent.mailbox.Post(e) != nil {
@@ -56,8 +56,8 @@ func (c *cell) escalate(reason error) {
 	}
 }
 
-// farewell has the instance handle one of its last messages. If it fails at that, there
-// is nothing to decide any more.
+// farewell delivers Stopping or Stopped. It ignores a panic, because the actor is
+// stopping anyway.
 func (c *cell) farewell(message any) {
 	defer func() { _ = recover() }()
 	c.self.Instance(message)
@@ -68,7 +68,7 @@ func (c *cell) tellBoard(message any) {
 	c.system.news(func() { c.system.board.Handled(c.pid.ID, message) })
 }
 
-// StopChildren implements lifecycle.Host. The actor has no more children after it.
+// StopChildren implements lifecycle.Host. Afterward, the actor cannot spawn children.
 func (c *cell) StopChildren() {
 	c.endChildren()
 	c.childless = true
@@ -95,7 +95,8 @@ func (c *cell) livingChildren() []*PID {
 	return pids
 }
 
-// Ended implements lifecycle.Host. Whoever hears of the end finds the name free.
+// Ended implements lifecycle.Host. It releases the name before any watcher can be
+// notified.
 func (c *cell) Ended() {
 	c.cancel()
 	_ = c.silence.Set(0)
@@ -112,8 +113,8 @@ func (c *cell) Ended() {
 	c.mailbox.Close()
 }
 
-// again makes the instance that replaces one that failed. Its children are those of the
-// old one, and go with it.
+// again returns the instance that replaces a failed one, after stopping the failed
+// instance's children.
 func (c *cell) again() supervision.Instance {
 	for _, child := range c.offspring() {
 		c.system.news(func() { c.system.board.Unwatch(c.pid.ID, child.pid.ID) })
@@ -123,8 +124,8 @@ func (c *cell) again() supervision.Instance {
 	return c.unborn
 }
 
-// unborn is the instance until Started comes, so that a producer that panics fails as the
-// actor would.
+// unborn stands in for the instance until Started arrives, and only then calls the
+// producer. A panic in the producer is therefore supervised like a panic in the actor.
 func (c *cell) unborn(message any) {
 	if _, started := message.(*Started); !started {
 		return
@@ -132,18 +133,18 @@ func (c *cell) unborn(message any) {
 	receive := c.props.instance()
 	c.self.Instance = func(message any) {
 		if e, ok := message.(escalated); ok {
-			panic(e.reason) //nolint:forbidigo // a child's failure becomes this actor's
+			panic(e.reason) //nolint:forbidigo // turns the child's failure into this actor's
 		}
 		receive(c.context(message))
 	}
 	c.self.Instance(message)
 }
 
-// context is what the actor gets with a message.
+// context returns the Context for handling message.
 func (c *cell) context(message any) Context {
 	ctx := Context{Context: c.ctx, cell: c, message: message}
 	switch message.(type) {
-	case *Stopping, *Stopped: // they have the time that they need
+	case *Stopping, *Stopped: // not canceled, so that cleanup can finish
 		ctx.Context = context.WithoutCancel(c.ctx)
 	case *Started, *Restarting:
 	default:

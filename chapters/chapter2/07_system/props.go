@@ -7,37 +7,37 @@ import (
 )
 
 type (
-	// PID is the library's.
+	// PID is an alias for [actor.PID].
 	PID = actor.PID
-	// Strategy is the library's.
+	// Strategy is an alias for [actor.Strategy].
 	Strategy = actor.Strategy
-	// Directive is the library's.
+	// Directive is an alias for [actor.Directive].
 	Directive = actor.Directive
-	// DeadLetter is the library's.
+	// DeadLetter is an alias for [actor.DeadLetter].
 	DeadLetter = actor.DeadLetter
-	// EventStream is the library's.
+	// EventStream is an alias for [actor.EventStream].
 	EventStream = actor.EventStream
-	// PanicError is the library's.
+	// PanicError is an alias for [actor.PanicError].
 	PanicError = actor.PanicError
-	// ReplyError is the library's.
+	// ReplyError is an alias for [actor.ReplyError].
 	ReplyError = actor.ReplyError
-	// Started is the library's.
+	// Started is an alias for [actor.Started].
 	Started = actor.Started
-	// Restarting is the library's.
+	// Restarting is an alias for [actor.Restarting].
 	Restarting = actor.Restarting
-	// Stopping is the library's.
+	// Stopping is an alias for [actor.Stopping].
 	Stopping = actor.Stopping
-	// Stopped is the library's.
+	// Stopped is an alias for [actor.Stopped].
 	Stopped = actor.Stopped
-	// PoisonPill is the library's.
+	// PoisonPill is an alias for [actor.PoisonPill].
 	PoisonPill = actor.PoisonPill
-	// Terminated is the library's.
+	// Terminated is an alias for [actor.Terminated].
 	Terminated = actor.Terminated
-	// ReceiveTimeout is the library's.
+	// ReceiveTimeout is an alias for [actor.ReceiveTimeout].
 	ReceiveTimeout = actor.ReceiveTimeout
 )
 
-// The directives of a supervisor.
+// Supervision directives, as in package actor.
 const (
 	DirectiveRestart  = actor.DirectiveRestart
 	DirectiveResume   = actor.DirectiveResume
@@ -45,7 +45,7 @@ const (
 	DirectiveEscalate = actor.DirectiveEscalate
 )
 
-// What became of a message that failed.
+// Delivery and spawn errors, as in package actor.
 var (
 	ErrNotDelivered = actor.ErrNotDelivered
 	ErrNoActor      = actor.ErrNoActor
@@ -57,23 +57,24 @@ var (
 // Actor handles one message at a time.
 type Actor interface{ Receive(ctx Context) }
 
-// ReceiveFunc is an Actor made of one function.
+// ReceiveFunc adapts a function to the [Actor] interface.
 type ReceiveFunc func(ctx Context)
 
 // Receive calls f.
 func (f ReceiveFunc) Receive(ctx Context) { f(ctx) }
 
-// Props says how the actors of one sort are made. It does not change.
+// Props describes how to create an actor. It is immutable.
 type Props struct {
 	produce    func() Actor
 	supervisor Strategy
 	middleware []func(next ReceiveFunc) ReceiveFunc
 }
 
-// PropsOption sets one property of Props.
+// PropsOption configures [Props].
 type PropsOption func(*Props)
 
-// PropsFromProducer returns the Props of actors that produce makes, one for each start.
+// PropsFromProducer returns Props that call produce each time an actor starts or
+// restarts.
 func PropsFromProducer(produce func() Actor, opts ...PropsOption) *Props {
 	p := &Props{produce: produce}
 	for _, o := range opts {
@@ -82,20 +83,21 @@ func PropsFromProducer(produce func() Actor, opts ...PropsOption) *Props {
 	return p
 }
 
-// PropsFromFunc returns the Props of actors without state of their own.
+// PropsFromFunc returns Props for a stateless actor that handles messages with receive.
 func PropsFromFunc(receive func(ctx Context), opts ...PropsOption) *Props {
 	return PropsFromProducer(func() Actor { return ReceiveFunc(receive) }, opts...)
 }
 
-// WithSupervisor sets what happens to children that fail.
+// WithSupervisor sets the strategy for supervising the actor's children.
 func WithSupervisor(s Strategy) PropsOption { return func(p *Props) { p.supervisor = s } }
 
-// WithReceiverMiddleware wraps the handling of every message; the first wraps all others.
+// WithReceiverMiddleware wraps the handling of every message. The first middleware is the
+// outermost.
 func WithReceiverMiddleware(m ...func(next ReceiveFunc) ReceiveFunc) PropsOption {
 	return func(p *Props) { p.middleware = append(p.middleware, m...) }
 }
 
-// instance makes an actor, ready to receive.
+// instance creates an actor and wraps it in its middleware.
 func (p *Props) instance() ReceiveFunc {
 	receive := ReceiveFunc(p.produce().Receive)
 	for _, m := range slices.Backward(p.middleware) {

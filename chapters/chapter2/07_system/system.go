@@ -14,25 +14,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// System is a set of actors. Its methods may be called concurrently.
+// System is a collection of actors. It is safe for concurrent use.
 type System struct {
 	tree     *spawn.Tree
 	board    *watch.Board
-	guardian *supervision.Supervisor // of those without a parent
+	guardian *supervision.Supervisor // supervises root actors
 	events   EventStream
-	cells    sync.Map // of *cell by id
+	cells    sync.Map // maps IDs to *cell
 
-	ctx  context.Context //nolint:containedctx // the parent of all contexts that handlers get
+	ctx  context.Context //nolint:containedctx // the parent of every handler's context
 	stop context.CancelFunc
 
-	mu     sync.Mutex   // held while board is asked, and while an actor ends
-	queued []terminated // guarded by mu: what board has told, until mu is free
+	mu     sync.Mutex   // held while calling board, and while an actor is being removed
+	queued []terminated // guarded by mu; notifications to deliver once mu is released
 }
 
-// terminated is the news of an end on its way.
+// terminated is a pending notification that a watched actor has stopped.
 type terminated struct{ watcher, who string }
 
-// NewSystem returns a system without actors. End it with Shutdown.
+// NewSystem returns an empty system. Call [System.Shutdown] when you are done with it.
 func NewSystem() *System {
 	s := &System{tree: spawn.New(), guardian: supervision.New(Strategy{})}
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -40,17 +40,17 @@ func NewSystem() *System {
 	return s
 }
 
-// Events is where dead letters are published.
+// Events returns the stream on which dead letters are published.
 func (s *System) Events() *EventStream { return &s.events }
 
-// Spawn starts a root actor under a name of its own, or returns nil if the system has
-// been shut down.
+// Spawn starts a root actor with a generated name. It returns nil if the system has been
+// shut down.
 func (s *System) Spawn(p *Props) *PID {
 	pid, _ := s.SpawnNamed(p, "")
 	return pid
 }
 
-// SpawnNamed starts a root actor called name; "" picks a name.
+// SpawnNamed starts a root actor with the given name. If name is empty, one is generated.
 func (s *System) SpawnNamed(p *Props, name string) (*PID, error) { return s.spawn(nil, p, name) }
 
 func (s *System) spawn(parent *cell, p *Props, name string) (*PID, error) {
@@ -68,15 +68,15 @@ func (s *System) spawn(parent *cell, p *Props, name string) (*PID, error) {
 		_, err = s.tree.SpawnNamed(above, name, c)
 	}
 	if err != nil {
-		c.cancel() // it was never started, and nobody else ends what it has
+		c.cancel() // the cell never started, so release its resources here
 		c.mailbox.Close()
 		return nil, fmt.Errorf("small: %w", err)
 	}
 	return c.pid, nil
 }
 
-// Send sends message to an actor. It does not block; what nobody takes becomes a
-// *DeadLetter event.
+// Send sends message to an actor without blocking. An undeliverable message is published
+// as a *DeadLetter event.
 func (s *System) Send(to *PID, message any) { s.send(to, letter{message: message}) }
 
 func (s *System) send(to *PID, l letter) {
@@ -93,7 +93,8 @@ func (s *System) deliver(to *PID, l letter) error {
 	return c.post(l)
 }
 
-// refuse tells whoever should know that a message was not handled, and why.
+// refuse reports that a message was not handled, either to the waiting caller or as a
+// dead letter.
 func (s *System) refuse(to *PID, l letter, reason error) {
 	if l.request != nil {
 		l.request.Reply(refused{reason})
@@ -102,10 +103,10 @@ func (s *System) refuse(to *PID, l letter, reason error) {
 	s.events.Publish(&DeadLetter{To: to, Message: l.message, Sender: l.sender, Reason: reason})
 }
 
-// refused is the reply to a request that was not handled, or at which the actor failed.
+// refused is the reply to a request that was not handled or that caused a panic.
 type refused struct{ reason error }
 
-// cell returns the actor that pid addresses, or nil.
+// cell returns the actor at pid, or nil if there is none.
 func (s *System) cell(pid *PID) *cell {
 	if pid == nil {
 		return nil
@@ -115,8 +116,8 @@ func (s *System) cell(pid *PID) *cell {
 	return c
 }
 
-// Ask sends message to an actor and waits for its reply until ctx ends. A reply that is an
-// error is returned as the error.
+// Ask sends message to an actor and waits for the reply until ctx is done. If the actor
+// replies with an error, Ask returns it as its error result.
 func (s *System) Ask(ctx context.Context, to *PID, message any) (any, error) {
 	post := func(request any) error {
 		r, _ := request.(*ask.Request)
@@ -135,28 +136,29 @@ func (s *System) Ask(ctx context.Context, to *PID, message any) (any, error) {
 	return reply, nil
 }
 
-// Ask is System.Ask for replies of one type.
+// Ask is like [System.Ask], but the reply must be of type R.
 func Ask[R any](ctx context.Context, s *System, to *PID, message any) (R, error) {
 	reply, err := s.Ask(ctx, to, message)
 	r, ok := reply.(R)
 	if err == nil && !ok {
-		err = fmt.Errorf("small: %v replied %T, not %T", to, reply, r)
+		err = fmt.Errorf("small: %v replied with %T, want %T", to, reply, r)
 	}
 	return r, err
 }
 
-// Stop ends an actor after the message that it is handling; what waits behind that
-// becomes dead letters.
+// Stop stops an actor after its current message. Messages still in its mailbox become
+// dead letters.
 func (s *System) Stop(pid *PID) {
 	if c := s.cell(pid); c != nil {
 		c.Stop()
 	}
 }
 
-// Poison ends an actor after the messages that it has been sent.
+// Poison stops an actor after the messages that are already in its mailbox.
 func (s *System) Poison(pid *PID) { s.Send(pid, &PoisonPill{}) }
 
-// StopAndWait is Stop, and waits until the actor has ended or ctx does.
+// StopAndWait is like [System.Stop], but waits until the actor has stopped or ctx is
+// done.
 func (s *System) StopAndWait(ctx context.Context, pid *PID) error {
 	c := s.cell(pid)
 	if c == nil {
@@ -166,7 +168,8 @@ func (s *System) StopAndWait(ctx context.Context, pid *PID) error {
 	return c.wait(ctx)
 }
 
-// PoisonAndWait is Poison, and waits as StopAndWait does.
+// PoisonAndWait is like [System.Poison], but waits until the actor has stopped or ctx is
+// done.
 func (s *System) PoisonAndWait(ctx context.Context, pid *PID) error {
 	c := s.cell(pid)
 	if c == nil {
@@ -176,21 +179,22 @@ func (s *System) PoisonAndWait(ctx context.Context, pid *PID) error {
 	return c.wait(ctx)
 }
 
-// Shutdown stops every actor, and waits until they have ended or ctx has.
+// Shutdown stops every actor and waits until they have all stopped or ctx is done.
 func (s *System) Shutdown(ctx context.Context) error {
 	s.stop()
 	s.tree.StopChildren("")
 	for _, found := range s.cells.Range {
 		if c, ok := found.(*cell); ok {
 			if err := c.wait(ctx); err != nil {
-				return fmt.Errorf("small: %v has not ended: %w", c.pid, err)
+				return fmt.Errorf("small: waiting for %v to stop: %w", c.pid, err)
 			}
 		}
 	}
 	return nil
 }
 
-// news calls f, in which the board may be asked and may tell of ends, and sends those on.
+// news calls f with the board locked, then delivers any notifications that the board
+// produced.
 func (s *System) news(f func()) {
 	s.mu.Lock()
 	f()
@@ -199,12 +203,12 @@ func (s *System) news(f func()) {
 	s.mu.Unlock()
 	for _, t := range told {
 		if c := s.cell(pidOf(t.watcher)); c != nil {
-			_ = c.post(t) // a watcher that has ended hears nothing
+			_ = c.post(t) // fails if the watcher has stopped
 		}
 	}
 }
 
-// unwanted is an error of a mailbox in the words of package actor.
+// unwanted translates a mailbox error into the corresponding error of package actor.
 func unwanted(err error) error {
 	switch {
 	case errors.Is(err, mailbox.ErrFull):

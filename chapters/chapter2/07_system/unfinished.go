@@ -14,7 +14,8 @@ import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-// Ready returns nil if all parts are written, or else the error of the first that is not.
+// Ready returns nil if every exercise that the system needs is implemented. Otherwise it
+// returns the error from the first one that is not.
 func Ready() error {
 	nothing := probed{}
 	for _, try := range []func() error{
@@ -24,11 +25,11 @@ func Ready() error {
 				return err
 			}
 			m.Close()
-			m.Run(func(any) {}) // whatever the mailbox has started ends with it
+			m.Run(func(any) {}) // lets any goroutine that the mailbox started exit
 			return nil
 		},
 		func() error {
-			ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // nothing in here waits
+			ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // canceled immediately
 			cancel()
 			_, err := ask.Ask(ctx, func(any) error { return nil }, "probe")
 			return err
@@ -50,7 +51,7 @@ func Ready() error {
 	return nil
 }
 
-// probed is an actor of which nothing comes.
+// probed is an actor that does nothing.
 type probed struct{}
 
 func (probed) Start(string)  {}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestSpawnNamed_NamesAreAmongSiblings(t *testing.T) {
-	s := story.Begin(t, "Two banks may each have a teller; one bank has one.")
+	s := story.Begin(t, "Actors with different parents can have the same name.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.start("", "shop", "shop")
@@ -22,105 +22,107 @@ func TestSpawnNamed_NamesAreAmongSiblings(t *testing.T) {
 	if _, err := w.try("shop", "teller"); err != nil {
 		s.Fatal(story.Failure{
 			Misconception: "one-name-for-all",
-			Happened:      "The bank has a child called teller. The shop wanted one, too.",
-			Got:           outcome(err), Want: "started, as shop/teller",
-			Lesson: "Whoever names a child should not have to know all names of the system. What is unique is the id, and it begins with the parent's.",
-			Read:   "names",
+			Happened:      "bank has a child named teller, and shop tried to spawn a child with the same name.",
+			Got:           outcome(err), Want: "started as shop/teller",
+			Lesson: "A parent shouldn't need to know every name in the system. Only the ID must be unique, and it includes the parent's ID.",
+			Read:   "unique-names",
 		})
 	}
 }
 
 func TestSpawnNamed_TheFirstStays(t *testing.T) {
-	s := story.Begin(t, "A name that is taken is refused, and whoever has it notices nothing.")
+	s := story.Begin(t, "A duplicate name is rejected, and the existing actor is unaffected.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.refused("", "bank", actor.ErrNameTaken, story.Failure{
 		Misconception: "overwrites-the-old-one",
-		Happened:      "There was an actor called bank. Then somebody started another one of the same name.",
-		Lesson:        "Who sent to the first one by its name now talks to somebody else, and nobody can stop the first one any more: nothing knows it.",
-		Read:          "names",
+		Happened:      "A second actor was spawned with the name bank while the first was still running.",
+		Lesson:        "Messages for the first actor now reach a different one, and the first can never be stopped because it is no longer registered.",
+		Read:          "unique-names",
 	})
 	w.start("bank", "teller", "bank/teller")
 	w.refused("", "bank/teller", actor.ErrNameTaken, story.Failure{
 		Misconception: "only-siblings-share-names",
-		Happened:      "bank had a child called teller. Then somebody started a root actor whose name was bank/teller.",
-		Lesson:        "Both have the same id, and who sends to it reaches one of them. Which one? Among siblings names are compared, and ids in the whole system.",
-		Read:          "names",
+		Happened:      "bank has a child named teller, and a root actor was then spawned with the name bank/teller.",
+		Lesson: "Both actors have the same ID, so a message could reach either. IDs must be unique across the " +
+			"whole system, not just among siblings.",
+		Read: "unique-names",
 	})
 }
 
 func TestSpawnNamed_ANameIsFreeAfterTheEnd(t *testing.T) {
-	s := story.Begin(t, "An actor keeps its name until it has ended, not until somebody asks it to.")
+	s := story.Begin(t, "An actor keeps its name until it has finished stopping.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.start("bank", "teller", "bank/teller")
 	w.StopChildren("bank")
 	if got := w.asked(); got != "bank/teller" {
-		s.Fatal(story.Failure{Happened: "The children of bank were to stop.", Got: "asked: " + got, Want: "asked: bank/teller", Lesson: "Each child is asked once.", Read: "children"})
+		s.Fatal(story.Failure{Happened: "StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on: bank/teller", Lesson: "Call Stop once on each child.", Read: "children"})
 	}
 	w.refused("bank", "teller", actor.ErrNameTaken, story.Failure{
 		Misconception: "free-at-the-stop",
-		Happened:      "bank/teller was asked to stop. While it was still saving its accounts, another one was started under its name.",
-		Lesson:        "To be asked is not to have ended. Until then there would be two, and they would write the same file.",
-		Read:          "the-end-of-a-name",
+		Happened:      "bank/teller was told to stop. While it was still saving its accounts, another actor was spawned with its name.",
+		Lesson: "An actor that has been told to stop is still running. If you release its name before Ended, " +
+			"two actors could write to the same file.",
+		Read: "releasing-a-name",
 	})
 	w.Ended("bank/teller")
-	s.Note("bank/teller", "has ended")
+	s.Note("bank/teller", "has stopped")
 	w.start("bank", "teller", "bank/teller")
 }
 
 func TestSpawn_NobodyEverHadThatName(t *testing.T) {
-	s := story.Begin(t, "An actor without a name of its own gets one that nobody had before.")
+	s := story.Begin(t, "Spawn never reuses a generated name.")
 	w := newWorld(t, s)
 	had := map[string]bool{}
 	for n := range 6 {
 		id, err := w.Spawn("", &process{w: w})
-		s.Need(s.Did("Spawn, which picks "+id, err), story.Failure{Happened: "An actor without a name was refused.", Lesson: "There is always a name that is free.", Read: "no-name"})
+		s.Need(s.Did("Spawn, which returns "+id, err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
 		if had[id] {
 			s.Fatal(story.Failure{
 				Misconception: "counts-the-living",
-				Happened:      fmt.Sprintf("An actor called %s has ended. Then another one was given that name.", id),
-				Lesson:        "Somebody may still have the address of the first one. What he sends it now comes to a stranger.",
-				Read:          "no-name",
+				Happened:      fmt.Sprintf("The name %s was generated again after its first actor had stopped.", id),
+				Lesson:        "Another actor may still hold the old address, and its messages would now reach an unrelated actor.",
+				Read:          "generated-names",
 			})
 		}
 		had[id] = true
 		if n%2 == 1 {
 			w.Ended(id)
-			s.Note(id, "has ended")
+			s.Note(id, "has stopped")
 		}
 	}
 }
 
 func TestSpawn_SomebodyMayHaveThatName(t *testing.T) {
-	s := story.Begin(t, "An actor without a name of its own starts, whatever names others have chosen.")
+	s := story.Begin(t, "Spawn succeeds even if callers have taken names that look generated.")
 	w := newWorld(t, s)
 	var picked []string
 	for range 3 {
 		id, err := w.Spawn("", &process{w: w})
-		s.Need(s.Did("Spawn, which picks "+id, err), story.Failure{Happened: "An actor without a name was refused.", Lesson: "There is always a name that is free.", Read: "no-name"})
+		s.Need(s.Did("Spawn, which returns "+id, err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
 		picked = append(picked, id)
 	}
-	s.Note("", "in another tree somebody chooses these names himself:")
+	s.Note("", "in a new tree, a caller passes the same names to SpawnNamed:")
 	w = newWorld(t, s)
 	for _, name := range picked {
 		w.start("", name, name)
 	}
-	if id, err := w.Spawn("", &process{w: w}); s.Did("Spawn, which picks "+id, err) != nil {
+	if id, err := w.Spawn("", &process{w: w}); s.Did("Spawn, which returns "+id, err) != nil {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-else-writes-that",
-			Happened:      "Somebody had called his actors " + strings.Join(picked, ", ") + ". Then one without a name was refused.",
-			Got:           err, Want: "started, under a name that is free",
-			Lesson: "Whoever called Spawn has chosen no name, and can choose no better one. There is always one that is free.", Read: "no-name",
+			Happened:      "Spawn failed after a caller had chosen the names " + strings.Join(picked, ", ") + " for its own actors.",
+			Got:           err, Want: "started with an unused name",
+			Lesson: "The caller of Spawn didn't choose the name and can't fix the conflict. If a generated name is taken, try the next one.", Read: "generated-names",
 		})
 	}
 }
 
 func TestSpawn_FiftyAtOnce(t *testing.T) {
-	s := story.Begin(t, "Fifty that start at the same time without a name get fifty names.")
+	s := story.Begin(t, "Fifty concurrent calls to Spawn get fifty different names.")
 	w := newWorld(t, s)
 	_, err := w.Spawn("", &process{w: w})
-	s.Need(s.Did("Spawn", err), story.Failure{Happened: "An actor without a name was refused.", Lesson: "There is always a name that is free.", Read: "no-name"})
+	s.Need(s.Did("Spawn", err), story.Failure{Happened: "Spawn returned an error.", Lesson: "Spawn can always generate an unused name.", Read: "generated-names"})
 	ids, errs := make([]string, 50), make([]error, 50)
 	var all sync.WaitGroup
 	for n := range ids {
@@ -129,20 +131,20 @@ func TestSpawn_FiftyAtOnce(t *testing.T) {
 				w.Ended(ids[n])
 			}
 		})
-		all.Go(func() { w.StopChildren("nobody") }) // a call for itself, or the lock of another would order it
+		all.Go(func() { w.StopChildren("nobody") }) // its own goroutine, so that another call's lock cannot hide a data race
 	}
 	all.Wait()
 	slices.Sort(ids)
 	if got, refused := len(slices.Compact(ids)), errors.Join(errs...); got != 50 || refused != nil {
 		s.Fatal(story.Failure{
-			Happened: "Fifty goroutines called Spawn.", Got: fmt.Sprintf("%d names, and the error %v", got, refused), Want: "50 names, and no error",
-			Lesson: "Two may pick at the same time. What a name is picked by belongs under a lock.", Read: "no-name",
+			Happened: "Fifty goroutines called Spawn.", Got: fmt.Sprintf("%d names, error: %v", got, refused), Want: "50 names, no error",
+			Lesson: "Two goroutines may generate a name at the same time. Guard the counter with a lock.", Read: "generated-names",
 		})
 	}
 }
 
 func TestSpawnNamed_AnActorMayStartOthers(t *testing.T) {
-	story.Bubble(t, "An actor may start children as the first thing that it does.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An actor can spawn children from within Start.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.start("", "shop", "shop")
 		var child error
@@ -155,25 +157,26 @@ func TestSpawnNamed_AnActorMayStartOthers(t *testing.T) {
 		}()
 		s.Settle(story.Failure{
 			Misconception: "starts-under-its-lock",
-			Happened:      "bank began, and started a child before Start had returned. It waits for a lock that is not given back.",
-			Lesson:        "Start belongs to somebody else, who may call you. Decide under the lock, and act without it.",
-			Read:          "the-start-is-not-yours",
+			Happened:      "bank spawned a child from within Start and deadlocked on a mutex.",
+			Lesson: "Start runs the actor's code, which may call back into the tree. Update the tree under the " +
+				"lock, then unlock before you call Start.",
+			Read: "calling-start-safely",
 		})
 		<-returned
 		if mother != nil || child != nil {
 			s.Fatal(story.Failure{
 				Misconception: "entered-after-the-start",
-				Happened:      "bank began, and started a child before Start had returned.",
+				Happened:      "bank spawned a child from within Start.",
 				Got:           fmt.Sprintf("bank: %s; its child: %s", outcome(mother), outcome(child)), Want: "both started",
-				Lesson: "Whoever acts has to be known first. Entered after the start, an actor runs for a while and does not exist.",
-				Read:   "the-start-is-not-yours",
+				Lesson: "Register the actor before you call Start. Otherwise it runs for a while without being in the tree.",
+				Read:   "calling-start-safely",
 			})
 		}
 	})
 }
 
 func TestStopChildren_OnlyOnesOwn(t *testing.T) {
-	s := story.Begin(t, "When the children of bank are to stop, nobody else is asked.")
+	s := story.Begin(t, "StopChildren stops only the direct children of an actor.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.start("", "bank2", "bank2")
@@ -181,7 +184,7 @@ func TestStopChildren_OnlyOnesOwn(t *testing.T) {
 	w.start("bank", "south", "bank/south")
 	w.start("bank/north", "teller", "bank/north/teller")
 	w.start("bank2", "teller", "bank2/teller")
-	w.start("", "bank/west", "bank/west") // nobody's child
+	w.start("", "bank/west", "bank/west") // a root actor, despite its name
 	w.StopChildren("bank")
 	w.mu.Lock()
 	slices.Sort(w.stopped)
@@ -189,30 +192,31 @@ func TestStopChildren_OnlyOnesOwn(t *testing.T) {
 	if got := w.asked(); got != "bank/north bank/south" {
 		s.Fatal(story.Failure{
 			Misconception: "begins-with",
-			Happened:      "bank has the children north and south, and north has a teller. There is a bank2, too, and a root actor named bank/west.",
-			Got:           "asked: " + got, Want: "asked: bank/north bank/south",
-			Lesson: "Who is whose child is not in the letters of a name. And north may still need its teller to end well: it asks him itself.",
-			Read:   "children",
+			Happened:      "bank has the children north and south, and north has a child named teller. There are also root actors named bank2 and bank/west.",
+			Got:           "Stop called on: " + got, Want: "Stop called on: bank/north bank/south",
+			Lesson: "An ID prefix doesn't identify an actor's children, so record them explicitly. Leave grandchildren " +
+				"to their own parent, which may need them while it stops.",
+			Read: "children",
 		})
 	}
 	w.Ended("bank2/teller")
 	w.Ended("bank2")
 	w.Ended("bank/south")
-	s.Note("bank/south", "has ended, as have bank2 and its teller")
+	s.Note("bank/south", "has stopped, as have bank2 and its teller")
 	w.StopChildren("bank2")
 	w.StopChildren("bank")
 	if got := w.asked(); got != "bank/north bank/south bank/north" {
 		s.Fatal(story.Failure{
-			Happened: "bank/south has ended, and the children of bank are asked once more.",
-			Got:      "asked in all: " + got, Want: "asked in all: bank/north bank/south bank/north",
-			Lesson: "Who has ended is nobody's child any more.",
+			Happened: "StopChildren was called for bank again, after bank/south had stopped.",
+			Got:      "all calls to Stop: " + got, Want: "all calls to Stop: bank/north bank/south bank/north",
+			Lesson: "Ended must remove an actor from its parent's children.",
 			Read:   "children",
 		})
 	}
 }
 
 func TestSpawnNamed_OneOfFiftyGetsTheName(t *testing.T) {
-	s := story.Begin(t, "Of fifty that want one name at the same time, one gets it and is started.")
+	s := story.Begin(t, "Of fifty concurrent attempts to take one name, exactly one succeeds.")
 	w := newWorld(t, s)
 	w.start("", "shop", "shop")
 	errs := make([]error, 50)
@@ -229,57 +233,58 @@ func TestSpawnNamed_OneOfFiftyGetsTheName(t *testing.T) {
 	}
 	if started := w.starts() - 1; won != 1 || started != 1 {
 		s.Fatal(story.Failure{
-			Happened: "Fifty goroutines started an actor called bank.", Got: fmt.Sprintf("%d were told that it worked, and %d were started", won, started), Want: "one, and one",
-			Lesson: "Between looking and writing somebody else may look. Both belong under one lock.", Read: "names",
+			Happened: "Fifty goroutines each tried to spawn an actor named bank.", Got: fmt.Sprintf("%d succeeded, %d started", won, started), Want: "1 succeeded, 1 started",
+			Lesson: "This is a check-then-act race. Check the name and register it under the same lock.", Read: "unique-names",
 		})
 	}
 }
 
-// It is late among the tests: it may leave a Spawn behind that never ends, and Settle waits for that.
+// This test comes late because it may leave a spinning Spawn behind, which would block
+// Settle in the tests after it.
 func TestSpawnNamed_WhoHasEndedHasNoChildren(t *testing.T) {
-	s := story.Begin(t, "An actor that has ended gets no children any more.")
+	s := story.Begin(t, "An actor that has stopped cannot spawn children.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.Ended("bank")
-	s.Note("bank", "has ended")
+	s.Note("bank", "has stopped")
 	w.refused("bank", "teller", actor.ErrStopped, story.Failure{
 		Misconception: "orphans-children",
-		Happened:      "bank had ended. Then something that it had left behind started a child of it.",
-		Lesson:        "Children stop with their parent. This one has no parent that could stop, so it would run until the process ends.",
+		Happened:      "SpawnNamed was called with bank as the parent, after bank had stopped.",
+		Lesson:        "Children stop with their parent. This one would be an orphan and run until the process exits.",
 		Read:          "children",
 	})
 	f := story.Failure{
 		Misconception: "refused-is-taken",
-		Happened:      "bank had ended. Then something that it had left behind called Spawn for a child of it, which has not returned.",
-		Lesson:        "Another name helps if a name is taken. Why was this one refused?",
+		Happened:      "Spawn was called with bank as the parent, after bank had stopped, and never returned.",
+		Lesson:        "Retrying with another name helps only if the name was taken. Why did this attempt fail?",
 		Read:          "children",
 	}
 	var err error
 	again := func() { _, _ = w.SpawnNamed("", "bank", &process{w: w}) }
-	defer func() { go again() }() // ends a Spawn that waits for a parent, but not one that does so under its lock
+	defer func() { go again() }() // releases a Spawn that is retrying until the parent exists, unless it holds the lock
 	s.Returns(func() { _, err = w.Spawn("bank", &process{w: w}) }, f)
 	if err = s.Did(`Spawn("bank")`, err); !errors.Is(err, actor.ErrStopped) {
-		f.Misconception, f.Happened, f.Got, f.Want = "", "bank had ended. Then something that it had left behind called Spawn for a child of it.", outcome(err), outcome(actor.ErrStopped)
-		f.Lesson = "Spawn is SpawnNamed for whom no name matters. Its parent matters all the same."
+		f.Misconception, f.Happened, f.Got, f.Want = "", "Spawn was called with bank as the parent, after bank had stopped.", outcome(err), outcome(actor.ErrStopped)
+		f.Lesson = "Spawn must reject a stopped parent, just as SpawnNamed does."
 		s.Fatal(f)
 	}
 	w.start("", "bank", "bank")
 	w.start("bank", "teller", "bank/teller")
 }
 
-// What is not guaranteed: that a name means the same actor tomorrow.
+// A name does not always refer to the same actor.
 func TestLedger_ANameIsNoIdentity(t *testing.T) {
-	story.Seeds(t, 10, "Whoever keeps the name of an actor may later reach another one.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A name can refer to different actors over time.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		lives := 2 + rng.IntN(4)
 		for range lives {
 			w.start("", "bank", "bank")
 			w.Ended("bank")
-			s.Note("bank", "has ended")
+			s.Note("bank", "has stopped")
 		}
 		if got, want := strings.Join(w.started, " "), strings.TrimSpace(strings.Repeat("bank ", lives)); got != want {
-			s.Fatal(story.Failure{Happened: "An actor ended and was started again.", Got: got, Want: want, Lesson: "A name is free after the end.", Read: "what-this-does-not-guarantee"})
+			s.Fatal(story.Failure{Happened: "An actor stopped, and another was spawned with the same name.", Got: got, Want: want, Lesson: "A name becomes available again after Ended.", Read: "what-this-does-not-guarantee"})
 		}
-		s.Note("", "%d actors had the name bank, one after another", lives)
+		s.Note("", "%d different actors have had the name bank", lives)
 	})
 }

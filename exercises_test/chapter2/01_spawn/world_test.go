@@ -13,14 +13,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// world is a system whose actors do nothing but what the test says.
+// world is a Tree of fake actors that the test controls.
 type world struct {
 	*spawn.Tree
 	s    *story.Story
 	over chan struct{} // closed when the test ends
 
 	mu      sync.Mutex
-	started []string // ids, in order
+	started []string // IDs, in order
 	stopped []string
 }
 
@@ -30,7 +30,7 @@ func newWorld(t *testing.T, s *story.Story) *world {
 	return w
 }
 
-// process is an actor. It does begin as part of its start.
+// process is a fake actor. Its Start method calls begin, if set.
 type process struct {
 	w     *world
 	begin func(id string)
@@ -57,7 +57,7 @@ func (p *process) Start(id string) {
 	}()
 	select {
 	case <-done:
-	case <-p.w.over: // it waits for a lock that Start is called with
+	case <-p.w.over: // begin is blocked on a lock held by the caller of Start
 	}
 }
 
@@ -65,48 +65,48 @@ func (p *process) Stop() {
 	p.mu.Lock()
 	id := p.id
 	p.mu.Unlock()
-	p.w.s.Note(id, "is asked to stop")
+	p.w.s.Note(id, "is told to stop")
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	p.w.stopped = append(p.w.stopped, id)
 }
 
-// try starts an actor that does nothing, and returns what became of it.
+// try spawns an actor that does nothing and returns the result.
 func (w *world) try(parent, name string) (id string, err error) {
 	id, err = w.SpawnNamed(parent, name, &process{w: w})
 	return id, w.s.Did(fmt.Sprintf("SpawnNamed(%q, %q)", parent, name), err)
 }
 
-// start has an actor begin, which has to work.
+// start spawns an actor and fails the test unless it starts with the ID want.
 func (w *world) start(parent, name, want string) {
 	id, err := w.try(parent, name)
 	w.s.Need(err, story.Failure{
-		Happened: fmt.Sprintf("%s was refused, although its name is free and its parent lives.", want), Lesson: "Only a name that is taken and a parent that has ended are reasons to refuse.",
-		Read: "names",
+		Happened: fmt.Sprintf("%s was rejected, although its name is available and its parent is running.", want), Lesson: "Reject a spawn only if the name is taken or the parent has stopped.",
+		Read: "unique-names",
 	})
 	if !w.has(id) {
 		w.s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("SpawnNamed has returned %s, and its Start has not been called.", id), Got: "an id of nobody yet", Want: "an actor that has started",
-			Lesson: "Whoever has the id uses it at once: he sends, or stops it. Call Start yourself, and not in a goroutine that comes to it later.", Read: "the-start-is-not-yours",
+			Happened: fmt.Sprintf("SpawnNamed returned %s before calling the actor's Start method.", id), Got: "an actor that has not started", Want: "an actor that has started",
+			Lesson: "The caller may use the ID immediately. Call Start before you return, not in a separate goroutine.", Read: "calling-start-safely",
 		})
 	}
 	if id != want {
-		w.s.Fatal(story.Failure{Happened: "The child called " + name + " has another id.", Got: id, Want: want, Lesson: "An id is made by path, so that everybody makes the same.", Read: "names"})
+		w.s.Fatal(story.Failure{Happened: "The child named " + name + " has the wrong ID.", Got: id, Want: want, Lesson: "Build the ID with the provided path function.", Read: "unique-names"})
 	}
 }
 
-// refused requires that an actor is not started, for that reason.
+// refused fails the test with f unless the spawn is rejected with reason.
 func (w *world) refused(parent, name string, reason error, f story.Failure) {
 	before := w.starts()
 	_, err := w.try(parent, name)
 	switch {
 	case err != nil && outcome(err) == err.Error():
 		f.Misconception, f.Got, f.Want = "", err, reason
-		f.Lesson = "That is refused, as it should be. Whoever asked looks with errors.Is for the reason that the comment names."
+		f.Lesson = "Rejecting the spawn is correct, but callers use errors.Is to find out why. Return or wrap the error named in the doc comment."
 	case !errors.Is(err, reason):
 		f.Got, f.Want = outcome(err), outcome(reason)
 	case w.starts() != before:
-		f.Got, f.Want = "an error, and the actor was started", "an error, and nothing is started"
+		f.Got, f.Want = "an error, but the actor was started", "an error, and no actor started"
 	default:
 		return
 	}
@@ -118,14 +118,14 @@ func outcome(err error) string {
 	case err == nil:
 		return "started"
 	case errors.Is(err, actor.ErrNameTaken):
-		return "refused, the name is taken"
+		return "rejected: name taken"
 	case errors.Is(err, actor.ErrStopped):
-		return "refused, the parent has ended"
+		return "rejected: parent stopped"
 	}
 	return err.Error()
 }
 
-// has reports whether id has started.
+// has reports whether the actor with the given ID has started.
 func (w *world) has(id string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -138,7 +138,7 @@ func (w *world) starts() int {
 	return len(w.started)
 }
 
-// asked returns whom StopChildren has asked to stop, as one text.
+// asked returns the IDs of the actors that were told to stop, separated by spaces.
 func (w *world) asked() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,20 +17,20 @@ import (
 const whole = "Started m1 Stopping children Stopped host"
 
 func TestStart_StartedComesFirst(t *testing.T) {
-	s := story.Begin(t, "The first message that an actor handles is Started, even if others wait already.")
+	s := story.Begin(t, "An actor handles Started first, even if other messages are already queued.")
 	h := newHost(s)
 	h.begin()
 	h.run()
 	h.expect("Started m1", story.Failure{
 		Misconception: "started-waits-its-turn",
-		Happened:      "Somebody had sent m1 before the actor began.",
-		Lesson:        "In Started the actor opens its file and loads its state. What would it do with m1 before that?",
-		Read:          "the-beginning",
+		Happened:      "m1 was queued before the actor started.",
+		Lesson:        "An actor opens files and loads its state in Started, so it isn't ready for m1 before then.",
+		Read:          "starting",
 	})
 }
 
 func TestReceive_APillWaitsItsTurn(t *testing.T) {
-	s := story.Begin(t, "A poison pill ends an actor after what came before it. What came later is refused.")
+	s := story.Begin(t, "A poison pill stops an actor after the messages ahead of it. Later messages are rejected.")
 	h := newHost(s)
 	h.begin()
 	h.Post(letter("m2"))
@@ -39,19 +39,19 @@ func TestReceive_APillWaitsItsTurn(t *testing.T) {
 	h.run()
 	f := story.Failure{
 		Misconception: "works-while-it-stops",
-		Happened:      "m2, a poison pill and m3 came, in this order.",
-		Lesson:        "In Stopping an actor saves its state. What it does afterwards is not saved.",
-		Read:          "the-end",
+		Happened:      "The actor was sent m2, a poison pill and m3, in that order.",
+		Lesson:        "An actor saves its state in Stopping, so any work it does after that is lost.",
+		Read:          "the-shutdown-sequence",
 	}
 	if slices.Contains(h.log, "PoisonPill") {
 		f.Misconception, f.Read = "", "stop"
-		f.Lesson = "The pill is for you, and not for the actor to handle. It comes as a pointer, an *actor.PoisonPill."
+		f.Lesson = "Handle the poison pill in Receive instead of passing it to the actor. It arrives as a pointer, *actor.PoisonPill."
 	}
 	h.expect("Started m1 m2 Stopping children Stopped host", f)
 }
 
 func TestStop_OvertakesWhatWaits(t *testing.T) {
-	s := story.Begin(t, "An actor that is stopped handles nothing more, however much waits.")
+	s := story.Begin(t, "After Stop, an actor handles none of its queued messages.")
 	h := newHost(s)
 	h.begin()
 	h.Post(letter("m2"))
@@ -61,14 +61,15 @@ func TestStop_OvertakesWhatWaits(t *testing.T) {
 	h.run()
 	h.expect(whole, story.Failure{
 		Misconception: "stop-waits-its-turn",
-		Happened:      "m2 and m3 waited when Stop was called.",
-		Lesson:        "Somebody stops an actor because it must not go on. A thousand messages may wait; a pill is for those who have the time.",
-		Read:          "stop",
+		Happened:      "m2 and m3 were queued when Stop was called.",
+		Lesson: "Stop is for an actor that must not continue, even with a thousand messages queued. A caller " +
+			"that can wait sends a poison pill instead.",
+		Read: "stop",
 	})
 }
 
 func TestStop_WhatIsNotHandledIsTold(t *testing.T) {
-	s := story.Begin(t, "Each message that a stopped actor does not handle is refused.")
+	s := story.Begin(t, "Every message that a stopped actor doesn't handle is rejected with an error.")
 	h := newHost(s)
 	h.begin()
 	h.Post(letter("m2"))
@@ -81,16 +82,17 @@ func TestStop_WhatIsNotHandledIsTold(t *testing.T) {
 	if got := strings.Join(h.refused, " "); got != "m2 m3 m4" || !errors.Is(err, actor.ErrStopped) {
 		s.Fatal(story.Failure{
 			Misconception: "drops-without-a-word",
-			Happened:      "m2 and m3 waited when the actor was stopped, and m4 came later.",
-			Got:           fmt.Sprintf("refused: %s; the last error: %v", got, err), Want: "refused: m2 m3 m4, with actor.ErrStopped",
-			Lesson: "Somebody may wait for the answer. If nobody tells him, he waits until his patience ends, and does not even know whether it was done.",
-			Read:   "nothing-is-lost-without-a-word",
+			Happened:      "m2 and m3 were queued when the actor was stopped, and m4 arrived later.",
+			Got:           fmt.Sprintf("rejected: %s; last error: %v", got, err), Want: "rejected: m2 m3 m4; last error: actor.ErrStopped",
+			Lesson: "The sender may be waiting for a reply. Without an error, it waits until it times out and can't " +
+				"tell whether the message was handled.",
+			Read: "rejecting-unhandled-messages",
 		})
 	}
 }
 
 func TestStop_ChildrenEndBeforeTheirParent(t *testing.T) {
-	s := story.Begin(t, "An actor hears Stopping while its children live, and Stopped when they have ended.")
+	s := story.Begin(t, "An actor receives Stopping before its children stop, and Stopped after.")
 	h := newHost(s)
 	h.begin()
 	h.Stop()
@@ -98,22 +100,24 @@ func TestStop_ChildrenEndBeforeTheirParent(t *testing.T) {
 	f := story.Failure{
 		Misconception: "parents-first",
 		Happened:      "An actor with children was stopped.",
-		Lesson:        "Until its last child has ended, an actor may still be needed: the child writes to a file that its parent has opened. In Stopped it can be closed.",
-		Read:          "the-end",
+		Lesson: "Children may depend on their parent until they have stopped, for example by writing to a file " +
+			"that it opened. The parent closes the file in Stopped.",
+		Read: "the-shutdown-sequence",
 	}
 	if h.log[len(h.log)-1] == "Stopped" {
 		f.Misconception = "gone-before-stopped"
-		f.Lesson = "The host gives the name away and tells the watchers. They may start another actor at once, and this one is still closing its file."
+		f.Lesson = "Ended releases the name and notifies watchers. They may start a replacement immediately, while " +
+			"this actor is still closing its file."
 	}
 	if h.log[len(h.log)-1] == "m1" {
-		f.Misconception, f.Happened, f.Read = "somebody-will-look", "An actor with nothing to do was stopped, and went on waiting.", "stop"
-		f.Lesson = "Receive is called when a message has come to its turn. There was none, so who calls it?"
+		f.Misconception, f.Happened, f.Read = "somebody-will-look", "An idle actor was told to stop, but never did.", "stop"
+		f.Lesson = "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?"
 	}
 	h.expect(whole, f)
 }
 
 func TestStop_TwiceIsOnce(t *testing.T) {
-	s := story.Begin(t, "However often an actor is stopped, it ends once.")
+	s := story.Begin(t, "An actor stops only once, no matter how often it is told to.")
 	h := newHost(s)
 	h.begin()
 	h.Post(&actor.PoisonPill{})
@@ -125,20 +129,20 @@ func TestStop_TwiceIsOnce(t *testing.T) {
 	h.run()
 	h.expect(whole, story.Failure{
 		Misconception: "stopped-twice",
-		Happened:      "An actor got two poison pills, and Stop was called three times.",
-		Lesson:        "In Stopped an actor gives back what it holds. The second time that is already somebody else's.",
+		Happened:      "An actor received two poison pills, and Stop was called three times.",
+		Lesson:        "An actor releases its resources in Stopped. By the second time, they may belong to another actor.",
 		Read:          "stop",
 	})
 }
 
 func TestStop_WaitsForTheMessageAtWork(t *testing.T) {
-	s := story.Begin(t, "An actor that stops itself finishes its message first.")
+	s := story.Begin(t, "An actor that stops itself finishes its current message first.")
 	h := newHost(s)
 	h.begin()
 	h.work = func(m any) {
 		if m == letter("last") {
 			h.Stop()
-			s.Note("actor", "has called Stop, and is still at work")
+			s.Note("actor", "has called Stop and is still in its handler")
 		}
 	}
 	h.Post(letter("last"))
@@ -146,17 +150,18 @@ func TestStop_WaitsForTheMessageAtWork(t *testing.T) {
 	if h.nested != "" {
 		s.Fatal(story.Failure{
 			Misconception: "stop-cuts-in",
-			Happened:      "An actor called Stop in the middle of a message.",
-			Got:           "it handled " + h.nested, Want: "one after the other",
-			Lesson: "An actor handles one thing at a time, and that is all that protects its state. Whoever calls Stop may only leave word.",
-			Read:   "stop",
+			Happened:      "An actor called Stop while handling a message.",
+			Got:           "it handled " + h.nested, Want: "one message at a time",
+			Lesson: "Handling one message at a time is all that protects an actor's state. Stop must only record the " +
+				"request and let Receive act on it.",
+			Read: "stop",
 		})
 	}
-	h.expect("Started m1 last Stopping children Stopped host", story.Failure{Happened: "An actor called Stop while it handled its last message.", Lesson: "Then it ends.", Read: "stop"})
+	h.expect("Started m1 last Stopping children Stopped host", story.Failure{Happened: "An actor called Stop while handling the message \"last\".", Lesson: "The actor must stop once that handler returns.", Read: "stop"})
 }
 
 func TestStop_FromAnywhere(t *testing.T) {
-	story.Seeds(t, 10, "Many may stop an actor that is at work. It ends once, and each message is handled or refused.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "With concurrent calls to Stop, the actor stops once, and every message is either handled or rejected.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		h := newHost(s)
 		h.begin()
 		const messages = 20
@@ -179,18 +184,18 @@ func TestStop_FromAnywhere(t *testing.T) {
 		handled := strings.Count(log, "x")
 		if !strings.HasSuffix(log, " Stopping children Stopped host") || strings.Count(log, "Stop") != 2 || handled+len(h.refused) != messages {
 			s.Fatal(story.Failure{
-				Happened: "Five goroutines stopped an actor for which twenty messages waited.",
-				Got:      fmt.Sprintf("%d handled, %d refused; the end: %s", handled, len(h.refused), log[strings.LastIndex(log, "x"):]),
-				Want:     "twenty in all, then Stopping, children, Stopped, host, once",
-				Lesson:   "Stop is called by others while the actor works. What both touch has to be safe for that.", Read: "stop",
+				Happened: "Five goroutines stopped an actor that had twenty messages queued.",
+				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.refused), log[strings.LastIndex(log, "x"):]),
+				Want:     "20 in total, ending with Stopping children Stopped host",
+				Lesson:   "Other goroutines call Stop while the actor is running, so any state that Stop shares with Receive must be synchronized.", Read: "stop",
 			})
 		}
 	})
 }
 
-// What is not guaranteed: that a stop ends an actor soon.
+// Stop does not interrupt a running handler.
 func TestLedger_AHandlerTakesItsTime(t *testing.T) {
-	story.Seeds(t, 10, "An actor that is stopped goes on until its handler returns.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "An actor keeps running after Stop until its handler returns.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		h := newHost(s)
 		h.begin()
 		busy := time.Duration(1+rng.IntN(600)) * time.Second
@@ -204,8 +209,8 @@ func TestLedger_AHandlerTakesItsTime(t *testing.T) {
 		time.AfterFunc(time.Millisecond, h.Stop)
 		h.run()
 		h.expect("Started m1 slow Stopping children Stopped host", story.Failure{
-			Happened: "An actor was stopped while it worked.", Lesson: "It ends after that.", Read: "what-this-does-not-guarantee",
+			Happened: "An actor was stopped while handling a message.", Lesson: "The actor must stop once that handler returns.", Read: "what-this-does-not-guarantee",
 		})
-		s.Note("", "Stop was called after 1ms, and the actor ended after %v", time.Since(began))
+		s.Note("", "Stop was called after 1ms, and the actor stopped after %v", time.Since(began))
 	})
 }

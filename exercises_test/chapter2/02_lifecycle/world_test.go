@@ -9,21 +9,21 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// letter is a message that somebody has sent. What Life posts for itself is none.
+// letter is a user message, as opposed to one that Life posts for itself.
 type letter string
 
-// host is one actor, and all that it lives in.
+// host is a fake lifecycle.Host that records what happens to its actor.
 type host struct {
 	*lifecycle.Life
 	s    *story.Story
-	work func(message any) // what the actor does with a message
+	work func(message any) // the actor's handler
 
 	mu      sync.Mutex
 	queue   []any
-	log     []string // what happened, in order
-	refused []string // what Receive has refused
-	atWork  string   // the message that is being handled
-	nested  string   // the first two that were handled at the same time
+	log     []string // events, in order
+	refused []string // messages that Receive rejected
+	atWork  string   // the message being handled
+	nested  string   // describes the first time two messages overlapped
 }
 
 func newHost(s *story.Story) *host {
@@ -32,7 +32,7 @@ func newHost(s *story.Story) *host {
 	return h
 }
 
-// name is how a message is called in the log: Started, m1.
+// name returns the name of a message in the log, such as Started or m1.
 func name(message any) string {
 	switch m := message.(type) {
 	case letter:
@@ -52,7 +52,7 @@ func (h *host) Handle(message any) {
 	h.mu.Lock()
 	before := h.atWork
 	if before != "" && h.nested == "" {
-		h.nested = name(message) + " while it handled " + before
+		h.nested = name(message) + " while handling " + before
 	}
 	h.atWork = name(message)
 	h.log = append(h.log, name(message))
@@ -64,8 +64,8 @@ func (h *host) Handle(message any) {
 	h.atWork = before
 }
 
-func (h *host) StopChildren() { h.add("children", "have ended") }
-func (h *host) Ended()        { h.add("host", "is told of the end") }
+func (h *host) StopChildren() { h.add("children", "have stopped") }
+func (h *host) Ended()        { h.add("host", "Ended is called") }
 
 func (h *host) add(who, what string) {
 	h.s.Note(who, "%s", what)
@@ -74,7 +74,8 @@ func (h *host) add(who, what string) {
 	h.log = append(h.log, who)
 }
 
-// next has the first message that waits come to its turn; false if there is none.
+// next passes the first queued message to Receive. It returns false if the queue is
+// empty.
 func (h *host) next() (any, bool, error) {
 	h.mu.Lock()
 	if len(h.queue) == 0 {
@@ -85,29 +86,29 @@ func (h *host) next() (any, bool, error) {
 	h.queue = h.queue[1:]
 	h.mu.Unlock()
 	err := h.Receive(m)
-	if _, sent := m.(letter); err != nil && sent { // all else Life has posted for itself
-		h.s.Note("actor", "does not handle %s", name(m))
+	if _, sent := m.(letter); err != nil && sent { // ignore messages that Life posted for itself
+		h.s.Note("actor", "rejects %s", name(m))
 		h.refused = append(h.refused, name(m))
 	}
 	return m, true, err
 }
 
-// begin starts the actor, for which m1 waits already, and has it handle that.
+// begin starts the actor with m1 already queued, then delivers m1.
 func (h *host) begin() {
 	h.Post(letter("m1"))
 	h.Start()
 	_, _, err := h.next()
-	h.s.Need(err, story.Failure{Happened: "An actor began, and did not handle its first message.", Lesson: "Nobody has stopped it.", Read: "the-beginning"})
+	h.s.Need(err, story.Failure{Happened: "A newly started actor rejected its first message.", Lesson: "The actor hasn't been stopped, so Receive must handle the message and return nil.", Read: "starting"})
 }
 
-// run goes on until nothing waits.
+// run delivers messages until the queue is empty.
 func (h *host) run() {
 	for more := true; more; {
 		_, more, _ = h.next()
 	}
 }
 
-// expect requires that this has happened so far.
+// expect fails the test with f unless the log equals want.
 func (h *host) expect(want string, f story.Failure) {
 	h.mu.Lock()
 	got := strings.Join(h.log, " ")

@@ -19,7 +19,7 @@ import (
 var twice = actor.Strategy{MaxRestarts: 2, Within: 10 * time.Second}
 
 func TestHandle_ARestartIsAFreshStart(t *testing.T) {
-	s := story.Begin(t, "A child that was restarted has fresh state.")
+	s := story.Begin(t, "A restarted child has fresh state.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.handle(by, 5)
@@ -28,16 +28,16 @@ func TestHandle_ARestartIsAFreshStart(t *testing.T) {
 	if c.sum != 1 || became != "restarted" {
 		s.Fatal(story.Failure{
 			Misconception: "keeps-the-old-state",
-			Happened:      "A clerk had added 5, and failed. It was restarted, and was sent 1.",
-			Got:           fmt.Sprintf("%s, with the sum %d", became, c.sum), Want: "restarted, with the sum 1",
-			Lesson: "It failed because something in it is not as it should be, and nobody knows what. Only a new one is known to be sound.",
-			Read:   "a-restart",
+			Happened:      "A clerk added 5 and then panicked. After its restart, it was sent 1.",
+			Got:           fmt.Sprintf("%s, sum %d", became, c.sum), Want: "restarted, sum 1",
+			Lesson: "The failed instance's state may be corrupt in unknown ways. Only a new instance is known to be good.",
+			Read:   "restarting-a-child",
 		})
 	}
 }
 
 func TestHandle_ThePoisonIsNotTriedAgain(t *testing.T) {
-	s := story.Begin(t, "The message that made a child fail is not handled again.")
+	s := story.Begin(t, "The message that caused a failure is not retried.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	became := c.handle(by, "boom")
@@ -45,32 +45,32 @@ func TestHandle_ThePoisonIsNotTriedAgain(t *testing.T) {
 	if booms != 1 || became != "restarted" {
 		s.Fatal(story.Failure{
 			Misconception: "the-poison-again",
-			Happened:      "A clerk failed at one message, which it can never handle.",
-			Got:           fmt.Sprintf("tried %d times; %s", booms, became), Want: "tried once; restarted",
-			Lesson: "What it could not do with fresh eyes it cannot do with fresher ones. And who knows how much of it was done.",
+			Happened:      "A clerk received a message that always makes it panic.",
+			Got:           fmt.Sprintf("%d attempts; %s", booms, became), Want: "1 attempt; restarted",
+			Lesson: "A poison message would crash the new instance too, and the first attempt may already have had side effects.",
 			Read:   "the-message-that-failed",
 		})
 	}
 }
 
 func TestHandle_BothInstancesAreTold(t *testing.T) {
-	s := story.Begin(t, "In a restart the old instance says goodbye, and the new one begins as every actor does.")
+	s := story.Begin(t, "On a restart, the old instance receives Restarting and the new one receives Started.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.handle(by, "boom")
 	f := story.Failure{
 		Misconception: "forgets-the-old-one",
-		Happened:      "A clerk failed and was restarted.",
+		Happened:      "A clerk panicked and was restarted.",
 		Got:           strings.Join(c.log, " "), Want: "1:Started 1:boom 1:Restarting 2:Started",
-		Lesson: "The old instance has a file open. Restarting is the last that it hears, and the only chance to close it.",
-		Read:   "a-restart",
+		Lesson: "The old instance may have a file open. Restarting is its last message and its only chance to clean up.",
+		Read:   "restarting-a-child",
 	}
 	if slices.Contains(c.log, "1:Restarting") {
 		f.Misconception = "begins-without-started"
-		f.Lesson = "In Started an actor opens its file and loads its state. The second one needs that as much as the first."
+		f.Lesson = "An actor opens files and loads its state in Started. The new instance needs that just as the first one did."
 	}
 	if log := strings.Join(c.log, " "); strings.Contains(log, ":actor.") {
-		f.Misconception, f.Lesson = "", "What an actor is told of its own life comes as a pointer, such as &actor.Restarting{}. It looks for that."
+		f.Misconception, f.Lesson = "", "Send lifecycle messages as pointers, such as &actor.Restarting{}. That is the type that actors match on."
 	}
 	if f.Got != f.Want {
 		s.Fatal(f)
@@ -78,7 +78,7 @@ func TestHandle_BothInstancesAreTold(t *testing.T) {
 }
 
 func TestDecide_ALimitInAWindow(t *testing.T) {
-	story.Bubble(t, "A child that fails more often than it may is stopped.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A child that exceeds its restart limit is stopped.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
 		var became []string
@@ -89,17 +89,17 @@ func TestDecide_ALimitInAWindow(t *testing.T) {
 		if got, want := fmt.Sprint(became), "[restarted restarted stopped]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "one-too-few",
-				Happened:      "Two restarts in 10s are allowed, and a clerk failed three times in 3s.",
+				Happened:      "The limit is two restarts in 10s, and a clerk failed three times in 3s.",
 				Got:           got, Want: want,
-				Lesson: "What is limited are restarts, not failures. The second failure leads to the second restart, and that is allowed.",
-				Read:   "the-limit",
+				Lesson: "The limit counts restarts, not failures. The second failure causes the second restart, which is allowed.",
+				Read:   "the-restart-limit",
 			})
 		}
 	})
 }
 
 func TestDecide_TheWindowMoves(t *testing.T) {
-	story.Bubble(t, "At any time, the restarts of the time before it count.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The restart limit applies to a sliding window.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
 		var became []string
@@ -110,17 +110,17 @@ func TestDecide_TheWindowMoves(t *testing.T) {
 		if got, want := fmt.Sprint(became), "[restarted restarted restarted stopped]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "a-window-that-stands",
-				Happened:      "Two restarts in 10s are allowed. A clerk failed at 0s, 8s, 11s and 12s.",
+				Happened:      "The limit is two restarts in 10s. A clerk failed at 0s, 8s, 11s and 12s.",
 				Got:           got, Want: want,
-				Lesson: "At 11s only that of 8s lies within the last 10s. At 12s there are two, of 8s and 11s, and no third is allowed.",
-				Read:   "the-limit",
+				Lesson: "At 11s, the last 10s contain only the restart at 8s. At 12s they contain two, at 8s and 11s, so a third is not allowed.",
+				Read:   "the-restart-limit",
 			})
 		}
 	})
 }
 
 func TestDecide_OldRestartsAreForgotten(t *testing.T) {
-	story.Bubble(t, "A child that fails now and then goes on for ever.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A child that fails only occasionally is always restarted.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
 		for n := range 10 {
@@ -128,10 +128,10 @@ func TestDecide_OldRestartsAreForgotten(t *testing.T) {
 			if became := c.handle(by, "boom"); became != "restarted" {
 				s.Fatal(story.Failure{
 					Misconception: "counts-for-ever",
-					Happened:      fmt.Sprintf("Two restarts in 10s are allowed. A clerk failed each 6s, and now for the %d. time.", n+1),
+					Happened:      fmt.Sprintf("The limit is two restarts in 10s. A clerk failed every 6s, and this was failure %d.", n+1),
 					Got:           became, Want: "restarted",
-					Lesson: "The limit is there to end a child that cannot get up. One that has worked for a while has got up.",
-					Read:   "the-limit",
+					Lesson: "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
+					Read:   "the-restart-limit",
 				})
 			}
 		}
@@ -139,7 +139,7 @@ func TestDecide_OldRestartsAreForgotten(t *testing.T) {
 }
 
 func TestDecide_SiblingsHaveTheirOwn(t *testing.T) {
-	story.Bubble(t, "The failures of one child are not those of another.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each child has its own restart count.", func(t *testing.T, s *story.Story) {
 		by, one, two := supervision.New(twice), newClerk(s, "north"), newClerk(s, "south")
 		one.start(by)
 		two.start(by)
@@ -151,17 +151,17 @@ func TestDecide_SiblingsHaveTheirOwn(t *testing.T) {
 		if became := two.handle(by, "boom"); became != "restarted" {
 			s.Fatal(story.Failure{
 				Misconception: "one-limit-for-all",
-				Happened:      "Two restarts in 10s are allowed to each child. north had two, and then south failed for the first time.",
+				Happened:      "The limit is two restarts in 10s per child. north was restarted twice, and then south failed for the first time.",
 				Got:           "south was " + became, Want: "restarted",
-				Lesson: "With a hundred children somebody fails each second. That does not say that any one of them is beyond help.",
-				Read:   "the-limit",
+				Lesson: "Among a hundred children, one may fail every second without any of them being in a crash loop.",
+				Read:   "the-restart-limit",
 			})
 		}
 	})
 }
 
 func TestDecide_OnlyRestartsCount(t *testing.T) {
-	s := story.Begin(t, "What is no restart uses up none, and is done as the strategy says.")
+	s := story.Begin(t, "Other directives are followed as given and don't count toward the restart limit.")
 	strategy := twice
 	strategy.Decide = func(reason error) actor.Directive {
 		if strings.Contains(reason.Error(), "hiccup") {
@@ -179,49 +179,50 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 		if became := c.handle(by, "hiccup"); became != "resumed" {
 			s.Fatal(story.Failure{
 				Misconception: "resumes-count",
-				Happened:      fmt.Sprintf("Two restarts are allowed. A clerk had the hiccups for the %d. time, after which it is to go on as it is.", n+1),
+				Happened:      fmt.Sprintf("The limit is two restarts, and the strategy resumes after a hiccup. This was the clerk's hiccup number %d.", n+1),
 				Got:           became, Want: "resumed",
-				Lesson: "Who says resume says that no harm was done. There is nothing to be counted.",
-				Read:   "the-limit",
+				Lesson: "Resume means that the failure was harmless. Count only restarts.",
+				Read:   "the-restart-limit",
 			})
 		}
 	}
 	if d := by.Decide("clerk", errors.New("a fault")); d != actor.DirectiveRestart {
 		s.Fatal(story.Failure{
 			Misconception: "resumes-count",
-			Happened:      "Two restarts are allowed. A clerk had the hiccups five times, went on each time, and now fails for the first time.",
+			Happened:      "The limit is two restarts. A clerk was resumed five times, and now needs its first restart.",
 			Got:           d, Want: actor.DirectiveRestart,
-			Lesson: "Who says resume says that no harm was done. There is nothing to be counted.", Read: "the-limit",
+			Lesson: "Resume means that the failure was harmless. Count only restarts.", Read: "the-restart-limit",
 		})
 	}
 	if became := c.handle(by, "boom"); became != "escalated" || c.sum != 5 || c.made != 1 {
 		s.Fatal(story.Failure{
-			Happened: "The strategy resumes after a hiccup, and escalates all else.", Got: fmt.Sprintf("%s, instance %d, with the sum %d", became, c.made, c.sum),
-			Want: "escalated, instance 1, with the sum 5", Lesson: "Only a restart makes another instance.", Read: "who-decides",
+			Happened: "The strategy resumes after a hiccup and escalates any other panic.", Got: fmt.Sprintf("%s, instance %d, sum %d", became, c.made, c.sum),
+			Want: "escalated, instance 1, sum 5", Lesson: "Only a restart creates a new instance.", Read: "choosing-a-directive",
 		})
 	}
 	if slices.Contains(c.log, "1:Restarting") {
 		s.Fatal(story.Failure{
 			Misconception: "every-failure-is-a-goodbye",
-			Happened:      "A clerk had the hiccups and went on as it was, five times. No failure led to a restart.",
+			Happened:      "A clerk was resumed five times and never restarted.",
 			Got:           strings.Join(c.log, " "), Want: "no Restarting",
-			Lesson: "In Restarting an actor closes its file, for it is the last that it hears. This one is still at work, without its file.",
-			Read:   "a-restart",
+			Lesson: "An actor closes its files in Restarting, because that is its last message. A resumed actor still needs them.",
+			Read:   "restarting-a-child",
 		})
 	}
 }
 
 func TestHandle_AFailureInStarted(t *testing.T) {
-	s := story.Begin(t, "An instance that fails as it starts has failed like any other.")
+	s := story.Begin(t, "A panic in Started is supervised like any other.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.shaky = 1
 	f := story.Failure{
 		Misconception: "started-without-a-net",
-		Happened:      "A clerk failed. The next one failed in Started, and the one after it did not.",
+		Happened:      "A clerk panicked. The second instance panicked in Started, and the third did not.",
 		Got:           c.handle(by, "boom"), Want: "restarted",
-		Lesson: "What broke the first may break the second: the file is still locked. Whoever calls an actor's code needs a net under it each time.",
-		Read:   "a-restart",
+		Lesson: "Whatever broke the first instance, such as a locked file, may break the second too. Recover from " +
+			"panics in every call to the actor's code.",
+		Read: "restarting-a-child",
 	}
 	if f.Got != f.Want || c.made != 3 {
 		f.Got = fmt.Sprintf("%v; %d instances", f.Got, c.made)
@@ -231,28 +232,28 @@ func TestHandle_AFailureInStarted(t *testing.T) {
 	c.start(by)
 	c.shaky = 100
 	if became := c.handle(by, "boom"); became != "stopped" {
-		s.Fatal(story.Failure{Happened: "No new instance gets through Started, and two restarts are allowed.", Got: became, Want: "stopped", Lesson: "Each of them was a restart.", Read: "the-limit"})
+		s.Fatal(story.Failure{Happened: "Every new instance panics in Started, and the limit is two restarts.", Got: became, Want: "stopped", Lesson: "Each new instance counts as a restart.", Read: "the-restart-limit"})
 	}
 }
 
 func TestHandle_AFailureInRestarting(t *testing.T) {
-	s := story.Begin(t, "An instance that fails in Restarting is replaced all the same.")
+	s := story.Begin(t, "An instance that panics in Restarting is still replaced.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.sore = true
 	if became := c.handle(by, "boom"); became != "restarted" || c.made != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "the-last-word-is-safe",
-			Happened:      "A clerk failed, and failed again as it handled Restarting.",
+			Happened:      "A clerk panicked, then panicked again while handling Restarting.",
 			Got:           fmt.Sprintf("%s; %d instances", became, c.made), Want: "restarted; 2 instances",
-			Lesson: "It has failed already, so nothing that it does is safe. Whoever calls an actor's code needs a net under it each time.",
-			Read:   "a-restart",
+			Lesson: "An instance that has already failed may fail again. Recover from panics in every call to the actor's code.",
+			Read:   "restarting-a-child",
 		})
 	}
 }
 
 func TestHandle_TheReasonIsTheMessages(t *testing.T) {
-	s := story.Begin(t, "Whoever waits for an answer is told why his message failed.")
+	s := story.Begin(t, "Handle returns the error from the original message.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.shaky = 1
@@ -260,23 +261,23 @@ func TestHandle_TheReasonIsTheMessages(t *testing.T) {
 	if c.reason == nil {
 		s.Fatal(story.Failure{
 			Misconception: "started-without-a-net",
-			Happened:      "A clerk failed at a message, and the next one in Started.",
-			Got:           became, Want: "restarted, and the reason of the message",
-			Lesson: "Whoever calls an actor's code needs a net under it each time.", Read: "a-restart",
+			Happened:      "A clerk panicked on a message, and the next instance panicked in Started.",
+			Got:           became, Want: "restarted, with the message's error",
+			Lesson: "Recover from panics in every call to the actor's code.", Read: "restarting-a-child",
 		})
 	}
 	if !strings.Contains(c.reason.Error(), "boom") {
 		s.Fatal(story.Failure{
 			Misconception: "the-last-reason-counts",
-			Happened:      `A clerk failed at the message "boom", and the next one in Started, since "the file is locked".`,
-			Got:           c.reason, Want: "the reason of the message, boom",
-			Lesson: "What befell the next one is not what whoever sent the message has to know. It is for Decide.", Read: "the-message-that-failed",
+			Happened:      `A clerk panicked with "boom", and the next instance panicked in Started with "the file is locked".`,
+			Got:           c.reason, Want: "the message's error, boom",
+			Lesson: "The sender needs to know why its own message failed. The new instance's error is only for Decide.", Read: "the-message-that-failed",
 		})
 	}
 }
 
 func TestHandle_ManyFailAtOnce(t *testing.T) {
-	s := story.Begin(t, "Children that fail at the same time are all seen to.")
+	s := story.Begin(t, "Children that fail concurrently are all supervised.")
 	by := supervision.New(twice)
 	clerks := make([]*clerk, 20)
 	for n := range clerks {
@@ -285,7 +286,7 @@ func TestHandle_ManyFailAtOnce(t *testing.T) {
 	}
 	became := make([]string, len(clerks))
 	var all sync.WaitGroup
-	for n := range clerks { // without a note, whose lock would have one wait for the other
+	for n := range clerks { // no trace here, because its lock could hide a data race
 		all.Go(func() { _ = by.Decide(fmt.Sprint("porter", n), errors.New("it is too heavy")) })
 	}
 	all.Wait()
@@ -294,13 +295,13 @@ func TestHandle_ManyFailAtOnce(t *testing.T) {
 	}
 	all.Wait()
 	if i := slices.IndexFunc(became, func(b string) bool { return b != "restarted" }); i >= 0 {
-		s.Fatal(story.Failure{Happened: "Twenty clerks failed twice, at the same time.", Got: "one was " + became[i], Want: "all restarted", Lesson: "Each child runs on its own goroutine, and they share the Supervisor.", Read: "who-decides"})
+		s.Fatal(story.Failure{Happened: "Twenty clerks each failed twice, concurrently.", Got: "one was " + became[i], Want: "all restarted", Lesson: "Each child runs on its own goroutine, so the Supervisor's state must be synchronized.", Read: "choosing-a-directive"})
 	}
 }
 
-// What is not guaranteed: that a message which failed was not executed.
+// A message that fails may have been partly executed.
 func TestLedger_HalfOfItIsDone(t *testing.T) {
-	story.Seeds(t, 10, "What an actor did before it failed stays done.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A restart does not undo the side effects of the failed message.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		letters, fails := 10, 1+rng.IntN(9)
 		sent := 0
 		produce := func() supervision.Instance {
@@ -318,11 +319,11 @@ func TestLedger_HalfOfItIsDone(t *testing.T) {
 		}
 		by, child := supervision.New(twice), &supervision.Child{Name: "post", Produce: produce, Instance: produce()}
 		_, err := by.Handle(child, &actor.Started{})
-		s.Need(err, story.Failure{Happened: "A child could not start.", Lesson: "It did not fail.", Read: "a-restart"})
+		s.Need(err, story.Failure{Happened: "Handle returned an error for Started.", Lesson: "The child didn't panic, so Handle must return a nil error.", Read: "restarting-a-child"})
 		d, err := by.Handle(child, "send ten letters")
-		s.Note("post", "failed after %d of %d letters, and was restarted", sent, letters)
+		s.Note("post", "panicked after %d of %d letters and was restarted", sent, letters)
 		if d != actor.DirectiveRestart || err == nil || sent != fails {
-			s.Fatal(story.Failure{Happened: "An actor failed in the middle of its work.", Got: fmt.Sprint(d, err), Want: "a restart, and the reason", Lesson: "Whoever asked has to know.", Read: "what-this-does-not-guarantee"})
+			s.Fatal(story.Failure{Happened: "An actor panicked partway through a message.", Got: fmt.Sprint(d, err), Want: "a restart and an error", Lesson: "Return the error, so that the sender can be told.", Read: "what-this-does-not-guarantee"})
 		}
 	})
 }

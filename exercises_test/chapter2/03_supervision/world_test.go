@@ -9,17 +9,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// clerk is an actor that adds what it is sent. "boom" and "hiccup" make it fail.
+// clerk is an actor that sums the numbers it receives. It panics on "boom" and "hiccup".
 type clerk struct {
 	s     *story.Story
 	child *supervision.Child
-	sum   int      // of the instance at work
-	made  int      // instances so far
-	log   []string // "2:Started": what the second instance has handled
-	shaky int      // how many of the next instances fail in Started
-	sore  bool     // whether instances fail in Restarting, too
+	sum   int      // the current instance's sum
+	made  int      // the number of instances created
+	log   []string // handled messages; "2:Started" means that instance 2 handled Started
+	shaky int      // the number of upcoming instances that panic in Started
+	sore  bool     // whether instances panic in Restarting
 
-	reason error // why the last message failed
+	reason error // the error from the last message
 }
 
 func newClerk(s *story.Story, name string) *clerk {
@@ -50,7 +50,7 @@ func (c *clerk) produce() supervision.Instance {
 			panic("the file is locked")
 		}
 		if _, restarting := message.(*actor.Restarting); restarting && c.sore {
-			panic("the file does not close")
+			panic("cannot close the file")
 		}
 		if what == "boom" || what == "hiccup" {
 			panic(what)
@@ -58,18 +58,18 @@ func (c *clerk) produce() supervision.Instance {
 	}
 }
 
-// start has the child begin, which has to work.
+// start delivers Started to the child and fails the test on an error.
 func (c *clerk) start(by *supervision.Supervisor) {
 	_, err := by.Handle(c.child, &actor.Started{})
-	c.s.Need(err, story.Failure{Happened: "A child handled Started without a fault, and that is an error.", Lesson: "An error is the reason of a failure.", Read: "a-restart"})
+	c.s.Need(err, story.Failure{Happened: "The child handled Started successfully, but Handle returned an error.", Lesson: "Return an error only if the child panics.", Read: "restarting-a-child"})
 }
 
-// handle has the child handle a message, and returns what became of it.
+// handle delivers message to the child and describes the outcome.
 func (c *clerk) handle(by *supervision.Supervisor, message any) (became string) {
 	defer func() {
 		if v := recover(); v != nil {
-			c.s.Note(c.child.Name, "takes its supervisor with it")
-			became = fmt.Sprint("a panic of the supervisor: ", v)
+			c.s.Note(c.child.Name, "crashes its supervisor")
+			became = fmt.Sprint("the supervisor panicked: ", v)
 		}
 	}()
 	var d actor.Directive

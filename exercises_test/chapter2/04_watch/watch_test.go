@@ -12,35 +12,35 @@ import (
 )
 
 func TestWatch_TellsTheEndAfterStopped(t *testing.T) {
-	s := story.Begin(t, "A watcher is told when an actor has ended, and not before.")
+	s := story.Begin(t, "A watcher is notified when an actor has stopped, and not before.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
-	w.expect("boss", "", story.Failure{Happened: "worker lives.", Lesson: "There is nothing to tell.", Read: "the-end"})
+	w.expect("boss", "", story.Failure{Happened: "worker is still running.", Lesson: "There is nothing to report yet.", Read: "when-an-actor-has-stopped"})
 	w.Handled("worker", &actor.Stopping{})
 	s.Note("worker", "has handled Stopping")
 	w.expect("boss", "", story.Failure{
 		Misconception: "before-stopped",
-		Happened:      "worker was stopping: its children still ran, and its file was open.",
-		Lesson:        "Whoever hears of an end acts on it, and may start a successor at once. Then two would have the same file.",
-		Read:          "the-end",
+		Happened:      "worker had only handled Stopping. Its children were still running, and its file was still open.",
+		Lesson:        "A watcher may start a replacement as soon as it is notified, and then two actors would use the same file.",
+		Read:          "when-an-actor-has-stopped",
 	})
 	w.Handled("worker", &actor.Stopped{})
 	s.Note("worker", "has handled Stopped")
 	w.expect("boss", "worker", story.Failure{
-		Happened: "worker has ended.", Lesson: "Now it is time: Handled has been called with an *actor.Stopped. What does your code look for?", Read: "the-end",
+		Happened: "worker has stopped.", Lesson: "Notify the watchers when Handled is called with an *actor.Stopped. Which type does your code check for?", Read: "when-an-actor-has-stopped",
 	})
 
 	w.Spawned("worker")
-	s.Note("worker", "is started again")
+	s.Note("worker", "is spawned again")
 	w.watch("boss", "worker")
 	w.end("worker")
 	w.expect("boss", "worker", story.Failure{
-		Happened: "boss watched the second worker as well, and it has ended, too.", Lesson: "Who has heard of an end watches no more, and can watch a successor.", Read: "once",
+		Happened: "boss also watched the second worker, which then stopped.", Lesson: "A notification ends the watch, so the watcher must be able to watch a new actor with the same name.", Read: "one-notification-per-stop",
 	})
 }
 
 func TestWatch_ARestartIsNoEnd(t *testing.T) {
-	s := story.Begin(t, "An actor that is restarted has not ended.")
+	s := story.Begin(t, "A restart does not notify watchers.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.Handled("worker", &actor.Restarting{})
@@ -48,37 +48,37 @@ func TestWatch_ARestartIsNoEnd(t *testing.T) {
 	s.Note("worker", "was restarted")
 	w.expect("boss", "", story.Failure{
 		Misconception: "a-restart-is-an-end",
-		Happened:      "worker failed, and its supervisor restarted it.",
-		Lesson:        "Its PID is good, and its mailbox is as it was. Who is told that it ended would start a second one.",
-		Read:          "the-end",
+		Happened:      "worker panicked, and its supervisor restarted it.",
+		Lesson:        "The PID is still valid and the mailbox is intact. A watcher that was notified would start a duplicate.",
+		Read:          "when-an-actor-has-stopped",
 	})
 	w.end("worker")
-	w.expect("boss", "worker", story.Failure{Happened: "worker was restarted, and ended later.", Lesson: "Whoever watched it still does.", Read: "the-end"})
+	w.expect("boss", "worker", story.Failure{Happened: "worker was restarted, and stopped later.", Lesson: "A watch must survive a restart.", Read: "when-an-actor-has-stopped"})
 }
 
 func TestWatch_WhoIsDeadAlready(t *testing.T) {
-	s := story.Begin(t, "Who watches an actor that has ended is told at once.")
+	s := story.Begin(t, "Watching an actor that has already stopped triggers an immediate notification.")
 	w := newWorld(s, "boss", "other", "worker")
 	w.watch("boss", "other")
 	w.end("worker")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "nothing-for-the-dead",
-		Happened:      "worker ended, and boss watched it a moment later.",
-		Lesson:        "boss cannot know that it came too late. It waits for the news of an end that has been.",
-		Read:          "too-late",
+		Happened:      "worker stopped just before boss watched it.",
+		Lesson:        "boss can't know that it was too late, and would wait forever for a notification.",
+		Read:          "watching-a-stopped-actor",
 	})
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "to-hear-changes-nothing",
-		Happened:      "boss had heard that worker has ended. Later it watched it once more.",
-		Lesson:        "Who watches is told, each time that he comes too late. What is still noted from the time before?",
-		Read:          "too-late",
+		Happened:      "boss received the notification for worker, and later watched worker again.",
+		Lesson:        "Each new watch of a stopped actor needs a new notification. What state is left over from the previous one?",
+		Read:          "watching-a-stopped-actor",
 	})
 }
 
 func TestWatch_TwiceIsOnce(t *testing.T) {
-	s := story.Begin(t, "Of one end a watcher hears once, however often it watched.")
+	s := story.Begin(t, "A watcher is notified once, no matter how many times it called Watch.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.watch("boss", "worker")
@@ -86,14 +86,14 @@ func TestWatch_TwiceIsOnce(t *testing.T) {
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "told-twice",
-		Happened:      "boss watched worker twice. worker ended, and boss watched it once more before it had looked into its mailbox.",
-		Lesson:        "A supervisor that starts a successor for each end it hears of now has two.",
-		Read:          "once",
+		Happened:      "boss watched worker twice. After worker stopped, boss watched it again before reading its mailbox.",
+		Lesson:        "A watcher that starts a replacement for each notification would now have two.",
+		Read:          "one-notification-per-stop",
 	})
 }
 
 func TestUnwatch_BeforeItsTurn(t *testing.T) {
-	s := story.Begin(t, "After Unwatch nothing comes, even if it is in the mailbox already.")
+	s := story.Begin(t, "No notification is delivered after Unwatch, even if one is already queued.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("worker")
@@ -101,14 +101,14 @@ func TestUnwatch_BeforeItsTurn(t *testing.T) {
 	s.Note("", "Unwatch(boss, worker)")
 	w.expect("boss", "", story.Failure{
 		Misconception: "what-is-queued-is-due",
-		Happened:      "worker ended. boss was busy, took its Watch back, and then looked into its mailbox.",
-		Lesson:        "After Unwatch an actor forgets whom it watched. News of a stranger is what it does not expect any more.",
+		Happened:      "worker stopped while boss was busy. boss called Unwatch, then read its mailbox.",
+		Lesson:        "After Unwatch, an actor no longer expects a notification. Wants must discard one that is already queued.",
 		Read:          "unwatch",
 	})
 }
 
 func TestWatch_EachWatcherIsTold(t *testing.T) {
-	s := story.Begin(t, "Everybody who watches is told.")
+	s := story.Begin(t, "Every watcher is notified.")
 	w := newWorld(s, "boss", "auditor", "worker")
 	w.watch("boss", "worker")
 	w.watch("auditor", "worker")
@@ -116,15 +116,15 @@ func TestWatch_EachWatcherIsTold(t *testing.T) {
 	for _, watcher := range []string{"boss", "auditor"} {
 		w.expect(watcher, "worker", story.Failure{
 			Misconception: "the-last-watcher-wins",
-			Happened:      "boss and auditor watched worker, which has ended.",
-			Lesson:        "A watcher does not know who else watches, and must not lose anything by it.",
-			Read:          "watching",
+			Happened:      "boss and auditor both watched worker, which then stopped.",
+			Lesson:        "Watchers don't know about each other, so one watch must not replace another.",
+			Read:          "watchers",
 		})
 	}
 }
 
 func TestUnwatch_OnlyForOneself(t *testing.T) {
-	s := story.Begin(t, "Who stops watching does so for itself.")
+	s := story.Begin(t, "Unwatch affects only the watcher that calls it.")
 	w := newWorld(s, "boss", "auditor", "worker", "other")
 	w.watch("boss", "worker")
 	w.watch("boss", "other")
@@ -132,18 +132,18 @@ func TestUnwatch_OnlyForOneself(t *testing.T) {
 	w.Unwatch("auditor", "worker")
 	s.Note("", "Unwatch(auditor, worker)")
 	w.end("worker")
-	w.expect("auditor", "", story.Failure{Happened: "auditor had taken its Watch back.", Lesson: "It hears nothing more.", Read: "unwatch"})
+	w.expect("auditor", "", story.Failure{Happened: "auditor called Unwatch before worker stopped.", Lesson: "It must not be notified.", Read: "unwatch"})
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "unwatch-is-for-all",
-		Happened:      "boss and auditor watched worker. auditor stopped watching, and then worker ended.",
-		Lesson:        "A Watch belongs to one watcher and one actor. Taking back means that one.",
+		Happened:      "boss and auditor both watched worker. auditor called Unwatch, and then worker stopped.",
+		Lesson:        "A watch links one watcher to one actor. Unwatch must remove only that link.",
 		Read:          "unwatch",
 	})
-	w.end("auditor") // and is on no list of worker's
+	w.end("auditor") // must not trip over a stale entry for worker
 }
 
 func TestWatch_TheDeadHearNothing(t *testing.T) {
-	s := story.Begin(t, "A watcher that has ended is told nothing more.")
+	s := story.Begin(t, "A watcher that has stopped is not notified.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("boss")
@@ -154,73 +154,73 @@ func TestWatch_TheDeadHearNothing(t *testing.T) {
 	if waits > 0 {
 		s.Fatal(story.Failure{
 			Misconception: "tells-the-dead",
-			Happened:      "boss watched worker, and ended. Then worker ended.",
-			Got:           "news for boss", Want: "none",
-			Lesson: "A list of watchers that only grows is full of those who are gone. An actor that lives for a year is watched by a million.",
-			Read:   "watching",
+			Happened:      "boss watched worker and then stopped. Later, worker stopped.",
+			Got:           "a notification for boss", Want: "none",
+			Lesson: "Remove a watcher's entries when it stops, or they leak. A long-lived actor may have millions of watchers over time.",
+			Read:   "watchers",
 		})
 	}
 	w.Spawned("boss")
-	s.Note("boss", "is started again")
+	s.Note("boss", "is spawned again")
 	w.watch("boss", "worker")
-	w.end("boss") // with the news of worker in its mailbox
+	w.end("boss") // with a notification still queued
 	w.mu.Lock()
-	w.queued["boss"] = nil // which is gone as well
+	w.queued["boss"] = nil // the mailbox is discarded with the actor
 	w.mu.Unlock()
 	w.Spawned("boss")
-	s.Note("boss", "is started again")
+	s.Note("boss", "is spawned again")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "a-name-remembers",
-		Happened:      "boss ended before it had read the news of worker. Another actor was given its name, and watches worker.",
-		Lesson:        "What is noted of an actor ends with it. Its successor has watched nobody, and heard nothing.", Read: "watching",
+		Happened:      "boss stopped before reading its notification for worker. A new actor named boss then watched worker.",
+		Lesson:        "Discard all of an actor's state when it stops. A new actor with the same name has no watches and no pending notifications.", Read: "watchers",
 	})
 	w.end("boss")
 	w.Unwatch("boss", "worker")
 	if err := w.Watch("boss", "worker"); !errors.Is(err, actor.ErrStopped) {
-		s.Fatal(story.Failure{Happened: "boss has ended, and something that it left behind watched worker.", Got: err, Want: actor.ErrStopped, Lesson: "Nobody would hear the news.", Read: "watching"})
+		s.Fatal(story.Failure{Happened: "Watch was called for boss after boss had stopped.", Got: err, Want: actor.ErrStopped, Lesson: "A stopped actor can't receive notifications, so reject the call.", Read: "watchers"})
 	}
 }
 
 func TestWatch_ASuccessor(t *testing.T) {
-	s := story.Begin(t, "Who watches a successor is told of its end, too.")
+	s := story.Begin(t, "A watcher of a new actor with a reused name is notified when that actor stops too.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("worker")
 	w.Spawned("worker")
-	s.Note("worker", "is started again")
+	s.Note("worker", "is spawned again")
 	w.watch("boss", "worker")
 	w.expect("boss", "worker", story.Failure{
-		Happened: "worker ended, and boss watched its successor before it had looked into its mailbox.", Lesson: "The first one has ended all the same.", Read: "once",
+		Happened: "worker stopped, and boss watched its replacement before reading the first notification.", Lesson: "The notification for the first worker must still be delivered.", Read: "one-notification-per-stop",
 	})
 	w.end("worker")
 	w.expect("boss", "worker", story.Failure{
 		Misconception: "a-watch-lasts-until-it-is-read",
-		Happened:      "worker ended, and boss watched its successor before it had read the news. Then the successor ended, too.",
-		Lesson:        "That news of one end waits says nothing of the next one. What did the second Watch enter, and what did reading the news take out?",
-		Read:          "once",
+		Happened:      "worker stopped, and boss watched its replacement before reading the first notification. Then the replacement stopped too.",
+		Lesson:        "A pending notification is not a watch. What did the second Watch record, and what did reading the first notification remove?",
+		Read:          "one-notification-per-stop",
 	})
-	w.end("boss") // and is on no list of worker's
+	w.end("boss") // must not trip over a stale entry for worker
 }
 
 func TestWatch_ANewBoss(t *testing.T) {
-	s := story.Begin(t, "Who is given the name of a watcher watches nobody yet.")
+	s := story.Begin(t, "A new actor does not inherit watches from an earlier actor with the same name.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
 	w.end("boss")
 	w.Spawned("boss")
-	s.Note("boss", "is started again")
+	s.Note("boss", "is spawned again")
 	w.end("worker")
 	w.expect("boss", "", story.Failure{
 		Misconception: "a-look-at-the-living-will-do",
-		Happened:      "boss watched worker, and ended. Another actor was given its name, and then worker ended.",
-		Lesson:        "The new boss has never heard of worker. Who was it that watched, and on which list is its name still?",
-		Read:          "watching",
+		Happened:      "boss watched worker and then stopped. A new actor took the name boss, and then worker stopped.",
+		Lesson:        "The new boss never watched worker. Is the old boss's name still in worker's set of watchers?",
+		Read:          "watchers",
 	})
 }
 
 func TestWatch_WhileItEnds(t *testing.T) {
-	s := story.Begin(t, "Who watches at the moment of the end is told once, like everybody else.")
+	s := story.Begin(t, "A Watch that races with the actor's stop produces exactly one notification.")
 	ids := []string{"worker"}
 	for n := range 50 {
 		ids = append(ids, fmt.Sprint("watcher", n))
@@ -228,12 +228,14 @@ func TestWatch_WhileItEnds(t *testing.T) {
 	w := newWorld(s, ids...)
 	w.watch("watcher0", "worker")
 	w.Unwatch("watcher0", "worker")
-	w.watch("watcher0", "worker") // two watch before the end for certain, and the last one after it
+	w.watch("watcher0", "worker") // two watches definitely precede the stop, and the last one follows it
 	w.watch("watcher1", "worker")
 	var all sync.WaitGroup
 	for _, id := range ids[3:50] {
 		all.Go(func() { _ = w.Watch(id, "worker") })
-		all.Go(func() { w.Spawned(id + "'s clerk") }) // each call for itself, or the lock of one would order the next
+		// one goroutine per call, so that one call's lock cannot hide a data race in the
+		// next
+		all.Go(func() { w.Spawned(id + "'s clerk") })
 		all.Go(func() { w.Unwatch(id, "nobody") })
 		all.Go(func() { _ = w.Wants(id, "nobody") })
 	}
@@ -253,28 +255,28 @@ func TestWatch_WhileItEnds(t *testing.T) {
 		}
 		if wanted != 1 {
 			s.Fatal(story.Failure{
-				Happened: "Fifty actors watched worker: two before it ended, one after, and the others meanwhile.",
-				Got:      fmt.Sprintf("%s has %d pieces of news, and wants %d", id, len(news), wanted), Want: "one that it wants",
-				Lesson: "Between the question whether somebody lives and the entry in its list, it may end. Both belong under one lock.", Read: "too-late",
+				Happened: "Fifty actors watched worker: two before it stopped, one after, and the rest concurrently.",
+				Got:      fmt.Sprintf("%s has %d queued notifications, and Wants accepts %d", id, len(news), wanted), Want: "Wants accepts exactly 1",
+				Lesson: "The actor may stop after you check that it is running and before you add the watcher. Do both under the same lock.", Read: "watching-a-stopped-actor",
 			})
 		}
 	}
 }
 
-// What is not guaranteed: that the name still means the same actor.
+// By the time a notification is read, the name may belong to another actor.
 func TestLedger_TheNameMayBeTaken(t *testing.T) {
-	story.Seeds(t, 10, "When the news of an end is read, another actor may have the name.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "By the time a notification is read, another actor may have taken the name.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(s, "boss", "worker")
 		w.watch("boss", "worker")
 		w.end("worker")
 		successors := 1 + rng.IntN(4)
 		for range successors {
 			w.Spawned("worker")
-			s.Note("worker", "is started again")
+			s.Note("worker", "is spawned again")
 			w.end("worker")
 		}
 		w.Spawned("worker")
-		w.expect("boss", "worker", story.Failure{Happened: "worker ended and was started again.", Lesson: "boss watched the first one.", Read: "what-this-does-not-guarantee"})
-		s.Note("boss", "hears that worker has ended, and worker lives: it is number %d", successors+2)
+		w.expect("boss", "worker", story.Failure{Happened: "worker stopped, and its name was reused.", Lesson: "boss watched the first worker, so it must be notified.", Read: "what-this-does-not-guarantee"})
+		s.Note("boss", "is notified that worker stopped, while worker number %d is running", successors+2)
 	})
 }

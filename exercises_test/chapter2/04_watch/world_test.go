@@ -11,13 +11,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// world is a system whose actors live and die as the test says.
+// world is a Board whose actors start and stop under the test's control.
 type world struct {
 	*watch.Board
 	s *story.Story
 
 	mu     sync.Mutex
-	queued map[string][]string // news that waits, by watcher
+	queued map[string][]string // queued notifications, by watcher
 }
 
 func newWorld(s *story.Story, ids ...string) *world {
@@ -31,21 +31,21 @@ func newWorld(s *story.Story, ids ...string) *world {
 }
 
 func (w *world) tell(watcher, who string) {
-	w.s.Note(watcher, "has news of %s in its mailbox", who)
+	w.s.Note(watcher, "has a notification for %s in its mailbox", who)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.queued[watcher] = append(w.queued[watcher], who)
 }
 
-// watch has one actor watch another, which has to work.
+// watch calls Watch and fails the test on an error.
 func (w *world) watch(watcher, who string) {
 	err := w.Watch(watcher, who)
 	w.s.Need(w.s.Did(fmt.Sprintf("Watch(%s, %s)", watcher, who), err), story.Failure{
-		Happened: "An actor that lives was not let watch.", Lesson: "Only a watcher that has ended is refused.", Read: "watching",
+		Happened: "Watch rejected a watcher that is still running.", Lesson: "Reject a watcher only if it has stopped.", Read: "watchers",
 	})
 }
 
-// end has an actor handle the two messages of its end.
+// end reports that an actor has handled Stopping and Stopped.
 func (w *world) end(id string) {
 	w.Handled(id, &actor.Stopping{})
 	w.s.Note(id, "has handled Stopping")
@@ -53,21 +53,22 @@ func (w *world) end(id string) {
 	w.s.Note(id, "has handled Stopped")
 }
 
-// hears returns what the watcher is told once it has handled what waits.
+// hears drains the watcher's mailbox and returns the notifications that Wants accepts.
 func (w *world) hears(watcher string) string {
 	w.mu.Lock()
 	news := w.queued[watcher]
 	w.queued[watcher] = nil
 	w.mu.Unlock()
 	heard := slices.DeleteFunc(news, func(who string) bool { return !w.Wants(watcher, who) })
-	w.s.Note(watcher, "hears of the end of %v", heard)
+	w.s.Note(watcher, "receives Terminated for %v", heard)
 	return strings.Join(heard, " ")
 }
 
-// expect requires that the watcher now hears of these ends.
+// expect fails the test with f unless the watcher now receives exactly the notifications
+// in want.
 func (w *world) expect(watcher, want string, f story.Failure) {
 	if got := w.hears(watcher); got != want {
-		f.Got, f.Want = fmt.Sprintf("%s hears of [%s]", watcher, got), fmt.Sprintf("[%s]", want)
+		f.Got, f.Want = fmt.Sprintf("%s is notified about [%s]", watcher, got), fmt.Sprintf("[%s]", want)
 		w.s.Fatal(f)
 	}
 }

@@ -10,37 +10,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// probe is a health check, which is no use of an actor.
+// probe is a health check, which does not count as activity.
 type probe struct{}
 
 func (probe) NotInfluenceReceiveTimeout() {}
 
-// world is one actor, whose goroutine is that of the test.
+// world simulates one actor on the test's goroutine.
 type world struct {
 	*silence.Timer
 	s      *story.Story
 	began  time.Time
-	alarms chan int        // that have rung and wait for their turn
-	rung   int             // alarms that have come to their turn
-	heard  []time.Duration // when the actor handled a ReceiveTimeout
+	alarms chan int        // alarms that have fired and are queued
+	rung   int             // the number of alarms dequeued
+	heard  []time.Duration // the times at which the actor handled a ReceiveTimeout
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
 	w := &world{s: s, began: time.Now(), alarms: make(chan int, 1000)}
 	w.Timer = silence.New(func(number int) { w.alarms <- number })
-	t.Cleanup(func() { _ = w.Set(0) }) // as at the end of every actor
+	t.Cleanup(func() { _ = w.Set(0) }) // as the system does when an actor stops
 	return w
 }
 
-// set has the actor ask for a receive timeout, which has to work.
+// set sets the receive timeout and fails the test on an error.
 func (w *world) set(d time.Duration) {
 	err := w.Set(d)
 	w.s.Need(w.s.Did(fmt.Sprintf("Set(%v)", d), err), story.Failure{
-		Happened: "A receive timeout was refused.", Lesson: "Only a negative one is.", Read: "again-and-again",
+		Happened: "Set rejected a valid timeout.", Lesson: "Reject only negative durations.", Read: "setting-the-timeout",
 	})
 }
 
-// pass lets d pass. The actor has nothing to do, but for alarms that ring.
+// pass advances the clock by d. Meanwhile the actor handles nothing but alarms.
 func (w *world) pass(d time.Duration) {
 	last, atOnce := time.Now(), 0
 	for end := time.After(d); ; {
@@ -52,13 +52,13 @@ func (w *world) pass(d time.Duration) {
 			}
 			if atOnce == 1000 {
 				w.s.Fatal(story.Failure{
-					Happened: "A thousand alarms have rung, and no time has passed.",
-					Lesson:   "A timer rings at once if its time is 0 or less. Where does such a time come from?", Read: "again-and-again",
+					Happened: "A thousand alarms fired without any time passing.",
+					Lesson:   "A timer fires immediately if its duration is zero or negative. Where does that duration come from?", Read: "setting-the-timeout",
 				})
 			}
 			if w.Due(number) {
 				w.heard = append(w.heard, time.Since(w.began))
-				w.s.Note("actor", "hears that nobody writes")
+				w.s.Note("actor", "receives ReceiveTimeout")
 				w.Handled(&actor.ReceiveTimeout{})
 			}
 		case <-end:
@@ -67,7 +67,7 @@ func (w *world) pass(d time.Duration) {
 	}
 }
 
-// work has the actor handle a message, which takes a while.
+// work simulates handling a message for the given duration.
 func (w *world) work(message any, takes time.Duration) {
 	if takes > 0 {
 		<-time.After(takes)
@@ -83,7 +83,7 @@ func name(message any) string {
 	return fmt.Sprintf("%T", message)
 }
 
-// expect requires that the actor heard of a silence at these times.
+// expect fails the test with f unless the actor received timeouts at exactly these times.
 func (w *world) expect(f story.Failure, want ...time.Duration) {
 	if got := fmt.Sprint(w.heard); got != fmt.Sprint(want) {
 		f.Got, f.Want = "ReceiveTimeout at "+got, fmt.Sprint(want)

@@ -16,7 +16,7 @@ import (
 )
 
 func TestMiddleware_CountsWhatWasSent(t *testing.T) {
-	story.Bubble(t, "Three messages are three.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Handled counts only user messages.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
 		for _, m := range []string{"a", "b", "c"} {
@@ -24,15 +24,15 @@ func TestMiddleware_CountsWhatWasSent(t *testing.T) {
 		}
 		w.expect(w.read("worker").Handled, 3, story.Failure{
 			Misconception: "counts-its-own-life",
-			Happened:      "A worker started, and was sent three messages.",
-			Lesson:        "Started is no work that anybody wanted. Counted as such, a service that does nothing but restart looks busy.",
-			Read:          "messages",
+			Happened:      "A worker started and was sent three messages.",
+			Lesson:        "Started is not useful work. If you count it, an actor in a crash loop looks busy.",
+			Read:          "counting-messages",
 		})
 	})
 }
 
 func TestMiddleware_AFailureIsCountedToo(t *testing.T) {
-	story.Bubble(t, "A message at which an actor fails was handled, and has failed.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A message that causes a panic counts as both handled and failed.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
 		_ = w.ask(pid, "a")
@@ -40,15 +40,15 @@ func TestMiddleware_AFailureIsCountedToo(t *testing.T) {
 		stats := w.read("worker")
 		w.expect(fmt.Sprintf("%d handled, %d failed", stats.Handled, stats.Failed), "2 handled, 1 failed", story.Failure{
 			Misconception: "forgets-the-failed",
-			Happened:      "A worker handled one message, and panicked at another.",
-			Lesson:        "Behind next nothing happens after a panic, unless it is deferred. The failures are what one wants to see most.",
-			Read:          "failures",
+			Happened:      "A worker handled one message and panicked on another.",
+			Lesson:        "After a panic in next, only deferred code runs. Failures are what you most need to see, so count in a deferred function.",
+			Read:          "counting-failures",
 		})
 	})
 }
 
 func TestMiddleware_TheSupervisorHearsOfIt(t *testing.T) {
-	story.Bubble(t, "Whoever measures does not keep a failure to himself.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The middleware passes panics on to the supervisor unchanged.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
 		_ = w.read("worker")
@@ -57,26 +57,27 @@ func TestMiddleware_TheSupervisorHearsOfIt(t *testing.T) {
 		if !ok {
 			s.Fatal(story.Failure{
 				Misconception: "swallows-the-panic",
-				Happened:      "A worker panicked at a message that somebody waited for.",
-				Got:           fmt.Sprint("the error ", err), Want: "an *actor.PanicError",
-				Lesson: "A panic that is recovered is over: nobody restarts the actor, and nobody tells who waits. To count it one need not recover.",
-				Read:   "failures",
+				Happened:      "A worker panicked while a caller was waiting for its reply.",
+				Got:           fmt.Sprint("error: ", err), Want: "an *actor.PanicError",
+				Lesson: "If you recover from the panic, the actor isn't restarted and the caller isn't told. You can " +
+					"count a panic without calling recover.",
+				Read: "counting-failures",
 			})
 		}
 		if reason, _ := failure.Value.(error); !errors.Is(reason, errTold) {
 			s.Fatal(story.Failure{
 				Misconception: "in-other-words",
-				Happened:      "A worker panicked with an error. Its supervisor decides by that what to do.",
-				Got:           fmt.Sprintf("it hears of a %T, %q", failure.Value, fmt.Sprint(failure.Value)), Want: fmt.Sprintf("it hears of the same %T, %q", errTold, errTold),
-				Lesson: "Who compares errors finds a text that reads like one equal to nothing. To count a panic one need not touch it.",
-				Read:   "failures",
+				Happened:      "A worker panicked with an error value, which its supervisor uses to choose a directive.",
+				Got:           fmt.Sprintf("the supervisor receives %T %q", failure.Value, fmt.Sprint(failure.Value)), Want: fmt.Sprintf("the supervisor receives the original %T %q", errTold, errTold),
+				Lesson: "A string with the same text doesn't match the original error in errors.Is. You can count a panic without touching its value.",
+				Read:   "counting-failures",
 			})
 		}
 	})
 }
 
 func TestMiddleware_AFailureAtTheStart(t *testing.T) {
-	story.Bubble(t, "An actor can fail before anybody has written to it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A panic in Started counts as a failure.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		_ = w.spawn("other")
 		_ = w.read("other")
@@ -87,25 +88,25 @@ func TestMiddleware_AFailureAtTheStart(t *testing.T) {
 				panic(errTold)
 			}
 		}, actor.WithReceiverMiddleware(w.Middleware("worker"))))
-		<-time.After(time.Minute) // it is there again
-		s.Note("worker", "panics at Started, and starts anew")
+		<-time.After(time.Minute) // wait for the restart
+		s.Note("worker", "panics in Started and is restarted")
 		stats := w.read("worker")
 		w.expect(fmt.Sprintf("%d handled, %d failed", stats.Handled, stats.Failed), "0 handled, 1 failed", story.Failure{
 			Misconception: "only-what-was-sent-can-fail",
-			Happened:      "A worker panicked at Started, and nobody has sent it anything.",
-			Lesson:        "Who cannot even start fails more often than all others, and nothing else says so.",
-			Read:          "failures",
+			Happened:      "A worker panicked in Started, before receiving any user message.",
+			Lesson:        "An actor that can't start fails over and over, and no other metric would show it.",
+			Read:          "counting-failures",
 		})
 		w.expect(stats.Living, 1, story.Failure{
-			Happened: "A worker panicked at Started. It was restarted, and lives.",
-			Lesson:   "Restarting comes to the instance that has failed as well: what it takes away has to have been there.",
-			Read:     "living",
+			Happened: "A worker panicked in Started, was restarted, and is now running.",
+			Lesson:   "The failed instance still receives Restarting, which decrements Living. Its Started must count, even though it panicked.",
+			Read:     "counting-running-actors",
 		})
 	})
 }
 
 func TestMiddleware_SeveralPropsOfOneSort(t *testing.T) {
-	story.Bubble(t, "Two props may be of one sort.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Several Props can share one label.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		one := w.spawn("worker")
 		_ = w.ask(one, "a")
@@ -114,15 +115,15 @@ func TestMiddleware_SeveralPropsOfOneSort(t *testing.T) {
 		_ = w.ask(one, "a")
 		w.expect(w.read("worker").Handled, 3, story.Failure{
 			Misconception: "a-sort-has-one-props",
-			Happened:      "Two workers have handled three messages. Each has props of its own, with middleware for worker.",
-			Lesson:        "Middleware is called once for each props. What has the second call to do with what the first one counted?",
-			Read:          "sorts",
+			Happened:      "Two workers handled three messages in total. Each has its own Props, with middleware for the label worker.",
+			Lesson:        "Middleware is called once per Props. A second call for the same label must add to the existing counts.",
+			Read:          "labels",
 		})
 	})
 }
 
 func TestMiddleware_ARestartIsNoBirth(t *testing.T) {
-	story.Bubble(t, "An actor that was restarted three times is one.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A restart does not change the number of running actors.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid, other := w.spawn("worker"), w.spawn("worker")
 		for range 3 {
@@ -131,18 +132,18 @@ func TestMiddleware_ARestartIsNoBirth(t *testing.T) {
 		f := story.Failure{
 			Misconception: "counts-restarts-twice",
 			Happened:      "Two workers started, and one of them was restarted three times.",
-			Lesson:        "Started comes once for each instance. What else comes once for each, at its end?",
-			Read:          "living",
+			Lesson:        "Each instance receives Started once. Which message does an instance receive last when it is replaced?",
+			Read:          "counting-running-actors",
 		}
 		w.expect(w.read("worker").Living, 2, f)
 		w.stop(other)
-		f.Happened += " The other one has ended."
+		f.Happened += " The other one then stopped."
 		w.expect(w.read("worker").Living, 1, f)
 	})
 }
 
 func TestMiddleware_EachSortByItself(t *testing.T) {
-	story.Bubble(t, "Writers are not readers.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each label has its own statistics.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		reader, writer := w.spawn("reader"), w.spawn("writer")
 		another := w.spawn("writer")
@@ -151,18 +152,18 @@ func TestMiddleware_EachSortByItself(t *testing.T) {
 		_ = w.ask(another, "a")
 		w.expect(fmt.Sprint(w.read("reader").Handled, " and ", w.read("writer").Handled), "1 and 2", story.Failure{
 			Misconception: "all-sorts-in-one",
-			Happened:      "A reader handled one message, and two writers one each.",
-			Lesson:        "One number for all says that something is slow, and not what.",
-			Read:          "sorts",
+			Happened:      "A reader handled one message, and two writers handled one each.",
+			Lesson:        "A single total tells you that something is slow, but not what.",
+			Read:          "labels",
 		})
 		if _, err := w.Read("nobody"); err == nil {
-			s.Fatal(story.Failure{Happened: "Nobody counts the sort nobody.", Got: "no error", Want: "an error", Lesson: "A name that is misspelt would look like silence.", Read: "sorts"})
+			s.Fatal(story.Failure{Happened: "Read was called with a label that has no middleware.", Got: "no error", Want: "an error", Lesson: "Without an error, a misspelled label would look like an idle actor.", Read: "labels"})
 		}
 	})
 }
 
 func TestMiddleware_TimeIsThatOfMessages(t *testing.T) {
-	story.Bubble(t, "An actor that takes long to start and to end was not busy with messages.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Time spent starting and stopping does not count as Busy.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		clerk := actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, stops := ctx.Message().(*actor.Stopping); stops {
@@ -178,28 +179,28 @@ func TestMiddleware_TimeIsThatOfMessages(t *testing.T) {
 		_ = w.read("worker")
 		pid := w.system.Spawn(slow)
 		<-time.After(2 * time.Minute)
-		s.Note("worker", "has started, which took a minute")
+		s.Note("worker", "takes a minute to start")
 		w.system.Stop(pid)
 		<-time.After(time.Second)
-		s.Note("worker", "has handled Stopping, and waits for its child")
+		s.Note("worker", "has handled Stopping and is waiting for its child")
 		w.expect(w.read("worker").Living, 1, story.Failure{
 			Misconception: "stopping-is-the-end",
-			Happened:      "A worker has handled Stopping. Its child takes a minute to end, and it waits for that.",
-			Lesson:        "An actor ends after its children. If one of them never does, this number is how one finds out.",
-			Read:          "living",
+			Happened:      "A worker has handled Stopping and is waiting for its child, which takes a minute to stop.",
+			Lesson:        "An actor is running until it has handled Stopped. If a child never stops, Living is how you find out.",
+			Read:          "counting-running-actors",
 		})
 		<-time.After(time.Minute)
 		w.expect(w.read("worker"), observe.Stats{}, story.Failure{
 			Misconception: "counts-its-own-life",
-			Happened:      "A worker took a minute to start, and has ended. Nobody has sent it anything.",
-			Lesson:        "Busy and Handled are about the same messages, so that one by the other is the time of a message.",
-			Read:          "messages",
+			Happened:      "A worker took a minute to start and later stopped, without receiving any user message.",
+			Lesson:        "Busy and Handled must cover the same messages, so that dividing one by the other gives the average time per message.",
+			Read:          "counting-messages",
 		})
 	})
 }
 
 func TestMiddleware_EachHasItsOwnTime(t *testing.T) {
-	story.Bubble(t, "Two that work at the same time began at different ones.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Concurrent messages are timed independently.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		props := actor.PropsFromFunc(func(ctx actor.Context) {
 			if d, ok := ctx.Message().(time.Duration); ok {
@@ -208,23 +209,23 @@ func TestMiddleware_EachHasItsOwnTime(t *testing.T) {
 		}, actor.WithReceiverMiddleware(w.Middleware("worker")))
 		_ = w.read("worker")
 		w.system.Send(w.system.Spawn(props), 10*time.Second)
-		s.Note("worker", "one begins what takes 10 s")
+		s.Note("worker", "the first starts a 10s job")
 		<-time.After(5 * time.Second)
 		w.system.Send(w.system.Spawn(props), time.Second)
-		s.Note("worker", "another begins what takes 1 s")
+		s.Note("worker", "the second starts a 1s job")
 		s.Settle(blocked)
 		<-time.After(time.Minute)
 		w.expect(w.read("worker").Busy, 11*time.Second, story.Failure{
 			Misconception: "one-clock-for-all",
-			Happened:      "One worker was busy for 10 s, and another one for 1 s of these.",
-			Lesson:        "All actors of one props go through the same middleware. What belongs to one message has its place in the innermost function.",
-			Read:          "nobody-waits",
+			Happened:      "One worker was busy for 10s. During that time, another was busy for 1s.",
+			Lesson:        "All actors with the same Props share one middleware. Declare per-message variables in the innermost function.",
+			Read:          "locking",
 		})
 	})
 }
 
 func TestMiddleware_NobodyWaits(t *testing.T) {
-	story.Bubble(t, "Two actors that are measured work at the same time.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The middleware does not make actors wait for each other.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		one, two := w.spawn("worker"), w.spawn("worker")
 		_ = w.read("worker")
@@ -236,23 +237,23 @@ func TestMiddleware_NobodyWaits(t *testing.T) {
 			}
 		}, actor.WithReceiverMiddleware(w.Middleware("worker")))
 		w.system.Send(w.system.Spawn(slow), "wait")
-		s.Note("worker", "one begins, and does not end")
+		s.Note("worker", "one blocks in its handler")
 		w.system.Send(one, "a")
 		w.system.Send(two, "a")
-		s.Note("", "sends a to two others")
+		s.Note("", "sends a message to two other workers")
 		s.Settle(blocked)
-		w.expect(w.read("worker").Handled, 2, story.Failure{Happened: "One worker is busy, and two have handled a message.", Lesson: "What is not done does not count yet.", Read: "messages"})
+		w.expect(w.read("worker").Handled, 2, story.Failure{Happened: "One worker is still busy, and two others have each handled a message.", Lesson: "Count a message only when its handler has finished.", Read: "counting-messages"})
 	})
 }
 
 func TestMiddleware_ForgetsWhoHasEnded(t *testing.T) {
-	s := story.Begin(t, "A meter does not keep those that it has measured.")
+	s := story.Begin(t, "The meter does not retain actors that have stopped.")
 	w := newWorld(t, s)
 	const actors = 200
 	pids := make([]weak.Pointer[actor.PID], actors)
 	middleware := w.Middleware("worker")
 	_, err := w.Read("worker")
-	s.Need(err, story.Failure{Happened: "There is middleware for worker, and nothing can be read.", Lesson: "What is counted is there from the start.", Read: "sorts"})
+	s.Need(err, story.Failure{Happened: "Read failed for the label worker, although it has middleware.", Lesson: "A label must be readable as soon as Middleware returns.", Read: "labels"})
 	for n := range pids {
 		pid := w.system.Spawn(actor.PropsFromFunc(func(actor.Context) {}, actor.WithReceiverMiddleware(middleware)))
 		pids[n] = weak.Make(pid)
@@ -268,19 +269,19 @@ func TestMiddleware_ForgetsWhoHasEnded(t *testing.T) {
 			kept++
 		}
 	}
-	if kept > actors/2 { // the system may still have the last ones
+	if kept > actors/2 { // the system may still refer to the last few
 		s.Fatal(story.Failure{
 			Misconception: "keeps-pids-for-ever",
-			Happened:      "Two hundred workers have started and ended.",
-			Got:           "most of them are still in memory", Want: "they are not",
-			Lesson: "Actors come and go by the million. Whatever has an entry for each grows until the process ends; there are only so many sorts.",
-			Read:   "sorts",
+			Happened:      "Two hundred workers started and stopped.",
+			Got:           "most of their PIDs are still in memory", Want: "their PIDs are garbage collected",
+			Lesson: "Millions of actors come and go, so an entry per actor is a memory leak. Keep one entry per label instead.",
+			Read:   "labels",
 		})
 	}
 }
 
 func TestMeter_ManyAtOnce(t *testing.T) {
-	story.Bubble(t, "Fifty count at the same time, and nothing is lost.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "No count is lost under concurrent updates.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		const many = 50
 		release := make(chan struct{})
@@ -297,7 +298,7 @@ func TestMeter_ManyAtOnce(t *testing.T) {
 		}
 		s.Settle(blocked)
 		var all sync.WaitGroup
-		for n := range many { // each call for itself, or the lock of one would order the next
+		for n := range many { // one goroutine per call, so that one call's lock cannot hide a data race in the next
 			all.Go(func() { w.Middleware(fmt.Sprint("sort ", n)) })
 			all.Go(func() { _, _ = w.Read("worker") })
 			all.Go(func() { w.Event(&actor.DeadLetter{}) })
@@ -306,36 +307,36 @@ func TestMeter_ManyAtOnce(t *testing.T) {
 		done()
 		all.Wait()
 		w.expect(fmt.Sprintf("%d handled, %d lost", w.read("worker").Handled, w.Lost()), "50 handled, 50 lost", story.Failure{
-			Happened: "Fifty workers were done at the same time, and there were fifty dead letters.",
-			Lesson:   "Two who add one to the same number at the same time may both write down the same sum.",
-			Read:     "nobody-waits",
+			Happened: "Fifty workers finished at the same time, while fifty dead letters were published.",
+			Lesson:   "Without synchronization, two concurrent increments can write the same value, and one update is lost.",
+			Read:     "locking",
 		})
 	})
 }
 
 func TestEvent_OnlyDeadLettersAreLost(t *testing.T) {
-	story.Bubble(t, "What nobody takes is counted, and other events are not.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Lost counts dead letters and ignores other events.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
 		_ = w.read("worker")
 		t.Cleanup(w.system.Events().Subscribe(w.Event))
-		w.system.Events().Publish("the sun rises")
+		w.system.Events().Publish("an unrelated event")
 		w.stop(pid)
 		w.system.Send(pid, "too late")
 		w.system.Send(pid, "too late")
 		w.expect(w.Lost(), 2, story.Failure{
 			Misconception: "every-event-is-a-dead-letter",
-			Happened:      "Two messages came for a worker that had ended. Something else happened, too.",
-			Lesson:        "A system publishes all that it likes, and tomorrow more than today. Take what you know.",
+			Happened:      "Two messages were sent to a stopped worker, and one unrelated event was published.",
+			Lesson:        "The event stream carries many types of events, and more may be added. Count only the type you recognize.",
 			Read:          "dead-letters",
 		})
 		w.system.Send(pid, "much too late")
-		w.expect(w.Lost(), 3, story.Failure{Happened: "A third message came for it.", Lesson: "Somebody looks every minute, and the count goes on.", Read: "dead-letters"})
+		w.expect(w.Lost(), 3, story.Failure{Happened: "A third message was sent to the stopped worker.", Lesson: "Reading the count must not reset it.", Read: "dead-letters"})
 	})
 }
 
 func TestMeter_CountsAreThoseOfTheTrace(t *testing.T) {
-	story.Seeds(t, 15, "Whatever happens, the meter says what did.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 15, "The statistics match a random sequence of events.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		var want observe.Stats
 		living := []*actor.PID{w.spawn("worker")}
@@ -355,20 +356,20 @@ func TestMeter_CountsAreThoseOfTheTrace(t *testing.T) {
 			case 2:
 				_ = w.ask(living[i], "fail")
 				want.Handled, want.Failed = want.Handled+1, want.Failed+1
-				<-time.After(3 * time.Second) // or it fails too often
+				<-time.After(3 * time.Second) // stay within the restart limit
 			default:
 				work := time.Duration(rng.IntN(1000)) * time.Millisecond
 				_ = w.ask(living[i], work)
 				want.Handled, want.Busy = want.Handled+1, want.Busy+work
 			}
 		}
-		w.expect(w.read("worker"), want, story.Failure{Happened: "Workers started, worked, failed and ended.", Lesson: "The timeline has it all. Which entry was not counted, or twice?", Read: "what-to-write"})
+		w.expect(w.read("worker"), want, story.Failure{Happened: "Workers started, handled messages, panicked and stopped.", Lesson: "The trace lists every event. Which one did you miss or count twice?", Read: "what-to-write"})
 	})
 }
 
-// What is not guaranteed: that a message is counted when its answer is there.
+// A reply can arrive before its message has been counted.
 func TestLedger_AnAnswerIsEarlier(t *testing.T) {
-	story.Seeds(t, 5, "Who has an answer may find that nothing was handled yet.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 5, "A caller can receive a reply before the message is counted.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		tidies := time.Duration(1+rng.IntN(5000)) * time.Millisecond
 		pid := w.system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -380,6 +381,6 @@ func TestLedger_AnAnswerIsEarlier(t *testing.T) {
 		_ = w.ask(pid, "a")
 		early := w.read("worker").Handled
 		<-time.After(tidies)
-		s.Note("", "handled when the answer came: %d, %v later: %d", early, tidies, w.read("worker").Handled)
+		s.Note("", "Handled is %d when the reply arrives; %v later it is %d", early, tidies, w.read("worker").Handled)
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// world is a system of the library whose actors are measured.
+// world is a library actor system whose actors are measured by a Meter.
 type world struct {
 	*observe.Meter
 	t      *testing.T
@@ -32,10 +32,11 @@ func newWorld(t *testing.T, s *story.Story) *world {
 	return w
 }
 
-// errTold is why a worker fails.
-var errTold = errors.New("as I was told")
+// errTold is the value that workers panic with.
+var errTold = errors.New("deliberate failure")
 
-// worker answers, takes its time, or fails.
+// worker sleeps when it receives a duration, panics on "fail", and echoes any other
+// string.
 type worker struct{}
 
 func (worker) Receive(ctx actor.Context) {
@@ -51,7 +52,7 @@ func (worker) Receive(ctx actor.Context) {
 	}
 }
 
-// work takes a handler so long, unless the test ends.
+// work blocks for d, or until the test ends.
 func (w *world) work(d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -59,20 +60,20 @@ func (w *world) work(d time.Duration) {
 	}
 }
 
-// spawn starts a worker of that sort.
+// spawn starts a worker with the given label.
 func (w *world) spawn(sort string) *actor.PID {
-	w.s.Note(sort, "starts one")
+	w.s.Note(sort, "an actor starts")
 	pid := w.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return worker{} }, actor.WithReceiverMiddleware(w.Middleware(sort))))
-	<-time.After(time.Millisecond) // it has started
+	<-time.After(time.Millisecond) // let it handle Started
 	return pid
 }
 
-// ask has a worker handle a message, and returns why it could not.
+// ask sends message to a worker and returns the error, if any.
 func (w *world) ask(pid *actor.PID, message any) error {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
 	_, err := w.system.Ask(ctx, pid, message)
-	w.s.Note("", "sends %v, fails: %t", message, err != nil)
+	w.s.Note("", "sends %v (failed: %t)", message, err != nil)
 	return err
 }
 
@@ -80,12 +81,12 @@ func (w *world) stop(pid *actor.PID) {
 	if err := w.system.StopAndWait(w.t.Context(), pid); err != nil {
 		w.t.Fatal(err)
 	}
-	w.s.Note("", "stops one")
+	w.s.Note("", "an actor stops")
 }
 
-// read returns what was counted, which has to work.
+// read returns the statistics for a label and fails the test on an error.
 func (w *world) read(sort string) (stats observe.Stats) {
-	<-time.After(time.Millisecond) // an answer may come before it is counted
+	<-time.After(time.Millisecond) // a reply can arrive before its message is counted
 	var err error
 	read := make(chan struct{})
 	go func() {
@@ -94,19 +95,19 @@ func (w *world) read(sort string) (stats observe.Stats) {
 	}()
 	w.s.Settle(blocked)
 	<-read
-	w.s.Need(w.s.Did("Read("+sort+")", err), story.Failure{Happened: "There is middleware for " + sort + ", and nothing can be read.", Lesson: "What is counted is there from the start.", Read: "sorts"})
+	w.s.Need(w.s.Did("Read("+sort+")", err), story.Failure{Happened: "Read failed for the label " + sort + ", although it has middleware.", Lesson: "A label must be readable as soon as Middleware returns.", Read: "labels"})
 	return stats
 }
 
-// blocked is a lock that is held while an actor works.
+// blocked is the failure for a meter that holds its lock while an actor runs.
 var blocked = story.Failure{
 	Misconception: "blocks-the-actor",
-	Happened:      "One worker was busy. Somebody else waits for a lock until it has finished.",
-	Lesson:        "Between taking a lock and giving it back runs somebody else's code, for as long as it likes. A meter that slows down what it measures is worse than none.",
-	Read:          "nobody-waits",
+	Happened:      "While one worker was busy, another goroutine was blocked on a mutex.",
+	Lesson:        "The handler may run for any length of time, so don't hold a lock around next. Metrics must not slow down the code they measure.",
+	Read:          "locking",
 }
 
-// expect fails unless got is want.
+// expect fails the test with f unless got equals want.
 func (w *world) expect(got, want any, f story.Failure) {
 	if got != want {
 		f.Got, f.Want = got, want

@@ -17,19 +17,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// ready ends the story unless all parts are written.
+// ready fails the test unless every exercise that the system needs is implemented.
 func ready(s *story.Story) {
-	s.Need(small.Ready(), story.Failure{Happened: "The system is not complete.", Lesson: "Solve the exercises one after another."})
+	s.Need(small.Ready(), story.Failure{Happened: "The actor system is incomplete.", Lesson: "Finish the earlier exercises first."})
 }
 
-// newSystem returns the learner's system, which has to end with the test.
+// newSystem returns the learner's system and shuts it down when the test ends.
 func newSystem(t *testing.T, s *story.Story) *small.System {
 	system := small.NewSystem()
 	t.Cleanup(func() { end(s, "your system", system) })
 	return system
 }
 
-// quiet returns the library's system, which would log each failure.
+// quiet returns a library system with logging disabled.
 func quiet() *actor.System { return actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))) }
 
 func end(s *story.Story, whose string, system interface {
@@ -43,10 +43,10 @@ func end(s *story.Story, whose string, system interface {
 }
 
 func TestPrograms_RunOnYours(t *testing.T) {
-	story.Bubble(t, "The chapter's three programs do on your system what they do on the library's.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The chapter's three programs give the same results on your system as on the library's.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		theirs := quiet()
-		t.Cleanup(func() { end(s, "the library's", theirs) })
+		t.Cleanup(func() { end(s, "the library's system", theirs) })
 		mine := newSystem(t, s)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -64,15 +64,14 @@ func TestPrograms_RunOnYours(t *testing.T) {
 			got, err := p.mine(ctx, mine)
 			s.Note(p.name, "%s", got)
 			if err != nil || got != want {
-				s.Fatal(story.Failure{Happened: "The program " + p.name + " came to another result.", Got: fmt.Sprint(got, " ", err), Want: want, Lesson: "The exercise whose part it uses has a test for that.", Read: "what-runs"})
+				s.Fatal(story.Failure{Happened: "The program " + p.name + " produced a different result.", Got: fmt.Sprint(got, " ", err), Want: want, Lesson: "Run the tests of the exercises that this program relies on to narrow down the bug.", Read: "how-the-parts-fit-together"})
 			}
 		}
 	})
 }
 
-// The programs differ in nothing but the system that they import.
 func TestPrograms_AreTheSame(t *testing.T) {
-	s := story.Begin(t, "No program was changed for your system, but for one import.")
+	s := story.Begin(t, "The two copies of the programs differ only in one import.")
 	ready(s)
 	const dir, theirs, mine = "../../../chapters/chapter2/07_system/programs/", `"github.com/protocluster/workshop/pkg/protocluster/actor"`,
 		`actor "github.com/protocluster/workshop/chapters/chapter2/07_system"`
@@ -87,22 +86,22 @@ func TestPrograms_AreTheSame(t *testing.T) {
 		}
 		copied, err := os.ReadFile(dir + "yours/" + f.Name())
 		if err != nil || strings.Replace(string(text), theirs, mine, 1) != string(copied) {
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("programs/yours/%s is not programs/library/%s with another import.", f.Name(), f.Name()), Lesson: "Change both, or none.", Read: "what-runs"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("programs/yours/%s differs from programs/library/%s in more than the import.", f.Name(), f.Name()), Lesson: "Make the same change in both copies.", Read: "how-the-parts-fit-together"})
 		}
 	}
 }
 
 func TestSystem_PassesTheSuiteOfPackageActor(t *testing.T) {
-	story.Bubble(t, "Your system keeps what the library's promises, in the parts that you have written.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Your system passes the same conformance suite as the library.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		suite := yours.Cases()
 		for i, c := range library.Cases() {
 			theirs, log := quiet(), new(library.Log)
 			c.Run(t.Context(), theirs, log)
 			model := log.String()
-			end(s, "the library's", theirs)
+			end(s, "the library's system", theirs)
 			if model != c.Want {
-				t.Fatalf("package actor does not pass its own suite: %s\ngot:  %s\nwant: %s", c.Claim, model, c.Want)
+				t.Fatalf("package actor fails the conformance suite: %s\ngot:  %s\nwant: %s", c.Claim, model, c.Want)
 			}
 			mine, logged := small.NewSystem(), new(yours.Log)
 			suite[i].Run(t.Context(), mine, logged)
@@ -111,7 +110,7 @@ func TestSystem_PassesTheSuiteOfPackageActor(t *testing.T) {
 			s.Note(c.Part, "%s", got)
 			if got != c.Want {
 				s.Fatal(story.Failure{
-					Happened: c.Claim + " Not in your system.", Got: got, Want: c.Want, Lesson: "That is what exercise " + c.Part + " is about. Its tests are nearer to the fault.", Read: "what-runs",
+					Happened: c.Claim + " Your system breaks this guarantee.", Got: got, Want: c.Want, Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
 				})
 			}
 		}
@@ -119,7 +118,7 @@ func TestSystem_PassesTheSuiteOfPackageActor(t *testing.T) {
 }
 
 func TestSystem_AHundredAtOnce(t *testing.T) {
-	story.Bubble(t, "A hundred actors that fail, end and are started again lose no answer.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "No reply is lost while a hundred actors concurrently fail, stop and start again.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		system := newSystem(t, s)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
@@ -132,14 +131,14 @@ func TestSystem_AHundredAtOnce(t *testing.T) {
 		all.Wait()
 		for n, fault := range lost {
 			if fault != "" {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("actor%d %s.", n, fault), Lesson: "Alone it works. What do two of them share?", Read: "what-runs"})
+				s.Fatal(story.Failure{Happened: fmt.Sprintf("actor%d %s.", n, fault), Lesson: "This bug appears only with many actors. What state do they share?", Read: "how-the-parts-fit-together"})
 			}
 		}
 	})
 }
 
-// play starts an actor five times, asks it, and has it fail in between. It returns what
-// went wrong.
+// play spawns and stops an actor five times, sending it requests each time, one of which
+// makes it panic. It returns a description of the first problem, or "" if there is none.
 func play(ctx context.Context, system *small.System, name string) (fault string) {
 	props := small.PropsFromProducer(func() small.Actor {
 		sum := 0
@@ -153,16 +152,16 @@ func play(ctx context.Context, system *small.System, name string) (fault string)
 	for range 5 {
 		pid, err := system.SpawnNamed(props, name)
 		if err != nil {
-			return "was not started again: " + err.Error()
+			return "could not be spawned: " + err.Error()
 		}
 		for _, step := range []struct{ send, want int }{{1, 100}, {2, 150}, {0, 0}, {4, 25}} {
 			got, err := system.Ask(ctx, pid, step.send)
 			if failed := err != nil; failed != (step.send == 0) || !failed && got != step.want {
-				return fmt.Sprintf("answered %v, %v to %d, not %d", got, err, step.send, step.want)
+				return fmt.Sprintf("returned %v, %v for input %d, want %d", got, err, step.send, step.want)
 			}
 		}
 		if err := system.StopAndWait(ctx, pid); err != nil {
-			return "did not end: " + err.Error()
+			return "did not stop: " + err.Error()
 		}
 	}
 	return ""

@@ -1,5 +1,5 @@
-// Command compare measures the learner's actor system beside the library's, and lists what
-// only the library does. It takes some ten seconds.
+// Command compare benchmarks your actor system against the library's, and lists the
+// features that only the library has. It takes about ten seconds.
 //
 //	go run ./chapters/chapter2/07_system/compare
 package main
@@ -16,22 +16,22 @@ import (
 	yours "github.com/protocluster/workshop/chapters/chapter2/07_system/programs/yours"
 )
 
-// beyond is what package actor does and yours does not.
+// beyond lists the features of package actor that your system lacks.
 const beyond = `
-What package actor does beyond that:
-  workers             a million idle actors have no goroutine; yours has one for each
-  system messages     a Terminated overtakes what waits; in yours it waits its turn
-  other nodes         a PID may lead to another process (chapter 3)
-  errors              whoever asked learns whether the message may have been executed
-  restarts            with pauses that grow, or of all siblings together
-  behaviour           Become, Stash, ReenterAfter
-  guards              an actor that has lost its lease handles nothing (chapter 4)
+Features that only package actor has:
+  worker pool         idle actors need no goroutine; yours needs one per actor
+  system messages     Terminated skips the queue; in yours it waits its turn
+  remoting            a PID can refer to an actor in another process (chapter 3)
+  precise errors      a caller learns whether its request may have been executed
+  restart policies    exponential backoff, and restarting all siblings together
+  behaviors           Become, Stash and ReenterAfter
+  guards              an actor that has lost its lease handles no messages (chapter 4)
 `
 
 func main() {
 	if err := run(os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1) //nolint:forbidigo // a program exits
+		os.Exit(1) //nolint:forbidigo // main sets the exit status
 	}
 }
 
@@ -45,7 +45,7 @@ func run(out io.Writer) error {
 	for i, load := range yours.Loads() {
 		mine, model := testing.Benchmark(load.Run), testing.Benchmark(theirs[i].Run)
 		if mine.N == 0 || model.N == 0 {
-			return fmt.Errorf("compare: %q failed; go tool workshop test 2.7 says more", load.Name)
+			return fmt.Errorf("compare: benchmark %q failed; run \"go tool workshop test 2.7\" for details", load.Name)
 		}
 		fmt.Fprintf(table, "%s\t%d ns\t%d ns\t%d allocations\t%d allocations\t\n",
 			load.Name, mine.NsPerOp(), model.NsPerOp(), mine.AllocsPerOp(), model.AllocsPerOp())

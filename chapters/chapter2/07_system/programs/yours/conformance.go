@@ -11,21 +11,21 @@ import (
 	actor "github.com/protocluster/workshop/chapters/chapter2/07_system"
 )
 
-// Case is one promise of an actor system.
+// Case tests one guarantee of an actor system.
 type Case struct {
-	Part  string // the exercise that is about it
+	Part  string // the exercise that implements the guarantee
 	Claim string
-	Want  string // what the log has in the end
+	Want  string // the expected log
 	Run   func(ctx context.Context, system *actor.System, log *Log)
 }
 
-// Log is what happened, in order. It may be written concurrently.
+// Log records events in order. It is safe for concurrent use.
 type Log struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-// Add adds a line.
+// Add appends a formatted entry.
 func (l *Log) Add(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -38,39 +38,42 @@ func (l *Log) String() string {
 	return strings.Join(l.lines, ", ")
 }
 
-// life logs what an actor is told of its own life and of others'.
+// life logs the current message if it is a lifecycle message or a Terminated.
 func (l *Log) life(ctx actor.Context, who string) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.ReceiveTimeout:
 		l.Add("%s %s", who, strings.TrimPrefix(fmt.Sprintf("%T", m), "*actor."))
 	case *actor.Terminated:
-		l.Add("%s hears of %s", who, m.Who.ID)
+		l.Add("%s sees %s terminate", who, m.Who.ID)
 	}
 }
 
-// pause lets everybody finish who is at work. Run a Case in virtual time.
+// pause gives every actor time to finish its work. Cases must run in virtual time.
 func pause() { <-time.After(time.Second) }
 
 // Cases returns the conformance suite.
 func Cases() []Case {
 	return []Case{
-		{"1.3", "Messages of one sender are handled in order, one at a time.", "0, 1, 2, 3, 4, 5, 6, 7, 8, 9", inOrder},
-		{"1.4", "Whoever asks is told what became of the question.", "answer, refused: true, silent: true, nobody: true", answers},
-		{"2.1", "A name is taken until its actor has ended.", "bank, bank/teller, taken: true, then free: true", names},
+		{"1.3", "Messages from one sender are handled in order, one at a time.", "0, 1, 2, 3, 4, 5, 6, 7, 8, 9", inOrder},
+		{"1.4", "Ask reports the outcome of a request.", "answer, rejected: true, timed out: true, not " +
+			"delivered: true", answers},
+		{"2.1", "A name stays taken until its actor has stopped.", "bank, bank/teller, taken: true, then free: true", names},
 		{
-			"2.2", "A parent ends after its children.",
+			"2.2", "A parent stops after its children.",
 			"parent Started, child Started, parent Stopping, child Stopping, child Stopped, parent Stopped", ends,
 		},
-		{"2.2", "A stop overtakes what waits, and that becomes dead letters.", "m1, Stopping, Stopped, dead m2, dead m3", overtakes},
-		{"2.3", "A child that fails starts afresh, and its sibling notices nothing.", "one 1, two 1, failed: true, one 1, two 2", restarts},
+		{"2.2", "Stop skips queued messages, which become dead letters.", "m1, Stopping, Stopped, dead m2, dead m3", overtakes},
+		{"2.3", "A failed child restarts with fresh state, " +
+			"and its sibling is unaffected.", "one 1, two 1, failed: true, one 1, two 2", restarts},
 		{
 			"2.3", "A child that fails too often is stopped.",
-			"child Started, child Restarting, child Started, child Stopping, child Stopped, parent hears of parent/child", limits,
+			"child Started, child Restarting, child Started, child Stopping, child Stopped, parent sees parent/child terminate", limits,
 		},
-		{"2.3", "What is escalated is the supervisor's own failure.", "boss Started, boss Restarting, boss Started", escalates},
-		{"2.4", "Of an end one hears once, also if one comes too late.", "early hears of worker, late hears of worker", watches},
+		{"2.3", "An escalated failure becomes the supervisor's own failure.", "boss Started, boss Restarting, boss Started", escalates},
+		{"2.4", "A watcher is notified once, even if " +
+			"the actor has already stopped.", "early sees worker terminate, late sees worker terminate", watches},
 		{
-			"2.5", "Silence is a message, again and again.",
+			"2.5", "The receive timeout repeats while an actor is idle.",
 			"session ReceiveTimeout, session ReceiveTimeout, session Stopping, session Stopped", silences,
 		},
 	}
@@ -106,7 +109,7 @@ func answers(ctx context.Context, system *actor.System, log *Log) {
 	_, silent := system.Ask(short, pid, "say nothing")
 	_ = system.StopAndWait(ctx, pid)
 	_, nobody := system.Ask(ctx, pid, "ask")
-	log.Add("%v, refused: %t, silent: %t, nobody: %t", answer,
+	log.Add("%v, rejected: %t, timed out: %t, not delivered: %t", answer,
 		errors.Is(refused, errNo), errors.Is(silent, context.DeadlineExceeded), errors.Is(nobody, actor.ErrNotDelivered))
 }
 

@@ -7,7 +7,8 @@ import (
 	actor "github.com/protocluster/workshop/chapters/chapter2/07_system"
 )
 
-// counter answers with how often it was asked, and fails when it is told to.
+// counter replies to "count" with the number of such requests so far, and panics on
+// "fail".
 type counter struct{ asked int }
 
 func (c *counter) Receive(ctx actor.Context) {
@@ -17,7 +18,7 @@ func (c *counter) Receive(ctx actor.Context) {
 		ctx.Respond(c.asked)
 	case "fail":
 		var nowhere *counter
-		nowhere.asked++ //nolint:govet // it is to panic
+		nowhere.asked++ //nolint:govet // panics on purpose
 	}
 }
 
@@ -66,7 +67,7 @@ func limits(_ context.Context, system *actor.System, log *Log) {
 
 func escalates(_ context.Context, system *actor.System, log *Log) {
 	escalate := actor.Strategy{Decide: func(error) actor.Directive { return actor.DirectiveEscalate }}
-	workers := make(chan *actor.PID, 2) // that of each boss
+	workers := make(chan *actor.PID, 2) // one per instance of the boss
 	system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		log.life(ctx, "boss")
 		if _, started := ctx.Message().(*actor.Started); started {

@@ -1,8 +1,9 @@
-// Package programs is what an actor system has to be able to do: the chapter's examples, a
-// conformance suite, and three loads to measure. It is there twice, in library and in yours,
-// and the two differ in one import. Read examples.go, conformance.go, then load.go.
+// Package programs contains the programs that an actor system must be able to run: the
+// chapter's examples, a conformance suite, and three benchmarks. There are two copies of
+// the package, in library and yours, which differ in one import. Start reading at
+// examples.go, followed by conformance.go and load.go.
 //
-// Its functions start no goroutines but those of the system that they are given.
+// The package starts no goroutines other than those of the actor system under test.
 package programs
 
 import (
@@ -12,7 +13,7 @@ import (
 	actor "github.com/protocluster/workshop/chapters/chapter2/07_system"
 )
 
-// Greeting asks a greeter twice.
+// Greeting sends two requests to a greeter and returns the second reply.
 func Greeting(ctx context.Context, system *actor.System) (string, error) {
 	pid, err := system.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return &greeter{} }), "greeter")
 	if err != nil {
@@ -35,7 +36,7 @@ func (g *greeter) Receive(ctx actor.Context) {
 	}
 }
 
-// Echo has one actor send to another whose PID it was given, and returns what came back.
+// Echo makes one actor send a request to another by PID, and returns the reply.
 func Echo(ctx context.Context, system *actor.System) (string, error) {
 	echo := system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		if text, ok := ctx.Message().(string); ok {
@@ -59,7 +60,8 @@ func Echo(ctx context.Context, system *actor.System) (string, error) {
 	}
 }
 
-// Family has a parent hand its work to a child that fails at some of it.
+// Family runs a parent that forwards work to a child, which panics on one of the
+// messages.
 func Family(ctx context.Context, system *actor.System) (string, error) {
 	child := actor.PropsFromProducer(func() actor.Actor { return &divider{} })
 	parent := system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -76,10 +78,11 @@ func Family(ctx context.Context, system *actor.System) (string, error) {
 	}
 	_, failure := system.Ask(ctx, parent, 0)
 	last, err := system.Ask(ctx, parent, 5)
-	return fmt.Sprintf("%v; an error: %t; %v", first, failure != nil, last), err
+	return fmt.Sprintf("%v; failed: %t; %v", first, failure != nil, last), err
 }
 
-// divider counts what it has divided, and cannot divide by zero.
+// divider divides 100 by each number it receives and counts the results. It panics on
+// zero.
 type divider struct{ done int }
 
 func (d *divider) Receive(ctx actor.Context) {

@@ -7,18 +7,19 @@ import (
 	actor "github.com/protocluster/workshop/chapters/chapter2/07_system"
 )
 
-// Load is something to measure.
+// Load is a named benchmark.
 type Load struct {
 	Name string
 	Run  func(b *testing.B)
 }
 
-// Loads returns what is measured.
+// Loads returns the benchmarks.
 func Loads() []Load {
-	return []Load{{"send a message", sends}, {"ask and be answered", asks}, {"start an actor and end it", lives}}
+	return []Load{{"send a message", sends}, {"request and reply", asks}, {"start and stop an actor", lives}}
 }
 
-// window is how many messages are sent before somebody waits for them: no mailbox is full.
+// window is the number of messages to send before waiting for the actor to catch up, so
+// that its mailbox never fills.
 const window = 1000
 
 func sends(b *testing.B) {

@@ -1,5 +1,4 @@
-// Package spawn is exercise 2.1: the names of a system's actors, and who is whose
-// child.
+// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
 package spawn
 
 import (
@@ -11,18 +10,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Process is an actor as those see it who start and stop it.
+// Process is an actor that can be started and stopped.
 type Process interface {
-	// Start has the actor begin, under that id. Before it returns, the actor may
-	// have started children, and may even have ended.
+	// Start starts the actor with the given ID. The actor may spawn children, or even
+	// stop, before Start returns.
 	Start(id string)
-	// Stop asks the actor to end, and does not wait for that. It may be called
-	// before Start, and more than once.
+	// Stop tells the actor to stop, without waiting for it. It may be called before
+	// Start, and more than once.
 	Stop()
 }
 
-// path is the id of the actor that its parent knows by name. Root actors have no
-// parent: theirs is "".
+// path returns the ID of parent's child with the given name. For a root actor, parent is
+// "".
 func path(parent, name string) string {
 	if parent == "" {
 		return name
@@ -30,7 +29,7 @@ func path(parent, name string) string {
 	return parent + "/" + name
 }
 
-// Tree is a tree whose nodes know their children by name.
+// Tree is a tree of nodes, each of which holds its children by name.
 type Tree struct {
 	sync.RWMutex
 	root   branch
@@ -44,10 +43,10 @@ type branch struct {
 	below []*branch
 }
 
-// New returns a Tree without actors.
+// New returns an empty Tree.
 func New() *Tree { return &Tree{} }
 
-// find goes through all of them. That is slow, and right.
+// find searches the whole tree, which is slow but correct.
 func (b *branch) find(id string) *branch {
 	if b.id == id {
 		return b
@@ -83,7 +82,7 @@ func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error)
 	return id, nil
 }
 
-// Spawn picks a name.
+// Spawn starts p with a generated name.
 func (t *Tree) Spawn(parent string, p Process) (string, error) {
 	t.Lock()
 	t.number++
@@ -97,7 +96,7 @@ func (t *Tree) Spawn(parent string, p Process) (string, error) {
 	}
 }
 
-// StopChildren asks the children of parent to stop.
+// StopChildren tells the children of parent to stop.
 func (t *Tree) StopChildren(parent string) {
 	t.RLock()
 	up := t.root.find(parent)
@@ -111,7 +110,7 @@ func (t *Tree) StopChildren(parent string) {
 	}
 }
 
-// Ended forgets an actor.
+// Ended removes an actor from the tree.
 func (t *Tree) Ended(id string) {
 	t.Lock()
 	defer t.Unlock()

@@ -1,5 +1,4 @@
-// Package spawn is exercise 2.1: the names of a system's actors, and who is whose
-// child.
+// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
 package spawn
 
 import (
@@ -11,18 +10,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Process is an actor as those see it who start and stop it.
+// Process is an actor that can be started and stopped.
 type Process interface {
-	// Start has the actor begin, under that id. Before it returns, the actor may
-	// have started children, and may even have ended.
+	// Start starts the actor with the given ID. The actor may spawn children, or even
+	// stop, before Start returns.
 	Start(id string)
-	// Stop asks the actor to end, and does not wait for that. It may be called
-	// before Start, and more than once.
+	// Stop tells the actor to stop, without waiting for it. It may be called before
+	// Start, and more than once.
 	Stop()
 }
 
-// path is the id of the actor that its parent knows by name. Root actors have no
-// parent: theirs is "".
+// path returns the ID of parent's child with the given name. For a root actor, parent is
+// "".
 func path(parent, name string) string {
 	if parent == "" {
 		return name
@@ -30,8 +29,8 @@ func path(parent, name string) string {
 	return parent + "/" + name
 }
 
-// Tree is a snapshot that never changes. Who wants a change makes a new one, and
-// begins again if somebody was faster.
+// Tree holds an immutable snapshot. Updates copy it and retry if the compare-and-swap
+// fails.
 type Tree struct {
 	now  atomic.Pointer[map[string]one]
 	last atomic.Uint64
@@ -42,7 +41,7 @@ type one struct {
 	parent  string
 }
 
-// New returns a Tree without actors.
+// New returns an empty Tree.
 func New() *Tree {
 	t := new(Tree)
 	t.now.Store(&map[string]one{})
@@ -82,7 +81,7 @@ func (t *Tree) SpawnNamed(parent, name string, p Process) (string, error) {
 	return "", err
 }
 
-// Spawn picks a name.
+// Spawn starts p with a generated name.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	err = actor.ErrNameTaken
 	for errors.Is(err, actor.ErrNameTaken) {
@@ -91,7 +90,7 @@ func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	return id, err
 }
 
-// StopChildren asks the children of parent to stop.
+// StopChildren tells the children of parent to stop.
 func (t *Tree) StopChildren(parent string) {
 	for _, a := range *t.now.Load() {
 		if a.parent == parent {
@@ -100,7 +99,7 @@ func (t *Tree) StopChildren(parent string) {
 	}
 }
 
-// Ended forgets an actor.
+// Ended removes an actor from the tree.
 func (t *Tree) Ended(id string) {
 	_ = t.change(func(all map[string]one) error { delete(all, id); return nil })
 }

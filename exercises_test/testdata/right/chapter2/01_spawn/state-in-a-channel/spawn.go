@@ -1,5 +1,4 @@
-// Package spawn is exercise 2.1: the names of a system's actors, and who is whose
-// child.
+// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
 package spawn
 
 import (
@@ -9,18 +8,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Process is an actor as those see it who start and stop it.
+// Process is an actor that can be started and stopped.
 type Process interface {
-	// Start has the actor begin, under that id. Before it returns, the actor may
-	// have started children, and may even have ended.
+	// Start starts the actor with the given ID. The actor may spawn children, or even
+	// stop, before Start returns.
 	Start(id string)
-	// Stop asks the actor to end, and does not wait for that. It may be called
-	// before Start, and more than once.
+	// Stop tells the actor to stop, without waiting for it. It may be called before
+	// Start, and more than once.
 	Stop()
 }
 
-// path is the id of the actor that its parent knows by name. Root actors have no
-// parent: theirs is "".
+// path returns the ID of parent's child with the given name. For a root actor, parent is
+// "".
 func path(parent, name string) string {
 	if parent == "" {
 		return name
@@ -28,16 +27,16 @@ func path(parent, name string) string {
 	return parent + "/" + name
 }
 
-// Tree passes its state around in a channel: who has taken it out is alone with it.
+// Tree keeps its state in a channel. Receiving the state grants exclusive access to it.
 type Tree struct{ state chan *state }
 
 type state struct {
-	parent   map[string]string             // of each actor
-	children map[string]map[string]Process // of each actor, and of "", the root
+	parent   map[string]string             // keyed by actor ID
+	children map[string]map[string]Process // keyed by actor ID, or "" for the root
 	last     int
 }
 
-// New returns a Tree without actors.
+// New returns an empty Tree.
 func New() *Tree {
 	t := &Tree{state: make(chan *state, 1)}
 	t.state <- &state{parent: map[string]string{}, children: map[string]map[string]Process{"": {}}}
@@ -64,7 +63,7 @@ func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error)
 	return id, nil
 }
 
-// Spawn picks a name.
+// Spawn starts p with a generated name.
 func (t *Tree) Spawn(parent string, p Process) (string, error) {
 	s := <-t.state
 	s.last++
@@ -77,7 +76,7 @@ func (t *Tree) Spawn(parent string, p Process) (string, error) {
 	return id, err
 }
 
-// StopChildren asks the children of parent to stop.
+// StopChildren tells the children of parent to stop.
 func (t *Tree) StopChildren(parent string) {
 	s := <-t.state
 	var stops []func()
@@ -90,7 +89,7 @@ func (t *Tree) StopChildren(parent string) {
 	}
 }
 
-// Ended forgets an actor.
+// Ended removes an actor from the tree.
 func (t *Tree) Ended(id string) {
 	s := <-t.state
 	delete(s.children[s.parent[id]], id)

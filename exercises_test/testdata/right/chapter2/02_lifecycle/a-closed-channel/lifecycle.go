@@ -1,4 +1,4 @@
-// Package lifecycle is exercise 2.2: what an actor is told of its own life, and when.
+// Package lifecycle is exercise 2.2: the lifecycle messages of an actor, and their order.
 package lifecycle
 
 import (
@@ -7,20 +7,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Host is what surrounds one actor.
+// Host connects a Life to its actor and to the actor system.
 type Host interface {
-	// Post queues a message behind all that wait. When its turn has come, Receive
-	// is called with it. It does not block.
+	// Post adds a message to the end of the mailbox, without blocking. The host later
+	// passes the message to Receive.
 	Post(message any)
-	// Handle has the actor handle a message, and returns when it has.
+	// Handle passes a message to the actor and returns when the actor has handled it.
 	Handle(message any)
-	// StopChildren has all children of the actor end, and returns when they have.
+	// StopChildren stops all of the actor's children and waits for them.
 	StopChildren()
-	// Ended says that the actor is gone: its name is free, and its watchers are told.
+	// Ended releases the actor's name and notifies its watchers.
 	Ended()
 }
 
-// Life is over once its channel is closed and somebody has noticed.
+// Life signals a stop by closing a channel, which Receive checks.
 type Life struct {
 	host Host
 	once sync.Once
@@ -28,10 +28,10 @@ type Life struct {
 	gone bool
 }
 
-// New returns a life that has not begun.
+// New returns the Life of an actor that has not started yet.
 func New(h Host) *Life { return &Life{host: h, stop: make(chan struct{})} }
 
-// Start begins.
+// Start delivers Started.
 func (l *Life) Start() { l.host.Handle(&actor.Started{}) }
 
 // Stop closes the channel.
@@ -42,7 +42,7 @@ func (l *Life) Stop() {
 	})
 }
 
-// Receive handles a message, if nobody has closed the channel.
+// Receive handles a message unless the channel is closed.
 func (l *Life) Receive(message any) error {
 	if l.gone {
 		return actor.ErrStopped

@@ -1,4 +1,4 @@
-// Package lifecycle is exercise 2.2: what an actor is told of its own life, and when.
+// Package lifecycle is exercise 2.2: the lifecycle messages of an actor, and their order.
 package lifecycle
 
 import (
@@ -8,16 +8,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Host is what surrounds one actor.
+// Host connects a Life to its actor and to the actor system.
 type Host interface {
-	// Post queues a message behind all that wait. When its turn has come, Receive
-	// is called with it. It does not block.
+	// Post adds a message to the end of the mailbox, without blocking. The host later
+	// passes the message to Receive.
 	Post(message any)
-	// Handle has the actor handle a message, and returns when it has.
+	// Handle passes a message to the actor and returns when the actor has handled it.
 	Handle(message any)
-	// StopChildren has all children of the actor end, and returns when they have.
+	// StopChildren stops all of the actor's children and waits for them.
 	StopChildren()
-	// Ended says that the actor is gone: its name is free, and its watchers are told.
+	// Ended releases the actor's name and notifies its watchers.
 	Ended()
 }
 
@@ -29,14 +29,14 @@ const (
 	over
 )
 
-// Life is a state behind a mutex.
+// Life is a state machine guarded by a mutex.
 type Life struct {
 	host  Host
 	mu    sync.Mutex
 	state state
 }
 
-// New returns a life that has not begun.
+// New returns the Life of an actor that has not started yet.
 func New(h Host) *Life { return &Life{host: h} }
 
 func (l *Life) get() state {
@@ -45,10 +45,10 @@ func (l *Life) get() state {
 	return l.state
 }
 
-// Start begins.
+// Start delivers Started.
 func (l *Life) Start() { l.host.Handle(new(actor.Started)) }
 
-// Stop leaves word, each time.
+// Stop records the request and wakes the actor on every call.
 func (l *Life) Stop() {
 	l.mu.Lock()
 	if l.state == running {

@@ -1,4 +1,4 @@
-// Package lifecycle is exercise 2.2: what an actor is told of its own life, and when.
+// Package lifecycle is exercise 2.2: the lifecycle messages of an actor, and their order.
 package lifecycle
 
 import (
@@ -7,26 +7,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Host is what surrounds one actor.
+// Host connects a Life to its actor and to the actor system.
 type Host interface {
-	// Post queues a message behind all that wait. When its turn has come, Receive
-	// is called with it. It does not block.
+	// Post adds a message to the end of the mailbox, without blocking. The host later
+	// passes the message to Receive.
 	Post(message any)
-	// Handle has the actor handle a message, and returns when it has.
+	// Handle passes a message to the actor and returns when the actor has handled it.
 	Handle(message any)
-	// StopChildren has all children of the actor end, and returns when they have.
+	// StopChildren stops all of the actor's children and waits for them.
 	StopChildren()
-	// Ended says that the actor is gone: its name is free, and its watchers are told.
+	// Ended releases the actor's name and notifies its watchers.
 	Ended()
 }
 
-// Life is what is done with the next message.
+// Life stores the function that will handle the next message.
 type Life struct {
 	host Host
 	next atomic.Pointer[func(message any) error]
 }
 
-// New returns a life that has not begun.
+// New returns the Life of an actor that has not started yet.
 func New(h Host) *Life {
 	l := &Life{host: h}
 	l.become(l.work)
@@ -35,10 +35,10 @@ func New(h Host) *Life {
 
 func (l *Life) become(f func(any) error) { l.next.Store(&f) }
 
-// Start begins.
+// Start delivers Started.
 func (l *Life) Start() { l.host.Handle(&actor.Started{}) }
 
-// Stop has the next message end the actor, unless it has ended.
+// Stop makes the next message stop the actor, unless it has already stopped.
 func (l *Life) Stop() {
 	for {
 		before, end := l.next.Load(), l.end
@@ -52,7 +52,7 @@ func (l *Life) Stop() {
 	}
 }
 
-// ask is a message that is none: whether there is a reason not to stop.
+// ask is a pseudo-message that checks whether the actor has already stopped.
 type ask struct{}
 
 // Receive handles a message.

@@ -9,11 +9,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Instance is the state and the behaviour of an actor, until it is restarted. It
-// fails by a panic.
+// Instance is the state and behavior of an actor between restarts. It fails by panicking.
 type Instance func(message any)
 
-// try has an instance handle a message, and returns why it failed, or nil.
+// try passes message to i. If i panics, try recovers and returns the panic as an error.
 func try(i Instance, message any) (reason error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -24,14 +23,14 @@ func try(i Instance, message any) (reason error) {
 	return nil
 }
 
-// Child is an actor that somebody supervises.
+// Child is a supervised actor.
 type Child struct {
 	Name     string
-	Instance Instance        // the one at work
-	Produce  func() Instance // makes another one, which knows nothing
+	Instance Instance        // the current instance
+	Produce  func() Instance // creates a new instance with fresh state
 }
 
-// Supervisor gives each child a budget. What is spent comes back by a timer.
+// Supervisor gives each child a restart budget, which a timer replenishes.
 type Supervisor struct {
 	strategy actor.Strategy
 	mu       sync.RWMutex
@@ -52,7 +51,7 @@ func New(s actor.Strategy) *Supervisor {
 	return &Supervisor{strategy: s, spent: make(map[string]int)}
 }
 
-// Decide spends.
+// Decide charges each restart to the child's budget.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	switch d := s.strategy.Decide(reason); d {
 	case actor.DirectiveRestart:
@@ -82,7 +81,7 @@ func (s *Supervisor) spend(child string) bool {
 	return true
 }
 
-// Handle has a message handled.
+// Handle passes message to the child.
 func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 	reason := try(c.Instance, message)
 	if reason == nil {

@@ -9,11 +9,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Instance is the state and the behaviour of an actor, until it is restarted. It
-// fails by a panic.
+// Instance is the state and behavior of an actor between restarts. It fails by panicking.
 type Instance func(message any)
 
-// try has an instance handle a message, and returns why it failed, or nil.
+// try passes message to i. If i panics, try recovers and returns the panic as an error.
 func try(i Instance, message any) (reason error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -24,15 +23,15 @@ func try(i Instance, message any) (reason error) {
 	return nil
 }
 
-// Child is an actor that somebody supervises.
+// Child is a supervised actor.
 type Child struct {
 	Name     string
-	Instance Instance        // the one at work
-	Produce  func() Instance // makes another one, which knows nothing
+	Instance Instance        // the current instance
+	Produce  func() Instance // creates a new instance with fresh state
 }
 
-// Supervisor has a ring of the last restarts for each child. If the oldest in a full
-// one is too young, there were too many.
+// Supervisor keeps a ring buffer of each child's latest restarts. The limit is reached
+// when the buffer is full and its oldest entry is still inside the window.
 type Supervisor struct {
 	actor.Strategy
 	rings sync.Map
@@ -57,7 +56,7 @@ func New(s actor.Strategy) *Supervisor {
 	return &Supervisor{Strategy: s}
 }
 
-// Decide asks the strategy, and then the ring.
+// Decide consults the strategy, then the ring buffer.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	d := s.Strategy.Decide(reason)
 	if d != actor.DirectiveRestart || s.MaxRestarts < 0 {
@@ -73,7 +72,7 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	return d
 }
 
-// Handle goes on until an instance has started, or none is to.
+// Handle loops until an instance starts or the directive is not a restart.
 func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 	first, became := try(c.Instance, message), actor.DirectiveResume
 	for reason := first; reason != nil; {

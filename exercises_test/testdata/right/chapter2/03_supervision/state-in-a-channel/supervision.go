@@ -8,11 +8,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Instance is the state and the behaviour of an actor, until it is restarted. It
-// fails by a panic.
+// Instance is the state and behavior of an actor between restarts. It fails by panicking.
 type Instance func(message any)
 
-// try has an instance handle a message, and returns why it failed, or nil.
+// try passes message to i. If i panics, try recovers and returns the panic as an error.
 func try(i Instance, message any) (reason error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -23,14 +22,15 @@ func try(i Instance, message any) (reason error) {
 	return nil
 }
 
-// Child is an actor that somebody supervises.
+// Child is a supervised actor.
 type Child struct {
 	Name     string
-	Instance Instance        // the one at work
-	Produce  func() Instance // makes another one, which knows nothing
+	Instance Instance        // the current instance
+	Produce  func() Instance // creates a new instance with fresh state
 }
 
-// Supervisor has its books in a channel: whoever holds them writes in them.
+// Supervisor keeps its state in a channel. Receiving the state grants exclusive access to
+// it.
 type Supervisor struct {
 	strategy actor.Strategy
 	books    chan map[string][]time.Time
@@ -52,7 +52,7 @@ func New(s actor.Strategy) *Supervisor {
 	return by
 }
 
-// Decide writes each restart down.
+// Decide records each restart.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	directive := s.strategy.Decide(reason)
 	if directive == actor.DirectiveRestart {
@@ -72,7 +72,7 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	return directive
 }
 
-// Handle has a message handled.
+// Handle passes message to the child.
 func (s *Supervisor) Handle(c *Child, message any) (directive actor.Directive, reason error) {
 	if reason = try(c.Instance, message); reason == nil {
 		return

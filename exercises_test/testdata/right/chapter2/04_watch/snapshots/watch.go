@@ -9,27 +9,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Board is a snapshot that is replaced.
+// Board holds an immutable snapshot that is replaced on every update.
 type Board struct {
 	tell func(watcher, who string)
 	now  atomic.Pointer[map[string]lists]
 }
 
-// lists are those of an actor that lives. They never change.
+// lists is the immutable watch state of a running actor.
 type lists struct {
 	watches []string
-	unread  []string // whose end it has been told
+	unread  []string // stopped actors whose notifications are queued
 }
 
-// New returns a Board without actors.
+// New returns an empty Board.
 func New(tell func(watcher, who string)) *Board {
 	b := &Board{tell: tell}
 	b.now.Store(&map[string]lists{})
 	return b
 }
 
-// change replaces the snapshot by one that f has changed. Once that has worked, it
-// tells those whom f returns that who has ended.
+// change applies f to a copy of the snapshot and installs the copy. It then notifies the
+// watchers that f returned that the actor who has stopped.
 func (b *Board) change(who string, f func(living map[string]lists) (tell []string)) {
 	for {
 		old := b.now.Load()
@@ -50,12 +50,12 @@ func without(list []string, id string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == id })
 }
 
-// Spawned enters an actor.
+// Spawned registers an actor.
 func (b *Board) Spawned(id string) {
 	b.change(id, func(living map[string]lists) []string { living[id] = lists{}; return nil })
 }
 
-// Handled tells the watchers of an end.
+// Handled notifies the watchers of an actor that has stopped.
 func (b *Board) Handled(id string, message any) {
 	if _, ok := message.(*actor.Stopped); !ok {
 		return
@@ -72,7 +72,7 @@ func (b *Board) Handled(id string, message any) {
 	})
 }
 
-// Watch enters who in one of the watcher's lists.
+// Watch records either a watch or a pending notification.
 func (b *Board) Watch(watcher, who string) (err error) {
 	b.change(who, func(living map[string]lists) []string {
 		l, lives := living[watcher]
@@ -93,7 +93,7 @@ func (b *Board) Watch(watcher, who string) (err error) {
 	return err
 }
 
-// Unwatch takes who out of both lists.
+// Unwatch removes both the watch and any pending notification.
 func (b *Board) Unwatch(watcher, who string) {
 	b.change(who, func(living map[string]lists) []string {
 		if l, lives := living[watcher]; lives {
@@ -103,7 +103,7 @@ func (b *Board) Unwatch(watcher, who string) {
 	})
 }
 
-// Wants takes who out of what is unread.
+// Wants consumes a pending notification.
 func (b *Board) Wants(watcher, who string) (wanted bool) {
 	b.change(who, func(living map[string]lists) []string {
 		l := living[watcher]

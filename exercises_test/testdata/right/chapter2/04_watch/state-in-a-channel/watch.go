@@ -5,7 +5,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Board passes its state around in a channel.
+// Board keeps its state in a channel.
 type Board struct {
 	tell  func(watcher, who string)
 	state chan state
@@ -13,13 +13,13 @@ type Board struct {
 
 type state struct {
 	living  map[string]bool
-	watches map[pair]bool // until the end of one of them
-	news    map[pair]bool // until it has heard
+	watches map[pair]bool // removed when either actor stops
+	news    map[pair]bool // removed when the notification is read
 }
 
 type pair struct{ watcher, who string }
 
-// New returns a Board without actors.
+// New returns an empty Board.
 func New(tell func(watcher, who string)) *Board {
 	b := &Board{tell: tell, state: make(chan state, 1)}
 	b.state <- state{map[string]bool{}, map[pair]bool{}, map[pair]bool{}}
@@ -32,10 +32,10 @@ func (b *Board) do(f func(s state)) {
 	f(s)
 }
 
-// Spawned enters an actor.
+// Spawned registers an actor.
 func (b *Board) Spawned(id string) { b.do(func(s state) { s.living[id] = true }) }
 
-// Handled goes through all pairs at an end.
+// Handled scans all pairs when an actor stops.
 func (b *Board) Handled(id string, message any) {
 	if _, end := message.(*actor.Stopped); end {
 		b.do(func(s state) {
@@ -75,7 +75,7 @@ func (b *Board) Watch(watcher, who string) (err error) {
 	return err
 }
 
-// Unwatch takes a pair away, and its news.
+// Unwatch removes a pair and its pending notification.
 func (b *Board) Unwatch(watcher, who string) {
 	b.do(func(s state) {
 		delete(s.watches, pair{watcher, who})
@@ -83,7 +83,7 @@ func (b *Board) Unwatch(watcher, who string) {
 	})
 }
 
-// Wants takes news away, if it is there.
+// Wants consumes a pending notification, if there is one.
 func (b *Board) Wants(watcher, who string) (wanted bool) {
 	b.do(func(s state) {
 		wanted = s.news[pair{watcher, who}]

@@ -10,20 +10,20 @@ import (
 
 type set map[string]struct{}
 
-// Board has the watchers of everybody, and the news that is on its way.
+// Board holds each actor's watchers and pending notifications.
 type Board struct {
 	tell     func(watcher, who string)
 	lock     sync.Mutex
-	watchers map[string]set // of each actor that lives
-	news     map[string]set // for each actor that lives
+	watchers map[string]set // keyed by running actor
+	news     map[string]set // keyed by running actor
 }
 
-// New returns a Board without actors.
+// New returns an empty Board.
 func New(tell func(watcher, who string)) *Board {
 	return &Board{tell: tell, watchers: make(map[string]set), news: make(map[string]set)}
 }
 
-// Spawned enters an actor.
+// Spawned registers an actor.
 func (b *Board) Spawned(id string) {
 	b.lock.Lock()
 	b.watchers[id], b.news[id] = set{}, set{}
@@ -38,7 +38,7 @@ func (b *Board) send(watcher, who string) {
 	}
 }
 
-// Handled sends the news of an end.
+// Handled notifies the watchers of an actor that has stopped.
 func (b *Board) Handled(id string, message any) {
 	switch message.(type) {
 	case *actor.Stopped:
@@ -57,12 +57,12 @@ func (b *Board) Handled(id string, message any) {
 	}
 }
 
-// Watch enters the watcher, or sends the news at once.
+// Watch registers the watcher, or notifies it immediately.
 func (b *Board) Watch(watcher, who string) error {
 	b.lock.Lock()
 	defer b.lock.Unlock()
 	if _, ok := b.watchers[watcher]; !ok {
-		return errors.Join(errors.New("too late to watch"), actor.ErrStopped)
+		return errors.Join(errors.New("watcher has stopped"), actor.ErrStopped)
 	}
 	if watchers, ok := b.watchers[who]; ok {
 		watchers[watcher] = struct{}{}
@@ -72,7 +72,7 @@ func (b *Board) Watch(watcher, who string) error {
 	return nil
 }
 
-// Unwatch takes the watcher out, and the news back.
+// Unwatch removes the watcher and cancels any pending notification.
 func (b *Board) Unwatch(watcher, who string) {
 	b.lock.Lock()
 	defer b.lock.Unlock()
@@ -80,7 +80,7 @@ func (b *Board) Unwatch(watcher, who string) {
 	delete(b.news[watcher], who)
 }
 
-// Wants reports whether the news was not taken back.
+// Wants reports whether the notification is still pending.
 func (b *Board) Wants(watcher, who string) bool {
 	b.lock.Lock()
 	defer b.lock.Unlock()

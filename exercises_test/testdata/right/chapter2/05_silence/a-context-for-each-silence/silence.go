@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// quiet reports whether a message does not break the silence: those of an actor's
-// life, and those that say so themselves, such as a health check.
+// quiet reports whether message leaves the timeout running instead of resetting it. That
+// is true of lifecycle messages, and of messages that opt out, such as health checks.
 func quiet(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, actor.NotInfluenceReceiveTimeout:
@@ -18,7 +18,7 @@ func quiet(message any) bool {
 	return false
 }
 
-// Timer has an object for each silence.
+// Timer represents each idle period as a separate value.
 type Timer struct {
 	ring func(number int)
 	d    time.Duration
@@ -31,10 +31,10 @@ type one struct {
 	timer  *time.Timer
 }
 
-// New returns a Timer that is not set.
+// New returns a disabled Timer.
 func New(ring func(number int)) *Timer { return &Timer{ring: ring} }
 
-// Set ends a silence and begins one.
+// Set starts a new idle period.
 func (t *Timer) Set(d time.Duration) error {
 	if d < 0 {
 		return fmt.Errorf("%v is negative", d)
@@ -60,7 +60,7 @@ func (t *Timer) end() {
 	}
 }
 
-// Handled ends a silence and begins one.
+// Handled starts a new idle period.
 func (t *Timer) Handled(message any) {
 	if !quiet(message) && t.now != nil {
 		t.end()
@@ -68,5 +68,5 @@ func (t *Timer) Handled(message any) {
 	}
 }
 
-// Due reports whether that silence lasts.
+// Due reports whether the alarm belongs to the current idle period.
 func (t *Timer) Due(number int) bool { return t.now != nil && t.now.number == number }

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// quiet reports whether a message does not break the silence: those of an actor's
-// life, and those that say so themselves, such as a health check.
+// quiet reports whether message leaves the timeout running instead of resetting it. That
+// is true of lifecycle messages, and of messages that opt out, such as health checks.
 func quiet(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, actor.NotInfluenceReceiveTimeout:
@@ -18,7 +18,7 @@ func quiet(message any) bool {
 	return false
 }
 
-// Timer has a goroutine for each silence, which ends with it.
+// Timer runs one goroutine per idle period.
 type Timer struct {
 	ring  func(number int)
 	d     time.Duration
@@ -26,13 +26,13 @@ type Timer struct {
 	over  chan struct{}
 }
 
-// New returns a Timer that is not set.
+// New returns a disabled Timer.
 func New(ring func(number int)) *Timer { return &Timer{ring: ring, over: make(chan struct{})} }
 
-// Set begins a silence.
+// Set starts a new idle period.
 func (t *Timer) Set(d time.Duration) error {
 	if d < 0 {
-		return errors.New("a silence cannot be negative")
+		return errors.New("the timeout must not be negative")
 	}
 	t.d = d
 	t.next()
@@ -58,12 +58,12 @@ func wait(d time.Duration, over chan struct{}, ring func(int), round int) {
 	}
 }
 
-// Handled begins a silence.
+// Handled starts a new idle period.
 func (t *Timer) Handled(message any) {
 	if !quiet(message) {
 		t.next()
 	}
 }
 
-// Due reports whether the silence lasts.
+// Due reports whether the alarm belongs to the current idle period.
 func (t *Timer) Due(number int) bool { return t.d > 0 && t.round == number }

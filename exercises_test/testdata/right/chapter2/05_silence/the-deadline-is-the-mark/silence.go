@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// quiet reports whether a message does not break the silence: those of an actor's
-// life, and those that say so themselves, such as a health check.
+// quiet reports whether message leaves the timeout running instead of resetting it. That
+// is true of lifecycle messages, and of messages that opt out, such as health checks.
 func quiet(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, actor.NotInfluenceReceiveTimeout:
@@ -18,8 +18,7 @@ func quiet(message any) bool {
 	return false
 }
 
-// Timer remembers when the silence is long enough. An alarm before that does not
-// count, and is set again.
+// Timer stores the deadline and ignores any alarm that is dequeued before it.
 type Timer struct {
 	ring  func(number int)
 	d     time.Duration
@@ -27,13 +26,13 @@ type Timer struct {
 	alarm *time.Timer
 }
 
-// New returns a Timer that is not set.
+// New returns a disabled Timer.
 func New(ring func(number int)) *Timer { return &Timer{ring: ring} }
 
-// Set measures from now on.
+// Set computes a new deadline.
 func (t *Timer) Set(d time.Duration) error {
 	if d < 0 {
-		return errors.New("less than no time")
+		return errors.New("negative timeout")
 	}
 	t.d = d
 	t.measure()
@@ -51,7 +50,7 @@ func (t *Timer) measure() {
 	}
 }
 
-// Handled measures anew.
+// Handled computes a new deadline.
 func (t *Timer) Handled(message any) {
 	if quiet(message) {
 		return
@@ -59,5 +58,5 @@ func (t *Timer) Handled(message any) {
 	t.measure()
 }
 
-// Due goes by the clock, and not by who asks.
+// Due checks the clock and ignores the alarm's number.
 func (t *Timer) Due(int) bool { return t.alarm != nil && !time.Now().Before(t.until) }

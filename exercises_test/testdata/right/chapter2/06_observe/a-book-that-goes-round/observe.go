@@ -8,21 +8,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Stats is what was counted of the actors of one sort.
+// Stats holds the metrics for all actors with the same label.
 type Stats struct {
-	Living  int           // actors that have started and not ended; a restart changes nothing
-	Handled int           // messages, without those of the actors' own life; failed ones too
-	Failed  int           // of all messages, those at which an actor panicked
-	Busy    time.Duration // the time that Handled took
+	Living  int           // actors that have started and not yet stopped; unaffected by restarts
+	Handled int           // user messages handled, including those that caused a panic
+	Failed  int           // messages of any type that caused a panic
+	Busy    time.Duration // total time spent on the messages counted in Handled
 }
 
-// book is what was counted.
+// book holds the counts.
 type book struct {
 	sorts map[string]Stats
 	lost  int
 }
 
-// Meter has one book, and whoever holds it may write in it.
+// Meter keeps its counts in a channel. Receiving them grants exclusive access.
 type Meter struct {
 	book chan book
 }
@@ -34,7 +34,7 @@ func New() *Meter {
 	return m
 }
 
-// own reports whether a message is one of an actor's own life, or of somebody's end.
+// own reports whether message comes from the actor system rather than from a user.
 func own(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, *actor.ReceiveTimeout:
@@ -51,7 +51,7 @@ func (m *Meter) update(sort string, f func(*Stats)) {
 	m.book <- b
 }
 
-// Middleware counts.
+// Middleware records metrics for each message.
 func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	m.update(sort, func(*Stats) {})
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
@@ -93,19 +93,19 @@ func (m *Meter) Event(event any) {
 	}
 }
 
-// Lost is how many there were.
+// Lost returns the number of dead letters.
 func (m *Meter) Lost() int {
 	b := <-m.book
 	defer func() { m.book <- b }()
 	return b.lost
 }
 
-// Read returns what was counted.
+// Read returns the metrics for a label.
 func (m *Meter) Read(sort string) (Stats, error) {
 	b := <-m.book
 	defer func() { m.book <- b }()
 	if s, ok := b.sorts[sort]; ok {
 		return s, nil
 	}
-	return Stats{}, errors.New("unknown sort " + sort)
+	return Stats{}, errors.New("unknown label " + sort)
 }

@@ -8,15 +8,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Stats is what was counted of the actors of one sort.
+// Stats holds the metrics for all actors with the same label.
 type Stats struct {
-	Living  int           // actors that have started and not ended; a restart changes nothing
-	Handled int           // messages, without those of the actors' own life; failed ones too
-	Failed  int           // of all messages, those at which an actor panicked
-	Busy    time.Duration // the time that Handled took
+	Living  int           // actors that have started and not yet stopped; unaffected by restarts
+	Handled int           // user messages handled, including those that caused a panic
+	Failed  int           // messages of any type that caused a panic
+	Busy    time.Duration // total time spent on the messages counted in Handled
 }
 
-// own reports whether a message is one of an actor's own life, or of somebody's end.
+// own reports whether message comes from the actor system rather than from a user.
 func own(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, *actor.ReceiveTimeout:
@@ -25,7 +25,7 @@ func own(message any) bool {
 	return false
 }
 
-// Meter has its Stats in a channel, and adds to them.
+// Meter keeps its Stats in a channel and applies deltas to them.
 type Meter struct{ state chan state }
 
 type state struct {
@@ -50,7 +50,7 @@ func (m *Meter) add(sort string, d Stats, lost int) {
 	m.state <- now
 }
 
-// Middleware adds one change for each message.
+// Middleware applies one delta per message.
 func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	m.add(sort, Stats{}, 0)
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
@@ -83,19 +83,19 @@ func (m *Meter) Event(event any) {
 	}
 }
 
-// Lost is their number.
+// Lost returns the number of dead letters.
 func (m *Meter) Lost() int {
 	now := <-m.state
 	defer func() { m.state <- now }()
 	return now.lost
 }
 
-// Read returns a copy.
+// Read returns a copy of the metrics for a label.
 func (m *Meter) Read(sort string) (Stats, error) {
 	now := <-m.state
 	defer func() { m.state <- now }()
 	if s, ok := now.sorts[sort]; ok {
 		return s, nil
 	}
-	return Stats{}, fmt.Errorf("%q is not counted", sort)
+	return Stats{}, fmt.Errorf("no middleware for label %q", sort)
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Stats is what was counted of the actors of one sort.
+// Stats holds the metrics for all actors with the same label.
 type Stats struct {
-	Living  int           // actors that have started and not ended; a restart changes nothing
-	Handled int           // messages, without those of the actors' own life; failed ones too
-	Failed  int           // of all messages, those at which an actor panicked
-	Busy    time.Duration // the time that Handled took
+	Living  int           // actors that have started and not yet stopped; unaffected by restarts
+	Handled int           // user messages handled, including those that caused a panic
+	Failed  int           // messages of any type that caused a panic
+	Busy    time.Duration // total time spent on the messages counted in Handled
 }
 
-// own reports whether a message is one of an actor's own life, or of somebody's end.
+// own reports whether message comes from the actor system rather than from a user.
 func own(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, *actor.ReceiveTimeout:
@@ -27,7 +27,7 @@ func own(message any) bool {
 	return false
 }
 
-// Meter has numbers that need no lock.
+// Meter uses atomic counters instead of a lock.
 type Meter struct {
 	sorts sync.Map
 	lost  atomic.Int64
@@ -38,7 +38,7 @@ type numbers struct{ living, handled, failed, busy atomic.Int64 }
 // New returns a Meter.
 func New() *Meter { return &Meter{} }
 
-// Middleware counts.
+// Middleware records metrics for each message.
 func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	found, _ := m.sorts.LoadOrStore(sort, new(numbers))
 	n, _ := found.(*numbers)
@@ -69,14 +69,14 @@ func (m *Meter) Event(event any) {
 	}
 }
 
-// Lost is their number.
+// Lost returns the number of dead letters.
 func (m *Meter) Lost() int { return int(m.lost.Load()) }
 
-// Read adds nothing up.
+// Read loads the counters for a label.
 func (m *Meter) Read(sort string) (Stats, error) {
 	found, ok := m.sorts.Load(sort)
 	if !ok {
-		return Stats{}, errors.New("no such sort")
+		return Stats{}, errors.New("no such label")
 	}
 	n, _ := found.(*numbers)
 	return Stats{int(n.living.Load()), int(n.handled.Load()), int(n.failed.Load()), time.Duration(n.busy.Load())}, nil

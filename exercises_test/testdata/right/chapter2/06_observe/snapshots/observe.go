@@ -10,15 +10,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Stats is what was counted of the actors of one sort.
+// Stats holds the metrics for all actors with the same label.
 type Stats struct {
-	Living  int           // actors that have started and not ended; a restart changes nothing
-	Handled int           // messages, without those of the actors' own life; failed ones too
-	Failed  int           // of all messages, those at which an actor panicked
-	Busy    time.Duration // the time that Handled took
+	Living  int           // actors that have started and not yet stopped; unaffected by restarts
+	Handled int           // user messages handled, including those that caused a panic
+	Failed  int           // messages of any type that caused a panic
+	Busy    time.Duration // total time spent on the messages counted in Handled
 }
 
-// own reports whether a message is one of an actor's own life, or of somebody's end.
+// own reports whether message comes from the actor system rather than from a user.
 func own(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, *actor.ReceiveTimeout:
@@ -27,7 +27,7 @@ func own(message any) bool {
 	return false
 }
 
-// Meter is a map that is replaced with each change.
+// Meter holds an immutable map that is replaced on every update.
 type Meter struct {
 	now  atomic.Pointer[map[string]Stats]
 	dead atomic.Int32
@@ -53,7 +53,7 @@ func (m *Meter) change(sort string, f func(s *Stats)) {
 	}
 }
 
-// Middleware recovers, counts, and panics again.
+// Middleware recovers from a panic, counts it, and panics again with the same value.
 func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	m.change(sort, func(*Stats) {})
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
@@ -95,14 +95,14 @@ func (m *Meter) Event(event any) {
 	}
 }
 
-// Lost is their number.
+// Lost returns the number of dead letters.
 func (m *Meter) Lost() int { return int(m.dead.Load()) }
 
-// Read looks into the newest map.
+// Read returns the metrics from the latest map.
 func (m *Meter) Read(sort string) (s Stats, err error) {
 	s, ok := (*m.now.Load())[sort]
 	if !ok {
-		err = errors.New("unknown sort: " + sort)
+		err = errors.New("unknown label: " + sort)
 	}
 	return s, err
 }

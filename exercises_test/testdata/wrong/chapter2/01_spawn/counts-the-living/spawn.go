@@ -1,5 +1,4 @@
-// Package spawn is exercise 2.1: the names of a system's actors, and who is whose
-// child.
+// Package spawn is exercise 2.1: actor names and the parent-child hierarchy.
 package spawn
 
 import (
@@ -12,18 +11,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Process is an actor as those see it who start and stop it.
+// Process is an actor that can be started and stopped.
 type Process interface {
-	// Start has the actor begin, under that id. Before it returns, the actor may
-	// have started children, and may even have ended.
+	// Start starts the actor with the given ID. The actor may spawn children, or even
+	// stop, before Start returns.
 	Start(id string)
-	// Stop asks the actor to end, and does not wait for that. It may be called
-	// before Start, and more than once.
+	// Stop tells the actor to stop, without waiting for it. It may be called before
+	// Start, and more than once.
 	Stop()
 }
 
-// path is the id of the actor that its parent knows by name. Root actors have no
-// parent: theirs is "".
+// path returns the ID of parent's child with the given name. For a root actor, parent is
+// "".
 func path(parent, name string) string {
 	if parent == "" {
 		return name
@@ -31,27 +30,29 @@ func path(parent, name string) string {
 	return parent + "/" + name
 }
 
-// Tree knows all actors of a system from their start to their end. Its methods may
-// be called concurrently.
+// Tree is the registry of a system's running actors. It is safe for concurrent use.
 type Tree struct {
 	mu     sync.Mutex
-	actors map[string]*node // guarded by mu, by id
+	actors map[string]*node // keyed by ID; guarded by mu
 }
 
-// node is one actor. The root, "", has no parent and never ends.
+// node is one actor in the tree. The root node has the ID "" and no parent, and is never
+// removed.
 type node struct {
 	parent   *node
-	children map[string]Process // by id
+	children map[string]Process // keyed by ID
 }
 
-// New returns a Tree without actors.
+// New returns an empty Tree.
 func New() *Tree {
 	return &Tree{actors: map[string]*node{"": {children: map[string]Process{}}}}
 }
 
-// SpawnNamed starts p as the child of parent that is called name, or as a root
-// actor if parent is "", and returns its id. Nothing is started if the name is
-// taken, an actor.ErrNameTaken, or if the parent has ended, an actor.ErrStopped.
+// SpawnNamed starts p as a child of parent with the given name and returns its ID. If
+// parent is "", p becomes a root actor.
+//
+// If the name is taken, the error matches [actor.ErrNameTaken]. If the parent has
+// stopped, it matches [actor.ErrStopped]. In either case, p is not started.
 func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error) {
 	id = path(parent, name)
 	if err := t.enter(parent, id, p); err != nil {
@@ -76,8 +77,7 @@ func (t *Tree) enter(parent, id string, p Process) error {
 	return nil
 }
 
-// Spawn is SpawnNamed for whom no name matters: it picks one that no actor of this
-// Tree has ever had.
+// Spawn is like SpawnNamed, but generates a name that this Tree has never used.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	for tries := 0; ; tries++ {
 		t.mu.Lock()
@@ -89,8 +89,8 @@ func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	}
 }
 
-// StopChildren asks all children of parent to stop; theirs are their own business.
-// Each keeps its name until it has ended.
+// StopChildren calls Stop on each direct child of parent. The children keep their names
+// until Ended is called for them.
 func (t *Tree) StopChildren(parent string) {
 	t.mu.Lock()
 	var all []Process
@@ -103,8 +103,8 @@ func (t *Tree) StopChildren(parent string) {
 	}
 }
 
-// Ended says that an actor has ended, after all its children: nobody finds it any
-// more, and its name is free.
+// Ended removes a stopped actor from the tree and releases its name. It is called after
+// all of the actor's children have stopped.
 func (t *Tree) Ended(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

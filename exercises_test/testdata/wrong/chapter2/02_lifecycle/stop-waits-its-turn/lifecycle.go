@@ -1,4 +1,4 @@
-// Package lifecycle is exercise 2.2: what an actor is told of its own life, and when.
+// Package lifecycle is exercise 2.2: the lifecycle messages of an actor, and their order.
 package lifecycle
 
 import (
@@ -7,50 +7,50 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Host is what surrounds one actor.
+// Host connects a Life to its actor and to the actor system.
 type Host interface {
-	// Post queues a message behind all that wait. When its turn has come, Receive
-	// is called with it. It does not block.
+	// Post adds a message to the end of the mailbox, without blocking. The host later
+	// passes the message to Receive.
 	Post(message any)
-	// Handle has the actor handle a message, and returns when it has.
+	// Handle passes a message to the actor and returns when the actor has handled it.
 	Handle(message any)
-	// StopChildren has all children of the actor end, and returns when they have.
+	// StopChildren stops all of the actor's children and waits for them.
 	StopChildren()
-	// Ended says that the actor is gone: its name is free, and its watchers are told.
+	// Ended releases the actor's name and notifies its watchers.
 	Ended()
 }
 
-// Life is that of one actor. Its goroutine calls Start, and then Receive for one
-// message after another. Stop may be called by anybody at any time.
+// Life manages the lifecycle of one actor. The actor's goroutine calls Start, then calls
+// Receive for each message. Any goroutine may call Stop at any time.
 type Life struct {
 	host  Host
-	told  atomic.Bool // Stop has been called
+	told  atomic.Bool // whether Stop has been called
 	ended bool
 }
 
-// New returns the life of an actor that has not begun.
+// New returns the Life of an actor that has not started yet.
 func New(h Host) *Life { return &Life{host: h} }
 
-// Start has the actor handle *actor.Started, before anything else.
+// Start delivers *actor.Started to the actor, ahead of any queued message.
 func (l *Life) Start() {
 	l.host.Handle(&actor.Started{})
 }
 
-// Stop ends the actor after the message that it is handling, and does not wait for
-// that. Calling it again changes nothing.
+// Stop makes the actor stop after its current message. It does not wait, and later calls
+// have no effect.
 func (l *Life) Stop() {
 	if !l.told.Swap(true) {
-		l.host.Post(&actor.Stop{}) // in case that nothing waits
+		l.host.Post(&actor.Stop{}) // wakes the actor if its mailbox is empty
 	}
 }
 
-// Receive is called with each message when its turn has come, and has the actor
-// handle it. An *actor.PoisonPill ends the actor instead. A message that the actor
-// does not handle any more is an actor.ErrStopped, so that the caller can tell the
-// sender.
+// Receive passes the next message from the mailbox to the actor. If the message is an
+// *actor.PoisonPill, it stops the actor instead. Once the actor has been told to stop,
+// Receive rejects messages with [actor.ErrStopped], so that the caller can notify their
+// senders.
 //
-// The end is *actor.Stopping, then that of all children, then *actor.Stopped, and
-// then the host is told.
+// Stopping takes four steps: deliver *actor.Stopping, stop the children, deliver
+// *actor.Stopped, and call the host's Ended method.
 func (l *Life) Receive(message any) error {
 	_, pill := message.(*actor.PoisonPill)
 	_, stop := message.(*actor.Stop)

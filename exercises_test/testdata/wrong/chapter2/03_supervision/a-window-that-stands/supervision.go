@@ -1,4 +1,4 @@
-// Package supervision is exercise 2.3: what becomes of an actor that fails.
+// Package supervision is exercise 2.3: recovering from an actor's failure.
 package supervision
 
 import (
@@ -11,11 +11,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Instance is the state and the behaviour of an actor, until it is restarted. It
-// fails by a panic.
+// Instance is the state and behavior of an actor between restarts. It fails by panicking.
 type Instance func(message any)
 
-// try has an instance handle a message, and returns why it failed, or nil.
+// try passes message to i. If i panics, try recovers and returns the panic as an error.
 func try(i Instance, message any) (reason error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -26,24 +25,24 @@ func try(i Instance, message any) (reason error) {
 	return nil
 }
 
-// Child is an actor that somebody supervises.
+// Child is a supervised actor.
 type Child struct {
 	Name     string
-	Instance Instance        // the one at work
-	Produce  func() Instance // makes another one, which knows nothing
+	Instance Instance        // the current instance
+	Produce  func() Instance // creates a new instance with fresh state
 }
 
-// Supervisor looks after the children of one actor. Its methods may be called
-// concurrently, but for one child at a time.
+// Supervisor supervises the children of one actor. Its methods may be called concurrently
+// for different children, but not for the same child.
 type Supervisor struct {
 	strategy actor.Strategy
 
 	mu       sync.Mutex
-	restarts map[string][]time.Time // guarded by mu, by the child's name
+	restarts map[string][]time.Time // keyed by child name; guarded by mu
 }
 
-// New returns the Supervisor of an actor that has no children yet. Of the strategy
-// Decide, MaxRestarts and Within count, and zero means what it means in package actor.
+// New returns a Supervisor with the given strategy. Only the fields Decide, MaxRestarts
+// and Within are used. Their zero values select the same defaults as in package actor.
 func New(s actor.Strategy) *Supervisor {
 	s.MaxRestarts, s.Within = cmp.Or(s.MaxRestarts, 10), cmp.Or(s.Within, 10*time.Second)
 	if s.MaxRestarts < 0 {
@@ -55,9 +54,9 @@ func New(s actor.Strategy) *Supervisor {
 	return &Supervisor{strategy: s, restarts: map[string][]time.Time{}}
 }
 
-// Decide says what becomes of a child that has failed: what the strategy's Decide
-// says. But if that is a restart, and the child has had MaxRestarts of them within the
-// time Within, it is to stop.
+// Decide returns the directive for a child that failed with reason. It follows the
+// strategy's Decide function, with one exception: if the child has already been restarted
+// MaxRestarts times in the last Within, a restart becomes a stop.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	d := s.strategy.Decide(reason)
 	if d != actor.DirectiveRestart {
@@ -68,7 +67,7 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	now := time.Now()
 	recent := s.restarts[child]
 	if len(recent) > 0 && now.Sub(recent[0]) > s.strategy.Within {
-		recent = nil // the time is over, and the next one begins
+		recent = nil // the window has expired, so start a new one
 	}
 	if len(recent) >= s.strategy.MaxRestarts {
 		delete(s.restarts, child)
@@ -78,10 +77,12 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	return d
 }
 
-// Handle has a child handle a message. If it fails, the reason is returned, with what
-// became of the child. A restart has been done by then: the old instance has handled
-// *actor.Restarting, another one is in its place and has handled *actor.Started, and the
-// message that failed is not tried again. To stop and to escalate is for the caller.
+// Handle passes message to the child. If the child panics, Handle returns the resulting
+// directive and the panic as an error. The message is never retried.
+//
+// Handle performs a restart itself: it delivers *actor.Restarting to the old instance,
+// replaces it, and delivers *actor.Started to the new one. Stopping and escalating are
+// left to the caller.
 func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 	reason := try(c.Instance, message)
 	if reason == nil {
@@ -89,7 +90,7 @@ func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 	}
 	d := s.Decide(c.Name, reason)
 	if d == actor.DirectiveRestart {
-		_ = try(c.Instance, &actor.Restarting{}) // if it fails again, it goes all the same
+		_ = try(c.Instance, &actor.Restarting{}) // the instance is replaced even if this panics
 		c.Instance = c.Produce()
 		if then, again := s.Handle(c, &actor.Started{}); again != nil {
 			d = then

@@ -1,4 +1,4 @@
-// Package watch is exercise 2.4: to be told of an actor's end, once.
+// Package watch is exercise 2.4: notifying watchers exactly once when an actor stops.
 package watch
 
 import (
@@ -8,30 +8,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Board knows who watches whom in a system. Actors are called by their ids. Its
-// methods may be called concurrently.
+// Board tracks which actors watch which. Actors are identified by ID. A Board is safe for
+// concurrent use.
 type Board struct {
 	tell func(watcher, who string)
 
 	mu     sync.Mutex
-	living map[string]*one            // guarded by mu, by id
-	news   map[string]map[string]bool // guarded by mu; for each id, until it has read it
+	living map[string]*one            // keyed by ID; guarded by mu
+	news   map[string]map[string]bool // unread notifications, keyed by ID; guarded by mu
 }
 
-// one is an actor that has not ended.
+// one holds the watch state of a running actor.
 type one struct {
 	watchers map[string]bool
-	watching map[string]bool // whose watchers it is one of
-	news     map[string]bool // of ends, that it has been told and not read
+	watching map[string]bool // the actors that this one watches
+	news     map[string]bool // stopped actors whose notifications are queued but unread
 }
 
-// New returns a Board without actors. By tell it queues the news of an end for a
-// watcher: it does not block, and does not call the Board.
+// New returns an empty Board. The Board calls tell to queue a notification for watcher
+// that the actor who has stopped. The tell function does not block and does not call back
+// into the Board.
 func New(tell func(watcher, who string)) *Board {
 	return &Board{tell: tell, living: map[string]*one{}, news: map[string]map[string]bool{}}
 }
 
-// Spawned says that there is an actor now.
+// Spawned records that an actor with the given ID now exists.
 func (b *Board) Spawned(id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -41,9 +42,9 @@ func (b *Board) Spawned(id string) {
 	b.living[id] = &one{map[string]bool{}, map[string]bool{}, b.news[id]}
 }
 
-// Handled says that an actor has handled a message of its own life: *actor.Started,
-// *actor.Restarting, *actor.Stopping or *actor.Stopped, after which it has ended
-// and its watchers are told.
+// Handled records that an actor has handled a lifecycle message: *actor.Started,
+// *actor.Restarting, *actor.Stopping or *actor.Stopped. After *actor.Stopped, the actor
+// no longer exists, and Handled notifies its watchers.
 func (b *Board) Handled(id string, message any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -63,9 +64,9 @@ func (b *Board) Handled(id string, message any) {
 	}
 }
 
-// Watch has the watcher told when who has ended, at once if there is no such actor.
-// Watching twice is watching once. A watcher that has ended itself is an
-// actor.ErrStopped, and is told nothing more.
+// Watch arranges for watcher to be notified when the actor who stops, or immediately if
+// there is no such actor. Watch is idempotent. If the watcher itself has stopped, it is
+// not notified, and the error matches [actor.ErrStopped].
 func (b *Board) Watch(watcher, who string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -83,8 +84,8 @@ func (b *Board) Watch(watcher, who string) error {
 	return nil
 }
 
-// Unwatch takes a Watch back: the watcher hears nothing of who after it, even if the
-// news is queued already.
+// Unwatch cancels a Watch. The watcher then receives no notification about the actor who,
+// even if one is already queued.
 func (b *Board) Unwatch(watcher, who string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -97,8 +98,9 @@ func (b *Board) Unwatch(watcher, who string) {
 	}
 }
 
-// Wants is asked when news that tell has queued comes to its turn: whether the
-// watcher is to hear it. Of one end it hears once.
+// Wants reports whether a notification queued by tell should be delivered. It is called
+// when the notification reaches the front of the watcher's mailbox, and returns true at
+// most once for each stop.
 func (b *Board) Wants(watcher, who string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package silence is exercise 2.5: the receive timeout of an actor, which tells it
-// that nobody has written for a while.
+// Package silence is exercise 2.5: the receive timeout, which notifies an actor that it
+// has been idle for a while.
 package silence
 
 import (
@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// quiet reports whether a message does not break the silence: those of an actor's
-// life, and those that say so themselves, such as a health check.
+// quiet reports whether message leaves the timeout running instead of resetting it. That
+// is true of lifecycle messages, and of messages that opt out, such as health checks.
 func quiet(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, actor.NotInfluenceReceiveTimeout:
@@ -19,50 +19,50 @@ func quiet(message any) bool {
 	return false
 }
 
-// Timer measures the silence of one actor. Only the actor's own goroutine calls its
-// methods.
+// Timer implements the receive timeout of one actor. Its methods are called only from the
+// actor's goroutine.
 type Timer struct {
 	ring   func(number int)
-	after  time.Duration // 0: never
+	after  time.Duration // 0 means disabled
 	timer  *time.Timer
-	number int // of the alarm that counts
+	number int // identifies the current alarm; all others are stale
 }
 
-// New returns a Timer that is not set. By ring it queues an alarm for the actor, which
-// does not block. When that comes to its turn, Due is asked whether it still counts.
-// The number is the Timer's own, to tell one alarm from another.
+// New returns a disabled Timer. The Timer calls ring, which does not block, to queue an
+// alarm in the actor's mailbox. The Timer chooses the alarm's number, and gets it back in
+// Due when the alarm is dequeued.
 func New(ring func(number int)) *Timer { return &Timer{ring: ring} }
 
-// Set has an alarm ring when the actor has been silent for d, from now on, and again
-// after each further d; 0 means never, and a negative d is an error that changes
-// nothing. No alarm from before counts any more.
+// Set restarts the timer, so that an alarm fires after the actor has been idle for d, and
+// again after each further d. All earlier alarms become stale. Zero disables the timeout.
+// If d is negative, Set returns an error and changes nothing.
 func (t *Timer) Set(d time.Duration) error {
 	if d < 0 {
-		return fmt.Errorf("silence: %v is no time to wait; 0 means never", d)
+		return fmt.Errorf("silence: negative timeout %v; use 0 to disable the timeout", d)
 	}
 	t.after = d
 	t.begin()
 	return nil
 }
 
-// Handled says that the actor has handled a message. Unless it is quiet, a new silence
-// begins, and no alarm from before counts any more.
+// Handled records that the actor has finished handling message. Unless the message is
+// quiet, the timer restarts and all earlier alarms become stale.
 func (t *Timer) Handled(message any) {
 	if !quiet(message) && t.after > 0 {
 		t.timer.Reset(t.after)
 	}
 }
 
-// Due reports whether an alarm that has come to its turn still counts. If so, the actor
-// handles an *actor.ReceiveTimeout, and then Handled is called with it.
+// Due reports whether a dequeued alarm is still valid. If it is, the caller delivers an
+// *actor.ReceiveTimeout to the actor and then passes that message to Handled.
 func (t *Timer) Due(number int) bool {
 	return t.after > 0 && number == t.number
 }
 
-// begin measures anew.
+// begin restarts the timer and invalidates earlier alarms.
 func (t *Timer) begin() {
 	if t.timer != nil {
-		t.timer.Stop() // it may have rung: hence the number
+		t.timer.Stop() // it may already have fired, which is why alarms are numbered
 	}
 	t.number++
 	if t.after > 0 {

@@ -1,4 +1,4 @@
-// Package observe is exercise 2.6: middleware that measures.
+// Package observe is exercise 2.6: middleware that collects metrics.
 package observe
 
 import (
@@ -9,27 +9,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Stats is what was counted of the actors of one sort.
+// Stats holds the metrics for all actors with the same label.
 type Stats struct {
-	Living  int           // actors that have started and not ended; a restart changes nothing
-	Handled int           // messages, without those of the actors' own life; failed ones too
-	Failed  int           // of all messages, those at which an actor panicked
-	Busy    time.Duration // the time that Handled took
+	Living  int           // actors that have started and not yet stopped; unaffected by restarts
+	Handled int           // user messages handled, including those that caused a panic
+	Failed  int           // messages of any type that caused a panic
+	Busy    time.Duration // total time spent on the messages counted in Handled
 }
 
-// Meter counts what actors do. Its methods may be called concurrently.
+// Meter collects metrics about actors. It is safe for concurrent use.
 type Meter struct {
 	mu    sync.Mutex
 	sorts map[string]*Stats // guarded by mu
 	lost  int               // guarded by mu
 }
 
-// New returns a Meter that has counted nothing.
+// New returns an empty Meter.
 func New() *Meter {
 	return &Meter{sorts: map[string]*Stats{}}
 }
 
-// own reports whether a message is one of an actor's own life, or of somebody's end.
+// own reports whether message comes from the actor system rather than from a user.
 func own(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.Terminated, *actor.ReceiveTimeout:
@@ -38,10 +38,11 @@ func own(message any) bool {
 	return false
 }
 
-// Middleware returns what counts the messages of actors of that sort, for
-// actor.WithReceiverMiddleware. Several Props may be of one sort. The actors notice
-// nothing of it: they do not wait for each other, and their supervisors hear of the same
-// failures as without it.
+// Middleware returns middleware for [actor.WithReceiverMiddleware] that records metrics
+// under the given label. Several Props may share a label.
+//
+// The middleware is transparent: it does not make actors wait for each other, and panics
+// reach their supervisors unchanged.
 func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,7 +57,7 @@ func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.Recei
 			defer func() {
 				m.count(stats, ctx.Message(), time.Since(began), failed)
 				if reason := recover(); reason != nil {
-					panic(fmt.Sprintf("a message of %s failed: %v", sort, reason))
+					panic(fmt.Sprintf("%s failed to handle a message: %v", sort, reason))
 				}
 			}()
 			next(ctx)
@@ -72,7 +73,7 @@ func (m *Meter) count(s *Stats, message any, took time.Duration, failed bool) {
 	case *actor.Started:
 		s.Living++
 	case *actor.Restarting, *actor.Stopped:
-		s.Living-- // after Restarting comes Started
+		s.Living-- // a Started follows each Restarting
 	}
 	if !own(message) {
 		s.Handled++
@@ -83,7 +84,7 @@ func (m *Meter) count(s *Stats, message any, took time.Duration, failed bool) {
 	}
 }
 
-// Event takes each event of a system: it is subscribed to its Events.
+// Event counts event if it is a dead letter. Subscribe it to the system's event stream.
 func (m *Meter) Event(event any) {
 	if _, dead := event.(*actor.DeadLetter); dead {
 		m.mu.Lock()
@@ -92,20 +93,20 @@ func (m *Meter) Event(event any) {
 	}
 }
 
-// Lost is how many dead letters there were.
+// Lost returns the number of dead letters so far.
 func (m *Meter) Lost() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.lost
 }
 
-// Read returns what was counted of one sort so far. A sort that no Middleware was made
-// for is an error.
+// Read returns the current metrics for a label. It returns an error if Middleware has
+// never been called with that label.
 func (m *Meter) Read(sort string) (Stats, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s := m.sorts[sort]; s != nil {
 		return *s, nil
 	}
-	return Stats{}, fmt.Errorf("observe: nobody counts %q", sort)
+	return Stats{}, fmt.Errorf("observe: no middleware for label %q", sort)
 }
