@@ -40,7 +40,7 @@ func own(message any) bool {
 //
 // The middleware is transparent: it does not make actors wait for each other, and panics
 // reach their supervisors unchanged.
-func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
+func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc { return next }
 }
 
@@ -55,7 +55,7 @@ func (m *Meter) Lost() int {
 
 // Read returns the current metrics for a label. It returns an error if Middleware has
 // never been called with that label.
-func (m *Meter) Read(sort string) (Stats, error) {
-	_ = own(sort) // delete this line once you call own
+func (m *Meter) Read(label string) (Stats, error) {
+	_ = own(label) // delete this line once you call own
 	return Stats{}, todo.Error("2.6")
 }

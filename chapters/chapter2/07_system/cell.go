@@ -22,13 +22,13 @@ type cell struct {
 	pid     *PID // set by Start
 	mailbox *mailbox.Mailbox
 
-	life      *lifecycle.Life
-	silence   *silence.Timer
-	childcare *supervision.Supervisor // supervises this actor's children
-	self      *supervision.Child
+	life       *lifecycle.Life
+	silence    *silence.Timer
+	supervisor *supervision.Supervisor // supervises this actor's children
+	self       *supervision.Child
 
-	now       letter // the message being handled
-	childless bool   // set just before Stopped, to prevent new children
+	current   envelope // the message being handled
+	childless bool     // set just before Stopped, to prevent new children
 
 	ctx    context.Context //nolint:containedctx // the context passed to handlers
 	cancel context.CancelFunc
@@ -38,9 +38,9 @@ type cell struct {
 	children map[*cell]bool // guarded by mu
 }
 
-// Besides letter and terminated, a mailbox can hold these types.
+// Besides envelope and terminated, a mailbox can hold these types.
 type (
-	own       struct{ message any } // posted by Life
+	internal  struct{ message any } // posted by Life
 	alarm     int                   // a receive timeout fired
 	escalated struct {              // a child's failure, escalated to this actor
 		reason  error
@@ -53,21 +53,21 @@ func newCell(s *System, parent *cell, p *Props) *cell {
 	c.ctx, c.cancel = context.WithCancel(s.ctx)
 	c.life = lifecycle.New(c)
 	c.silence = silence.New(func(number int) { _ = c.mailbox.Post(alarm(number)) })
-	c.childcare = supervision.New(p.supervisor)
+	c.supervisor = supervision.New(p.supervisor)
 	return c
 }
 
 // Start implements spawn.Process.
 func (c *cell) Start(id string) {
 	c.pid = pidOf(id)
-	c.self = &supervision.Child{Name: id, Produce: c.again, Instance: c.unborn}
+	c.self = &supervision.Child{Name: id, Produce: c.replaceInstance, Instance: c.startInstance}
 	if p := c.parent; p != nil {
 		p.mu.Lock()
 		p.children[c] = true
 		p.mu.Unlock()
 	}
 	c.system.cells.Store(id, c)
-	c.system.news(func() {
+	c.system.withBoard(func() {
 		c.system.board.Spawned(id)
 		if c.parent != nil {
 			_ = c.system.board.Watch(c.parent.pid.ID, id) // cannot fail: the parent is running Spawn
@@ -98,16 +98,16 @@ func (c *cell) wait(ctx context.Context) error {
 	}
 }
 
-func (c *cell) post(item any) error { return unwanted(c.mailbox.Post(item)) }
+func (c *cell) post(item any) error { return mailboxError(c.mailbox.Post(item)) }
 
 // receive handles one item from the mailbox.
 func (c *cell) receive(item any) {
-	c.now = letter{}
+	c.current = envelope{}
 	switch m := item.(type) {
-	case letter:
-		c.now = m
+	case envelope:
+		c.current = m
 		if err := c.life.Receive(m.message); err != nil {
-			c.system.refuse(c.pid, m, err)
+			c.system.reject(c.pid, m, err)
 		}
 	case terminated:
 		if c.system.wants(m) {
@@ -117,7 +117,7 @@ func (c *cell) receive(item any) {
 		if c.silence.Due(int(m)) {
 			_ = c.life.Receive(&ReceiveTimeout{})
 		}
-	case own:
+	case internal:
 		_ = c.life.Receive(m.message)
 	case escalated:
 		_ = c.life.Receive(m)
@@ -127,6 +127,6 @@ func (c *cell) receive(item any) {
 
 // wants reports whether the watcher should still receive the notification t.
 func (s *System) wants(t terminated) (wanted bool) {
-	s.news(func() { wanted = s.board.Wants(t.watcher, t.who) })
+	s.withBoard(func() { wanted = s.board.Wants(t.watcher, t.who) })
 	return wanted
 }

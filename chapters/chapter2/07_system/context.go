@@ -16,11 +16,11 @@ type Context struct {
 
 	cell    *cell
 	message any
-	from    letter // the envelope of message
+	from    envelope // the envelope of message
 }
 
-// letter is the envelope of a message: the message and where to send its reply.
-type letter struct {
+// envelope holds a message and where to send its reply.
+type envelope struct {
 	message any
 	sender  *PID         // the actor that expects a reply message, or nil
 	request *ask.Request // the Ask call that expects a reply, or nil
@@ -48,7 +48,7 @@ func (c Context) Parent() *PID {
 }
 
 // Children returns the PIDs of the actor's running children.
-func (c Context) Children() []*PID { return c.cell.livingChildren() }
+func (c Context) Children() []*PID { return c.cell.childPIDs() }
 
 // Spawn starts a child with a generated name. It returns nil if the actor has stopped.
 func (c Context) Spawn(p *Props) *PID {
@@ -69,7 +69,7 @@ func (c Context) Send(to *PID, message any) { c.cell.system.Send(to, message) }
 
 // Request sends message to an actor. The reply arrives later as an ordinary message.
 func (c Context) Request(to *PID, message any) {
-	c.cell.system.send(to, letter{message: message, sender: c.cell.pid})
+	c.cell.system.send(to, envelope{message: message, sender: c.cell.pid})
 }
 
 // Forward sends the current message to another actor, preserving its sender.
@@ -95,12 +95,12 @@ func (c Context) Poison(pid *PID) { c.cell.system.Poison(pid) }
 // there is no such actor. Children are watched automatically.
 func (c Context) Watch(pid *PID) {
 	// cannot fail: the watcher is running
-	c.cell.system.news(func() { _ = c.cell.system.board.Watch(c.cell.pid.ID, pid.ID) })
+	c.cell.system.withBoard(func() { _ = c.cell.system.board.Watch(c.cell.pid.ID, pid.ID) })
 }
 
 // Unwatch cancels a Watch.
 func (c Context) Unwatch(pid *PID) {
-	c.cell.system.news(func() { c.cell.system.board.Unwatch(c.cell.pid.ID, pid.ID) })
+	c.cell.system.withBoard(func() { c.cell.system.board.Unwatch(c.cell.pid.ID, pid.ID) })
 }
 
 // SetReceiveTimeout requests a *ReceiveTimeout message whenever the actor has been idle

@@ -9,32 +9,32 @@ import (
 )
 
 // Post implements lifecycle.Host.
-func (c *cell) Post(message any) { _ = c.mailbox.Post(own{message}) } // a full mailbox triggers Receive anyway
+func (c *cell) Post(message any) { _ = c.mailbox.Post(internal{message}) } // a full mailbox triggers Receive anyway
 
 // Handle implements lifecycle.Host. It passes message to the current instance. If the
 // instance panics, the actor's supervisor decides what happens next.
 func (c *cell) Handle(message any) {
 	switch message.(type) {
 	case *Stopping, *Stopped:
-		c.farewell(message)
+		c.deliverFinal(message)
 		return
 	}
 	by := c.system.guardian
 	if c.parent != nil {
-		by = c.parent.childcare
+		by = c.parent.supervisor
 	}
-	became, reason := by.Handle(c.self, message)
+	directive, reason := by.Handle(c.self, message)
 	c.silence.Handled(message)
 	if _, started := message.(*Started); started {
-		c.tellBoard(message)
+		c.reportLifecycle(message)
 	}
 	if reason == nil {
 		return
 	}
-	if c.now.request != nil {
-		c.now.request.Reply(refused{reason})
+	if c.current.request != nil {
+		c.current.request.Reply(rejected{reason})
 	}
-	switch became {
+	switch directive {
 	case DirectiveStop:
 		c.Stop()
 	case DirectiveEscalate:
@@ -56,16 +56,16 @@ func (c *cell) escalate(reason error) {
 	}
 }
 
-// farewell delivers Stopping or Stopped. It ignores a panic, because the actor is
+// deliverFinal delivers Stopping or Stopped. It ignores a panic, because the actor is
 // stopping anyway.
-func (c *cell) farewell(message any) {
+func (c *cell) deliverFinal(message any) {
 	defer func() { _ = recover() }()
 	c.self.Instance(message)
-	c.tellBoard(message)
+	c.reportLifecycle(message)
 }
 
-func (c *cell) tellBoard(message any) {
-	c.system.news(func() { c.system.board.Handled(c.pid.ID, message) })
+func (c *cell) reportLifecycle(message any) {
+	c.system.withBoard(func() { c.system.board.Handled(c.pid.ID, message) })
 }
 
 // StopChildren implements lifecycle.Host. Afterward, the actor cannot spawn children.
@@ -76,20 +76,20 @@ func (c *cell) StopChildren() {
 
 func (c *cell) endChildren() {
 	c.system.tree.StopChildren(c.pid.ID)
-	for _, child := range c.offspring() {
+	for _, child := range c.childCells() {
 		<-child.ended
 	}
 }
 
-func (c *cell) offspring() []*cell {
+func (c *cell) childCells() []*cell {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Collect(maps.Keys(c.children))
 }
 
-func (c *cell) livingChildren() []*PID {
+func (c *cell) childPIDs() []*PID {
 	var pids []*PID
-	for _, child := range c.offspring() {
+	for _, child := range c.childCells() {
 		pids = append(pids, child.pid)
 	}
 	return pids
@@ -100,7 +100,7 @@ func (c *cell) livingChildren() []*PID {
 func (c *cell) Ended() {
 	c.cancel()
 	_ = c.silence.Set(0)
-	c.system.news(func() {
+	c.system.withBoard(func() {
 		c.system.board.Handled(c.pid.ID, &Stopped{})
 		c.system.tree.Ended(c.pid.ID)
 		c.system.cells.Delete(c.pid.ID)
@@ -113,20 +113,20 @@ func (c *cell) Ended() {
 	c.mailbox.Close()
 }
 
-// again returns the instance that replaces a failed one, after stopping the failed
+// replaceInstance returns the instance that replaces a failed one, after stopping the failed
 // instance's children.
-func (c *cell) again() supervision.Instance {
-	for _, child := range c.offspring() {
-		c.system.news(func() { c.system.board.Unwatch(c.pid.ID, child.pid.ID) })
+func (c *cell) replaceInstance() supervision.Instance {
+	for _, child := range c.childCells() {
+		c.system.withBoard(func() { c.system.board.Unwatch(c.pid.ID, child.pid.ID) })
 	}
 	c.endChildren()
 	_ = c.silence.Set(0)
-	return c.unborn
+	return c.startInstance
 }
 
-// unborn stands in for the instance until Started arrives, and only then calls the
+// startInstance stands in for the instance until Started arrives, and only then calls the
 // producer. A panic in the producer is therefore supervised like a panic in the actor.
-func (c *cell) unborn(message any) {
+func (c *cell) startInstance(message any) {
 	if _, started := message.(*Started); !started {
 		return
 	}
@@ -148,7 +148,7 @@ func (c *cell) context(message any) Context {
 		ctx.Context = context.WithoutCancel(c.ctx)
 	case *Started, *Restarting:
 	default:
-		ctx.from = c.now
+		ctx.from = c.current
 	}
 	return ctx
 }

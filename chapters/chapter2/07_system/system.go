@@ -57,15 +57,15 @@ func (s *System) spawn(parent *cell, p *Props, name string) (*PID, error) {
 	if s.ctx.Err() != nil {
 		return nil, ErrStopped
 	}
-	c, above := newCell(s, parent, p), ""
+	c, parentID := newCell(s, parent, p), ""
 	if parent != nil {
-		above = parent.pid.ID
+		parentID = parent.pid.ID
 	}
 	var err error
 	if name == "" {
-		_, err = s.tree.Spawn(above, c)
+		_, err = s.tree.Spawn(parentID, c)
 	} else {
-		_, err = s.tree.SpawnNamed(above, name, c)
+		_, err = s.tree.SpawnNamed(parentID, name, c)
 	}
 	if err != nil {
 		c.cancel() // the cell never started, so release its resources here
@@ -77,15 +77,15 @@ func (s *System) spawn(parent *cell, p *Props, name string) (*PID, error) {
 
 // Send sends message to an actor without blocking. An undeliverable message is published
 // as a *DeadLetter event.
-func (s *System) Send(to *PID, message any) { s.send(to, letter{message: message}) }
+func (s *System) Send(to *PID, message any) { s.send(to, envelope{message: message}) }
 
-func (s *System) send(to *PID, l letter) {
+func (s *System) send(to *PID, l envelope) {
 	if err := s.deliver(to, l); err != nil {
-		s.refuse(to, l, err)
+		s.reject(to, l, err)
 	}
 }
 
-func (s *System) deliver(to *PID, l letter) error {
+func (s *System) deliver(to *PID, l envelope) error {
 	c := s.cell(to)
 	if c == nil {
 		return ErrNoActor
@@ -93,18 +93,18 @@ func (s *System) deliver(to *PID, l letter) error {
 	return c.post(l)
 }
 
-// refuse reports that a message was not handled, either to the waiting caller or as a
+// reject reports that a message was not handled, either to the waiting caller or as a
 // dead letter.
-func (s *System) refuse(to *PID, l letter, reason error) {
+func (s *System) reject(to *PID, l envelope, reason error) {
 	if l.request != nil {
-		l.request.Reply(refused{reason})
+		l.request.Reply(rejected{reason})
 		return
 	}
 	s.events.Publish(&DeadLetter{To: to, Message: l.message, Sender: l.sender, Reason: reason})
 }
 
-// refused is the reply to a request that was not handled or that caused a panic.
-type refused struct{ reason error }
+// rejected is the reply to a request that was not handled or that caused a panic.
+type rejected struct{ reason error }
 
 // cell returns the actor at pid, or nil if there is none.
 func (s *System) cell(pid *PID) *cell {
@@ -121,14 +121,14 @@ func (s *System) cell(pid *PID) *cell {
 func (s *System) Ask(ctx context.Context, to *PID, message any) (any, error) {
 	post := func(request any) error {
 		r, _ := request.(*ask.Request)
-		return s.deliver(to, letter{message: message, request: r})
+		return s.deliver(to, envelope{message: message, request: r})
 	}
 	reply, err := ask.Ask(ctx, post, message)
 	if err != nil {
 		return nil, fmt.Errorf("small: ask %v: %w", to, err)
 	}
 	switch r := reply.(type) {
-	case refused:
+	case rejected:
 		return nil, r.reason
 	case error:
 		return nil, &ReplyError{Err: r}
@@ -193,23 +193,23 @@ func (s *System) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// news calls f with the board locked, then delivers any notifications that the board
+// withBoard calls f with the board locked, then delivers any notifications that the board
 // produced.
-func (s *System) news(f func()) {
+func (s *System) withBoard(f func()) {
 	s.mu.Lock()
 	f()
-	told := s.queued
+	pending := s.queued
 	s.queued = nil
 	s.mu.Unlock()
-	for _, t := range told {
+	for _, t := range pending {
 		if c := s.cell(pidOf(t.watcher)); c != nil {
 			_ = c.post(t) // fails if the watcher has stopped
 		}
 	}
 }
 
-// unwanted translates a mailbox error into the corresponding error of package actor.
-func unwanted(err error) error {
+// mailboxError translates a mailbox error into the corresponding error of package actor.
+func mailboxError(err error) error {
 	switch {
 	case errors.Is(err, mailbox.ErrFull):
 		return actor.ErrMailboxFull

@@ -17,7 +17,7 @@ import (
 // Ready returns nil if every exercise that the system needs is implemented. Otherwise it
 // returns the error from the first one that is not.
 func Ready() error {
-	nothing := probed{}
+	nothing := noopActor{}
 	for _, try := range []func() error{
 		func() error {
 			m := mailbox.New(1)
@@ -51,12 +51,12 @@ func Ready() error {
 	return nil
 }
 
-// probed is an actor that does nothing.
-type probed struct{}
+// noopActor is an actor that does nothing.
+type noopActor struct{}
 
-func (probed) Start(string)  {}
-func (probed) Stop()         {}
-func (probed) Post(any)      {}
-func (probed) Handle(any)    {}
-func (probed) StopChildren() {}
-func (probed) Ended()        {}
+func (noopActor) Start(string)  {}
+func (noopActor) Stop()         {}
+func (noopActor) Post(any)      {}
+func (noopActor) Handle(any)    {}
+func (noopActor) StopChildren() {}
+func (noopActor) Ended()        {}

@@ -14,9 +14,10 @@ import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-// Ready returns nil if all parts are written, or else the error of the first that is not.
+// Ready returns nil if every exercise that the system needs is implemented. Otherwise it
+// returns the error from the first one that is not.
 func Ready() error {
-	over, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // nothing in here waits
+	over, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // canceled immediately
 	cancel()
 	for _, try := range []func() error{
 		func() error { return codec.New().Register("probe", codec.JSON("")) },

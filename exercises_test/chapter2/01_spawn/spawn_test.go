@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestSpawnNamed_NamesAreAmongSiblings(t *testing.T) {
+func TestSpawnNamed_NamesAreScopedToParent(t *testing.T) {
 	s := story.Begin(t, "Actors with different parents can have the same name.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
@@ -30,18 +30,18 @@ func TestSpawnNamed_NamesAreAmongSiblings(t *testing.T) {
 	}
 }
 
-func TestSpawnNamed_TheFirstStays(t *testing.T) {
+func TestSpawnNamed_RejectsDuplicateName(t *testing.T) {
 	s := story.Begin(t, "A duplicate name is rejected, and the existing actor is unaffected.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
-	w.refused("", "bank", actor.ErrNameTaken, story.Failure{
+	w.mustReject("", "bank", actor.ErrNameTaken, story.Failure{
 		Misconception: "overwrites-the-old-one",
 		Happened:      "A second actor was spawned with the name bank while the first was still running.",
 		Lesson:        "Messages for the first actor now reach a different one, and the first can never be stopped because it is no longer registered.",
 		Read:          "unique-names",
 	})
 	w.start("bank", "teller", "bank/teller")
-	w.refused("", "bank/teller", actor.ErrNameTaken, story.Failure{
+	w.mustReject("", "bank/teller", actor.ErrNameTaken, story.Failure{
 		Misconception: "only-siblings-share-names",
 		Happened:      "bank has a child named teller, and a root actor was then spawned with the name bank/teller.",
 		Lesson: "Both actors have the same ID, so a message could reach either. IDs must be unique across the " +
@@ -50,16 +50,16 @@ func TestSpawnNamed_TheFirstStays(t *testing.T) {
 	})
 }
 
-func TestSpawnNamed_ANameIsFreeAfterTheEnd(t *testing.T) {
+func TestSpawnNamed_NameIsReservedUntilEnded(t *testing.T) {
 	s := story.Begin(t, "An actor keeps its name until it has finished stopping.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.start("bank", "teller", "bank/teller")
 	w.StopChildren("bank")
-	if got := w.asked(); got != "bank/teller" {
+	if got := w.stopCalls(); got != "bank/teller" {
 		s.Fatal(story.Failure{Happened: "StopChildren was called for bank.", Got: "Stop called on: " + got, Want: "Stop called on: bank/teller", Lesson: "Call Stop once on each child.", Read: "children"})
 	}
-	w.refused("bank", "teller", actor.ErrNameTaken, story.Failure{
+	w.mustReject("bank", "teller", actor.ErrNameTaken, story.Failure{
 		Misconception: "free-at-the-stop",
 		Happened:      "bank/teller was told to stop. While it was still saving its accounts, another actor was spawned with its name.",
 		Lesson: "An actor that has been told to stop is still running. If you release its name before Ended, " +
@@ -71,7 +71,7 @@ func TestSpawnNamed_ANameIsFreeAfterTheEnd(t *testing.T) {
 	w.start("bank", "teller", "bank/teller")
 }
 
-func TestSpawn_NobodyEverHadThatName(t *testing.T) {
+func TestSpawn_NeverReusesName(t *testing.T) {
 	s := story.Begin(t, "Spawn never reuses a generated name.")
 	w := newWorld(t, s)
 	had := map[string]bool{}
@@ -94,7 +94,7 @@ func TestSpawn_NobodyEverHadThatName(t *testing.T) {
 	}
 }
 
-func TestSpawn_SomebodyMayHaveThatName(t *testing.T) {
+func TestSpawn_SkipsTakenNames(t *testing.T) {
 	s := story.Begin(t, "Spawn succeeds even if callers have taken names that look generated.")
 	w := newWorld(t, s)
 	var picked []string
@@ -118,7 +118,7 @@ func TestSpawn_SomebodyMayHaveThatName(t *testing.T) {
 	}
 }
 
-func TestSpawn_FiftyAtOnce(t *testing.T) {
+func TestSpawn_ConcurrentCallsGetUniqueNames(t *testing.T) {
 	s := story.Begin(t, "Fifty concurrent calls to Spawn get fifty different names.")
 	w := newWorld(t, s)
 	_, err := w.Spawn("", &process{w: w})
@@ -135,25 +135,25 @@ func TestSpawn_FiftyAtOnce(t *testing.T) {
 	}
 	all.Wait()
 	slices.Sort(ids)
-	if got, refused := len(slices.Compact(ids)), errors.Join(errs...); got != 50 || refused != nil {
+	if got, mustReject := len(slices.Compact(ids)), errors.Join(errs...); got != 50 || mustReject != nil {
 		s.Fatal(story.Failure{
-			Happened: "Fifty goroutines called Spawn.", Got: fmt.Sprintf("%d names, error: %v", got, refused), Want: "50 names, no error",
+			Happened: "Fifty goroutines called Spawn.", Got: fmt.Sprintf("%d names, error: %v", got, mustReject), Want: "50 names, no error",
 			Lesson: "Two goroutines may generate a name at the same time. Guard the counter with a lock.", Read: "generated-names",
 		})
 	}
 }
 
-func TestSpawnNamed_AnActorMayStartOthers(t *testing.T) {
+func TestSpawnNamed_StartCanSpawnChildren(t *testing.T) {
 	story.Bubble(t, "An actor can spawn children from within Start.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.start("", "shop", "shop")
 		var child error
 		p := &process{w: w, begin: func(id string) { _, child = w.try(id, "teller") }}
-		var mother error
+		var parentErr error
 		returned := make(chan struct{})
 		go func() {
 			defer close(returned)
-			_, mother = w.SpawnNamed("", "bank", p)
+			_, parentErr = w.SpawnNamed("", "bank", p)
 		}()
 		s.Settle(story.Failure{
 			Misconception: "starts-under-its-lock",
@@ -163,11 +163,11 @@ func TestSpawnNamed_AnActorMayStartOthers(t *testing.T) {
 			Read: "calling-start-safely",
 		})
 		<-returned
-		if mother != nil || child != nil {
+		if parentErr != nil || child != nil {
 			s.Fatal(story.Failure{
 				Misconception: "entered-after-the-start",
 				Happened:      "bank spawned a child from within Start.",
-				Got:           fmt.Sprintf("bank: %s; its child: %s", outcome(mother), outcome(child)), Want: "both started",
+				Got:           fmt.Sprintf("bank: %s; its child: %s", outcome(parentErr), outcome(child)), Want: "both started",
 				Lesson: "Register the actor before you call Start. Otherwise it runs for a while without being in the tree.",
 				Read:   "calling-start-safely",
 			})
@@ -175,7 +175,7 @@ func TestSpawnNamed_AnActorMayStartOthers(t *testing.T) {
 	})
 }
 
-func TestStopChildren_OnlyOnesOwn(t *testing.T) {
+func TestStopChildren_StopsOnlyDirectChildren(t *testing.T) {
 	s := story.Begin(t, "StopChildren stops only the direct children of an actor.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
@@ -189,7 +189,7 @@ func TestStopChildren_OnlyOnesOwn(t *testing.T) {
 	w.mu.Lock()
 	slices.Sort(w.stopped)
 	w.mu.Unlock()
-	if got := w.asked(); got != "bank/north bank/south" {
+	if got := w.stopCalls(); got != "bank/north bank/south" {
 		s.Fatal(story.Failure{
 			Misconception: "begins-with",
 			Happened:      "bank has the children north and south, and north has a child named teller. There are also root actors named bank2 and bank/west.",
@@ -205,7 +205,7 @@ func TestStopChildren_OnlyOnesOwn(t *testing.T) {
 	s.Note("bank/south", "has stopped, as have bank2 and its teller")
 	w.StopChildren("bank2")
 	w.StopChildren("bank")
-	if got := w.asked(); got != "bank/north bank/south bank/north" {
+	if got := w.stopCalls(); got != "bank/north bank/south bank/north" {
 		s.Fatal(story.Failure{
 			Happened: "StopChildren was called for bank again, after bank/south had stopped.",
 			Got:      "all calls to Stop: " + got, Want: "all calls to Stop: bank/north bank/south bank/north",
@@ -215,7 +215,7 @@ func TestStopChildren_OnlyOnesOwn(t *testing.T) {
 	}
 }
 
-func TestSpawnNamed_OneOfFiftyGetsTheName(t *testing.T) {
+func TestSpawnNamed_IsAtomic(t *testing.T) {
 	s := story.Begin(t, "Of fifty concurrent attempts to take one name, exactly one succeeds.")
 	w := newWorld(t, s)
 	w.start("", "shop", "shop")
@@ -241,13 +241,13 @@ func TestSpawnNamed_OneOfFiftyGetsTheName(t *testing.T) {
 
 // This test comes late because it may leave a spinning Spawn behind, which would block
 // Settle in the tests after it.
-func TestSpawnNamed_WhoHasEndedHasNoChildren(t *testing.T) {
+func TestSpawnNamed_RejectsStoppedParent(t *testing.T) {
 	s := story.Begin(t, "An actor that has stopped cannot spawn children.")
 	w := newWorld(t, s)
 	w.start("", "bank", "bank")
 	w.Ended("bank")
 	s.Note("bank", "has stopped")
-	w.refused("bank", "teller", actor.ErrStopped, story.Failure{
+	w.mustReject("bank", "teller", actor.ErrStopped, story.Failure{
 		Misconception: "orphans-children",
 		Happened:      "SpawnNamed was called with bank as the parent, after bank had stopped.",
 		Lesson:        "Children stop with their parent. This one would be an orphan and run until the process exits.",
@@ -273,7 +273,7 @@ func TestSpawnNamed_WhoHasEndedHasNoChildren(t *testing.T) {
 }
 
 // A name does not always refer to the same actor.
-func TestLedger_ANameIsNoIdentity(t *testing.T) {
+func TestLimitation_NamesCanBeReused(t *testing.T) {
 	story.Seeds(t, 10, "A name can refer to different actors over time.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		lives := 2 + rng.IntN(4)

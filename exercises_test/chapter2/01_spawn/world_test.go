@@ -95,8 +95,8 @@ func (w *world) start(parent, name, want string) {
 	}
 }
 
-// refused fails the test with f unless the spawn is rejected with reason.
-func (w *world) refused(parent, name string, reason error, f story.Failure) {
+// mustReject fails the test with f unless the spawn is rejected with reason.
+func (w *world) mustReject(parent, name string, reason error, f story.Failure) {
 	before := w.starts()
 	_, err := w.try(parent, name)
 	switch {
@@ -138,8 +138,8 @@ func (w *world) starts() int {
 	return len(w.started)
 }
 
-// asked returns the IDs of the actors that were told to stop, separated by spaces.
-func (w *world) asked() string {
+// stopCalls returns the IDs of the actors that were told to stop, separated by spaces.
+func (w *world) stopCalls() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Join(w.stopped, " ")

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-const whole = "Started m1 Stopping children Stopped host"
+const fullLifecycle = "Started m1 Stopping children Stopped host"
 
 func TestStart_StartedComesFirst(t *testing.T) {
 	s := story.Begin(t, "An actor handles Started first, even if other messages are already queued.")
@@ -29,13 +29,13 @@ func TestStart_StartedComesFirst(t *testing.T) {
 	})
 }
 
-func TestReceive_APillWaitsItsTurn(t *testing.T) {
+func TestReceive_PoisonPillWaitsItsTurn(t *testing.T) {
 	s := story.Begin(t, "A poison pill stops an actor after the messages ahead of it. Later messages are rejected.")
 	h := newHost(s)
 	h.begin()
-	h.Post(letter("m2"))
+	h.Post(userMessage("m2"))
 	h.Post(&actor.PoisonPill{})
-	h.Post(letter("m3"))
+	h.Post(userMessage("m3"))
 	h.run()
 	f := story.Failure{
 		Misconception: "works-while-it-stops",
@@ -50,16 +50,16 @@ func TestReceive_APillWaitsItsTurn(t *testing.T) {
 	h.expect("Started m1 m2 Stopping children Stopped host", f)
 }
 
-func TestStop_OvertakesWhatWaits(t *testing.T) {
+func TestStop_SkipsQueuedMessages(t *testing.T) {
 	s := story.Begin(t, "After Stop, an actor handles none of its queued messages.")
 	h := newHost(s)
 	h.begin()
-	h.Post(letter("m2"))
-	h.Post(letter("m3"))
+	h.Post(userMessage("m2"))
+	h.Post(userMessage("m3"))
 	h.Stop()
 	s.Note("", "Stop")
 	h.run()
-	h.expect(whole, story.Failure{
+	h.expect(fullLifecycle, story.Failure{
 		Misconception: "stop-waits-its-turn",
 		Happened:      "m2 and m3 were queued when Stop was called.",
 		Lesson: "Stop is for an actor that must not continue, even with a thousand messages queued. A caller " +
@@ -68,18 +68,18 @@ func TestStop_OvertakesWhatWaits(t *testing.T) {
 	})
 }
 
-func TestStop_WhatIsNotHandledIsTold(t *testing.T) {
+func TestStop_RejectsUnhandledMessages(t *testing.T) {
 	s := story.Begin(t, "Every message that a stopped actor doesn't handle is rejected with an error.")
 	h := newHost(s)
 	h.begin()
-	h.Post(letter("m2"))
-	h.Post(letter("m3"))
+	h.Post(userMessage("m2"))
+	h.Post(userMessage("m3"))
 	h.Stop()
 	s.Note("", "Stop")
 	h.run()
-	h.Post(letter("m4"))
+	h.Post(userMessage("m4"))
 	_, _, err := h.next()
-	if got := strings.Join(h.refused, " "); got != "m2 m3 m4" || !errors.Is(err, actor.ErrStopped) {
+	if got := strings.Join(h.rejected, " "); got != "m2 m3 m4" || !errors.Is(err, actor.ErrStopped) {
 		s.Fatal(story.Failure{
 			Misconception: "drops-without-a-word",
 			Happened:      "m2 and m3 were queued when the actor was stopped, and m4 arrived later.",
@@ -91,7 +91,7 @@ func TestStop_WhatIsNotHandledIsTold(t *testing.T) {
 	}
 }
 
-func TestStop_ChildrenEndBeforeTheirParent(t *testing.T) {
+func TestStop_ChildrenStopBeforeParent(t *testing.T) {
 	s := story.Begin(t, "An actor receives Stopping before its children stop, and Stopped after.")
 	h := newHost(s)
 	h.begin()
@@ -113,10 +113,10 @@ func TestStop_ChildrenEndBeforeTheirParent(t *testing.T) {
 		f.Misconception, f.Happened, f.Read = "somebody-will-look", "An idle actor was told to stop, but never did.", "stop"
 		f.Lesson = "Receive is called only when there is a message. If the mailbox is empty, what makes the actor notice the stop?"
 	}
-	h.expect(whole, f)
+	h.expect(fullLifecycle, f)
 }
 
-func TestStop_TwiceIsOnce(t *testing.T) {
+func TestStop_IsIdempotent(t *testing.T) {
 	s := story.Begin(t, "An actor stops only once, no matter how often it is told to.")
 	h := newHost(s)
 	h.begin()
@@ -127,7 +127,7 @@ func TestStop_TwiceIsOnce(t *testing.T) {
 	h.run()
 	h.Stop()
 	h.run()
-	h.expect(whole, story.Failure{
+	h.expect(fullLifecycle, story.Failure{
 		Misconception: "stopped-twice",
 		Happened:      "An actor received two poison pills, and Stop was called three times.",
 		Lesson:        "An actor releases its resources in Stopped. By the second time, they may belong to another actor.",
@@ -135,17 +135,17 @@ func TestStop_TwiceIsOnce(t *testing.T) {
 	})
 }
 
-func TestStop_WaitsForTheMessageAtWork(t *testing.T) {
+func TestStop_FinishesCurrentMessage(t *testing.T) {
 	s := story.Begin(t, "An actor that stops itself finishes its current message first.")
 	h := newHost(s)
 	h.begin()
 	h.work = func(m any) {
-		if m == letter("last") {
+		if m == userMessage("last") {
 			h.Stop()
 			s.Note("actor", "has called Stop and is still in its handler")
 		}
 	}
-	h.Post(letter("last"))
+	h.Post(userMessage("last"))
 	h.run()
 	if h.nested != "" {
 		s.Fatal(story.Failure{
@@ -160,13 +160,13 @@ func TestStop_WaitsForTheMessageAtWork(t *testing.T) {
 	h.expect("Started m1 last Stopping children Stopped host", story.Failure{Happened: "An actor called Stop while handling the message \"last\".", Lesson: "The actor must stop once that handler returns.", Read: "stop"})
 }
 
-func TestStop_FromAnywhere(t *testing.T) {
+func TestStop_ConcurrentCalls(t *testing.T) {
 	story.Seeds(t, 10, "With concurrent calls to Stop, the actor stops once, and every message is either handled or rejected.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		h := newHost(s)
 		h.begin()
 		const messages = 20
 		for n := range messages {
-			h.Post(letter(fmt.Sprint("x", n)))
+			h.Post(userMessage(fmt.Sprint("x", n)))
 		}
 		h.work = func(any) { <-time.After(time.Second) }
 		var all sync.WaitGroup
@@ -182,10 +182,10 @@ func TestStop_FromAnywhere(t *testing.T) {
 		h.run()
 		log := strings.Join(h.log, " ")
 		handled := strings.Count(log, "x")
-		if !strings.HasSuffix(log, " Stopping children Stopped host") || strings.Count(log, "Stop") != 2 || handled+len(h.refused) != messages {
+		if !strings.HasSuffix(log, " Stopping children Stopped host") || strings.Count(log, "Stop") != 2 || handled+len(h.rejected) != messages {
 			s.Fatal(story.Failure{
 				Happened: "Five goroutines stopped an actor that had twenty messages queued.",
-				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.refused), log[strings.LastIndex(log, "x"):]),
+				Got:      fmt.Sprintf("%d handled, %d rejected, ending with: %s", handled, len(h.rejected), log[strings.LastIndex(log, "x"):]),
 				Want:     "20 in total, ending with Stopping children Stopped host",
 				Lesson:   "Other goroutines call Stop while the actor is running, so any state that Stop shares with Receive must be synchronized.", Read: "stop",
 			})
@@ -194,17 +194,17 @@ func TestStop_FromAnywhere(t *testing.T) {
 }
 
 // Stop does not interrupt a running handler.
-func TestLedger_AHandlerTakesItsTime(t *testing.T) {
+func TestLimitation_StopDoesNotInterruptHandler(t *testing.T) {
 	story.Seeds(t, 10, "An actor keeps running after Stop until its handler returns.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		h := newHost(s)
 		h.begin()
 		busy := time.Duration(1+rng.IntN(600)) * time.Second
 		h.work = func(m any) {
-			if m == letter("slow") {
+			if m == userMessage("slow") {
 				<-time.After(busy)
 			}
 		}
-		h.Post(letter("slow"))
+		h.Post(userMessage("slow"))
 		began := time.Now()
 		time.AfterFunc(time.Millisecond, h.Stop)
 		h.run()

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// letter is a user message, as opposed to one that Life posts for itself.
-type letter string
+// userMessage is a user message, as opposed to one that Life posts for itself.
+type userMessage string
 
 // host is a fake lifecycle.Host that records what happens to its actor.
 type host struct {
@@ -18,12 +18,12 @@ type host struct {
 	s    *story.Story
 	work func(message any) // the actor's handler
 
-	mu      sync.Mutex
-	queue   []any
-	log     []string // events, in order
-	refused []string // messages that Receive rejected
-	atWork  string   // the message being handled
-	nested  string   // describes the first time two messages overlapped
+	mu       sync.Mutex
+	queue    []any
+	log      []string // events, in order
+	rejected []string // messages that Receive rejected
+	current  string   // the message being handled
+	nested   string   // describes the first time two messages overlapped
 }
 
 func newHost(s *story.Story) *host {
@@ -35,7 +35,7 @@ func newHost(s *story.Story) *host {
 // name returns the name of a message in the log, such as Started or m1.
 func name(message any) string {
 	switch m := message.(type) {
-	case letter:
+	case userMessage:
 		return string(m)
 	default:
 		return strings.TrimPrefix(fmt.Sprintf("%T", m), "*actor.")
@@ -50,18 +50,18 @@ func (h *host) Post(message any) {
 
 func (h *host) Handle(message any) {
 	h.mu.Lock()
-	before := h.atWork
+	before := h.current
 	if before != "" && h.nested == "" {
 		h.nested = name(message) + " while handling " + before
 	}
-	h.atWork = name(message)
+	h.current = name(message)
 	h.log = append(h.log, name(message))
 	h.mu.Unlock()
 	h.s.Note("actor", "handles %s", name(message))
 	h.work(message)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.atWork = before
+	h.current = before
 }
 
 func (h *host) StopChildren() { h.add("children", "have stopped") }
@@ -86,16 +86,16 @@ func (h *host) next() (any, bool, error) {
 	h.queue = h.queue[1:]
 	h.mu.Unlock()
 	err := h.Receive(m)
-	if _, sent := m.(letter); err != nil && sent { // ignore messages that Life posted for itself
+	if _, sent := m.(userMessage); err != nil && sent { // ignore messages that Life posted for itself
 		h.s.Note("actor", "rejects %s", name(m))
-		h.refused = append(h.refused, name(m))
+		h.rejected = append(h.rejected, name(m))
 	}
 	return m, true, err
 }
 
 // begin starts the actor with m1 already queued, then delivers m1.
 func (h *host) begin() {
-	h.Post(letter("m1"))
+	h.Post(userMessage("m1"))
 	h.Start()
 	_, _, err := h.next()
 	h.s.Need(err, story.Failure{Happened: "A newly started actor rejected its first message.", Lesson: "The actor hasn't been stopped, so Receive must handle the message and return nil.", Read: "starting"})

@@ -18,42 +18,42 @@ import (
 // twice allows two restarts in ten seconds.
 var twice = actor.Strategy{MaxRestarts: 2, Within: 10 * time.Second}
 
-func TestHandle_ARestartIsAFreshStart(t *testing.T) {
+func TestHandle_RestartResetsState(t *testing.T) {
 	s := story.Begin(t, "A restarted child has fresh state.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
 	c.handle(by, 5)
-	became := c.handle(by, "boom")
+	outcome := c.handle(by, "boom")
 	c.handle(by, 1)
-	if c.sum != 1 || became != "restarted" {
+	if c.sum != 1 || outcome != "restarted" {
 		s.Fatal(story.Failure{
 			Misconception: "keeps-the-old-state",
 			Happened:      "A clerk added 5 and then panicked. After its restart, it was sent 1.",
-			Got:           fmt.Sprintf("%s, sum %d", became, c.sum), Want: "restarted, sum 1",
+			Got:           fmt.Sprintf("%s, sum %d", outcome, c.sum), Want: "restarted, sum 1",
 			Lesson: "The failed instance's state may be corrupt in unknown ways. Only a new instance is known to be good.",
 			Read:   "restarting-a-child",
 		})
 	}
 }
 
-func TestHandle_ThePoisonIsNotTriedAgain(t *testing.T) {
+func TestHandle_DoesNotRetryFailedMessage(t *testing.T) {
 	s := story.Begin(t, "The message that caused a failure is not retried.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
-	became := c.handle(by, "boom")
+	outcome := c.handle(by, "boom")
 	booms := strings.Count(strings.Join(c.log, " "), "boom")
-	if booms != 1 || became != "restarted" {
+	if booms != 1 || outcome != "restarted" {
 		s.Fatal(story.Failure{
 			Misconception: "the-poison-again",
 			Happened:      "A clerk received a message that always makes it panic.",
-			Got:           fmt.Sprintf("%d attempts; %s", booms, became), Want: "1 attempt; restarted",
+			Got:           fmt.Sprintf("%d attempts; %s", booms, outcome), Want: "1 attempt; restarted",
 			Lesson: "A poison message would crash the new instance too, and the first attempt may already have had side effects.",
 			Read:   "the-message-that-failed",
 		})
 	}
 }
 
-func TestHandle_BothInstancesAreTold(t *testing.T) {
+func TestHandle_SendsRestartingAndStarted(t *testing.T) {
 	s := story.Begin(t, "On a restart, the old instance receives Restarting and the new one receives Started.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
@@ -77,16 +77,16 @@ func TestHandle_BothInstancesAreTold(t *testing.T) {
 	}
 }
 
-func TestDecide_ALimitInAWindow(t *testing.T) {
+func TestDecide_StopsAtRestartLimit(t *testing.T) {
 	story.Bubble(t, "A child that exceeds its restart limit is stopped.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
-		var became []string
+		var outcome []string
 		for range 3 {
 			<-time.After(time.Second)
-			became = append(became, c.handle(by, "boom"))
+			outcome = append(outcome, c.handle(by, "boom"))
 		}
-		if got, want := fmt.Sprint(became), "[restarted restarted stopped]"; got != want {
+		if got, want := fmt.Sprint(outcome), "[restarted restarted stopped]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "one-too-few",
 				Happened:      "The limit is two restarts in 10s, and a clerk failed three times in 3s.",
@@ -98,16 +98,16 @@ func TestDecide_ALimitInAWindow(t *testing.T) {
 	})
 }
 
-func TestDecide_TheWindowMoves(t *testing.T) {
+func TestDecide_UsesSlidingWindow(t *testing.T) {
 	story.Bubble(t, "The restart limit applies to a sliding window.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
-		var became []string
+		var outcome []string
 		for _, pause := range []time.Duration{0, 8 * time.Second, 3 * time.Second, time.Second} {
 			<-time.After(pause)
-			became = append(became, c.handle(by, "boom"))
+			outcome = append(outcome, c.handle(by, "boom"))
 		}
-		if got, want := fmt.Sprint(became), "[restarted restarted restarted stopped]"; got != want {
+		if got, want := fmt.Sprint(outcome), "[restarted restarted restarted stopped]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "a-window-that-stands",
 				Happened:      "The limit is two restarts in 10s. A clerk failed at 0s, 8s, 11s and 12s.",
@@ -119,17 +119,17 @@ func TestDecide_TheWindowMoves(t *testing.T) {
 	})
 }
 
-func TestDecide_OldRestartsAreForgotten(t *testing.T) {
+func TestDecide_OldRestartsExpire(t *testing.T) {
 	story.Bubble(t, "A child that fails only occasionally is always restarted.", func(t *testing.T, s *story.Story) {
 		by, c := supervision.New(twice), newClerk(s, "clerk")
 		c.start(by)
 		for n := range 10 {
 			<-time.After(6 * time.Second)
-			if became := c.handle(by, "boom"); became != "restarted" {
+			if outcome := c.handle(by, "boom"); outcome != "restarted" {
 				s.Fatal(story.Failure{
 					Misconception: "counts-for-ever",
 					Happened:      fmt.Sprintf("The limit is two restarts in 10s. A clerk failed every 6s, and this was failure %d.", n+1),
-					Got:           became, Want: "restarted",
+					Got:           outcome, Want: "restarted",
 					Lesson: "The limit exists to break a crash loop. A child that has run for a while has recovered, so old restarts must expire.",
 					Read:   "the-restart-limit",
 				})
@@ -138,7 +138,7 @@ func TestDecide_OldRestartsAreForgotten(t *testing.T) {
 	})
 }
 
-func TestDecide_SiblingsHaveTheirOwn(t *testing.T) {
+func TestDecide_LimitIsPerChild(t *testing.T) {
 	story.Bubble(t, "Each child has its own restart count.", func(t *testing.T, s *story.Story) {
 		by, one, two := supervision.New(twice), newClerk(s, "north"), newClerk(s, "south")
 		one.start(by)
@@ -148,11 +148,11 @@ func TestDecide_SiblingsHaveTheirOwn(t *testing.T) {
 		<-time.After(time.Second)
 		one.handle(by, "boom")
 		<-time.After(time.Second)
-		if became := two.handle(by, "boom"); became != "restarted" {
+		if outcome := two.handle(by, "boom"); outcome != "restarted" {
 			s.Fatal(story.Failure{
 				Misconception: "one-limit-for-all",
 				Happened:      "The limit is two restarts in 10s per child. north was restarted twice, and then south failed for the first time.",
-				Got:           "south was " + became, Want: "restarted",
+				Got:           "south was " + outcome, Want: "restarted",
 				Lesson: "Among a hundred children, one may fail every second without any of them being in a crash loop.",
 				Read:   "the-restart-limit",
 			})
@@ -176,11 +176,11 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 	c.start(by)
 	c.handle(by, 5)
 	for n := range 5 {
-		if became := c.handle(by, "hiccup"); became != "resumed" {
+		if outcome := c.handle(by, "hiccup"); outcome != "resumed" {
 			s.Fatal(story.Failure{
 				Misconception: "resumes-count",
 				Happened:      fmt.Sprintf("The limit is two restarts, and the strategy resumes after a hiccup. This was the clerk's hiccup number %d.", n+1),
-				Got:           became, Want: "resumed",
+				Got:           outcome, Want: "resumed",
 				Lesson: "Resume means that the failure was harmless. Count only restarts.",
 				Read:   "the-restart-limit",
 			})
@@ -194,9 +194,9 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 			Lesson: "Resume means that the failure was harmless. Count only restarts.", Read: "the-restart-limit",
 		})
 	}
-	if became := c.handle(by, "boom"); became != "escalated" || c.sum != 5 || c.made != 1 {
+	if outcome := c.handle(by, "boom"); outcome != "escalated" || c.sum != 5 || c.made != 1 {
 		s.Fatal(story.Failure{
-			Happened: "The strategy resumes after a hiccup and escalates any other panic.", Got: fmt.Sprintf("%s, instance %d, sum %d", became, c.made, c.sum),
+			Happened: "The strategy resumes after a hiccup and escalates any other panic.", Got: fmt.Sprintf("%s, instance %d, sum %d", outcome, c.made, c.sum),
 			Want: "escalated, instance 1, sum 5", Lesson: "Only a restart creates a new instance.", Read: "choosing-a-directive",
 		})
 	}
@@ -211,11 +211,11 @@ func TestDecide_OnlyRestartsCount(t *testing.T) {
 	}
 }
 
-func TestHandle_AFailureInStarted(t *testing.T) {
+func TestHandle_PanicInStarted(t *testing.T) {
 	s := story.Begin(t, "A panic in Started is supervised like any other.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
-	c.shaky = 1
+	c.failStarts = 1
 	f := story.Failure{
 		Misconception: "started-without-a-net",
 		Happened:      "A clerk panicked. The second instance panicked in Started, and the third did not.",
@@ -230,39 +230,39 @@ func TestHandle_AFailureInStarted(t *testing.T) {
 	}
 	c = newClerk(s, "hopeless")
 	c.start(by)
-	c.shaky = 100
-	if became := c.handle(by, "boom"); became != "stopped" {
-		s.Fatal(story.Failure{Happened: "Every new instance panics in Started, and the limit is two restarts.", Got: became, Want: "stopped", Lesson: "Each new instance counts as a restart.", Read: "the-restart-limit"})
+	c.failStarts = 100
+	if outcome := c.handle(by, "boom"); outcome != "stopped" {
+		s.Fatal(story.Failure{Happened: "Every new instance panics in Started, and the limit is two restarts.", Got: outcome, Want: "stopped", Lesson: "Each new instance counts as a restart.", Read: "the-restart-limit"})
 	}
 }
 
-func TestHandle_AFailureInRestarting(t *testing.T) {
+func TestHandle_PanicInRestarting(t *testing.T) {
 	s := story.Begin(t, "An instance that panics in Restarting is still replaced.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
-	c.sore = true
-	if became := c.handle(by, "boom"); became != "restarted" || c.made != 2 {
+	c.failRestarting = true
+	if outcome := c.handle(by, "boom"); outcome != "restarted" || c.made != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "the-last-word-is-safe",
 			Happened:      "A clerk panicked, then panicked again while handling Restarting.",
-			Got:           fmt.Sprintf("%s; %d instances", became, c.made), Want: "restarted; 2 instances",
+			Got:           fmt.Sprintf("%s; %d instances", outcome, c.made), Want: "restarted; 2 instances",
 			Lesson: "An instance that has already failed may fail again. Recover from panics in every call to the actor's code.",
 			Read:   "restarting-a-child",
 		})
 	}
 }
 
-func TestHandle_TheReasonIsTheMessages(t *testing.T) {
+func TestHandle_ReturnsOriginalError(t *testing.T) {
 	s := story.Begin(t, "Handle returns the error from the original message.")
 	by, c := supervision.New(twice), newClerk(s, "clerk")
 	c.start(by)
-	c.shaky = 1
-	became := c.handle(by, "boom")
+	c.failStarts = 1
+	outcome := c.handle(by, "boom")
 	if c.reason == nil {
 		s.Fatal(story.Failure{
 			Misconception: "started-without-a-net",
 			Happened:      "A clerk panicked on a message, and the next instance panicked in Started.",
-			Got:           became, Want: "restarted, with the message's error",
+			Got:           outcome, Want: "restarted, with the message's error",
 			Lesson: "Recover from panics in every call to the actor's code.", Read: "restarting-a-child",
 		})
 	}
@@ -276,7 +276,7 @@ func TestHandle_TheReasonIsTheMessages(t *testing.T) {
 	}
 }
 
-func TestHandle_ManyFailAtOnce(t *testing.T) {
+func TestHandle_ConcurrentFailures(t *testing.T) {
 	s := story.Begin(t, "Children that fail concurrently are all supervised.")
 	by := supervision.New(twice)
 	clerks := make([]*clerk, 20)
@@ -284,23 +284,23 @@ func TestHandle_ManyFailAtOnce(t *testing.T) {
 		clerks[n] = newClerk(s, fmt.Sprint("clerk", n))
 		clerks[n].start(by)
 	}
-	became := make([]string, len(clerks))
+	outcome := make([]string, len(clerks))
 	var all sync.WaitGroup
 	for n := range clerks { // no trace here, because its lock could hide a data race
 		all.Go(func() { _ = by.Decide(fmt.Sprint("porter", n), errors.New("it is too heavy")) })
 	}
 	all.Wait()
 	for n, c := range clerks {
-		all.Go(func() { c.handle(by, "boom"); became[n] = c.handle(by, "boom") })
+		all.Go(func() { c.handle(by, "boom"); outcome[n] = c.handle(by, "boom") })
 	}
 	all.Wait()
-	if i := slices.IndexFunc(became, func(b string) bool { return b != "restarted" }); i >= 0 {
-		s.Fatal(story.Failure{Happened: "Twenty clerks each failed twice, concurrently.", Got: "one was " + became[i], Want: "all restarted", Lesson: "Each child runs on its own goroutine, so the Supervisor's state must be synchronized.", Read: "choosing-a-directive"})
+	if i := slices.IndexFunc(outcome, func(b string) bool { return b != "restarted" }); i >= 0 {
+		s.Fatal(story.Failure{Happened: "Twenty clerks each failed twice, concurrently.", Got: "one was " + outcome[i], Want: "all restarted", Lesson: "Each child runs on its own goroutine, so the Supervisor's state must be synchronized.", Read: "choosing-a-directive"})
 	}
 }
 
 // A message that fails may have been partly executed.
-func TestLedger_HalfOfItIsDone(t *testing.T) {
+func TestLimitation_RestartDoesNotUndoSideEffects(t *testing.T) {
 	story.Seeds(t, 10, "A restart does not undo the side effects of the failed message.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		letters, fails := 10, 1+rng.IntN(9)
 		sent := 0

@@ -11,13 +11,13 @@ import (
 
 // clerk is an actor that sums the numbers it receives. It panics on "boom" and "hiccup".
 type clerk struct {
-	s     *story.Story
-	child *supervision.Child
-	sum   int      // the current instance's sum
-	made  int      // the number of instances created
-	log   []string // handled messages; "2:Started" means that instance 2 handled Started
-	shaky int      // the number of upcoming instances that panic in Started
-	sore  bool     // whether instances panic in Restarting
+	s              *story.Story
+	child          *supervision.Child
+	sum            int      // the current instance's sum
+	made           int      // the number of instances created
+	log            []string // handled messages; "2:Started" means that instance 2 handled Started
+	failStarts     int      // the number of upcoming instances that panic in Started
+	failRestarting bool     // whether instances panic in Restarting
 
 	reason error // the error from the last message
 }
@@ -45,11 +45,11 @@ func (c *clerk) produce() supervision.Instance {
 		c.s.Note(c.child.Name, "instance %d handles %s", number, what)
 		c.sum = sum
 		_, started := message.(*actor.Started)
-		if started && c.shaky > 0 {
-			c.shaky--
+		if started && c.failStarts > 0 {
+			c.failStarts--
 			panic("the file is locked")
 		}
-		if _, restarting := message.(*actor.Restarting); restarting && c.sore {
+		if _, restarting := message.(*actor.Restarting); restarting && c.failRestarting {
 			panic("cannot close the file")
 		}
 		if what == "boom" || what == "hiccup" {
@@ -65,20 +65,20 @@ func (c *clerk) start(by *supervision.Supervisor) {
 }
 
 // handle delivers message to the child and describes the outcome.
-func (c *clerk) handle(by *supervision.Supervisor, message any) (became string) {
+func (c *clerk) handle(by *supervision.Supervisor, message any) (outcome string) {
 	defer func() {
 		if v := recover(); v != nil {
 			c.s.Note(c.child.Name, "crashes its supervisor")
-			became = fmt.Sprint("the supervisor panicked: ", v)
+			outcome = fmt.Sprint("the supervisor panicked: ", v)
 		}
 	}()
 	var d actor.Directive
 	if d, c.reason = by.Handle(c.child, message); c.reason == nil {
 		return "fine"
 	}
-	became = map[actor.Directive]string{
+	outcome = map[actor.Directive]string{
 		actor.DirectiveRestart: "restarted", actor.DirectiveResume: "resumed", actor.DirectiveStop: "stopped", actor.DirectiveEscalate: "escalated",
 	}[d]
-	c.s.Note(c.child.Name, "is %s", became)
-	return became
+	c.s.Note(c.child.Name, "is %s", outcome)
+	return outcome
 }

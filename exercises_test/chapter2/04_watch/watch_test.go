@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestWatch_TellsTheEndAfterStopped(t *testing.T) {
+func TestWatch_NotifiesAfterStopped(t *testing.T) {
 	s := story.Begin(t, "A watcher is notified when an actor has stopped, and not before.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -39,7 +39,7 @@ func TestWatch_TellsTheEndAfterStopped(t *testing.T) {
 	})
 }
 
-func TestWatch_ARestartIsNoEnd(t *testing.T) {
+func TestWatch_IgnoresRestart(t *testing.T) {
 	s := story.Begin(t, "A restart does not notify watchers.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -56,7 +56,7 @@ func TestWatch_ARestartIsNoEnd(t *testing.T) {
 	w.expect("boss", "worker", story.Failure{Happened: "worker was restarted, and stopped later.", Lesson: "A watch must survive a restart.", Read: "when-an-actor-has-stopped"})
 }
 
-func TestWatch_WhoIsDeadAlready(t *testing.T) {
+func TestWatch_AlreadyStoppedActor(t *testing.T) {
 	s := story.Begin(t, "Watching an actor that has already stopped triggers an immediate notification.")
 	w := newWorld(s, "boss", "other", "worker")
 	w.watch("boss", "other")
@@ -77,7 +77,7 @@ func TestWatch_WhoIsDeadAlready(t *testing.T) {
 	})
 }
 
-func TestWatch_TwiceIsOnce(t *testing.T) {
+func TestWatch_IsIdempotent(t *testing.T) {
 	s := story.Begin(t, "A watcher is notified once, no matter how many times it called Watch.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -92,7 +92,7 @@ func TestWatch_TwiceIsOnce(t *testing.T) {
 	})
 }
 
-func TestUnwatch_BeforeItsTurn(t *testing.T) {
+func TestUnwatch_CancelsQueuedNotification(t *testing.T) {
 	s := story.Begin(t, "No notification is delivered after Unwatch, even if one is already queued.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -107,7 +107,7 @@ func TestUnwatch_BeforeItsTurn(t *testing.T) {
 	})
 }
 
-func TestWatch_EachWatcherIsTold(t *testing.T) {
+func TestWatch_NotifiesEveryWatcher(t *testing.T) {
 	s := story.Begin(t, "Every watcher is notified.")
 	w := newWorld(s, "boss", "auditor", "worker")
 	w.watch("boss", "worker")
@@ -123,7 +123,7 @@ func TestWatch_EachWatcherIsTold(t *testing.T) {
 	}
 }
 
-func TestUnwatch_OnlyForOneself(t *testing.T) {
+func TestUnwatch_DoesNotAffectOtherWatchers(t *testing.T) {
 	s := story.Begin(t, "Unwatch affects only the watcher that calls it.")
 	w := newWorld(s, "boss", "auditor", "worker", "other")
 	w.watch("boss", "worker")
@@ -142,7 +142,7 @@ func TestUnwatch_OnlyForOneself(t *testing.T) {
 	w.end("auditor") // must not trip over a stale entry for worker
 }
 
-func TestWatch_TheDeadHearNothing(t *testing.T) {
+func TestWatch_StoppedWatcherIsNotNotified(t *testing.T) {
 	s := story.Begin(t, "A watcher that has stopped is not notified.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -182,7 +182,7 @@ func TestWatch_TheDeadHearNothing(t *testing.T) {
 	}
 }
 
-func TestWatch_ASuccessor(t *testing.T) {
+func TestWatch_ReplacementWithSameName(t *testing.T) {
 	s := story.Begin(t, "A watcher of a new actor with a reused name is notified when that actor stops too.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -203,7 +203,7 @@ func TestWatch_ASuccessor(t *testing.T) {
 	w.end("boss") // must not trip over a stale entry for worker
 }
 
-func TestWatch_ANewBoss(t *testing.T) {
+func TestWatch_WatchesAreNotInherited(t *testing.T) {
 	s := story.Begin(t, "A new actor does not inherit watches from an earlier actor with the same name.")
 	w := newWorld(s, "boss", "worker")
 	w.watch("boss", "worker")
@@ -219,7 +219,7 @@ func TestWatch_ANewBoss(t *testing.T) {
 	})
 }
 
-func TestWatch_WhileItEnds(t *testing.T) {
+func TestWatch_ConcurrentWithStop(t *testing.T) {
 	s := story.Begin(t, "A Watch that races with the actor's stop produces exactly one notification.")
 	ids := []string{"worker"}
 	for n := range 50 {
@@ -264,7 +264,7 @@ func TestWatch_WhileItEnds(t *testing.T) {
 }
 
 // By the time a notification is read, the name may belong to another actor.
-func TestLedger_TheNameMayBeTaken(t *testing.T) {
+func TestLimitation_NameMayBeReusedBeforeNotification(t *testing.T) {
 	story.Seeds(t, 10, "By the time a notification is read, another actor may have taken the name.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(s, "boss", "worker")
 		w.watch("boss", "worker")

@@ -53,8 +53,8 @@ func (w *world) end(id string) {
 	w.s.Note(id, "has handled Stopped")
 }
 
-// hears drains the watcher's mailbox and returns the notifications that Wants accepts.
-func (w *world) hears(watcher string) string {
+// receive drains the watcher's mailbox and returns the notifications that Wants accepts.
+func (w *world) receive(watcher string) string {
 	w.mu.Lock()
 	news := w.queued[watcher]
 	w.queued[watcher] = nil
@@ -67,7 +67,7 @@ func (w *world) hears(watcher string) string {
 // expect fails the test with f unless the watcher now receives exactly the notifications
 // in want.
 func (w *world) expect(watcher, want string, f story.Failure) {
-	if got := w.hears(watcher); got != want {
+	if got := w.receive(watcher); got != want {
 		f.Got, f.Want = fmt.Sprintf("%s is notified about [%s]", watcher, got), fmt.Sprintf("[%s]", want)
 		w.s.Fatal(f)
 	}

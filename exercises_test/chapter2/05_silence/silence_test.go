@@ -12,11 +12,11 @@ import (
 
 const ms = time.Millisecond
 
-func TestSet_CountsFromNow(t *testing.T) {
+func TestSet_StartsTimer(t *testing.T) {
 	story.Bubble(t, "The timeout fires even if the actor never receives a message.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
-		w.pass(1500 * ms)
+		w.advance(1500 * ms)
 		w.expect(story.Failure{
 			Misconception: "begins-with-the-next-message",
 			Happened:      "An actor set a receive timeout of 1s and received no messages.",
@@ -24,7 +24,7 @@ func TestSet_CountsFromNow(t *testing.T) {
 			Read:          "setting-the-timeout",
 		}, time.Second)
 		w.set(time.Second) // at 1.5s
-		w.pass(700 * ms)
+		w.advance(700 * ms)
 		w.expect(story.Failure{
 			Misconception: "the-same-is-no-change",
 			Happened:      "An actor with a receive timeout of 1s set it to 1s again at 1.5s.",
@@ -34,11 +34,11 @@ func TestSet_CountsFromNow(t *testing.T) {
 	})
 }
 
-func TestSet_RingsAgainAndAgain(t *testing.T) {
+func TestSet_RepeatsWhileIdle(t *testing.T) {
 	story.Bubble(t, "The timeout repeats for as long as the actor stays idle.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
-		w.pass(3500 * ms)
+		w.advance(3500 * ms)
 		w.expect(story.Failure{
 			Misconception: "rings-once",
 			Happened:      "An actor set a receive timeout of 1s and received no messages for 3.5s.",
@@ -48,15 +48,15 @@ func TestSet_RingsAgainAndAgain(t *testing.T) {
 	})
 }
 
-func TestHandled_AMessageBreaksTheSilence(t *testing.T) {
+func TestHandled_ResetsTimer(t *testing.T) {
 	story.Bubble(t, "Each message resets the timeout.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
 		for n := range 5 {
-			w.pass(700 * ms)
+			w.advance(700 * ms)
 			w.work(fmt.Sprint("m", n), 0)
 		}
-		w.pass(1500 * ms)
+		w.advance(1500 * ms)
 		w.expect(story.Failure{
 			Misconception: "a-clock-and-no-silence",
 			Happened:      "An actor set a receive timeout of 1s. It received a message every 0.7s, the last one at 3.5s.",
@@ -66,15 +66,15 @@ func TestHandled_AMessageBreaksTheSilence(t *testing.T) {
 	})
 }
 
-func TestHandled_QuietMessagesDoNot(t *testing.T) {
+func TestHandled_IgnoresQuietMessages(t *testing.T) {
 	story.Bubble(t, "Health checks and lifecycle messages do not reset the timeout.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
 		for _, m := range []any{&actor.Started{}, probe{}, &actor.Terminated{}, probe{}} {
-			w.pass(300 * ms)
+			w.advance(300 * ms)
 			w.work(m, 0)
 		}
-		w.pass(300 * ms)
+		w.advance(300 * ms)
 		w.expect(story.Failure{
 			Misconception: "everything-breaks-it",
 			Happened:      "An actor set a receive timeout of 1s and received a quiet message every 0.3s.",
@@ -84,12 +84,12 @@ func TestHandled_QuietMessagesDoNot(t *testing.T) {
 	})
 }
 
-func TestDue_WorkIsNoSilence(t *testing.T) {
+func TestDue_BusyActorIsNotIdle(t *testing.T) {
 	story.Bubble(t, "An actor is not idle while it is handling a message, however long that takes.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
 		w.work("a report", 5500*ms)
-		w.pass(1500 * ms)
+		w.advance(1500 * ms)
 		w.expect(story.Failure{
 			Misconception: "work-is-silence",
 			Happened:      "An actor set a receive timeout of 1s, then spent 5.5s handling one message.",
@@ -99,33 +99,33 @@ func TestDue_WorkIsNoSilence(t *testing.T) {
 	})
 }
 
-func TestSet_TheOldAlarmDoesNotCount(t *testing.T) {
+func TestSet_InvalidatesEarlierAlarms(t *testing.T) {
 	story.Bubble(t, "Set invalidates alarms from the previous setting.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
 		<-time.After(1200 * ms)
 		w.set(10 * time.Second) // from the handler of a quiet message
 		w.work(&actor.Terminated{}, 0)
-		w.pass(2 * time.Second)
+		w.advance(2 * time.Second)
 		w.expect(story.Failure{
 			Misconception: "the-old-alarm-counts",
 			Happened:      "An actor had a receive timeout of 1s. The alarm fired while it was busy, and then it changed the timeout to 10s.",
 			Lesson:        "Stopping a timer doesn't remove an alarm that is already in the mailbox. Use the number to recognize stale alarms.",
 			Read:          "stale-alarms",
 		})
-		w.pass(8500 * ms)
+		w.advance(8500 * ms)
 		w.expect(story.Failure{Happened: "An actor set a timeout of 10s at 1.2s.", Lesson: "The new timeout must fire 10s after the call to Set.", Read: "setting-the-timeout"}, 11200*ms)
 	})
 }
 
-func TestSet_ZeroMeansNever(t *testing.T) {
+func TestSet_ZeroDisablesTimeout(t *testing.T) {
 	story.Bubble(t, "Set(0) disables the timeout.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.set(time.Second)
-		w.pass(500 * ms)
+		w.advance(500 * ms)
 		w.set(0)
 		w.work("m1", 0)
-		w.pass(10 * time.Second)
+		w.advance(10 * time.Second)
 		w.expect(story.Failure{
 			Misconception: "zero-is-at-once",
 			Happened:      "An actor set a timeout of 1s, then called Set(0) at 0.5s.",
@@ -136,7 +136,7 @@ func TestSet_ZeroMeansNever(t *testing.T) {
 		if err := w.Set(-time.Second); err == nil {
 			s.Fatal(story.Failure{Happened: "An actor called Set with -1s.", Got: "no error", Want: "an error", Lesson: "A negative duration is a bug in the caller, so report it.", Read: "setting-the-timeout"})
 		}
-		w.pass(1500 * ms)
+		w.advance(1500 * ms)
 		w.expect(story.Failure{
 			Happened: "An actor set a timeout of 1s at 10.5s, then called Set with -1s, which is an error.", Lesson: "A failed call must leave the existing timeout unchanged.", Read: "setting-the-timeout",
 		}, 11500*ms)
@@ -146,7 +146,7 @@ func TestSet_ZeroMeansNever(t *testing.T) {
 		<-time.After(1200 * ms)
 		w.set(0) // from the handler of m1
 		w.work("m1", 0)
-		w.pass(2 * time.Second)
+		w.advance(2 * time.Second)
 		w.expect(story.Failure{
 			Misconception: "without-a-timer-nothing-rings",
 			Happened:      "An actor had a receive timeout of 1s. The alarm fired while it was busy, and then it called Set(0).",
@@ -163,7 +163,7 @@ func TestHandled_OneTimerAtATime(t *testing.T) {
 		for range 100 {
 			w.work("m", ms)
 		}
-		w.pass(1050 * ms)
+		w.advance(1050 * ms)
 		f := story.Failure{
 			Misconception: "forgets-to-stop",
 			Happened:      "An actor with a receive timeout of 1s handled a hundred messages in 0.1s, then went idle.",
@@ -175,7 +175,7 @@ func TestHandled_OneTimerAtATime(t *testing.T) {
 			s.Fatal(f)
 		}
 		w.set(0)
-		w.pass(time.Minute)
+		w.advance(time.Minute)
 		if w.rung != 1 {
 			f.Happened, f.Got, f.Want = "The actor disabled its timeout.", fmt.Sprint(w.rung-1, " more alarms"), "none"
 			s.Fatal(f)
@@ -184,13 +184,13 @@ func TestHandled_OneTimerAtATime(t *testing.T) {
 }
 
 // A receive timeout may be delivered late.
-func TestLedger_TheAlarmWaitsItsTurn(t *testing.T) {
+func TestLimitation_TimeoutMayArriveLate(t *testing.T) {
 	story.Seeds(t, 10, "A busy actor receives its timeout late.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		w.set(time.Second)
 		busy := time.Duration(1100+rng.IntN(20_000)) * ms
 		w.work(&actor.Terminated{}, busy)
-		w.pass(ms)
+		w.advance(ms)
 		w.expect(story.Failure{
 			Happened: "The actor spent a long time handling a Terminated message.", Lesson: "A quiet message doesn't reset the timeout, but it does delay the alarm.", Read: "what-this-does-not-guarantee",
 		}, busy)

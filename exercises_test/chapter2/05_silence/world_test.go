@@ -18,11 +18,11 @@ func (probe) NotInfluenceReceiveTimeout() {}
 // world simulates one actor on the test's goroutine.
 type world struct {
 	*silence.Timer
-	s      *story.Story
-	began  time.Time
-	alarms chan int        // alarms that have fired and are queued
-	rung   int             // the number of alarms dequeued
-	heard  []time.Duration // the times at which the actor handled a ReceiveTimeout
+	s        *story.Story
+	began    time.Time
+	alarms   chan int        // alarms that have fired and are queued
+	rung     int             // the number of alarms dequeued
+	timeouts []time.Duration // the times at which the actor handled a ReceiveTimeout
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
@@ -40,24 +40,24 @@ func (w *world) set(d time.Duration) {
 	})
 }
 
-// pass advances the clock by d. Meanwhile the actor handles nothing but alarms.
-func (w *world) pass(d time.Duration) {
-	last, atOnce := time.Now(), 0
+// advance advances the clock by d. Meanwhile the actor handles nothing but alarms.
+func (w *world) advance(d time.Duration) {
+	last, sameInstant := time.Now(), 0
 	for end := time.After(d); ; {
 		select {
 		case number := <-w.alarms:
 			w.rung++
-			if atOnce++; !time.Now().Equal(last) {
-				last, atOnce = time.Now(), 0
+			if sameInstant++; !time.Now().Equal(last) {
+				last, sameInstant = time.Now(), 0
 			}
-			if atOnce == 1000 {
+			if sameInstant == 1000 {
 				w.s.Fatal(story.Failure{
 					Happened: "A thousand alarms fired without any time passing.",
 					Lesson:   "A timer fires immediately if its duration is zero or negative. Where does that duration come from?", Read: "setting-the-timeout",
 				})
 			}
 			if w.Due(number) {
-				w.heard = append(w.heard, time.Since(w.began))
+				w.timeouts = append(w.timeouts, time.Since(w.began))
 				w.s.Note("actor", "receives ReceiveTimeout")
 				w.Handled(&actor.ReceiveTimeout{})
 			}
@@ -85,7 +85,7 @@ func name(message any) string {
 
 // expect fails the test with f unless the actor received timeouts at exactly these times.
 func (w *world) expect(f story.Failure, want ...time.Duration) {
-	if got := fmt.Sprint(w.heard); got != fmt.Sprint(want) {
+	if got := fmt.Sprint(w.timeouts); got != fmt.Sprint(want) {
 		f.Got, f.Want = "ReceiveTimeout at "+got, fmt.Sprint(want)
 		w.s.Fatal(f)
 	}

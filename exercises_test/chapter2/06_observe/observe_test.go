@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestMiddleware_CountsWhatWasSent(t *testing.T) {
+func TestMiddleware_CountsUserMessages(t *testing.T) {
 	story.Bubble(t, "Handled counts only user messages.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
@@ -31,7 +31,7 @@ func TestMiddleware_CountsWhatWasSent(t *testing.T) {
 	})
 }
 
-func TestMiddleware_AFailureIsCountedToo(t *testing.T) {
+func TestMiddleware_CountsPanics(t *testing.T) {
 	story.Bubble(t, "A message that causes a panic counts as both handled and failed.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
@@ -47,7 +47,7 @@ func TestMiddleware_AFailureIsCountedToo(t *testing.T) {
 	})
 }
 
-func TestMiddleware_TheSupervisorHearsOfIt(t *testing.T) {
+func TestMiddleware_PropagatesPanics(t *testing.T) {
 	story.Bubble(t, "The middleware passes panics on to the supervisor unchanged.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
@@ -64,11 +64,11 @@ func TestMiddleware_TheSupervisorHearsOfIt(t *testing.T) {
 				Read: "counting-failures",
 			})
 		}
-		if reason, _ := failure.Value.(error); !errors.Is(reason, errTold) {
+		if reason, _ := failure.Value.(error); !errors.Is(reason, errDeliberate) {
 			s.Fatal(story.Failure{
 				Misconception: "in-other-words",
 				Happened:      "A worker panicked with an error value, which its supervisor uses to choose a directive.",
-				Got:           fmt.Sprintf("the supervisor receives %T %q", failure.Value, fmt.Sprint(failure.Value)), Want: fmt.Sprintf("the supervisor receives the original %T %q", errTold, errTold),
+				Got:           fmt.Sprintf("the supervisor receives %T %q", failure.Value, fmt.Sprint(failure.Value)), Want: fmt.Sprintf("the supervisor receives the original %T %q", errDeliberate, errDeliberate),
 				Lesson: "A string with the same text doesn't match the original error in errors.Is. You can count a panic without touching its value.",
 				Read:   "counting-failures",
 			})
@@ -76,7 +76,7 @@ func TestMiddleware_TheSupervisorHearsOfIt(t *testing.T) {
 	})
 }
 
-func TestMiddleware_AFailureAtTheStart(t *testing.T) {
+func TestMiddleware_CountsPanicInStarted(t *testing.T) {
 	story.Bubble(t, "A panic in Started counts as a failure.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		_ = w.spawn("other")
@@ -85,7 +85,7 @@ func TestMiddleware_AFailureAtTheStart(t *testing.T) {
 		w.system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, starts := ctx.Message().(*actor.Started); starts && !failed {
 				failed = true
-				panic(errTold)
+				panic(errDeliberate)
 			}
 		}, actor.WithReceiverMiddleware(w.Middleware("worker"))))
 		<-time.After(time.Minute) // wait for the restart
@@ -105,7 +105,7 @@ func TestMiddleware_AFailureAtTheStart(t *testing.T) {
 	})
 }
 
-func TestMiddleware_SeveralPropsOfOneSort(t *testing.T) {
+func TestMiddleware_PropsCanShareLabel(t *testing.T) {
 	story.Bubble(t, "Several Props can share one label.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		one := w.spawn("worker")
@@ -122,7 +122,7 @@ func TestMiddleware_SeveralPropsOfOneSort(t *testing.T) {
 	})
 }
 
-func TestMiddleware_ARestartIsNoBirth(t *testing.T) {
+func TestMiddleware_RestartDoesNotChangeLiving(t *testing.T) {
 	story.Bubble(t, "A restart does not change the number of running actors.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid, other := w.spawn("worker"), w.spawn("worker")
@@ -142,7 +142,7 @@ func TestMiddleware_ARestartIsNoBirth(t *testing.T) {
 	})
 }
 
-func TestMiddleware_EachSortByItself(t *testing.T) {
+func TestMiddleware_SeparatesLabels(t *testing.T) {
 	story.Bubble(t, "Each label has its own statistics.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		reader, writer := w.spawn("reader"), w.spawn("writer")
@@ -162,7 +162,7 @@ func TestMiddleware_EachSortByItself(t *testing.T) {
 	})
 }
 
-func TestMiddleware_TimeIsThatOfMessages(t *testing.T) {
+func TestMiddleware_SlowStartAndStop(t *testing.T) {
 	story.Bubble(t, "Time spent starting and stopping does not count as Busy.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		clerk := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -199,7 +199,7 @@ func TestMiddleware_TimeIsThatOfMessages(t *testing.T) {
 	})
 }
 
-func TestMiddleware_EachHasItsOwnTime(t *testing.T) {
+func TestMiddleware_TimesMessagesIndependently(t *testing.T) {
 	story.Bubble(t, "Concurrent messages are timed independently.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		props := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -224,7 +224,7 @@ func TestMiddleware_EachHasItsOwnTime(t *testing.T) {
 	})
 }
 
-func TestMiddleware_NobodyWaits(t *testing.T) {
+func TestMiddleware_DoesNotBlockOtherActors(t *testing.T) {
 	story.Bubble(t, "The middleware does not make actors wait for each other.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		one, two := w.spawn("worker"), w.spawn("worker")
@@ -246,7 +246,7 @@ func TestMiddleware_NobodyWaits(t *testing.T) {
 	})
 }
 
-func TestMiddleware_ForgetsWhoHasEnded(t *testing.T) {
+func TestMiddleware_DoesNotRetainStoppedActors(t *testing.T) {
 	s := story.Begin(t, "The meter does not retain actors that have stopped.")
 	w := newWorld(t, s)
 	const actors = 200
@@ -280,7 +280,7 @@ func TestMiddleware_ForgetsWhoHasEnded(t *testing.T) {
 	}
 }
 
-func TestMeter_ManyAtOnce(t *testing.T) {
+func TestMeter_ConcurrentUse(t *testing.T) {
 	story.Bubble(t, "No count is lost under concurrent updates.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		const many = 50
@@ -314,7 +314,7 @@ func TestMeter_ManyAtOnce(t *testing.T) {
 	})
 }
 
-func TestEvent_OnlyDeadLettersAreLost(t *testing.T) {
+func TestEvent_CountsOnlyDeadLetters(t *testing.T) {
 	story.Bubble(t, "Lost counts dead letters and ignores other events.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		pid := w.spawn("worker")
@@ -335,7 +335,7 @@ func TestEvent_OnlyDeadLettersAreLost(t *testing.T) {
 	})
 }
 
-func TestMeter_CountsAreThoseOfTheTrace(t *testing.T) {
+func TestMeter_MatchesRandomWorkload(t *testing.T) {
 	story.Seeds(t, 15, "The statistics match a random sequence of events.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		var want observe.Stats
@@ -368,19 +368,19 @@ func TestMeter_CountsAreThoseOfTheTrace(t *testing.T) {
 }
 
 // A reply can arrive before its message has been counted.
-func TestLedger_AnAnswerIsEarlier(t *testing.T) {
+func TestLimitation_MetricsLagBehindReplies(t *testing.T) {
 	story.Seeds(t, 5, "A caller can receive a reply before the message is counted.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
-		tidies := time.Duration(1+rng.IntN(5000)) * time.Millisecond
+		cleanup := time.Duration(1+rng.IntN(5000)) * time.Millisecond
 		pid := w.system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			if ctx.Message() == "a" {
 				ctx.Respond("b")
-				w.work(tidies)
+				w.work(cleanup)
 			}
 		}, actor.WithReceiverMiddleware(w.Middleware("worker"))))
 		_ = w.ask(pid, "a")
 		early := w.read("worker").Handled
-		<-time.After(tidies)
-		s.Note("", "Handled is %d when the reply arrives; %v later it is %d", early, tidies, w.read("worker").Handled)
+		<-time.After(cleanup)
+		s.Note("", "Handled is %d when the reply arrives; %v later it is %d", early, cleanup, w.read("worker").Handled)
 	})
 }

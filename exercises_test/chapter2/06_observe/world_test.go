@@ -32,8 +32,8 @@ func newWorld(t *testing.T, s *story.Story) *world {
 	return w
 }
 
-// errTold is the value that workers panic with.
-var errTold = errors.New("deliberate failure")
+// errDeliberate is the value that workers panic with.
+var errDeliberate = errors.New("deliberate failure")
 
 // worker sleeps when it receives a duration, panics on "fail", and echoes any other
 // string.
@@ -46,7 +46,7 @@ func (worker) Receive(ctx actor.Context) {
 		ctx.Respond("done")
 	case string:
 		if m == "fail" {
-			panic(errTold)
+			panic(errDeliberate)
 		}
 		ctx.Respond(m)
 	}
@@ -61,9 +61,9 @@ func (w *world) work(d time.Duration) {
 }
 
 // spawn starts a worker with the given label.
-func (w *world) spawn(sort string) *actor.PID {
-	w.s.Note(sort, "an actor starts")
-	pid := w.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return worker{} }, actor.WithReceiverMiddleware(w.Middleware(sort))))
+func (w *world) spawn(label string) *actor.PID {
+	w.s.Note(label, "an actor starts")
+	pid := w.system.Spawn(actor.PropsFromProducer(func() actor.Actor { return worker{} }, actor.WithReceiverMiddleware(w.Middleware(label))))
 	<-time.After(time.Millisecond) // let it handle Started
 	return pid
 }
@@ -85,17 +85,17 @@ func (w *world) stop(pid *actor.PID) {
 }
 
 // read returns the statistics for a label and fails the test on an error.
-func (w *world) read(sort string) (stats observe.Stats) {
+func (w *world) read(label string) (stats observe.Stats) {
 	<-time.After(time.Millisecond) // a reply can arrive before its message is counted
 	var err error
 	read := make(chan struct{})
 	go func() {
 		defer close(read)
-		stats, err = w.Read(sort)
+		stats, err = w.Read(label)
 	}()
 	w.s.Settle(blocked)
 	<-read
-	w.s.Need(w.s.Did("Read("+sort+")", err), story.Failure{Happened: "Read failed for the label " + sort + ", although it has middleware.", Lesson: "A label must be readable as soon as Middleware returns.", Read: "labels"})
+	w.s.Need(w.s.Did("Read("+label+")", err), story.Failure{Happened: "Read failed for the label " + label + ", although it has middleware.", Lesson: "A label must be readable as soon as Middleware returns.", Read: "labels"})
 	return stats
 }
 

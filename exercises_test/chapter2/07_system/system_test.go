@@ -42,7 +42,7 @@ func end(s *story.Story, whose string, system interface {
 	}
 }
 
-func TestPrograms_RunOnYours(t *testing.T) {
+func TestPrograms_RunOnYourSystem(t *testing.T) {
 	story.Bubble(t, "The chapter's three programs give the same results on your system as on the library's.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		theirs := quiet()
@@ -70,7 +70,7 @@ func TestPrograms_RunOnYours(t *testing.T) {
 	})
 }
 
-func TestPrograms_AreTheSame(t *testing.T) {
+func TestPrograms_DifferOnlyInImport(t *testing.T) {
 	s := story.Begin(t, "The two copies of the programs differ only in one import.")
 	ready(s)
 	const dir, theirs, mine = "../../../chapters/chapter2/07_system/programs/", `"github.com/protocluster/workshop/pkg/protocluster/actor"`,
@@ -91,7 +91,7 @@ func TestPrograms_AreTheSame(t *testing.T) {
 	}
 }
 
-func TestSystem_PassesTheSuiteOfPackageActor(t *testing.T) {
+func TestSystem_PassesConformanceSuite(t *testing.T) {
 	story.Bubble(t, "Your system passes the same conformance suite as the library.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		suite := yours.Cases()
@@ -117,7 +117,7 @@ func TestSystem_PassesTheSuiteOfPackageActor(t *testing.T) {
 	})
 }
 
-func TestSystem_AHundredAtOnce(t *testing.T) {
+func TestSystem_ManyConcurrentActors(t *testing.T) {
 	story.Bubble(t, "No reply is lost while a hundred actors concurrently fail, stop and start again.", func(t *testing.T, s *story.Story) {
 		ready(s)
 		system := newSystem(t, s)
@@ -126,7 +126,7 @@ func TestSystem_AHundredAtOnce(t *testing.T) {
 		var all sync.WaitGroup
 		lost := make([]string, 100)
 		for n := range lost {
-			all.Go(func() { lost[n] = play(ctx, system, fmt.Sprint("actor", n)) })
+			all.Go(func() { lost[n] = exercise(ctx, system, fmt.Sprint("actor", n)) })
 		}
 		all.Wait()
 		for n, fault := range lost {
@@ -137,9 +137,9 @@ func TestSystem_AHundredAtOnce(t *testing.T) {
 	})
 }
 
-// play spawns and stops an actor five times, sending it requests each time, one of which
+// exercise spawns and stops an actor five times, sending it requests each time, one of which
 // makes it panic. It returns a description of the first problem, or "" if there is none.
-func play(ctx context.Context, system *small.System, name string) (fault string) {
+func exercise(ctx context.Context, system *small.System, name string) (fault string) {
 	props := small.PropsFromProducer(func() small.Actor {
 		sum := 0
 		return small.ReceiveFunc(func(ctx small.Context) {

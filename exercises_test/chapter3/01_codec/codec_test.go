@@ -267,10 +267,10 @@ func TestRegister_ANameMeansOneType(t *testing.T) {
 		}
 	}
 	if got, panicked, err := decode(r, encode(s, r, tea)); panicked != nil || err != nil || !reflect.DeepEqual(got, tea) {
-		s.Fatal(story.Failure{Happened: "A Register that failed has changed what was there.", Got: came(got, panicked, err), Want: fmt.Sprintf("%#v", tea), Lesson: "An error changes nothing.", Read: "names"})
+		s.Fatal(story.Failure{Happened: "A Register that failed has changed what was there.", Got: came(got, panicked, err), Want: fmt.Sprintf("%#v", tea), Lesson: "A failed call must leave the existing timeout unchanged.", Read: "names"})
 	}
 	if _, err := r.Encode(invoice{}); !errors.Is(err, codec.ErrUnknownType) {
-		s.Fatal(story.Failure{Happened: "invoice was refused by Register, and Encode takes it.", Got: err, Want: codec.ErrUnknownType, Lesson: "An error changes nothing.", Read: "names"})
+		s.Fatal(story.Failure{Happened: "invoice was refused by Register, and Encode takes it.", Got: err, Want: codec.ErrUnknownType, Lesson: "A failed call must leave the existing timeout unchanged.", Read: "names"})
 	}
 	if err := r.Register("purchase", codec.JSON(purchase{})); err != nil {
 		s.Fatal(story.Failure{

@@ -235,7 +235,7 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 			w.post(1, 1)
 			testkit.Advance(pause / 2)
 			w.stop()
-			s.Note("", "ctx ends")
+			s.Note("", "ctx is canceled")
 			got := w.after(pause / 4)
 			select {
 			case <-w.over:

@@ -144,7 +144,7 @@ func (d *desk) asksInVain(t *testing.T, message string) (number uint64) {
 	ctx, cancel := context.WithCancel(t.Context())
 	number, ended := d.asks(ctx, message)
 	cancel()
-	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx has ended, and Ask goes on waiting.", Lesson: "What else than an answer can end it?", Read: "what-nobody-knows"})
+	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx has ended, and Ask goes on waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "what-nobody-knows"})
 	d.s.Note("", "he gives up")
 	return number
 }
@@ -253,7 +253,7 @@ func TestAsk_WhatHasNotLeft(t *testing.T) {
 		cancel()
 		_, err := w.Ask(ctx, "is there sugar?")
 		if _, sent := w.number("is there sugar?"); sent || !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.Canceled) {
-			s.Fatal(story.Failure{Happened: "ctx had ended before somebody asked.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, actor.ErrNotDelivered and ctx.Err()", Lesson: "Nobody would hear the answer.", Read: "the-way-there"})
+			s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, actor.ErrNotDelivered and ctx.Err()", Lesson: "Nobody would hear the answer.", Read: "the-way-there"})
 		}
 		away := remoteask.New(func(uint64, any) error { return full }) // takes no note, whose lock would order those who ask
 		var all sync.WaitGroup

@@ -51,7 +51,7 @@ func (w *world) number(message any) (number uint64, sent bool) {
 	return number, sent
 }
 
-// answer is what Ask returned.
+// answer holds the results of Ask.
 type answer struct {
 	reply any
 	err   error

@@ -34,9 +34,9 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// ready ends the story unless all parts are written.
+// ready fails the test unless every exercise that the system needs is implemented.
 func ready(s *story.Story) {
-	s.Need(processes.Ready(), story.Failure{Happened: "The remote is not complete.", Lesson: "Solve the exercises one after another."})
+	s.Need(processes.Ready(), story.Failure{Happened: "The remote is not complete.", Lesson: "Finish the earlier exercises first."})
 }
 
 func quiet() *actor.System { return actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))) }
@@ -117,7 +117,7 @@ func TestProcesses_PassTheSuiteOfPackageRemote(t *testing.T) {
 			if got != c.Want {
 				s.Fatal(story.Failure{
 					Happened: c.Claim + " Not with your remote.", Got: got, Want: c.Want,
-					Lesson: "That is what exercise " + c.Part + " is about. Its tests are nearer to the fault.", Read: "what-runs",
+					Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "what-runs",
 				})
 			}
 		}

@@ -30,8 +30,8 @@ type Host interface {
 type Life struct {
 	host Host
 	//workshop:solution
-	told  atomic.Bool // whether Stop has been called
-	ended bool
+	stopRequested atomic.Bool // whether Stop has been called
+	ended         bool
 	//workshop:end
 	//workshop:stub // Add your fields here.
 }
@@ -50,7 +50,7 @@ func (l *Life) Start() {
 // have no effect.
 func (l *Life) Stop() {
 	//workshop:solution
-	if !l.told.Swap(true) {
+	if !l.stopRequested.Swap(true) {
 		l.host.Post(&actor.Stop{}) // wakes the actor if its mailbox is empty
 	}
 	//workshop:end
@@ -71,7 +71,7 @@ func (l *Life) Receive(message any) error {
 		return actor.ErrStopped
 	case pill:
 		l.end()
-	case l.told.Load():
+	case l.stopRequested.Load():
 		l.end()
 		return actor.ErrStopped
 	default:

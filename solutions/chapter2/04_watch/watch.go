@@ -19,19 +19,19 @@ type Board struct {
 	tell func(watcher, who string)
 	//workshop:solution
 
-	mu     sync.Mutex
-	living map[string]*one // keyed by ID; guarded by mu
+	mu      sync.Mutex
+	running map[string]*entry // keyed by ID; guarded by mu
 	//workshop:end
 	//workshop:stub // Add your fields here.
 }
 
 //workshop:solution
 
-// one holds the watch state of a running actor.
-type one struct {
+// entry holds the watch state of a running actor.
+type entry struct {
 	watchers map[string]bool
 	watching map[string]bool // the actors that this one watches
-	news     map[string]bool // stopped actors whose notifications are queued but unread
+	pending  map[string]bool // stopped actors whose notifications are queued but unread
 }
 
 //workshop:end
@@ -41,7 +41,7 @@ type one struct {
 // into the Board.
 func New(tell func(watcher, who string)) *Board {
 	//workshop:solution
-	return &Board{tell: tell, living: map[string]*one{}}
+	return &Board{tell: tell, running: map[string]*entry{}}
 	//workshop:end
 	//workshop:stub return &Board{tell: tell}
 }
@@ -51,7 +51,7 @@ func (b *Board) Spawned(id string) {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.living[id] = &one{map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	b.running[id] = &entry{map[string]bool{}, map[string]bool{}, map[string]bool{}}
 	//workshop:end
 }
 
@@ -62,18 +62,18 @@ func (b *Board) Handled(id string, message any) {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	a := b.living[id]
+	a := b.running[id]
 	if _, stopped := message.(*actor.Stopped); !stopped || a == nil {
 		return
 	}
 	for who := range a.watching {
-		delete(b.living[who].watchers, id)
+		delete(b.running[who].watchers, id)
 	}
-	delete(b.living, id)
+	delete(b.running, id)
 	for watcher := range a.watchers {
-		w := b.living[watcher]
+		w := b.running[watcher]
 		delete(w.watching, id)
-		w.news[id] = true
+		w.pending[id] = true
 		b.tell(watcher, id)
 	}
 	//workshop:end
@@ -86,15 +86,15 @@ func (b *Board) Watch(watcher, who string) error {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, a := b.living[watcher], b.living[who]
+	w, a := b.running[watcher], b.running[who]
 	switch {
 	case w == nil:
 		return fmt.Errorf("watch: %s: %w", watcher, actor.ErrStopped)
 	case a != nil:
 		a.watchers[watcher] = true
 		w.watching[who] = true
-	case !w.news[who]:
-		w.news[who] = true
+	case !w.pending[who]:
+		w.pending[who] = true
 		b.tell(watcher, who)
 	}
 	return nil
@@ -108,11 +108,11 @@ func (b *Board) Unwatch(watcher, who string) {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if w := b.living[watcher]; w != nil {
+	if w := b.running[watcher]; w != nil {
 		delete(w.watching, who)
-		delete(w.news, who)
+		delete(w.pending, who)
 	}
-	if a := b.living[who]; a != nil {
+	if a := b.running[who]; a != nil {
 		delete(a.watchers, watcher)
 	}
 	//workshop:end
@@ -125,11 +125,11 @@ func (b *Board) Wants(watcher, who string) bool {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w := b.living[watcher]
-	if w == nil || !w.news[who] {
+	w := b.running[watcher]
+	if w == nil || !w.pending[who] {
 		return false
 	}
-	delete(w.news, who)
+	delete(w.pending, who)
 	return true
 	//workshop:end
 	//workshop:stub return false

@@ -23,9 +23,9 @@ type Stats struct {
 // Meter collects metrics about actors. It is safe for concurrent use.
 type Meter struct {
 	//workshop:solution
-	mu    sync.Mutex
-	sorts map[string]*Stats // guarded by mu
-	lost  int               // guarded by mu
+	mu     sync.Mutex
+	labels map[string]*Stats // guarded by mu
+	lost   int               // guarded by mu
 	//workshop:end
 	//workshop:stub // Add your fields here.
 }
@@ -33,7 +33,7 @@ type Meter struct {
 // New returns an empty Meter.
 func New() *Meter {
 	//workshop:solution
-	return &Meter{sorts: map[string]*Stats{}}
+	return &Meter{labels: map[string]*Stats{}}
 	//workshop:end
 	//workshop:stub return &Meter{}
 }
@@ -52,14 +52,14 @@ func own(message any) bool {
 //
 // The middleware is transparent: it does not make actors wait for each other, and panics
 // reach their supervisors unchanged.
-func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
+func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	stats := m.sorts[sort]
+	stats := m.labels[label]
 	if stats == nil {
 		stats = new(Stats)
-		m.sorts[sort] = stats
+		m.labels[label] = stats
 	}
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
@@ -118,15 +118,15 @@ func (m *Meter) Lost() int {
 
 // Read returns the current metrics for a label. It returns an error if Middleware has
 // never been called with that label.
-func (m *Meter) Read(sort string) (Stats, error) {
+func (m *Meter) Read(label string) (Stats, error) {
 	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if s := m.sorts[sort]; s != nil {
+	if s := m.labels[label]; s != nil {
 		return *s, nil
 	}
-	return Stats{}, fmt.Errorf("observe: no middleware for label %q", sort)
+	return Stats{}, fmt.Errorf("observe: no middleware for label %q", label)
 	//workshop:end
-	//workshop:stub _ = own(sort) // delete this line once you call own
+	//workshop:stub _ = own(label) // delete this line once you call own
 	//workshop:stub return Stats{}, todo.Error("2.6")
 }

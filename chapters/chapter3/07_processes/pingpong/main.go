@@ -28,7 +28,7 @@ func main() {
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1) //nolint:forbidigo // a program exits
+		os.Exit(1) //nolint:forbidigo // main sets the exit status
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 // Case is one promise of a remote.
 type Case struct {
-	Part  string // the exercise that is about it
+	Part  string // the exercise that implements the guarantee
 	Claim string
 	Want  string // what Run returns
 	Run   func(ctx context.Context, here, there *Place) string
