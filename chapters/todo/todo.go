@@ -1,7 +1,6 @@
-// Package todo is what a stub returns until the learner has written it: an error
-// that tests, the command line and the assembled lookup recognise.
-//
-// It starts no goroutine and never blocks.
+// Package todo provides the error that a stub returns until the learner implements it.
+// The exercise tests, the workshop command and the assembled lookup all recognize this
+// error.
 package todo
 
 import (
@@ -9,19 +8,20 @@ import (
 	"fmt"
 )
 
-// UnwrittenError says which exercise's code is still a stub.
+// UnwrittenError reports that an exercise is still a stub.
 type UnwrittenError struct {
 	Exercise string // "4.1"
 }
 
 func (e *UnwrittenError) Error() string {
-	return fmt.Sprintf("exercise %s is not written yet; go tool workshop test %s says what is wanted", e.Exercise, e.Exercise)
+	return fmt.Sprintf("exercise %s is not implemented yet; run \"go "+
+		"tool workshop test %s\" to see what it needs", e.Exercise, e.Exercise)
 }
 
-// Error returns the *UnwrittenError of that exercise.
+// Error returns an [*UnwrittenError] for the given exercise.
 func Error(exercise string) error { return &UnwrittenError{Exercise: exercise} }
 
-// Is reports whether err comes from a stub.
+// Is reports whether err came from a stub.
 func Is(err error) bool {
 	_, unwritten := errors.AsType[*UnwrittenError](err)
 	return unwritten

@@ -11,9 +11,9 @@ import (
 
 func TestError_NamesTheExerciseAndTheNextStep(t *testing.T) {
 	got := todo.Error("4.1").Error()
-	for _, want := range []string{"4.1", "not written yet", "go tool workshop test 4.1"} {
+	for _, want := range []string{"4.1", "implemented yet", "go tool workshop test 4.1"} {
 		if !strings.Contains(got, want) {
-			t.Errorf("Error(4.1) = %q, want it to say %q", got, want)
+			t.Errorf("Error(4.1) = %q, want it to contain %q", got, want)
 		}
 	}
 }
@@ -23,6 +23,6 @@ func TestIs(t *testing.T) {
 		t.Errorf("Is(%v) = false, want true for a wrapped stub error", err)
 	}
 	if todo.Is(errors.New("another")) || todo.Is(nil) {
-		t.Error("Is finds a stub where there is none")
+		t.Error("Is = true for an error that did not come from a stub")
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// author has what people who write exercises need.
+// author runs the subcommands for exercise authors.
 func author(ctx context.Context, a *app, args []string) error {
 	what := ""
 	if len(args) > 0 {
@@ -29,14 +29,14 @@ func author(ctx context.Context, a *app, args []string) error {
 	case "check":
 		return authorCheck(ctx, a, args)
 	}
-	return &usageError{"author new writes a new exercise that explains itself, author stubs makes stubs and seals tests, " +
-		"author check proves everything about an exercise"}
+	return &usageError{"author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" regenerates " +
+		"stubs and test checksums, and \"author check\" verifies an exercise"}
 }
 
-// authorNew makes the files of an exercise that the manifest has as a draft.
+// authorNew creates the files for an exercise that the manifest lists as a draft.
 func authorNew(a *app, args []string) error {
 	if len(args) != 1 {
-		return &usageError{"author new takes the id of an exercise that its chapter's " + course.Contents +
+		return &usageError{"author new needs the ID of an exercise that its chapter's " + course.Contents +
 			" lists as a draft, such as 4.4"}
 	}
 	e, err := a.course.Draft(args[0])
@@ -47,14 +47,15 @@ func authorNew(a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "%s %s begins with\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
-	fmt.Fprintf(a.out, "Write them, take \"draft\" out of %s, then run go tool workshop author check %s. chapters/AUTHORING.md says how.\n",
+	fmt.Fprintf(a.out, "Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
+	fmt.Fprintf(a.out, "Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
+		"chapters/AUTHORING.md for details.\n",
 		course.Contents, e.ID)
 	return nil
 }
 
-// authorStubs writes the stubs and seals the tests of the exercises named, or of
-// all.
+// authorStubs writes the stubs and test checksums of the named exercises, or of all
+// exercises if args is empty.
 func authorStubs(a *app, args []string) error {
 	exercises, err := a.exercises(args)
 	if err != nil {
@@ -67,7 +68,7 @@ func authorStubs(a *app, args []string) error {
 		if err := seal.Write(e); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.out, "%s %s: stubs and %s written\n", e.ID, e.Title, seal.Name)
+		fmt.Fprintf(a.out, "%s %s: wrote stubs and %s\n", e.ID, e.Title, seal.Name)
 	}
 	return nil
 }
@@ -88,8 +89,8 @@ func writeStubs(e *course.Exercise) error {
 	return nil
 }
 
-// authorCheck writes what can be derived, and then proves everything about the
-// exercises named.
+// authorCheck regenerates the derived files of the named exercises and then verifies the
+// exercises.
 func authorCheck(ctx context.Context, a *app, args []string) error {
 	if err := authorStubs(a, args); err != nil {
 		return err

@@ -13,11 +13,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// check is something that the workshop needs, and how to get it if it is
-// missing.
+// check is the result of checking one prerequisite. If the prerequisite is missing, fix
+// explains how to get it.
 type check struct{ what, fix string }
 
-// checks are made one after another; each is shown as soon as it is done.
+// checks returns the prerequisite checks in the order they run.
 func (a *app) checks() []func(ctx context.Context) check {
 	return []func(ctx context.Context) check{a.hasGo, a.builds, a.findsRaces, a.remembers, opensPorts, hasDocker}
 }
@@ -25,16 +25,16 @@ func (a *app) checks() []func(ctx context.Context) check {
 func (a *app) hasGo(ctx context.Context) check {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if err != nil {
-		return check{"Go is not in the PATH", "install Go 1.26 or later from https://go.dev/dl, and open a new terminal"}
+		return check{"Go was not found in PATH", "Install Go 1.26 or later from https://go.dev/dl, then open a new terminal."}
 	}
-	return check{what: strings.TrimSpace(string(out)) + " is there"}
+	return check{what: strings.TrimSpace(string(out)) + " is installed"}
 }
 
-// builds compiles what all exercises need, and says how far that is.
+// builds compiles the packages that all exercises depend on, showing its progress.
 func (a *app) builds(ctx context.Context) check {
-	fmt.Fprintln(a.out, "      Go compiles what the exercises need. That takes a minute or two, once …")
+	fmt.Fprintln(a.out, "      Compiling dependencies. This takes a minute or two the first time…")
 	build := exec.CommandContext(ctx, "go", "build", "-v", "./chapters/todo", "./exercises_test/internal/...", "./pkg/protocluster/actor",
-		"github.com/stretchr/testify/require") // of which chapter 5 has a test
+		"github.com/stretchr/testify/require") // used by a test in chapter 5
 	build.Dir = a.course.Root
 	said, err := build.StderrPipe()
 	if err == nil {
@@ -45,27 +45,27 @@ func (a *app) builds(ctx context.Context) check {
 		lines := bufio.NewScanner(said)
 		for count := 1; lines.Scan(); count++ {
 			last = lines.Text()
-			a.note(fmt.Sprintf("      %d packages, now %s", count, last))
+			a.note(fmt.Sprintf("      %d packages, compiling %s", count, last))
 		}
 		err = build.Wait()
 		a.erase()
 	}
 	if err != nil {
-		return check{"the workshop does not build: " + last,
-			"run go mod download once while you are online, and then go tool workshop start again"}
+		return check{"The workshop failed to build: " + last,
+			"Run \"go mod download\" while you are online, then run \"go tool workshop start\" again."}
 	}
-	return check{what: "the workshop builds; only 4.12, demo, slides and lab up need a network once more, the first time"}
+	return check{what: "The workshop builds. Only 4.12, demo, slides and lab up still need the network, on first use."}
 }
 
 func (a *app) findsRaces(context.Context) check {
 	if !a.detector() {
-		return check{"there is no C compiler, so nobody looks for data races in your code",
-			"all exercises work without; install gcc or clang, and what is green is looked at again"}
+		return check{"No C compiler was found, so the race detector is unavailable",
+			"All exercises work without it. If you install gcc or clang, solved exercises will be checked for data races."}
 	}
-	return check{what: "data races are looked for"}
+	return check{what: "The race detector is available"}
 }
 
-// remembers tries whether progress can be kept.
+// remembers checks that the progress directory is writable.
 func (a *app) remembers(context.Context) check {
 	dir := filepath.Join(a.course.Root, progress.Dir)
 	err := os.MkdirAll(dir, 0o755)
@@ -77,23 +77,23 @@ func (a *app) remembers(context.Context) check {
 		}
 	}
 	if err != nil {
-		return check{"your progress cannot be kept: " + err.Error(), "work in a folder in which you may write"}
+		return check{"Your progress cannot be saved: " + err.Error(), "Move the workshop to a directory that you can write to."}
 	}
-	return check{what: "your progress is kept in " + progress.Dir + ", on this machine only"}
+	return check{what: "Your progress is saved in " + progress.Dir + ", on this machine only"}
 }
 
 func opensPorts(ctx context.Context) check {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return check{"no port can be opened on 127.0.0.1", "the lab at the end needs some; a firewall may be in the way"}
+		return check{"Cannot listen on 127.0.0.1", "The lab needs local ports. Check whether a firewall is blocking them."}
 	}
 	_ = listener.Close()
-	return check{what: "ports can be opened on this machine"}
+	return check{what: "Local ports are available"}
 }
 
 func hasDocker(context.Context) check {
 	if _, err := exec.LookPath("docker"); err != nil {
-		return check{"Docker is not there", "only the lab at the end needs it; all exercises work without"}
+		return check{"Docker was not found", "Only the lab in chapter 4 needs Docker. All exercises work without it."}
 	}
-	return check{what: "Docker is there, for the lab at the end"}
+	return check{what: "Docker is installed, so you can run the lab in chapter 4"}
 }

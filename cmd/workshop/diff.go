@@ -18,14 +18,14 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-const around = 3 // lines shown about each difference
+const around = 3 // lines of context around each difference
 
-// diff compares the learner's code with the solution, or with the stub. It asks
-// before it shows a solution to somebody who has not found one.
+// diff compares the learner's code with the solution or the stub. It asks for
+// confirmation before showing the solution to an unsolved exercise.
 func diff(ctx context.Context, a *app, args []string) error {
 	var side, withStub, yes bool
 	names, err := flags("diff", args, func(f *flag.FlagSet) {
-		f.BoolVar(&side, "side", false, "side by side")
+		f.BoolVar(&side, "side", false, "show the two versions side by side")
 		f.BoolVar(&withStub, "stub", false, "compare with the stub instead of the solution")
 		f.BoolVar(&yes, "yes", false, "show the solution without asking")
 	})
@@ -37,7 +37,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.Written() {
-		fmt.Fprintf(a.out, "%s has nothing to write, so there is nothing to compare.\n", title(e))
+		fmt.Fprintf(a.out, "%s has no code to write, so there is nothing to compare.\n", title(e))
 		return nil
 	}
 	if !withStub && !yes {
@@ -61,7 +61,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 			continue
 		}
 		same = false
-		other := map[bool]string{true: "the stub", false: "the solution"}[withStub]
+		other := map[bool]string{true: "stub", false: "solution"}[withStub]
 		if side {
 			a.sideBySide(name, other, hunks)
 		} else {
@@ -69,12 +69,12 @@ func diff(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	if same {
-		fmt.Fprintln(a.out, "There is no difference.")
+		fmt.Fprintln(a.out, "No differences.")
 	}
 	return nil
 }
 
-// references are the files to compare with, by name.
+// references returns the contents of the files to compare with, keyed by file name.
 func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	if withStub {
 		return variant.Stubs(e)
@@ -96,7 +96,8 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	return files, nil
 }
 
-// maySee asks whoever has not solved e yet.
+// maySee reports whether to show the solution. It asks the learner if e is not solved
+// yet.
 func (a *app) maySee(ctx context.Context, e *course.Exercise) (bool, error) {
 	p, err := a.progress()
 	if err != nil {
@@ -105,10 +106,11 @@ func (a *app) maySee(ctx context.Context, e *course.Exercise) (bool, error) {
 	if s, err := a.state(e, p); err != nil || s == passed {
 		return err == nil, err
 	}
-	return a.ask(ctx, fmt.Sprintf("You have not solved %s yet; a solution that you find yourself stays longer. Show it anyway?", title(e)))
+	return a.ask(ctx, fmt.Sprintf("You haven't solved %s yet, and you'll remember it better if you work it out "+
+		"yourself. Show the solution anyway?", title(e)))
 }
 
-// ask asks a question whose answer is no unless it begins with y.
+// ask asks a yes-or-no question. Any answer that does not start with y means no.
 func (a *app) ask(ctx context.Context, question string) (bool, error) {
 	fmt.Fprintf(a.out, "%s [y/N] ", question)
 	answer, err := a.typed(ctx)
@@ -121,23 +123,23 @@ func (a *app) ask(ctx context.Context, question string) (bool, error) {
 	}
 	yes := strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y")
 	if !yes {
-		fmt.Fprintln(a.out, "Nothing was done.")
+		fmt.Fprintln(a.out, "Canceled.")
 	}
 	return yes, nil
 }
 
 func (a *app) unified(mine, other string, hunks []linediff.Hunk) {
 	colours := map[linediff.Kind]string{linediff.Before: red, linediff.After: green, linediff.Both: plainly}
-	fmt.Fprintf(a.out, "--- %s, which is yours\n+++ %s\n", mine, other)
+	fmt.Fprintf(a.out, "--- %s (yours)\n+++ %s\n", mine, other)
 	for _, h := range hunks {
-		fmt.Fprintln(a.out, a.paint(faint, fmt.Sprintf("@@ line %d, and %d there @@", h.Before, h.After)))
+		fmt.Fprintln(a.out, a.paint(faint, fmt.Sprintf("@@ yours: line %d, %s: line %d @@", h.Before, other, h.After)))
 		for _, l := range h.Lines {
 			fmt.Fprintln(a.out, a.paint(colours[l.Kind], string(l.Kind)+l.Text))
 		}
 	}
 }
 
-// sideBySide writes two columns, as wide as the terminal says it is.
+// sideBySide prints the hunks in two columns that fill the terminal.
 func (a *app) sideBySide(name, other string, hunks []linediff.Hunk) {
 	const least, usual = 60, 160
 	width := usual
@@ -148,7 +150,7 @@ func (a *app) sideBySide(name, other string, hunks []linediff.Hunk) {
 		width = columns
 	}
 	half := (width - 3) / 2
-	fmt.Fprintf(a.out, "%s | %s\n", fit(name+", yours", half), other)
+	fmt.Fprintf(a.out, "%s | %s\n", fit(name+" (yours)", half), other)
 	for _, h := range hunks {
 		fmt.Fprintln(a.out, a.paint(faint, fit(fmt.Sprint("line ", h.Before), half)+" | "+fmt.Sprint("line ", h.After)))
 		for _, p := range linediff.Pairs(h.Lines) {
@@ -161,7 +163,7 @@ func (a *app) sideBySide(name, other string, hunks []linediff.Hunk) {
 	}
 }
 
-// fit makes a text exactly so wide; a tab counts for four.
+// fit pads or truncates text to exactly width columns. A tab counts as four.
 func fit(text string, width int) string {
 	text = strings.ReplaceAll(text, "\t", "    ")
 	n := utf8.RuneCountInString(text)

@@ -6,18 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-// textWidth fits terminals of 80 columns; longer lines are tiring to read.
+// textWidth is the maximum width of wrapped text. It fits an 80-column terminal.
 const textWidth = 78
 
-// leastWidth is what is filled even if a terminal is narrower.
+// leastWidth is the minimum width of wrapped text, however narrow the terminal is.
 const leastWidth = 20
 
 var (
 	item = regexp.MustCompile(`^ *(?:-|\d+\.) `)
-	link = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)`) // or code, in which it is none
+	link = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)`) // also matches code spans, to skip their brackets
 )
 
-// fill is fill for the learner's terminal.
+// fill wraps text to fit the learner's terminal.
 func (a *app) fill(text, indent string) string {
 	if a.width == 0 {
 		return fill(text, indent, textWidth)
@@ -25,7 +25,7 @@ func (a *app) fill(text, indent string) string {
 	return fill(text, indent, min(textWidth, max(a.width-1, leastWidth)))
 }
 
-// unlink returns a line with the texts of its links in their place.
+// unlink replaces each Markdown link in line with the link's text.
 func unlink(line string) string {
 	return link.ReplaceAllStringFunc(line, func(found string) string {
 		if strings.HasPrefix(found, "`") {
@@ -35,9 +35,9 @@ func unlink(line string) string {
 	})
 }
 
-// fill breaks the lines of a Markdown text anew, each after an indent, and leaves
-// out what only a browser needs: fences, and where links lead. Code and tables
-// keep their lines. No other line is wider than width, unless one word is.
+// fill rewraps Markdown text to the given width and indents each line. It drops code
+// fences and link targets, and keeps the line breaks in code and tables. Any other line
+// exceeds width only if a single word does.
 func fill(text, indent string, width int) string {
 	var out, words []string
 	hang := ""
@@ -67,8 +67,8 @@ func fill(text, indent string, width int) string {
 	return strings.Join(out, "\n")
 }
 
-// lay makes lines of words, the first after indent, the others after hang as
-// well.
+// lay arranges words into lines. Every line starts with indent, and continuation lines
+// also get hang.
 func lay(words []string, indent, hang string, width int) (lines []string) {
 	line, begin := "", indent
 	for _, word := range words {

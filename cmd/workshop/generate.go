@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// generate writes the Go of the .proto files of an exercise, as protoc would: messages, the
-// client and the server of gRPC, and virtual actors. It takes nothing but Go.
+// generate generates Go code from an exercise's .proto files: messages, the gRPC client
+// and server, and typed grains. It does not need protoc.
 func generate(ctx context.Context, a *app, args []string) error {
 	names, err := flags("generate", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -47,17 +47,18 @@ func generate(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// generated has the Go of an exercise be that of its .proto files. What is wrong with them
-// is a result, as if they did not compile.
+// generated regenerates the exercise's Go code if its .proto files have changed. Errors
+// in those files are returned as a result, like a build failure. The result is nil if
+// there are none.
 func (a *app) generated(ctx context.Context, e *course.Exercise) (*suite.Result, error) {
 	if old, err := outdated(e); !old || err != nil {
 		return nil, err
 	}
-	a.note("Writing the Go of the .proto file of " + title(e) + " …")
+	a.note("Generating code for " + title(e) + "…")
 	faults, err := a.protogen(ctx, e)
 	a.erase()
 	if errors.Is(err, errNoGenerator) && cloned(e) {
-		fmt.Fprintf(a.faults, "%v\nThe Go beside the .proto file of %s is newer than that, and is taken as it is.\n", err, title(e))
+		fmt.Fprintf(a.faults, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, title(e))
 		return nil, nil
 	}
 	if err != nil || len(faults) == 0 {
@@ -66,20 +67,22 @@ func (a *app) generated(ctx context.Context, e *course.Exercise) (*suite.Result,
 	return &suite.Result{Exercise: e, Ended: suite.Broken, Build: faults}, nil
 }
 
-// errNoGenerator says that nothing can be generated, whatever the .proto files are like.
-var errNoGenerator = errors.New("the generator does not build, which takes a network once")
+// errNoGenerator reports a failure of the generator itself rather than an error in a
+// .proto file.
+var errNoGenerator = errors.New("failed to build the code generator (it needs the network the first time)")
 
-// cloned reports whether the Go of an exercise is newer than its .proto files, as git leaves
-// them. Where the generator has run, they are of the same time.
+// cloned reports whether the exercise's generated code is newer than its .proto files, as
+// it is after a Git checkout. When the generator runs, it gives both the same
+// modification time.
 func cloned(e *course.Exercise) bool {
 	names, err := services(e)
 	made, errMade := generatedOf(e)
 	return errors.Join(err, errMade) == nil && newest(made).After(newest(names))
 }
 
-// outdated reports whether the Go of an exercise was generated of other .proto files than
-// those that are there: protogen gives it their time, and one that is put back has an older
-// one. Of those that everybody begins with nothing has to be generated.
+// outdated reports whether the exercise's generated code does not match its .proto files.
+// It compares modification times for equality, because protogen copies the time of the
+// .proto files and a restored file may be older. Unmodified stubs need no generated code.
 func outdated(e *course.Exercise) (bool, error) {
 	names, err := services(e)
 	if err != nil || len(names) == 0 {
@@ -105,7 +108,7 @@ func outdated(e *course.Exercise) (bool, error) {
 	return false, nil
 }
 
-// newest is when the last of these files was saved.
+// newest returns the latest modification time among files.
 func newest(files []string) (last time.Time) {
 	for _, name := range files {
 		if info, err := os.Stat(name); err == nil && info.ModTime().After(last) {
@@ -115,7 +118,7 @@ func newest(files []string) (last time.Time) {
 	return last
 }
 
-// services returns the learner's .proto files of an exercise, as the system writes them.
+// services returns the paths of the learner's .proto files for e.
 func services(e *course.Exercise) (files []string, err error) {
 	names, err := e.Sources(e.LearnerDir())
 	for _, name := range names {
@@ -126,7 +129,7 @@ func services(e *course.Exercise) (files []string, err error) {
 	return files, err
 }
 
-// generatedOf returns the files that are generated for an exercise, as the system writes them.
+// generatedOf returns the paths of the generated files for e.
 func generatedOf(e *course.Exercise) (files []string, err error) {
 	names, err := e.GoFiles(e.LearnerDir())
 	for _, name := range names {
@@ -137,7 +140,7 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 	return files, err
 }
 
-// protogen runs the generator, and returns what it finds wrong with the .proto files.
+// protogen runs the generator and returns the errors it found in the .proto files.
 func (a *app) protogen(ctx context.Context, e *course.Exercise) (faults []string, err error) {
 	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
 	for _, build := range [][]string{{"-C", "tools/protogen", "-o", bin, ".", "tool"}, {"-o", bin, "./cmd/protoc-gen-go-grain"}} {
@@ -153,19 +156,20 @@ func (a *app) protogen(ctx context.Context, e *course.Exercise) (faults []string
 	if err != nil {
 		return nil, err
 	}
-	written := newest(names) // what is saved from now on may come too late for the generator
+	written := newest(names) // the generator may miss anything saved after this point
 	complaint, err := a.complain(ctx, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
 	if err != nil || complaint != "" {
 		return strings.Split(strings.TrimPrefix(complaint, "protogen: "), "\n"), err
 	}
 	made, err := generatedOf(e)
-	for _, name := range made { // also what was right as it was
+	for _, name := range made { // including files that the generator left unchanged
 		err = errors.Join(err, os.Chtimes(name, time.Time{}, written))
 	}
 	return nil, err
 }
 
-// complain runs a program in the workshop's folder, and returns what it says if it fails.
+// complain runs a program in the workshop's root directory and returns its output if it
+// fails.
 func (a *app) complain(ctx context.Context, name string, args ...string) (complaint string, err error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = a.course.Root

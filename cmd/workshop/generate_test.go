@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
-// generator stands for that of the repository: what it writes of one.proto is Go that
-// says the same, and a line that begins with ! is a fault.
+// generator is a fake of the repository's generator. It turns the contents of one.proto
+// into a Go constant, and reports a syntax error if the file starts with "!".
 const generator = `package main
 
 import ("fmt"; "os"; "strings")
@@ -23,11 +23,11 @@ func main() {
 		fmt.Println("protogen: one.proto:1:1: syntax error")
 		os.Exit(1)
 	}
-	if strings.HasPrefix(string(text), "//") { // there is no service
+	if strings.HasPrefix(string(text), "//") { // no service is defined
 		os.Remove(dir + "/one.pb.go")
 		return
 	}
-	if strings.HasPrefix(string(text), "3") { // somebody saves while this runs
+	if strings.HasPrefix(string(text), "3") { // simulate a save during generation
 		os.WriteFile(dir + "/one.proto", []byte("0\n"), 0o600)
 	}
 	if err == nil {
@@ -44,7 +44,7 @@ const (
 	user    = "package one\n\nimport \"errors\"\n\nfunc Do(n int) error {\n\tif n < least {\n\t\treturn errors.New(\"less\")\n\t}\n\treturn nil\n}\n"
 )
 
-// withService has exercise 9.1 of a workshop begin with a .proto file.
+// withService returns a workshop in which exercise 9.1 has a .proto file.
 func withService(t *testing.T) *learner {
 	t.Helper()
 	l := workshop(t)
@@ -57,15 +57,15 @@ func withService(t *testing.T) *learner {
 	return l
 }
 
-// A learner who writes a .proto file never sees what was generated of the one before.
+// The tests never run against code generated from an earlier version of the .proto file.
 func TestLearner_WritesAService(t *testing.T) {
 	l := withService(t)
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
-	l.says(1, "", "test", "9.1").has("not written yet") // and nothing is generated yet
+	l.says(1, "", "test", "9.1").has("implemented yet") // nothing has been generated yet
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.says(1, "", "test", "9.1").has("one.proto does not compile: look at line 1", "syntax error")
+	l.says(1, "", "test", "9.1").has("one.proto does not compile. See line 1", "syntax error")
 	l.says(1, "", "generate", "9.1").has("one.proto:1:1: syntax error")
 
 	fixture.Write(t, l.root, service, "0\n")
@@ -74,14 +74,14 @@ func TestLearner_WritesAService(t *testing.T) {
 	l.says(0, "", "list").has("done     9.1")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.says(0, "", "report", "9.1").has("0 of 1 are solved", "one.proto does not compile")
+	l.says(0, "", "report", "9.1").has("0 of 1 solved", "one.proto does not compile")
 	l.says(0, "", "list").lacks("done     9.1")
 
 	fixture.Write(t, l.root, service, "2\n")
-	later := time.Now().Add(time.Second) // on file systems that are not so exact
+	later := time.Now().Add(time.Second) // allows for coarse file system timestamps
 	require.NoError(t, os.Chtimes(service, later, later))
 	l.says(0, "", "list").has("changed  9.1")
-	l.says(1, "", "test", "9.1").has("Do refused one")
+	l.says(1, "", "test", "9.1").has("Do rejected 1")
 	l.says(0, "", "diff", "-yes", "9.1").has("-2", "+0")
 
 	l.says(0, "", "reset", "-yes", "9.1").has("one.proto.txt")
@@ -93,11 +93,11 @@ func TestLearner_SavesAServiceWhileItIsGenerated(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "3\n")
-	l.says(1, "", "test", "9.1").has("Do refused one")
+	l.says(1, "", "test", "9.1").has("Do rejected 1")
 	l.says(0, "", "test", "9.1").has("all 1 tests pass")
 }
 
-// What is put back is as old as it was when it was put aside.
+// A restored file keeps its old modification time.
 func TestLearner_PutsAnOlderServiceBack(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
@@ -106,7 +106,7 @@ func TestLearner_PutsAnOlderServiceBack(t *testing.T) {
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.says(1, "", "test", "9.1").has("Do refused one")
+	l.says(1, "", "test", "9.1").has("Do rejected 1")
 	fixture.Write(t, l.root, service, "0\n")
 	before := time.Now().Add(-time.Hour)
 	require.NoError(t, os.Chtimes(service, before, before))
@@ -123,7 +123,8 @@ func TestLearner_TakesAServiceBack(t *testing.T) {
 	l.says(1, "", "test", "9.1").has("undefined: least")
 }
 
-// Without a network there may be no generator. What somebody has committed is good without.
+// The generator may be unavailable offline. Generated code that was committed is usable
+// without it.
 func TestLearner_ClonesAServiceWithoutANetwork(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, "tools/protogen/main.go", "package main\n")
@@ -133,13 +134,13 @@ func TestLearner_ClonesAServiceWithoutANetwork(t *testing.T) {
 	fixture.Write(t, l.root, made, "package one\n\nconst least = 0\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(made, later, later))
-	l.says(0, "", "test", "9.1").has("the generator does not build", "is taken as it is", "all 1 tests pass")
-	l.says(0, "", "report", "9.1").has("1 of 1 are solved")
+	l.says(0, "", "test", "9.1").has("failed to build the code generator", "using it as is", "all 1 tests pass")
+	l.says(0, "", "report", "9.1").has("1 of 1 solved")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later = later.Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.says(1, "", "test", "9.1").has("the generator does not build").lacks("pass")
-	l.says(0, "", "report", "9.1").has("0 of 1 are solved", "Nobody could generate")
+	l.says(1, "", "test", "9.1").has("failed to build the code generator").lacks("pass")
+	l.says(0, "", "report", "9.1").has("0 of 1 solved", "Failed to generate")
 	l.says(0, "", "list").lacks("done     9.1")
 }

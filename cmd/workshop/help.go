@@ -11,26 +11,26 @@ import (
 	"strings"
 )
 
-// helpError is what flags returns to somebody who asks for help.
+// helpError is returned by flags when the arguments ask for help.
 type helpError struct{ flags *flag.FlagSet }
 
-func (e *helpError) Error() string { return "the flags of " + e.flags.Name() }
+func (e *helpError) Error() string { return "help requested for " + e.flags.Name() }
 
 func asksForHelp(arg string) bool { return slices.Contains([]string{"-h", "-help", "--help"}, arg) }
 
-// help lists the commands, in groups.
+// help prints the commands in groups.
 func help(out io.Writer) {
-	headings := map[string]string{ // by the first command of a group
-		"start": "To learn",
-		"demo":  "To see a cluster",
-		"join":  "In a course with an instructor who has opened a room",
-		"room":  "To teach, and to write exercises",
+	headings := map[string]string{ // keyed by the first command of each group
+		"start": "Exercises",
+		"demo":  "Running a cluster",
+		"join":  "In a class with an instructor",
+		"room":  "For instructors and authors",
 	}
 	a := app{out: out}
 	if terminal(out) {
 		a.width = columns(out.(*os.File))
 	}
-	fmt.Fprintln(out, a.fill("go tool workshop leads you through the exercises. Without a command it says what to do next.", ""))
+	fmt.Fprintln(out, a.fill("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
 	for _, c := range commands() {
 		if heading := headings[c.name]; heading != "" {
 			fmt.Fprintf(out, "\n%s:\n", heading)
@@ -39,11 +39,11 @@ func help(out io.Writer) {
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
 		fmt.Fprintln(out, what+strings.TrimPrefix(a.fill(c.brief, indent), indent))
 	}
-	fmt.Fprintln(out, "\n"+a.fill("An exercise is written 4.1, 01_kinds or kinds; left out, it is the one that you are at. "+
-		"With -h a command lists its flags.", ""))
+	fmt.Fprintln(out, "\n"+a.fill("You can name an exercise as 4.1, 01_kinds or kinds. The default is your current "+
+		"exercise. Run a command with -h to list its flags.", ""))
 }
 
-// explain says how a command is called, and what its flags do.
+// explain prints a command's usage and flags.
 func (a *app) explain(ctx context.Context, c command, args []string) error {
 	fmt.Fprintf(a.out, "%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.fill(c.brief, "  "))
 	if c.args == "" {
@@ -51,7 +51,7 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 	}
 	if c.name == "lab" && len(args) == 1 {
 		fmt.Fprintln(a.out)
-		return c.run(ctx, a, nil) // which lists what there is
+		return c.run(ctx, a, nil) // lists the lab's subcommands
 	}
 	err := c.run(ctx, a, args)
 	if h, ok := errors.AsType[*helpError](err); ok {
@@ -64,7 +64,7 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 		})
 		return nil
 	}
-	if u, ok := errors.AsType[*usageError](err); ok { // it has no flags, and says what it takes
+	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
 		fmt.Fprintln(a.out, a.fill(u.text, "  "))
 		return nil
 	}

@@ -11,12 +11,12 @@ import (
 
 const levels = 3
 
-// hint shows the next hint: the first says where to begin, the last is nearly the
-// code.
+// hint prints the next hint. The first suggests where to start, and the last is
+// pseudocode.
 func hint(_ context.Context, a *app, args []string) error {
 	level := 0
 	names, err := flags("hint", args, func(f *flag.FlagSet) {
-		f.IntVar(&level, "level", 0, "show this `level`, 1 to 3, again; 0 means the next one")
+		f.IntVar(&level, "level", 0, "show the hint at this `level` (1 to 3); 0 means the next hint")
 	})
 	if err != nil {
 		return err
@@ -26,7 +26,7 @@ func hint(_ context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.Written() {
-		fmt.Fprintf(a.out, "%s has nothing to write, and no hints. Its README says what to look at.\n", title(e))
+		fmt.Fprintf(a.out, "%s has no code to write, so it has no hints. See its README.\n", title(e))
 		return nil
 	}
 	p, err := a.progress()
@@ -37,7 +37,7 @@ func hint(_ context.Context, a *app, args []string) error {
 		level = min(p.Exercises[e.ID].Hints+1, levels)
 	}
 	if level < 1 || level > levels {
-		return &usageError{fmt.Sprintf("there are hints of level 1 to %d, not %d", levels, level)}
+		return &usageError{fmt.Sprintf("-level must be from 1 to %d, got %d", levels, level)}
 	}
 	text, err := os.ReadFile(e.Path(e.LearnerDir(), "HINTS.md"))
 	if err != nil {
@@ -46,9 +46,10 @@ func hint(_ context.Context, a *app, args []string) error {
 	heading := a.paint(bold, fmt.Sprintf("%s, hint %d of %d", title(e), level, levels))
 	fmt.Fprintf(a.out, "%s\n\n%s\n\n", heading, a.fill(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
 	if level < levels {
-		fmt.Fprintf(a.out, "Think about it for a while. The next one says more:\n  go tool workshop hint %s\n", e.ID)
+		fmt.Fprintf(a.out, "Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.ID)
 	} else {
-		fmt.Fprintf(a.out, "That was the last. After that there is only the solution:\n  go tool workshop diff %s\n", e.ID)
+		fmt.Fprintf(a.out, "That was the last hint. If you're still stuck, compare with the solution:\n  go tool "+
+			"workshop diff %s\n", e.ID)
 	}
 	a.update(e, func(r *progress.Record) { r.Hints = max(r.Hints, level) })
 	return nil

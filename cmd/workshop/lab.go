@@ -12,23 +12,23 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// labCommands are what can be done with the lab, in the order of the help.
+// labCommands lists the lab's subcommands in the order the help shows them.
 var labCommands = []struct{ name, args, brief string }{
-	{"up", "[-code mine] [-port 8080]", "start it; -code is library, solutions or mine"},
-	{"status", "", "say who runs, and where users live"},
-	{"predict", "SCENARIO", "say what you think will happen"},
-	{"play", "SCENARIO", "do all that a scenario does: kill, zombie, consul, split, rolling or database"},
-	{"kill", "MEMBER", "end it at once; a MEMBER is member-2, or owner, on which user/123 lives; or postgres"},
-	{"pause", "MEMBER", "halt its process, as kill -STOP does"},
-	{"resume", "MEMBER", "let it go on"},
-	{"partition", "MEMBER FROM", "cut it from consul, postgres, client or another member"},
-	{"heal", "[MEMBER FROM]", "undo that, or all cuts"},
-	{"restart", "[MEMBER|all]", "have it leave and come back; all, one after another"},
-	{"check", "", "say what became of the promises, and of your prediction"},
-	{"down", "", "remove all that is of the lab"},
+	{"up", "[-code mine] [-port 8080]", "start the lab; -code is library, solutions or mine"},
+	{"status", "", "show the containers and the users on each member"},
+	{"predict", "SCENARIO", "predict the outcome of a scenario"},
+	{"play", "SCENARIO", "run a scenario: kill, zombie, consul, split, rolling or database"},
+	{"kill", "MEMBER", "kill -9 a member (member-2, or owner for the host of user/123) or postgres"},
+	{"pause", "MEMBER", "freeze a member, like kill -STOP"},
+	{"resume", "MEMBER", "resume a paused member"},
+	{"partition", "MEMBER FROM", "disconnect a member from consul, postgres, client or another member"},
+	{"heal", "[MEMBER FROM]", "heal one partition, or all of them"},
+	{"restart", "[MEMBER|all]", "restart a member gracefully, or all members one at a time"},
+	{"check", "", "check the cluster's guarantees and score your prediction"},
+	{"down", "", "remove the lab's containers, networks and volume"},
 }
 
-// labOptions are the flags of all lab commands.
+// labOptions holds the flags shared by all lab subcommands.
 type labOptions struct {
 	code    string
 	port    int
@@ -37,15 +37,15 @@ type labOptions struct {
 	forget  bool
 }
 
-// runLab does one thing with the lab.
+// runLab runs a lab subcommand.
 func runLab(ctx context.Context, a *app, args []string) error {
 	o := labOptions{}
 	rest, err := flags("lab", args, func(f *flag.FlagSet) {
-		f.StringVar(&o.code, "code", string(lab.Library), "whose lookup the members run: library, solutions or mine")
-		f.IntVar(&o.port, "port", lab.Port, "of the page, on 127.0.0.1")
-		f.StringVar(&o.project, "project", lab.Project, "`name` that all of the lab is labelled with")
-		f.StringVar(&o.lookup, "lookup", "", "a `lookup` of cmd/member instead of the code's own")
-		f.BoolVar(&o.forget, "forget", false, "do without PostgreSQL: users forget their visits when they end")
+		f.StringVar(&o.code, "code", string(lab.Library), "identity lookup that the members run: library, solutions or mine")
+		f.IntVar(&o.port, "port", lab.Port, "dashboard port on 127.0.0.1")
+		f.StringVar(&o.project, "project", lab.Project, "Docker Compose project `name`")
+		f.StringVar(&o.lookup, "lookup", "", "pass this `lookup` to cmd/member instead of the one implied by -code")
+		f.BoolVar(&o.forget, "forget", false, "run without PostgreSQL, so users lose their visit counts on deactivation")
 	})
 	if err != nil {
 		return err
@@ -73,39 +73,40 @@ func runLab(ctx context.Context, a *app, args []string) error {
 		if err := l.Down(ctx); err != nil {
 			return err
 		}
-		fmt.Fprintln(a.out, "The lab is gone.")
+		fmt.Fprintln(a.out, "The lab has been removed.")
 		return nil
 	default:
 		if slices.Contains(lab.Verbs, lab.Verb(verb)) {
 			return labDo(ctx, a, l, lab.Verb(verb), rest)
 		}
-		return &usageError{fmt.Sprintf("there is no lab command %q; go tool workshop lab lists them", verb)}
+		return &usageError{fmt.Sprintf("unknown lab command %q; run \"go tool workshop lab\" to list the commands", verb)}
 	}
 }
 
 func labHelp(ctx context.Context, a *app, l *lab.Lab) error {
-	fmt.Fprint(a.out, "The lab is a cluster in containers: Consul, PostgreSQL, three members,"+
-		" a client that asks a thousand users, and a page.\n\n")
+	fmt.Fprint(a.out, "The lab runs a cluster in containers: Consul, PostgreSQL, three members, and a\nclient that "+
+		"sends requests to 1,000 users and serves a dashboard.\n\n")
 	for _, c := range labCommands {
 		fmt.Fprintf(a.out, "  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)
 	}
-	fmt.Fprintln(a.out, "\nchapters/chapter4/11_lab/README.md leads through it.")
+	fmt.Fprintln(a.out, "\nSee chapters/chapter4/11_lab/README.md for a walkthrough.")
 	if s, err := l.Status(ctx); err == nil {
-		fmt.Fprintf(a.out, "It runs, with -code %s: %s\n", s.Code, s.Page)
+		fmt.Fprintf(a.out, "The lab is running with -code %s at %s\n", s.Code, s.Page)
 	}
 	return nil
 }
 
 func labUp(ctx context.Context, a *app, l *lab.Lab, o labOptions) error {
 	if !slices.Contains(lab.Codes, lab.Code(o.code)) {
-		return &usageError{fmt.Sprintf("-code %q is unknown; use library, solutions or mine", o.code)}
+		return &usageError{fmt.Sprintf("unknown -code %q; use library, solutions or mine", o.code)}
 	}
 	began := time.Now()
 	if err := l.Up(ctx, lab.Options{Code: lab.Code(o.code), Port: o.port, Lookup: o.lookup, Forget: o.forget}); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "The lab is up after %.1f s: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
-	fmt.Fprint(a.out, "Go on with go tool workshop lab predict kill, or break something; go tool workshop lab down removes it.\n")
+	fmt.Fprintf(a.out, "The lab started in %.1f s. Dashboard: http://127.0.0.1:%d\n", time.Since(began).Seconds(), o.port)
+	fmt.Fprint(a.out, "Next, run \"go tool workshop lab predict kill\" or inject a fault yourself.\nWhen you're done, run "+
+		"\"go tool workshop lab down\".\n")
 	return nil
 }
 
@@ -118,13 +119,15 @@ func labStatus(ctx context.Context, a *app, l *lab.Lab) error {
 	return nil
 }
 
-// statusText leaves out what only the client knows while it is silent.
+// statusText formats s. If the client is unreachable, it omits the fields that come from
+// the client.
 func statusText(s *lab.Status) string {
 	out := new(strings.Builder)
 	if s.Silence == "" {
-		fmt.Fprintf(out, "%s runs -code %s, in epoch %d; %d of %d users do not answer.\n\n", s.Page, s.Code, s.Epoch, s.Unheard, s.Users)
+		fmt.Fprintf(out, "%s is running -code %s at epoch %d; "+
+			"%d of %d users are unavailable.\n\n", s.Page, s.Code, s.Epoch, s.Unheard, s.Users)
 	} else {
-		fmt.Fprintf(out, "%s runs -code %s; where users live is not known now: %s\n\n", s.Page, s.Code, s.Silence)
+		fmt.Fprintf(out, "%s is running -code %s; user locations are unknown: %s\n\n", s.Page, s.Code, s.Silence)
 	}
 	for _, r := range s.Rows {
 		line := fmt.Sprintf("  %-9s %-8s %-9s", r.Name, r.State, r.Health)
@@ -138,12 +141,12 @@ func statusText(s *lab.Status) string {
 		fmt.Fprintln(out, strings.TrimRight(line, " "))
 	}
 	for _, cut := range s.Cuts {
-		fmt.Fprintf(out, "  cut: %s\n", cut)
+		fmt.Fprintf(out, "  partitioned: %s\n", cut)
 	}
 	return out.String()
 }
 
-// labDo breaks something, or repairs it.
+// labDo injects or repairs a fault.
 func labDo(ctx context.Context, a *app, l *lab.Lab, verb lab.Verb, args []string) error {
 	who, with := "", ""
 	if len(args) > 0 {
@@ -186,7 +189,7 @@ func labHealAll(ctx context.Context, a *app, l *lab.Lab) error {
 		return err
 	}
 	if len(s.Cuts) == 0 {
-		fmt.Fprintln(a.out, "Nobody is cut from anybody.")
+		fmt.Fprintln(a.out, "There are no partitions to heal.")
 	}
 	for _, cut := range s.Cuts {
 		who, with, _ := strings.Cut(cut, " from ")
@@ -197,11 +200,11 @@ func labHealAll(ctx context.Context, a *app, l *lab.Lab) error {
 	return nil
 }
 
-// labScenario is the one that args name.
+// labScenario returns the scenario named by args.
 func labScenario(command string, args []string) (lab.Scenario, error) {
 	if len(args) != 1 {
 		return lab.Scenario{}, &usageError{
-			fmt.Sprintf("lab %s takes a scenario: kill, zombie, consul, split, rolling or database", command),
+			fmt.Sprintf("lab %s needs a scenario: kill, zombie, consul, split, rolling or database", command),
 		}
 	}
 	s, err := lab.FindScenario(args[0])
@@ -216,11 +219,11 @@ func labPredict(ctx context.Context, a *app, l *lab.Lab, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := l.Predictable(); err != nil { // before anybody has thought of an answer
+	if err := l.Predictable(); err != nil { // fail before asking any questions
 		return err
 	}
 	fmt.Fprintf(a.out, "%s: %s.\n", a.paint(bold, s.Name), s.Title)
-	fmt.Fprint(a.out, "How sure are you that this will be so? Write 0 to 100; Enter is 50, which is no idea.\n\n")
+	fmt.Fprint(a.out, "How likely is each outcome? Enter a percentage from 0 to 100 (default 50).\n\n")
 	p := &lab.Prediction{Scenario: s.Name, Sure: make([]float64, len(s.Statements))}
 	for i, statement := range s.Statements {
 		if p.Sure[i], err = a.percent(ctx, statement.Text); err != nil {
@@ -230,7 +233,8 @@ func labPredict(ctx context.Context, a *app, l *lab.Lab, args []string) error {
 	if err := l.Predict(p); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "\nNow break it, by hand or with go tool workshop lab play %s; then go tool workshop lab check.\n", s.Name)
+	fmt.Fprintf(a.out, "\nNow inject the fault, by hand or with \"go tool workshop lab play %s\".\nThen run \"go tool "+
+		"workshop lab check\".\n", s.Name)
 	return nil
 }
 
@@ -243,11 +247,11 @@ func labPlay(ctx context.Context, l *lab.Lab, args []string) error {
 	if err := l.Play(ctx, s); err != nil {
 		return err
 	}
-	l.Tell("go tool workshop lab check says what became of it")
+	l.Tell("Run \"go tool workshop lab check\" to see the results.")
 	return nil
 }
 
-// labCheck judges what happened, and what was predicted.
+// labCheck checks the cluster's guarantees and scores the learner's prediction, if any.
 func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 	c, err := l.Check(ctx)
 	if err != nil {
@@ -261,7 +265,7 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 		}
 		fmt.Fprintf(a.out, "  %s  %s\n", mark, f.Text)
 	}
-	fmt.Fprintf(a.out, "\nAll of it is in %s.\n", c.File)
+	fmt.Fprintf(a.out, "\nFull report: %s\n", c.File)
 	if c.Prediction != nil {
 		a.judgement(c)
 	}
@@ -271,21 +275,21 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 	return nil
 }
 
-// judgement scores a prediction, and remembers the score.
+// judgement prints and saves the score of a prediction.
 func (a *app) judgement(c *lab.Checked) {
-	fmt.Fprintf(a.out, "\nYou predicted of %s:\n", c.Scenario.Name)
+	fmt.Fprintf(a.out, "\nYour predictions for %s:\n", c.Scenario.Name)
 	for i, s := range c.Scenario.Statements {
 		outcome := "no "
 		if s.True(c.Facts) {
 			outcome = "yes"
 		}
-		fmt.Fprintf(a.out, "  %s  you said %3.0f %%  %s\n", outcome, 100*c.Prediction.Sure[i], s.Text)
+		fmt.Fprintf(a.out, "  %s  you said %3.0f%%  %s\n", outcome, 100*c.Prediction.Sure[i], s.Text)
 	}
 	score := c.Prediction.Score(*c.Scenario, c.Facts)
-	fmt.Fprintf(a.out, "Your judgement: %.2f. 0 is a clairvoyant, 0.25 somebody who always says 50.\n", score)
+	fmt.Fprintf(a.out, "Your score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
 	e, err := a.course.Exercise("lab")
 	if err != nil {
-		return // a course without a lab has nowhere to keep it
+		return // without a lab exercise, there is no record to save the score in
 	}
 	a.update(e, func(r *progress.Record) {
 		r.Predictions = append(r.Predictions, progress.Prediction{At: time.Now().UTC(), Tests: len(c.Scenario.Statements), Score: score})

@@ -13,10 +13,10 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// start checks what the workshop needs, and says where to begin.
+// start checks the workshop's prerequisites and shows where to begin.
 func start(ctx context.Context, a *app, _ []string) error {
-	const welcome = "Welcome. You begin with one actor, build a cluster of your own, and end with tests that find what is " +
-		"wrong with one. First a look at this machine."
+	const welcome = "Welcome! You'll start with a single actor, build your own cluster, and finish by writing tests " +
+		"that find bugs in one. First, let's check your setup."
 	fmt.Fprintf(a.out, "%s\n\n", a.fill(welcome, ""))
 	for _, look := range a.checks() {
 		c := look(ctx)
@@ -36,7 +36,7 @@ func start(ctx context.Context, a *app, _ []string) error {
 	return next(ctx, a, nil)
 }
 
-// next says where the learner is and what to do.
+// next prints the learner's progress and current exercise.
 func next(_ context.Context, a *app, _ []string) error {
 	p, err := a.progress()
 	if err != nil {
@@ -57,7 +57,7 @@ func next(_ context.Context, a *app, _ []string) error {
 			done, minutes = done+1, minutes+one.Minutes
 		}
 	}
-	far := fmt.Sprintf("%s %d of %d exercises are done, %d of %d minutes.", bar(minutes, whole), done, count, minutes, whole)
+	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, count, minutes, whole)
 	fmt.Fprintln(a.out, a.fill(far, "")+"\n")
 	if done == count {
 		a.farewell()
@@ -67,29 +67,29 @@ func next(_ context.Context, a *app, _ []string) error {
 	return nil
 }
 
-// farewell says what can be done with what has been written.
+// farewell suggests what to do after the last exercise.
 func (a *app) farewell() {
-	fmt.Fprintf(a.out, "That is all there is. %s\n", a.paint(green, "Your code is a cluster, and you know how to test one."))
-	fmt.Fprint(a.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n"+
-		"           go run ./chapters/chapter3/07_processes/pingpong\n"+
-		"  compare  go tool workshop diff 1.3, and so on\n"+
-		"  break    chapters/chapter5/README.md#several-members\n"+
-		"  read     chapters/chapter4/README.md#what-is-not-guaranteed\n"+
-		"  build    pkg/protocluster/README.md, the library, for programs of your own\n")
+	fmt.Fprintf(a.out, "You've finished the workshop! %s\n", a.paint(green, "You built a cluster and learned how to test it."))
+	fmt.Fprint(a.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n           go run "+
+		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff 1.3 (or any other exercise)\n  "+
+		"break    chapters/chapter5/README.md#several-members\n  read     "+
+		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
+		"in your own programs)\n")
 }
 
-// announce says what an exercise is about, and how to begin.
+// announce introduces an exercise and lists the steps to start it.
 func (a *app) announce(e *course.Exercise) {
-	where := a.fill(fmt.Sprintf("You are at %s: %s %d minutes.", title(e), e.Objective, e.Minutes), "")
+	where := a.fill(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	fmt.Fprintln(a.out, strings.Replace(where, title(e)+":", a.paint(bold, title(e)+":"), 1))
 	if p, err := a.progress(); err == nil {
 		if s, err := a.state(e, p); err == nil && s == changed {
-			fmt.Fprintln(a.out, a.fill("It was green, and its code or its tests have changed since. go tool workshop test "+e.ID+
-				" says whether it still is; go tool workshop report asks all.", "  "))
+			fmt.Fprintln(a.out, a.fill("This exercise passed before, but its code or tests have changed. Run \"go tool "+
+				"workshop test "+e.ID+
+				"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 		}
 	}
 	if c := e.Chapter(); c.Exercises[0] == e {
-		fmt.Fprintf(a.out, "  about  %s/README.md: chapter %s, %s\n", path.Dir(e.LearnerDir()), c.ID, c.Title)
+		fmt.Fprintf(a.out, "  about  %s/README.md (chapter %s: %s)\n", path.Dir(e.LearnerDir()), c.ID, c.Title)
 	}
 	if e.Try != "" {
 		fmt.Fprintf(a.out, "  first  %s\n", e.Try)
@@ -98,17 +98,17 @@ func (a *app) announce(e *course.Exercise) {
 	if e.Written() {
 		fmt.Fprintf(a.out, "  write  %s/%s.go\n", e.LearnerDir(), e.Package())
 	}
-	fmt.Fprint(a.out, "  test   go tool workshop watch, at each save\n         go tool workshop test, once\n")
+	fmt.Fprint(a.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
 	if e.Written() {
-		fmt.Fprintf(a.out, "  stuck  go tool workshop hint %s\n", e.ID)
+		fmt.Fprintf(a.out, "  hint   go tool workshop hint %s\n", e.ID)
 	}
 	if further := a.without(e); further != nil {
-		fmt.Fprintf(a.out, "  skip   it is extra; to go on without it: go tool workshop watch %s\n", further.ID)
+		fmt.Fprintf(a.out, "  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
 }
 
-// without returns the exercise to go on with for who leaves out e, which is extra; nil
-// if e is not, or nothing comes after it.
+// without returns the exercise to continue with if the learner skips e. It returns nil if
+// e is not optional or no required exercise follows it.
 func (a *app) without(e *course.Exercise) *course.Exercise {
 	if e.Level != course.Stretch {
 		return nil
@@ -122,15 +122,15 @@ func (a *app) without(e *course.Exercise) *course.Exercise {
 	return nil
 }
 
-// list lists all exercises and how far they are.
+// list prints the exercises and their status.
 func list(_ context.Context, a *app, args []string) error {
 	names, err := flags("list", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err
 	}
-	only := strings.TrimPrefix(strings.Join(names, " "), "chapter") // "chapter3" is a folder's name
+	only := strings.TrimPrefix(strings.Join(names, " "), "chapter") // also accept a directory name such as "chapter3"
 	if only != "" && !slices.ContainsFunc(a.course.Chapters, func(c *course.Chapter) bool { return c.ID == only }) {
-		return &usageError{fmt.Sprintf("there is no chapter %q; list takes the number of one, such as %s", only, a.course.Chapters[0].ID)}
+		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s", only, a.course.Chapters[0].ID)}
 	}
 	p, err := a.progress()
 	if err != nil {
@@ -144,7 +144,7 @@ func list(_ context.Context, a *app, args []string) error {
 		if only != "" && only != chapter.ID {
 			continue
 		}
-		fmt.Fprintf(a.out, "Chapter %s, %s\n", chapter.ID, chapter.Title)
+		fmt.Fprintf(a.out, "Chapter %s: %s\n", chapter.ID, chapter.Title)
 		for _, e := range chapter.Exercises {
 			if e.Draft {
 				continue
@@ -162,7 +162,7 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 	if err != nil {
 		return err
 	}
-	mark, colour := map[state]string{passed: "done", changed: "changed", begun: "begun"}[s], faint
+	mark, colour := map[state]string{passed: "done", changed: "changed", begun: "started"}[s], faint
 	if s == passed {
 		colour = green
 	}
@@ -170,21 +170,19 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 	if here {
 		arrow = "> "
 	}
-	level := ""
-	if e.Level != course.Core {
-		level = string(e.Level)
-	}
+	level := map[course.Level]string{course.Stretch: "optional", course.Lab: "lab"}[e.Level]
 	mark = a.paint(colour, fmt.Sprintf("%-7s", mark))
 	beside, below := a.place(e.Objective)
-	line := fmt.Sprintf("%-5s %-15s %3d min  %-7s  %s", e.ID, e.Title, e.Minutes, level, beside)
+	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
 	fmt.Fprintf(a.out, "%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	return nil
 }
 
-// place returns an objective for the last column of list, with the lines that follow there;
-// or where that is too narrow, all of it for lines below the title.
+// place lays out an objective for list. It returns the text for the last column and any
+// continuation lines. If that column is too narrow, the whole objective goes below the
+// title.
 func (a *app) place(objective string) (beside, below string) {
-	const title, last, least = 17, 51, 20 // the columns where these begin, and what the last one has at least
+	const title, last, least = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
 	switch {
 	case a.width == 0 || utf8.RuneCountInString(objective) < a.width-last:
 		return objective, ""

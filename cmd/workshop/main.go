@@ -1,5 +1,5 @@
-// Command workshop is how a learner works: go tool workshop, in the folder that
-// was cloned, says where you are and what to do next.
+// Command workshop guides a learner through the exercises. Run "go tool workshop" in the
+// cloned repository to see your progress and what to do next.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 	"github.com/protocluster/workshop/internal/console"
 )
 
-// command is one thing that the program does.
+// command is a subcommand of the program.
 type command struct {
 	name  string
 	args  string
@@ -29,56 +29,56 @@ type command struct {
 	run   func(ctx context.Context, a *app, args []string) error
 }
 
-// commands are all of them, in the order in which a learner meets them. help has a heading
-// for the first of each group.
+// commands returns all subcommands in the order a learner encounters them. The help
+// output has a heading for the first command of each group.
 func commands() []command {
 	return []command{
-		{"start", "", "check this machine, and say where to begin", start},
-		{"watch", "[exercise]", "run the tests at each save", watch},
-		{"next", "", "say what to do next", next},
-		{"list", "[chapter]", "list the exercises and what is done", list},
+		{"start", "", "check your setup and show where to begin", start},
+		{"watch", "[exercise]", "run the tests on every save", watch},
+		{"next", "", "show what to do next", next},
+		{"list", "[chapter]", "list the exercises and your progress", list},
 		{"test", "[exercise]", "run the tests once", test},
-		{"hint", "[exercise]", "show the next hint, of three", hint},
-		{"diff", "[exercise]", "compare yours with the solution", diff},
-		{"price", "[exercise]", "see what yours costs, once it is green", showPrice},
-		{"reset", "[exercise]", "go back to the stub, keeping a copy of yours", reset},
-		{"generate", "[exercise]", "write the Go of an exercise's .proto file", generate},
-		{"replay", "SEED [exercise]", "run a seed that a failure names, step by step", replay},
-		{"predict", "[exercise]", "guess what the tests will say, then run them", predict},
-		{"report", "[exercise …]", "run all tests, and list how they ended", report},
+		{"hint", "[exercise]", "show the next of three hints", hint},
+		{"diff", "[exercise]", "compare your code with the solution", diff},
+		{"price", "[exercise]", "show cost metrics for your passing solution", showPrice},
+		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
+		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
+		{"replay", "SEED [exercise]", "rerun a seed from a failure and show every step", replay},
+		{"predict", "[exercise]", "predict the test results, then run the tests", predict},
+		{"report", "[exercise …]", "run all tests and summarize the results", report},
 
-		{"demo", "[flags]", "show a cluster that loses a member", demo},
-		{"lab", "up|kill|check|…|down", "run your code as a cluster, and break it", runLab},
+		{"demo", "[flags]", "watch a cluster recover from losing a member", demo},
+		{"lab", "up|kill|check|…|down", "run your code as a cluster and inject faults", runLab},
 
-		{"join", "WORD ADDRESS", "let the instructor see where you are, without a name", join},
-		{"hand", "[down]", "raise your hand, or lower it", hand},
-		{"leave", "", "leave the room", leave},
+		{"join", "CODE ADDRESS", "share your progress anonymously with the instructor", join},
+		{"hand", "[down]", "raise or lower your hand", hand},
+		{"leave", "", "stop sharing your progress", leave},
 
-		{"room", "[-http host:port]", "serve a page that shows where the learners are", openRoom},
+		{"room", "[-http host:port]", "serve a page that shows the class's progress", openRoom},
 		{"slides", "[-http host:port]", "serve the slides", slides},
-		{"verify", "[exercise …]", "prove that the workshop itself is right", verify},
-		{"author", "new|stubs|check", "write exercises", author},
+		{"verify", "[exercise …]", "verify the workshop's own exercises", verify},
+		{"author", "new|stubs|check", "create and check exercises", author},
 	}
 }
 
-// errRed says that tests failed, which has been told already.
-var errRed = errors.New("not green yet")
+// errRed signals a failure that has already been reported to the user.
+var errRed = errors.New("tests failed")
 
-// usageError is a mistake in the command line.
+// usageError reports an invalid command line.
 type usageError struct{ text string }
 
 func (e *usageError) Error() string { return e.text }
 
 func main() {
-	signal.Ignore(syscall.SIGPIPE) // whoever reads the output may stop reading
+	signal.Ignore(syscall.SIGPIPE) // the reader of a pipe may exit early
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	code := run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr)
 	stop()
 	os.Exit(code)
 }
 
-// run does what args say and returns the exit status: 1 for what is not green, 2
-// for a mistake in args.
+// run executes the command in args and returns the exit status: 0 for success, 1 for a
+// failure, and 2 for a usage error.
 func run(ctx context.Context, args []string, in io.Reader, out, faults io.Writer) int {
 	err := dispatch(ctx, args, in, out, faults)
 	_, usage := errors.AsType[*usageError](err)
@@ -88,7 +88,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, faults io.Writer
 	case errors.Is(err, errRed):
 		return 1
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintln(faults, "\nstopped")
+		fmt.Fprintln(faults, "\ninterrupted")
 		return 1
 	case usage:
 		fmt.Fprintf(faults, "workshop: %v\n", err)
@@ -108,7 +108,7 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 			help(out)
 			return nil
 		}
-		name, args = args[0], []string{"-h"} // help test is test -h
+		name, args = args[0], []string{"-h"} // "help test" is the same as "test -h"
 	}
 	for _, c := range commands() {
 		if c.name == name {
@@ -117,11 +117,11 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 				return err
 			}
 			a.detector = sync.OnceValue(func() bool { return detects(ctx) })
-			if slices.ContainsFunc(args, asksForHelp) && c.name != "demo" { // which has its own
+			if slices.ContainsFunc(args, asksForHelp) && c.name != "demo" { // demo prints its own help
 				return a.explain(ctx, c, args)
 			}
 			if len(args) > 0 && c.args == "" {
-				return &usageError{fmt.Sprintf("%s takes no arguments, such as %q", c.name, args[0])}
+				return &usageError{fmt.Sprintf("%s takes no arguments, got %q", c.name, args[0])}
 			}
 			defer a.untold()
 			return c.run(ctx, a, args)
@@ -130,18 +130,18 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 	return unknown(name)
 }
 
-// unknown says that there is no such command, and which one may be meant.
+// unknown returns the error for an unknown command, with a suggestion if one is similar.
 func unknown(name string) error {
 	for _, c := range commands() {
 		if near(name, c.name) {
-			return &usageError{fmt.Sprintf("there is no command %q; do you mean %s?", name, c.name)}
+			return &usageError{fmt.Sprintf("unknown command %q; did you mean %s?", name, c.name)}
 		}
 	}
-	return &usageError{fmt.Sprintf("there is no command %q; go tool workshop help lists them", name)}
+	return &usageError{fmt.Sprintf("unknown command %q; run \"go tool workshop help\" to list the commands", name)}
 }
 
-// near reports whether a is b with one letter too many, too few or wrong, or two
-// that have changed places.
+// near reports whether a and b differ by one inserted, deleted or replaced letter, or by
+// two adjacent letters being swapped.
 func near(a, b string) bool {
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
@@ -153,20 +153,20 @@ func near(a, b string) bool {
 	return len(a)-len(b) == 1 || len(b)-len(a) == 1
 }
 
-// app is what all commands need.
+// app holds the state shared by all commands.
 type app struct {
 	course *course.Course
 	store  *progress.Store
 	in     *bufio.Reader
 	out    io.Writer
-	faults io.Writer // what is no result: out may be read by a program
-	screen bool      // out is a terminal that knows how to erase a line
+	faults io.Writer // for diagnostics, because a program may be parsing out
+	screen bool      // out is a terminal that supports escape sequences
 	color  bool
-	width  int // the columns of that terminal; 0 if nobody knows
+	width  int // terminal width in columns; 0 if unknown
 	room   *room.Teller
 
-	detector func() bool // whether data races can be looked for
-	unraced  string      // why nobody looked for data races in what is green, or ""
+	detector func() bool // reports whether the race detector is available
+	unraced  string      // why passing code was not checked for data races, or ""
 }
 
 func newApp(in io.Reader, out, faults io.Writer) (*app, error) {
@@ -191,13 +191,14 @@ func newApp(in io.Reader, out, faults io.Writer) (*app, error) {
 	return a, nil
 }
 
-// terminal reports whether out is one that a person looks at.
+// terminal reports whether out is an interactive terminal.
 func terminal(out io.Writer) bool {
 	f, ok := out.(*os.File)
 	return ok && console.Screen(f)
 }
 
-// progress returns what is done; what was lost is told, and not an error.
+// progress loads the learner's progress. If the file was unreadable, it prints a warning
+// and returns empty progress.
 func (a *app) progress() (progress.Progress, error) {
 	p, err := a.store.Load()
 	if lost, ok := errors.AsType[*progress.LostError](err); ok {
@@ -207,16 +208,16 @@ func (a *app) progress() (progress.Progress, error) {
 	return p, err
 }
 
-// update changes a record. That progress cannot be saved is told, and does not
-// keep a learner from learning.
+// update changes the record for e. A failure to save is only a warning, so that the
+// learner can keep working.
 func (a *app) update(e *course.Exercise, change func(r *progress.Record)) {
 	if err := a.store.Update(e.ID, change); err != nil {
 		fmt.Fprintln(a.faults, err)
 	}
 }
 
-// flags parses the flags of a command, which may stand anywhere among its
-// arguments, and returns the others.
+// flags parses a command's flags, which may appear anywhere in args, and returns the
+// remaining arguments.
 func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, error) {
 	f := flag.NewFlagSet(name, flag.ContinueOnError)
 	f.SetOutput(io.Discard)
@@ -231,9 +232,9 @@ func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, 
 			case errors.Is(err, flag.ErrHelp):
 				return nil, &helpError{f}
 			case !has:
-				return nil, &usageError{fmt.Sprintf("%s has no flags, only perhaps an exercise, such as 4.1", name)}
+				return nil, &usageError{fmt.Sprintf("%s takes no flags, only an optional argument such as 4.1", name)}
 			}
-			return nil, &usageError{fmt.Sprintf("%s: %v; go tool workshop %s -h lists its flags", name, err, name)}
+			return nil, &usageError{fmt.Sprintf("%s: %v; run \"go tool workshop %s -h\" to list its flags", name, err, name)}
 		}
 		if f.NArg() == 0 {
 			return rest, nil
@@ -242,9 +243,9 @@ func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, 
 	}
 }
 
-// typed returns the next line that somebody types, or nothing once ctx has ended. The
-// goroutine then ends with the input, or with the program: reading a terminal cannot be
-// interrupted.
+// typed reads the next line of input, returning early if ctx is done. A read from a
+// terminal cannot be interrupted, so the goroutine then remains until input arrives or
+// the program exits.
 func (a *app) typed(ctx context.Context) (string, error) {
 	var text string
 	var err error
@@ -261,7 +262,7 @@ func (a *app) typed(ctx context.Context) (string, error) {
 	}
 }
 
-// exercises returns those named, or all.
+// exercises returns the named exercises, or all of them if names is empty.
 func (a *app) exercises(names []string) ([]*course.Exercise, error) {
 	if len(names) == 0 {
 		return a.course.Exercises(), nil
@@ -277,7 +278,7 @@ func (a *app) exercises(names []string) ([]*course.Exercise, error) {
 	return all, nil
 }
 
-// one returns the exercise named, or the one that the learner is at.
+// one returns the named exercise, or the current one if names is empty.
 func (a *app) one(command string, names []string) (*course.Exercise, error) {
 	switch len(names) {
 	case 0:

@@ -19,22 +19,21 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
-// learner is somebody at a terminal.
+// learner runs workshop commands in a test.
 type learner struct {
 	t    *testing.T
 	root string
 }
 
-// workshop makes a workshop of two exercises, as author new begins them, and
-// goes there.
+// workshop creates a workshop with two exercises scaffolded by "author new", and changes
+// to its directory.
 func workshop(t *testing.T) *learner {
 	t.Helper()
 	draft := []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Draft: true},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "stretch", Draft: true},
 	}
-	// All are in one place, one after another, so that what go has compiled for one is
-	// there for the next.
+	// Every test reuses the same directory so that they share the build cache.
 	l := &learner{t: t, root: filepath.Join(os.TempDir(), fmt.Sprint("workshop-test-", os.Getpid()))}
 	t.Cleanup(func() { _ = os.RemoveAll(l.root) })
 	fixture.WorkshopAt(t, l.root, draft, nil)
@@ -44,16 +43,16 @@ func workshop(t *testing.T) *learner {
 	l.says(0, "", "author", "new", "9.2")
 	for i := range draft {
 		draft[i].Draft = false
-		draft[i].Tests = []string{"TestDo_RefusesLessThanNothing"}
-		draft[i].Wrong = []course.Wrong{{Misconception: "what-somebody-believes", Test: "TestDo_RefusesLessThanNothing"}}
+		draft[i].Tests = []string{"TestDo_RejectsNegative"}
+		draft[i].Wrong = []course.Wrong{{Misconception: "example-misconception", Test: "TestDo_RejectsNegative"}}
 	}
 	fixture.Manifest(t, l.root, draft)
-	l.says(0, "", "author", "stubs").has("9.1 One: stubs and tests.sum written")
+	l.says(0, "", "author", "stubs").has("9.1 One: wrote stubs and tests.sum")
 	return l
 }
 
-// withoutVet has go test leave vet out in short runs, where it would look at the whole
-// standard library for facts, once with the race detector and once without.
+// withoutVet disables vet in short mode. Otherwise go test would analyze the whole
+// standard library twice, with and without the race detector.
 func withoutVet(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -61,21 +60,21 @@ func withoutVet(t *testing.T) {
 	}
 }
 
-// said is what the program printed.
+// said holds the output of a command.
 type said struct {
 	t    *testing.T
 	what string
 	text string
 }
 
-// says runs the program with that input, and wants that exit status.
+// says runs the program with the given input and checks its exit status.
 func (l *learner) says(status int, input string, args ...string) said {
 	l.t.Helper()
 	var out bytes.Buffer
 	got := run(l.t.Context(), args, strings.NewReader(input), &out, &out)
 	what := "workshop " + strings.Join(args, " ")
 	if got != status {
-		l.t.Errorf("%s ended with status %d, want %d:\n%s", what, got, status, out.String())
+		l.t.Errorf("%s exited with status %d, want %d:\n%s", what, got, status, out.String())
 	}
 	return said{l.t, what, out.String()}
 }
@@ -84,7 +83,7 @@ func (s said) has(parts ...string) said {
 	s.t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(s.text, part) {
-			s.t.Errorf("%s lacks %q:\n%s", s.what, part, s.text)
+			s.t.Errorf("output of %s does not contain %q:\n%s", s.what, part, s.text)
 		}
 	}
 	return s
@@ -94,7 +93,7 @@ func (s said) lacks(parts ...string) said {
 	s.t.Helper()
 	for _, part := range parts {
 		if strings.Contains(s.text, part) {
-			s.t.Errorf("%s says %q:\n%s", s.what, part, s.text)
+			s.t.Errorf("output of %s unexpectedly contains %q:\n%s", s.what, part, s.text)
 		}
 	}
 	return s
@@ -105,7 +104,7 @@ const (
 	two = "chapters/chapter9/02_two/two.go"
 )
 
-// solve writes the solution of 9.1 as a learner would.
+// solve writes a correct solution to 9.1 in the learner's directory.
 func (l *learner) solve() {
 	l.t.Helper()
 	text, err := stub.Plain("one.go", []byte(fixture.Read(l.t, l.root, "solutions/chapter9/01_one/one.go")))
@@ -117,74 +116,74 @@ func (l *learner) solve() {
 
 func TestLearner_FromStartToGreen(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "").has("0 of 2 exercises are done", "You are at 9.1 One: The first. 10 minutes.", "about  chapters/chapter9/README.md: chapter 9, Nine", "write  "+one)
-	l.says(0, "", "start").has("Welcome", "go1.", "is there", "takes a minute", "your progress is kept", "ports can be opened")
-	l.says(1, "", "test").has("9.1 One: 0 of 1 tests pass", "red   Do: refuses less than nothing", "not written yet", "read:").lacks("You may believe")
-	l.says(0, "", "hint").has("hint 1 of 3", "The first step")
+	l.says(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (chapter 9: Nine)", "write  "+one)
+	l.says(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
+	l.says(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "implemented yet", "read:").lacks("You may be assuming")
+	l.says(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
-	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "an editor's")
-	l.says(0, "", "list").lacks("begun")
+	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
+	l.says(0, "", "list").lacks("started")
 	l.says(0, "", "hint", "one").has("hint 2 of 3")
 	l.says(0, "", "hint", "-level=1").has("hint 1 of 3")
 	l.says(0, "", "hint", "9.1").has("hint 3 of 3", "That was the last")
-	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/what-somebody-believes/one.go"))
-	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/what-somebody-believes/fails.txt", "TestDo_RefusesLessThanNothing\n")
-	l.says(1, "", "test", "9.1").has("0 of 1 tests pass", "Do took less than nothing.", "You may believe that nobody asks", "One question: what is in the message")
-	l.says(0, "", "list").has("> begun    9.1   One", "9.2   Two              20 min  stretch")
+	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
+	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/fails.txt", "TestDo_RejectsNegative\n")
+	l.says(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "You may be assuming that callers never", "Ask yourself: What happens if")
+	l.says(0, "", "list").has("> started  9.1   One", "9.2   Two              20 min  optional")
 	l.solve()
-	l.says(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Two lines, and the seed", "You are at 9.2 Two").lacks("about  ")
+	l.says(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Describe the limitation", "You are on 9.2 Two").lacks("about  ")
 	l.says(0, "", "list").has("done     9.1", ">          9.2")
 	l.says(0, "", "list", "chapter9").has("Chapter 9", "done     9.1")
-	l.says(2, "", "list", "7").has(`no chapter "7"`, "such as 9")
-	l.says(0, "", "next").has("1 of 2 exercises are done, 10 of 30 minutes")
+	l.says(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
+	l.says(0, "", "next").has("1 of 2 exercises done (10 of 30 minutes)")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// More.\n")
 	l.says(0, "", "list").has("done     9.1")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
 	l.says(0, "", "list").has("> changed  9.1")
-	l.says(0, "", "next").has("It was green,", "go tool workshop report")
-	l.says(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "How others write it: go tool workshop diff 9.1")
+	l.says(0, "", "next").has("This exercise passed before,", "go tool workshop report")
+	l.says(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
 	text, err := stub.Plain("one.go", []byte(fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	fixture.Write(t, l.root, two, string(text))
 	l.says(0, "", "test").has("all 1 tests pass")
-	l.says(0, "", "next").has("That is all there is.", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
+	l.says(0, "", "next").has("You've finished the workshop!", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
 		"go run ./chapters/chapter3/07_processes/pingpong", "chapters/chapter5/README.md#several-members", "pkg/protocluster/README.md")
-	l.says(0, "", "test", "9.1").has("That is all there is.").lacks("You are at")
+	l.says(0, "", "test", "9.1").has("You've finished the workshop!").lacks("You are on")
 }
 
 func TestLearner_MistakesAreToldPlainly(t *testing.T) {
 	l := workshop(t)
-	l.says(2, "", "tset").has("do you mean test?")
-	l.says(2, "", "explain").has("help lists them")
+	l.says(2, "", "tset").has("did you mean test?")
+	l.says(2, "", "explain").has("to list the commands")
 	l.says(2, "", "next", "9.2").has("next takes no arguments")
-	l.says(2, "", "watch", "-once").has("watch has no flags")
-	l.says(2, "", "test", "-run=Nope").has(`no test of 9.1 matches "Nope"`, "TestDo_RefusesLessThanNothing")
+	l.says(2, "", "watch", "-once").has("watch takes no flags")
+	l.says(2, "", "test", "-run=Nope").has(`no test in 9.1 matches "Nope"`, "TestDo_RejectsNegative")
 	l.says(2, "", "test", "-run=[").has("-run: error parsing")
-	l.says(2, "", "test", "-seeds=-3").has("not negative")
+	l.says(2, "", "test", "-seeds=-3").has("must not be negative")
 	l.says(0, "", "test", "-h").has("go tool workshop test [exercise]", "-race")
-	l.says(0, "", "help").has("To learn:", "hint [exercise]", "replay SEED [exercise]")
-	l.says(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests at each save")
+	l.says(0, "", "help").has("Exercises:", "hint [exercise]", "replay SEED [exercise]")
+	l.says(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests on every save")
 	l.says(0, "", "start", "-h").has("go tool workshop start").lacks("Welcome")
-	l.says(0, "", "author", "-h").has("author check proves")
-	l.says(2, "", "test", "9.7").has(`there is no exercise "9.7"`, "9.1, 9.2")
+	l.says(0, "", "author", "-h").has(`"author check" verifies`)
+	l.says(2, "", "test", "9.7").has(`unknown exercise "9.7"`, "9.1, 9.2")
 	l.says(2, "", "test", "9.1", "9.2").has("test takes one exercise")
-	l.says(2, "", "test", "-sedes=3").has("sedes", "test -h lists its flags")
-	l.says(2, "", "hint", "-level=9").has("level 1 to 3")
-	l.says(2, "", "replay").has("replay takes a seed")
+	l.says(2, "", "test", "-sedes=3").has("sedes", "test -h\" to list its flags")
+	l.says(2, "", "hint", "-level=9").has("from 1 to 3")
+	l.says(2, "", "replay").has("replay needs a seed")
 	l.says(2, "", "slides", "4").has("slides takes no arguments")
-	l.says(1, "", "demo").has("cmd/member") // there is none in this workshop
-	l.says(2, "", "replay", "x").has("is no seed")
+	l.says(1, "", "demo").has("cmd/member") // this workshop has no cmd/member
+	l.says(2, "", "replay", "x").has("invalid seed")
 	l.says(2, "", "author").has("author new", "author check")
-	l.says(1, "", "author", "new", "9.1").has("is written already")
-	l.says(0, "", "lab").has("lab up", "lab predict SCENARIO", "remove all that is of the lab", "11_lab")
-	l.says(2, "", "lab", "explode").has(`there is no lab command "explode"`)
-	l.says(2, "", "lab", "up", "-code", "theirs").has(`-code "theirs" is unknown; use library, solutions or mine`)
-	l.says(2, "", "lab", "play", "flood").has(`there is no scenario "flood"`, "kill, zombie, consul, split, rolling")
-	l.says(2, "", "lab", "predict").has("takes a scenario")
-	l.says(1, "", "lab", "check").has("the lab does not run; go tool workshop lab up starts it")
-	l.says(1, "", "lab", "predict", "kill").has("the lab does not run").lacks("How sure")
+	l.says(1, "", "author", "new", "9.1").has("is not a draft")
+	l.says(0, "", "lab").has("lab up", "lab predict SCENARIO", "remove the lab's containers, networks and volume", "11_lab")
+	l.says(2, "", "lab", "explode").has(`unknown lab command "explode"`)
+	l.says(2, "", "lab", "up", "-code", "theirs").has(`unknown -code "theirs"; use library, solutions or mine`)
+	l.says(2, "", "lab", "play", "flood").has(`unknown scenario "flood"`, "kill, zombie, consul, split, rolling")
+	l.says(2, "", "lab", "predict").has("needs a scenario")
+	l.says(1, "", "lab", "check").has("the lab is not running; start it with \"go tool workshop lab up\"")
+	l.says(1, "", "lab", "predict", "kill").has("the lab is not running").lacks("How likely")
 	t.Chdir(t.TempDir())
 	l.says(1, "", "next").has("not inside the workshop")
 }
@@ -192,15 +191,15 @@ func TestLearner_MistakesAreToldPlainly(t *testing.T) {
 func TestLearner_UglyEndings(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\treturn nothing\n}\n")
-	l.says(1, "", "test").has("one.go does not compile: look at line 4", "undefined: nothing", "The other exercises are not affected.")
+	l.says(1, "", "test").has("9.1 One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\tif n < 0 {\n\t\tdone := make(chan int)\n\t\tgo func() { panic(n) }()\n\t\t<-done\n\t}\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `That was in "Do: refuses less than nothing", after:`+"\n    Do(1)\n")
+	l.says(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `This happened in "Do: rejects negative", after:`+"\n    Do(1)\n")
 	if err := os.Remove(filepath.Join(l.root, filepath.FromSlash(one))); err != nil {
 		t.Fatal(err)
 	}
-	l.says(1, "", "test").has("has no Go file any more: go tool workshop reset 9.1")
-	l.says(0, "", "reset", "-yes", "9.1").has("as it was in the beginning").lacks("What you had")
-	l.says(1, "", "test").has("not written yet")
+	l.says(1, "", "test").has("has no Go files. Run \"go tool workshop reset 9.1")
+	l.says(0, "", "reset", "-yes", "9.1").has("is in its original state").lacks("Your code was saved")
+	l.says(1, "", "test").has("implemented yet")
 }
 
 func TestLearner_AFailureComesBeforeWhatFollows(t *testing.T) {
@@ -214,49 +213,49 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-func TestDo_RefusesLessThanNothing(t *testing.T) {
-	story.Bubble(t, "Less than nothing is refused.", func(t *testing.T, s *story.Story) {
+func TestDo_RejectsNegative(t *testing.T) {
+	story.Bubble(t, "Do rejects negative numbers.", func(t *testing.T, s *story.Story) {
 		if one.Do(-1) == nil {
-			s.Fatal(story.Failure{Happened: "Do took less than nothing.", Lesson: "Who would ask?"})
+			s.Fatal(story.Failure{Happened: "Do accepted a negative number.", Lesson: "Validate the input."})
 		}
 	})
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // seals the tests
+	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error {\n\tgo func() { select {} }()\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("a test failed, and the others could not run", "Do took less than nothing.", "hint:", "your code started still runs", "one.go:4 in Do").
-		lacks("panic:", "goroutine ")
+	l.says(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "your code started was still running", "one.go:4 in Do").
+		lacks("panic:", "]:\n", "created by")
 }
 
 func TestLearner_EditedTestsDoNotCount(t *testing.T) {
 	l := workshop(t)
 	const file, more = "exercises_test/chapter9/01_one/one_test.go", "exercises_test/chapter9/01_one/more_test.go"
 	fixture.Write(t, l.root, more, "package one_test\n")
-	l.says(1, "", "test").has("more_test.go was added", "a green result", "Move more_test.go out of").lacks("git checkout")
-	fixture.Write(t, l.root, file, "package one_test\n\nimport \"testing\"\n\nfunc TestDo_RefusesLessThanNothing(*testing.T) {}\n")
-	l.says(0, "", "test").has("one_test.go was edited", "a green result", "git checkout", "Move more_test.go out of")
+	l.says(1, "", "test").has("more_test.go was added", "A passing result", "Move more_test.go elsewhere").lacks("git checkout")
+	fixture.Write(t, l.root, file, "package one_test\n\nimport \"testing\"\n\nfunc TestDo_RejectsNegative(*testing.T) {}\n")
+	l.says(0, "", "test").has("one_test.go was edited", "A passing result", "git checkout", "more_test.go elsewhere")
 	l.says(0, "", "list").lacks("done")
-	l.says(0, "", "report").has("0 of 2 are solved", "the tests were changed")
+	l.says(0, "", "report").has("0 of 2 solved", "tests were modified")
 }
 
 func TestDiff_AsksBeforeItShowsTheSolution(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "", "diff").has("[y/N] no").lacks("less than nothing")
-	l.says(0, "n\n", "diff").has("Nothing was done.").lacks("+++")
-	l.says(0, "y\n", "diff").has("--- "+one, "+++ the solution", "-\treturn todo.Error", "+\t\treturn errors.New").lacks("workshop:solution")
-	l.says(0, "", "diff", "-side", "-yes", "9.1").has("one.go, yours", "*")
-	l.says(0, "", "diff", "-stub").has("There is no difference.")
+	l.says(0, "", "diff").has("[y/N] no").lacks("negative number")
+	l.says(0, "n\n", "diff").has("Canceled.").lacks("+++")
+	l.says(0, "y\n", "diff").has("--- "+one, "+++ solution", "-\treturn todo.Error", "+\t\treturn errors.New").lacks("workshop:solution")
+	l.says(0, "", "diff", "-side", "-yes", "9.1").has("one.go (yours)", "*")
+	l.says(0, "", "diff", "-stub").has("No differences.")
 	l.solve()
 	l.says(0, "", "test")
-	l.says(0, "", "diff", "9.1").has("There is no difference.").lacks("[y/N]")
+	l.says(0, "", "diff", "9.1").has("No differences.").lacks("[y/N]")
 }
 
-// Ctrl-C ends a question, and what is typed after it is no answer.
+// Ctrl-C cancels a prompt, and later input is not taken as its answer.
 func TestAsk_EndsWithTheProgram(t *testing.T) {
 	l := workshop(t)
 	l.solve()
 	mine := fixture.Read(t, l.root, one)
-	for _, question := range []struct{ command, prompt string }{{"diff", "[y/N]"}, {"reset", "[y/N]"}, {"predict", "less than nothing?"}} {
+	for _, question := range []struct{ command, prompt string }{{"diff", "[y/N]"}, {"reset", "[y/N]"}, {"predict", "rejects negative?"}} {
 		ctx, interrupt := context.WithCancel(t.Context())
 		keys, typed := io.Pipe()
 		out, printed := io.Pipe()
@@ -271,50 +270,50 @@ func TestAsk_EndsWithTheProgram(t *testing.T) {
 		select {
 		case got := <-status:
 			if got != 1 {
-				t.Errorf("%s ended with status %d, want 1", question.command, got)
+				t.Errorf("%s exited with status %d, want 1", question.command, got)
 			}
 		case <-time.After(10 * time.Second):
-			t.Errorf("%s still waits for an answer", question.command)
+			t.Errorf("%s is still waiting for input", question.command)
 		}
 		_ = typed.Close()
 	}
 	if fixture.Read(t, l.root, one) != mine {
-		t.Error("the learner's code is not what it was")
+		t.Error("the learner's code was modified")
 	}
 }
 
 func TestReset_KeepsACopy(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "", "reset").has("as it was in the beginning").lacks("[y/N]")
+	l.says(0, "", "reset").has("is in its original state").lacks("[y/N]")
 	l.solve()
 	mine := fixture.Read(t, l.root, one)
-	l.says(0, "n\n", "reset").has("Nothing was done.")
+	l.says(0, "n\n", "reset").has("Canceled.")
 	more := strings.Replace(one, "one.go", "more.go", 1)
 	fixture.Write(t, l.root, more, "package one\n")
-	l.says(0, "y\n", "reset").has("What you had is in .workshop/copies/9.1-", "/one.go.txt "+one, "/more.go.txt "+more)
+	l.says(0, "y\n", "reset").has("Your code was saved in .workshop/copies/9.1-", "/one.go.txt "+one, "/more.go.txt "+more)
 	copies, err := filepath.Glob(filepath.Join(l.root, progress.Dir, "copies", "9.1-*", "one.go.txt"))
 	if err != nil || len(copies) != 1 {
 		t.Fatalf("copies = %v, %v, want one", copies, err)
 	}
 	if text, err := os.ReadFile(copies[0]); err != nil || string(text) != mine {
-		t.Errorf("the copy says %q, %v", text, err)
+		t.Errorf("copy contains %q, %v", text, err)
 	}
-	l.says(1, "", "test").has("not written yet")
+	l.says(1, "", "test").has("implemented yet")
 }
 
-// Whatever is in the way, nothing is lost, and the copy is named.
+// A failed reset loses no code and reports where the copy is.
 func TestReset_FailsHalfWay(t *testing.T) {
 	l := workshop(t)
 	if err := os.Remove(filepath.FromSlash(one)); err != nil {
 		t.Fatal(err)
 	}
 	const dir = "chapters/chapter9/01_one/"
-	fixture.Write(t, l.root, one+"/in-the-way", "") // a folder
+	fixture.Write(t, l.root, one+"/in-the-way", "") // makes one.go a directory
 	fixture.Write(t, l.root, dir+"mine.go", "package one\n")
 	fixture.Write(t, l.root, dir+"more.go", "package one\n\nvar more int\n")
-	said := l.says(1, "", "reset", "-yes", "9.1").has("What you had is in .workshop/copies/9.1-")
+	said := l.says(1, "", "reset", "-yes", "9.1").has("Your code was saved in .workshop/copies/9.1-")
 	if got := fixture.Read(t, l.root, dir+"more.go"); got != "package one\n\nvar more int\n" {
-		t.Errorf("more.go says %q after\n%s", got, said.text)
+		t.Errorf("more.go contains %q after\n%s", got, said.text)
 	}
 	copies, err := filepath.Glob(filepath.Join(l.root, progress.Dir, "copies", "9.1-*", "*.txt"))
 	if err != nil || len(copies) != 2 {
@@ -334,7 +333,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-func TestDo_RefusesLessThanNothing(t *testing.T) {
+func TestDo_RejectsNegative(t *testing.T) {
 	story.Seeds(t, 5, "A die has six sides.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		s.Note("die", "shows %d, and the schedule is [%s]", 1+r.IntN(6), os.Getenv("SCHEDULE"))
 	})
@@ -343,7 +342,7 @@ func TestDo_RefusesLessThanNothing(t *testing.T) {
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", seeded)
 	first := l.says(0, "", "replay", "42").has("A die has six sides.", "seed 42", "shows ")
 	if again := l.says(0, "", "replay", "42", "9.1"); again.text != first.text {
-		t.Errorf("the same seed tells\n%s\nand then\n%s", first.text, again.text)
+		t.Errorf("the same seed printed\n%s\nand then\n%s", first.text, again.text)
 	}
 	t.Setenv("SCHEDULE", "1s cut m1 for 2s")
 	l.says(0, "", "replay", "42").has("[1s cut m1 for 2s]")
@@ -353,15 +352,15 @@ func TestDo_RefusesLessThanNothing(t *testing.T) {
 
 func TestPredict_ScoresTheJudgement(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "often\n0\n", "predict").has(`"often" is no number`, "red", "you said   0 %", "Your judgement: 0.00")
-	l.says(0, "100%\n", "predict", "9.1").has("Your judgement: 1.00", "The last time it was 0.00.")
-	l.says(0, "", "predict").has("Your judgement: 0.25")
+	l.says(0, "often\n0\n", "predict").has(`"often" is not a number`, "FAIL", "you said   0%", "Your score: 0.00")
+	l.says(0, "100%\n", "predict", "9.1").has("Your score: 1.00", "Your previous score was 0.00.")
+	l.says(0, "", "predict").has("Your score: 0.25")
 }
 
 func TestReport_IsForGraders(t *testing.T) {
 	l := workshop(t)
 	l.solve()
-	l.says(0, "", "report").has("One             solved     1/1", "Two             red        0/1", "1 of 2 are solved.")
+	l.says(0, "", "report").has("One             solved     1/1", "Two             failing    0/1", "1 of 2 solved.")
 	var got struct {
 		Version   int
 		Exercises []graded
@@ -370,7 +369,7 @@ func TestReport_IsForGraders(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.Version != 1 || len(got.Exercises) != 2 || !got.Exercises[0].Solved || got.Exercises[1].Solved || got.Exercises[0].Tests[0].Outcome != "pass" {
-		t.Errorf("the report is %+v", got)
+		t.Errorf("report = %+v", got)
 	}
 	l.says(0, "", "list").has("done     9.1")
 }
@@ -392,7 +391,7 @@ func TestProgress_IsNoReasonNotToLearn(t *testing.T) {
 	l.says(1, "", "next").has("progress.json")
 }
 
-// lines are what a watch has printed so far, for a test that waits for more.
+// lines reads a running command's output so that a test can wait for specific text.
 type lines struct {
 	t   *testing.T
 	in  *io.PipeReader
@@ -406,7 +405,7 @@ func (w *lines) await(part string) {
 		n, err := w.in.Read(buffer)
 		w.all.Write(buffer[:n])
 		if err != nil {
-			w.t.Fatalf("watch ended before it said %q:\n%s", part, w.all.String())
+			w.t.Fatalf("the command exited before printing %q:\n%s", part, w.all.String())
 		}
 	}
 	w.all.Reset()
@@ -434,18 +433,18 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	fmt.Fprintln(typed, "h")
 	w.await("hint 1 of 3")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
-	w.await("9.1 One: 0 of 1 tests pass") // what was saved, not what was looked at
+	w.await("9.1 One: 0 of 1 tests pass") // watch switches to the exercise that was saved
 	w.await("q quit")
 	fixture.Write(t, l.root, two, "package two\n\nfunc Do(int) error { return nil }\n")
 	w.await("9.2 Two: 0 of 1 tests pass")
-	w.await("9.1 One is red since your last change")
+	w.await("9.1 One no longer passes")
 	w.await("q quit")
 	fmt.Fprintln(typed, "x")
-	w.await(`"x" is no key`)
+	w.await(`Unknown key "x"`)
 	fmt.Fprintln(typed, "q")
 	go func() { _, _ = io.Copy(io.Discard, out) }()
 	if got := <-status; got != 0 {
-		t.Errorf("watch ended with status %d, want 0", got)
+		t.Errorf("watch exited with status %d, want 0", got)
 	}
 }
 
@@ -461,7 +460,7 @@ func TestWatch_ASaveEndsWhatRuns(t *testing.T) {
 	}
 	err = a.untilSaved(t.Context(), seen, func(ctx context.Context) error {
 		l.solve()
-		<-ctx.Done() // a loop that never ends
+		<-ctx.Done() // simulates an infinite loop
 		return ctx.Err()
 	})
 	if !errors.Is(err, errSaved) {
@@ -476,14 +475,14 @@ func TestWatch_ASaveEndsWhatRuns(t *testing.T) {
 
 func TestVerify_FindsWhatIsNotProven(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it compiles many small programs")
+		t.Skip("skipping in short mode: compiles many small programs")
 	}
 	l := workshop(t)
-	l.says(1, "", "author", "check", "9.1").has("FAIL  texts", "it has 1 wrong solution, want at least 3",
+	l.says(1, "", "author", "check", "9.1").has("FAIL  texts", "found 1 incorrect solution, want at least 3",
 		"ok    stubs", "ok    solutions", "ok    wrong", "ok    order", "ok    alone", "ok    traces")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
-	l.says(0, "", "verify", "-stubs", "-wrong").lacks("texts") // the learner's own code plays no part
-	l.says(1, "", "verify", "-texts").has("01_one/one.go is not the stub of the solution")
+	l.says(0, "", "verify", "-stubs", "-wrong").lacks("texts") // the learner's own code is ignored
+	l.says(1, "", "verify", "-texts").has("01_one/one.go does not match the solution")
 }
 
 func TestWords(t *testing.T) {

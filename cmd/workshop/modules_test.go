@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A learner's first command compiles this program. So it takes no more modules than it has
-// to, each of which go has to download before.
+// A learner's first command compiles this program, so it should depend on as few modules
+// as possible. Each one has to be downloaded first.
 func TestWorkshop_IsSoonCompiled(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", ".").Output()
 	require.NoError(t, err)

@@ -12,10 +12,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// predict asks how sure the learner is that each test passes, runs them, and
-// scores the judgement: by the mean square of what it was off.
+// predict asks the learner how likely each test is to pass, runs the tests, and scores
+// the prediction.
 //
-// The score is Brier's; Monthly Weather Review 78(1), 1950.
+// The score is the Brier score, or mean squared error. See Brier, Monthly Weather Review
+// 78(1), 1950.
 func predict(ctx context.Context, a *app, args []string) error {
 	names, err := flags("predict", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -25,8 +26,8 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)), a.fill("How sure are you that each test passes with your code as it is? "+
-		"Write 0 to 100; Enter is 50, which is no idea.", ""))
+	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)), a.fill("How likely is each test to pass with your "+
+		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))
 	for i, name := range e.Tests {
 		if sure[i], err = a.percent(ctx, words(name)); err != nil {
@@ -41,21 +42,21 @@ func predict(ctx context.Context, a *app, args []string) error {
 	a.tell(ctx, r)
 	score := 0.0
 	for i, name := range e.Tests {
-		outcome, actual := "red", 0.0
+		outcome, actual := "FAIL", 0.0
 		if t := r.Test(name); t != nil && t.Ended == suite.Passed {
 			outcome, actual = "ok", 1
 		}
 		off := sure[i] - actual
 		score += off * off / float64(len(e.Tests))
-		fmt.Fprintf(a.out, "  %-4s you said %3.0f %%  %s\n", outcome, 100*sure[i], words(name))
+		fmt.Fprintf(a.out, "  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], words(name))
 	}
-	fmt.Fprintf(a.out, "\nYour judgement: %.2f. 0 is a clairvoyant, 0.25 somebody who always says 50.\n", score)
+	fmt.Fprintf(a.out, "\nYour score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
 	p, err := a.progress()
 	if err != nil {
 		return err
 	}
 	if before := p.Exercises[e.ID].Predictions; len(before) > 0 {
-		fmt.Fprintf(a.out, "The last time it was %.2f.\n", before[len(before)-1].Score)
+		fmt.Fprintf(a.out, "Your previous score was %.2f.\n", before[len(before)-1].Score)
 	}
 	a.update(e, func(record *progress.Record) {
 		record.Predictions = append(record.Predictions, progress.Prediction{At: time.Now().UTC(), Tests: len(e.Tests), Score: score})
@@ -63,7 +64,8 @@ func predict(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// percent asks for a number from 0 to 100, until it gets one.
+// percent prompts until it reads a percentage, and returns it as a probability from 0 to
+// 1.
 func (a *app) percent(ctx context.Context, question string) (float64, error) {
 	for {
 		fmt.Fprintf(a.out, "  %s? ", question)
@@ -81,6 +83,6 @@ func (a *app) percent(ctx context.Context, question string) (float64, error) {
 		if n, err := strconv.ParseFloat(strings.TrimSpace(answer), 64); err == nil && n >= 0 && n <= 100 {
 			return n / 100, nil
 		}
-		fmt.Fprintf(a.out, "  %q is no number from 0 to 100.\n", answer)
+		fmt.Fprintf(a.out, "  %q is not a number from 0 to 100.\n", answer)
 	}
 }

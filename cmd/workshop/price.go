@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// showPrice shows what the learner's code costs in a scenario, beside the solution and
-// the least that is possible. It is for code that works.
+// showPrice prints the cost metrics of the learner's code next to those of the solution
+// and the theoretical minimum. The exercise must be passing.
 func showPrice(ctx context.Context, a *app, args []string) error {
 	names, err := flags("price", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -33,7 +33,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.Priced() {
-		fmt.Fprintf(a.out, "%s has no price tag: no number would teach anything there.\nThese have one: %s.\n",
+		fmt.Fprintf(a.out, "%s has no cost metrics.\nThese exercises do: %s.\n",
 			title(e), strings.Join(a.priced(), ", "))
 		return nil
 	}
@@ -44,7 +44,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if s, err := a.state(e, p); err != nil {
 		return err
 	} else if s != passed {
-		fmt.Fprintf(a.out, "%s is not green as it is now, and only what works has a price.\nFirst: go tool workshop test %s\n",
+		fmt.Fprintf(a.out, "%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			title(e), e.ID)
 		return errRed
 	}
@@ -64,7 +64,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// priced are the ids of the exercises with a price tag.
+// priced returns the IDs of the exercises that have cost metrics.
 func (a *app) priced() (ids []string) {
 	for _, e := range a.course.Exercises() {
 		if e.Priced() {
@@ -74,7 +74,7 @@ func (a *app) priced() (ids []string) {
 	return ids
 }
 
-// newestPriced returns the exercise with a price tag that was solved last.
+// newestPriced returns the most recently solved exercise that has cost metrics.
 func (a *app) newestPriced() (newest *course.Exercise, err error) {
 	p, err := a.progress()
 	if err != nil {
@@ -92,18 +92,18 @@ func (a *app) newestPriced() (newest *course.Exercise, err error) {
 		}
 	}
 	if newest == nil {
-		return nil, fmt.Errorf("solve an exercise with a price tag first: %s", strings.Join(a.priced(), ", "))
+		return nil, fmt.Errorf("first solve an exercise that has cost metrics: %s", strings.Join(a.priced(), ", "))
 	}
 	return newest, nil
 }
 
-// price counts what the code costs that a plan puts in e's place.
+// price measures the cost metrics of the code that plan selects for e.
 func (a *app) price(ctx context.Context, e *course.Exercise, plan *variant.Plan) (*suite.Price, error) {
 	overlay, err := plan.Write(a.course.Root)
 	if err != nil {
 		return nil, err
 	}
-	a.note("Counting what " + title(e) + " costs …")
+	a.note("Measuring the cost of " + title(e) + "…")
 	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay})
 	a.erase()
 	if err != nil {
@@ -115,15 +115,15 @@ func (a *app) price(ctx context.Context, e *course.Exercise, plan *variant.Plan)
 		if p != nil {
 			why = append(p.Output, why...)
 		}
-		return nil, errors.New("nothing could be counted, because the scenario failed:\n" + strings.Join(why, "\n"))
+		return nil, errors.New("cannot measure costs because the scenario failed:\n" + strings.Join(why, "\n"))
 	}
 	return p, nil
 }
 
-// priceTag prints both as a table, and under it what the numbers come from.
+// priceTag prints both sets of metrics as a table, followed by explanations.
 func (a *app) priceTag(e *course.Exercise, yours, ours *suite.Price) {
-	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)+": what it costs"), a.fill(yours.Scenario, ""))
-	rows := [][]string{{"", "yours", "solution", "least"}}
+	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)+": cost metrics"), a.fill(yours.Scenario, ""))
+	rows := [][]string{{"", "yours", "solution", "minimum"}}
 	for i, c := range yours.Costs {
 		rows = append(rows, []string{c.What, amount(c, c.Is), amount(c, ours.Costs[i].Is), amount(c, c.Least)})
 	}
@@ -133,7 +133,7 @@ func (a *app) priceTag(e *course.Exercise, yours, ours *suite.Price) {
 		}
 		fmt.Fprintln(a.out, line)
 	}
-	names := "" // of costs with the same notes
+	names := "" // consecutive metrics that share the same notes
 	for i, c := range yours.Costs {
 		names += "\n" + a.paint(bold, c.What)
 		if notes := a.notes(c, ours.Costs[i]); i+1 == len(yours.Costs) || notes != a.notes(yours.Costs[i+1], ours.Costs[i+1]) {
@@ -142,20 +142,20 @@ func (a *app) priceTag(e *course.Exercise, yours, ours *suite.Price) {
 		}
 	}
 	if yours.Unsteady {
-		fmt.Fprintln(a.out, "\n"+a.fill("Your code does not cost the same each time. These are the numbers of one run.", ""))
+		fmt.Fprintln(a.out, "\n"+a.fill("Your code's cost varies between runs. These numbers are from a single run.", ""))
 	}
 }
 
-// notes say why the least is the least, and what is above it comes from.
+// notes explains a metric's minimum and the cause of any cost above it.
 func (a *app) notes(yours, ours suite.Cost) string {
-	least := a.remark("least", yours.Why)
+	least := a.remark("minimum", yours.Why)
 	if yours.Source == ours.Source {
 		return least + a.remark("both", ours.Source)
 	}
 	return least + a.remark("yours", yours.Source) + a.remark("solution", ours.Source)
 }
 
-// amount writes a number of c for people.
+// amount formats n in the unit of c.
 func amount(c suite.Cost, n int64) string {
 	if c.Timed {
 		return fmt.Sprintf("%.2f s", time.Duration(n).Seconds())
@@ -167,7 +167,8 @@ func amount(c suite.Cost, n int64) string {
 	return digits
 }
 
-// columnsOf lays out a table: the first column to the left, the others to the right.
+// columnsOf formats a table, with the first column left-aligned and the rest
+// right-aligned.
 func columnsOf(rows [][]string) (lines []string) {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
@@ -186,7 +187,7 @@ func columnsOf(rows [][]string) (lines []string) {
 	return lines
 }
 
-// remark is a text beside a word; nothing if there is no text.
+// remark formats text as a paragraph labeled with word. It returns "" if text is empty.
 func (a *app) remark(word, text string) string {
 	const indent = "            "
 	if text == "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
-// tag is a price tag of 9.1, which counts how often Do is called.
+// tag is a cost metrics file for 9.1 that reports a fixed number of calls.
 const tag = `package one_test
 
 import (
@@ -28,15 +28,15 @@ func TestPrice(t *testing.T) {
 
 func TestPrice_IsForWhatWorks(t *testing.T) {
 	l := workshop(t)
-	l.says(1, "", "price").has("solve an exercise with a price tag first")
+	l.says(1, "", "price").has("first solve an exercise that has cost metrics")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag)
-	l.says(1, "", "price", "9.1").has("9.1 One is not green", "go tool workshop test 9.1")
-	l.says(0, "", "price", "9.2").has("9.2 Two has no price tag", "These have one: 9.1.")
+	l.says(1, "", "price", "9.1").has("9.1 One must pass its tests", "go tool workshop test 9.1")
+	l.says(0, "", "price", "9.2").has("9.2 Two has no cost metrics", "These exercises do: 9.1.")
 	l.solve()
-	l.says(0, "", "test").has("all 1 tests pass", "What yours costs:    go tool workshop price 9.1").lacks("brings the tests back")
-	l.says(0, "", "price").has("9.1 One: what it costs", "Somebody calls Do.",
-		"yours  solution  least\n  calls  12,345    12,345      1\n", "least     one is enough.", "both      the others are for safety.")
+	l.says(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics:    go tool workshop price 9.1").lacks("git checkout")
+	l.says(0, "", "price").has("9.1 One: cost metrics", "Somebody calls Do.",
+		"yours  solution  minimum\n  calls  12,345    12,345        1\n", "minimum   one is enough.", "both      the others are for safety.")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag+"\nvar broken int = \"\"\n")
-	l.says(0, "", "list").has("done     9.1") // the price is no part of what is green
-	l.says(1, "", "price", "9.1").has("nothing could be counted", "price_test.go:19")
+	l.says(0, "", "list").has("done     9.1") // cost metrics do not affect progress
+	l.says(1, "", "price", "9.1").has("cannot measure costs", "price_test.go:19")
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// demo builds a cluster's member and the program that shows it, and runs that: make demo
-// for where there is no make. Its flags are those of cmd/demo.
+// demo builds and runs cmd/demo, passing args through. It is the equivalent of "make
+// demo" for machines without make.
 func demo(ctx context.Context, a *app, args []string) error {
 	bin := filepath.Join(a.course.Root, ".bin")
 	if err := a.program(ctx, "", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/member", "./cmd/demo"); err != nil {
@@ -21,35 +21,35 @@ func demo(ctx context.Context, a *app, args []string) error {
 	return a.program(ctx, "", filepath.Join(bin, "demo"), append([]string{"-member", filepath.Join(bin, "member")}, args...)...)
 }
 
-// slides serves the slides, until it is stopped.
+// slides serves the slides until it is interrupted.
 func slides(ctx context.Context, a *app, args []string) error {
 	address := "127.0.0.1:3999"
 	rest, err := flags("slides", args, func(f *flag.FlagSet) {
-		f.StringVar(&address, "http", address, "the `address` to serve them at")
+		f.StringVar(&address, "http", address, "`address` to listen on")
 	})
 	if err != nil {
 		return err
 	}
 	if len(rest) > 0 {
-		return &usageError{fmt.Sprintf("slides takes no arguments, such as %q", rest[0])}
+		return &usageError{fmt.Sprintf("slides takes no arguments, got %q", rest[0])}
 	}
 	bin := filepath.Join(a.course.Root, ".bin")
 	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "golang.org/x/tools/cmd/present"); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "The slides are at http://%s; Ctrl-C ends this.\n", address)
+	fmt.Fprintf(a.out, "Serving the slides at http://%s. Press Ctrl-C to stop.\n", address)
 	return a.program(ctx, "", filepath.Join(bin, "present"), "-http="+address, "-content=slides", "-notes", "-play=false")
 }
 
-// program runs a program in a folder of the workshop until it ends, or until ctx does,
-// which interrupts it.
+// program runs a program in dir, relative to the workshop's root, and waits for it. If
+// ctx is done first, the program is interrupted.
 func (a *app) program(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = filepath.Join(a.course.Root, dir)
 	cmd.Stdout, cmd.Stderr = a.out, a.faults
-	const grace = 10 * time.Second // a demo ends its members
+	const grace = 10 * time.Second // time for the demo to stop its members
 	cmd.Cancel = func() error {
-		_ = cmd.Process.Signal(os.Interrupt) // on Windows it cannot be sent, but Ctrl-C reaches the program itself
+		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where Ctrl-C reaches the program directly
 		return nil
 	}
 	cmd.WaitDelay = grace
@@ -58,7 +58,7 @@ func (a *app) program(ctx context.Context, dir, name string, args ...string) err
 		return ctx.Err()
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return errRed // it has said why
+		return errRed // the program has printed its own error
 	}
 	return err
 }

@@ -10,10 +10,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// races runs what is green again, under the race detector if this machine has
-// one, and replaces those results in which it finds a data race: code that works
-// as long as two goroutines do not meet is not solved. If nobody could look, unraced
-// says why.
+// races reruns the passing exercises with the race detector and replaces the result of
+// any that has a data race, since such code does not count as solved. If the detector
+// cannot run, races records the reason in a.unraced.
 func (a *app) races(ctx context.Context, results []*suite.Result) error {
 	var green []*course.Exercise
 	for _, r := range results {
@@ -26,19 +25,19 @@ func (a *app) races(ctx context.Context, results []*suite.Result) error {
 		return nil
 	}
 	if !a.detector() {
-		a.unraced = "there is no C compiler on this machine. Install gcc or clang, and run the tests again."
+		a.unraced = "no C compiler was found. Install gcc or clang, then run the tests again."
 		return ctx.Err()
 	}
-	a.note("Green. Looking for data races, which takes a minute the first time …")
+	a.note("Tests pass. Checking for data races, which takes a minute the first time…")
 	defer a.erase()
 	raced, err := suite.Run(ctx, a.course.Root, green, suite.Options{Race: true})
 	if err != nil {
-		a.unraced = err.Error() // there is no detector for this machine, or no room for what it needs
+		a.unraced = err.Error() // unsupported platform, or not enough disk space
 		return ctx.Err()
 	}
 	for _, again := range raced {
 		if v := plain.Of(again); v == nil || v.Kind != plain.Race {
-			continue // that it is slow is nobody's fault
+			continue // ignore timeouts caused by the detector's overhead
 		}
 		for i, r := range results {
 			if r.Exercise == again.Exercise {
@@ -49,7 +48,7 @@ func (a *app) races(ctx context.Context, results []*suite.Result) error {
 	return nil
 }
 
-// detects reports whether the race detector runs here: go says 0 where there is
+// detects reports whether the race detector is available. CGO_ENABLED is 0 when there is
 // no C compiler.
 func detects(ctx context.Context) bool {
 	out, err := exec.CommandContext(ctx, "go", "env", "CGO_ENABLED").Output()

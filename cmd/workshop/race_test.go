@@ -9,7 +9,7 @@ import (
 func TestLearner_ADataRaceIsNotGreen(t *testing.T) {
 	l := workshop(t)
 	if !detects(t.Context()) {
-		t.Skip("no C compiler, so no race detector")
+		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
@@ -20,7 +20,7 @@ import (
 	one "github.com/protocluster/workshop/chapters/chapter9/01_one"
 )
 
-func TestDo_RefusesLessThanNothing(*testing.T) {
+func TestDo_RejectsNegative(*testing.T) {
 	var callers sync.WaitGroup
 	for range 8 {
 		callers.Go(func() { _ = one.Do(1) })
@@ -28,18 +28,18 @@ func TestDo_RefusesLessThanNothing(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // seals the tests
+	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nvar calls int\n\nfunc Do(int) error {\n\tcalls++\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("Two goroutines use the same memory", "one.go:6 in Do")
-	l.says(0, "", "report").has("0 of 2 are solved", "Two goroutines use the same memory")
+	l.says(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
+	l.says(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
 	l.says(0, "", "list").lacks("done")
 }
 
-// A test that a learner writes runs in a process of its own.
+// A learner-written test runs in a subprocess, and its data races must be reported too.
 func TestLearner_ADataRaceOfATestIsNotGreen(t *testing.T) {
 	l := workshop(t)
 	if !detects(t.Context()) {
-		t.Skip("no C compiler, so no race detector")
+		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
@@ -53,12 +53,12 @@ import (
 
 func TestMain(m *testing.M) { judge.Main(m, []judge.Subject{{Name: "right", Test: one.TestIt}}) }
 
-func TestDo_RefusesLessThanNothing(t *testing.T) {
+func TestDo_RejectsNegative(t *testing.T) {
 	b := judge.Bench{T: t, Story: story.Begin(t, "It passes."), Exercise: "9.1", What: "a thing"}
 	b.Accepts("right", story.Failure{Happened: "It is.", Lesson: "Is it?"})
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // seals the tests
+	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, `package one
 
 import (
@@ -75,6 +75,6 @@ func TestIt(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.says(1, "", "test").has("Two goroutines use the same memory", "one.go:12 in TestIt.func1")
+	l.says(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
 	l.says(0, "", "list").lacks("done")
 }

@@ -16,17 +16,17 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// graded is what a grader gets of one exercise.
+// graded is the report entry for one exercise.
 type graded struct {
 	ID            string       `json:"id"`
 	Title         string       `json:"title"`
 	Level         string       `json:"level"`
 	Solved        bool         `json:"solved"`
-	Passed        int          `json:"passed"` // tests
+	Passed        int          `json:"passed"` // number of passing tests
 	Tests         []gradedTest `json:"tests"`
-	Problem       string       `json:"problem,omitempty"` // why tests could not tell their stories
+	Problem       string       `json:"problem,omitempty"` // why the tests could not run to completion
 	Misconception string       `json:"misconception,omitempty"`
-	Tampered      []string     `json:"tampered,omitempty"` // what is not as it was in the tests
+	Tampered      []string     `json:"tampered,omitempty"` // modifications to the tests
 	Hints         int          `json:"hints"`
 	Runs          int          `json:"runs"`
 	ActiveMinutes int          `json:"activeMinutes"`
@@ -37,11 +37,11 @@ type gradedTest struct {
 	Outcome string `json:"outcome"` // pass, fail, skip, unfinished; "" if it did not run
 }
 
-// report runs everything once, as it is now, and says how it ended: as a table,
-// or as JSON with the version of its own form.
+// report runs the tests of all or the named exercises and prints the results as a table
+// or as versioned JSON.
 func report(ctx context.Context, a *app, args []string) error {
 	var asJSON bool
-	names, err := flags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "write JSON") })
+	names, err := flags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "print the report as JSON") })
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func report(ctx context.Context, a *app, args []string) error {
 
 func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
 	prints, broken := map[*course.Exercise]string{}, map[*course.Exercise]*suite.Result{}
-	unknown := map[*course.Exercise]bool{} // whose tests run with the Go of who knows which .proto file
+	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
 		var err error
 		if broken[e], err = a.generated(ctx, e); err != nil {
@@ -83,7 +83,7 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 	}
 	results, err := suite.Run(ctx, a.course.Root, exercises, suite.Options{})
 	for i, r := range results {
-		results[i] = cmp.Or(broken[r.Exercise], r) // which ran with the Go of an older .proto file
+		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}
 	if err == nil {
 		err = a.races(ctx, results)
@@ -102,7 +102,7 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 			return nil, err
 		}
 		if unknown[r.Exercise] {
-			g.Solved, g.Problem = false, "Nobody could generate the Go of its .proto file."
+			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
 		if g.Solved {
 			a.update(r.Exercise, func(record *progress.Record) { record.Passed, record.Unraced = prints[r.Exercise], a.unraced != "" })
@@ -140,9 +140,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 
 func (a *app) table(all []graded) {
 	solved := 0
-	fmt.Fprintf(a.out, "%-5s %-15s %-8s %-7s %5s %5s  %s\n", "", "exercise", "state", "tests", "hints", "min", "remark")
+	fmt.Fprintf(a.out, "%-5s %-15s %-8s %-7s %5s %5s  %s\n", "", "exercise", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
-		state, remark := "red", g.Misconception
+		state, remark := "failing", g.Misconception
 		if g.Solved {
 			state = "solved"
 			solved++
@@ -151,13 +151,13 @@ func (a *app) table(all []graded) {
 			remark = g.Problem
 		}
 		if len(g.Tampered) > 0 {
-			remark = "the tests were changed"
+			remark = "tests were modified"
 		}
 		fmt.Fprintf(a.out, "%-5s %-15s %-8s %3d/%-3d %5d %5d  %s\n",
 			g.ID, g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
-	fmt.Fprintf(a.out, "%d of %d are solved.\n", solved, len(all))
+	fmt.Fprintf(a.out, "%d of %d solved.\n", solved, len(all))
 	if a.unraced != "" {
-		fmt.Fprintln(a.out, a.fill("Nobody has looked for data races: "+a.unraced, ""))
+		fmt.Fprintln(a.out, a.fill("Not checked for data races: "+a.unraced, ""))
 	}
 }

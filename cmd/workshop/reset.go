@@ -16,10 +16,10 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// reset puts the stub back, after it has copied what was there.
+// reset backs up the learner's code and restores the stub.
 func reset(ctx context.Context, a *app, args []string) error {
 	var yes bool
-	names, err := flags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "do it without asking") })
+	names, err := flags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "reset without asking for confirmation") })
 	if err != nil {
 		return err
 	}
@@ -32,32 +32,32 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if same {
-		fmt.Fprintf(a.out, "%s is as it was in the beginning.\n", title(e))
+		fmt.Fprintf(a.out, "%s is in its original state.\n", title(e))
 		return nil
 	}
 	if !yes {
-		if yes, err = a.ask(ctx, fmt.Sprintf("Begin %s anew? Your files are copied first.", title(e))); err != nil || !yes {
+		if yes, err = a.ask(ctx, fmt.Sprintf("Reset %s? Your files will be backed up first.", title(e))); err != nil || !yes {
 			return err
 		}
 	}
-	names, err = e.Sources(e.LearnerDir()) // with those that only the learner has
+	names, err = e.Sources(e.LearnerDir()) // includes files that the learner added
 	if err != nil {
 		return err
 	}
 	copied, err := copyAside(e, names)
 	if err != nil {
-		return fmt.Errorf("nothing was reset: %w", err)
+		return fmt.Errorf("reset failed, and nothing was changed: %w", err)
 	}
 	if err := leaveStubs(e, names); err != nil {
 		if copied != "" {
-			err = fmt.Errorf("%w\nWhat you had is in %s", err, copied)
+			err = fmt.Errorf("%w\nYour code was saved in %s", err, copied)
 		}
 		return err
 	}
 	a.update(e, func(r *progress.Record) { r.Passed = "" })
-	fmt.Fprintf(a.out, "%s is as it was in the beginning.\n", title(e))
+	fmt.Fprintf(a.out, "%s is in its original state.\n", title(e))
 	if copied != "" {
-		fmt.Fprintf(a.out, "What you had is in %s.\nTo have it back, copy it over the new one:\n", copied)
+		fmt.Fprintf(a.out, "Your code was saved in %s.\nTo restore it, run:\n", copied)
 		for _, name := range names {
 			fmt.Fprintf(a.out, "  cp %s/%s.txt %s/%s\n", copied, name, e.LearnerDir(), name)
 		}
@@ -65,8 +65,8 @@ func reset(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// copyAside copies those files of the learner to a folder of their own, and returns its
-// name; "" if there are none.
+// copyAside copies the named files to a new backup directory and returns its path, or ""
+// if names is empty.
 func copyAside(e *course.Exercise, names []string) (string, error) {
 	if len(names) == 0 {
 		return "", nil
@@ -77,7 +77,7 @@ func copyAside(e *course.Exercise, names []string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		// With another ending, so that no tool takes them for code.
+		// Add an extension so that tools do not treat the copies as source code.
 		if err := durable.Write(e.Path(dir, name+".txt"), text); err != nil {
 			return "", err
 		}
@@ -85,9 +85,9 @@ func copyAside(e *course.Exercise, names []string) (string, error) {
 	return dir, nil
 }
 
-// leaveStubs writes the stubs over what is there, and then removes the rest of what was
-// copied, and what is generated. A file that cannot be written stays as it is, as does one
-// that somebody has saved since the copy.
+// leaveStubs overwrites the learner's files with the stubs, then removes generated files
+// and any other files that were backed up. A file that cannot be written is left
+// unchanged, as is a file created since the backup.
 func leaveStubs(e *course.Exercise, copied []string) error {
 	if err := writeStubs(e); err != nil {
 		return err

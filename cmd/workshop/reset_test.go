@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
-// An editor may save a file while the others are copied.
+// An editor may create a file while the others are being backed up.
 func TestLeaveStubs_RemovesWhatWasCopied(t *testing.T) {
 	l := workshop(t)
 	const dir = "chapters/chapter9/01_one/"

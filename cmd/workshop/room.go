@@ -17,13 +17,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// openRoom serves the page of an instructor until ctx ends.
+// openRoom serves the instructor's page until ctx is done.
 func openRoom(ctx context.Context, a *app, args []string) error {
 	address, anew, rehearse := ":"+room.Port, false, 0
 	rest, err := flags("room", args, func(f *flag.FlagSet) {
-		f.StringVar(&address, "http", address, "the `address` to serve it at; with a host, only there")
-		f.BoolVar(&anew, "new", false, "with a new word and nobody in it, though the last one was open today")
-		f.Func("rehearse", "show what it looks like with so `many` made-up learners, on this machine only", func(text string) (err error) {
+		f.StringVar(&address, "http", address, "`address` to listen on; without a host, all interfaces")
+		f.BoolVar(&anew, "new", false, "start an empty room with a new join code instead of restoring today's room")
+		f.Func("rehearse", "preview the page with `n` simulated learners, on this machine only", func(text string) (err error) {
 			rehearse, err = room.Crowd(text)
 			return err
 		})
@@ -32,7 +32,7 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(rest) > 0 {
-		return &usageError{fmt.Sprintf("room takes no arguments, such as %q; learners join with go tool workshop join", rest[0])}
+		return &usageError{fmt.Sprintf("room takes no arguments, got %q; learners join with \"go tool workshop join\"", rest[0])}
 	}
 	if !strings.HasPrefix(address, ":") {
 		if address, err = room.Address(address); err != nil {
@@ -55,17 +55,18 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "The room is open. Show everybody this page:\n\n  %s\n\nIt has the line with which they join:\n\n  %s\n\n",
+	fmt.Fprintf(a.out, "The room is open. Show this page to the class:\n\n  %s\n\nIt displays the command that learners "+
+		"run to join:\n\n  %s\n\n",
 		r.Page(l), a.paint(bold, r.Line()))
 	if others := room.Addresses(); len(others) > 1 && strings.HasPrefix(address, ":") {
-		fmt.Fprintln(a.out, a.fill("This machine has more than one address. If learners cannot reach that one, try "+
-			"go tool workshop room -http "+others[1]+".", "")+"\n")
+		fmt.Fprintln(a.out, a.fill("This machine has several addresses. If learners can't reach this one, try: go tool "+
+			"workshop room -http "+others[1], "")+"\n")
 	}
-	fmt.Fprintln(a.out, "Ctrl-C closes it. Started again within 12 hours, it goes on as it was.")
+	fmt.Fprintln(a.out, "Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
 	return r.Serve(ctx, l)
 }
 
-// rehearse shows a room full of made-up learners to who is at this machine.
+// rehearse serves a room of simulated learners on the loopback interface.
 func (a *app) rehearse(ctx context.Context, address string, many int) error {
 	r, err := room.Rehearsal(a.course)
 	if err != nil {
@@ -79,8 +80,8 @@ func (a *app) rehearse(ctx context.Context, address string, many int) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "This is what a room looks like: %s\n", r.Page(l))
-	fmt.Fprintln(a.out, "The learners are made up, and an hour takes two minutes. Ctrl-C ends it.")
+	fmt.Fprintf(a.out, "Previewing a room at %s\n", r.Page(l))
+	fmt.Fprintln(a.out, "The learners are simulated, and an hour passes in two minutes. Press Ctrl-C to stop.")
 	ctx, cancel := context.WithCancel(ctx)
 	var play sync.WaitGroup
 	var fault error
@@ -94,17 +95,18 @@ func (a *app) rehearse(ctx context.Context, address string, many int) error {
 	return errors.Join(fault, err)
 }
 
-// join takes part in a room.
+// join joins an instructor's room.
 func join(ctx context.Context, a *app, args []string) error {
 	seat := 0
 	rest, err := flags("join", args, func(f *flag.FlagSet) {
-		f.IntVar(&seat, "seat", 0, "the `number` of your seat, by which the instructor finds you, instead of a colour and an animal")
+		f.IntVar(&seat, "seat", 0, "identify yourself by this seat `number` instead of a random color and animal")
 	})
 	if err != nil {
 		return err
 	}
 	if len(rest) != 2 {
-		return &usageError{"join takes the word and the address that the instructor shows: go tool workshop join cedar47 192.168.1.5"}
+		return &usageError{"join needs the code and address shown by the instructor, for example: go tool workshop " +
+			"join cedar47 192.168.1.5"}
 	}
 	word, at := rest[0], rest[1]
 	if strings.ContainsAny(word, ".:") && !strings.ContainsAny(at, ".:") {
@@ -117,7 +119,7 @@ func join(ctx context.Context, a *app, args []string) error {
 	sign := ""
 	if seat != 0 {
 		if seat < 1 || seat > room.MostSeat {
-			return &usageError{fmt.Sprintf("-seat is a number from 1 to %d", room.MostSeat)}
+			return &usageError{fmt.Sprintf("-seat must be from 1 to %d", room.MostSeat)}
 		}
 		sign = room.Seat(seat)
 	}
@@ -133,80 +135,80 @@ func join(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "You are in the room. Nobody there knows your name: you are %s.\n\n", a.paint(bold, j.Sign))
-	fmt.Fprintf(a.out, "After each run of the tests the instructor's machine gets this, and nothing else:\n\n  %s\n\n", text)
-	fmt.Fprint(a.out, "  help   go tool workshop hand raises your hand\n"+
-		"  leave  go tool workshop leave; it happens by itself after 12 hours\n")
+	fmt.Fprintf(a.out, "You joined the room anonymously as %s.\n\n", a.paint(bold, j.Sign))
+	fmt.Fprintf(a.out, "After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
+	fmt.Fprint(a.out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
 	return nil
 }
 
-// inWords says how to mend what kept somebody from joining.
+// inWords turns an error from joining into a message that suggests a fix.
 func inWords(err error, word, address string) error {
 	switch {
 	case errors.Is(err, room.ErrNoAnswer):
-		return fmt.Errorf("nobody answers at %s. Compare the address with the one that the instructor shows. "+
-			"Both machines have to be in the same network, and some networks for guests keep them apart", address)
+		return fmt.Errorf("no response from %s; check the address that the instructor is showing. Both machines must "+
+			"be on the same network, and some guest networks isolate their clients", address)
 	case errors.Is(err, room.ErrNoRoom):
-		return fmt.Errorf("there is something at %s, but no room. Compare the address with the one that the instructor shows", address)
+		return fmt.Errorf("the server at %s is not a workshop room; check the address that the instructor is showing", address)
 	case errors.Is(err, room.ErrWord):
-		return fmt.Errorf("the word of the room at %s is not %q. Compare both with what the instructor shows", address, word)
+		return fmt.Errorf("the room at %s rejected the code %q; check the code and address that the instructor is showing", address, word)
 	case errors.Is(err, room.ErrBusy):
-		return fmt.Errorf("the room at %s was asked too often. Try again in a minute", address)
+		return fmt.Errorf("the room at %s is receiving too many requests; try again in a minute", address)
 	case errors.Is(err, room.ErrFull):
 		return fmt.Errorf("the room at %s is full", address)
 	case errors.Is(err, room.ErrOther):
-		return errors.New("the room does not know the exercise that you are at. One of you has an older workshop: git pull")
+		return errors.New("the room does not recognize your current exercise; you or the instructor may need to run \"git pull\"")
 	}
 	return err
 }
 
-// leave ends that anything is sent.
+// leave leaves the room, after which nothing more is sent.
 func leave(ctx context.Context, a *app, _ []string) error {
 	j, err := room.NewClient(nil).Leave(ctx, a.course.Root)
 	switch {
 	case j == nil && err == nil:
-		fmt.Fprintln(a.out, "You are in no room.")
+		fmt.Fprintln(a.out, "You are not in a room.")
 	case j == nil:
 		return err
 	default:
-		fmt.Fprintln(a.out, "You have left the room, and nothing is sent any more.")
+		fmt.Fprintln(a.out, "You left the room. Nothing more will be sent.")
 		if err != nil {
-			fmt.Fprintln(a.out, "It did not hear of that, and will show you as quiet for a while.")
+			fmt.Fprintln(a.out, "The room could not be notified, so it will show you as inactive for a while.")
 		}
 	}
 	return nil
 }
 
-// hand raises the learner's hand in the room, or lowers it.
+// hand raises or lowers the learner's hand.
 func hand(ctx context.Context, a *app, args []string) error {
 	if len(args) > 1 || len(args) == 1 && args[0] != "down" {
-		return &usageError{"hand raises your hand, and hand down lowers it"}
+		return &usageError{"use \"hand\" to raise your hand or \"hand down\" to lower it"}
 	}
 	j, err := room.Load(a.course.Root)
 	if err != nil {
 		return err
 	}
 	if j == nil {
-		return errors.New("you are in no room. The instructor shows a line with which you join, if there is one")
+		return errors.New("you are not in a room; if your instructor has opened one, run the join command shown on its page")
 	}
 	up := len(args) == 0
 	ahead, err := room.NewClient(nil).Hand(ctx, a.course.Root, j, up)
 	switch {
 	case err != nil && !up:
-		return fmt.Errorf("the room has not heard of it (%w), so your hand is still up there. Try again later", shortly(err))
+		return fmt.Errorf("could not notify the room (%w), so your hand is still raised; try again later", shortly(err))
 	case err != nil:
-		return fmt.Errorf("the room has not heard of it (%w). Raise your own hand, in the air", shortly(err))
+		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", shortly(err))
 	case !up:
 		fmt.Fprintln(a.out, "Your hand is down.")
 	case ahead == 0:
-		fmt.Fprintf(a.out, "Your hand is up, %s, and you are the next. go tool workshop hand down lowers it.\n", a.paint(bold, j.Sign))
+		fmt.Fprintf(a.out, "Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.paint(bold, j.Sign))
 	default:
-		fmt.Fprintf(a.out, "Your hand is up, %s; %d came before you. go tool workshop hand down lowers it.\n", a.paint(bold, j.Sign), ahead)
+		fmt.Fprintf(a.out, "Your hand is raised, %s, with %d ahead of you. "+
+			"To lower it: go tool workshop hand down\n", a.paint(bold, j.Sign), ahead)
 	}
 	return nil
 }
 
-// where is the exercise that the learner is at, for who joins.
+// where returns the learner's current position, to send when joining.
 func (a *app) where() (room.Where, error) {
 	e, err := a.current()
 	if err != nil {
@@ -227,8 +229,8 @@ func (a *app) at(e *course.Exercise) (room.Where, error) {
 	return room.Where{Exercise: e.ID, State: room.Working}, err
 }
 
-// tell has the room that the learner has joined, if any, hear how the tests ended. What
-// is wrong with that is nothing that keeps a learner from learning.
+// tell reports a test result to the room, if the learner has joined one. It ignores
+// errors, which must not interrupt the learner's work.
 func (a *app) tell(ctx context.Context, r *suite.Result) {
 	if !a.room.Begin(ctx) {
 		return
@@ -245,14 +247,15 @@ func (a *app) tell(ctx context.Context, r *suite.Result) {
 	a.room.Tell(ctx, where)
 }
 
-// untold says in a line that the room has not heard of the learner, if that is so.
+// untold prints a one-line notice if the last update did not reach the room.
 func (a *app) untold() {
 	if err := a.room.Close(); err != nil {
-		fmt.Fprintf(a.faults, "(The room does not know: %s. You need not mind; go tool workshop leave ends this.)\n", shortly(err))
+		fmt.Fprintf(a.faults, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n", shortly(err))
 	}
 }
 
-// shortly is what went wrong, without the addresses and the words of the system.
+// shortly returns the room error that err wraps, without network details, or err itself
+// if it wraps none.
 func shortly(err error) error {
 	for _, known := range []error{room.ErrNoAnswer, room.ErrNoRoom, room.ErrWord, room.ErrOther, room.ErrBusy, room.ErrFull} {
 		if errors.Is(err, known) {

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// Colours, which only a terminal gets.
+// ANSI text attributes, used only when the output is a terminal.
 const (
 	plainly = "0"
 	bold    = "1"
@@ -28,7 +28,7 @@ func (a *app) paint(colour, text string) string {
 	return "\x1b[" + colour + "m" + text + "\x1b[0m"
 }
 
-// note says what is being done, on a screen, until erase, which takes away one line.
+// note shows a one-line status message on a terminal until erase is called.
 func (a *app) note(text string) {
 	if letters := []rune(text); a.width > 1 && len(letters) >= a.width {
 		text = string(letters[:a.width-2]) + "…"
@@ -38,18 +38,18 @@ func (a *app) note(text string) {
 	}
 }
 
-// erase takes away what note has said.
+// erase clears the message shown by note.
 func (a *app) erase() {
 	if a.screen {
 		fmt.Fprint(a.out, "\r\x1b[2K")
 	}
 }
 
-// title is how an exercise is called everywhere.
+// title returns the display name of an exercise.
 func title(e *course.Exercise) string { return e.ID + " " + e.Title }
 
-// words makes a sentence of the name of a test: TestRegister_TheFirstStays is
-// "Register: the first stays".
+// words turns a test name into a phrase. For example, TestRegister_RejectsDuplicates
+// becomes "Register: rejects duplicates".
 func words(test string) string {
 	subject, claim, found := strings.Cut(strings.TrimPrefix(test, "Test"), "_")
 	if !found {
@@ -58,8 +58,7 @@ func words(test string) string {
 	return subject + ": " + apart(claim)
 }
 
-// apart puts a blank before each capital that begins a word, and makes it small
-// unless the word is all capitals.
+// apart splits a CamelCase string into lowercase words, leaving acronyms in capitals.
 func apart(s string) string {
 	runes := []rune(s)
 	capital := func(i int) bool { return i >= 0 && i < len(runes) && unicode.IsUpper(runes[i]) }
@@ -79,8 +78,8 @@ func apart(s string) string {
 	return b.String()
 }
 
-// result prints how the tests of an exercise ended: which pass, and the story of
-// the first that does not.
+// result prints the status of each test in r, followed by the report of the first
+// failure.
 func (a *app) result(r *suite.Result) error {
 	e := r.Exercise
 	if v := plain.Of(r); v != nil {
@@ -90,7 +89,7 @@ func (a *app) result(r *suite.Result) error {
 	if r.Solved() {
 		fmt.Fprintf(a.out, "%s %s\n", a.paint(bold, title(e)+":"), a.paint(green, fmt.Sprintf("all %d tests pass", len(r.Tests))))
 		if a.unraced != "" {
-			fmt.Fprintln(a.out, a.fill("Nobody has looked for data races: "+a.unraced, ""))
+			fmt.Fprintln(a.out, a.fill("Not checked for data races: "+a.unraced, ""))
 		}
 		return nil
 	}
@@ -110,54 +109,55 @@ func (a *app) result(r *suite.Result) error {
 	if err != nil || b == nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "\n%s\n%s\n", a.fill("You may believe "+b.Text, ""), a.fill("One question: "+b.Question, ""))
+	fmt.Fprintf(a.out, "\n%s\n%s\n", a.fill("You may be assuming "+b.Text, ""), a.fill("Ask yourself: "+b.Question, ""))
 	return nil
 }
 
-// interrupted prints why tests could not be run to their end. If one of them had failed
-// before, that comes first: the rest may only follow from it.
+// interrupted explains why the tests could not run to completion. If the last test had
+// already failed, its report comes first, because the crash may be only a consequence.
 func (a *app) interrupted(r *suite.Result, v *plain.Verdict) {
 	last, story := r.Last(), []string(nil)
 	if last != nil {
 		story = last.Story()
 	}
 	if len(story) == 0 {
-		fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, "the tests could not tell their stories"))
+		fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, v.Kind.Title()))
 		a.verdict(v, last)
 		return
 	}
-	fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, "a test failed, and the others could not run"))
+	fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, "a test failed, and the rest could not run"))
 	fmt.Fprintln(a.out, a.paint(bold, words(last.Name)))
 	for _, line := range story {
 		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
 	}
-	fmt.Fprintln(a.out, "\nBehind that:")
+	fmt.Fprintf(a.out, "\nAfter that failure: %s\n", a.paint(red, v.Kind.Title()))
 	a.verdict(v, nil)
 }
 
 func (a *app) line(t *suite.Test, name string) {
-	mark, colour := "-", faint // it did not run
+	mark, colour := "-", faint // did not run
 	if t != nil {
 		switch t.Ended {
 		case suite.Passed:
 			mark, colour = "ok", green
 		case suite.Skipped:
-			mark = "later"
+			mark = "skip"
 		case suite.Failed:
-			mark, colour = "red", red
+			mark, colour = "FAIL", red
 		}
 	}
 	fmt.Fprintf(a.out, "  %s %s\n", a.paint(colour, fmt.Sprintf("%-5s", mark)), words(name))
 }
 
-// verdict prints v, and in which test it happened after which steps, if there is one.
+// verdict prints v and, if in is not nil, the test in which it happened and that test's
+// last steps.
 func (a *app) verdict(v *plain.Verdict, in *suite.Test) {
 	fmt.Fprintln(a.out, a.fill(v.Sentence, "  "))
 	for _, where := range v.Where {
 		fmt.Fprintf(a.out, "    %s\n", a.paint(faint, where))
 	}
 	if in != nil {
-		fmt.Fprintf(a.out, "\nThat was in %q", words(in.Name))
+		fmt.Fprintf(a.out, "\nThis happened in %q", words(in.Name))
 		if len(in.Steps) > 0 {
 			fmt.Fprint(a.out, ", after:")
 		}
@@ -167,11 +167,11 @@ func (a *app) verdict(v *plain.Verdict, in *suite.Test) {
 		}
 	}
 	if v.Kind != plain.Untested {
-		fmt.Fprintln(a.out, "\nThe other exercises are not affected.")
+		fmt.Fprintln(a.out, "\nOther exercises are not affected.")
 	}
 }
 
-// bar shows how much of the whole is done.
+// bar returns a progress bar.
 func bar(done, whole int) string {
 	const width = 20
 	n := 0
@@ -181,8 +181,8 @@ func bar(done, whole int) string {
 	return "[" + strings.Repeat("#", n) + strings.Repeat(".", width-n) + "]"
 }
 
-// section returns the text of a Markdown file below the first heading that
-// begins so, up to the next of the same level.
+// section returns the body of the first Markdown section whose heading starts with
+// heading, up to the next heading of the same level.
 func section(text, heading string) string {
 	level := heading[:strings.Index(heading, " ")+1]
 	var b strings.Builder

@@ -12,17 +12,17 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// state says how far a learner is with an exercise.
+// state is a learner's status on an exercise.
 type state string
 
 const (
-	untouched state = "untouched" // it is the stub
+	untouched state = "untouched" // still the stub
 	begun     state = "begun"
-	changed   state = "changed" // it was green, and is not what it was
+	changed   state = "changed" // passed before, but has changed since
 	passed    state = "passed"
 )
 
-// state compares the files with what was green.
+// state returns the status of e by comparing its files with those that last passed.
 func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	mark, err := progress.Fingerprint(e)
 	if err != nil {
@@ -31,7 +31,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	switch r := p.Exercises[e.ID]; r.Passed {
 	case mark:
 		if r.Unraced && a.detector() {
-			return changed, nil // not the code, but the machine, which can look for data races now
+			return changed, nil // the race detector has become available, so recheck
 		}
 		return passed, nil
 	case "":
@@ -45,11 +45,10 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	return begun, nil
 }
 
-// identical reports whether two files are the same but for how their lines end.
+// identical reports whether two files are equal apart from line endings.
 func identical(a, b []byte) bool { return seal.Hash(a) == seal.Hash(b) }
 
-// isStub reports whether the learner's files are the same as those that everybody
-// begins with.
+// isStub reports whether the learner's files for e match the stubs, according to same.
 func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
 	if !e.Written() {
 		return true, nil
@@ -77,9 +76,10 @@ func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
 	return true, nil
 }
 
-// current is the exercise that the learner is at: the first that is not passed, of the
-// last chapter that was begun, then of those after it, then of those before. One that is
-// extra is left out by whoever has begun a later one. If all are passed, it is the last.
+// current returns the exercise that the learner should work on. That is the first one
+// that has not passed, searching from the start of the last chapter the learner has
+// started and wrapping around. An optional exercise is skipped once a later exercise has
+// been started. If all have passed, current returns the last exercise.
 func (a *app) current() (*course.Exercise, error) {
 	p, err := a.progress()
 	if err != nil {

@@ -11,19 +11,19 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
-// Without a C compiler go has no race detector.
+// The race detector needs a C compiler.
 func TestLearner_NobodyLookedForRaces(t *testing.T) {
 	l := workshop(t)
 	there := detects(t.Context())
 	t.Setenv("CGO_ENABLED", "0")
-	l.says(0, "", "start").has("there is no C compiler")
+	l.says(0, "", "start").has("No C compiler was found")
 	l.solve()
-	l.says(0, "", "test").has("all 1 tests pass", "Nobody has looked for data races", "Install gcc")
+	l.says(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
 	l.says(0, "", "list").has("done     9.1")
 	if there {
 		t.Setenv("CGO_ENABLED", "1")
 		l.says(0, "", "list").has("> changed  9.1")
-		l.says(0, "", "test", "9.1").has("all 1 tests pass").lacks("Nobody has looked")
+		l.says(0, "", "test", "9.1").has("all 1 tests pass").lacks("Not checked")
 		l.says(0, "", "list").has("done     9.1")
 	}
 }
@@ -31,19 +31,19 @@ func TestLearner_NobodyLookedForRaces(t *testing.T) {
 func TestCurrent_NobodyIsHeldUpByWhatIsExtra(t *testing.T) {
 	l := workshop(t)
 	exercises := []fixture.Exercise{
-		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "stretch", Tests: []string{"TestDo_RefusesLessThanNothing"}},
-		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RefusesLessThanNothing"}},
+		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "stretch", Tests: []string{"TestDo_RejectsNegative"}},
+		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 	}
 	fixture.Manifest(t, l.root, exercises)
-	l.says(0, "", "next").has("You are at 9.1 One", "it is extra; to go on without it: go tool workshop watch 9.2")
+	l.says(0, "", "next").has("You are on 9.1 One", "go tool workshop watch 9.2 (this exercise is optional)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.says(0, "", "next").has("You are at 9.2 Two").lacks("it is extra")
+	l.says(0, "", "next").has("You are on 9.2 Two").lacks("is optional")
 }
 
-// A lab is about what it imports, and not about the rest of its chapter.
+// A lab's status depends only on the exercises that it imports, not on its whole chapter.
 func TestCurrent_ALabIsAboutWhatItImports(t *testing.T) {
 	l := workshop(t)
-	tests := []string{"TestDo_RefusesLessThanNothing"}
+	tests := []string{"TestDo_RejectsNegative"}
 	fixture.Manifest(t, l.root, []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "lab", Tests: tests},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: tests},
@@ -63,14 +63,14 @@ func TestCurrent_ALabIsAboutWhatItImports(t *testing.T) {
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.says(0, "", "next").has("You are at 9.2 Two")
+	l.says(0, "", "next").has("You are on 9.2 Two")
 	now, err := a.seen()
 	require.NoError(t, err)
-	assert.Same(t, other, saved(lab, before, now), "watch goes on with what was saved")
+	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
 	l.says(0, "", "list").has("changed  9.1")
 	later, err := a.seen()
 	require.NoError(t, err)
-	assert.Same(t, lab, saved(lab, now, later), "watch stays with what uses it")
+	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// steps finds out what led to the panic that ended the tests of r, by running that test
-// once more: it has the same seeds, and says each step at once. A test that hangs is not
-// waited for again.
+// steps finds the steps that led to a crash by rerunning the crashed test with the same
+// seeds and having it print each step immediately. It does not rerun a test that timed
+// out.
 func (a *app) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
 	t := r.Last()
 	v := plain.Of(r)
-	if t == nil || v == nil || v.Kind == plain.Hang || r.Ended == suite.Broken {
+	if t == nil || v == nil || v.TimedOut || r.Ended == suite.Broken {
 		return nil
 	}
 	o.Steps, o.Run = true, "^"+t.Name+"$"

@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// test runs the tests of one exercise once.
+// test runs an exercise's tests once.
 func test(ctx context.Context, a *app, args []string) error {
 	var o suite.Options
 	names, err := flags("test", args, func(f *flag.FlagSet) {
-		f.BoolVar(&o.Race, "race", false, "with the race detector at once, not only when all is green")
-		f.StringVar(&o.Run, "run", "", "only tests whose names match this `pattern`")
-		f.IntVar(&o.Seeds, "seeds", 0, "how many `seeds`; 0 means the usual number")
+		f.BoolVar(&o.Race, "race", false, "use the race detector right away, instead of only after the tests pass")
+		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`")
+		f.IntVar(&o.Seeds, "seeds", 0, "number of `seeds` to run; 0 means each test's default")
 	})
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if o.Seeds < 0 {
-		return &usageError{"-seeds is how many, so it is not negative; 0 means the usual number"}
+		return &usageError{"-seeds must not be negative; 0 means each test's default"}
 	}
 	if err := matches(e, o.Run); err != nil {
 		return err
@@ -51,7 +51,8 @@ func test(ctx context.Context, a *app, args []string) error {
 	return a.solved(e)
 }
 
-// try runs the tests of an exercise, and remembers that it is solved if it is.
+// try runs an exercise's tests and records the attempt, marking the exercise as passed if
+// it is solved.
 func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
 	whole, err := a.untouched(e)
 	if err != nil {
@@ -66,7 +67,7 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	}
 	o.Width = a.width
 	a.room.Begin(ctx)
-	a.note("Running the tests of " + title(e) + ", for 20 s at most …")
+	a.note("Testing " + title(e) + " (20 s timeout)…")
 	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, o)
 	a.erase()
 	if a.unraced = ""; err == nil && o.Seed == 0 && !o.Race {
@@ -88,42 +89,43 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	return r, nil
 }
 
-// matches refuses a pattern that no test of e matches.
+// matches returns a usage error if pattern matches none of e's tests.
 func matches(e *course.Exercise, pattern string) error {
 	match, err := regexp.Compile(pattern)
 	if err != nil {
 		return &usageError{fmt.Sprintf("-run: %v", err)}
 	}
 	if !slices.ContainsFunc(e.Tests, match.MatchString) {
-		return &usageError{fmt.Sprintf("no test of %s matches %q; its tests are %s", e.ID, pattern, strings.Join(e.Tests, ", "))}
+		return &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", e.ID, pattern, strings.Join(e.Tests, ", "))}
 	}
 	return nil
 }
 
-// untouched tells if the tests are not those that the exercise came with.
+// untouched reports whether e's tests are unmodified, and prints a warning if they are
+// not.
 func (a *app) untouched(e *course.Exercise) (bool, error) {
 	broken, err := seal.Broken(e)
 	if err != nil || len(broken) == 0 {
 		return err == nil, err
 	}
-	var added []string // which git leaves where they are
+	var added []string // git checkout does not remove added files
 	for _, fault := range broken {
 		if name, ok := strings.CutSuffix(fault, " was added"); ok {
 			added = append(added, name)
 		}
 	}
-	text := fmt.Sprintf("In %s %s: a green result does not count like this.", e.TestDir(), strings.Join(broken, ", "))
+	text := fmt.Sprintf("In %s, %s. A passing result won't count until the tests are restored.", e.TestDir(), strings.Join(broken, ", "))
 	if len(added) > 0 {
-		text += fmt.Sprintf(" Move %s out of there.", strings.Join(added, ", "))
+		text += fmt.Sprintf(" Move %s elsewhere.", strings.Join(added, ", "))
 	}
 	if len(added) < len(broken) {
-		text += fmt.Sprintf(" git checkout %s brings the tests back.", e.TestDir())
+		text += fmt.Sprintf(" Run \"git checkout %s\" to restore them.", e.TestDir())
 	}
 	fmt.Fprintf(a.out, "%s\n\n", a.fill(text, ""))
 	return false, nil
 }
 
-// solved says what the exercise did not promise, and what comes next.
+// solved prints the limitations of a solved exercise and introduces the next one.
 func (a *app) solved(e *course.Exercise) error {
 	a.ledger(e)
 	following, err := a.current()
@@ -143,7 +145,8 @@ func (a *app) solved(e *course.Exercise) error {
 	return nil
 }
 
-// ledger says what an exercise does not guarantee, and how to compare.
+// ledger prints what an exercise does not guarantee, and the commands for comparing
+// solutions.
 func (a *app) ledger(e *course.Exercise) {
 	text, err := os.ReadFile(e.Path(e.LearnerDir(), "README.md"))
 	if err == nil {
@@ -152,28 +155,29 @@ func (a *app) ledger(e *course.Exercise) {
 		}
 	}
 	if e.Written() {
-		fmt.Fprintf(a.out, "\nHow others write it: go tool workshop diff %s\n", e.ID)
+		fmt.Fprintf(a.out, "\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
 	}
 	if e.Priced() {
-		fmt.Fprintf(a.out, "What yours costs:    go tool workshop price %s\n", e.ID)
+		fmt.Fprintf(a.out, "See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
 	}
 }
 
-// replay runs one seed and tells everything that happens in it.
+// replay runs one seed and prints its full trace.
 func replay(ctx context.Context, a *app, args []string) error {
 	o := suite.Options{Trace: true, Fresh: true}
 	rest, err := flags("replay", args, func(f *flag.FlagSet) {
-		f.StringVar(&o.Run, "run", "", "only tests whose names match this `pattern`")
-		f.StringVar(&o.Faults, "schedule", "", "the `faults` that 5.4 replays; the environment variable SCHEDULE does the same")
+		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`")
+		f.StringVar(&o.Faults, "schedule", "", "schedule of `faults` for 5.4 to replay (default $SCHEDULE)")
 	})
 	if err != nil {
 		return err
 	}
 	if len(rest) == 0 {
-		return &usageError{"replay takes a seed, as a failure prints it, and perhaps an exercise: go tool workshop replay 42 4.6"}
+		return &usageError{"replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 4.6"}
 	}
 	if o.Seed, err = strconv.ParseUint(rest[0], 10, 32); err != nil || o.Seed == 0 {
-		return &usageError{fmt.Sprintf("%q is no seed; the seed comes first, a number from 1 on: go tool workshop replay 1 4.1", rest[0])}
+		return &usageError{fmt.Sprintf("invalid seed %q; the seed is a positive integer and comes first: go tool "+
+			"workshop replay 1 4.1", rest[0])}
 	}
 	e, err := a.one("replay", rest[1:])
 	if err != nil {

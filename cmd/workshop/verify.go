@@ -10,8 +10,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/proof"
 )
 
-// verify proves that the workshop is right: all that it can, or what its flags
-// name. It is for authors and CI; the learner's code plays no part.
+// verify checks the workshop's own exercises, running the checks selected by flags or, by
+// default, all but the slow ones. It is meant for authors and CI, and ignores the
+// learner's code.
 func verify(ctx context.Context, a *app, args []string) error {
 	p := &proof.Prover{Course: a.course, Tell: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
@@ -19,12 +20,12 @@ func verify(ctx context.Context, a *app, args []string) error {
 		for _, one := range p.All() {
 			chosen[one.Name] = f.Bool(one.Name, false, one.Says)
 		}
-		f.IntVar(&p.Seeds, "seeds", 0, "how many `seeds` each test of a solution runs; 0 means the usual number")
+		f.IntVar(&p.Seeds, "seeds", 0, "number of `seeds` to run per test; 0 means each test's default")
 		f.BoolVar(&p.Race, "race", false, "run solutions with the race detector")
-		f.IntVar(&p.Traces, "times", 0, "how `often` one seed runs to compare its traces; 0 means 20")
-		f.IntVar(&p.Sample, "sample", 1, "of mutants, wrong and right solutions, try one of so `many`; which ones is for -turn to say")
-		f.IntVar(&p.Turn, "turn", 0, "the `number` of this run: others try another part of a sample, and other seeds of solutions")
-		f.BoolVar(&p.Load, "load", false, "compare traces while all processors are busy")
+		f.IntVar(&p.Traces, "times", 0, "compare the traces of `n` runs of one seed; 0 means 20")
+		f.IntVar(&p.Sample, "sample", 1, "try only one in `n` mutants and incorrect and alternative solutions; -turn selects which")
+		f.IntVar(&p.Turn, "turn", 0, "run `number`, which selects the sample and the seeds")
+		f.BoolVar(&p.Load, "load", false, "compare traces under full CPU load")
 	})
 	if err != nil {
 		return err
@@ -53,7 +54,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// prove prints what a proof found, and whether it holds.
+// prove runs one check, prints its result, and reports whether it passed.
 func (a *app) prove(ctx context.Context, one proof.Proof) (ok bool, err error) {
 	began := time.Now()
 	found, err := one.Run(ctx)
@@ -65,7 +66,7 @@ func (a *app) prove(ctx context.Context, one proof.Proof) (ok bool, err error) {
 		fmt.Fprintf(a.out, "ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
 		return true, nil
 	}
-	fmt.Fprintf(a.out, "FAIL  %-10s not true: %s (%v)\n", one.Name, one.Says, took)
+	fmt.Fprintf(a.out, "FAIL  %-10s expected: %s (%v)\n", one.Name, one.Says, took)
 	for _, fault := range found.Faults {
 		fmt.Fprintf(a.out, "      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
 	}

@@ -14,12 +14,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// poll is how often watch looks at the files: polling works on every file
-// system, also on those that a container or a network has.
+// poll is the interval at which watch checks for changes. Polling works on every file
+// system, including container mounts and network drives.
 const poll = 300 * time.Millisecond
 
-// watch runs the tests of an exercise at each save, until ctx ends or the
-// learner says q. It goes on with the exercise whose file was saved.
+// watch runs an exercise's tests on every save, until ctx is done or the learner quits.
+// It switches to whichever exercise was saved.
 func watch(ctx context.Context, a *app, args []string) error {
 	names, err := flags("watch", args, func(*flag.FlagSet) {})
 	if err != nil {
@@ -34,7 +34,7 @@ func watch(ctx context.Context, a *app, args []string) error {
 	keys := a.keys(ctx)
 	var seen map[*course.Exercise]string
 	for {
-		now, err := a.seen() // before the tests run, so that no save is missed
+		now, err := a.seen() // taken before the tests run, so that no save is missed
 		if err != nil {
 			return err
 		}
@@ -59,8 +59,9 @@ func watch(ctx context.Context, a *app, args []string) error {
 	}
 }
 
-// saved returns the exercise whose code has changed, or e if there is none, or more than
-// one. A lab stays if it uses that code.
+// saved returns the exercise whose code changed between before and now. It returns e if
+// no exercise or several exercises changed, or if e is a lab that imports the changed
+// code.
 func saved(e *course.Exercise, before, now map[*course.Exercise]string) *course.Exercise {
 	var changed []*course.Exercise
 	for one, mark := range now {
@@ -74,11 +75,11 @@ func saved(e *course.Exercise, before, now map[*course.Exercise]string) *course.
 	return changed[0]
 }
 
-// errSaved says that what is being tested is not what there is any more.
+// errSaved reports that the code changed while it was being tested.
 var errSaved = errors.New("a file was saved")
 
-// untilSaved does some work, and gives it up with errSaved when a file changes:
-// an endless loop that has been mended should not be waited for.
+// untilSaved runs work, canceling it and returning errSaved if a file changes. That way
+// the learner does not have to wait for an infinite loop that has already been fixed.
 func (a *app) untilSaved(ctx context.Context, seen map[*course.Exercise]string, work func(context.Context) error) error {
 	working, giveUp := context.WithCancelCause(ctx)
 	var poller sync.WaitGroup
@@ -96,8 +97,8 @@ func (a *app) untilSaved(ctx context.Context, seen map[*course.Exercise]string, 
 	return err
 }
 
-// keys are the lines that are typed, one letter each. The goroutine ends with
-// the input, or with the program: reading a terminal cannot be interrupted.
+// keys returns a channel of input lines, trimmed and lowercased. A read from a terminal
+// cannot be interrupted, so the goroutine runs until the input ends or the program exits.
 func (a *app) keys(ctx context.Context) <-chan string {
 	keys := make(chan string)
 	go func() {
@@ -117,7 +118,7 @@ func (a *app) keys(ctx context.Context) <-chan string {
 	return keys
 }
 
-// seen is what the files of all exercises are now.
+// seen returns the current fingerprint of every exercise.
 func (a *app) seen() (map[*course.Exercise]string, error) {
 	prints := map[*course.Exercise]string{}
 	for _, e := range a.course.Exercises() {
@@ -130,11 +131,11 @@ func (a *app) seen() (map[*course.Exercise]string, error) {
 	return prints, nil
 }
 
-// look runs the tests and shows what they say, then runs what was green and has
-// changed.
+// look runs e's tests and prints the result, then rechecks any previously passing
+// exercises that have changed.
 func (a *app) look(ctx context.Context, e *course.Exercise) error {
 	if a.screen {
-		fmt.Fprint(a.out, "\x1b[H\x1b[2J") // an empty screen
+		fmt.Fprint(a.out, "\x1b[H\x1b[2J") // clear the screen
 	}
 	r, err := a.try(ctx, e, suite.Options{})
 	if err != nil {
@@ -155,11 +156,11 @@ func (a *app) look(ctx context.Context, e *course.Exercise) error {
 	if a.room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
-	fmt.Fprintf(a.out, "\n%s\n", a.paint(faint, "Waiting for a save, or a key and Enter: "+moves))
+	fmt.Fprintf(a.out, "\n%s\n", a.paint(faint, "Save a file, or type a key and Enter: "+moves))
 	return nil
 }
 
-// broken names the finished exercises that are not green any more.
+// broken reports previously passing exercises, other than but, that now fail.
 func (a *app) broken(ctx context.Context, but *course.Exercise) error {
 	p, err := a.progress()
 	if err != nil {
@@ -179,14 +180,14 @@ func (a *app) broken(ctx context.Context, but *course.Exercise) error {
 			return err
 		}
 		if !r.Solved() {
-			fmt.Fprintf(a.out, "%s%s is red since your last change: go tool workshop test %s\n", before, a.paint(red, title(e)), e.ID)
+			fmt.Fprintf(a.out, "%s%s no longer passes. Run: go tool workshop test %s\n", before, a.paint(red, title(e)), e.ID)
 			before = ""
 		}
 	}
 	return nil
 }
 
-// await returns the key that was pressed, or "" when a file has changed.
+// await waits for a key or a file change. It returns the key, or "" for a change.
 func (a *app) await(ctx context.Context, seen map[*course.Exercise]string, keys <-chan string) (string, error) {
 	ticker := time.NewTicker(poll)
 	defer ticker.Stop()
@@ -198,11 +199,11 @@ func (a *app) await(ctx context.Context, seen map[*course.Exercise]string, keys 
 			if open {
 				return key, nil
 			}
-			keys = nil // nobody types any more; saves still count
+			keys = nil // input is closed; keep watching files
 		case <-ticker.C:
 			now, err := a.seen()
 			if err != nil {
-				continue // an editor is just replacing a file
+				continue // an editor may be replacing a file
 			}
 			for e, mark := range now {
 				if seen[e] != mark {
@@ -213,8 +214,8 @@ func (a *app) await(ctx context.Context, seen map[*course.Exercise]string, keys 
 	}
 }
 
-// press does what a key says, and returns the exercise to go on with and whether
-// its tests run now. What else a key shows stays on the screen.
+// press handles a key. It returns the exercise to continue with and whether to run its
+// tests now. Keys that only print something leave their output on the screen.
 func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *course.Exercise, run bool, err error) {
 	switch key {
 	case "n":
@@ -223,16 +224,16 @@ func (a *app) press(ctx context.Context, e *course.Exercise, key string) (_ *cou
 	case "h":
 		return e, false, hint(ctx, a, []string{e.ID})
 	case "l":
-		chapter, _, _ := strings.Cut(e.ID, ".") // all of them are more than a screen has
+		chapter, _, _ := strings.Cut(e.ID, ".") // the full list would not fit on one screen
 		return e, false, list(ctx, a, []string{chapter})
 	case "?":
 		if err := hand(ctx, a, nil); err != nil {
-			fmt.Fprintln(a.out, err) // the exercise goes on
+			fmt.Fprintln(a.out, err) // keep watching
 		}
 		return e, false, nil
-	case "", "r": // a save, too
+	case "", "r": // "" is also returned for a save
 		return e, true, nil
 	}
-	fmt.Fprintf(a.out, "%q is no key. They are n next, h hint, r run, l list, q quit.\n", key)
+	fmt.Fprintf(a.out, "Unknown key %q. The keys are: n next, h hint, r run, l list, q quit.\n", key)
 	return e, false, nil
 }

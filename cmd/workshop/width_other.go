@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// columns is how wide a terminal is; 0 if it does not say.
+// columns returns the terminal's width, or 0 if it is unknown.
 func columns(terminal *os.File) int {
-	size, err := unix.IoctlGetWinsize(int(terminal.Fd()), unix.TIOCGWINSZ) //nolint:gosec // a descriptor is an int here
+	size, err := unix.IoctlGetWinsize(int(terminal.Fd()), unix.TIOCGWINSZ) //nolint:gosec // file descriptors fit in an int
 	if err != nil {
 		return 0
 	}

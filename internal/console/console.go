@@ -1,5 +1,5 @@
-// Package console does what terminals, and the programs that are started in them, need done
-// in another way on Windows. It starts no goroutine.
+// Package console hides the differences between Windows and other platforms in detecting
+// terminals and interrupting child processes.
 package console
 
 import (
@@ -7,11 +7,11 @@ import (
 	"os"
 )
 
-// ErrNone says that the program has no console, without which Windows interrupts nobody. So
-// it is in some editors.
-var ErrNone = errors.New("console: there is none by which a program could be interrupted")
+// ErrNone is returned by [Interrupt] on Windows when the program has no console, as
+// happens in some editors.
+var ErrNone = errors.New("console: cannot interrupt a process without a console")
 
-// Screen reports whether a person looks at out, on a terminal that can erase and colour.
+// Screen reports whether out is a terminal that supports ANSI escape sequences.
 func Screen(out *os.File) bool {
 	info, err := out.Stat()
 	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb" && escapes(out)

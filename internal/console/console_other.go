@@ -8,12 +8,13 @@ import (
 	"syscall"
 )
 
-// escapes is true: who has another terminal says so in TERM.
+// escapes always returns true. Terminals without escape sequences identify themselves
+// through TERM.
 func escapes(*os.File) bool { return true }
 
-// Group has cmd start in a process group of its own, so that Interrupt reaches what it
-// starts as well, and Ctrl-C in the terminal none of them.
+// Group makes cmd start in its own process group, so that [Interrupt] also reaches its
+// children and Ctrl-C in the terminal reaches none of them.
 func Group(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
-// Interrupt does to the group of cmd what Ctrl-C does.
+// Interrupt sends SIGINT to cmd's process group, as Ctrl-C would.
 func Interrupt(cmd *exec.Cmd) error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }

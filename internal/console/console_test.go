@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/internal/console"
 )
 
-const status = 7 // of a program that was interrupted
+const status = 7 // exit status of the child after an interrupt
 
 func TestMain(m *testing.M) {
 	if os.Getenv("CONSOLE_TEST_WAITS") == "" {
@@ -37,7 +37,7 @@ func TestInterrupt_IsWhatAProgramCatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-		t.Fatalf("the program says %q, %v", line, err)
+		t.Fatalf("child printed %q, %v", line, err)
 	}
 	if err := console.Interrupt(cmd); errors.Is(err, console.ErrNone) {
 		_ = cmd.Process.Kill()
@@ -48,7 +48,7 @@ func TestInterrupt_IsWhatAProgramCatches(t *testing.T) {
 		t.Error(err)
 	}
 	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != status {
-		t.Errorf("the program ended with %v, want status %d", err, status)
+		t.Errorf("child exited with %v, want status %d", err, status)
 	}
 }
 
@@ -59,6 +59,6 @@ func TestScreen_IsNoFile(t *testing.T) {
 	}
 	defer file.Close()
 	if console.Screen(file) {
-		t.Error("a file is taken for a terminal")
+		t.Error("Screen = true for a regular file")
 	}
 }

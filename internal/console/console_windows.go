@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// escapes turns on that a console obeys escape sequences. Until a program asks for that,
-// it shows them as letters.
+// escapes enables escape sequences on the console and reports whether it succeeded. By
+// default, Windows prints them literally.
 func escapes(out *os.File) bool {
 	console := windows.Handle(out.Fd())
 	var mode uint32
@@ -20,16 +20,17 @@ func escapes(out *os.File) bool {
 	return windows.SetConsoleMode(console, mode|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING) == nil
 }
 
-// Group has cmd start in a process group of its own, so that Interrupt reaches what it
-// starts as well, and Ctrl-C in the terminal none of them.
+// Group makes cmd start in its own process group, so that [Interrupt] also reaches its
+// children and Ctrl-C in the terminal reaches none of them.
 func Group(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
 }
 
-// Interrupt does to the group of cmd what Ctrl-C does: a Go program gets os.Interrupt of
-// Ctrl-Break, too, and only that can be sent to a group. Without a console it returns ErrNone.
+// Interrupt sends Ctrl-Break to cmd's process group, which a Go program receives as
+// [os.Interrupt]. Ctrl-C cannot be sent to a group. Interrupt returns [ErrNone] if there
+// is no console.
 func Interrupt(cmd *exec.Cmd) error {
-	err := windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(cmd.Process.Pid)) //nolint:gosec // it is one there
+	err := windows.GenerateConsoleCtrlEvent(windows.CTRL_BREAK_EVENT, uint32(cmd.Process.Pid)) //nolint:gosec // PIDs are 32 bits
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNone, err)
 	}

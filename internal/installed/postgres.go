@@ -1,5 +1,5 @@
-// Package installed finds programs of this machine. It needs nothing but Go, as does
-// go tool workshop, which asks it.
+// Package installed locates programs installed on this machine. It depends only on the
+// standard library, because the workshop command imports it.
 package installed
 
 import (
@@ -13,11 +13,12 @@ import (
 	"strconv"
 )
 
-// Postgres returns the path of PostgreSQL's server: $POSTGRES_BIN, the one in the PATH, or
-// the newest of those where Debian has them. PostgreSQL's other programs are beside it.
+// Postgres returns the path of the PostgreSQL server. It tries $POSTGRES_BIN, then PATH,
+// then the newest version in Debian's install location. The other PostgreSQL programs are
+// in the same directory.
 func Postgres() (string, error) {
 	if runtime.GOOS == "windows" {
-		return "", errors.New("no PostgreSQL is run on Windows")
+		return "", errors.New("running PostgreSQL is not supported on Windows")
 	}
 	server := os.Getenv("POSTGRES_BIN")
 	if server == "" {
@@ -27,12 +28,12 @@ func Postgres() (string, error) {
 		server = newest("/usr/lib/postgresql")
 	}
 	if server == "" {
-		return "", errors.New("there is no postgres in the PATH, nor in /usr/lib/postgresql")
+		return "", errors.New("postgres was not found in PATH or /usr/lib/postgresql")
 	}
 	return filepath.EvalSymlinks(server)
 }
 
-// newest returns the server of the highest version below dir, or "".
+// newest returns the server with the highest version under dir, or "".
 func newest(dir string) string {
 	found, _ := filepath.Glob(filepath.Join(dir, "*", "bin", "postgres"))
 	if len(found) == 0 {
@@ -41,7 +42,7 @@ func newest(dir string) string {
 	return slices.MaxFunc(found, func(a, b string) int { return cmp.Compare(version(a), version(b)) })
 }
 
-// version is what the folder of a server is called: 15, or 9.6 as the old ones were.
+// version returns a server's version from its directory name, such as 15 or 9.6.
 func version(server string) float64 {
 	number, _ := strconv.ParseFloat(filepath.Base(filepath.Dir(filepath.Dir(server))), 64)
 	return number

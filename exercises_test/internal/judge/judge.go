@@ -1,12 +1,12 @@
-// Package judge tries a learner's tests on implementations that are right or wrong,
-// and says what came of it.
+// Package judge runs a learner's test against correct and buggy implementations and
+// reports the outcome.
 //
-// Each try is a process of its own, for which the test binary runs itself. So a
-// learner's test is an ordinary one, with a *testing.T, and may fail, panic, hang or call
-// FailNow in the wrong goroutine: that costs only its own try.
+// Each run happens in a subprocess of the test binary. The learner's test is therefore an
+// ordinary test with a [*testing.T], and it can fail, panic, hang or call FailNow from
+// the wrong goroutine without affecting other runs.
 //
-// TestMain of an exercise calls Main with all subjects; its tests call Try. Read judge.go,
-// then outcome.go and story.go.
+// An exercise's TestMain calls [Main] with all subjects, and its tests call [Try] or use
+// a [Bench].
 package judge
 
 import (
@@ -19,21 +19,22 @@ import (
 	"time"
 )
 
-// Subject is an implementation, with the learner's test for it.
+// Subject is an implementation under test, paired with the learner's test.
 type Subject struct {
 	Name string             // such as "ships-twice"
-	Does string             // what is wrong with it, to end a sentence that begins with "a shop that"; "" if nothing is
-	Test func(t *testing.T) // the learner's test of it
+	Does string             // its bug, as a phrase that completes "a shop that"; "" if it is correct
+	Test func(t *testing.T) // runs the learner's test against it
 }
 
-// variable names the subject of a process that is a try.
+// variable is the environment variable that tells a subprocess which subject to test.
 const variable = "WORKSHOP_JUDGE"
 
-// patience is how long a try may take. Tests here have virtual time or none.
+// patience is the timeout of one run. The tests use virtual time, so they finish well
+// within it.
 const patience = 10 * time.Second
 
-// Main runs the tests of m and ends the process. In a try it runs the test of that subject
-// instead.
+// Main runs the tests in m and exits. In a subprocess started by [Try], it runs only the
+// learner's test against the selected subject.
 func Main(m *testing.M, subjects []Subject) {
 	name := os.Getenv(variable)
 	if name == "" {
@@ -45,11 +46,11 @@ func Main(m *testing.M, subjects []Subject) {
 			testing.Main(all, []testing.InternalTest{{Name: "TestYours", F: timed(s.Test)}}, nil, nil)
 		}
 	}
-	fmt.Fprintf(os.Stderr, "judge: there is no subject %q\n", name)
+	fmt.Fprintf(os.Stderr, "judge: unknown subject %q\n", name)
 	os.Exit(2)
 }
 
-// timed says in the end how long a test took.
+// timed wraps test so that it prints its duration when it ends.
 func timed(test func(t *testing.T)) func(t *testing.T) {
 	return func(t *testing.T) {
 		began := time.Now()
@@ -58,10 +59,12 @@ func timed(test func(t *testing.T)) func(t *testing.T) {
 	}
 }
 
-// tries remembers what came of each subject: a test of the same code says the same.
-var tries sync.Map // from a subject's name to func() Outcome; of one process, as each test binary is about one test
+// tries caches the outcome for each subject. It can be global because each test binary
+// judges a single learner test.
+var tries sync.Map // subject name → func() Outcome
 
-// Try runs the learner's test of the subject of that name, once for each process.
+// Try runs the learner's test against the named subject. The outcome is cached for the
+// life of the process.
 func Try(t testing.TB, name string) Outcome {
 	t.Helper()
 	once, _ := tries.LoadOrStore(name, sync.OnceValue(func() Outcome { return try(t.Context(), name) }))
@@ -71,7 +74,7 @@ func Try(t testing.TB, name string) Outcome {
 func try(ctx context.Context, name string) Outcome {
 	ctx, cancel := context.WithTimeout(ctx, patience+time.Second)
 	defer cancel()
-	// The process ends by itself, too: nobody ends it if this one is ended.
+	// The subprocess needs its own timeout in case this process is killed.
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.timeout="+patience.String())
 	cmd.Env = append(os.Environ(), variable+"="+name, "GORACE=atexit_sleep_ms=10")
 	cmd.WaitDelay = time.Second

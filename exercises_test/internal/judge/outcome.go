@@ -7,41 +7,41 @@ import (
 	"time"
 )
 
-// Outcome is what a learner's test said of a subject.
+// Outcome is the result of running a learner's test against a subject.
 type Outcome struct {
 	Ending Ending
-	Said   []string      // what it printed, without what go test adds
-	Took   time.Duration // 0 unless it came to its end
+	Said   []string      // the test's output, without the lines added by go test
+	Took   time.Duration // 0 if the test did not finish
 }
 
-// Ending is how a try ended.
+// Ending describes how a run ended.
 type Ending string
 
-// The endings.
+// The possible endings.
 const (
 	Passed    Ending = "passed"
-	Failed    Ending = "failed"    // by a failure of the test's own
-	Panicked  Ending = "panicked"  // or all that it waited for waited, too
-	Raced     Ending = "raced"     // two goroutines used the same memory
-	Hung      Ending = "hung"      // it did not end in time
-	Unwritten Ending = "unwritten" // there is only the stub
+	Failed    Ending = "failed"    // the test reported a failure
+	Panicked  Ending = "panicked"  // includes deadlocks detected by the runtime
+	Raced     Ending = "raced"     // the race detector found a data race
+	Hung      Ending = "hung"      // the test timed out
+	Unwritten Ending = "unwritten" // the test is still a stub
 )
 
-// left reports whether a bubble could not end, since something in it had not.
+// left reports whether the test leaked a goroutine from its bubble.
 func (o Outcome) left() bool {
 	return strings.Contains(strings.Join(o.Said, " "), "main bubble goroutine has exited but blocked goroutines remain")
 }
 
-// bubbleInBubble reports whether synctest.Test was called in a bubble.
+// bubbleInBubble reports whether the test called synctest.Test inside a bubble.
 func (o Outcome) bubbleInBubble() bool {
 	return o.Ending == Panicked && o.Mentions("called from within a synctest bubble")
 }
 
-// tookMark begins the line that says how long a test took.
+// tookMark is the prefix of the line that reports a test's duration.
 const tookMark = "=== TOOK "
 
-// stubMark is in what every stub says.
-const stubMark = "is not written yet; go tool workshop test"
+// stubMark is part of the error message that every stub returns.
+const stubMark = "is not implemented yet; run "
 
 func outcomeOf(output string, err error, late bool) Outcome {
 	var o Outcome
@@ -88,8 +88,8 @@ func outcomeOf(output string, err error, late bool) Outcome {
 	return o
 }
 
-// panicOf returns what a panic was about, without the stacks, and without the word by
-// which a reader of this output would take it for a panic of its own.
+// panicOf returns the message of a panic. It drops the stack trace and the "panic: "
+// prefix, so that the workshop command does not mistake it for a panic in this process.
 func panicOf(said []string) string {
 	for _, line := range said {
 		for _, mark := range []string{"panic: ", "fatal error: "} {
@@ -101,29 +101,29 @@ func panicOf(said []string) string {
 	return ""
 }
 
-// learners is what the stacks of a test that hangs have of the learner's own code.
+// learners matches a stack frame in the learner's code.
 var learners = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
 
-// hangOf returns where a test waits.
+// hangOf describes where a hung test is blocked.
 func hangOf(said []string) string {
-	outside := false // this goroutine waits for a bubble, and what matters is in there
+	outside := false // whether the current goroutine is only waiting for a bubble
 	for _, line := range said {
 		if strings.HasPrefix(line, "goroutine ") {
 			outside = strings.Contains(line, "[synctest.Run")
 		}
 		if frame := learners.FindStringSubmatch(line); frame != nil && !outside {
-			return frame[1] + " still waits after " + patience.String()
+			return frame[1] + " was still blocked after " + patience.String()
 		}
 	}
-	return "it did not end within " + patience.String()
+	return "did not finish within " + patience.String()
 }
 
-// Mentions reports whether the test said that word.
+// Mentions reports whether the test's output contains word.
 func (o Outcome) Mentions(word string) bool {
 	return strings.Contains(strings.Join(o.Said, "\n"), word)
 }
 
-// String is the outcome in a line.
+// String returns a one-line summary of the outcome.
 func (o Outcome) String() string {
 	if len(o.Said) == 0 {
 		return string(o.Ending)

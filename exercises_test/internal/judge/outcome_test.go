@@ -68,9 +68,9 @@ github.com/protocluster/workshop/chapters/chapter5/02_bubble.TestCache.func1(0x3
 	/home/ada/workshop/chapters/chapter5/02_bubble/bubble.go:44 +0x1c8
 `
 	for output, want := range map[string]string{
-		inABubble: "hung: bubble.go:44 still waits after 10s",
-		strings.ReplaceAll(inABubble, "synctest.Run (durable), synctest bubble 1", "chan receive"): "hung: bubble.go:36 still waits after 10s",
-		"": "hung: it did not end within 10s",
+		inABubble: "hung: bubble.go:44 was still blocked after 10s",
+		strings.ReplaceAll(inABubble, "synctest.Run (durable), synctest bubble 1", "chan receive"): "hung: bubble.go:36 was still blocked after 10s",
+		"": "hung: did not finish within 10s",
 	} {
 		if got := outcomeOf(output, errors.New("exit status 2"), true).String(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

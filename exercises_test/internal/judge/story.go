@@ -9,17 +9,18 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// Bench is where a learner's test is judged.
+// Bench checks a learner's test against subjects and reports failures through a
+// [story.Story].
 type Bench struct {
 	T        testing.TB
 	Story    *story.Story
 	Exercise string // "5.1"
-	What     string // what the subjects are, such as "a shop"
-	Leaves   string // the folder of a wrong solution that leaves a subject running at its end, if there is one
+	What     string // noun phrase for a subject, such as "a shop"
+	Leaves   string // directory of the incorrect solution that leaks a subject's goroutine, if any
 }
 
-// try is Try, but a data race ends this test as well, and is told as one of this process:
-// no failure of the learner's test is behind it.
+// try is like Try, but a data race also fails the calling test. It forwards the race
+// detector's output so that the race is diagnosed as such, not as an ordinary failure.
 func (b Bench) try(subject string) Outcome {
 	b.T.Helper()
 	o := Try(b.T, subject)
@@ -30,32 +31,34 @@ func (b Bench) try(subject string) Outcome {
 	return o
 }
 
-// Accepts requires that the test passes on a subject that is right. What f says is told
-// if it does not, with what the test said.
+// Accepts requires the learner's test to pass on a correct subject. Otherwise it reports
+// f along with the test's output.
 func (b Bench) Accepts(subject string, f story.Failure) {
 	b.T.Helper()
 	o := b.try(subject)
 	if o.Ending == Unwritten {
 		b.Story.Need(todo.Error(b.Exercise), f)
 	}
-	b.Story.Note("your test", "%s on %s, which is right", o.Ending, subject)
+	b.Story.Note("your test", "%s on %s, which is correct", o.Ending, subject)
 	if o.Ending == Passed {
 		return
 	}
 	if o.left() {
-		f.Misconception, f.Happened = b.Leaves, "Something that it has started in a bubble still runs, or waits, after its last line."
-		f.Lesson = "A bubble ends when all has ended that was started there. What does your test open, and who closes it?"
+		f.Misconception, f.Happened = b.Leaves, "A goroutine that your test started in a bubble was still running or "+
+			"blocked when the test returned."
+		f.Lesson = "A bubble can't end until all of its goroutines have exited. Does your test close everything that it opens?"
 	}
 	if o.bubbleInBubble() {
-		f.Misconception, f.Happened = "", "It starts a bubble in a bubble, which cannot be."
-		f.Lesson = "There is one around it already, so time is virtual."
+		f.Misconception, f.Happened = "", "It calls synctest.Test inside a bubble, but bubbles can't be nested."
+		f.Lesson = "Your test already runs in a bubble, so time is already virtual."
 	}
-	f.Happened = "Your test does not pass on " + b.What + " that is right: " + subject + ". " + f.Happened
+	f.Happened = "Your test does not pass on " + b.What + " that is correct (" + subject + "). " + f.Happened
 	f.Got, f.Want = o, Passed
 	b.Story.Fatal(f)
 }
 
-// Catches requires that the test fails on a subject that is wrong, by a failure of its own.
+// Catches requires the learner's test to report a failure on a buggy subject. A panic or
+// timeout does not count.
 func (b Bench) Catches(subject Subject, f story.Failure) {
 	b.T.Helper()
 	o := b.try(subject.Name)
@@ -66,10 +69,11 @@ func (b Bench) Catches(subject Subject, f story.Failure) {
 	case Passed:
 		f.Happened = "Your test passes on " + b.What + " that " + subject.Does + ". " + f.Happened
 	case Hung:
-		f.Happened = "Your test of " + b.What + " that " + subject.Does + " does not end."
-		f.Misconception, f.Lesson = "", "It waits for what never comes. How long is long enough? Wait until then, look, and fail."
+		f.Happened = "Your test of " + b.What + " that " + subject.Does + " never finishes."
+		f.Misconception, f.Lesson = "", "It is waiting for something that never happens. Decide how long is long "+
+			"enough, then check the result and fail."
 	default:
-		f.Happened = "Your test of " + b.What + " that " + subject.Does + " does not end with a failure. " + f.Happened
+		f.Happened = "Your test of " + b.What + " that " + subject.Does + " ends without reporting a failure. " + f.Happened
 	}
 	f.Got, f.Want = o, "failed, because "+b.What+" "+subject.Does
 	b.Story.Fatal(f)

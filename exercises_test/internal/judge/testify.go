@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// plain returns what a failure of testify says, in the order of its use to a reader: what
-// the test has to say itself, what differs, and which lines called. block is how go test prints it.
+// plain condenses a testify failure, given as the lines that go test printed. It returns
+// the most useful parts first: the test's own message, the mismatch, and the calling
+// lines.
 func plain(block []string) []string {
 	var label string
 	said := map[string][]string{}
@@ -21,7 +22,7 @@ func plain(block []string) []string {
 	}
 	lines := said["Messages:"]
 	for _, line := range said["Error:"] {
-		if line == "Diff:" || line == "listA:" { // the same once more
+		if line == "Diff:" || line == "listA:" { // the rest repeats the values
 			break
 		}
 		lines = append(lines, line)
@@ -32,7 +33,8 @@ func plain(block []string) []string {
 	return lines
 }
 
-// callers names the learner's lines of a trace, but for the first, which go test prints itself.
+// callers lists the learner's lines in an error trace, except the first, which go test
+// already prints.
 func callers(trace []string) string {
 	var lines []string
 	for i, frame := range trace {
@@ -43,7 +45,7 @@ func callers(trace []string) string {
 	return strings.Join(lines, ", ")
 }
 
-// ofTestify reports whether a line of go test's output belongs to a failure of testify.
+// ofTestify reports whether a line of go test output continues a testify failure.
 func ofTestify(line string) bool {
 	return strings.HasPrefix(strings.TrimLeft(line, " "), "\t")
 }

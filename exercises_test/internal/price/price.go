@@ -1,18 +1,19 @@
-// Package price counts what the code of an exercise costs while a scenario runs, for
-// go tool workshop price, which shows it beside the solution and the least that is possible.
+// Package price measures the cost of an exercise's code in a scenario. The command "go
+// tool workshop price" shows the results next to those of the reference solution and the
+// theoretical minimum.
 //
 //	func TestPrice(t *testing.T) {
-//		price.Tag(t, "A hundred frames are read.", func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
+//		price.Tag(t, "Reading 100 frames.", func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 //			…
-//			return []price.Cost{{What: "calls of Read", Is: reads, Least: 200, Why: …, Source: …}}
+//			return []price.Cost{{What: "calls to Read", Is: reads, Least: 200, Why: …, Source: …}}
 //		})
 //	}
 //
-// Nothing depends on TestPrice, and it is skipped unless WORKSHOP_PRICE is set. The
-// scenario runs twice, and has to cost the same: all that is random comes from r. What the code
-// under test draws at random must not change a number.
+// TestPrice does not affect progress, and is skipped unless WORKSHOP_PRICE is set. The
+// scenario runs twice and must report the same costs both times, so it must take all of
+// its randomness from r. Randomness in the code under test must not affect the metrics.
 //
-// Tag is for the goroutine of the test. The package starts none.
+// [Tag] must be called from the test's goroutine.
 package price
 
 import (
@@ -27,40 +28,42 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// variable has a price counted unless it is empty.
+// variable is the environment variable that enables measurement.
 const variable = "WORKSHOP_PRICE"
 
-// Cost is one thing that was counted.
+// Cost is one metric.
 type Cost struct {
-	What   string `json:"what"`             // in a few words: 34 letters at most
-	Is     int64  `json:"is"`               // how much it was
-	Least  int64  `json:"least"`            // what nobody can do with less than, whatever the code is
-	Timed  bool   `json:"timed,omitempty"`  // Is and Least are each a time.Duration
-	Why    string `json:"why"`              // Least is the least: in a sentence or two
-	Source string `json:"source,omitempty"` // of what is above Least: a sentence or two, if that was seen
+	What   string `json:"what"`             // name, at most 34 characters
+	Is     int64  `json:"is"`               // measured value
+	Least  int64  `json:"least"`            // minimum that any implementation could achieve
+	Timed  bool   `json:"timed,omitempty"`  // Is and Least are time.Duration values
+	Why    string `json:"why"`              // why Least is the minimum, in a sentence or two
+	Source string `json:"source,omitempty"` // cause of the cost above Least, if the scenario observed it
 }
 
-// Took is a Cost that is a time.
+// Took returns a [Cost] that measures a duration.
 func Took(what string, is, least time.Duration, why string) Cost {
 	return Cost{What: what, Is: int64(is), Least: int64(least), Timed: true, Why: why}
 }
 
-// Allocated is a Cost in allocations, as testing.AllocsPerRun counts them.
+// Allocated returns a [Cost] that counts allocations, as reported by
+// [testing.AllocsPerRun].
 func Allocated(what string, each float64, why string) Cost {
 	c := Cost{What: what, Is: int64(each), Why: why}
-	if dir, err := os.Getwd(); err == nil && c.Is > 0 { // a test runs in its own folder
+	if dir, err := os.Getwd(); err == nil && c.Is > 0 { // a test runs in its own directory
 		chapter, exercise := filepath.Base(filepath.Dir(dir)), filepath.Base(dir)
-		c.Source = fmt.Sprintf("Each is work for the garbage collector. This says what \"escapes to heap\", which is allocated:\n"+
-			"```\ngo build -gcflags=-m ./chapters/%s/%s\n```", chapter, exercise)
+		c.Source = fmt.Sprintf("Every allocation adds work for the garbage collector. To find them, look for \"escapes "+
+			"to heap\" in the output of:\n```\ngo build -gcflags=-m ./chapters/%s/%s\n```", chapter, exercise)
 	}
 	return c
 }
 
-// Tag runs a scenario in a bubble, and tells what it has cost. The scenario is told in a sentence or two.
+// Tag runs f in a bubble and reports the costs that it returns. The scenario is a
+// description in a sentence or two.
 func Tag(t *testing.T, scenario string, f func(t *testing.T, s *story.Story, r *rand.Rand) []Cost) {
 	t.Helper()
 	if os.Getenv(variable) == "" {
-		t.Skip("go tool workshop price runs this")
+		t.Skip("run by \"go tool workshop price\"")
 	}
 	t.Attr("scenario", scenario)
 	for range 2 {

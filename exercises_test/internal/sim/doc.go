@@ -1,5 +1,5 @@
-// Package sim runs processes, their timers and the messages between them as one
-// queue of events, so that a run of a seed is the same each time.
+// Package sim is a deterministic discrete-event simulator for processes, timers and
+// messages. The same seed always produces the same run.
 //
 //	s := sim.New(r)
 //	n1, n2 := s.Process("n1"), s.Process("n2")
@@ -7,13 +7,11 @@
 //	s.At(2*time.Second, n2.Pause)
 //	s.Run(10 * time.Second)
 //
-// A message takes between one and twenty milliseconds, which its link and its
-// number decide; two of one link arrive in order. It is lost if the link is cut
-// when it is sent or arrives, or if the process was killed. What happens to a
-// process that is paused happens after it has woken, in the same order.
+// A message takes 1 to 20 milliseconds, depending only on the seed, its link and its
+// position on that link. Messages on one link arrive in order. A message is lost if the
+// link is cut when it is sent or when it arrives, or if the receiver has been killed.
+// Events for a paused process are delivered in order after it resumes.
 //
-// Time is that of the bubble of testing/synctest that Run is called in. All runs on
-// the caller's goroutine; the package starts none.
-//
-// Read sim.go, then process.go.
+// [Sim.Run] must be called in a [testing/synctest] bubble, whose clock it advances.
+// Everything runs on the caller's goroutine.
 package sim

@@ -2,33 +2,33 @@ package sim
 
 import "time"
 
-// Process is something that can be paused and killed.
+// Process is a simulated process that can be paused and killed.
 type Process struct {
 	Name string
 
 	sim    *Sim
 	paused bool
 	killed bool
-	missed []func() // while it was paused
+	missed []func() // events that were due while it was paused
 }
 
-// Process starts a process. Of those of one name, which share their links, at
-// most one should not be killed.
+// Process starts a process. Processes with the same name share their links, so at most
+// one of them should be alive at a time.
 func (s *Sim) Process(name string) *Process { return &Process{Name: name, sim: s} }
 
 // Running reports whether p is neither paused nor killed.
 func (p *Process) Running() bool { return !p.paused && !p.killed }
 
-// Killed reports whether p was killed.
+// Killed reports whether p has been killed.
 func (p *Process) Killed() bool { return p.killed }
 
-// After calls f on p after d, or later if p is paused then.
+// After calls f on p after d. If p is paused at that time, f runs when p resumes.
 func (p *Process) After(d time.Duration, f func()) {
 	p.sim.push(time.Now().Add(d), func() { p.run(f) })
 }
 
-// Send calls f on another process when a message from p has arrived there, if it
-// does. From p to itself it takes no time, and is not lost.
+// Send sends a message from p, calling f on the receiver if and when it arrives. A
+// message from p to itself arrives immediately and is never lost.
 func (p *Process) Send(to *Process, f func()) {
 	if p == to {
 		p.After(0, f)
@@ -45,10 +45,10 @@ func (p *Process) Send(to *Process, f func()) {
 	})
 }
 
-// Pause keeps from p all that happens until it is resumed.
+// Pause defers all of p's events until it is resumed.
 func (p *Process) Pause() { p.paused = true }
 
-// Resume wakes p, which then catches up with what it has missed.
+// Resume resumes p, which then processes the events it missed.
 func (p *Process) Resume() {
 	p.paused = false
 	missed := p.missed
@@ -58,7 +58,7 @@ func (p *Process) Resume() {
 	}
 }
 
-// Kill ends p for good.
+// Kill stops p permanently.
 func (p *Process) Kill() { p.killed = true }
 
 func (p *Process) run(f func()) {

@@ -9,37 +9,38 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Sim is one run: a queue of what will happen. It is for one goroutine.
+// Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
 	begin time.Time
-	base  uint64 // of all that is random
+	base  uint64 // seed for all randomness
 	queue queue
 	seq   int
 	links map[link]*cable
 }
 
-// link is the way from one process to another, by their names.
+// link identifies a one-way connection by the names of its processes.
 type link struct{ from, to string }
 
 // cable is the state of a link.
 type cable struct {
 	random *rand.Rand
-	last   time.Time // the arrival of the newest message
+	last   time.Time // arrival time of the latest message
 	cut    bool
 }
 
-// New returns a run that begins now. All that is random in it comes from r.
+// New returns a simulation that starts now and takes its randomness from r.
 func New(r *rand.Rand) *Sim {
 	return &Sim{begin: time.Now(), base: r.Uint64(), links: make(map[link]*cable)}
 }
 
-// Since returns how long the run has lasted.
+// Since returns the time elapsed since the start of the simulation.
 func (s *Sim) Since() time.Duration { return time.Since(s.begin) }
 
-// At calls f when the run has lasted that long.
+// At calls f at the given time after the start of the simulation.
 func (s *Sim) At(since time.Duration, f func()) { s.push(s.begin.Add(since), f) }
 
-// Run lets happen all that is due before the run has lasted that long.
+// Run processes all events due before the given time after the start, and advances the
+// clock to that time.
 func (s *Sim) Run(since time.Duration) {
 	end := s.begin.Add(since)
 	for len(s.queue) > 0 && s.queue[0].at.Before(end) {
@@ -50,11 +51,11 @@ func (s *Sim) Run(since time.Duration) {
 	testkit.Advance(time.Until(end))
 }
 
-// Cut loses what two processes send each other from now on, and what is under
-// way. It is about the names: a process that is restarted is cut off too.
+// Cut partitions two processes, dropping messages in flight and any sent later. It
+// applies to names, so it also affects a restarted process.
 func (s *Sim) Cut(a, b string) { s.cable(a, b).cut, s.cable(b, a).cut = true, true }
 
-// Heal ends a Cut.
+// Heal undoes [Sim.Cut].
 func (s *Sim) Heal(a, b string) { s.cable(a, b).cut, s.cable(b, a).cut = false, false }
 
 func (s *Sim) cable(from, to string) *cable {
@@ -67,7 +68,7 @@ func (s *Sim) cable(from, to string) *cable {
 	return c
 }
 
-// arrival is when a message that is sent now arrives.
+// arrival returns the arrival time of a message sent now.
 func (c *cable) arrival() time.Time {
 	const least, spread = time.Millisecond, 19 * time.Millisecond
 	at := time.Now().Add(least + time.Duration(c.random.Int64N(int64(spread))))
@@ -84,8 +85,8 @@ func hash(s string) uint64 {
 	return h.Sum64()
 }
 
-// event is something that will happen. Those of one instant happen in the order
-// in which they were planned.
+// event is a scheduled call. Events due at the same time run in the order they were
+// scheduled.
 type event struct {
 	at  time.Time
 	seq int
@@ -97,7 +98,7 @@ func (s *Sim) push(at time.Time, f func()) {
 	heap.Push(&s.queue, &event{at, s.seq, f})
 }
 
-// queue is a heap.Interface.
+// queue implements heap.Interface.
 type queue []*event
 
 func (q queue) Len() int      { return len(q) }

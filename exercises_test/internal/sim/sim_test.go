@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 )
 
-// run runs f in a bubble, and returns what was logged in the first second.
+// run calls f in a bubble and returns what was logged during the first second.
 func run(t *testing.T, seed uint64, f func(s *sim.Sim, log func(string))) (logged []string) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
@@ -21,7 +21,7 @@ func run(t *testing.T, seed uint64, f func(s *sim.Sim, log func(string))) (logge
 		})
 		s.Run(time.Second)
 		if got := s.Since(); got != time.Second {
-			t.Errorf("Run(1s) ended after %v", got)
+			t.Errorf("Run(1s) returned after %v", got)
 		}
 	})
 	return logged
@@ -82,19 +82,19 @@ func TestProcess_State(t *testing.T) {
 	run(t, 1, func(s *sim.Sim, _ func(string)) {
 		p := s.Process("p")
 		if !p.Running() || p.Killed() {
-			t.Error("a new process does not run")
+			t.Error("a new process is not running")
 		}
 		if p.Pause(); p.Running() || p.Killed() {
-			t.Error("a process that is paused runs, or is killed")
+			t.Error("a paused process is reported as running or killed")
 		}
 		p.Resume()
 		if p.Kill(); p.Running() || !p.Killed() {
-			t.Error("a process that was killed runs")
+			t.Error("a killed process is reported as running or not killed")
 		}
 	})
 }
 
-// Delays depend on the seed, the link and the message, and on nothing else.
+// A message's delay depends only on the seed, the link and its position on the link.
 func TestSim_SameSeedSameDelays(t *testing.T) {
 	delays := func(seed uint64, others int) (at []time.Duration) {
 		run(t, seed, func(s *sim.Sim, _ func(string)) {
@@ -113,7 +113,7 @@ func TestSim_SameSeedSameDelays(t *testing.T) {
 		t.Errorf("messages on another link changed the delays from %v to %v", first, got)
 	}
 	if got := delays(2, 0); slices.Equal(got, first) {
-		t.Errorf("two seeds have the delays %v", got)
+		t.Errorf("two seeds produced the same delays %v", got)
 	}
 	for _, d := range first {
 		if d < time.Millisecond || d > 21*time.Millisecond {

@@ -1,30 +1,35 @@
-// Package story lets a test of an exercise fail like a story: what should hold,
-// what happened, who did what when, how to replay it, and where to read.
+// Package story formats the failures of exercise tests as reports for learners. A report
+// states what should hold, what happened, the steps that led to it, how to replay the
+// test, and what to read.
 //
-//	func TestRegister_TheFirstStays(t *testing.T) {
-//		s := story.Begin(t, "A kind that is registered twice keeps what came first.")
+//	func TestRegister_KeepsFirst(t *testing.T) {
+//		s := story.Begin(t, "Registering a kind twice keeps the first registration.")
 //		r := kinds.New()
 //		s.Need(s.Did("Register(user)", r.Register(first)), …)
 //		…
-//		s.Fatal(story.Failure{Misconception: "last-one-wins", Happened: …, Got: …, Want: …, Lesson: …, Read: "twice"})
+//		s.Fatal(story.Failure{Misconception: "last-one-wins", Happened: …, Got: …, Want: …, Lesson: …, Read: "duplicates"})
 //	}
 //
-// A failure has at most 25 lines. The name of its misconception is the folder of
-// a wrong solution that fails in the same way; what a stub returns is nobody's
-// misconception, and Need tells it as such. Begin is for code without time;
-// Bubble runs the test in a bubble of testing/synctest, and Seeds does that once
-// for each of many seeds, ending with the first that fails.
+// A report has at most 25 lines. Its misconception names the directory of an incorrect
+// solution that fails in the same way. [Story.Need] recognizes the error returned by a
+// stub and reports it as unimplemented code, with no misconception.
 //
-// The environment says more: WORKSHOP_SEED runs one seed only, WORKSHOP_SEEDS
-// sets how many there are and WORKSHOP_FIRST with which they begin, WORKSHOP_TRACE prints each timeline in full,
-// WORKSHOP_STEPS each step at once, for a test that may not live to tell it, and WORKSHOP_WIDTH is
-// how many columns there are.
+// Use [Begin] for code that does not depend on time. [Bubble] runs the test in a
+// [testing/synctest] bubble, and [Seeds] does so once per seed, stopping at the first
+// failure.
 //
-// What Note was told is the trace of a test. Its digest is an attribute, "trace",
-// by which two runs are compared: the same seed has to give the same one. Notes of
-// the same instant are compared without their order.
+// The notes recorded by [Story.Note] form the test's trace. A digest of the trace is
+// reported as the test attribute "trace", and must be the same whenever the seed is. The
+// digest ignores the order of notes recorded at the same instant.
 //
-// Note and Did may be called concurrently; Need, Fatal and Settle end the test and are
-// for its own goroutine. The package starts no goroutine. Read story.go, then seeds.go,
-// settle.go, timeline.go, page.go and panic.go.
+// These environment variables control a run:
+//
+//   - WORKSHOP_SEED runs only the given seed.
+//   - WORKSHOP_SEEDS sets the number of seeds, and WORKSHOP_FIRST sets the first one.
+//   - WORKSHOP_TRACE prints the full trace of every test.
+//   - WORKSHOP_STEPS prints each note immediately, in case the test crashes.
+//   - WORKSHOP_WIDTH sets the terminal width.
+//
+// [Story.Note] and [Story.Did] are safe for concurrent use. [Story.Need], [Story.Fatal]
+// and [Story.Settle] can end the test, so they must be called from the test's goroutine.
 package story

@@ -10,32 +10,32 @@ import (
 
 const (
 	mostLines  = 25
-	mostWidth  = 110 // of a table, and of a value
-	textWidth  = 76  // go test indents by 4, and many a terminal has 80 columns
+	mostWidth  = 110 // for tables and values
+	textWidth  = 76  // fits 80 columns after go test indents it by 4
 	leastWidth = 30
-	valueLines = 3 // of one value
+	valueLines = 3 // maximum lines per value
 )
 
-// widthVariable says how wide the reader's terminal is, if it is not as usual.
+// widthVariable is the environment variable that overrides the terminal width.
 const widthVariable = "WORKSHOP_WIDTH"
 
-// tableWidth is how wide a table or a value may be.
+// tableWidth returns the maximum width of a table or value.
 func tableWidth() int {
 	columns, err := strconv.Atoi(os.Getenv(widthVariable))
 	if err != nil {
 		return mostWidth
 	}
-	const indent = 6 // by go test, and by page
+	const indent = 6 // added by go test and by page
 	return min(mostWidth, max(columns-indent, leastWidth))
 }
 
-// proseWidth is how wide sentences may be.
+// proseWidth returns the maximum width of running text.
 func proseWidth() int { return min(textWidth, tableWidth()) }
 
-// headline is the claim, in as many lines as it takes.
+// headline returns the claim, wrapped to fit.
 func (s *Story) headline() string { return strings.Join(wrap(s.claim, proseWidth()), "\n") }
 
-// page writes the story of a failure.
+// page formats the report for f.
 func (s *Story) page(f Failure) string {
 	width := proseWidth()
 	head := wrap(s.claim, width)
@@ -48,7 +48,7 @@ func (s *Story) page(f Failure) string {
 	if !s.place.hintless {
 		tail = append(tail, "hint:    go tool workshop hint "+s.place.exercise)
 	}
-	const around = 2 // an empty line and the line of what is left out, or the table's head
+	const around = 2 // a blank line, and the table's header or its "earlier" line
 	lines := head
 	if table := s.timeline(mostLines - len(head) - len(tail) - around - 1); len(table) > 0 {
 		lines = append(lines, "")
@@ -59,7 +59,8 @@ func (s *Story) page(f Failure) string {
 	return strings.Join(append(lines, tail...), "\n") + "\n"
 }
 
-// replay is a command that every shell understands: some cannot set a variable in front.
+// replay returns a command that reruns the test. It avoids the VAR=value prefix, which
+// some shells lack.
 func (s *Story) replay() string {
 	if s.seed != 0 {
 		return fmt.Sprintf("go tool workshop replay -run %s %d %s", s.t.Name(), s.seed, s.place.exercise)
@@ -75,7 +76,7 @@ func (s *Story) read(f Failure) string {
 	return file
 }
 
-// field is one value, in a few lines at most.
+// field formats a labeled value, truncating it to a few lines.
 func field(name string, value any) []string {
 	const hang = 6
 	text := strings.ReplaceAll(fmt.Sprint(value), "\n", "; ")
@@ -96,8 +97,8 @@ func field(name string, value any) []string {
 	return lines
 }
 
-// wrap breaks a text between words; an empty one has no lines. What fits into one stays
-// as it is.
+// wrap breaks text into lines at word boundaries. Text that fits on one line is returned
+// unchanged, and empty text yields no lines.
 func wrap(text string, width int) []string {
 	if text != "" && utf8.RuneCountInString(text) <= width {
 		return []string{text}

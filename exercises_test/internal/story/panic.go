@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// lastSteps is how many steps before a panic are told.
+// lastSteps is the number of steps shown before a panic.
 const lastSteps = 8
 
-// broken tells the last steps of a test that panics: it does not come to tell its
-// story. It is for the test's own goroutine; a panic elsewhere ends the process at once.
+// broken prints the last steps of a panicking test, which never gets to print a report.
+// It handles only panics on the test's goroutine, because any other panic exits the
+// process immediately.
 func (s *Story) broken() {
 	if !panicking() {
 		return
@@ -23,8 +24,8 @@ func (s *Story) broken() {
 	fmt.Fprintf(s.t.Output(), "%s\nThe code panicked after:\n  %s\n", s.headline(), strings.Join(table, "\n  "))
 }
 
-// panicking reports whether the calling goroutine does, seen from what a test has
-// deferred.
+// panicking reports whether the calling goroutine is panicking. It must be called from a
+// deferred function.
 func panicking() bool {
 	callers := make([]uintptr, 64)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
@@ -39,8 +40,8 @@ func panicking() bool {
 	}
 }
 
-// say prints e at once, for whoever reads it after the process has died. Standard output
-// is not buffered, and go test -json says whose it is.
+// say prints e immediately, so that it survives a crash. Standard output is unbuffered,
+// and go test -json attributes it to the running test.
 func (s *Story) say(e event) {
 	text := e.what
 	if e.who != "" {

@@ -12,7 +12,7 @@ func TestChild_Panicking(t *testing.T) {
 	if where == "" {
 		return
 	}
-	Bubble(t, "Nobody panics.", func(_ *testing.T, s *Story) {
+	Bubble(t, "Nothing panics.", func(_ *testing.T, s *Story) {
 		for i := range 20 {
 			s.Note("n1", "counts %d", i)
 		}
@@ -31,7 +31,7 @@ func TestChild_Panicking(t *testing.T) {
 
 func TestStory_APanicIsToldWithTheStepsBeforeIt(t *testing.T) {
 	got := child(t, "TestChild_Panicking")
-	assert.Contains(t, got, "Nobody panics.\n")
+	assert.Contains(t, got, "Nothing panics.\n")
 	assert.Contains(t, got, "The code panicked after:\n")
 	assert.Contains(t, got, "counts 19")
 	assert.NotContains(t, got, "counts 9 ")

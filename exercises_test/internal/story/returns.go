@@ -2,17 +2,17 @@ package story
 
 import "time"
 
-// patience is how long Returns waits. Only code that never returns uses it up.
+// patience is the timeout of Returns. Only code that never returns reaches it.
 const patience = 3 * time.Second
 
-// Returns calls f in a goroutine of its own, and ends the test with failure unless
-// f returns before long. It is for code that may wait for ever because of a
-// mistake, in a way that the test cannot end: a bubble would panic. Use it outside of
-// bubbles only; f must not end the test.
+// Returns calls f in a new goroutine and ends the test with failure if f does not return
+// within a few seconds. Use it for code that a bug could block forever in a way the test
+// cannot interrupt, which would make a bubble panic. It must be called outside a bubble,
+// and f must not end the test.
 func (s *Story) Returns(f func(), failure Failure) {
 	s.t.Helper()
 	done := make(chan struct{})
-	go func() { // left behind if f never returns
+	go func() { // leaked if f never returns
 		defer close(done)
 		f()
 	}()

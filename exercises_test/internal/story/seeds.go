@@ -13,16 +13,16 @@ import (
 	"testing/synctest"
 )
 
-// The environment that a run is steered by.
+// Environment variables that control a run.
 const (
-	seedVariable  = "WORKSHOP_SEED"  // the one to run
-	seedsVariable = "WORKSHOP_SEEDS" // how many to run
-	firstVariable = "WORKSHOP_FIRST" // the first of them; 1 unless set
-	traceVariable = "WORKSHOP_TRACE" // not empty: print each timeline
-	stepsVariable = "WORKSHOP_STEPS" // not empty: print each step at once
+	seedVariable  = "WORKSHOP_SEED"  // the only seed to run
+	seedsVariable = "WORKSHOP_SEEDS" // number of seeds to run
+	firstVariable = "WORKSHOP_FIRST" // first seed; defaults to 1
+	traceVariable = "WORKSHOP_TRACE" // if set, print every trace
+	stepsVariable = "WORKSHOP_STEPS" // if set, print each step immediately
 )
 
-// Bubble calls f in a bubble of testing/synctest, with a story about claim.
+// Bubble calls f in a [testing/synctest] bubble, with a new [Story] for claim.
 func Bubble(t *testing.T, claim string, f func(t *testing.T, s *Story)) {
 	t.Helper()
 	var trace string
@@ -36,8 +36,8 @@ func Bubble(t *testing.T, claim string, f func(t *testing.T, s *Story)) {
 	t.Attr("trace", trace)
 }
 
-// Seeds is Bubble for each of n seeds, from 1 on. All that is random has to come
-// from r, which is the same for the same seed of the same test.
+// Seeds is like [Bubble], but calls f once for each seed from 1 to n. All randomness must
+// come from r, which depends only on the seed and the test's name.
 func Seeds(t *testing.T, n int, claim string, f func(t *testing.T, s *Story, r *rand.Rand)) {
 	t.Helper()
 	first, last := seeds(t, n)
@@ -54,7 +54,7 @@ func Seeds(t *testing.T, n int, claim string, f func(t *testing.T, s *Story, r *
 	t.Attr("trace", hex.EncodeToString(all.Sum(nil)))
 }
 
-// seeds returns the first and the last seed to run.
+// seeds returns the first and last seeds to run.
 func seeds(t testing.TB, n int) (first, last uint64) {
 	t.Helper()
 	if seed, ok := number(t, seedVariable); ok {
@@ -79,7 +79,7 @@ func number(t testing.TB, variable string) (uint64, bool) {
 	}
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || n == 0 {
-		t.Fatalf("%s=%q is no number from 1 on", variable, text)
+		t.Fatalf("%s=%q is not a positive integer", variable, text)
 	}
 	return n, true
 }
@@ -90,7 +90,7 @@ func hash(s string) uint64 {
 	return h.Sum64()
 }
 
-// digest is that of all that was noted.
+// digest returns a hash of the trace.
 func (s *Story) digest() string {
 	sum := sha256.New()
 	for _, e := range s.sorted() {
@@ -99,7 +99,7 @@ func (s *Story) digest() string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// print shows the timeline of a run that went well, if that was asked for.
+// print prints the trace of a passing run, if tracing is enabled.
 func (s *Story) print() {
 	if os.Getenv(traceVariable) == "" {
 		return

@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// Settle returns when every other goroutine of the bubble waits, and ends the
-// test with f if one of them waits for a lock. synctest.Wait would wait for ever
-// then, and the bubble's clock stands still: who holds the lock waits as well,
-// for something that only time or the test brings.
+// Settle waits until every other goroutine in the bubble is blocked, and ends the test
+// with f if one of them is blocked on a mutex. In that situation synctest.Wait would
+// hang: the bubble's clock cannot advance, and the mutex's holder is itself waiting for
+// the clock or for the test.
 //
-// The test must let go of what its own part of the code waits for, in a
-// t.Cleanup, so that the bubble can end.
+// The test must register a t.Cleanup that unblocks any goroutines waiting on it, so that
+// the bubble can end.
 func (s *Story) Settle(f Failure) {
 	s.t.Helper()
 	for {
-		runtime.Gosched() // those that can run may well be done after one turn
+		runtime.Gosched() // runnable goroutines often block after one turn
 		switch settled, locked := look(snapshot()); {
 		case !settled:
 		case locked:
@@ -28,8 +28,8 @@ func (s *Story) Settle(f Failure) {
 	}
 }
 
-// snapshot is what the runtime says of all goroutines, the calling one first. The
-// world stands still meanwhile.
+// snapshot returns the stack traces of all goroutines, starting with the caller's. It
+// stops the world while it runs.
 func snapshot() string {
 	for buf := make([]byte, 1<<16); ; buf = make([]byte, 2*len(buf)) {
 		if n := runtime.Stack(buf, true); n < len(buf) {
@@ -38,13 +38,14 @@ func snapshot() string {
 	}
 }
 
-// look reads a snapshot: whether every other goroutine of the caller's bubble
-// waits, and whether one of them waits for a lock. A goroutine is introduced as
+// look parses a snapshot and reports whether every other goroutine in the caller's bubble
+// is blocked, and whether any is blocked on a mutex. A goroutine's header looks like
+// this:
 //
 //	goroutine 9 [sync.Mutex.Lock, synctest bubble 1]:
 //
-// While it helps the garbage collector it has no bubble, so nobody without one
-// may be at work either.
+// A goroutine that is assisting the garbage collector shows no bubble, so goroutines
+// without a bubble must be blocked too.
 func look(snapshot string) (settled, locked bool) {
 	goroutines := strings.Split(snapshot, "\n\n")
 	_, bubble := introduced(goroutines[0])
@@ -66,7 +67,7 @@ func begins(s string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
 }
 
-// introduced returns what a goroutine does and its bubble.
+// introduced parses a goroutine's header and returns its state and bubble.
 func introduced(goroutine string) (state, bubble string) {
 	head, _, _ := strings.Cut(goroutine, "]:")
 	_, head, _ = strings.Cut(head, "[")

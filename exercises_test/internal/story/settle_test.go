@@ -9,7 +9,7 @@ import (
 )
 
 func TestSettle_LetsEverythingHappenThatCan(t *testing.T) {
-	Bubble(t, "Whoever waits for time is left waiting.", func(t *testing.T, s *Story) {
+	Bubble(t, "Goroutines waiting for a timer keep waiting.", func(t *testing.T, s *Story) {
 		var mu sync.Mutex
 		steps, late := 0, false
 		var all sync.WaitGroup
@@ -26,10 +26,10 @@ func TestSettle_LetsEverythingHappenThatCan(t *testing.T) {
 				mu.Unlock()
 			})
 		}
-		s.Settle(Failure{Happened: "nobody keeps the lock"})
+		s.Settle(Failure{Happened: "no goroutine holds the lock"})
 		mu.Lock()
 		if steps != 2000 || late {
-			t.Errorf("after Settle %d steps were taken, late: %v; want 2000, false", steps, late)
+			t.Errorf("after Settle, steps = %d, late = %v; want 2000, false", steps, late)
 		}
 		mu.Unlock()
 		all.Wait()
@@ -39,7 +39,7 @@ func TestSettle_LetsEverythingHappenThatCan(t *testing.T) {
 func TestSettle_TellsWhoKeepsALock(t *testing.T) {
 	const because = "a lock is held while its owner waits"
 	if os.Getenv(childVariable) != "" {
-		Bubble(t, "Nobody waits for a lock.", func(t *testing.T, s *Story) {
+		Bubble(t, "No goroutine waits for a lock.", func(t *testing.T, s *Story) {
 			over := make(chan struct{})
 			t.Cleanup(func() { close(over) })
 			var mu sync.RWMutex
@@ -59,7 +59,7 @@ func TestSettle_TellsWhoKeepsALock(t *testing.T) {
 	}
 	got := child(t, t.Name())
 	if !strings.Contains(got, because) || !strings.Contains(got, "misconception keeps-a-lock\n") || strings.Contains(got, "panic") {
-		t.Errorf("a lock that is kept is told as\n%s", got)
+		t.Errorf("report for a held lock:\n%s", got)
 	}
 }
 
@@ -69,16 +69,16 @@ func TestLook_GoesByTheCallersBubble(t *testing.T) {
 		name, others    string
 		settled, locked bool
 	}{
-		{"nobody else", "goroutine 1 [chan receive]:", true, false},
+		{"no other goroutines", "goroutine 1 [chan receive]:", true, false},
 		{"another bubble", "goroutine 8 [sync.Mutex.Lock, synctest bubble 1]:\nf()\n\ngoroutine 9 [running, synctest bubble 1]:", true, false},
 		{"no bubble", "goroutine 1 [chan receive]:\nf()\n\ngoroutine 8 [syscall, 3 minutes]:", true, false},
-		{"collects garbage", "goroutine 8 [runnable]:", false, false},
-		{"waits for the collector", "goroutine 8 [GC assist wait]:", false, false},
+		{"assisting the collector", "goroutine 8 [runnable]:", false, false},
+		{"waiting for the collector", "goroutine 8 [GC assist wait]:", false, false},
 		{"running", "goroutine 8 [runnable, synctest bubble 2]:", false, false},
-		{"waits for what is outside", "goroutine 8 [chan receive, 2 minutes, synctest bubble 2]:", false, false},
+		{"blocked on something outside the bubble", "goroutine 8 [chan receive, 2 minutes, synctest bubble 2]:", false, false},
 		{"waits", "goroutine 8 [select (durable), 2 minutes, synctest bubble 2]:", true, false},
 		{"locked", "goroutine 8 [sync.RWMutex.RLock, synctest bubble 2]:\nf()\n\ngoroutine 9 [select (durable), synctest bubble 2]:", true, true},
-		{"will be unlocked", "goroutine 8 [sync.Mutex.Lock, synctest bubble 2]:\nf()\n\ngoroutine 9 [running, synctest bubble 2]:", false, true},
+		{"about to be unlocked", "goroutine 8 [sync.Mutex.Lock, synctest bubble 2]:\nf()\n\ngoroutine 9 [running, synctest bubble 2]:", false, true},
 	} {
 		if settled, locked := look(me + test.others); settled != test.settled || locked != test.locked {
 			t.Errorf("%s: look = %v, %v; want %v, %v", test.name, settled, locked, test.settled, test.locked)

@@ -16,37 +16,37 @@ import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-// Story is one run of a test of an exercise.
+// Story records one run of an exercise test.
 type Story struct {
 	t       testing.TB
 	place   place
 	claim   string
-	seed    uint64 // 0: none
-	timed   bool   // it runs in a bubble, whose time means something
-	untimed bool   // its trace has neither times nor order
+	seed    uint64 // 0 if the test has no seed
+	timed   bool   // runs in a bubble, so timestamps are meaningful
+	untimed bool   // the digest ignores times and order
 	begin   time.Time
 
 	mu     sync.Mutex
 	events []event // guarded by mu
 }
 
-// Failure is what happened instead of what the test claims.
+// Failure describes how a test's claim was violated.
 type Failure struct {
-	Misconception string // the folder of a wrong solution that fails so; "" if any code may
-	Happened      string // one sentence, with values
-	Got, Want     any    // left out if both are nil
+	Misconception string // directory of an incorrect solution that fails this way, or ""
+	Happened      string // one sentence, with concrete values
+	Got, Want     any    // omitted if both are nil
 	Lesson        string // what to think about, in a sentence or two
-	Read          string // a heading of the exercise's README, as its anchor; "" for the top
+	Read          string // anchor of a heading in the exercise's README; "" for the top
 }
 
-// Begin starts the story of a test without time. The claim is what should hold,
-// as one sentence in the domain's words.
+// Begin starts a [Story] for a test that does not depend on time. The claim is one
+// sentence that states what should hold, in domain terms.
 func Begin(t *testing.T, claim string) *Story {
 	t.Helper()
 	s := start(t, claim, 0)
 	t.Cleanup(func() {
 		t.Attr("trace", s.digest())
-		if !t.Failed() && !panicking() { // else it is told already, or broken tells it
+		if !t.Failed() && !panicking() { // otherwise Fatal or broken prints the trace
 			s.print()
 		}
 	})
@@ -61,8 +61,8 @@ func start(t *testing.T, claim string, seed uint64) *Story {
 	return s
 }
 
-// Note adds to the timeline that who did something, now. An empty who is the
-// test itself.
+// Note adds an event to the trace at the current time. The participant is who, or the
+// test itself if who is empty.
 func (s *Story) Note(who, format string, args ...any) {
 	e := event{at: time.Since(s.begin), who: who, what: fmt.Sprintf(format, args...)}
 	s.mu.Lock()
@@ -73,22 +73,22 @@ func (s *Story) Note(who, format string, args ...any) {
 	}
 }
 
-// Did notes that the test called something and which error that returned, and
-// returns the error.
+// Did notes a call made by the test along with the error it returned, and returns that
+// error.
 func (s *Story) Did(call string, err error) error {
 	switch {
 	case err == nil:
 		s.Note("", "%s", call)
 	case todo.Is(err):
-		s.Note("", "%s: not written yet", call)
+		s.Note("", "%s: not implemented yet", call)
 	default:
 		s.Note("", "%s: %v", call, err)
 	}
 	return err
 }
 
-// Need ends the test with f unless err is nil. If err comes from a stub, there is
-// no misconception: it says where to begin.
+// Need ends the test with f if err is not nil. If err came from a stub, the report
+// instead tells the learner where to start and names no misconception.
 func (s *Story) Need(err error, f Failure) {
 	s.t.Helper()
 	switch {
@@ -97,18 +97,19 @@ func (s *Story) Need(err error, f Failure) {
 	case todo.Is(err):
 		f = Failure{Happened: s.unwritten(err), Read: f.Read}
 	case panicked(err) != "":
-		f = Failure{Happened: panicked(err), Lesson: "A handler that panics answers nobody. Mend that first.", Read: f.Read}
+		f = Failure{Happened: panicked(err), Lesson: "A handler that panics never replies. Fix the panic first.", Read: f.Read}
 	case f.Got == nil && f.Want == nil:
 		f.Got, f.Want = err.Error(), "no error"
 	}
 	s.Fatal(f)
 }
 
-// learners is a line of a stack that leads to what a learner wrote.
+// learners matches a stack frame in the learner's code.
 var learners = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
 
-// panicked says where an actor of the learner's panicked, if err is about that. It is an
-// *actor.PanicError then, which goes by its fields here: this package does without the library.
+// panicked describes where the learner's actor panicked, or returns "" if err is not
+// about such a panic. It recognizes an *actor.PanicError by its fields, so that this
+// package need not import the library.
 func panicked(err error) string {
 	for err != nil {
 		failed := reflect.Indirect(reflect.ValueOf(err))
@@ -122,27 +123,27 @@ func panicked(err error) string {
 		}
 		next := errors.Unwrap(err)
 		if inner := failed.FieldByName("Err"); next == nil && inner.IsValid() {
-			next, _ = reflect.TypeAssert[error](inner) // an *actor.ReplyError, which does not unwrap
+			next, _ = reflect.TypeAssert[error](inner) // an *actor.ReplyError has no Unwrap method
 		}
 		err = next
 	}
 	return ""
 }
 
-// unwritten says whose stub returned err.
+// unwritten returns the message for an error from a stub.
 func (s *Story) unwritten(err error) string {
 	if stub, ok := errors.AsType[*todo.UnwrittenError](err); ok && stub.Exercise != s.place.exercise {
-		return fmt.Sprintf("This needs exercise %s, which is not written yet: go tool workshop test %[1]s says what is wanted.",
-			stub.Exercise)
+		return fmt.Sprintf("This test needs exercise %s, which is not implemented yet. "+
+			"To work on it first, run: go tool workshop test %[1]s", stub.Exercise)
 	}
-	return "That is not written yet: " + s.place.chapter + " is yours."
+	return "Not implemented yet. Write your solution in " + s.place.chapter + "."
 }
 
-// Untimed leaves times and order out of the trace, for tests of a whole cluster:
-// it backs off at random, and what it does is the same while when is not.
+// Untimed excludes times and order from the trace's digest. Use it in tests of a whole
+// cluster, where random backoff changes when events happen but not which ones.
 func (s *Story) Untimed() { s.untimed = true }
 
-// Fatal ends the test with f.
+// Fatal prints a report for f and ends the test.
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
 	t, _ := s.t.(*testing.T)
@@ -156,20 +157,20 @@ func (s *Story) Fatal(f Failure) {
 	s.t.FailNow()
 }
 
-// keep leaves the whole timeline where go test -artifacts collects it.
+// keep writes the full trace to the test's artifact directory, for go test -artifacts.
 func (s *Story) keep(t *testing.T) {
 	file := filepath.Join(t.ArtifactDir(), "trace.txt")
 	if err := os.WriteFile(file, []byte(s.claim+"\n\n"+strings.Join(s.timeline(math.MaxInt), "\n")+"\n"), 0o600); err != nil {
-		t.Logf("the trace is not kept: %v", err)
+		t.Logf("failed to save the trace: %v", err)
 	}
 }
 
-// place is where an exercise is: a test runs in its own folder.
+// place locates an exercise. It is derived from the test's working directory.
 type place struct {
 	exercise string // "4.6"
-	chapter  string // the learner's folder
-	tests    string // the folder of the tests
-	hintless bool   // it has nothing to write, and so no hints
+	chapter  string // the learner's directory
+	tests    string // the test directory
+	hintless bool   // the exercise is a lab, which has no hints
 }
 
 func here(t testing.TB) place {

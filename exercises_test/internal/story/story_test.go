@@ -16,7 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// childVariable is set where this test binary runs itself, to see how it fails.
+// childVariable is set when the test binary runs itself as a subprocess to capture a
+// failure's output.
 const childVariable = "STORY_TEST_CHILD"
 
 func TestChild_Failing(t *testing.T) {
@@ -38,7 +39,7 @@ func TestChild_Failing(t *testing.T) {
 	})
 }
 
-// child runs a test of this binary in a process of its own.
+// child runs the named test in a subprocess and returns its output.
 func child(t *testing.T, name string, env ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+name+"$")
@@ -60,20 +61,20 @@ func TestSeeds_AFailureTellsItsStory(t *testing.T) {
 		"--- FAIL: TestChild_Failing",
 	} {
 		if !strings.Contains(got, want) {
-			t.Errorf("the output lacks %q:\n%s", want, got)
+			t.Errorf("output does not contain %q:\n%s", want, got)
 		}
 	}
 	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=2"); told(again) != told(got) {
-		t.Errorf("the same seed tells\n%s\nand then\n%s", told(got), told(again))
+		t.Errorf("the same seed printed\n%s\nand then\n%s", told(got), told(again))
 	}
 	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=3", "WORKSHOP_TRACE=1"); !strings.Contains(again, "--- PASS") || !strings.Contains(again, "seed 3") {
-		t.Errorf("seed 3 with a trace prints\n%s", again)
+		t.Errorf("output of seed 3 with tracing:\n%s", again)
 	}
 	if again := child(t, "TestChild_Failing", "WORKSHOP_FIRST=3", "WORKSHOP_SEEDS=2", "WORKSHOP_TRACE=1"); strings.Contains(again, "seed 2\n") || !strings.Contains(again, "seed 4\n") {
-		t.Errorf("two seeds from 3 on print\n%s", again)
+		t.Errorf("output of two seeds starting at 3:\n%s", again)
 	}
-	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=x"); !strings.Contains(again, `WORKSHOP_SEED="x" is no number`) {
-		t.Errorf("a bad seed prints\n%s", again)
+	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=x"); !strings.Contains(again, `WORKSHOP_SEED="x" is not a positive integer`) {
+		t.Errorf("output for an invalid seed:\n%s", again)
 	}
 }
 
@@ -93,11 +94,11 @@ func TestStory_ClaimsFitTheTerminal(t *testing.T) {
 	for what, trace := range map[string]string{"a trace": "1", "a panic": ""} {
 		got := child(t, "TestChild_Wordy", widthVariable+"=60", traceVariable+"="+trace)
 		if !strings.Contains(got, "A claim") || !strings.Contains(got, "counts") {
-			t.Errorf("%s tells\n%s", what, got)
+			t.Errorf("output for %s:\n%s", what, got)
 		}
 		for line := range strings.Lines(got) {
 			if strings.Contains(line, "claim") && utf8.RuneCountInString(line) > 60 {
-				t.Errorf("%s has a line that is too wide for 60 columns: %s", what, line)
+				t.Errorf("output for %s has a line wider than 60 columns: %s", what, line)
 			}
 		}
 	}
@@ -117,17 +118,17 @@ func TestChild_Timeless(t *testing.T) {
 func TestBegin_TellsWhatWentWellIfAsked(t *testing.T) {
 	traced := child(t, "TestChild_Timeless", traceVariable+"=1")
 	if !strings.Contains(traced, "    Nothing takes time.\n") || !strings.Contains(traced, "counts") {
-		t.Errorf("a trace tells\n%s", traced)
+		t.Errorf("output with tracing:\n%s", traced)
 	}
 	if got := child(t, "TestChild_Timeless"); strings.Contains(got, "counts") {
-		t.Errorf("nobody asked for\n%s", got)
+		t.Errorf("trace was printed without tracing enabled:\n%s", got)
 	}
 	if got := child(t, "TestChild_Timeless", traceVariable+"=1", childVariable+"=red"); strings.Count(got, "Nothing takes time.") != 1 {
-		t.Errorf("a failure tells its story more than once, or not at all:\n%s", got)
+		t.Errorf("want the failure reported exactly once:\n%s", got)
 	}
 }
 
-// told is the part of an output that is the same each time.
+// told returns the deterministic part of a test's output.
 func told(output string) string {
 	var lines []string
 	for line := range strings.Lines(output) {
@@ -155,10 +156,10 @@ func TestSeeds_ATraceDependsOnTheSeedOnly(t *testing.T) {
 		return digest
 	}
 	if trace(1, false) != trace(1, true) {
-		t.Error("the trace depends on the order of what happens at the same instant")
+		t.Error("the digest depends on the order of simultaneous events")
 	}
 	if trace(1, false) == trace(2, false) {
-		t.Error("two seeds have the same trace")
+		t.Error("two seeds produced the same digest")
 	}
 }
 
@@ -170,18 +171,18 @@ func TestPage_HasAtMost25Lines(t *testing.T) {
 	f := Failure{Happened: strings.Repeat("It happened. ", 20), Got: "a\nb", Want: 2, Lesson: strings.Repeat("Think. ", 40)}
 	page := s.page(f)
 	if lines := strings.Count(page, "\n"); lines > 25 {
-		t.Errorf("the page has %d lines, want at most 25:\n%s", lines, page)
+		t.Errorf("report has %d lines, want at most 25:\n%s", lines, page)
 	}
-	for _, want := range []string{"got:  a; b\n", "want: 2\n", "does something 99", " before", "./exercises_test/chapter4/06_failover\n", "read:    chapters/chapter4/06_failover/README.md\nhint:    go tool workshop hint 4.6\n"} {
+	for _, want := range []string{"got:  a; b\n", "want: 2\n", "does something 99", " earlier", "./exercises_test/chapter4/06_failover\n", "read:    chapters/chapter4/06_failover/README.md\nhint:    go tool workshop hint 4.6\n"} {
 		if !strings.Contains(page, want) {
-			t.Errorf("the page lacks %q:\n%s", want, page)
+			t.Errorf("report does not contain %q:\n%s", want, page)
 		}
 	}
 	for i := range 10 {
 		s.Note(fmt.Sprint("many", i), "x")
 	}
 	if page := s.page(f); strings.Count(page, "\n") > 25 || !strings.Contains(page, "many9: x") {
-		t.Errorf("many members:\n%s", page)
+		t.Errorf("report with many members:\n%s", page)
 	}
 }
 
@@ -194,11 +195,11 @@ func TestPage_NothingIsCutOff(t *testing.T) {
 		}
 		page := s.page(Failure{Happened: "It happened.", Got: strings.Repeat("n1 up at a, ", 7) + "the end", Want: 2})
 		if strings.Contains(page, "…") || !strings.Contains(page, "the end") || strings.Count(page, "watch\n") == 0 {
-			t.Errorf("with %q columns something is missing:\n%s", columns, page)
+			t.Errorf("report was truncated at %q columns:\n%s", columns, page)
 		}
 		for line := range strings.Lines(page) {
 			if wide := columns == "60" && utf8.RuneCountInString(line) > 55; wide && !strings.HasPrefix(line, "re") && !strings.HasPrefix(line, "hint") {
-				t.Errorf("a line is too wide for 60 columns: %s", line)
+				t.Errorf("line is wider than 60 columns: %s", line)
 			}
 		}
 	}
@@ -209,7 +210,7 @@ func TestPage_StepsWithoutTime(t *testing.T) {
 	_ = s.Did(`Register("user")`, nil)
 	_ = s.Did(`Register("")`, errors.New("no name"))
 	if page := s.page(Failure{Happened: "It."}); !strings.Contains(page, "  1  Register(\"user\")\n  2  Register(\"\"): no name\n") {
-		t.Errorf("the page lacks its steps:\n%s", page)
+		t.Errorf("report does not list the steps:\n%s", page)
 	}
 }
 
@@ -224,14 +225,14 @@ func TestNeed_ToldAStubFromAnError(t *testing.T) {
 		s.Need(errors.New("because"), f)
 		return
 	}
-	if got := child(t, t.Name(), "STUB=internal.story"); !strings.Contains(got, "not written yet: chapters/") || strings.Contains(got, "misconception") {
-		t.Errorf("a stub is told as\n%s", got)
+	if got := child(t, t.Name(), "STUB=internal.story"); !strings.Contains(got, "Not implemented yet. Write your solution in chapters/") || strings.Contains(got, "misconception") {
+		t.Errorf("report for a stub:\n%s", got)
 	}
-	if got := child(t, t.Name(), "STUB=4.3"); !strings.Contains(got, "This needs exercise 4.3, which is not written yet:") || !strings.Contains(got, "go tool workshop test 4.3") || strings.Contains(got, "hint:") {
-		t.Errorf("the stub of another exercise is told as\n%s", got)
+	if got := child(t, t.Name(), "STUB=4.3"); !strings.Contains(got, "This test needs exercise 4.3, which is not implemented yet.") || !strings.Contains(got, "go tool workshop test 4.3") || strings.Contains(got, "hint:") {
+		t.Errorf("report for another exercise's stub:\n%s", got)
 	}
 	if got := child(t, t.Name()); !strings.Contains(got, "misconception wrong\n") || !strings.Contains(got, "got:  because\n    want: no error\n") {
-		t.Errorf("an error is told as\n%s", got)
+		t.Errorf("report for an error:\n%s", got)
 	}
 }
 
@@ -239,13 +240,14 @@ func TestPanicked_SaysWhereAnActorPanicked(t *testing.T) {
 	stack := "panic({0x1, 0x2})\n\truntime/panic.go:860 +0x13a\n" +
 		"counter.(*Bank).Receive(0x1)\n\t/home/x/chapters/chapter1/02_counter/counter.go:39 +0x13d\n"
 	failed := &actor.PanicError{Value: "assignment to entry in nil map", Stack: stack}
-	for _, err := range []error{failed, fmt.Errorf("ask: %w", failed), &actor.ReplyError{Err: failed}} { // the last is what Ask returns
+	// Ask returns the last form
+	for _, err := range []error{failed, fmt.Errorf("ask: %w", failed), &actor.ReplyError{Err: failed}} {
 		if got, want := panicked(err), "Your code panicked at counter.go:39: assignment to entry in nil map."; got != want {
 			t.Errorf("panicked(%T) = %q, want %q", err, got, want)
 		}
 	}
 	if got := panicked(errors.New("because")); got != "" {
-		t.Errorf("an error is told as %q", got)
+		t.Errorf("panicked(ordinary error) = %q, want none", got)
 	}
 }
 

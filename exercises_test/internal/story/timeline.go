@@ -11,7 +11,7 @@ import (
 
 const (
 	mostColumns = 4
-	leastColumn = 20 // narrower ones are no help
+	leastColumn = 20 // narrower columns are unreadable
 )
 
 type event struct {
@@ -20,15 +20,15 @@ type event struct {
 	what string
 }
 
-// all returns the events as they came.
+// all returns the events in the order they were noted.
 func (s *Story) all() []event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.events)
 }
 
-// sorted returns the events by time; those of one instant by what they say, so
-// that the order in which goroutines happened to run does not show.
+// sorted returns the events ordered by time. Simultaneous events are ordered by content,
+// so that goroutine scheduling does not affect the result.
 func (s *Story) sorted() []event {
 	events := s.all()
 	slices.SortStableFunc(events, func(a, b event) int {
@@ -37,7 +37,7 @@ func (s *Story) sorted() []event {
 	return events
 }
 
-// traced is when e happened as far as the trace has it.
+// traced returns the time of e as used in the digest.
 func (s *Story) traced(e event) time.Duration {
 	if s.untimed {
 		return 0
@@ -45,7 +45,7 @@ func (s *Story) traced(e event) time.Duration {
 	return s.at(e)
 }
 
-// at is when e happened, or 0 if the story has no time.
+// at returns the time of e, or 0 if the test does not run in a bubble.
 func (s *Story) at(e event) time.Duration {
 	if !s.timed {
 		return 0
@@ -53,11 +53,11 @@ func (s *Story) at(e event) time.Duration {
 	return e.at
 }
 
-// timeline returns the last events as lines of a table, at most that many
-// beside its head. Several members get a column each.
+// timeline formats the latest events as a table with no more than most lines, not
+// counting its header. Each participant gets a column.
 func (s *Story) timeline(most int) []string {
 	events := s.all()
-	for shown := min(len(events), most); shown > 0; shown-- { // some take more than one line
+	for shown := min(len(events), most); shown > 0; shown-- { // an event may wrap onto several lines
 		if lines, head := s.table(events, len(events)-shown); len(lines)-head <= most {
 			return lines
 		}
@@ -65,8 +65,8 @@ func (s *Story) timeline(most int) []string {
 	return nil
 }
 
-// table has the events but for those skipped, and says how many of its lines are its
-// head.
+// table formats the events after the first skip, and also returns the number of header
+// lines.
 func (s *Story) table(all []event, skip int) (lines []string, head int) {
 	events := slices.Clone(all)
 	columns := participants(events)
@@ -76,7 +76,7 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 		rows = append(rows, append([]string{unit}, columns...))
 	}
 	if skip > 0 {
-		rows = append(rows, []string{"…", fmt.Sprintf("%d before", skip)})
+		rows = append(rows, []string{"…", fmt.Sprintf("%d earlier", skip)})
 	}
 	head = len(rows)
 	for i, e := range events[skip:] {
@@ -88,7 +88,8 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 	return align(rows), head
 }
 
-// stamp tells events apart: by time if any passed, by number if none did.
+// stamp returns a function that labels events by time if any time has passed, and by step
+// number otherwise.
 func stamp(timed bool) (of func(i int, e event) string, unit string) {
 	if timed {
 		return func(_ int, e event) string { return fmt.Sprintf("%.3fs", e.at.Seconds()) }, "time"
@@ -96,7 +97,8 @@ func stamp(timed bool) (of func(i int, e event) string, unit string) {
 	return func(i int, _ event) string { return fmt.Sprint(i + 1) }, "step"
 }
 
-// participants are the columns; one for all if there are too many.
+// participants returns the table's columns. If there are too many, it prefixes each event
+// with its participant and returns nil.
 func participants(events []event) []string {
 	var names []string
 	for _, e := range events {
@@ -116,15 +118,14 @@ func participants(events []event) []string {
 	return names
 }
 
-// align pads the columns of rows. What would make a row too wide goes on in the next
-// line.
+// align pads rows into columns, wrapping cells that are too wide.
 func align(rows [][]string) []string {
 	var widths []int
 	widest := tableWidth()
 	for _, row := range rows {
 		widest = min(widest, (tableWidth()-12)/max(len(row)-1, 1))
 	}
-	cells := make([][][]string, len(rows)) // by row and column, in lines
+	cells := make([][][]string, len(rows)) // lines of each cell, by row and column
 	for r, row := range rows {
 		for i, cell := range row {
 			if i == len(widths) {

@@ -1,9 +1,8 @@
-// Package belief knows the wrong ideas that lead to wrong solutions, and finds
-// the one behind a failure.
+// Package belief matches a failing test run to a known misconception.
 //
-// Beside each wrong solution lie misconception.md, which says what its author
-// believes and asks one question, and fails.txt, the tests that fail because of
-// it. It starts no goroutine; its functions may be called concurrently.
+// Each incorrect solution comes with two files: misconception.md describes the mistaken
+// assumption and asks a question about it, and fails.txt lists the tests that the
+// solution fails. The functions of this package are safe for concurrent use.
 package belief
 
 import (
@@ -19,17 +18,17 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// Files beside a wrong solution.
+// Names of the files that accompany an incorrect solution.
 const (
 	TextFile  = "misconception.md"
 	FailsFile = "fails.txt"
 )
 
-// Belief is a wrong idea.
+// Belief describes a misconception.
 type Belief struct {
 	Misconception string
-	Text          string // "that …", what somebody with it believes
-	Question      string // which makes one doubt it
+	Text          string // the assumption, as a clause starting with "that"
+	Question      string // a question that challenges the assumption
 	Fails         []string
 }
 
@@ -38,7 +37,7 @@ var (
 	asks     = regexp.MustCompile(`(?s)\*\*One question:\*\*\s+(.+?)\n*$`)
 )
 
-// Load reads the beliefs of an exercise.
+// Load reads the misconceptions of an exercise.
 func Load(e *course.Exercise) ([]Belief, error) {
 	names, err := e.Misconceptions()
 	if err != nil {
@@ -53,7 +52,8 @@ func Load(e *course.Exercise) ([]Belief, error) {
 		text = append(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), '\n', '\n')
 		belief, question := believes.FindSubmatch(text), asks.FindSubmatch(text)
 		if belief == nil || question == nil {
-			return nil, fmt.Errorf("%s/%s needs a paragraph that begins with **You probably believe** and one with **One question:**",
+			return nil, fmt.Errorf("%s/%s needs one paragraph that starts with **You probably believe** and one that "+
+				"starts with **One question:**",
 				e.WrongDir(name), TextFile)
 		}
 		b := Belief{Misconception: name, Text: words(belief[1]), Question: words(question[1])}
@@ -65,9 +65,9 @@ func Load(e *course.Exercise) ([]Belief, error) {
 	return all, nil
 }
 
-// Behind returns the belief that may be behind what failed in r, or nil: one that a
-// failing test named, and whose wrong solution fails in just the same tests. Other
-// failures have other reasons, or more than one.
+// Behind returns the misconception that explains the failures in r, or nil. A
+// misconception matches if a failing test names it and its incorrect solution fails
+// exactly the same tests. Any other set of failures has a different cause, or several.
 func Behind(r *suite.Result) (*Belief, error) {
 	all, err := Load(r.Exercise)
 	if err != nil {
@@ -82,7 +82,7 @@ func Behind(r *suite.Result) (*Belief, error) {
 	return nil, nil
 }
 
-// named are the misconceptions that the failing tests of r name.
+// named returns the misconceptions named by the failing tests in r.
 func named(r *suite.Result) []string {
 	var names []string
 	for _, t := range r.Tests {
@@ -93,7 +93,7 @@ func named(r *suite.Result) []string {
 	return names
 }
 
-// Fails lists the tests that failed, sorted.
+// Fails returns the sorted names of the tests that failed.
 func Fails(r *suite.Result) []string {
 	var names []string
 	for _, t := range r.Tests {
@@ -105,7 +105,7 @@ func Fails(r *suite.Result) []string {
 	return names
 }
 
-// WriteFails records in which tests a wrong solution fails.
+// WriteFails records which tests an incorrect solution fails.
 func WriteFails(r *suite.Result, misconception string) error {
 	text := strings.Join(Fails(r), "\n") + "\n"
 	return durable.Write(r.Exercise.Path(r.Exercise.WrongDir(misconception), FailsFile), []byte(text))

@@ -33,16 +33,16 @@ func TestLoad(t *testing.T) {
 	})
 	all, err := belief.Load(e)
 	if err != nil || len(all) != 2 {
-		t.Fatalf("Load = %v, %v, want two", all, err)
+		t.Fatalf("Load = %v, %v, want two misconceptions", all, err)
 	}
 	if a, b := all[0], all[1]; a.Text != "that it is fine." || a.Question != "is it?" || a.Fails[0] != "TestB" || b.Question != "what if not?" || b.Fails != nil {
 		t.Errorf("beliefs = %+v", all)
 	}
 	if _, err := belief.Load(exercise(t, map[string]string{wrong + "a/misconception.md": "# Title\n"})); err == nil || !strings.Contains(err.Error(), "One question") {
-		t.Errorf("error = %v, want one that says which paragraphs are missing", err)
+		t.Errorf("error = %v, want it to name the missing paragraphs", err)
 	}
 	if all, err := belief.Load(exercise(t, nil)); err != nil || all != nil {
-		t.Errorf("Load without wrong solutions = %v, %v", all, err)
+		t.Errorf("Load with no incorrect solutions = %v, %v", all, err)
 	}
 }
 
@@ -63,11 +63,11 @@ func TestBehind_GoesByAllThatFails(t *testing.T) {
 		return r
 	}
 	rows := []struct{ name, a, b, want string }{
-		{"the first test says it", "early", "", "early"},
-		{"all that fail together say more than the first", "early", "both", "both"},
-		{"an unknown combination may have any reason", "early", "?", ""},
-		{"a stub has no belief", "?", "?", ""},
-		{"nothing failed", "", "", ""},
+		{"one failing test", "early", "", "early"},
+		{"the set of failures takes precedence over the first", "early", "both", "both"},
+		{"unknown set of failures", "early", "?", ""},
+		{"stub", "?", "?", ""},
+		{"no failures", "", "", ""},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

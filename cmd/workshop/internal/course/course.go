@@ -1,8 +1,7 @@
-// Package course knows what the workshop consists of: its chapters and
-// exercises, where their files are, and what is wrong with the manifest.
+// Package course loads and validates the workshop's manifest, and locates the files of
+// its chapters and exercises.
 //
-// A Course does not change once it is loaded, so it may be used concurrently.
-// The package starts no goroutine. Read course.go, then exercise.go.
+// A [Course] is immutable once loaded and is safe for concurrent use.
 package course
 
 import (
@@ -16,31 +15,32 @@ import (
 	"strings"
 )
 
-// Manifest names the folders of the chapters, below the course's root, in the order
-// in which they are read. What a chapter consists of is in its own folder.
+// Manifest is the file that lists the chapter directories in reading order. The path is
+// relative to the course root.
 const Manifest = "chapters/workshop.json"
 
-// Contents is the file that describes a chapter, in its folder.
+// Contents is the name of the file in each chapter directory that lists the chapter's
+// exercises.
 const Contents = "exercises.json"
 
-// Course is the whole workshop.
+// Course is the entire workshop.
 type Course struct {
-	Root     string // the folder of the main module, absolute
+	Root     string // absolute path of the main module
 	Chapters []*Chapter
 }
 
-// Chapter is what is read and solved in one go.
+// Chapter is a sequence of exercises on one topic.
 type Chapter struct {
 	ID        string // "4"
-	Dir       string `json:"-"` // "chapter4", below chapters, solutions and exercises_test
+	Dir       string `json:"-"` // "chapter4", under chapters, solutions and exercises_test
 	Title     string
 	Exercises []*Exercise
 }
 
-// ErrNoCourse says that a folder is not inside the workshop.
-var ErrNoCourse = errors.New("this is not inside the workshop; change to the folder that you cloned")
+// ErrNoCourse is returned by [Find] for a directory outside the workshop.
+var ErrNoCourse = errors.New("not inside the workshop; change to the directory that you cloned")
 
-// Find returns the root of the workshop that dir is in.
+// Find returns the root of the workshop that contains dir.
 func Find(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	for err == nil {
@@ -56,8 +56,7 @@ func Find(dir string) (string, error) {
 	return "", err
 }
 
-// Load reads the course below root. Every fault of the manifest is told at
-// once.
+// Load reads the course under root. It reports all errors in the manifest at once.
 func Load(root string) (*Course, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -87,7 +86,8 @@ func Load(root string) (*Course, error) {
 	return c, errors.Join(faults...)
 }
 
-// read decodes a file below root, whose name has slashes, and refuses what it does not know.
+// read decodes the JSON file with the given slash-separated name under root. It rejects
+// unknown fields.
 func read(root, name string, to any) error {
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(name)))
 	if err != nil {
@@ -101,10 +101,10 @@ func read(root, name string, to any) error {
 	return nil
 }
 
-// contents is where the chapter is described, below the course's root.
+// contents returns the path of the chapter's manifest, relative to the course root.
 func (c *Chapter) contents() string { return path.Join("chapters", c.Dir, Contents) }
 
-// Exercises returns all that are written, in the order of the course.
+// Exercises returns all exercises except drafts, in course order.
 func (c *Course) Exercises() []*Exercise {
 	var all []*Exercise
 	for _, chapter := range c.Chapters {
@@ -117,7 +117,7 @@ func (c *Course) Exercises() []*Exercise {
 	return all
 }
 
-// Exercise finds one by its id ("4.6"), its folder or its package.
+// Exercise looks up an exercise by ID ("4.6"), directory or package name.
 func (c *Course) Exercise(name string) (*Exercise, error) {
 	name = strings.ToLower(strings.TrimSuffix(filepath.ToSlash(name), "/"))
 	if i := strings.LastIndex(name, "/"); i >= 0 {
@@ -129,7 +129,7 @@ func (c *Course) Exercise(name string) (*Exercise, error) {
 			switch {
 			case name != e.ID && name != e.Dir && name != e.Package():
 			case e.Draft:
-				return nil, fmt.Errorf("exercise %s, %s, is still being written", e.ID, e.Title)
+				return nil, fmt.Errorf("exercise %s (%s) is still a draft", e.ID, e.Title)
 			default:
 				return e, nil
 			}
@@ -138,10 +138,10 @@ func (c *Course) Exercise(name string) (*Exercise, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("there is no exercise %q; the exercises are %s", name, strings.Join(ids, ", "))
+	return nil, fmt.Errorf("unknown exercise %q; the exercises are %s", name, strings.Join(ids, ", "))
 }
 
-// Draft finds an exercise that is still to be written.
+// Draft looks up a draft exercise by ID.
 func (c *Course) Draft(id string) (*Exercise, error) {
 	for _, chapter := range c.Chapters {
 		for _, e := range chapter.Exercises {
@@ -150,14 +150,14 @@ func (c *Course) Draft(id string) (*Exercise, error) {
 			case e.Draft:
 				return e, nil
 			default:
-				return nil, fmt.Errorf("%s, %s, is written already", e.ID, e.Title)
+				return nil, fmt.Errorf("exercise %s (%s) is not a draft", e.ID, e.Title)
 			}
 		}
 	}
-	return nil, fmt.Errorf("no chapter's %s has an exercise %q; add it there first, with \"draft\": true", Contents, id)
+	return nil, fmt.Errorf("no chapter's %s lists exercise %q; add it first, with \"draft\": true", Contents, id)
 }
 
-// All returns every exercise of the manifest, drafts too.
+// All returns every exercise in the manifest, including drafts.
 func (c *Course) All() []*Exercise {
 	var all []*Exercise
 	for _, chapter := range c.Chapters {

@@ -19,7 +19,7 @@ const good = `{"id": "4", "title": "Clusters", "exercises": [
 	{"id": "4.11", "dir": "11_lab", "title": "Lab", "objective": "All.", "minutes": 20, "level": "lab", "needs": ["4.1"], "tests": ["TestB"]}
 ]}`
 
-// write makes a course of one chapter, which text describes.
+// write creates a course with one chapter, whose manifest is text.
 func write(t testing.TB, text string) (root string) {
 	t.Helper()
 	root = t.TempDir()
@@ -46,10 +46,10 @@ func TestLoad(t *testing.T) {
 	e := c.Exercises()[0]
 	if e.Package() != "kinds" || e.LearnerDir() != "chapters/chapter4/01_kinds" || e.TestDir() != "exercises_test/chapter4/01_kinds" ||
 		e.WrongDir("x") != "exercises_test/testdata/wrong/chapter4/01_kinds/x" || e.Path("a/b") != filepath.Join(c.Root, "a", "b") {
-		t.Errorf("package %q, folders %q, %q, %q, %q", e.Package(), e.LearnerDir(), e.TestDir(), e.WrongDir("x"), e.Path("a/b"))
+		t.Errorf("package %q, directories %q, %q, %q, %q", e.Package(), e.LearnerDir(), e.TestDir(), e.WrongDir("x"), e.Path("a/b"))
 	}
 	if !e.Written() || c.Exercises()[1].Written() {
-		t.Error("a lab has nothing to write, and the others have")
+		t.Error("Written must be false for a lab and true otherwise")
 	}
 }
 
@@ -59,14 +59,14 @@ func TestLoad_TellsEveryFault(t *testing.T) {
 		{"id": "4.2", "dir": "03_b", "title": "B", "objective": "B.", "minutes": 1, "level": "core", "draft": true},
 		{"id": "4.3", "dir": "03_c", "level": "easy", "needs": ["4.9"], "wrong": [{"misconception": "m", "test": "TestM"}]}]}`))
 	if err == nil {
-		t.Fatal("Load accepts a manifest that is wrong")
+		t.Fatal("Load accepted an invalid manifest")
 	}
 	for _, want := range []string{
-		`"5.1": it does not begin with its chapter's id, "4"`, `"4.2": its folder is "03_b"; name it 02_package`, `"4.3": its level is "easy"`,
-		"lacks a title", `needs "4.9"`, "names no tests", `"m" is to fail in "TestM"`,
+		`"5.1": ID must start with the chapter's ID, "4"`, `"4.2": directory is "03_b", want 02_package`, `"4.3": unknown level "easy"`,
+		"title, objective and minutes are required", `needs "4.9"`, "no tests listed", `"m" should fail "TestM"`,
 	} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("the error lacks %s:\n%v", want, err)
+			t.Errorf("error does not contain %s:\n%v", want, err)
 		}
 	}
 	_, err = course.Load(write(t, `{"lessons": []}`))
@@ -75,7 +75,7 @@ func TestLoad_TellsEveryFault(t *testing.T) {
 	root := write(t, good)
 	require.NoError(t, os.WriteFile(filepath.Join(root, filepath.FromSlash(course.Manifest)), []byte(`{"chapters": ["chapter5"]}`), 0o600))
 	_, err = course.Load(root)
-	require.ErrorContains(t, err, "chapter5", "a chapter without a description is named")
+	require.ErrorContains(t, err, "chapter5", "the error should name the chapter that has no manifest")
 }
 
 func TestExercise_IsFoundByManyNames(t *testing.T) {
@@ -89,10 +89,10 @@ func TestExercise_IsFoundByManyNames(t *testing.T) {
 		}
 	}
 	if _, err := c.Exercise("4.7"); err == nil || !strings.Contains(err.Error(), "4.1, 4.11") {
-		t.Errorf("error = %v, want one that lists the exercises", err)
+		t.Errorf("error = %v, want it to list the exercises", err)
 	}
-	if _, err := c.Exercise("4.2"); err == nil || !strings.Contains(err.Error(), "still being written") {
-		t.Errorf("error = %v, want one that says that 4.2 is a draft", err)
+	if _, err := c.Exercise("4.2"); err == nil || !strings.Contains(err.Error(), "still a draft") {
+		t.Errorf("error = %v, want it to report that 4.2 is a draft", err)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestFind(t *testing.T) {
 		t.Errorf("Find = %q, %v, want %q", got, err, root)
 	}
 	if _, err := course.Find(t.TempDir()); !errors.Is(err, course.ErrNoCourse) {
-		t.Errorf("error outside = %v, want ErrNoCourse", err)
+		t.Errorf("Find outside the workshop = %v, want ErrNoCourse", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestRepository_ManifestIsRight(t *testing.T) {
 	}
 	for _, e := range c.Exercises() {
 		if e.Minutes > 60 {
-			t.Errorf("%s takes %d minutes; what can be split?", e.ID, e.Minutes)
+			t.Errorf("%s takes %d minutes, want at most 60; consider splitting it", e.ID, e.Minutes)
 		}
 	}
 }

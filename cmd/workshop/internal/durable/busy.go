@@ -12,7 +12,7 @@ const (
 	busyPoll     = 5 * time.Millisecond
 )
 
-// Read returns what file says, also while Write replaces it.
+// Read returns the contents of file. It is safe to call while [Write] replaces the file.
 func Read(file string) (text []byte, err error) {
 	err = patiently(inUse, func() error {
 		text, err = os.ReadFile(file)
@@ -21,8 +21,9 @@ func Read(file string) (text []byte, err error) {
 	return text, err
 }
 
-// patiently repeats what fails with one of those errors, for a while: Windows refuses to
-// replace a file that is open, and to open one that is being replaced.
+// patiently calls do, retrying for a limited time while it fails with one of the given
+// transient errors. Windows refuses to replace an open file or to open a file that is
+// being replaced.
 func patiently(passing []error, do func() error) error {
 	for deadline := time.Now().Add(busyPatience); ; <-time.After(busyPoll) {
 		err := do()

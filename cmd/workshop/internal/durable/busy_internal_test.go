@@ -16,9 +16,9 @@ func TestPatiently_WaitsForWhatPasses(t *testing.T) {
 		want  error
 		tries int
 	}{
-		"open for a moment": {errBusy, 3, nil, 4},
-		"another error":     {os.ErrNotExist, 3, os.ErrNotExist, 1},
-		"open for long":     {errBusy, 1e9, errBusy, int(busyPatience/busyPoll) + 2},
+		"briefly busy": {errBusy, 3, nil, 4},
+		"other error":  {os.ErrNotExist, 3, os.ErrNotExist, 1},
+		"always busy":  {errBusy, 1e9, errBusy, int(busyPatience/busyPoll) + 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestPatiently_WaitsForWhatPasses(t *testing.T) {
 					return c.fails
 				})
 				if !errors.Is(err, c.want) || tries != c.tries {
-					t.Errorf("%v after %d tries in %v, want %v after %d", err, tries, time.Since(began), c.want, c.tries)
+					t.Errorf("got %v after %d attempts in %v, want %v after %d", err, tries, time.Since(began), c.want, c.tries)
 				}
 			})
 		})

@@ -1,8 +1,8 @@
-// Package durable writes files that are whole or not there: a crash or a full
-// disk leaves what was there before.
+// Package durable writes files atomically, so that a crash or a full disk leaves the
+// previous contents intact.
 //
-// It starts no goroutine. Write may run at once in several goroutines and
-// processes; the last one wins.
+// [Write] may be called concurrently from several goroutines and processes. The last
+// write wins.
 package durable
 
 import (
@@ -12,27 +12,26 @@ import (
 	"path/filepath"
 )
 
-// FullError says that the disk is full. What the file said before is still
-// there.
+// FullError reports that the disk is full. The file's previous contents are intact.
 type FullError struct {
 	File string
 	Err  error
 }
 
 func (e *FullError) Error() string {
-	return fmt.Sprintf("%s could not be written, because the disk is full; what it said before is kept: make room and try again", e.File)
+	return fmt.Sprintf("cannot write %s: the disk is full (the file is unchanged); free up some space and try again", e.File)
 }
 
-// Unwrap returns the system's error.
+// Unwrap returns the underlying system error.
 func (e *FullError) Unwrap() error { return e.Err }
 
-// Write replaces what file says by text, making its folder if need be.
+// Write replaces the contents of file with text, creating its directory if necessary.
 func Write(file string, text []byte) error {
 	return full(file, write(file, text))
 }
 
-// Room returns a *FullError if a file of that size cannot be written to dir, and
-// leaves none there.
+// Room returns a [*FullError] if dir has no space for a file of the given size. It leaves
+// no file behind.
 func Room(dir string, size int) error {
 	probe, err := os.CreateTemp(dir, "room.*.tmp")
 	if err != nil {
@@ -43,7 +42,7 @@ func Room(dir string, size int) error {
 	return full(probe.Name(), errors.Join(err, probe.Close()))
 }
 
-// full makes a *FullError of an error that says so.
+// full converts a disk-full error to a *FullError, and returns any other error unchanged.
 func full(file string, err error) error {
 	if errors.Is(err, diskFull) || errors.Is(err, errShort) {
 		return &FullError{File: file, Err: err}
@@ -51,7 +50,7 @@ func full(file string, err error) error {
 	return err
 }
 
-var errShort = errors.New("fewer bytes were written than given")
+var errShort = errors.New("short write")
 
 func write(file string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -61,7 +60,7 @@ func write(file string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(temporary.Name()) }() // it is not there any more if all went well
+	defer func() { _ = os.Remove(temporary.Name()) }() // already gone if the rename succeeded
 	n, err := temporary.Write(text)
 	if err == nil && n < len(text) {
 		err = errShort

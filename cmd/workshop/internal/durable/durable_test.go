@@ -21,17 +21,17 @@ func TestWrite_ReplacesWholeFiles(t *testing.T) {
 				t.Error(err)
 			}
 			if text, err := durable.Read(file); err != nil || len(text) != 10_000 {
-				t.Errorf("%d bytes, %v, want 10000 while others write", len(text), err)
+				t.Errorf("read %d bytes, %v, want 10000 during concurrent writes", len(text), err)
 			}
 		})
 	}
 	writers.Wait()
 	text, err := os.ReadFile(file)
 	if err != nil || len(text) != 10_000 || strings.Count(string(text), string(text[:1])) != 10_000 {
-		t.Errorf("%d bytes, %v, want 10000 equal ones", len(text), err)
+		t.Errorf("read %d bytes, %v, want 10000 identical bytes", len(text), err)
 	}
 	if left, err := os.ReadDir(filepath.Dir(file)); err != nil || len(left) != 1 {
-		t.Errorf("%d files are left, %v, want one", len(left), err)
+		t.Errorf("%d files remain, %v, want one", len(left), err)
 	}
 }
 
@@ -45,19 +45,19 @@ func TestWrite_KeepsTheOldFileIfItCannot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := durable.Write(filepath.Join(dir, "full"), []byte("new")); err == nil {
-		t.Error("Write replaced a folder")
+		t.Error("Write replaced a directory")
 	}
 	if err := durable.Write(filepath.Join(file, "below"), []byte("new")); err == nil {
-		t.Error("Write made a folder of a file")
+		t.Error("Write replaced a file with a directory")
 	}
 	if text, _ := os.ReadFile(file); string(text) != "old" {
-		t.Errorf("the file says %q, want old", text)
+		t.Errorf("file contains %q, want old", text)
 	}
 }
 
 func TestFullError_SaysWhatToDo(t *testing.T) {
 	err := &durable.FullError{File: "progress.json", Err: syscall.ENOSPC}
-	if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "progress.json") || !strings.Contains(err.Error(), "make room") {
+	if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "progress.json") || !strings.Contains(err.Error(), "free up some space") {
 		t.Errorf("error = %v", err)
 	}
 }
@@ -68,11 +68,11 @@ func TestRoom_LeavesNothing(t *testing.T) {
 		t.Errorf("Room = %v, want nil", err)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
-		t.Errorf("%d files are left, %v, want none", len(left), err)
+		t.Errorf("%d files remain, %v, want none", len(left), err)
 	}
 	if err := durable.Room(filepath.Join(dir, "missing"), 1); err == nil {
-		t.Error("there is room in a folder that does not exist")
+		t.Error("Room succeeded for a missing directory")
 	} else if _, full := errors.AsType[*durable.FullError](err); full {
-		t.Errorf("a folder that does not exist is full: %v", err)
+		t.Errorf("Room reported a missing directory as full: %v", err)
 	}
 }

@@ -6,5 +6,5 @@ import "syscall"
 
 const diskFull = syscall.ENOSPC
 
-// inUse is nothing: files can be replaced while they are open.
+// inUse is empty because an open file can be replaced on this platform.
 var inUse []error

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// busy ends a sentence about users that are unavailable for long: if programs wait for this
-// machine's processors, the cluster may be well. It is "" if none do, or where nobody tells.
+// busy returns a clause to append to a message about a long outage, pointing out that
+// this machine is overloaded and the cluster may be fine. It returns "" if the load is
+// normal or unknown.
 func busy() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
@@ -18,13 +19,13 @@ func busy() string {
 	return crowded(string(text), runtime.NumCPU())
 }
 
-// crowded is busy for what Linux says of the last minute.
+// crowded implements busy, using the one-minute load average from /proc/loadavg.
 func crowded(loadavg string, processors int) string {
 	minute, _, _ := strings.Cut(loadavg, " ")
 	load, err := strconv.ParseFloat(minute, 64)
 	if err != nil || load < 3*float64(processors) {
 		return ""
 	}
-	return fmt.Sprintf("; this machine is busy, which may be why: %.0f programs share %d processors; "+
-		"end what else runs, and play the scenario again", load, processors)
+	return fmt.Sprintf("; this machine is overloaded, which may be the cause (load average %.0f on %d CPUs); stop "+
+		"other programs and play the scenario again", load, processors)
 }

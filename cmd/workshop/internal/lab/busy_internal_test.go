@@ -7,7 +7,7 @@ import (
 )
 
 func TestCrowded(t *testing.T) {
-	assert.Contains(t, crowded("19.42 16.84 17.48 3/400 1234", 2), "19 programs share 2 processors")
+	assert.Contains(t, crowded("19.42 16.84 17.48 3/400 1234", 2), "load average 19 on 2 CPUs")
 	for _, calm := range []string{"5.9 16.84 17.48 3/400 1234", "", "what?"} {
 		assert.Empty(t, crowded(calm, 2), calm)
 	}

@@ -13,34 +13,34 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
-// longest is how long a user may be unavailable before that is a fault and no
-// failover. It is far more than any promise, so that a busy machine breaks none.
+// longest is the longest outage that still counts as a normal failover. It is far above
+// the expected failover time, so that a busy machine does not fail the check.
 const longest = 15 * time.Second
 
-// Checked is what a check found, from outside.
+// Checked is the result of a check, based on what the client observed.
 type Checked struct {
 	Facts    *Facts
 	Findings []Finding
-	Timeline string // what happened, drawn
-	File     string // in which all of it is
+	Timeline string // text chart of what happened
+	File     string // path of the full report
 
-	Scenario   *Scenario // that was predicted; nil if none
+	Scenario   *Scenario // the scenario that Prediction is about, or nil
 	Prediction *Prediction
 }
 
-// Finding is one thing that a cluster promises, and whether it was so.
+// Finding reports whether one of the cluster's guarantees held.
 type Finding struct {
 	OK   bool
 	Text string
 }
 
-// OK reports whether every promise was kept.
+// OK reports whether every guarantee held.
 func (c *Checked) OK() bool {
 	return !slices.ContainsFunc(c.Findings, func(f Finding) bool { return !f.OK })
 }
 
-// Check waits until all users answer, for half a minute, and judges what happened
-// since the last check or prediction. The next begins here.
+// Check waits up to 30 seconds for all users to respond, then evaluates what happened
+// since the last check or prediction. The next check starts from this point.
 func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	s, err := l.running(ctx)
 	if err != nil {
@@ -77,7 +77,7 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	return c, l.remember(s)
 }
 
-// settle waits until every user answers.
+// settle waits until every user responds.
 func (l *Lab) settle(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -94,11 +94,11 @@ func (l *Lab) settle(ctx context.Context) error {
 		if r == nil {
 			return err
 		}
-		return fmt.Errorf("after 30 s %d of %d users still do not answer", r.Unheard, r.Users)
+		return fmt.Errorf("after 30 s, %d of %d users are still unavailable", r.Unheard, r.Users)
 	}
 }
 
-// judge compares what was seen with what is promised.
+// judge compares the client's observations with the cluster's guarantees.
 func judge(code Code, r *witness.Report, actions []Action) *Checked {
 	f := &Facts{
 		Code: code, Users: r.Users, Total: r.Total(), Silence: r.Silence(),
@@ -135,16 +135,16 @@ func judge(code Code, r *witness.Report, actions []Action) *Checked {
 	find := func(ok bool, format string, args ...any) {
 		c.Findings = append(c.Findings, Finding{ok, fmt.Sprintf(format, args...)})
 	}
-	find(f.Total.Answered > 0, "%d requests were answered; %d were not executed, of %d nobody knows, and %d were refused",
+	find(f.Total.Answered > 0, "%d requests succeeded; %d were not executed, %d had an unknown outcome, and %d were rejected",
 		f.Total.Answered, f.Total.NotExecuted, f.Total.Unknown, f.Total.Failed)
-	find(f.Overlaps == 0, "%d users were in two places at once, of %d activations that began", f.Overlaps, f.Begun)
-	find(f.Stale == 0, "%d answers came from activations that had been replaced", f.Stale)
+	find(f.Overlaps == 0, "%d users were active in two places at once (%d activations started)", f.Overlaps, f.Begun)
+	find(f.Stale == 0, "%d replies came from stale activations", f.Stale)
 	find(f.Lost == 0, "%d of %d acknowledged writes were lost", f.Lost, f.Total.Recorded)
 	if f.Total.Visited > 0 {
-		find(f.Forgotten == 0, "%d of %d acknowledged visits were lost, which the library keeps in PostgreSQL",
+		find(f.Forgotten == 0, "%d of %d acknowledged visits, stored in PostgreSQL, were lost",
 			f.Forgotten, f.Total.Visited)
 	}
-	find(true, "%d late writes of replaced activations were refused by the ledger", f.Total.Refused)
+	find(true, "%d late writes from stale activations were rejected by the ledger", f.Total.Refused)
 	if f.Silence.Users == 0 {
 		find(true, "no user was unavailable")
 	} else {
@@ -153,16 +153,17 @@ func judge(code Code, r *witness.Report, actions []Action) *Checked {
 			why = busy()
 		}
 		find(f.Silence.Longest <= longest,
-			"%d of %d users were unavailable, for %s at a time at most; half of the times were shorter than %s%s",
+			"%d of %d users were unavailable; the longest outage lasted %s and the median %s%s",
 			f.Silence.Users, f.Users, seconds(f.Silence.Longest), seconds(f.Silence.Median), why)
 		if f.Back > 0 {
-			find(true, "from the first thing that was done until all answered again it took %s", seconds(f.Back))
+			find(true, "all users were available again %s after the first action", seconds(f.Back))
 		}
 	}
 	return c
 }
 
-// share is how many of so many users lived on victims, by who answered.
+// share estimates how many of the users were hosted on victims, from the number of
+// replies that each member sent.
 func share(answers map[string]int, victims map[string]bool, users int) int {
 	all, of := 0, 0
 	for member, n := range answers {
@@ -179,7 +180,7 @@ func share(answers map[string]int, victims map[string]bool, users int) int {
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
 
-// keep writes all of a check to a file.
+// keep writes the full result of a check to a file.
 func (l *Lab) keep(c *Checked, r *witness.Report, actions []Action) error {
 	c.File = l.path("check.json")
 	text, err := json.MarshalIndent(struct {

@@ -15,8 +15,8 @@ import (
 
 func at(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
 
-// failover is what a client sees of three users, when the member with one of them is
-// killed at 2 s.
+// failover returns the client's report on three users, when the member hosting one of
+// them is killed at 2 s.
 func failover() *witness.Report {
 	r := &witness.Report{
 		Since: start, Until: at(5000), Users: 3, Epoch: 8, Members: []string{"member-1", "member-3"},
@@ -64,41 +64,41 @@ func TestCheck_TellsWhatHappened(t *testing.T) {
   member-2    ████████
   member-3    ████████████████████
   unavailable         █████
-                      ^             a column is 250ms
+                      ^             each column is 250ms
 
      +0.00 s  you       kill member-2 (Docker took 0.20 s)
-     +0.10 s  client    the first of 1 users does not answer
+     +0.10 s  client    outage begins, affecting 1 users
      +1.00 s  view      epoch 8: without member-2
-     +1.10 s  member-1  starts 1 users, within 0.05 s
-     +1.20 s  client    all users answer again, after 1.10 s`
+     +1.10 s  member-1  activates 1 users within 0.05 s
+     +1.20 s  client    all users are available again after 1.10 s`
 	var got []string
 	for line := range strings.Lines(c.Timeline) {
 		got = append(got, strings.TrimRight(line, " \n"))
 	}
 	if strings.Join(got, "\n") != want {
-		t.Errorf("the timeline is\n%s\nwant\n%s", c.Timeline, want)
+		t.Errorf("timeline =\n%s\nwant\n%s", c.Timeline, want)
 	}
 	if !c.OK() || !c.Facts.Evicted || c.Facts.Begun != 1 || c.Facts.Back != 1200*time.Millisecond || c.Facts.OnVictim != 1 {
-		t.Errorf("facts = %+v, OK %v; want an eviction, one activation, 1.2s, one user on the victim", c.Facts, c.OK())
+		t.Errorf("facts = %+v, OK %v; want a removal, one activation, 1.2s, one user on the victim", c.Facts, c.OK())
 	}
 	var findings []string
 	for _, finding := range c.Findings {
 		findings = append(findings, finding.Text)
 	}
 	for _, text := range []string{
-		"48 requests were answered; 0 were not executed, of 5 nobody knows", "0 of 20 acknowledged writes were lost",
-		"1 of 3 users were unavailable, for 1.10 s at a time at most", "until all answered again it took 1.20 s",
+		"48 requests succeeded; 0 were not executed, 5 had an unknown outcome", "0 of 20 acknowledged writes were lost",
+		"1 of 3 users were unavailable; the longest outage lasted 1.10 s", "available again 1.20 s after the first action",
 	} {
 		if !strings.Contains(strings.Join(findings, "\n"), text) {
-			t.Errorf("the findings lack %q:\n%s", text, strings.Join(findings, "\n"))
+			t.Errorf("findings do not contain %q:\n%s", text, strings.Join(findings, "\n"))
 		}
 	}
 	if again := f.checks(); strings.Contains(again.Timeline, "kill member-2") {
-		t.Errorf("the next check tells of the same again:\n%s", again.Timeline)
+		t.Errorf("the next check repeated the same events:\n%s", again.Timeline)
 	}
 }
 
-// Users may answer in between: all are back when the last of them is.
+// Recovery time runs until the last outage ends, even if all users responded in between.
 func TestCheck_LastUserIsBack(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
@@ -107,11 +107,11 @@ func TestCheck_LastUserIsBack(t *testing.T) {
 	f.sees(r)
 	f.did(killed())
 	if c := f.checks(); c.Facts.Back != 2500*time.Millisecond {
-		t.Errorf("all are back after %v, want 2.5s", c.Facts.Back)
+		t.Errorf("recovery took %v, want 2.5s", c.Facts.Back)
 	}
 }
 
-// A machine that slept has another time than the virtual one in which Docker runs.
+// After the host sleeps, its clock can differ from that of Docker's virtual machine.
 func TestCheck_ClocksThatDiffer(t *testing.T) {
 	const ahead = 30 * time.Second
 	f := machine(t, "none) ;;")
@@ -122,23 +122,23 @@ func TestCheck_ClocksThatDiffer(t *testing.T) {
 	kill.At = kill.At.Add(ahead)
 	f.did(kill)
 	if c := f.checks(); c.Facts.Back != 1200*time.Millisecond || c.Facts.OnVictim != 1 || !c.Facts.Evicted {
-		t.Errorf("facts = %+v, want those of clocks that agree", c.Facts)
+		t.Errorf("facts = %+v, want the same as with synchronized clocks", c.Facts)
 	}
 }
 
-// A Docker that takes long to ask the client does not make its clock another one.
+// A slow docker exec must not be mistaken for clock skew.
 func TestCheck_DockerIsSlow(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
 	f.sees(failover())
 	f.did(killed())
 	calls := 0
-	f.Now = func() time.Time { // the client answers at the end of the ten seconds that each question takes
+	f.Now = func() time.Time { // each query takes ten seconds, and the client replies at the end
 		calls++
 		return at(5000 - 10_000*(calls%2))
 	}
 	if c := f.checks(); c.Facts.Back != 1200*time.Millisecond || c.Facts.OnVictim != 1 {
-		t.Errorf("facts = %+v, want those of clocks that agree", c.Facts)
+		t.Errorf("facts = %+v, want the same as with synchronized clocks", c.Facts)
 	}
 }
 
@@ -148,14 +148,14 @@ func TestCheck_FindsWhatWasBroken(t *testing.T) {
 		edit func(r *witness.Report)
 		want string
 	}{
-		{"two at once", func(r *witness.Report) { r.Breaches = breach(witness.Overlap) }, "1 users were in two places at once"},
-		{"a stale answer", func(r *witness.Report) { r.Breaches = breach(witness.Stale) }, "2 answers came from activations that had been replaced"},
-		{"a lost write", func(r *witness.Report) { r.Breaches = breach(witness.Lost) }, "2 of 20 acknowledged writes were lost"},
-		{"a forgotten visit", func(r *witness.Report) {
+		{"double activation", func(r *witness.Report) { r.Breaches = breach(witness.Overlap) }, "1 users were active in two places at once"},
+		{"stale reply", func(r *witness.Report) { r.Breaches = breach(witness.Stale) }, "2 replies came from stale activations"},
+		{"lost write", func(r *witness.Report) { r.Breaches = breach(witness.Lost) }, "2 of 20 acknowledged writes were lost"},
+		{"lost visit", func(r *witness.Report) {
 			r.Breaches, r.Cells[0].Counts.Visited = breach(witness.Forgotten), 9
-		}, "2 of 9 acknowledged visits were lost, which the library keeps in PostgreSQL"},
-		{"nobody comes back", func(r *witness.Report) { r.Outages = []witness.Outage{{User: "2", From: at(1), To: at(20001)}} }, "for 20.00 s at a time at most"},
-		{"no answers", func(r *witness.Report) { r.Cells = nil }, "0 requests were answered"},
+		}, "2 of 9 acknowledged visits, stored in PostgreSQL, were lost"},
+		{"long outage", func(r *witness.Report) { r.Outages = []witness.Outage{{User: "2", From: at(1), To: at(20001)}} }, "the longest outage lasted 20.00 s"},
+		{"no replies", func(r *witness.Report) { r.Cells = nil }, "0 requests succeeded"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -173,10 +173,10 @@ func TestCheck_FindsWhatWasBroken(t *testing.T) {
 				}
 			}
 			if c.OK() || len(broken) != 1 || !strings.Contains(broken[0], row.want) {
-				t.Errorf("broken = %q, want one, with %q", broken, row.want)
+				t.Errorf("failed findings = %q, want one containing %q", broken, row.want)
 			}
-			if len(r.Breaches) > 0 && !strings.Contains(c.Timeline, "BREACH") {
-				t.Errorf("the timeline does not show the breach:\n%s", c.Timeline)
+			if len(r.Breaches) > 0 && !strings.Contains(c.Timeline, "VIOLATED") {
+				t.Errorf("timeline does not show the violation:\n%s", c.Timeline)
 			}
 		})
 	}
@@ -194,27 +194,28 @@ func TestCheck_ScoresThePrediction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &lab.Prediction{Scenario: s.Name, Sure: slices.Repeat([]float64{0}, len(s.Statements))} // right: none is so
+	// correct: no statement comes true
+	p := &lab.Prediction{Scenario: s.Name, Sure: slices.Repeat([]float64{0}, len(s.Statements))}
 	if err := f.Predict(p); err != nil {
 		t.Fatal(err)
 	}
 	c := f.checks()
 	if c.Prediction == nil || c.Scenario.Name != "kill" {
-		t.Fatalf("the check has the prediction %v of %v, want that of kill", c.Prediction, c.Scenario)
+		t.Fatalf("prediction = %v for scenario %v, want one for kill", c.Prediction, c.Scenario)
 	}
 	if got := c.Prediction.Score(*c.Scenario, c.Facts); got != 0 {
-		t.Errorf("the score of who was right is %v, want 0", got)
+		t.Errorf("score of a perfect prediction = %v, want 0", got)
 	}
 	p.Sure = slices.Repeat([]float64{0.5}, len(s.Statements))
 	if got := p.Score(s, c.Facts); fmt.Sprintf("%.3f", got) != "0.250" {
-		t.Errorf("the score of who has no idea is %v, want 0.25", got)
+		t.Errorf("score of a 50/50 prediction = %v, want 0.25", got)
 	}
 	if again := f.checks(); again.Prediction != nil {
-		t.Error("a prediction counts twice")
+		t.Error("the prediction was scored twice")
 	}
 }
 
-// Each statement of each scenario can come out either way.
+// Every statement of every scenario can be either true or false.
 func TestScenarios_EveryStatementIsOpen(t *testing.T) {
 	quiet := &lab.Facts{Users: 3}
 	loud := &lab.Facts{Users: 3, Overlaps: 1, Stale: 1, Lost: 1, Forgotten: 1, Begun: 30, Evicted: true,
@@ -222,11 +223,11 @@ func TestScenarios_EveryStatementIsOpen(t *testing.T) {
 	for _, s := range lab.Scenarios() {
 		for _, statement := range s.Statements {
 			if statement.True(quiet) == statement.True(loud) {
-				t.Errorf("%s: %q is the same whatever happens", s.Name, statement.Text)
+				t.Errorf("%s: %q does not depend on the facts", s.Name, statement.Text)
 			}
 		}
 	}
 	if _, err := lab.FindScenario("flood"); err == nil || !strings.Contains(err.Error(), "kill, zombie, consul, split, rolling, database") {
-		t.Errorf("FindScenario(flood) = %v, want one that lists them", err)
+		t.Errorf("FindScenario(flood) = %v, want an error that lists the scenarios", err)
 	}
 }

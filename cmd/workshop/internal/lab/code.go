@@ -15,33 +15,33 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// Code is whose lookup the members run.
+// Code selects the identity lookup that the members run.
 type Code string
 
-// The codes.
+// The available implementations.
 const (
-	Library   Code = "library"   // the library's own, which never has two of one
-	Solutions Code = "solutions" // the workshop's solutions of chapter 4
-	Mine      Code = "mine"      // what the learner wrote in chapter 4
+	Library   Code = "library"   // the library's lookup, which guarantees a single activation
+	Solutions Code = "solutions" // the reference solutions to chapter 4
+	Mine      Code = "mine"      // the learner's solutions to chapter 4
 )
 
-// Codes are all of them.
+// Codes lists every valid [Code].
 var Codes = []Code{Library, Solutions, Mine}
 
 func (c Code) image() string { return "protocluster-lab/member:" + string(c) }
 
-// title is what a person calls it.
+// title returns a human-readable name for c.
 func (c Code) title() string {
 	switch c {
 	case Solutions:
-		return "the solutions of chapter 4"
+		return "the chapter 4 reference solutions"
 	case Mine:
-		return "your chapter 4"
+		return "your chapter 4 code"
 	}
 	return "the library's lookup"
 }
 
-// lookup is the flag of the member.
+// lookup returns the value of the member's -lookup flag.
 func (c Code) lookup() string {
 	if c == Library {
 		return "partition"
@@ -49,7 +49,8 @@ func (c Code) lookup() string {
 	return "chapter4"
 }
 
-// memberImage makes the member's image of a code, from scratch and without a registry.
+// memberImage builds the member image for c. The image is based on scratch, so no
+// registry is needed.
 func (l *Lab) memberImage(ctx context.Context, c Code, arch string) error {
 	dir := l.path("image-" + string(c))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -66,9 +67,9 @@ func (l *Lab) memberImage(ctx context.Context, c Code, arch string) error {
 	return err
 }
 
-// build makes the member program for Docker's machine.
+// build compiles the member program for the Docker host's architecture.
 func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
-	// Without -trimpath, for which the standard library would be compiled anew.
+	// Omit -trimpath, which would force the standard library to be recompiled.
 	args := []string{"build", "-ldflags=-s -w", "-o", program}
 	if c != Library {
 		args = append(args, "-tags=chapter4")
@@ -102,17 +103,17 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 
 var place = regexp.MustCompile(`(?m)^(\S+\.go:\d+)(?::\d+)?: (.*)$`)
 
-// uncompiled says where the compiler stopped.
+// uncompiled returns an error that points to the first compiler error in output.
 func uncompiled(c Code, output string, err error) error {
 	if errors.Is(err, exec.ErrNotFound) {
-		return errors.New("there is no Go in the PATH; install Go 1.26 or later from https://go.dev/dl, and open a new terminal")
+		return errors.New("go was not found in PATH; install Go 1.26 or later from https://go.dev/dl, then open a new terminal")
 	}
 	what := "the member"
 	if c == Mine {
 		what = "the member with your code"
 	}
 	if at := place.FindStringSubmatch(output); at != nil {
-		return fmt.Errorf("%s does not compile: %s: %s; correct that, and try again", what, strings.TrimPrefix(at[1], "./"), at[2])
+		return fmt.Errorf("%s does not compile: %s: %s; fix the error and try again", what, strings.TrimPrefix(at[1], "./"), at[2])
 	}
 	return fmt.Errorf("%s does not compile: %s", what, lastLine(output, err.Error()))
 }

@@ -18,20 +18,22 @@ import (
 	"time"
 )
 
-// The control server is a process on this machine, and not in a container: no
-// container can reach Docker. It serves the client's page, and beside it
+// tokenHeader carries the token that authorizes requests to the control server.
 //
-//	GET  lab/actions  what can be done now, and the token that doing it takes
-//	POST lab/actions  {"id":"kill","target":"member-1"}, with that token as X-Lab-Token
-//	GET  lab/ready    with the token: yes
-//	POST lab/stop     with the token: the server ends
+// The control server runs on the host, so that no container needs access to Docker. It
+// proxies the client's dashboard and adds these routes:
 //
-// A page from elsewhere cannot read the token, as browsers let nobody read across
-// sites; one that has a name for 127.0.0.1 of its own is found out by the Host.
+//	GET  lab/actions  lists the available actions and returns the token
+//	POST lab/actions  performs {"id":"kill","target":"member-1"}; needs the token
+//	GET  lab/ready    reports that the server is up; needs the token
+//	POST lab/stop     stops the server; needs the token
+//
+// The same-origin policy keeps other sites from reading the token, and checking the Host
+// header prevents DNS rebinding.
 
 const tokenHeader = "X-Lab-Token"
 
-// offer is one action that the page has a button for.
+// offer is an action that the dashboard shows as a button.
 type offer struct {
 	ID      Verb     `json:"id"`
 	Label   string   `json:"label"`
@@ -39,7 +41,7 @@ type offer struct {
 	Targets []string `json:"targets"`
 }
 
-// control is the server.
+// control is the control server's HTTP handler.
 type control struct {
 	lab   *Lab
 	state *state
@@ -47,8 +49,7 @@ type control struct {
 	stop  context.CancelFunc
 }
 
-// Serve is the control server of the lab that runs, until ctx ends or Down asks it
-// to.
+// Serve runs the lab's control server until ctx is done or [Lab.Down] stops it.
 func (l *Lab) Serve(ctx context.Context) error {
 	s, err := l.state()
 	if err != nil {
@@ -66,7 +67,7 @@ func (l *Lab) Serve(ctx context.Context) error {
 	<-ctx.Done()
 	grace, done := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer done()
-	if server.Shutdown(grace) != nil { // streams do not end by themselves
+	if server.Shutdown(grace) != nil { // event streams never end on their own
 		_ = server.Close()
 	}
 	if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
@@ -80,17 +81,18 @@ func newControl(l *Lab, s *state, stop context.CancelFunc) *control {
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
-			r.Out.Host = r.In.Host // which the page checks as well
+			r.Out.Host = r.In.Host // the dashboard checks Host too
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			http.Error(w, "The client does not answer; go tool workshop lab status says what runs. "+err.Error(), http.StatusBadGateway)
+			http.Error(w, "The client is not responding. Run \"go tool workshop "+
+				"lab status\" to see what is running. "+err.Error(), http.StatusBadGateway)
 		},
-		FlushInterval: -1, // events are streamed
+		FlushInterval: -1, // do not buffer the event stream
 	}
 	return &control{lab: l, state: s, page: proxy, stop: stop}
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !c.here(r.Host) {
 		http.Error(w, fmt.Sprintf("the lab is at http://127.0.0.1:%d", c.state.Port), http.StatusForbidden)
@@ -102,7 +104,7 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/lab/ready", "/lab/stop":
 		stop := r.URL.Path == "/lab/stop"
 		if stop && r.Method != http.MethodPost || !c.may(r) {
-			reply(w, http.StatusForbidden, "error", "this takes the lab's token")
+			reply(w, http.StatusForbidden, "error", "missing or invalid lab token")
 			return
 		}
 		reply(w, http.StatusOK, "message", "this is the lab's control server")
@@ -114,14 +116,13 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// here reports whether somebody means this server by its own name.
+// here reports whether host is a loopback name for this server.
 func (c *control) here(host string) bool {
 	name, port, err := net.SplitHostPort(host)
 	return err == nil && port == fmt.Sprint(c.state.Port) && (name == "127.0.0.1" || name == "localhost" || name == "::1")
 }
 
-// may reports whether a request has the token, and comes from the page itself or
-// from no page.
+// may reports whether r carries the token and is not a cross-origin request.
 func (c *control) may(r *http.Request) bool {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get(tokenHeader)), []byte(c.state.Token)) != 1 {
 		return false
@@ -136,7 +137,7 @@ func (c *control) may(r *http.Request) bool {
 func reply(w http.ResponseWriter, status int, key, text string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(map[string]string{key: text}) // who has gone does not hear it
+	_ = json.NewEncoder(w).Encode(map[string]string{key: text}) // fails only if the client has disconnected
 }
 
 func (c *control) actions(w http.ResponseWriter, r *http.Request) {
@@ -154,19 +155,20 @@ func (c *control) actions(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(map[string]any{"token": c.state.Token, "actions": offers, "done": done}) // as above
+		// fails only if the client has disconnected
+		_ = json.NewEncoder(w).Encode(map[string]any{"token": c.state.Token, "actions": offers, "done": done})
 	case http.MethodPost:
 		c.act(w, r)
 	default:
 		w.Header().Set("Allow", "GET, POST")
-		reply(w, http.StatusMethodNotAllowed, "error", "GET tells what can be done, POST does it")
+		reply(w, http.StatusMethodNotAllowed, "error", "use GET to list actions or POST to perform one")
 	}
 }
 
-// act does what a button says.
+// act performs the action requested by a dashboard button.
 func (c *control) act(w http.ResponseWriter, r *http.Request) {
 	if !c.may(r) {
-		reply(w, http.StatusForbidden, "error", "this takes the lab's token; load the page again")
+		reply(w, http.StatusForbidden, "error", "missing or invalid lab token; reload the page")
 		return
 	}
 	var order struct {
@@ -174,11 +176,12 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 		Target string `json:"target"`
 	}
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 4096)).Decode(&order); err != nil {
-		reply(w, http.StatusBadRequest, "error", `write JSON such as {"id":"kill","target":"member-1"}`)
+		reply(w, http.StatusBadRequest, "error", `expected JSON such as {"id":"kill","target":"member-1"}`)
 		return
 	}
 	who, with, _ := strings.Cut(order.Target, apart)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // a page that is closed undoes nothing
+	// closing the page must not cancel the action
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute)
 	defer cancel()
 	if err := c.lab.Do(ctx, order.ID, who, with); err != nil {
 		reply(w, http.StatusConflict, "error", err.Error())
@@ -187,14 +190,14 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 	reply(w, http.StatusOK, "message", fmt.Sprintf("%s: done", strings.TrimSpace(fmt.Sprint(order.ID, " ", order.Target))))
 }
 
-// deed is what was done to the lab, by a button or a command, as the page lists it.
+// deed is a past action, from a button or a command, as the dashboard lists it.
 type deed struct {
 	ID   string `json:"id"`
-	Ago  int64  `json:"ago"` // milliseconds, for the page's clock may be another
+	Ago  int64  `json:"ago"` // in milliseconds; relative because the browser's clock may differ
 	Text string `json:"text"`
 }
 
-// deeds are those since an instant, the oldest first.
+// deeds returns the actions taken since the given time, oldest first.
 func (l *Lab) deeds(since time.Time) ([]deed, error) {
 	actions, err := l.actions(since)
 	done := []deed{}
@@ -208,10 +211,10 @@ func (l *Lab) deeds(since time.Time) ([]deed, error) {
 	return done, err
 }
 
-// apart stands between two who are cut.
+// apart separates the two sides of a partition in an action's target.
 const apart = " from "
 
-// offers are what can be done to the lab as it is.
+// offers returns the actions that are possible in the lab's current state.
 func (l *Lab) offers(ctx context.Context) ([]offer, error) {
 	all, err := l.containers(ctx)
 	if err != nil {
@@ -247,12 +250,12 @@ func (l *Lab) offers(ctx context.Context) ([]offer, error) {
 	}
 	var offers []offer
 	for _, o := range []offer{
-		{ID: Kill, Label: "Kill", Help: "ends the process at once, as kill -9 does"},
-		{ID: Pause, Label: "Pause", Help: "halts its process, which does not notice that, as with SIGSTOP"},
-		{ID: Resume, Label: "Resume", Help: "lets it go on where it stood"},
-		{ID: Partition, Label: "Cut", Help: "takes away the network between the two, and nothing else"},
-		{ID: Heal, Label: "Heal", Help: "gives the network back"},
-		{ID: Restart, Label: "Restart", Help: "has it leave as it should, and come back"},
+		{ID: Kill, Label: "Kill", Help: "kills the process immediately, like kill -9"},
+		{ID: Pause, Label: "Pause", Help: "freezes the process without its knowledge, like SIGSTOP"},
+		{ID: Resume, Label: "Resume", Help: "resumes the paused process"},
+		{ID: Partition, Label: "Cut", Help: "partitions the network between these two only"},
+		{ID: Heal, Label: "Heal", Help: "restores the network connection"},
+		{ID: Restart, Label: "Restart", Help: "shuts the process down gracefully and starts it again"},
 	} {
 		if o.Targets = by[o.ID]; len(o.Targets) > 0 {
 			offers = append(offers, o)
@@ -261,8 +264,8 @@ func (l *Lab) offers(ctx context.Context) ([]offer, error) {
 	return offers, nil
 }
 
-// startControl starts the control server as a process that outlives this one, and
-// returns when it answers.
+// startControl starts the control server as a detached process and waits until it
+// responds.
 func (l *Lab) startControl(ctx context.Context, s *state) error {
 	program, err := os.Executable()
 	if err != nil {
@@ -273,49 +276,50 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 		return err
 	}
 	defer log.Close()
-	command := exec.Command(program, "lab", "serve", "-project", l.Project) //nolint:noctx // Down ends it
+	command := exec.Command(program, "lab", "serve", "-project", l.Project) //nolint:noctx // stopped by Down
 	command.Dir, command.Stdout, command.Stderr = l.Root, log, log
 	detach(command)
 	if err := command.Start(); err != nil {
-		return fmt.Errorf("the control server cannot be started: %w", err)
+		return fmt.Errorf("failed to start the control server: %w", err)
 	}
-	defer func() { _ = command.Process.Release() }() // it is on its own now
+	defer func() { _ = command.Process.Release() }() // the process outlives this one
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	for l.ask(ctx, s, http.MethodGet, "/lab/ready") != nil {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
-			text, _ := os.ReadFile(l.path("control.log")) // what there is of it
-			return fmt.Errorf("the control server does not answer: %s; go tool workshop lab down, then up, tries again",
-				lastLine(string(text), "it said nothing"))
+			text, _ := os.ReadFile(l.path("control.log")) // best effort
+			return fmt.Errorf("the control server is not responding: %s; run \"go tool workshop lab down\", then \"lab "+
+				"up\", to try again",
+				lastLine(string(text), "no log output"))
 		}
 	}
 	return nil
 }
 
-// stopControl ends the control server that has the token of the lab, if one answers.
+// stopControl stops the lab's control server, if it is running.
 func (l *Lab) stopControl(ctx context.Context) error {
 	s, err := l.state()
 	if err != nil {
-		return nil // then there is none
+		return nil // no state means no control server
 	}
 	if err := l.ask(ctx, s, http.MethodPost, "/lab/stop"); err != nil {
-		return nil // it has ended, or the port is somebody else's
+		return nil // already stopped, or another program has the port
 	}
 	deadline, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for available(deadline, s.Port) != nil {
 		select {
 		case <-deadline.Done():
-			return fmt.Errorf("the control server at port %d does not end; end it yourself", s.Port)
+			return fmt.Errorf("the control server on port %d did not stop; stop it manually", s.Port)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 	return nil
 }
 
-// ask makes a request to the control server.
+// ask sends a request to the control server.
 func (l *Lab) ask(ctx context.Context, s *state, method, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -331,7 +335,7 @@ func (l *Lab) ask(ctx context.Context, s *state, method, path string) error {
 	defer response.Body.Close()
 	_, _ = io.Copy(io.Discard, response.Body)
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("the control server says %s", response.Status)
+		return fmt.Errorf("the control server returned %s", response.Status)
 	}
 	return nil
 }

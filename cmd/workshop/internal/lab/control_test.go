@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
-// served is a lab with its control server.
+// served is a fake lab with a running control server.
 type served struct {
 	*fake
 
@@ -27,7 +27,7 @@ type served struct {
 	ended chan error
 }
 
-// serve starts the control server in front of a client's page.
+// serve starts the control server in front of a fake dashboard.
 func serve(t *testing.T, cases string) *served {
 	t.Helper()
 	page := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.Host, " asked for ", r.URL) }))
@@ -53,12 +53,12 @@ func serve(t *testing.T, cases string) *served {
 			return s
 		}
 	}
-	t.Fatal("the control server does not listen")
+	t.Fatal("the control server is not listening")
 	return nil
 }
 
-// ask makes a request with headers, written one after another, and returns what
-// came back.
+// ask sends a request and returns the response's status and body. The headers are
+// alternating names and values.
 func (s *served) ask(method, path, body string, headers ...string) (int, string) {
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
@@ -103,7 +103,7 @@ func TestServe_OffersWhatCanBeDoneNow(t *testing.T) {
 	for _, a := range got.Actions {
 		offered[a.ID] = a.Targets
 		if a.Label == "" || a.Help == "" {
-			t.Errorf("%s has the label %q and the help %q, want both", a.ID, a.Label, a.Help)
+			t.Errorf("%s has label %q and help %q, want both set", a.ID, a.Label, a.Help)
 		}
 	}
 	want := map[lab.Verb][]string{
@@ -119,23 +119,23 @@ func TestServe_DoesWhatAButtonSays(t *testing.T) {
 	s := serve(t, "kill*) ;; network*) ;;")
 	status, text := s.ask(http.MethodPost, "/lab/actions", `{"id":"kill","target":"member-2"}`, "X-Lab-Token", token, "Origin", s.url)
 	if status != http.StatusOK || text != `{"message":"kill member-2: done"}`+"\n" {
-		t.Errorf("the answer is %d, %s", status, text)
+		t.Errorf("response = %d, %s", status, text)
 	}
 	s.ask(http.MethodPost, "/lab/actions", `{"id":"partition","target":"member-1 from member-2"}`, "X-Lab-Token", token)
 	for _, want := range []string{"kill c2", "network disconnect test_link-1-2 c1"} {
 		if !slices.Contains(s.calls(), want) {
-			t.Errorf("docker was called with %q, want %q among them", s.calls(), want)
+			t.Errorf("docker calls = %q, want them to include %q", s.calls(), want)
 		}
 	}
 	_, text = s.ask(http.MethodGet, "/lab/actions", "")
 	for _, want := range []string{`"text":"in the lab: kill member-2"`, `"text":"in the lab: partition member-1 from member-2"`} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the page is told %s, want what was done: %s", text, want)
+			t.Errorf("GET /lab/actions = %s, want it to contain %s", text, want)
 		}
 	}
 	status, text = s.ask(http.MethodPost, "/lab/actions", `{"id":"eat","target":"member-2"}`, "X-Lab-Token", token)
 	if status != http.StatusConflict || !strings.Contains(text, `"error"`) {
-		t.Errorf("an unknown action is answered with %d, %s", status, text)
+		t.Errorf("response to an unknown action = %d, %s", status, text)
 	}
 }
 
@@ -149,33 +149,33 @@ func TestServe_OnlyThePageItselfMayAct(t *testing.T) {
 		want               int
 	}{
 		{"no token", http.MethodPost, "/lab/actions", order, nil, http.StatusForbidden},
-		{"a wrong token", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", "guess"}, http.StatusForbidden},
-		{"another site", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Origin", "http://evil.example"}, http.StatusForbidden},
-		{"another port", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Origin", "http://127.0.0.1:1"}, http.StatusForbidden},
-		{"what the browser calls cross-site", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Sec-Fetch-Site", "cross-site"}, http.StatusForbidden},
-		{"another name for this machine", http.MethodGet, "/lab/actions", "", []string{"Host", "rebound.example"}, http.StatusForbidden},
-		{"its address at another port", http.MethodGet, "/", "", []string{"Host", "127.0.0.1:1"}, http.StatusForbidden},
-		{"another method", http.MethodDelete, "/lab/actions", "", []string{"X-Lab-Token", token}, http.StatusMethodNotAllowed},
-		{"no JSON", http.MethodPost, "/lab/actions", "kill", []string{"X-Lab-Token", token}, http.StatusBadRequest},
-		{"to stop it without the token", http.MethodPost, "/lab/stop", "", nil, http.StatusForbidden},
-		{"to stop it by a link", http.MethodGet, "/lab/stop", "", []string{"X-Lab-Token", token}, http.StatusForbidden},
+		{"wrong token", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", "guess"}, http.StatusForbidden},
+		{"other site", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Origin", "http://evil.example"}, http.StatusForbidden},
+		{"other port", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Origin", "http://127.0.0.1:1"}, http.StatusForbidden},
+		{"cross-site according to the browser", http.MethodPost, "/lab/actions", order, []string{"X-Lab-Token", token, "Sec-Fetch-Site", "cross-site"}, http.StatusForbidden},
+		{"DNS rebinding", http.MethodGet, "/lab/actions", "", []string{"Host", "rebound.example"}, http.StatusForbidden},
+		{"Host with another port", http.MethodGet, "/", "", []string{"Host", "127.0.0.1:1"}, http.StatusForbidden},
+		{"unsupported method", http.MethodDelete, "/lab/actions", "", []string{"X-Lab-Token", token}, http.StatusMethodNotAllowed},
+		{"invalid JSON", http.MethodPost, "/lab/actions", "kill", []string{"X-Lab-Token", token}, http.StatusBadRequest},
+		{"stop without the token", http.MethodPost, "/lab/stop", "", nil, http.StatusForbidden},
+		{"stop with GET", http.MethodGet, "/lab/stop", "", []string{"X-Lab-Token", token}, http.StatusForbidden},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			if status, text := s.ask(row.method, row.path, row.body, row.headers...); status != row.want || strings.Contains(text, token) {
-				t.Errorf("the answer is %d, %s, want %d", status, text, row.want)
+				t.Errorf("response = %d, %s, want %d", status, text, row.want)
 			}
 		})
 	}
 	if calls := s.calls(); len(calls) > 0 {
-		t.Errorf("docker was called with %q", calls)
+		t.Errorf("docker calls = %q, want none", calls)
 	}
 }
 
 func TestServe_AllElseIsTheClientsPage(t *testing.T) {
 	s := serve(t, "none) ;;")
 	if status, text := s.ask(http.MethodGet, "/identity?user=1", ""); status != http.StatusOK || text != strings.TrimPrefix(s.url, "http://")+" asked for /identity?user=1" {
-		t.Errorf("the answer is %d, %s", status, text)
+		t.Errorf("response = %d, %s", status, text)
 	}
 }
 

@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// detach has a process live on when the terminal is closed.
+// detach makes the process keep running after the terminal is closed.
 func detach(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }

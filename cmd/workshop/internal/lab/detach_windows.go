@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// detach has a process live on after Ctrl-C in the terminal, and when that is closed: it has
-// a console of its own, which nobody sees.
+// detach gives the process its own hidden console, so that it keeps running after Ctrl-C
+// and after the terminal is closed.
 func detach(c *exec.Cmd) {
 	c.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_NO_WINDOW}
 }

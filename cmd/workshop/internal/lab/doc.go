@@ -1,17 +1,17 @@
-// Package lab runs a cluster in containers, breaks it on purpose, and says what
-// became of its promises: docker-compose.yml is what runs, this package is what one
-// can do to it.
+// Package lab runs a cluster in containers, injects faults, and checks whether the
+// cluster's guarantees held. The containers are defined in docker-compose.yml.
 //
-// It works through the programs docker and docker compose only, and never touches
-// what does not have the label of its project. What it has to remember is below
-// .workshop/lab: the state, the actions, and the report of the last check. Every
-// error is one sentence that says what to do.
+// The package uses only the docker and docker compose commands, and touches only
+// resources that carry its project's label. It stores its state, the action log and the
+// last check's report under .workshop/lab. Every error is a single line that tells the
+// learner what to do.
 //
-// A Lab is for one goroutine, except for Status, Do and Report, which may be called
-// concurrently. Up starts one process, the control server, which Down ends; this
-// package starts no goroutine that outlives a call, but for those of the control
-// server, which Serve waits for. All methods block until ctx ends at the latest.
+// A [Lab] is not safe for concurrent use, except for [Lab.Status], [Lab.Do] and
+// [Lab.Report]. [Lab.Up] starts one process, the control server, and [Lab.Down] stops it.
+// No goroutine outlives the call that started it. Every method returns when its context
+// is done.
 //
-// Read lab.go, then up.go and fault.go; scenario.go, check.go and timeline.go are
-// what a learner sees of it, and control.go is behind the buttons of the page.
+// Start reading at lab.go, up.go and fault.go. The learner's output comes from
+// scenario.go, check.go and timeline.go, and control.go implements the dashboard's
+// buttons.
 package lab

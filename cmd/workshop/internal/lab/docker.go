@@ -11,18 +11,19 @@ import (
 	"strings"
 )
 
-// docker runs the program docker, or one like it.
+// docker runs the docker command and related programs.
 type docker struct {
-	dir string   // where it runs
-	env []string // beside that of this process
+	dir string   // working directory
+	env []string // added to this process's environment
 }
 
-// run returns what a program prints. Its error is a sentence.
+// run runs a program and returns its output. The error is a single line meant for the
+// learner.
 func (d *docker) run(ctx context.Context, program string, args ...string) (string, error) {
 	return d.pipe(ctx, nil, program, args...)
 }
 
-// feed is docker itself, with an input.
+// feed runs docker with the given standard input.
 func (d *docker) feed(ctx context.Context, in io.Reader, args ...string) (string, error) {
 	return d.pipe(ctx, in, "docker", args...)
 }
@@ -44,41 +45,43 @@ func (d *docker) pipe(ctx context.Context, in io.Reader, program string, args ..
 	return strings.TrimSpace(out.String()), plainly(program, args, err, faults.String()+out.String())
 }
 
-// logs is what a container said last, on both of its outputs.
+// logs returns the last lines of a container's standard output and standard error.
 func (d *docker) logs(ctx context.Context, id string) string {
 	command := exec.CommandContext(ctx, "docker", "logs", "--tail", "20", id)
-	out, _ := command.CombinedOutput() // what there is of it
+	out, _ := command.CombinedOutput() // best effort
 	return string(out)
 }
 
-// command is docker itself.
+// command runs docker.
 func (d *docker) command(ctx context.Context, args ...string) (string, error) {
 	return d.run(ctx, "docker", args...)
 }
 
-// What several of Docker's sayings mean.
+// Explanations shared by several Docker errors.
 const (
-	notRunning = "Docker is installed and does not run; start it (Docker Desktop, or systemctl start docker), and try again"
-	portTaken  = "a port that the lab needs is taken; choose another with go tool workshop lab up -port 8090"
+	notRunning = "Docker is installed but not running; start it (open Docker Desktop, or run \"systemctl start docker\") and try again"
+	portTaken  = "a port that the lab needs is in use; choose another with \"go tool workshop lab up -port 8090\""
 )
 
-// troubles are what Docker says, and what that means.
+// troubles maps fragments of Docker's error output to explanations.
 var troubles = []struct{ says, means string }{
 	{"Cannot connect to the Docker daemon", notRunning},
 	{"error during connect", notRunning},
-	{"permission denied while trying to connect", "you may not use Docker; add yourself to the group docker, log in again, and try again"},
+	{"permission denied while trying to connect", "you don't have permission to use Docker; add yourself to the docker " +
+		"group, log in again, and retry"},
 	{"port is already allocated", portTaken},
 	{"address already in use", portTaken},
-	{"Minimum supported API version", "docker-compose is too old for this Docker; install the plugin docker-compose-v2, and try again"},
-	{"non-overlapping IPv4 address pool", "Docker has no addresses left for the lab's networks; " +
-		"remove unused ones with docker network prune, and try again"},
-	{"no space left on device", "the disk is full; make room, perhaps with docker system prune, and try again"},
+	{"Minimum supported API version", "docker-compose is too old for this version of Docker; install the " +
+		"docker-compose-v2 plugin and try again"},
+	{"non-overlapping IPv4 address pool", "Docker has run out of addresses for the lab's networks; remove unused " +
+		"networks with \"docker network prune\" and try again"},
+	{"no space left on device", "the disk is full; free up some space, for example with \"docker system prune\", and try again"},
 }
 
-// plainly makes a sentence of a failure.
+// plainly turns a failed command into a one-line error.
 func plainly(program string, args []string, err error, output string) error {
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("%s is not there; install Docker from https://docs.docker.com/get-docker, open a new terminal, and try again",
+		return fmt.Errorf("%s was not found; install Docker from https://docs.docker.com/get-docker, open a new terminal, and try again",
 			program)
 	}
 	for _, t := range troubles {
@@ -89,7 +92,7 @@ func plainly(program string, args []string, err error, output string) error {
 	return fmt.Errorf("%s %s failed: %s", program, args[0], lastLine(output, err.Error()))
 }
 
-// lastLine is the last that is not empty, or else otherwise.
+// lastLine returns the last non-empty line of text, or otherwise if there is none.
 func lastLine(text, otherwise string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
@@ -98,7 +101,7 @@ func lastLine(text, otherwise string) string {
 	return otherwise
 }
 
-// compose runs docker compose, or docker-compose where that is what there is.
+// compose runs docker compose, falling back to docker-compose.
 func (l *Lab) compose(ctx context.Context, env []string, args ...string) error {
 	d := docker{dir: l.Root, env: env}
 	args = append([]string{"--project-name", l.Project, "--file", "docker-compose.yml"}, args...)
@@ -107,7 +110,7 @@ func (l *Lab) compose(ctx context.Context, env []string, args ...string) error {
 		return err
 	}
 	if _, err := exec.LookPath("docker-compose"); err != nil {
-		return errors.New("there is no Docker Compose; install the plugin docker-compose-v2, or docker-compose, and try again")
+		return errors.New("cannot find Docker Compose; install the docker-compose-v2 plugin or docker-compose, and try again")
 	}
 	_, err := d.run(ctx, "docker-compose", args...)
 	return err

@@ -19,8 +19,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
-// fake is a machine on which the program docker is a script, and nothing else can be
-// found but Go.
+// fake is a lab whose PATH contains only Go and a shell script that stands in for docker.
 type fake struct {
 	*lab.Lab
 
@@ -30,14 +29,14 @@ type fake struct {
 	told []string
 }
 
-// healthy are containers as docker ps shows them.
+// healthy is the output of docker ps for a healthy lab.
 const healthy = `c0|consul|running|Up 9 seconds (healthy)
 c1|member-1|running|Up 7 seconds (healthy)
 c2|member-2|running|Up 7 seconds (healthy)
 c3|member-3|running|Up 7 seconds (healthy)
 c4|client|running|Up 5 seconds (healthy)`
 
-// usually is what docker answers unless a test says otherwise.
+// usually holds the fake docker's default responses.
 const usually = `
 version*) echo amd64 ;;
 "compose version") ;;
@@ -52,8 +51,9 @@ exec*) cat "$ROOT/report" ;;
 "volume ls"*) echo v1 ;;
 `
 
-// machine makes one. Cases of the shell, of what docker is called with, come before
-// the usual ones; without any there is no docker.
+// machine returns a fake lab. The cases are shell case clauses that match docker's
+// arguments and take precedence over the defaults. If cases is empty, docker is not
+// installed.
 func machine(t *testing.T, cases string) *fake {
 	t.Helper()
 	f := &fake{t: t, bin: t.TempDir()}
@@ -84,7 +84,7 @@ func machine(t *testing.T, cases string) *fake {
 	return f
 }
 
-// calls are what docker was called with.
+// calls returns the arguments of each docker invocation so far.
 func (f *fake) calls() []string {
 	f.t.Helper()
 	text, err := os.ReadFile(filepath.Join(f.root, "calls"))
@@ -97,7 +97,7 @@ func (f *fake) calls() []string {
 	return strings.Split(strings.TrimSpace(string(text)), "\n")
 }
 
-// runs has the lab remember that it is up.
+// runs writes the state file of a running lab.
 func (f *fake) runs(port, clientPort int) {
 	f.t.Helper()
 	text, err := json.Marshal(map[string]any{"code": "library", "port": port, "clientPort": clientPort, "token": token, "since": start})
@@ -109,10 +109,10 @@ func (f *fake) runs(port, clientPort int) {
 
 const token = "the token of the lab"
 
-// start is when the client began, and the lab.
+// start is the time at which the lab and its client started.
 var start = time.Date(2026, 1, 2, 15, 4, 0, 0, time.UTC)
 
-// sees has the client tell that.
+// sees makes the client return r as its report.
 func (f *fake) sees(r *witness.Report) {
 	f.t.Helper()
 	text, err := json.Marshal(r)
@@ -120,12 +120,12 @@ func (f *fake) sees(r *witness.Report) {
 		f.t.Fatal(err)
 	}
 	fixture.Write(f.t, f.root, "report", string(text))
-	if f.Now == nil && !r.Until.IsZero() { // the clocks agree
+	if f.Now == nil && !r.Until.IsZero() { // no clock skew
 		f.Now = func() time.Time { return r.Until }
 	}
 }
 
-// did has the lab remember actions.
+// did writes actions to the lab's action log.
 func (f *fake) did(actions ...lab.Action) {
 	f.t.Helper()
 	var lines strings.Builder
@@ -139,7 +139,7 @@ func (f *fake) did(actions ...lab.Action) {
 	fixture.Write(f.t, f.root, lab.Dir+"/test/actions.jsonl", lines.String())
 }
 
-// port is one at which nothing listens.
+// port returns a free port.
 func port(t *testing.T) int {
 	t.Helper()
 	free, err := ports.Free(t.Context(), 1)

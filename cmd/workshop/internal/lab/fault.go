@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Verb is what can be done to a member, or to PostgreSQL.
+// Verb is an action that can be applied to a member or to PostgreSQL.
 type Verb string
 
-// The verbs.
+// The available actions.
 const (
 	Kill      Verb = "kill"
 	Pause     Verb = "pause"
@@ -22,24 +22,26 @@ const (
 	Restart   Verb = "restart"
 )
 
-// Verbs are all of them.
+// Verbs lists every valid [Verb].
 var Verbs = []Verb{Kill, Pause, Resume, Partition, Heal, Restart}
 
-// others are whom a member can be cut from, beside members.
+// others lists the services, apart from members, that a member can be partitioned from.
 var others = []string{"consul", database, "client"}
 
-// Do does it to a member; with is the one to be cut from, for Partition and Heal. It
-// returns when Docker has done it, or, for Restart, when the member is up again.
+// Do applies verb to the container named who. For [Partition] and [Heal], with names the
+// other side. Do returns when Docker has finished or, for [Restart], when the container
+// is healthy again.
 func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 	if !slices.Contains(Verbs, verb) {
-		return fmt.Errorf("nobody can %q a member; go tool workshop lab lists what one can do", verb)
+		return fmt.Errorf("unknown action %q; run \"go tool workshop lab\" to list the actions", verb)
 	}
 	cuts := verb == Partition || verb == Heal
 	if !slices.Contains(Members, who) && (cuts || who != database) {
-		return fmt.Errorf("there is no %q to %s; the members are %s", who, verb, strings.Join(Members, ", "))
+		return fmt.Errorf("no member %q to %s; the members are %s", who, verb, strings.Join(Members, ", "))
 	}
 	if cuts && (with == who || !slices.Contains(others, with) && !slices.Contains(Members, with)) {
-		return fmt.Errorf("%s %s takes whom from: consul, postgres, client or another member; as in go tool workshop lab %s %s consul",
+		return fmt.Errorf("%s %s needs the other side: consul, postgres, client or another member; for example, \"go "+
+			"tool workshop lab %s %s consul\"",
 			verb, who, verb, who)
 	}
 	c, err := l.container(ctx, who)
@@ -76,18 +78,18 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 	return l.note(a)
 }
 
-// fits tells if a verb makes no sense for a container as it is.
+// fits returns an error if verb does not apply to the container in its current state.
 func fits(verb Verb, c container) error {
 	var wrong string
 	switch running := c.State == "running"; {
 	case verb == Resume && c.State != "paused":
-		wrong = "resume needs one that is paused"
+		wrong = "only a paused container can be resumed"
 	case (verb == Kill || verb == Pause) && !running:
-		wrong = "go tool workshop lab restart, or resume, brings it back"
+		wrong = "run \"go tool workshop lab restart\" or \"lab resume\" first"
 	case (verb == Partition || verb == Heal) && c.State != "running" && c.State != "paused":
-		wrong = "go tool workshop lab restart brings it back"
+		wrong = "run \"go tool workshop lab restart\" first"
 	case verb == Restart && c.State == "paused":
-		wrong = "go tool workshop lab resume comes first"
+		wrong = "run \"go tool workshop lab resume\" first"
 	}
 	if wrong == "" {
 		return nil
@@ -95,10 +97,11 @@ func fits(verb Verb, c container) error {
 	return fmt.Errorf("%s is %s; %s", c.Service, c.State, wrong)
 }
 
-// grace is how long a member may take to leave, in seconds.
+// grace is the number of seconds that a member gets to leave gracefully.
 const grace = "15"
 
-// restart has a member leave, if it runs, and come back.
+// restart stops the container gracefully if it is running, starts it, and waits until it
+// is healthy.
 func (l *Lab) restart(ctx context.Context, c container) error {
 	verb := []string{"restart", "--time", grace, c.ID}
 	if c.State != "running" {
@@ -110,7 +113,7 @@ func (l *Lab) restart(ctx context.Context, c container) error {
 	return l.await(ctx, func(all map[string]container) bool { return all[c.Service].Health == "healthy" })
 }
 
-// link is the network of a member and another.
+// link returns the name of the network that connects the member who to the service with.
 func (l *Lab) link(who, with string) string {
 	number := func(name string) string { return strings.TrimPrefix(name, "member-") }
 	switch with {
@@ -126,21 +129,21 @@ func (l *Lab) link(who, with string) string {
 	return l.Project + "_link-" + strings.Join(pair, "-")
 }
 
-// cut takes a member off the network that it has in common with another. What was
-// on its way is lost.
+// cut disconnects a member from the network that it shares with another service. Packets
+// in flight are lost.
 func (l *Lab) cut(ctx context.Context, c container, with string) error {
 	linked, err := l.linked(ctx, c)
 	if err != nil {
 		return err
 	}
 	if !slices.Contains(linked[c.Service], l.link(c.Service, with)) {
-		return fmt.Errorf("%s is cut from %s already; go tool workshop lab heal joins them", c.Service, with)
+		return fmt.Errorf("%s is already partitioned from %s; run \"go tool workshop lab heal\" to reconnect them", c.Service, with)
 	}
 	_, err = l.docker.command(ctx, "network", "disconnect", l.link(c.Service, with), c.ID)
 	return err
 }
 
-// join undoes cut, from whichever side that was.
+// join undoes cut, whichever side was disconnected.
 func (l *Lab) join(ctx context.Context, c container, with string) error {
 	ends := []container{c}
 	if slices.Contains(Members, with) {
@@ -169,12 +172,12 @@ func (l *Lab) join(ctx context.Context, c container, with string) error {
 		done = true
 	}
 	if !done {
-		return fmt.Errorf("%s is not cut from %s; go tool workshop lab status says who is", c.Service, with)
+		return fmt.Errorf("%s is not partitioned from %s; run \"go tool workshop lab status\" to list the partitions", c.Service, with)
 	}
 	return nil
 }
 
-// linked are the networks that containers are on, by their service.
+// linked returns the networks that each container is connected to, keyed by service.
 func (l *Lab) linked(ctx context.Context, containers ...container) (map[string][]string, error) {
 	if len(containers) == 0 {
 		return nil, nil
@@ -194,10 +197,11 @@ func (l *Lab) linked(ctx context.Context, containers ...container) (map[string][
 	return linked, err
 }
 
-// await waits until the containers are as they should be, for half a minute.
+// await waits up to 30 seconds for the containers to satisfy ok.
 func (l *Lab) await(ctx context.Context, ok func(map[string]container) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 30*time.Second,
-		errors.New("a container is not up after 30 s; go tool workshop lab status says which, and docker logs why"))
+		errors.New("a container did not come up within 30 s; run \"go tool workshop lab status\" to see which, and "+
+			"\"docker logs\" to see why"))
 	defer cancel()
 	next := time.NewTicker(200 * time.Millisecond)
 	defer next.Stop()
@@ -217,7 +221,7 @@ func (l *Lab) await(ctx context.Context, ok func(map[string]container) bool) err
 	}
 }
 
-// cuts are the pairs that are cut now.
+// cuts returns the pairs of services that are currently partitioned.
 func (l *Lab) cuts(ctx context.Context, all map[string]container) ([][2]string, error) {
 	var members []container
 	for _, name := range Members {
@@ -233,7 +237,7 @@ func (l *Lab) cuts(ctx context.Context, all map[string]container) ([][2]string, 
 	for i, a := range Members {
 		for _, b := range append(slices.Clone(others), Members[i+1:]...) {
 			if b == database && all[b].ID == "" {
-				continue // the lab does without
+				continue // the lab is running without PostgreSQL
 			}
 			network := l.link(a, b)
 			apart := on[a] != nil && !slices.Contains(on[a], network)

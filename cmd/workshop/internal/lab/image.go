@@ -10,11 +10,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
-// image is one that others make, and that the lab can make itself where it cannot be had.
+// image is a third-party image that the lab can also build locally when it cannot be
+// pulled.
 type image struct {
-	setting string // the environment variable that names another
-	pinned  string // as in docker-compose.yml
-	standIn string // the name of what is made here
+	setting string // environment variable that overrides the image
+	pinned  string // the default, as in docker-compose.yml
+	standIn string // name of the locally built substitute
 	missing func(l *Lab) error
 	build   func(ctx context.Context, l *Lab) error
 }
@@ -27,10 +28,10 @@ func postgresImage() image {
 	return image{"POSTGRES_IMAGE", "postgres:17.5", "protocluster-lab/postgres:latest", withoutPostgres, buildPostgres}
 }
 
-// consulProgram is what make consul makes.
+// consulProgram is the binary that "make consul" builds.
 const consulProgram = ".bin/consul"
 
-// Images makes all images that the lab can run with, from what is on this machine.
+// Images builds all of the lab's images from files on this machine.
 func (l *Lab) Images(ctx context.Context) error {
 	arch, err := l.arch(ctx)
 	if err != nil {
@@ -55,11 +56,11 @@ func (l *Lab) Images(ctx context.Context) error {
 	if _, err = l.docker.command(ctx, "tag", Library.image(), "protocluster-lab/member:latest"); err != nil {
 		return err
 	}
-	l.Tell("go tool workshop lab up uses them, as does %s", alone)
+	l.Tell("use these images with \"go tool workshop lab up\" or with: %s", alone)
 	return nil
 }
 
-// arch is the architecture of the machine that Docker runs on, which may be another.
+// arch returns the architecture of the Docker host, which may differ from this machine's.
 func (l *Lab) arch(ctx context.Context) (string, error) {
 	return l.docker.command(ctx, "version", "--format", "{{.Server.Arch}}")
 }
@@ -69,8 +70,8 @@ func (l *Lab) has(ctx context.Context, image string) bool {
 	return err == nil
 }
 
-// choose is the image that somebody asked for, or else the pinned one, or else its
-// stand-in, whichever is here; one that is not is made or fetched if possible.
+// choose returns the image to use: the override from the environment, the pinned image or
+// the local substitute, in that order. If none is present, it builds or pulls one.
 func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 	asked := os.Getenv(i.setting)
 	name := i.pinned
@@ -85,17 +86,18 @@ func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 	case asked == "" && i.missing(l) == nil:
 		return i.standIn, l.standIn(ctx, i)
 	}
-	l.Tell("fetching %s", name)
+	l.Tell("pulling %s", name)
 	if _, err := l.docker.command(ctx, "pull", "--quiet", name); err != nil {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
 		}
-		return "", fmt.Errorf("the image %s is not here, and no registry can be reached; run make images, which makes one without", name)
+		return "", fmt.Errorf("image %s is not available locally and cannot be pulled; run \"make images\" to build it "+
+			"without a registry", name)
 	}
 	return name, nil
 }
 
-// standIn makes the image that stands in for i, unless it is there.
+// standIn builds the local substitute for i, unless it already exists.
 func (l *Lab) standIn(ctx context.Context, i image) error {
 	if l.has(ctx, i.standIn) {
 		return nil
@@ -109,7 +111,7 @@ func (l *Lab) standIn(ctx context.Context, i image) error {
 
 func withoutConsul(l *Lab) error {
 	if _, err := os.Stat(filepath.Join(l.Root, consulProgram)); err != nil {
-		return fmt.Errorf("there is no %s to make an image of; run make images, which makes it first", consulProgram)
+		return fmt.Errorf("cannot build the Consul image without %s; run \"make images\", which builds it first", consulProgram)
 	}
 	return nil
 }
@@ -122,7 +124,7 @@ func buildConsul(ctx context.Context, l *Lab) error {
 	if err := copyFile(filepath.Join(l.Root, consulProgram), filepath.Join(dir, "consul")); err != nil {
 		return err
 	}
-	defer os.Remove(filepath.Join(dir, "consul")) // it is large, and in the image
+	defer os.Remove(filepath.Join(dir, "consul")) // large, and no longer needed once it is in the image
 	return l.imageOf(ctx, dir, consulImage().standIn, `FROM scratch
 ENV PATH=/bin
 COPY consul /bin/consul
@@ -132,7 +134,7 @@ ENTRYPOINT ["consul"]
 `)
 }
 
-// imageOf makes an image of a folder.
+// imageOf builds an image with dir as the build context.
 func (l *Lab) imageOf(ctx context.Context, dir, name, dockerfile string) error {
 	if err := durable.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
 		return err

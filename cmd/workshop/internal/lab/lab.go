@@ -21,48 +21,48 @@ import (
 )
 
 const (
-	// Dir is where a lab keeps what it has to remember, below the root.
+	// Dir is the directory that holds the lab's state, relative to the repository root.
 	Dir = ".workshop/lab"
-	// Project is the usual name of the one lab of a machine.
+	// Project is the default Docker Compose project name.
 	Project = "protocluster-lab"
-	// Port is the usual port of the page, on 127.0.0.1.
+	// Port is the dashboard's default port on 127.0.0.1.
 	Port = 8080
-	// Watched is the user that the scenarios watch.
+	// Watched is the user whose host the scenarios target.
 	Watched = "123"
 )
 
-// Members are the names of those that can be broken.
+// Members lists the names of the member containers.
 var Members = []string{"member-1", "member-2", "member-3"}
 
-// database is the name of PostgreSQL, which can be broken as well, if the lab has one.
+// database is the name of the PostgreSQL container, which can also be a fault's target.
 const database = "postgres"
 
-// Lab is a cluster in containers.
+// Lab is a cluster that runs in containers.
 type Lab struct {
 	Course  *course.Course
-	Root    string // of the repository
-	Project string // which all that belongs to it is labelled with
+	Root    string // repository root
+	Project string // Compose project that labels all of the lab's resources
 	Tell    func(format string, args ...any)
 	Now     func() time.Time // nil means time.Now
 
 	docker docker
 }
 
-// Open returns the lab of that project; it may run or not.
+// Open returns the lab for the given project, whether or not it is running.
 func Open(c *course.Course, project string, tell func(format string, args ...any)) *Lab {
 	return &Lab{Course: c, Root: c.Root, Project: project, Tell: tell, docker: docker{dir: c.Root}}
 }
 
-// ErrDown says that the lab does not run.
-var ErrDown = errors.New("the lab does not run; go tool workshop lab up starts it")
+// ErrDown is returned when the lab is not running.
+var ErrDown = errors.New("the lab is not running; start it with \"go tool workshop lab up\"")
 
-// state is what Up leaves for later commands.
+// state is saved by Up for later commands.
 type state struct {
 	Code       Code        `json:"code"`
-	Port       int         `json:"port"`       // of the page
-	ClientPort int         `json:"clientPort"` // of the page without buttons
-	Token      string      `json:"token"`      // which the control server knows
-	Since      time.Time   `json:"since"`      // what happened before is told already
+	Port       int         `json:"port"`       // the dashboard with buttons
+	ClientPort int         `json:"clientPort"` // the client's own dashboard, without buttons
+	Token      string      `json:"token"`      // authorizes requests to the control server
+	Since      time.Time   `json:"since"`      // earlier events have already been reported
 	Prediction *Prediction `json:"prediction,omitempty"`
 }
 
@@ -80,13 +80,13 @@ func (l *Lab) state() (*state, error) {
 		err = json.Unmarshal(text, s)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("what the lab remembers cannot be read: %w; go tool workshop lab down, then up, begins anew", err)
+		return nil, fmt.Errorf("cannot read the lab's state: %w; run \"go tool workshop lab down\", then \"lab up\", to start over", err)
 	}
 	return s, nil
 }
 
-// running is what Up has left. After docker compose up alone it is what can be seen from
-// outside; such a lab has no buttons.
+// running returns the state saved by Up. If the lab was started with docker compose
+// directly, running derives the state from the containers. Such a lab has no buttons.
 func (l *Lab) running(ctx context.Context) (*state, error) {
 	s, err := l.state()
 	if !errors.Is(err, ErrDown) {
@@ -115,25 +115,25 @@ func (l *Lab) remember(s *state) error {
 	return durable.Write(l.path("state.json"), append(text, '\n'))
 }
 
-// Action is what was done to the lab, by whom it was found here.
+// Action records a fault or repair that was applied to the lab.
 type Action struct {
 	At   time.Time `json:"at"`
 	Verb Verb      `json:"verb"`
 	Who  string    `json:"who"`
-	With string    `json:"with,omitempty"` // from whom it was cut
-	Took Duration  `json:"took,omitzero"`  // until Docker had done it
+	With string    `json:"with,omitempty"` // the other side of a partition
+	Took Duration  `json:"took,omitzero"`  // how long Docker took
 }
 
-// Duration is a time.Duration that a person can read in a file.
+// Duration is an alias for [time.Duration].
 type Duration = time.Duration
 
-// note keeps an action for the timeline.
+// note appends a to the action log, from which the timeline is drawn.
 func (l *Lab) note(a Action) error {
 	text, err := json.Marshal(a)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(l.path("actions.jsonl")), 0o755); err != nil { // nobody has called Up
+	if err := os.MkdirAll(filepath.Dir(l.path("actions.jsonl")), 0o755); err != nil { // Up may not have been called
 		return err
 	}
 	file, err := os.OpenFile(l.path("actions.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
@@ -144,7 +144,7 @@ func (l *Lab) note(a Action) error {
 	return errors.Join(err, file.Close())
 }
 
-// actions are those since an instant.
+// actions returns the actions taken since the given time.
 func (l *Lab) actions(since time.Time) ([]Action, error) {
 	text, err := os.ReadFile(l.path("actions.jsonl"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -154,7 +154,7 @@ func (l *Lab) actions(since time.Time) ([]Action, error) {
 	for lines := bufio.NewScanner(bytes.NewReader(text)); lines.Scan(); {
 		var a Action
 		if err := json.Unmarshal(lines.Bytes(), &a); err != nil {
-			return nil, fmt.Errorf("%s cannot be read: %w", l.path("actions.jsonl"), err)
+			return nil, fmt.Errorf("cannot read %s: %w", l.path("actions.jsonl"), err)
 		}
 		if !a.At.Before(since) {
 			all = append(all, a)
@@ -163,13 +163,12 @@ func (l *Lab) actions(since time.Time) ([]Action, error) {
 	return all, err
 }
 
-// container is one of the lab's.
+// container describes one of the lab's containers.
 type container struct {
 	ID, Service, State, Health string
 }
 
-// containers returns those of the project by their service; also those that have
-// ended.
+// containers returns the project's containers, including stopped ones, keyed by service.
 func (l *Lab) containers(ctx context.Context) (map[string]container, error) {
 	out, err := l.docker.command(ctx, "ps", "--all", "--no-trunc", "--filter", "label=com.docker.compose.project="+l.Project,
 		"--format", `{{.ID}}|{{.Label "com.docker.compose.service"}}|{{.State}}|{{.Status}}`)
@@ -191,7 +190,7 @@ func (l *Lab) containers(ctx context.Context) (map[string]container, error) {
 	return all, nil
 }
 
-// container is the one of a service, which has to be there.
+// container returns the container of a service, or an error if it does not exist.
 func (l *Lab) container(ctx context.Context, service string) (container, error) {
 	all, err := l.containers(ctx)
 	if err != nil {
@@ -204,17 +203,18 @@ func (l *Lab) container(ctx context.Context, service string) (container, error) 
 		return container{}, ErrDown
 	}
 	if service == database {
-		return container{}, errors.New("this lab has no PostgreSQL; go tool workshop lab up says what is missing")
+		return container{}, errors.New("this lab is running without PostgreSQL; run \"go tool workshop lab up\" to see what is missing")
 	}
-	return container{}, fmt.Errorf("the lab has no %s; go tool workshop lab down, then up, makes it whole", service)
+	return container{}, fmt.Errorf("the lab has no %s container; run \"go tool workshop lab down\", then \"lab up\", to "+
+		"recreate it", service)
 }
 
-// apace is how far two clocks may be apart that go for one.
+// apace is the largest clock skew that is ignored.
 const apace = time.Second
 
-// Report asks the client what it has seen since an instant. All times are by this
-// machine's clock, also where that of the containers is another one: Docker may run in
-// a virtual machine that slept.
+// Report returns what the client has observed since the given time. All times are
+// converted to this machine's clock, because Docker may run in a virtual machine whose
+// clock drifts during sleep.
 func (l *Lab) Report(ctx context.Context, since time.Time) (*witness.Report, error) {
 	r, ahead, err := l.report(ctx, since)
 	if err != nil || ahead.Abs() < apace {
@@ -229,15 +229,16 @@ func (l *Lab) Report(ctx context.Context, since time.Time) (*witness.Report, err
 	return r, nil
 }
 
-// report is what the client tells, by its own clock, and how far that is ahead at least:
-// Docker may have taken long to ask it.
+// report returns the client's report in the client's own time, and a lower bound on how
+// far its clock is ahead. The bound allows for Docker being slow to run the query.
 func (l *Lab) report(ctx context.Context, since time.Time) (r *witness.Report, ahead time.Duration, err error) {
 	c, err := l.container(ctx, "client")
 	if err != nil {
 		return nil, 0, err
 	}
 	if c.State != "running" {
-		return nil, 0, fmt.Errorf("the client is %s, and nobody sees what happens; go tool workshop lab down, then up, starts it again",
+		return nil, 0, fmt.Errorf("the client is %s, so nothing is observing the cluster; run \"go tool workshop lab "+
+			"down\", then \"lab up\", to restart it",
 			c.State)
 	}
 	query := ""
@@ -252,11 +253,11 @@ func (l *Lab) report(ctx context.Context, since time.Time) (r *witness.Report, a
 	out, err := l.docker.command(ctx, "exec", c.ID, "/member", "-probe", "http://127.0.0.1:7070/report"+query)
 	ended := now()
 	if err != nil {
-		return nil, 0, fmt.Errorf("the client does not tell what it has seen: %w", err)
+		return nil, 0, fmt.Errorf("failed to get the client's report: %w", err)
 	}
 	r = new(witness.Report)
 	if err := json.Unmarshal([]byte(out), r); err != nil {
-		return nil, 0, fmt.Errorf("what the client tells cannot be read: %w", err)
+		return nil, 0, fmt.Errorf("failed to decode the client's report: %w", err)
 	}
 	if r.Until.IsZero() {
 		return r, 0, nil
@@ -264,7 +265,7 @@ func (l *Lab) report(ctx context.Context, since time.Time) (r *witness.Report, a
 	return r, max(r.Until.Sub(ended), min(0, r.Until.Sub(began))), nil
 }
 
-// Owner is the member on which a user lives, as far as the client knows.
+// Owner returns the member that hosts user, as last seen by the client.
 func (l *Lab) Owner(ctx context.Context, user string) (string, error) {
 	r, err := l.Report(ctx, time.Now())
 	if err != nil {
@@ -272,7 +273,8 @@ func (l *Lab) Owner(ctx context.Context, user string) (string, error) {
 	}
 	home := r.Homes[user]
 	if !slices.Contains(Members, home) {
-		return "", fmt.Errorf("user/%s lives nowhere at the moment; go tool workshop lab status says who is up", user)
+		return "", fmt.Errorf("user/%s is not active on any member; run \"go tool workshop lab status\" to see which "+
+			"members are up", user)
 	}
 	return home, nil
 }

@@ -18,10 +18,11 @@ import (
 	"github.com/protocluster/workshop/internal/installed"
 )
 
-// PostgreSQL is no static program. Its image has the files of the one that is installed
-// here, and the libraries that the linker names.
+// PostgreSQL is dynamically linked, so its image contains the locally installed files
+// plus the shared libraries that ldd lists.
 
-// postgresFolder is where that one has its programs; "" if there is none.
+// postgresFolder returns the directory of the installed PostgreSQL binaries, or "" if
+// there is none.
 func postgresFolder() string {
 	server, err := installed.Postgres()
 	if err != nil {
@@ -30,31 +31,32 @@ func postgresFolder() string {
 	return filepath.Dir(server)
 }
 
-// forgetful is what a lab without PostgreSQL is.
-const forgetful = "without PostgreSQL the lab works, but its users forget their visits when they end"
+// forgetful explains the effect of running without PostgreSQL.
+const forgetful = "the lab works without PostgreSQL, but users lose their visit counts when they are deactivated"
 
 func withoutPostgres(*Lab) error {
 	if runtime.GOOS != "linux" || postgresFolder() == "" {
-		return errors.New("there is no PostgreSQL on this machine to make an image of;" +
-			" install it, such as with apt-get install postgresql, and run make images")
+		return errors.New("cannot build the PostgreSQL image because PostgreSQL is not installed; install it, for " +
+			"example with \"apt-get install postgresql\", and run \"make images\"")
 	}
 	return nil
 }
 
-// postgresStart makes the database if there is none, as the usual image does. Only members
-// reach it, as nobody else is on its network.
+// postgresStart initializes the database if necessary and starts the server, as the
+// official image does. It trusts every connection because only members are on its
+// network.
 const postgresStart = `[ -s $PGDATA/PG_VERSION ] || {
 	initdb --username=postgres --auth=trust --encoding=UTF8 --no-locale --no-sync --no-instructions &&
 	echo 'host all postgres samenet trust' >>$PGDATA/pg_hba.conf
 } && exec postgres -c listen_addresses='*'`
 
-// buildPostgres gives Docker the files as they are, in one layer: that takes a tenth of
-// the time of a Dockerfile.
+// buildPostgres imports the files as a single layer, which is ten times faster than using
+// a Dockerfile.
 func buildPostgres(ctx context.Context, l *Lab) error {
 	bin := postgresFolder()
 	files, err := postgresFiles(ctx, bin)
 	if err != nil {
-		return fmt.Errorf("no image can be made of the PostgreSQL in %s: %w", bin, err)
+		return fmt.Errorf("cannot build an image from the PostgreSQL in %s: %w", bin, err)
 	}
 	command, err := json.Marshal([]string{"/bin/sh", "-c", postgresStart})
 	if err != nil {
@@ -73,10 +75,10 @@ func buildPostgres(ctx context.Context, l *Lab) error {
 	return err
 }
 
-// postgresData is where the image has its database.
+// postgresData is the data directory inside the image.
 const postgresData = "/var/lib/postgresql/data"
 
-// postgresFiles are what the server takes that is installed in bin.
+// postgresFiles returns the files needed to run the server installed in bin.
 func postgresFiles(ctx context.Context, bin string) ([]string, error) {
 	folders, err := exec.CommandContext(ctx, filepath.Join(bin, "pg_config"), "--pkglibdir", "--sharedir").Output()
 	if err != nil {
@@ -111,7 +113,8 @@ func postgresFiles(ctx context.Context, bin string) ([]string, error) {
 	return slices.Compact(files), err
 }
 
-// pack writes an archive of files under their own paths, and what else a server needs.
+// pack writes a tar archive containing files at their original paths, plus the user and
+// directories that the server needs.
 func pack(w io.Writer, files []string) error {
 	p := packer{tar.NewWriter(w), make(map[string]bool)}
 	for _, path := range files {
@@ -123,17 +126,17 @@ func pack(w io.Writer, files []string) error {
 	return errors.Join(
 		p.put("/etc/passwd", 0o644, int64(len(users)), strings.NewReader(users)),
 		p.folder(postgresData, 0o700, 999),
-		// What is mounted there is as open as these are.
+		// Mounts inherit the permissions of these directories.
 		p.folder("/tmp", 0o1777, 0), p.folder("/var/run/postgresql", 0o1777, 0),
-		p.folder("/usr/share/zoneinfo", 0o755, 0), // UTC needs no file, but the server looks
+		p.folder("/usr/share/zoneinfo", 0o755, 0), // the server requires the directory, though UTC needs no file
 		p.archive.Close(),
 	)
 }
 
-// packer writes each file after the folders that it is in.
+// packer writes files to an archive, each preceded by its parent directories.
 type packer struct {
 	archive *tar.Writer
-	folders map[string]bool // those that are there
+	folders map[string]bool // directories already written
 }
 
 func (p *packer) folder(path string, mode int64, owner int) error {
@@ -147,7 +150,7 @@ func (p *packer) folder(path string, mode int64, owner int) error {
 	return p.archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: path[1:] + "/", Mode: mode, Uid: owner, Gid: owner})
 }
 
-// file copies a file of this machine, or what it links to.
+// file adds a local file to the archive, following symbolic links.
 func (p *packer) file(path string) error {
 	file, err := os.Open(path)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/witness"
 )
 
-// Scenario is one way to break a cluster, and what may become of it.
+// Scenario is a sequence of faults, with statements about its outcome for the learner to
+// predict.
 type Scenario struct {
 	Name       string
 	Title      string
@@ -17,51 +18,52 @@ type Scenario struct {
 	play       func(ctx context.Context, l *Lab) error
 }
 
-// Statement is something that is true or not when the scenario is over.
+// Statement is a claim that is either true or false once the scenario has run.
 type Statement struct {
 	Text string
 	True func(f *Facts) bool
 }
 
-// Scenarios are those of exercise 4.11, in order.
+// Scenarios returns the scenarios of exercise 4.11, in order.
 func Scenarios() []Scenario {
-	nobody := Statement{"nobody notices: each user answers all the time", func(f *Facts) bool { return f.Silence.Users == 0 }}
-	twice := Statement{"a user is in two places at once", func(f *Facts) bool { return f.Overlaps > 0 }}
-	lost := Statement{"a write that was acknowledged is lost", func(f *Facts) bool { return f.Lost+f.Forgotten > 0 }}
-	share := Statement{"more than half of the users are unavailable at some time", func(f *Facts) bool {
+	nobody := Statement{"every user stays available throughout", func(f *Facts) bool { return f.Silence.Users == 0 }}
+	twice := Statement{"a user is active in two places at once", func(f *Facts) bool { return f.Overlaps > 0 }}
+	lost := Statement{"an acknowledged write is lost", func(f *Facts) bool { return f.Lost+f.Forgotten > 0 }}
+	share := Statement{"more than half of the users are unavailable at some point", func(f *Facts) bool {
 		return 2*f.Silence.Users > f.Users
 	}}
 	long := Statement{"a user is unavailable for more than two seconds", func(f *Facts) bool {
 		return f.Silence.Longest > 2*time.Second
 	}}
-	evicted := Statement{"the others write a view without that member", func(f *Facts) bool { return f.Evicted }}
-	moved := Statement{"far more users are started anew than lived on the victim, and back on it", func(f *Facts) bool {
+	evicted := Statement{"the other members remove that member from the view", func(f *Facts) bool { return f.Evicted }}
+	moved := Statement{"far more users are reactivated than the victim hosted before and after", func(f *Facts) bool {
 		return f.Begun > f.OnVictim*5/2+10
 	}}
 	return []Scenario{
-		{"kill", "kill -9 the member on which user/123 lives", []Statement{share, long, moved, twice, lost}, playKill},
-		{"zombie", "pause that member for 30 s, then let it go on", []Statement{evicted, long, twice, {
-			"it answers for what it has lost when it wakes", func(f *Facts) bool { return f.Stale > 0 },
+		{"kill", "kill -9 the member that hosts user/123", []Statement{share, long, moved, twice, lost}, playKill},
+		{"zombie", "pause the member that hosts user/123 for 30 s, then resume it", []Statement{evicted, long, twice, {
+			"after resuming, it replies for users that have moved away", func(f *Facts) bool { return f.Stale > 0 },
 		}, lost}, playZombie},
-		{"consul", "cut that member from Consul for 20 s", []Statement{nobody, evicted, twice, lost}, playConsul},
+		{"consul", "partition the member that hosts " +
+			"user/123 from Consul for 20 s", []Statement{nobody, evicted, twice, lost}, playConsul},
 		{
-			"split", "cut two members from each other for 15 s, and nobody from anybody else",
+			"split", "partition two members from each other for 15 s, leaving all other links up",
 			[]Statement{nobody, evicted, twice, lost}, playSplit,
 		},
-		{"rolling", "restart one member after another, under load", []Statement{nobody, {
+		{"rolling", "restart the members one at a time, under load", []Statement{nobody, {
 			"a request fails", func(f *Facts) bool { return f.Total.NotExecuted+f.Total.Unknown+f.Total.Failed > 0 },
 		}, {
-			"each user is started anew at least once on average", func(f *Facts) bool { return f.Begun >= f.Users },
+			"on average, each user is reactivated at least once", func(f *Facts) bool { return f.Begun >= f.Users },
 		}, twice, lost}, playRolling},
-		{"database", "kill -9 PostgreSQL, and start it again after 3 s", []Statement{share, {
-			"users are started anew, though all members run", func(f *Facts) bool { return f.Begun > 0 },
+		{"database", "kill -9 PostgreSQL and restart it after 3 s", []Statement{share, {
+			"users are reactivated even though all members stay up", func(f *Facts) bool { return f.Begun > 0 },
 		}, {
-			"a visit that was acknowledged is lost", func(f *Facts) bool { return f.Forgotten > 0 },
+			"an acknowledged visit is lost", func(f *Facts) bool { return f.Forgotten > 0 },
 		}}, playDatabase},
 	}
 }
 
-// FindScenario returns the one of that name.
+// FindScenario returns the scenario with the given name.
 func FindScenario(name string) (Scenario, error) {
 	var names []string
 	for _, s := range Scenarios() {
@@ -70,10 +72,10 @@ func FindScenario(name string) (Scenario, error) {
 		}
 		names = append(names, s.Name)
 	}
-	return Scenario{}, fmt.Errorf("there is no scenario %q; they are %s", name, strings.Join(names, ", "))
+	return Scenario{}, fmt.Errorf("unknown scenario %q; the scenarios are %s", name, strings.Join(names, ", "))
 }
 
-// Play runs a scenario, and returns when the cluster is whole again.
+// Play runs a scenario and waits for the cluster to recover.
 func (l *Lab) Play(ctx context.Context, s Scenario) error {
 	state, err := l.running(ctx)
 	if err != nil {
@@ -91,7 +93,7 @@ func (l *Lab) Play(ctx context.Context, s Scenario) error {
 	return s.play(ctx, l)
 }
 
-// step does one thing and tells so.
+// step announces an action and performs it.
 func (l *Lab) step(ctx context.Context, verb Verb, who, with string) error {
 	text := fmt.Sprint(verb, " ", who)
 	if with != "" {
@@ -101,9 +103,9 @@ func (l *Lab) step(ctx context.Context, verb Verb, who, with string) error {
 	return l.Do(ctx, verb, who, with)
 }
 
-// rest lets a while pass.
+// rest announces a wait and sleeps for d.
 func (l *Lab) rest(ctx context.Context, d time.Duration, why string) error {
-	l.Tell("wait %v, %s", d, why)
+	l.Tell("wait %v %s", d, why)
 	select {
 	case <-time.After(d):
 		return nil
@@ -112,7 +114,7 @@ func (l *Lab) rest(ctx context.Context, d time.Duration, why string) error {
 	}
 }
 
-// sequence does one step after another, until one fails.
+// sequence runs steps in order, stopping at the first error.
 func sequence(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -129,10 +131,10 @@ func playKill(ctx context.Context, l *Lab) error {
 	}
 	return sequence(
 		func() error { return l.step(ctx, Kill, owner, "") },
-		func() error { return l.rest(ctx, 8*time.Second, "in which the others take over") },
+		func() error { return l.rest(ctx, 8*time.Second, "while the other members take over") },
 		func() error { return l.step(ctx, Restart, owner, "") },
 		func() error { return l.whole(ctx, 30*time.Second) },
-		func() error { return l.rest(ctx, 2*time.Second, "in which users move back") },
+		func() error { return l.rest(ctx, 2*time.Second, "while users move back") },
 	)
 }
 
@@ -143,9 +145,9 @@ func playZombie(ctx context.Context, l *Lab) error {
 	}
 	return sequence(
 		func() error { return l.step(ctx, Pause, owner, "") },
-		func() error { return l.rest(ctx, 30*time.Second, "in which it stands still") },
+		func() error { return l.rest(ctx, 30*time.Second, "while it is paused") },
 		func() error { return l.step(ctx, Resume, owner, "") },
-		func() error { return l.rest(ctx, 5*time.Second, "in which it finds out") },
+		func() error { return l.rest(ctx, 5*time.Second, "while it catches up") },
 		func() error { return l.whole(ctx, 30*time.Second) },
 	)
 }
@@ -165,9 +167,9 @@ func playSplit(ctx context.Context, l *Lab) error {
 func (l *Lab) playCut(ctx context.Context, who, with string, d time.Duration) error {
 	return sequence(
 		func() error { return l.step(ctx, Partition, who, with) },
-		func() error { return l.rest(ctx, d, "in which they do not hear of each other") },
+		func() error { return l.rest(ctx, d, "while they are partitioned") },
 		func() error { return l.step(ctx, Heal, who, with) },
-		func() error { return l.rest(ctx, 3*time.Second, "in which they meet again") },
+		func() error { return l.rest(ctx, 3*time.Second, "while they reconnect") },
 		func() error { return l.whole(ctx, 30*time.Second) },
 	)
 }
@@ -177,7 +179,7 @@ func playRolling(ctx context.Context, l *Lab) error {
 		err := sequence(
 			func() error { return l.step(ctx, Restart, name, "") },
 			func() error { return l.whole(ctx, 30*time.Second) },
-			func() error { return l.rest(ctx, 2*time.Second, "in which users move") },
+			func() error { return l.rest(ctx, 2*time.Second, "while users move") },
 		)
 		if err != nil {
 			return err
@@ -189,20 +191,21 @@ func playRolling(ctx context.Context, l *Lab) error {
 func playDatabase(ctx context.Context, l *Lab) error {
 	return sequence(
 		func() error { return l.step(ctx, Kill, database, "") },
-		func() error { return l.rest(ctx, 3*time.Second, "in which nothing can be saved") },
+		func() error { return l.rest(ctx, 3*time.Second, "while nothing can be saved") },
 		func() error { return l.step(ctx, Restart, database, "") },
 		func() error { return l.whole(ctx, 30*time.Second) },
-		func() error { return l.rest(ctx, 2*time.Second, "in which users count on") },
+		func() error { return l.rest(ctx, 2*time.Second, "while users resume counting") },
 	)
 }
 
-// Prediction is how sure somebody was of each statement of a scenario, from 0 to 1.
+// Prediction holds the probability, from 0 to 1, that the learner gave each statement of
+// a scenario.
 type Prediction struct {
 	Scenario string    `json:"scenario"`
 	Sure     []float64 `json:"sure"`
 }
 
-// Predict keeps a prediction for the next check, and has that begin here.
+// Predict saves a prediction for the next check, which will cover events from now on.
 func (l *Lab) Predict(p *Prediction) error {
 	s, err := l.state()
 	if err != nil {
@@ -212,14 +215,15 @@ func (l *Lab) Predict(p *Prediction) error {
 	return l.remember(s)
 }
 
-// Predictable returns nil if there is a lab of which Predict can remember something.
+// Predictable returns an error if there is no lab for [Lab.Predict] to save a prediction
+// in.
 func (l *Lab) Predictable() error {
 	_, err := l.state()
 	return err
 }
 
-// Score is the mean square of what the prediction was off: 0 for a clairvoyant,
-// 0.25 for a coin. It is Brier's; Monthly Weather Review 78(1), 1950.
+// Score returns the prediction's Brier score, its mean squared error: 0 is perfect, and
+// always answering 0.5 scores 0.25. See Brier, Monthly Weather Review 78(1), 1950.
 func (p *Prediction) Score(s Scenario, f *Facts) float64 {
 	score := 0.0
 	for i, statement := range s.Statements {
@@ -232,18 +236,18 @@ func (p *Prediction) Score(s Scenario, f *Facts) float64 {
 	return score
 }
 
-// Facts are what a check found.
+// Facts holds the measurements from a check.
 type Facts struct {
 	Code      Code
 	Users     int
 	Total     witness.Counts
 	Silence   witness.Silence
-	Overlaps  int // users that were in two places at once
-	Stale     int // answers of the replaced
-	Lost      int // acknowledged writes of which an answer did not know
-	Forgotten int // acknowledged visits that did not count
-	Begun     int // activations
-	OnVictim  int // users that lived on the members that something was done to
+	Overlaps  int // users that were active in two places at once
+	Stale     int // replies from stale activations
+	Lost      int // acknowledged writes missing from a later reply
+	Forgotten int // acknowledged visits that were not counted
+	Begun     int // activations started
+	OnVictim  int // users hosted on the members that were targeted
 	Evicted   bool
-	Back      time.Duration // from the first action until all users answered again; 0 if all did all the time
+	Back      time.Duration // time from the first action to full recovery; 0 if there was no outage
 }

@@ -7,28 +7,28 @@ import (
 	"strings"
 )
 
-// Status is how the lab is at one moment.
+// Status is a snapshot of the lab.
 type Status struct {
 	Code    Code
-	Page    string // its address
+	Page    string // URL of the dashboard
 	Rows    []Row
-	Epoch   uint64 // of the view that the client has
-	Unheard int    // users that do not answer
+	Epoch   uint64 // epoch of the client's view
+	Unheard int    // users that are unavailable
 	Users   int
 	Cuts    []string // "member-1 from consul"
-	Silence string   // why the client tells nothing; "" if it does
+	Silence string   // why the client's report is unavailable, or ""
 }
 
-// Row is a container.
+// Row describes one container.
 type Row struct {
 	Name   string
 	State  string // running, paused, exited
-	Health string // healthy, unhealthy, starting; "" if it does not run
-	Users  int    // that the client last heard from there
-	InView bool   // the client's
+	Health string // healthy, unhealthy, starting; "" if not running
+	Users  int    // users whose last reply came from this member
+	InView bool   // whether the member is in the client's view
 }
 
-// Status looks at the lab.
+// Status returns the lab's current status.
 func (l *Lab) Status(ctx context.Context) (*Status, error) {
 	s, err := l.running(ctx)
 	if err != nil {
@@ -62,7 +62,7 @@ func (l *Lab) Status(ctx context.Context) (*Status, error) {
 	for _, name := range names {
 		c := all[name]
 		if c.State == "" {
-			c.State = "gone"
+			c.State = "missing"
 		}
 		st.Rows = append(st.Rows, Row{Name: name, State: c.State, Health: c.Health, Users: on[name], InView: view[name]})
 	}

@@ -9,11 +9,11 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/witness"
 )
 
-// margin is how much of what was before the first action is shown.
+// margin is how much time before the first action the timeline shows.
 const margin = 2 * time.Second
 
-// timeline draws what happened: a strip for each member and one for the users that
-// do not answer, and below it the events.
+// timeline draws a bar chart for each member and one for unavailable users, followed by a
+// list of events.
 func timeline(r *witness.Report, actions []Action) string {
 	var b strings.Builder
 	zero := r.Since
@@ -29,20 +29,20 @@ func timeline(r *witness.Report, actions []Action) string {
 }
 
 const (
-	width = 64 // of a strip, at most
+	width = 64 // maximum width of a chart
 	level = " ▁▂▃▄▅▆▇█"
 )
 
-// strips draws how many answers came from each member, and how many users were
-// silent.
+// strips charts the number of replies from each member and the number of unavailable
+// users.
 func strips(b *strings.Builder, r *witness.Report, zero time.Time) {
 	if len(r.Cells) == 0 {
-		b.WriteString("  nothing happened\n")
+		b.WriteString("  no activity\n")
 		return
 	}
 	first, last := r.Cells[0].At, r.Cells[len(r.Cells)-1].At
 	columns := int(last.Sub(first)/witness.Tick) + 1
-	each := (columns + width - 1) / width // cells in a column
+	each := (columns + width - 1) / width // cells per column
 	columns = (columns + each - 1) / each
 	answers, silent := make(map[string][]int), make([]int, columns)
 	for _, name := range Members {
@@ -69,7 +69,7 @@ func strips(b *strings.Builder, r *witness.Report, zero time.Time) {
 	if at := int(zero.Sub(first)/witness.Tick) / each; at >= 0 && at < columns {
 		ruler[at] = '^'
 	}
-	fmt.Fprintf(b, "  %-11s %s  a column is %v\n", "", string(ruler), time.Duration(each)*witness.Tick)
+	fmt.Fprintf(b, "  %-11s %s  each column is %v\n", "", string(ruler), time.Duration(each)*witness.Tick)
 }
 
 func bars(values []int, most int) string {
@@ -85,14 +85,14 @@ func bars(values []int, most int) string {
 	return b.String()
 }
 
-// event is one line of the story.
+// event is one line of the timeline.
 type event struct {
 	at   time.Time
 	who  string
 	what string
 }
 
-// events are what was done, and what came of it, in order.
+// events returns the actions and their effects in chronological order.
 func events(r *witness.Report, actions []Action) []event {
 	var all []event
 	for _, a := range actions {
@@ -128,17 +128,17 @@ func views(r *witness.Report) []event {
 	return all
 }
 
-// lull is how long nothing begins on a member before what follows is told apart.
+// lull is the gap between activations on a member that starts a new wave.
 const lull = 2 * time.Second
 
-// waves sums up activations that began one after another on a member.
+// waves summarizes each burst of activations on a member as one event.
 func waves(r *witness.Report) []event {
 	var all []event
 	for _, name := range Members {
 		var w witness.Wave
 		end := func() {
 			if w.N > 0 {
-				all = append(all, event{w.First, name, fmt.Sprintf("starts %d users, within %s", w.N, seconds(w.Last.Sub(w.First)))})
+				all = append(all, event{w.First, name, fmt.Sprintf("activates %d users within %s", w.N, seconds(w.Last.Sub(w.First)))})
 			}
 		}
 		for _, c := range r.Cells {
@@ -157,19 +157,19 @@ func waves(r *witness.Report) []event {
 	return all
 }
 
-// silences are the times in which users did not answer.
+// silences returns events for the start and end of each outage.
 func silences(r *witness.Report) []event {
 	var all []event
 	for _, g := range r.Gaps() {
-		all = append(all, event{g.From, "client", fmt.Sprintf("the first of %d users does not answer", g.Users)})
+		all = append(all, event{g.From, "client", fmt.Sprintf("outage begins, affecting %d users", g.Users)})
 		if !g.Open {
-			all = append(all, event{g.To, "client", fmt.Sprintf("all users answer again, after %s", seconds(g.To.Sub(g.From)))})
+			all = append(all, event{g.To, "client", fmt.Sprintf("all users are available again after %s", seconds(g.To.Sub(g.From)))})
 		}
 	}
 	return all
 }
 
-// shown is how many breaches of a kind are told one by one.
+// shown is the number of violations of each kind that the timeline lists.
 const shown = 3
 
 func breaches(r *witness.Report) []event {
@@ -177,7 +177,7 @@ func breaches(r *witness.Report) []event {
 	n := map[witness.Kind]int{}
 	for _, b := range r.Breaches {
 		if n[b.Kind]++; n[b.Kind] <= shown {
-			all = append(all, event{b.At, "BREACH", fmt.Sprintf("%s, user/%s: %s", b.Kind, b.User, b.Text)})
+			all = append(all, event{b.At, "VIOLATED", fmt.Sprintf("%s, user/%s: %s", b.Kind, b.User, b.Text)})
 		}
 	}
 	return all

@@ -15,16 +15,16 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ports"
 )
 
-// Options say how a lab is started.
+// Options configures [Lab.Up].
 type Options struct {
 	Code   Code
-	Port   int    // of the page, on 127.0.0.1
-	Lookup string // of the members, instead of the one of Code; for tests of the check itself
-	Forget bool   // have no PostgreSQL: users forget their visits when they end
+	Port   int    // the dashboard's port on 127.0.0.1
+	Lookup string // overrides the lookup implied by Code; for testing the check itself
+	Forget bool   // run without PostgreSQL, so users lose their visit counts on deactivation
 }
 
-// Up builds the members and starts the lab; it returns when all its users answer
-// and the page is there. A lab that runs is taken down first.
+// Up builds the members and starts the lab, first removing any lab that is already
+// running. It returns once the dashboard is up and all users respond.
 func (l *Lab) Up(ctx context.Context, o Options) error {
 	arch, err := l.arch(ctx)
 	if err != nil {
@@ -32,7 +32,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	}
 	if all, err := l.containers(ctx); err != nil || len(all) > 0 {
 		if err == nil {
-			l.Tell("a lab runs already: it goes first")
+			l.Tell("removing the lab that is already running")
 			err = l.Down(ctx)
 		}
 		if err != nil {
@@ -50,11 +50,11 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	l.Tell("building the members, with %s", o.Code.title())
+	l.Tell("building the members with %s", o.Code.title())
 	if err := l.memberImage(ctx, o.Code, arch); err != nil {
 		return err
 	}
-	free, err := ports.Free(ctx, 2) // now that the image is there, and the client starts soon
+	free, err := ports.Free(ctx, 2) // chosen after the slow build, so that it is likely to stay free
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	env, services := []string{
 		"CONSUL_IMAGE=" + consul, "MEMBER_IMAGE=" + o.Code.image(),
 		"MEMBER_LOOKUP=" + cmp.Or(o.Lookup, o.Code.lookup()), fmt.Sprint("LAB_PORT=", clientPort),
-	}, []string{"client"} // and what that depends on
+	}, []string{"client"} // Compose also starts its dependencies
 	if postgres == "" {
 		l.Tell("starting Consul, three members and a client")
 		env = append(env, "MEMBER_STORE=")
@@ -89,8 +89,8 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	return l.whole(ctx, time.Minute)
 }
 
-// databaseImage is that of PostgreSQL; "" if the lab does without. If that is nobody's wish,
-// a line says what is missing.
+// databaseImage returns the PostgreSQL image, or "" if the lab will run without one. If
+// the default image is unavailable, it prints the reason and returns "".
 func (l *Lab) databaseImage(ctx context.Context, o Options) (string, error) {
 	if o.Forget {
 		return "", nil
@@ -103,10 +103,10 @@ func (l *Lab) databaseImage(ctx context.Context, o Options) (string, error) {
 	return name, err
 }
 
-// start runs compose, and gives up as soon as a container has ended.
+// start runs docker compose up and fails as soon as any container exits.
 func (l *Lab) start(ctx context.Context, env, services []string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*time.Minute,
-		errors.New("the lab is not up after two minutes; look at docker ps, and try again"))
+		errors.New("the lab did not come up within two minutes; check \"docker ps\" and try again"))
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- l.compose(ctx, env, append([]string{"up", "--detach", "--no-build"}, services...)...) }()
@@ -122,18 +122,19 @@ func (l *Lab) start(ctx context.Context, env, services []string) error {
 		case <-next.C:
 			if crash := l.crashed(ctx); crash != nil {
 				cancel()
-				<-ended //nolint:errcheck // the crash or the cancel is the cause of it
+				<-ended //nolint:errcheck // caused by the crash or the cancellation
 				return crash
 			}
 		}
 	}
 }
 
-// crashed tells of a container that should run and does not, with its last words.
+// crashed returns an error, including the last log line, if a container has exited or is
+// unhealthy.
 func (l *Lab) crashed(ctx context.Context) error {
 	all, err := l.containers(ctx)
 	if err != nil {
-		return nil //nolint:nilerr // it is asked again, or compose tells
+		return nil //nolint:nilerr // the caller polls again, or Compose reports the error
 	}
 	for _, name := range append([]string{"consul", database}, append(slices.Clone(Members), "client")...) {
 		c := all[name]
@@ -142,15 +143,16 @@ func (l *Lab) crashed(ctx context.Context) error {
 		}
 		words := lastWords(l.docker.logs(ctx, c.ID))
 		if c.Health == "unhealthy" {
-			return fmt.Errorf("%s is not healthy; it said: %s; go tool workshop lab down, then up, tries again", name, words)
+			return fmt.Errorf("%s is unhealthy; last log line: %s; run \"go tool workshop lab down\", then \"lab up\", to "+
+				"try again", name, words)
 		}
-		return fmt.Errorf("%s ended as soon as it was started; it said: %s", name, words)
+		return fmt.Errorf("%s exited on startup; last log line: %s", name, words)
 	}
 	return nil
 }
 
-// lastWords are the last line that is meant for people, or else the last of the
-// log, which is JSON.
+// lastWords returns the last plain-text line of a log, or the last JSON line if there is
+// no plain text.
 func lastWords(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	for _, line := range slices.Backward(lines) {
@@ -158,10 +160,10 @@ func lastWords(text string) string {
 			return line
 		}
 	}
-	return lastLine(text, "nothing")
+	return lastLine(text, "(none)")
 }
 
-// whole waits until the client knows all members and hears all users.
+// whole waits until the client sees all members and all users respond.
 func (l *Lab) whole(ctx context.Context, patience time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -179,15 +181,16 @@ func (l *Lab) whole(ctx context.Context, patience time.Duration) error {
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
 		case r != nil:
-			return fmt.Errorf("after %v the client sees %s, and %d of %d users do not answer; go tool workshop lab status says more",
+			return fmt.Errorf("after %v, the client sees %s, and %d of %d users are unavailable; run \"go tool workshop "+
+				"lab status\" for details",
 				patience, strings.Join(r.Members, ", "), r.Unheard, r.Users)
 		}
-		return fmt.Errorf("the client says nothing for %v; go tool workshop lab down, then up, tries again", patience)
+		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to try again", patience)
 	}
 }
 
-// Down removes the lab's containers, networks and volume, and the control server,
-// whatever there is of them, and nothing else. After an error it can be called again.
+// Down stops the control server and removes the lab's containers, networks and volume, if
+// they exist. It touches nothing else and can be retried after an error.
 func (l *Lab) Down(ctx context.Context) error {
 	if err := l.stopControl(ctx); err != nil {
 		return err
@@ -214,11 +217,11 @@ func (l *Lab) Down(ctx context.Context) error {
 	return nil
 }
 
-// available tells if a port of this machine is taken.
+// available returns an error if the local port is in use.
 func available(ctx context.Context, port int) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
-		return fmt.Errorf("port %d of this machine is taken; choose another with go tool workshop lab up -port %d", port, port+10)
+		return fmt.Errorf("port %d is in use; choose another with \"go tool workshop lab up -port %d\"", port, port+10)
 	}
 	return listener.Close()
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
-// Whatever is in the way, a learner reads one sentence that says what to do.
+// Every startup failure is reported as one line that tells the learner what to do.
 func TestUp_TellsPlainlyWhatIsInTheWay(t *testing.T) {
 	const down = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
 	rows := []struct {
@@ -25,27 +25,27 @@ func TestUp_TellsPlainlyWhatIsInTheWay(t *testing.T) {
 		files map[string]string
 		want  string
 	}{
-		{"no Docker", "", nil, "docker is not there; install Docker from https://docs.docker.com/get-docker"},
-		{"no daemon", "*) echo '" + down + "' >&2; exit 1 ;;", nil, "Docker is installed and does not run; start it"},
-		{"no right", "*) echo 'permission denied while trying to connect to the Docker daemon socket' >&2; exit 1 ;;", nil, "add yourself to the group docker"},
-		{"no Compose", `"compose version") exit 1 ;; ps*) ;;`, nil, "there is no Docker Compose; install the plugin"},
+		{"no Docker", "", nil, "docker was not found; install Docker from https://docs.docker.com/get-docker"},
+		{"no daemon", "*) echo '" + down + "' >&2; exit 1 ;;", nil, "Docker is installed but not running; start it"},
+		{"no permission", "*) echo 'permission denied while trying to connect to the Docker daemon socket' >&2; exit 1 ;;", nil, "add yourself to the docker group"},
+		{"no Compose", `"compose version") exit 1 ;; ps*) ;;`, nil, "cannot find Docker Compose; install the docker-compose-v2 plugin"},
 		{"no image and no registry", `ps*) ;; "image inspect"*) exit 1 ;; pull*) echo 'dial tcp: lookup registry: no such host' >&2; exit 1 ;;`, nil,
-			"the image hashicorp/consul:1.19.2 is not here, and no registry can be reached; run make images"},
-		{"code that does not compile", "ps*) ;;", map[string]string{"cmd/member/main.go": "package main\n\nfunc main() {\n\tnowhere()\n}\n"},
+			"image hashicorp/consul:1.19.2 is not available locally and cannot be pulled; run \"make images\""},
+		{"compile error", "ps*) ;;", map[string]string{"cmd/member/main.go": "package main\n\nfunc main() {\n\tnowhere()\n}\n"},
 			"the member with your code does not compile: cmd/member/main.go:4: undefined: nowhere"},
 		{"no networks left", `ps*) ;; *" up "*) echo 'could not find an available, non-overlapping IPv4 address pool among the defaults' >&2; exit 1 ;;`, nil,
 			"docker network prune"},
-		{"a member that ends", `ps*) if [ -e $ROOT/up ]; then echo 'c1|member-1|exited|Exited (1) 1 second ago'; fi ;; *" up "*) touch $ROOT/up; exec sleep 60 ;;` +
-			` logs*) echo 'assembled: exercises 4.6 are not written yet; go tool workshop next says where to go on' >&2; echo '{"level":"WARN"}' ;;`, nil,
-			"member-1 ended as soon as it was started; it said: assembled: exercises 4.6 are not written yet; go tool workshop next"},
-		{"a Consul that is not healthy", `ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
+		{"member exits", `ps*) if [ -e $ROOT/up ]; then echo 'c1|member-1|exited|Exited (1) 1 second ago'; fi ;; *" up "*) touch $ROOT/up; exec sleep 60 ;;` +
+			` logs*) echo 'assembled: exercises 4.6 are not implemented yet' >&2; echo '{"level":"WARN"}' ;;`, nil,
+			"member-1 exited on startup; last log line: assembled: exercises 4.6 are not implemented yet"},
+		{"unhealthy Consul", `ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 			` *" up "*) touch $ROOT/up; exit 1 ;; logs*) echo 'No cluster leader' ;;`, nil,
-			"consul is not healthy; it said: No cluster leader; go tool workshop lab down, then up, tries again"},
-		{"a Consul of which Compose says so as well", // while its log is read
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to try again"},
+		{"unhealthy Consul and Compose fails", // Compose exits while the log is being read
 			`ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 				` *" up "*) echo $$ >$ROOT/up; until [ -e $ROOT/read ]; do sleep 0.01; done; exit 1 ;;` +
 				` logs*) touch $ROOT/read; while kill -0 $(cat $ROOT/up) 2>$ROOT/gone; do sleep 0.01; done; echo 'No cluster leader' ;;`, nil,
-			"consul is not healthy; it said: No cluster leader; go tool workshop lab down, then up, tries again"},
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to try again"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -55,13 +55,13 @@ func TestUp_TellsPlainlyWhatIsInTheWay(t *testing.T) {
 			}
 			err := f.Up(t.Context(), lab.Options{Code: lab.Mine, Port: port(t)})
 			if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("Up = %v, want one line with %q", err, row.want)
+				t.Errorf("Up = %v, want one line containing %q", err, row.want)
 			}
 		})
 	}
 }
 
-// A lab without PostgreSQL is better than none, and says what it lacks.
+// The lab falls back to running without PostgreSQL and reports what is missing.
 func TestUp_WithoutPostgreSQL(t *testing.T) {
 	const up = `ps*) ;; *" up "*) echo "up: $* MEMBER_STORE=${MEMBER_STORE-unset}" >>$ROOT/calls; exit 1 ;; `
 	const none = `"image inspect "*postgres*) exit 1 ;; pull*) echo 'dial tcp: lookup registry: no such host' >&2; exit 1 ;; `
@@ -70,21 +70,22 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 		forget             bool
 		told, up           string
 	}{
-		{"it is here", up, "", false, "starting Consul, PostgreSQL, three members", "--no-build client postgres MEMBER_STORE=unset"},
-		{"it cannot be had", none + up, "", false,
-			"the image postgres:17.5 is not here, and no registry can be reached; run make images, which makes one without; " +
-				"without PostgreSQL the lab works, but its users forget their visits when they end", "--no-build client MEMBER_STORE="},
-		{"nobody wants it", up, "", true, "starting Consul, three members", "--no-build client MEMBER_STORE="},
-		{"another that cannot be had", none + up, "postgres:of-mine", false, "fetching postgres:of-mine", ""},
+		{"image available", up, "", false, "starting Consul, PostgreSQL, three members", "--no-build client postgres MEMBER_STORE=unset"},
+		{"image unavailable", none + up, "", false,
+			"image postgres:17.5 is not available locally and cannot be pulled; run \"make images\" to build it without " +
+				"a registry; the lab works without PostgreSQL, but users lose their visit counts when they are " +
+				"deactivated", "--no-build client MEMBER_STORE="},
+		{"disabled", up, "", true, "starting Consul, three members", "--no-build client MEMBER_STORE="},
+		{"custom image unavailable", none + up, "postgres:of-mine", false, "pulling postgres:of-mine", ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			f := machine(t, row.cases)
 			t.Setenv("POSTGRES_IMAGE", row.image)
 			err := f.Up(t.Context(), lab.Options{Code: lab.Library, Port: port(t), Forget: row.forget})
-			require.Error(t, err, "as compose fails")
+			require.Error(t, err, "the fake Compose always fails")
 			assert.Contains(t, strings.Join(f.told, "\n"), row.told)
 			if row.up == "" {
-				require.ErrorContains(t, err, "the image postgres:of-mine is not here")
+				require.ErrorContains(t, err, "image postgres:of-mine is not available")
 				return
 			}
 			calls := f.calls()
@@ -101,12 +102,12 @@ func TestUp_APortThatIsTakenIsNamed(t *testing.T) {
 	defer listener.Close()
 	f := machine(t, "ps*) ;;")
 	err = f.Up(t.Context(), lab.Options{Code: lab.Library, Port: listener.Addr().(*net.TCPAddr).Port})
-	if err == nil || !strings.Contains(err.Error(), "of this machine is taken; choose another with go tool workshop lab up -port") {
-		t.Errorf("Up = %v, want the port, and how to choose another", err)
+	if err == nil || !strings.Contains(err.Error(), "is in use; choose another with \"go tool workshop lab up -port") {
+		t.Errorf("Up = %v, want it to name the port and explain how to choose another", err)
 	}
 	for _, call := range f.calls() {
 		if !strings.HasPrefix(call, "version") && !strings.HasPrefix(call, "ps") {
-			t.Errorf("docker %s was run although the port is taken", call)
+			t.Errorf("docker %s ran even though the port is in use", call)
 		}
 	}
 }
@@ -123,7 +124,7 @@ func TestDown_RemovesWhatHasTheLabelAndNothingElse(t *testing.T) {
 		"volume ls --quiet" + label, "volume rm --force v1",
 	}
 	if got := f.calls(); !slices.Equal(got, want) {
-		t.Errorf("docker was called with\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		t.Errorf("docker calls =\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	fixture.Write(t, f.root, "ps", "")
 	if _, err := f.Status(t.Context()); !errors.Is(err, lab.ErrDown) {
@@ -131,13 +132,13 @@ func TestDown_RemovesWhatHasTheLabelAndNothingElse(t *testing.T) {
 	}
 }
 
-// Whoever has typed docker compose up has a lab as well, if without buttons.
+// A lab started with docker compose up also works, though it has no buttons.
 func TestStatus_AfterComposeAlone(t *testing.T) {
 	f := machine(t, "port*) echo 127.0.0.1:8099 ;; kill*) ;;")
 	f.sees(failover())
 	st, err := f.Status(t.Context())
 	if err != nil || st.Page != "http://127.0.0.1:8099" || st.Users != 3 || st.Code != lab.Library || len(st.Rows) != 5 {
-		t.Errorf("Status = %+v, %v; want the page, three users and five containers", st, err)
+		t.Errorf("Status = %+v, %v; want the dashboard URL, three users and five containers", st, err)
 	}
 	if err := f.Do(t.Context(), lab.Kill, "member-1", ""); err != nil {
 		t.Errorf("kill = %v", err)
@@ -147,8 +148,8 @@ func TestStatus_AfterComposeAlone(t *testing.T) {
 func TestDown_TellsPlainlyThatDockerDoesNotRun(t *testing.T) {
 	f := machine(t, "*) echo 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock.' >&2; exit 1 ;;")
 	err := f.Down(t.Context())
-	if err == nil || !strings.HasPrefix(err.Error(), "Docker is installed and does not run") || strings.Contains(err.Error(), "\n") {
-		t.Errorf("Down = %v, want one sentence", err)
+	if err == nil || !strings.HasPrefix(err.Error(), "Docker is installed but not running") || strings.Contains(err.Error(), "\n") {
+		t.Errorf("Down = %v, want a one-line explanation", err)
 	}
 }
 
@@ -157,22 +158,22 @@ func TestDo_TellsPlainlyWhatCannotBeDone(t *testing.T) {
 	rows := []struct {
 		verb      lab.Verb
 		who, with string
-		want      string // of the error; "" if there is none
-		call      string // the last of docker, if there is no error
+		want      string // substring of the error, or "" for success
+		call      string // expected docker call on success
 	}{
-		{lab.Kill, "member-4", "", `there is no "member-4" to kill; the members are member-1, member-2, member-3`, ""},
-		{lab.Partition, "member-1", "", "takes whom from: consul, postgres, client or another member", ""},
-		{lab.Partition, "member-1", "member-1", "takes whom from", ""},
-		{lab.Kill, "member-3", "", "member-3 is exited; go tool workshop lab restart", ""},
-		{lab.Resume, "member-1", "", "member-1 is running; resume needs one that is paused", ""},
-		{lab.Restart, "member-2", "", "member-2 is paused; go tool workshop lab resume comes first", ""},
-		{lab.Heal, "member-1", "member-2", "member-1 is not cut from member-2", ""},
+		{lab.Kill, "member-4", "", `no member "member-4" to kill; the members are member-1, member-2, member-3`, ""},
+		{lab.Partition, "member-1", "", "needs the other side: consul, postgres, client or another member", ""},
+		{lab.Partition, "member-1", "member-1", "needs the other side", ""},
+		{lab.Kill, "member-3", "", "member-3 is exited; run \"go tool workshop lab restart", ""},
+		{lab.Resume, "member-1", "", "member-1 is running; only a paused container can be resumed", ""},
+		{lab.Restart, "member-2", "", "member-2 is paused; run \"go tool workshop lab resume\" first", ""},
+		{lab.Heal, "member-1", "member-2", "member-1 is not partitioned from member-2", ""},
 		{lab.Kill, "member-1", "", "", "kill c1"},
 		{lab.Pause, "member-1", "", "", "pause c1"},
 		{lab.Resume, "member-2", "", "", "unpause c2"},
 		{lab.Partition, "member-1", "consul", "", "network disconnect test_store c1"},
 		{lab.Partition, "member-1", "postgres", "", "network disconnect test_state c1"},
-		{lab.Partition, "postgres", "member-1", `there is no "postgres" to partition`, ""},
+		{lab.Partition, "postgres", "member-1", `no member "postgres" to partition`, ""},
 		{lab.Kill, "postgres", "", "", "kill c5"},
 		{lab.Partition, "member-2", "member-1", "", "network disconnect test_link-1-2 c2"},
 		{lab.Partition, "member-1", "client", "", "network disconnect test_link-1-client c1"},
@@ -186,7 +187,7 @@ func TestDo_TellsPlainlyWhatCannotBeDone(t *testing.T) {
 				t.Fatalf("Do = %v, want %q", err, row.want)
 			}
 			if calls := f.calls(); row.call != "" && !slices.Contains(calls, row.call) {
-				t.Errorf("docker was called with %q, want %q among them", calls, row.call)
+				t.Errorf("docker calls = %q, want them to include %q", calls, row.call)
 			}
 		})
 	}
@@ -195,8 +196,8 @@ func TestDo_TellsPlainlyWhatCannotBeDone(t *testing.T) {
 func TestDo_ALabWithoutPostgreSQLSaysSo(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
-	require.ErrorContains(t, f.Do(t.Context(), lab.Kill, "postgres", ""), "this lab has no PostgreSQL")
-	require.ErrorContains(t, f.Do(t.Context(), lab.Partition, "member-1", "postgres"), "this lab has no PostgreSQL")
+	require.ErrorContains(t, f.Do(t.Context(), lab.Kill, "postgres", ""), "this lab is running without PostgreSQL")
+	require.ErrorContains(t, f.Do(t.Context(), lab.Partition, "member-1", "postgres"), "this lab is running without PostgreSQL")
 }
 
 func TestDo_HealJoinsUnderTheOldName(t *testing.T) {
@@ -212,7 +213,7 @@ func TestDo_HealJoinsUnderTheOldName(t *testing.T) {
 		"network connect --alias member-1.lab test_link-1-3 c1", "network connect --alias member-3.lab test_link-1-3 c3",
 	} {
 		if !slices.Contains(calls, want) {
-			t.Errorf("docker was called with %q, want %q among them", calls, want)
+			t.Errorf("docker calls = %q, want them to include %q", calls, want)
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package linediff compares two texts line by line.
 //
-// It starts no goroutine and keeps nothing; its time and memory grow with the
-// product of the numbers of lines, which is fine for files that people write.
+// Time and memory grow with the product of the two line counts, which is acceptable for
+// handwritten files.
 package linediff
 
 import (
@@ -9,24 +9,24 @@ import (
 	"strings"
 )
 
-// Kind says on which side a line is.
+// Kind indicates which of the two texts a line appears in.
 type Kind byte
 
-// The kinds are what a unified diff writes in front of a line.
+// Each kind's value is the line's prefix in a unified diff.
 const (
 	Both   Kind = ' '
 	Before Kind = '-'
 	After  Kind = '+'
 )
 
-// Line is one line of a comparison.
+// Line is one line of a diff.
 type Line struct {
 	Kind Kind
 	Text string
 }
 
-// Lines compares before with after: a longest common subsequence of their lines
-// is on both sides. Lines that end in CRLF are the same as those that end in LF.
+// Lines returns the diff from before to after, based on a longest common subsequence of
+// their lines. It treats CRLF and LF line endings as equal.
 func Lines(before, after string) []Line {
 	a, b := split(before), split(after)
 	common := lengths(a, b)
@@ -48,7 +48,8 @@ func Lines(before, after string) []Line {
 	return lines
 }
 
-// lengths are those of the longest common subsequences of a[i:] and b[j:].
+// lengths returns a table whose entry [i][j] is the length of the longest common
+// subsequence of a[i:] and b[j:].
 func lengths(a, b []string) [][]int {
 	table := make([][]int, len(a)+1)
 	for i := range table {
@@ -74,14 +75,14 @@ func split(text string) []string {
 	return strings.Split(text, "\n")
 }
 
-// Hunk is a part of a comparison that has differences, with lines around them.
+// Hunk is a group of changed lines with their context.
 type Hunk struct {
-	Before, After int // the numbers of its first lines, from 1 on
+	Before, After int // 1-based line numbers at which the hunk starts
 	Lines         []Line
 }
 
-// Hunks leaves out what is the same on both sides, but for that many lines
-// around each difference.
+// Hunks groups a diff into hunks, keeping around lines of context on each side of a
+// change.
 func Hunks(lines []Line, around int) []Hunk {
 	var hunks []Hunk
 	near := closeTo(lines, around)
@@ -105,7 +106,7 @@ func Hunks(lines []Line, around int) []Hunk {
 	return hunks
 }
 
-// closeTo marks the lines that are at most that far from a difference.
+// closeTo marks the lines that are within around lines of a change.
 func closeTo(lines []Line, around int) []bool {
 	near := make([]bool, len(lines))
 	for i, line := range lines {
@@ -119,16 +120,16 @@ func closeTo(lines []Line, around int) []bool {
 	return near
 }
 
-// Pair is a row of two columns; the sides of one that is not in both are empty.
+// Pair is one row of a side-by-side diff. A side with no line is empty.
 type Pair struct {
 	Left, Right     string
 	InLeft, InRight bool
 	Changed         bool
-	LeftAt, RightAt int // numbers of the lines, from 1 on
+	LeftAt, RightAt int // 1-based line numbers
 }
 
-// Pairs puts a comparison into two columns: what was removed beside what was
-// added in its place.
+// Pairs arranges a diff in two columns, with removed lines next to the lines that
+// replaced them.
 func Pairs(lines []Line) []Pair {
 	var pairs []Pair
 	left, right := 0, 0

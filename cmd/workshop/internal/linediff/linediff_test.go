@@ -19,12 +19,12 @@ func text(lines []linediff.Line) string {
 
 func TestLines(t *testing.T) {
 	rows := []struct{ name, before, after, want string }{
-		{"the same", "a\nb\n", "a\nb\n", " a; b;"},
-		{"line ends", "a\r\nb\r\n", "a\nb", " a; b;"},
-		{"nothing before", "", "a\n", "+a;"},
-		{"nothing after", "a\nb\n", "", "-a;-b;"},
-		{"a change", "a\nb\nc\n", "a\nx\nc\n", " a;-b;+x; c;"},
-		{"an insertion", "a\nc\n", "a\nb\nc\n", " a;+b; c;"},
+		{"identical", "a\nb\n", "a\nb\n", " a; b;"},
+		{"line endings", "a\r\nb\r\n", "a\nb", " a; b;"},
+		{"empty before", "", "a\n", "+a;"},
+		{"empty after", "a\nb\n", "", "-a;-b;"},
+		{"change", "a\nb\nc\n", "a\nx\nc\n", " a;-b;+x; c;"},
+		{"insertion", "a\nc\n", "a\nb\nc\n", " a;+b; c;"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// Both texts can be made of the comparison.
+// Both texts can be reconstructed from the diff.
 func TestLines_LoseNothing(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	random := func() string {
@@ -57,7 +57,7 @@ func TestLines_LoseNothing(t *testing.T) {
 			}
 		}
 		if one.String() != before || other.String() != after {
-			t.Fatalf("Lines(%q, %q) lost something", before, after)
+			t.Fatalf("Lines(%q, %q) does not reproduce its inputs", before, after)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func TestHunks(t *testing.T) {
 		t.Fatalf("hunks = %v", hunks)
 	}
 	if hunks[0].Before != 1 || hunks[0].After != 1 || hunks[1].Before != 8 || hunks[1].After != 8 {
-		t.Errorf("they begin at %d, %d and %d, %d", hunks[0].Before, hunks[0].After, hunks[1].Before, hunks[1].After)
+		t.Errorf("hunks start at %d, %d and %d, %d", hunks[0].Before, hunks[0].After, hunks[1].Before, hunks[1].After)
 	}
 	if got := linediff.Hunks(linediff.Lines(before, before), 3); got != nil {
 		t.Errorf("hunks of equal texts = %v, want none", got)

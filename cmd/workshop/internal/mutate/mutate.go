@@ -1,8 +1,7 @@
-// Package mutate makes small faults in a solution, one at a time: what tests do
-// not notice of them, they would not notice of a learner's either.
+// Package mutate generates mutants of a solution for mutation testing. If the tests miss
+// a small bug in the solution, they would also miss it in a learner's code.
 //
-// Only what lies between the markers of a solution is changed. It starts no
-// goroutine and touches no file.
+// Only the code between the solution markers is mutated.
 package mutate
 
 import (
@@ -16,14 +15,14 @@ import (
 	"strings"
 )
 
-// Mutant is a solution with one fault.
+// Mutant is a solution with one injected bug.
 type Mutant struct {
-	Name string // function and change; the same as long as the code is, and no other's
+	Name string // function and change; unique, and stable while the code is unchanged
 	Line int
 	Text []byte
 }
 
-// swapped are the operators that stand for another one.
+// swapped maps each operator to its replacements.
 var swapped = map[token.Token][]token.Token{
 	token.EQL: {token.NEQ}, token.NEQ: {token.EQL},
 	token.LSS: {token.LEQ, token.GEQ}, token.LEQ: {token.LSS, token.GTR},
@@ -33,8 +32,7 @@ var swapped = map[token.Token][]token.Token{
 	token.AND: {token.OR}, token.OR: {token.AND}, token.XOR: {token.AND}, token.SHL: {token.SHR}, token.SHR: {token.SHL},
 }
 
-// Of returns all mutants of a solution, in the order of its lines. Some do not
-// compile.
+// Of returns all mutants of a solution, in line order. Some of them may not compile.
 func Of(name string, solution []byte) ([]Mutant, error) {
 	m := &mutator{files: token.NewFileSet(), text: solution}
 	file, err := parser.ParseFile(m.files, name, solution, parser.SkipObjectResolution)
@@ -59,7 +57,7 @@ func Of(name string, solution []byte) ([]Mutant, error) {
 	return m.mutants, nil
 }
 
-// marked are the lines that the learner writes, counted from 1 on.
+// marked returns the 1-based numbers of the lines that the learner writes.
 func marked(text []byte) map[int]bool {
 	lines, inside := map[int]bool{}, false
 	for i, line := range bytes.Split(text, []byte("\n")) {
@@ -123,8 +121,8 @@ func (m *mutator) visit(n ast.Node, above []ast.Node) bool {
 	return true
 }
 
-// condition makes a condition always true, and always false, but has it still
-// use what it uses.
+// condition adds mutants in which c is always true and always false. Both keep the
+// original expression so that no variable becomes unused.
 func (m *mutator) condition(c ast.Expr) {
 	text := m.source(c)
 	m.replace(c.Pos(), c.End(), "("+text+") || true", c)
@@ -133,8 +131,8 @@ func (m *mutator) condition(c ast.Expr) {
 
 func (m *mutator) remove(n ast.Node) { m.replace(n.Pos(), n.End(), "", n) }
 
-// replace adds the mutant in which the text from one position to another is
-// something else; whole is what a reader has to see to know where.
+// replace adds a mutant in which the source between from and to is replaced with by. The
+// enclosing node whole appears in the mutant's name to identify the location.
 func (m *mutator) replace(from, to token.Pos, by string, whole ast.Node) {
 	begin, end := m.files.Position(from), m.files.Position(to)
 	if !m.marked[begin.Line] {

@@ -33,10 +33,10 @@ func TestOf(t *testing.T) {
 	for _, m := range mutants {
 		got = append(got, m.Name)
 		if _, err := format.Source(m.Text); err != nil {
-			t.Errorf("%s is no Go: %v\n%s", m.Name, err, m.Text)
+			t.Errorf("%s is not valid Go: %v\n%s", m.Name, err, m.Text)
 		}
 		if string(m.Text) == solution || !strings.Contains(string(m.Text), "n < 7") {
-			t.Errorf("%s changes nothing, or what is supplied", m.Name)
+			t.Errorf("%s changed nothing, or changed provided code", m.Name)
 		}
 	}
 	want := []string{

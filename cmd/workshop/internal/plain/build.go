@@ -19,14 +19,14 @@ var (
 	undefined = regexp.MustCompile(`undefined: (\w+\.\w+)|(\S+ undefined)|undefined \(type (\S+) has no field or method (\w+)`)
 )
 
-// message is one of the compiler's.
+// message is a compiler error.
 type message struct {
-	file string // slashed
+	file string // slash-separated
 	line string
 	text string
 }
 
-// build explains what the compiler said.
+// build explains a build failure.
 func build(r *suite.Result) *Verdict {
 	e := r.Exercise
 	var mine, tests []message
@@ -46,14 +46,15 @@ func build(r *suite.Result) *Verdict {
 	}
 	if names, err := e.GoFiles(e.LearnerDir()); err == nil && len(names) == 0 && len(mine) == 0 {
 		return &Verdict{Kind: Deleted, Sentence: fmt.Sprintf(
-			"%s has no Go file any more: go tool workshop reset %s brings the stub back.", e.LearnerDir(), e.ID)}
+			"%s has no Go files. Run \"go tool workshop reset %s\" to restore the stub.", e.LearnerDir(), e.ID)}
 	}
 	if v := stray(e); v != nil {
 		return v
 	}
 	if m := noPackage.FindStringSubmatch(text); m != nil && !strings.HasSuffix(m[1], e.LearnerDir()) {
 		return &Verdict{Kind: Compile, Where: wheres(mine), Sentence: fmt.Sprintf(
-			"Your code imports %s, which is not there; an exercise needs the standard library and the packages of pkg/protocluster.", m[1])}
+			"Your code imports %s, which was not found. Exercises need only the standard library and the packages in "+
+				"pkg/protocluster.", m[1])}
 	}
 	switch {
 	case len(mine) > 0:
@@ -64,49 +65,52 @@ func build(r *suite.Result) *Verdict {
 	return &Verdict{Kind: Compile, Where: r.Build, Sentence: "Your code does not compile."}
 }
 
-// supplied finds fault with what is not the learner's to write: tests that are
-// not there, or a package that all exercises share.
+// supplied diagnoses problems outside the learner's code: missing tests, or a shared
+// package that does not compile.
 func supplied(r *suite.Result, mine []message) *Verdict {
 	e := r.Exercise
 	if names, err := e.GoFiles(e.TestDir()); err == nil && len(names) == 0 {
 		return &Verdict{Kind: Untested, Sentence: fmt.Sprintf(
-			"%[1]s has no tests any more: git checkout %[1]s brings them back.", e.TestDir())}
+			"The tests in %[1]s are missing. Run \"git checkout %[1]s\" to restore them.", e.TestDir())}
 	}
 	for _, m := range mine {
 		for _, dir := range []string{"pkg/", "chapters/todo/", "exercises_test/internal/"} {
 			if strings.HasPrefix(m.file, dir) {
 				return &Verdict{Kind: Untested, Where: wheres([]message{m}), Sentence: fmt.Sprintf(
-					"%[1]s does not compile, and the exercise is built on it: git checkout %[1]s brings back what it was.", m.file)}
+					"The exercise depends on %[1]s, which does not compile. Run \"git checkout %[1]s\" to restore it.", m.file)}
 			}
 		}
 	}
 	return nil
 }
 
-// compiles says how many faults there are, and in which file the first is.
+// compiles summarizes the compiler errors in the learner's code, pointing to the first
+// one.
 func compiles(e *course.Exercise, mine []message) string {
 	first := mine[0]
 	if strings.HasSuffix(first.text, `/chapters/todo" imported and not used`) {
-		return fmt.Sprintf("Delete line %s of %s: it was there for what you had not written yet.", first.line, path.Base(first.file))
+		return fmt.Sprintf("Delete line %s of %s. Only the stub needed that import.", first.line, path.Base(first.file))
 	}
 	if len(mine) > 1 && strings.Contains(mine[1].text, "other declaration of") && mine[0].file != mine[1].file {
-		return fmt.Sprintf("%s and %s declare the same: keep a copy in another folder, or under a name that does not end in .go.",
+		return fmt.Sprintf("%s and %s declare the same name. Keep backup copies in another directory, or give them an "+
+			"extension other than .go.",
 			path.Base(first.file), path.Base(mine[1].file))
 	}
 	if name, ok := strings.CutPrefix(first.text, "undefined: "); ok {
 		if from := imported(e, name); from != "" {
-			return fmt.Sprintf("%s does not compile: line %s uses package %s, so write import %q above.",
+			return fmt.Sprintf("%s does not compile: line %s uses package %s. Add import %q.",
 				path.Base(first.file), first.line, name, from)
 		}
 	}
 	rest := ""
 	if n := len(mine) - 1; n > 0 {
-		rest = fmt.Sprintf(", and %d more of the compiler's messages follow from here on", n)
+		rest = fmt.Sprintf(" first (the compiler reported %d more)", n)
 	}
-	return fmt.Sprintf("%s does not compile: look at line %s%s.", path.Base(first.file), first.line, rest)
+	return fmt.Sprintf("%s does not compile. See line %s%s.", path.Base(first.file), first.line, rest)
 }
 
-// imported returns from where the solution imports a package of that name; "" if it does not.
+// imported returns the path from which the solution imports a package with the given
+// name, or "" if it imports none.
 func imported(e *course.Exercise, name string) string {
 	files, err := e.GoFiles(e.SolutionDir())
 	if err != nil {
@@ -126,21 +130,22 @@ func imported(e *course.Exercise, name string) string {
 	return ""
 }
 
-// signature explains what the tests miss in the learner's code.
+// signature explains a mismatch between the tests and the learner's declarations.
 func signature(e *course.Exercise, m message) *Verdict {
 	if found := undefined.FindStringSubmatch(m.text); found != nil {
 		what := strings.TrimSuffix(strings.Join(found[1:3], ""), " undefined")
 		return &Verdict{Kind: Signature, Where: []string{m.text}, Sentence: fmt.Sprintf(
-			"The tests call %s, which your code does not have any more: keep the names that the stub has. "+
-				"go tool workshop diff -stub %s shows them.", what, e.ID)}
+			"The tests use %s, which your code no longer declares. Keep the names from the stub. Run \"go tool workshop "+
+				"diff -stub %s\" to compare.", what, e.ID)}
 	}
 	return &Verdict{Kind: Signature, Where: []string{m.text}, Sentence: fmt.Sprintf(
-		"The tests do not fit your code any more: keep parameters and results as the stub has them. "+
-			"go tool workshop diff -stub %s shows them.", e.ID)}
+		"Your code no longer matches the tests. Keep the parameters and results from the stub. Run \"go tool workshop "+
+			"diff -stub %s\" to compare.", e.ID)}
 }
 
-// stray finds a file of another package in the learner's folder. What a lab consists of is
-// supplied, and its package may have another name than its folder.
+// stray looks for a file with the wrong package clause in the learner's directory. It
+// skips labs, whose code is provided and whose package name may differ from the directory
+// name.
 func stray(e *course.Exercise) *Verdict {
 	names, err := e.GoFiles(e.LearnerDir())
 	if err != nil || !e.Written() {
@@ -154,11 +159,12 @@ func stray(e *course.Exercise) *Verdict {
 		}
 		pkg := file.Name.Name
 		if strings.HasSuffix(name, "_test.go") {
-			pkg = strings.TrimSuffix(pkg, "_test") // a test may be outside of what it tests
+			pkg = strings.TrimSuffix(pkg, "_test") // external test packages are allowed
 		}
 		if pkg != e.Package() {
 			return &Verdict{Kind: Stray, Sentence: fmt.Sprintf(
-				"%s/%s says package %s, and all files of that folder are package %s: change its first line, or remove it.",
+				"%s/%s declares package %s, but files in that directory must be in package %s. Change the package "+
+					"clause or remove the file.",
 				e.LearnerDir(), name, file.Name.Name, e.Package())}
 		}
 	}

@@ -7,50 +7,52 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// advice is what to do about a panic whose text begins so.
+// advice maps the start of a panic message to a suggested fix.
 var advice = []struct{ text, advice string }{
-	{"assignment to entry in nil map", "make the map before anything is put into it, in New for example"},
-	{"runtime error: invalid memory address or nil pointer", "a pointer, interface, map or function is nil there: what was never set?"},
-	{"runtime error: index out of range", "check the length before you index"},
-	{"runtime error: slice bounds out of range", "check the length before you slice"},
-	{"sync: negative WaitGroup counter", "each Done needs its own Add before"},
-	{"close of closed channel", "close a channel in one place only, or with sync.Once"},
-	{"close of nil channel", "make the channel before"},
-	{"send on closed channel", "who closes a channel must know that nobody sends to it any more"},
-	{"interface conversion", "use the form v, ok := x.(T), and handle false"},
+	{"assignment to entry in nil map", "initialize the map with make before writing to it, for example in New"},
+	{"runtime error: invalid memory address or nil pointer", "look for a pointer, interface, map or function that was never initialized"},
+	{"runtime error: index out of range", "check the length before indexing"},
+	{"runtime error: slice bounds out of range", "check the length before slicing"},
+	{"sync: negative WaitGroup counter", "every call to Done needs a matching earlier Add"},
+	{"close of closed channel", "close the channel in only one place, or use sync.Once"},
+	{"close of nil channel", "create the channel with make first"},
+	{"send on closed channel", "close a channel only after all senders have finished"},
+	{"interface conversion", "use the form v, ok := x.(T), and handle the case where ok is false"},
 }
 
-// ends are what a dying test binary prints, by how its line begins. The first
-// that fits counts.
+// ends maps the start of a line printed by a crashing test binary to its diagnosis. The
+// first match wins.
 var ends = []struct {
 	text     string
 	kind     Kind
 	sentence string
 }{
-	{"panic: deadlock: main bubble goroutine has exited", Leak, "Something that your code started still runs, or waits, " +
-		"after the test has ended: whoever writes go also ends it, with a context or a channel, and waits for that."},
+	{"panic: deadlock: main bubble goroutine has exited", Leak, "A goroutine that your code started was still running " +
+		"or blocked when the test ended. Every goroutine needs an owner that stops it, using a context or a " +
+		"channel, and waits for it to exit."},
 	{"panic: deadlock", Deadlock, allWait},
 	{"fatal error: all goroutines are asleep", Deadlock, allWait},
-	{"fatal error: concurrent map", Race, "Two goroutines use the same map at the same time: " +
-		"hold one mutex in every method that reads or writes it."},
+	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Hold the same mutex in " +
+		"every method that reads or writes the map."},
 	{"fatal error: sync: unlock of unlocked", Panic, notLocked},
 	{"fatal error: sync: Unlock of unlocked", Panic, notLocked},
 	{"fatal error: sync: RUnlock of unlocked", Panic, notLocked},
-	{"WARNING: DATA RACE", Race, "Two goroutines use the same memory at the same time, and one of them writes: " +
-		"hold the same mutex in both places, or give one of them a copy of its own."},
+	{"WARNING: DATA RACE", Race, "Two goroutines accessed the same memory concurrently, and one of them was writing. " +
+		"Guard both accesses with the same mutex, or give one goroutine its own copy."},
 	{"runtime: goroutine stack exceeds", Panic, noEnd},
 	{"fatal error: stack overflow", Panic, noEnd},
 }
 
 const (
-	allWait = "Everything waits, and nothing is left that could end the wait: " +
-		"look for a lock that is never unlocked, or a channel that nobody sends to or closes."
-	notLocked = "A mutex is unlocked that is not locked: write defer mu.Unlock() right after mu.Lock(), and nowhere else."
-	noEnd     = "A function calls itself without end: what ends the recursion?"
+	allWait = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
+		"channel that is never sent to or closed."
+	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
+		"don't unlock it anywhere else."
+	noEnd = "A function is stuck in infinite recursion. Check its base case."
 )
 
-// crash explains how a test binary died, from what it printed; nil if it did
-// not.
+// crash diagnoses a test binary's crash from its output. It returns nil if the binary did
+// not crash.
 func crash(r *suite.Result, lines []string) *Verdict {
 	stack := frames(r.Exercise, lines)
 	for _, line := range lines {
@@ -72,7 +74,7 @@ func crash(r *suite.Result, lines []string) *Verdict {
 
 func panicked(text string, stack stack) *Verdict {
 	text = strings.TrimSuffix(strings.TrimSuffix(text, " [recovered, repanicked]"), " [recovered]")
-	todo := "return an error instead; a library does not panic"
+	todo := "return an error instead, because library code should not panic"
 	for _, a := range advice {
 		if strings.HasPrefix(text, a.text) {
 			todo = a.advice
@@ -82,26 +84,28 @@ func panicked(text string, stack stack) *Verdict {
 	return &Verdict{Kind: Panic, Where: stack.where(), Sentence: sentence}
 }
 
-// hang explains what the learner's goroutines did when the time was up.
+// hang diagnoses a timeout from the state of the learner's goroutines.
 func hang(stack stack) *Verdict {
-	v := &Verdict{Kind: Hang, Where: stack.where(), Sentence: "The tests did not come to an end in time: " +
-		"look for a loop that never ends, or a wait for what nobody does."}
+	v := &Verdict{Kind: Hang, TimedOut: true, Where: stack.where(), Sentence: "The tests timed out. Look for an infinite loop, or for " +
+		"code that waits for something that never happens."}
 	if len(stack) == 0 {
 		return v
 	}
 	if stack.deep() {
-		return &Verdict{Kind: Panic, Where: stack.where(), Sentence: noEnd}
+		return &Verdict{Kind: Panic, TimedOut: true, Where: stack.where(), Sentence: noEnd}
 	}
 	switch state := stack[0].state; {
 	case strings.Contains(state, "Mutex"), strings.Contains(state, "semacquire"):
-		v.Sentence = "The tests did not come to an end, because your code waits for a lock that is never given back: " +
-			"write defer mu.Unlock() right after mu.Lock(), hold no lock while you wait for something else, " +
-			"and call nothing that locks it again."
+		v.Kind = Deadlock
+		v.Sentence = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
+			"mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
+			"that locks it again."
 	case strings.HasPrefix(state, "chan"), strings.HasPrefix(state, "select"):
-		v.Sentence = "The tests did not come to an end, because your code waits on a channel that nobody sends to or closes: " +
-			"select on ctx.Done() as well."
+		v.Kind = Deadlock
+		v.Sentence = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
+			"on ctx.Done() as well."
 	case strings.HasPrefix(state, "running"), strings.HasPrefix(state, "runnable"):
-		v.Sentence = "The tests did not come to an end, because a loop of yours does not: what makes its condition false?"
+		v.Sentence = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
 	}
 	return v
 }

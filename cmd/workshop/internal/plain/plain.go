@@ -1,10 +1,8 @@
-// Package plain says in one sentence why an exercise's tests could not tell
-// their stories: code that does not compile, panics, hangs, races, or is not
-// there.
+// Package plain explains why an exercise's tests could not run to completion, for example
+// because of a compile error, panic, deadlock, data race or missing file.
 //
-// It starts no goroutine and reads nothing but the result and, for what does not
-// compile, the names and packages of the learner's files, and what the solution imports.
-// Read plain.go, then build.go, crash.go and stack.go.
+// It works from the test result. For build failures, it also reads the package clauses of
+// the learner's files and the imports of the solution.
 package plain
 
 import (
@@ -13,35 +11,58 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// Verdict is why tests could not be run to their end.
+// Verdict explains why the tests could not run to completion.
 type Verdict struct {
+	TimedOut bool // the tests ran until their timeout
 	Kind     Kind
-	Sentence string   // what happened, and what to do
-	Where    []string // places in the learner's code, or what the compiler said of it; at most three
+	Sentence string   // what happened and how to fix it
+	Where    []string // up to three locations in the learner's code, or compiler errors
 }
 
-// Kind is a way in which tests end without a story.
+// Kind classifies an abnormal end of a test run.
 type Kind string
 
-// The kinds.
+// The kinds of abnormal end. Their values are sent to the classroom server.
 const (
-	Compile   Kind = "compile"   // the learner's code does not
-	Signature Kind = "signature" // the tests do not fit the learner's code any more
-	Deleted   Kind = "deleted"   // the learner's code is not there
-	Stray     Kind = "stray"     // a file that does not belong there
-	Untested  Kind = "untested"  // the tests are not there, or what they are built on does not compile
+	Compile   Kind = "compile"   // the learner's code does not compile
+	Signature Kind = "signature" // the learner's declarations no longer match the tests
+	Deleted   Kind = "deleted"   // the learner's code is missing
+	Stray     Kind = "stray"     // a file belongs to another package
+	Untested  Kind = "untested"  // the tests are missing, or a shared package does not compile
 	Panic     Kind = "panic"
-	Deadlock  Kind = "deadlock" // everything in a bubble waits
-	Leak      Kind = "leak"     // something goes on after a test
-	Hang      Kind = "hang"     // the time is up
+	Deadlock  Kind = "deadlock" // the learner's code is blocked forever
+	Leak      Kind = "leak"     // a goroutine outlived its test
+	Hang      Kind = "hang"     // the tests timed out for another reason
 	Race      Kind = "race"
-	Exit      Kind = "exit" // the process ended
+	Exit      Kind = "exit" // the process exited early
 )
 
-// most is how many places a verdict names.
+// Title returns the standard name of the problem, for use as a headline.
+func (k Kind) Title() string {
+	switch k {
+	case Compile, Signature, Stray:
+		return "build failed"
+	case Deleted:
+		return "code not found"
+	case Untested:
+		return "workshop files are missing or broken"
+	case Leak:
+		return "goroutine leak"
+	case Hang:
+		return "timeout"
+	case Race:
+		return "data race"
+	case Exit:
+		return "early exit"
+	}
+	return string(k)
+}
+
+// most is the maximum number of locations in a verdict.
 const most = 3
 
-// Of returns the verdict on r, or nil if its tests told all there is to tell.
+// Of diagnoses r. It returns nil if the tests ran to completion, whether or not they
+// passed.
 func Of(r *suite.Result) *Verdict {
 	v := verdict(r)
 	if v != nil && len(v.Where) > most {
@@ -68,8 +89,8 @@ func verdict(r *suite.Result) *Verdict {
 	}
 	unfinished := func(t *suite.Test) bool { return t.Ended == suite.Unfinished }
 	if len(r.Tests) == 0 || slices.ContainsFunc(r.Tests, unfinished) {
-		return &Verdict{Kind: Exit, Sentence: "The tests ended before they were through: code that calls os.Exit or log.Fatal " +
-			"takes the tests with it; return an error instead."}
+		return &Verdict{Kind: Exit, Sentence: "The test process exited before the tests finished. Calling os.Exit or " +
+			"log.Fatal also terminates the tests, so return an error instead."}
 	}
 	return nil
 }

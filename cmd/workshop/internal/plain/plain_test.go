@@ -13,16 +13,16 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// row is an exercise whose code ends its tests in its own way.
+// row is an exercise whose code ends the test run in a particular way.
 type row struct {
 	name  string
-	code  string // of the learner's package p
-	extra string // a second file there
+	code  string // source of the learner's package p
+	extra string // a second file in that package
 	want  plain.Kind
-	says  []string // parts of the sentence and of the places
+	says  []string // expected substrings of the explanation and the locations
 }
 
-// anID stands for the row's exercise in what a verdict says.
+// anID is a placeholder for the exercise's ID in row.says.
 const anID = "9.*"
 
 const good = "func F() int { return 1 }\n"
@@ -30,24 +30,24 @@ const good = "func F() int { return 1 }\n"
 func rows() []row {
 	return []row{
 		{name: "good", code: good},
-		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: plain.Compile, says: []string{"p.go does not compile: look at line 4", "p.go:4: undefined: x"}},
-		{name: "the stub's import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: plain.Compile, says: []string{"Delete line 3 of p.go", "not written yet"}},
-		{name: "no Go at all", code: "func F( {\n", want: plain.Compile, says: []string{"p.go does not compile: look at line 3"}},
-		{name: "imports what is not there", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: plain.Compile, says: []string{"imports github.com/protocluster/workshop/nowhere, which is not there"}},
-		{name: "renamed", code: "func G() int { return 1 }\n", want: plain.Signature, says: []string{"The tests call p.F, which your code does not have any more", "go tool workshop diff"}},
-		{name: "other parameters", code: "func F(n int) int { return n }\n", want: plain.Signature, says: []string{"keep parameters and results", "not enough arguments"}},
-		{name: "deleted", want: plain.Deleted, says: []string{"has no Go file any more: go tool workshop reset " + anID + " brings"}},
-		{name: "an extra file", code: good, extra: "package main\n", want: plain.Stray, says: []string{"extra.go says package main, and all files of that folder are package p"}},
-		{name: "a copy of its own file", code: good, extra: "package p\n\n" + good, want: plain.Compile, says: []string{"p.go and extra.go declare the same: keep a copy in another folder"}},
-		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: plain.Panic, says: []string{"assignment to entry in nil map. Make the map", "p.go:5 in F"}},
-		{name: "an endless loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: plain.Hang, says: []string{"a loop of yours does not", "in F"}},
-		{name: "a lock that is kept", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: plain.Hang, says: []string{"waits for a lock", "locks it again", "p.go:9 in F"}},
-		{name: "a bubble in which all wait", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: plain.Deadlock, says: []string{"Everything waits"}},
-		{name: "a goroutine that goes on", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: plain.Leak, says: []string{"still runs, or waits, after the test", "p.go:4 in F"}},
-		{name: "a map of two goroutines", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: plain.Race, says: []string{"the same map at the same time", "p.go:11 in F.func1"}},
-		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: plain.Panic, says: []string{"calls itself without end", "p.go:7 in F"}},
-		{name: "it exits", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: plain.Exit, says: []string{"os.Exit"}},
-		{name: "a red test", code: "func F() int { return 2 }\n"},
+		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: plain.Compile, says: []string{"p.go does not compile. See line 4", "p.go:4: undefined: x"}},
+		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: plain.Compile, says: []string{"Delete line 3 of p.go", "implemented yet"}},
+		{name: "syntax error", code: "func F( {\n", want: plain.Compile, says: []string{"p.go does not compile. See line 3"}},
+		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: plain.Compile, says: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
+		{name: "renamed", code: "func G() int { return 1 }\n", want: plain.Signature, says: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
+		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: plain.Signature, says: []string{"Keep the parameters and results", "not enough arguments"}},
+		{name: "deleted", want: plain.Deleted, says: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
+		{name: "file from another package", code: good, extra: "package main\n", want: plain.Stray, says: []string{"extra.go declares package main, but files in that directory must be in package p"}},
+		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: plain.Compile, says: []string{"p.go and extra.go declare the same name. Keep backup copies in another directory"}},
+		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: plain.Panic, says: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
+		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: plain.Hang, says: []string{"in an infinite loop", "in F"}},
+		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: plain.Deadlock, says: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: plain.Deadlock, says: []string{"All goroutines are blocked"}},
+		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: plain.Leak, says: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
+		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: plain.Race, says: []string{"the same map concurrently", "p.go:11 in F.func1"}},
+		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: plain.Panic, says: []string{"infinite recursion", "p.go:7 in F"}},
+		{name: "early exit", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: plain.Exit, says: []string{"os.Exit"}},
+		{name: "ordinary failure", code: "func F() int { return 2 }\n"},
 	}
 }
 
@@ -74,7 +74,7 @@ func TestF(t *testing.T) {
 }
 `
 
-// workshop makes a module with an exercise for each row.
+// workshop creates a module with one exercise for each row.
 func workshop(t *testing.T, rows []row) *course.Course {
 	t.Helper()
 	files := map[string]string{}
@@ -97,11 +97,11 @@ func workshop(t *testing.T, rows []row) *course.Course {
 	return c
 }
 
-// Each of these runs go test on real code, all in one go: a bad one costs only
-// itself.
+// All rows run in a single go test invocation, which also shows that one broken exercise
+// does not affect the others.
 func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it compiles many small programs")
+		t.Skip("skipping in short mode: compiles many small programs")
 	}
 	rows := rows()
 	c := workshop(t, rows)
@@ -122,17 +122,17 @@ func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
 				return
 			}
 			if v == nil || v.Kind != r.want {
-				t.Fatalf("verdict = %+v, want %s, of\n%v\n%v\n%v", v, r.want, results[i].Build, results[i].Output, output(results[i]))
+				t.Fatalf("verdict = %+v, want %s, for output\n%v\n%v\n%v", v, r.want, results[i].Build, results[i].Output, output(results[i]))
 			}
 			text := v.Sentence + "\n" + strings.Join(v.Where, "\n")
 			for _, want := range r.says {
 				want = strings.ReplaceAll(want, anID, results[i].Exercise.ID)
 				if !strings.Contains(text, want) {
-					t.Errorf("the verdict lacks %q:\n%s", want, text)
+					t.Errorf("verdict does not contain %q:\n%s", want, text)
 				}
 			}
 			if len(v.Where) > 3 || results[i].Solved() {
-				t.Errorf("%d places, solved %v", len(v.Where), results[i].Solved())
+				t.Errorf("%d locations, solved %v", len(v.Where), results[i].Solved())
 			}
 		})
 	}
@@ -146,7 +146,8 @@ func output(r *suite.Result) string {
 	return b.String()
 }
 
-// What the race detector prints; it is not on every machine.
+// race is canned race detector output, because the detector is not available on every
+// machine.
 const race = `==================
 WARNING: DATA RACE
 Write at 0x00c000123456 by goroutine 12:
@@ -182,17 +183,17 @@ func TestOf_WhatIsSupplied(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Build = []string{"# ./exercises_test/chapter9/01_p", "no Go files in /x/exercises_test/chapter9/01_p"}
-	if v := plain.Of(r); v == nil || v.Kind != plain.Untested || !strings.Contains(v.Sentence, "has no tests any more: git checkout "+e.TestDir()) {
-		t.Errorf("verdict = %+v, want one about tests that are gone", v)
+	if v := plain.Of(r); v == nil || v.Kind != plain.Untested || !strings.Contains(v.Sentence, "are missing. Run \"git checkout "+e.TestDir()) {
+		t.Errorf("verdict = %+v, want one about missing tests", v)
 	}
 }
 
-// None of these files is in the way of a build, so what does not compile is something else.
+// None of these files breaks a build, so the verdict must not blame them.
 func TestOf_WhatGoAllowsIsNotBlamed(t *testing.T) {
 	for name, other := range map[string]struct{ level, file, text string }{
-		"a lab whose package is not named as its folder": {"lab", "assembled.go", "package assembled\n"},
-		"a test of another package":                      {"core", "own_test.go", "package p_test\n"},
-		"a program that is run by its name":              {"core", "try.go", "//go:build ignore\n\npackage main\n"},
+		"lab whose package name differs from its directory": {"lab", "assembled.go", "package assembled\n"},
+		"external test package":                             {"core", "own_test.go", "package p_test\n"},
+		"program excluded by a build constraint":            {"core", "try.go", "//go:build ignore\n\npackage main\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const dir = "chapters/chapter9/01_p"
@@ -203,22 +204,22 @@ func TestOf_WhatGoAllowsIsNotBlamed(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Broken, Build: []string{"# x", dir + "/p.go:4:9: undefined: x"}}
-			if v := plain.Of(r); v == nil || v.Kind != plain.Compile || !strings.Contains(v.Sentence, "p.go does not compile: look at line 4") {
+			if v := plain.Of(r); v == nil || v.Kind != plain.Compile || !strings.Contains(v.Sentence, "p.go does not compile. See line 4") {
 				t.Errorf("verdict = %+v, want one about line 4 of p.go", v)
 			}
 		})
 	}
 }
 
-// The compiler does not say where a package is from that nobody has imported.
+// The compiler's error for a missing import does not include the import path.
 func TestOf_APackageThatIsNotImported(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
 	e := c.Exercises()[0]
 	const path = "github.com/protocluster/workshop/pkg/protocluster/actor"
 	fixture.Write(t, c.Root, e.SolutionDir()+"/p.go", "package p\n\nimport \""+path+"\"\n\nvar _ actor.PID\n")
 	for name, want := range map[string]string{
-		"actor": `p.go does not compile: line 4 uses package actor, so write import "` + path + `" above.`,
-		"actr":  "p.go does not compile: look at line 4.",
+		"actor": `p.go does not compile: line 4 uses package actor. Add import "` + path + `".`,
+		"actr":  "p.go does not compile. See line 4.",
 	} {
 		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
 		if v := plain.Of(r); v == nil || v.Kind != plain.Compile || v.Sentence != want {
@@ -235,7 +236,7 @@ func TestOf_AHangInARecursionIsOne(t *testing.T) {
 	}
 	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
-	if v := plain.Of(r); v == nil || v.Kind != plain.Panic || !strings.Contains(v.Sentence, "calls itself") {
-		t.Errorf("verdict = %+v, want one about a function that calls itself", v)
+	if v := plain.Of(r); v == nil || v.Kind != plain.Panic || !strings.Contains(v.Sentence, "infinite recursion") {
+		t.Errorf("verdict = %+v, want one about infinite recursion", v)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// stack is the learner's part of what a dying test binary prints.
+// stack holds the frames of a crash dump that are in the learner's code.
 type stack []frame
 
 type frame struct {
-	state string // of its goroutine: "running", "sync.Mutex.Lock", "chan receive"
+	state string // goroutine state: "running", "sync.Mutex.Lock", "chan receive"
 	place string // "kinds.go:52 in (*Registry).Register"
 }
 
@@ -22,9 +22,9 @@ var (
 	file      = regexp.MustCompile(`([^/\\\s]+\.go:\d+)`)
 )
 
-// frames finds the learner's frames: the line after each that names a function
-// of the exercise's package. A file may lie elsewhere, if a solution stands for
-// the learner's.
+// frames extracts the learner's frames from a crash dump. It matches on function names
+// rather than file paths, because an overlay may substitute a file from another
+// directory.
 func frames(e *course.Exercise, lines []string) stack {
 	var s stack
 	state := ""
@@ -51,7 +51,7 @@ func frames(e *course.Exercise, lines []string) stack {
 	return s
 }
 
-// where lists the places, each once.
+// where returns the distinct locations in s.
 func (s stack) where() []string {
 	var places []string
 	for _, f := range s {
@@ -62,7 +62,7 @@ func (s stack) where() []string {
 	return places
 }
 
-// deep reports whether a function calls itself over and over.
+// deep reports whether s looks like infinite recursion.
 func (s stack) deep() bool {
 	const many = 30
 	return len(s) > many && len(s.where()) < len(s)/many+most

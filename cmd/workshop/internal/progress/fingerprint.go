@@ -19,13 +19,15 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 )
 
-// chapters is where all code is that learners write.
+// chapters is the directory that contains all code written by learners.
 const chapters = "chapters/"
 
-// Fingerprint is that of the learner's code of an exercise and of its tests. For
-// a lab it is also that of the code of other exercises that it imports. Comments and the
-// look of the learner's code play no part, nor do files that go leaves out, such as those
-// of an editor, or what is generated of a .proto file: that one counts. Nor do price tags.
+// Fingerprint returns a hash of the learner's code for e and of its tests. For a lab, the
+// hash also covers the other exercises that the lab imports.
+//
+// Comments and formatting in the learner's code do not affect the result. Neither do cost
+// metrics, generated files (the .proto source counts instead), or files that the go
+// command ignores.
 func Fingerprint(e *course.Exercise) (string, error) {
 	sum := sha256.New()
 	dirs := []string{e.LearnerDir(), e.TestDir(), "exercises_test/internal"}
@@ -43,7 +45,7 @@ func Fingerprint(e *course.Exercise) (string, error) {
 			case err != nil:
 				return err
 			case d.IsDir() && path.Join(dir, d.Name()) == "exercises_test/internal/price":
-				return fs.SkipDir // what it costs is no question of whether it is done
+				return fs.SkipDir // cost metrics do not affect completion
 			case !d.Type().IsRegular() || !course.Source(d.Name()) || d.Name() == course.PriceFile:
 				return nil
 			}
@@ -65,8 +67,7 @@ func Fingerprint(e *course.Exercise) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), nil
 }
 
-// imported returns the folders below chapters from which the learner's folder of e imports,
-// without itself, sorted.
+// imported returns the sorted directories of the other exercises that e's code imports.
 func imported(e *course.Exercise) ([]string, error) {
 	var dirs []string
 	err := filepath.WalkDir(e.Path(e.LearnerDir()), func(file string, d fs.DirEntry, err error) error {
@@ -77,7 +78,7 @@ func imported(e *course.Exercise) ([]string, error) {
 		if err != nil {
 			return err
 		}
-		parsed, _ := parser.ParseFile(token.NewFileSet(), file, text, parser.ImportsOnly) // as far as it is Go
+		parsed, _ := parser.ParseFile(token.NewFileSet(), file, text, parser.ImportsOnly) // a partial result is enough
 		for _, spec := range parsed.Imports {
 			_, dir, ok := strings.Cut(strings.Trim(spec.Path.Value, "\"`"), "/"+chapters)
 			if ok && !strings.HasPrefix(chapters+dir+"/", e.LearnerDir()+"/") {
@@ -93,11 +94,11 @@ func imported(e *course.Exercise) ([]string, error) {
 	return slices.Compact(dirs), err
 }
 
-// Same reports whether two Go files say the same to the compiler.
+// Same reports whether two Go files are equal apart from comments and formatting.
 func Same(a, b []byte) bool { return bytes.Equal(code(a), code(b)) }
 
-// code is what the compiler reads of a Go file, one token a line. A file that is not
-// Go stays as it is.
+// code returns the tokens of a Go file, one per line, without comments. It returns text
+// unchanged if it cannot be scanned as Go.
 func code(text []byte) []byte {
 	var out bytes.Buffer
 	files := token.NewFileSet()
@@ -111,7 +112,7 @@ func code(text []byte) []byte {
 		case kind == token.EOF:
 			return out.Bytes()
 		case kind == token.COMMENT && !strings.HasPrefix(literal, "//go:"):
-		case kind == token.SEMICOLON: // written, or the end of a line
+		case kind == token.SEMICOLON: // explicit, or inserted at the end of a line
 			fmt.Fprintln(&out, ";")
 		default:
 			fmt.Fprintln(&out, kind, literal)

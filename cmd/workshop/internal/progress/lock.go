@@ -11,11 +11,10 @@ import (
 const (
 	lockPatience = 2 * time.Second
 	lockPoll     = 20 * time.Millisecond
-	lockStale    = 10 * time.Second // its owner has crashed: no update takes so long
+	lockStale    = 10 * time.Second // no update takes this long, so the holder must have crashed
 )
 
-// acquire takes a lock that all processes respect, by making a file that may not
-// be there.
+// acquire takes a cross-process lock by creating file exclusively.
 func acquire(file string) (release func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return nil, err
@@ -28,7 +27,8 @@ func acquire(file string) (release func(), err error) {
 		case err == nil:
 			_ = f.Close()
 			return func() { _ = os.Remove(file) }, nil
-		case !errors.Is(err, os.ErrExist) && !errors.Is(err, os.ErrPermission): // Windows says that of a file being removed
+		// Windows returns ErrPermission for a file being deleted
+		case !errors.Is(err, os.ErrExist) && !errors.Is(err, os.ErrPermission):
 			return nil, err
 		}
 		if info, err := os.Stat(file); err == nil && time.Since(info.ModTime()) > lockStale {
@@ -36,7 +36,7 @@ func acquire(file string) (release func(), err error) {
 			continue
 		}
 		if time.Now().After(deadline) {
-			return nil, fmt.Errorf("another go tool workshop holds %s; if none runs, delete that file", file)
+			return nil, fmt.Errorf("another workshop command holds the lock %s; if none is running, delete that file", file)
 		}
 	}
 }

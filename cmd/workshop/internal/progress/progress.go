@@ -1,12 +1,11 @@
-// Package progress keeps what a learner has done, on the learner's own machine.
+// Package progress stores a learner's progress on the learner's own machine.
 //
-// An exercise is passed as long as its code and its tests are those that were
-// green: what counts is the hash of their content, so nothing has to be marked
-// and nothing can be marked by mistake. A crash or a full disk loses nothing
-// that was there before; what cannot be read is put aside and not thrown away.
+// An exercise counts as passed as long as its code and tests have the same fingerprint as
+// when they last passed, so nothing is ever marked as done by hand. A crash or a full
+// disk does not lose saved progress, and an unreadable file is renamed rather than
+// deleted.
 //
-// The package starts no goroutine. Update blocks while another process updates,
-// for two seconds at most. Read progress.go, then fingerprint.go and lock.go.
+// [Store.Update] waits up to two seconds for another process to finish its own update.
 package progress
 
 import (
@@ -20,37 +19,38 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
-// Dir is where progress is kept, below the root; git ignores it.
+// Dir is the directory that holds progress, relative to the repository root. Git ignores
+// it.
 const Dir = ".workshop"
 
-// restPause is how long nothing may happen before it counts as a break.
+// restPause is the shortest period of inactivity that counts as a break.
 const restPause = 5 * time.Minute
 
-// Progress is what a learner has done.
+// Progress holds a learner's records for all exercises.
 type Progress struct {
-	Exercises map[string]Record `json:"exercises"` // by id
+	Exercises map[string]Record `json:"exercises"` // keyed by ID
 }
 
-// Record is what a learner has done in one exercise.
+// Record is a learner's progress on one exercise.
 type Record struct {
-	Passed      string        `json:"passed,omitempty"`  // fingerprint of the code and tests that were green
-	Unraced     bool          `json:"unraced,omitempty"` // nobody could look for data races in it
-	Hints       int           `json:"hints,omitempty"`   // the highest level that was shown
+	Passed      string        `json:"passed,omitempty"`  // fingerprint of the code and tests that last passed
+	Unraced     bool          `json:"unraced,omitempty"` // passed without the race detector
+	Hints       int           `json:"hints,omitempty"`   // highest hint level shown
 	Runs        int           `json:"runs,omitempty"`
-	Active      time.Duration `json:"active,omitempty"` // without breaks
-	Last        time.Time     `json:"last,omitzero"`    // when something was last done
+	Active      time.Duration `json:"active,omitempty"` // time spent, excluding breaks
+	Last        time.Time     `json:"last,omitzero"`    // time of the last activity
 	Predictions []Prediction  `json:"predictions,omitempty"`
 }
 
-// Prediction is how well a learner knew what the tests would say: the mean
-// square of the difference, 0 for a clairvoyant and 0.25 for a coin.
+// Prediction records how well a learner predicted the test results. Score is the mean
+// squared error: 0 is perfect, and always answering 50% scores 0.25.
 type Prediction struct {
 	At    time.Time `json:"at"`
 	Tests int       `json:"tests"`
 	Score float64   `json:"score"`
 }
 
-// activeAt adds the time since the last activity, unless that was a break.
+// activeAt adds the time since the last activity to Active, unless it was a break.
 func (r *Record) activeAt(now time.Time) {
 	if pause := now.Sub(r.Last); pause > 0 && pause < restPause {
 		r.Active += pause
@@ -58,33 +58,33 @@ func (r *Record) activeAt(now time.Time) {
 	r.Last = now
 }
 
-// Store is the file of one working copy.
+// Store is the progress file of one working copy.
 type Store struct {
 	file string
 	lock string
 }
 
-// Open returns the store below root. It touches no file.
+// Open returns the store under root. It does not access the file system.
 func Open(root string) *Store {
 	dir := filepath.Join(root, Dir)
 	return &Store{file: filepath.Join(dir, "progress.json"), lock: filepath.Join(dir, "progress.lock")}
 }
 
-// LostError says that the progress could not be read, and where it is now.
+// LostError reports that the progress file was unreadable and has been renamed to Aside.
 type LostError struct {
 	Aside string
 	Err   error
 }
 
 func (e *LostError) Error() string {
-	return fmt.Sprintf("your progress could not be read (%v) and is kept as %s; "+
-		"go tool workshop report runs everything once and finds out again", e.Err, e.Aside)
+	return fmt.Sprintf("your progress could not be read (%v), so the file was moved to %s; run \"go tool workshop "+
+		"report\" to rebuild it", e.Err, e.Aside)
 }
 
-// Unwrap returns why it could not be read.
+// Unwrap returns the decoding error.
 func (e *LostError) Unwrap() error { return e.Err }
 
-// Load returns the progress. With a *LostError it is empty.
+// Load returns the saved progress. If the error is a [*LostError], the progress is empty.
 func (s *Store) Load() (Progress, error) {
 	p := Progress{Exercises: map[string]Record{}}
 	text, err := durable.Read(s.file)
@@ -107,17 +107,17 @@ func (s *Store) Load() (Progress, error) {
 	return p, nil
 }
 
-// Update changes the record of an exercise. If it fails, the progress is what
-// it was before.
+// Update applies change to the record of an exercise. If saving fails, the stored
+// progress is unchanged.
 func (s *Store) Update(id string, change func(r *Record)) error {
 	unlock, err := acquire(s.lock)
 	if err != nil {
-		return fmt.Errorf("your progress could not be saved: %w", err)
+		return fmt.Errorf("failed to save your progress: %w", err)
 	}
 	defer unlock()
 	p, err := s.Load()
 	if _, lost := errors.AsType[*LostError](err); err != nil && !lost {
-		return fmt.Errorf("your progress could not be saved: %w", err)
+		return fmt.Errorf("failed to save your progress: %w", err)
 	}
 	r := p.Exercises[id]
 	r.activeAt(time.Now())
@@ -128,7 +128,7 @@ func (s *Store) Update(id string, change func(r *Record)) error {
 		encoding = durable.Write(s.file, append(text, '\n'))
 	}
 	if encoding != nil {
-		return fmt.Errorf("your progress could not be saved: %w", encoding)
+		return fmt.Errorf("failed to save your progress: %w", encoding)
 	}
-	return err // a *LostError, if any
+	return err // nil or a *LostError
 }

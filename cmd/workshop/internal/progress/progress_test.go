@@ -27,12 +27,12 @@ func TestUpdate_IsThereForTheNext(t *testing.T) {
 		t.Errorf("progress = %+v, %v", p, err)
 	}
 	if r := p.Exercises["4.1"]; time.Since(r.Last) > time.Minute || r.Active != 0 {
-		t.Errorf("last %v, active %v, want now and nothing", r.Last, r.Active)
+		t.Errorf("last = %v, active = %v, want now and 0", r.Last, r.Active)
 	}
 }
 
 func TestUpdate_ManyAtOnceLoseNothing(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // in which no time passes while one of them has the lock
+	synctest.Test(t, func(t *testing.T) { // virtual time does not advance while a writer holds the lock
 		root := t.TempDir()
 		var writers sync.WaitGroup
 		for range 20 {
@@ -57,7 +57,7 @@ func TestUpdate_ACrashedOwnerOfTheLockIsForgotten(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := progress.Open(root).Update("4.1", func(r *progress.Record) { r.Runs++ }); err != nil {
-		t.Errorf("Update beside the lock of a process that has crashed: %v", err)
+		t.Errorf("Update with a stale lock: %v", err)
 	}
 }
 
@@ -72,28 +72,29 @@ func TestLoad_WhatCannotBeReadIsPutAside(t *testing.T) {
 		t.Fatalf("Load = %v, want a LostError", err)
 	}
 	if text, err := os.ReadFile(lost.Aside); err != nil || string(text) != `{"exercises": {"4.1"` {
-		t.Errorf("what was put aside says %q, %v", text, err)
+		t.Errorf("renamed file contains %q, %v", text, err)
 	}
 	if p, err := progress.Open(root).Load(); err != nil || len(p.Exercises) != 0 {
-		t.Errorf("then Load = %v, %v, want a fresh start", p, err)
+		t.Errorf("second Load = %v, %v, want empty progress", p, err)
 	}
 }
 
 func TestUpdate_AFailureKeepsWhatWasThere(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // it waits for the lock
+	synctest.Test(t, func(t *testing.T) { // Update waits for the lock
 		root := t.TempDir()
 		if err := progress.Open(root).Update("4.1", func(r *progress.Record) { r.Passed = "abc" }); err != nil {
 			t.Fatal(err)
 		}
 		before, _ := os.ReadFile(file(root))
-		if err := os.Mkdir(filepath.Join(root, progress.Dir, "progress.lock"), 0o755); err != nil { // what no process can take
+		// makes the lock impossible to acquire
+		if err := os.Mkdir(filepath.Join(root, progress.Dir, "progress.lock"), 0o755); err != nil {
 			t.Fatal(err)
 		}
 		if err := progress.Open(root).Update("4.1", func(r *progress.Record) { r.Passed = "new" }); err == nil {
-			t.Error("Update succeeds without the lock")
+			t.Error("Update succeeded without the lock")
 		}
 		if after, _ := os.ReadFile(file(root)); string(after) != string(before) {
-			t.Errorf("the file says %s, want what it said before", after)
+			t.Errorf("file contains %s, want it unchanged", after)
 		}
 	})
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// mostLines is how long a story may be.
+// mostLines is the maximum length of a test report.
 const mostLines = 25
 
-// stubs shows that stubs build, that go vet has nothing to say of them, and that
-// every test fails with a story that blames nobody.
+// stubs checks that the stubs build and pass go vet, and that every test fails on them
+// with a report that names no misconception.
 func (p *Prover) stubs(ctx context.Context) (Found, error) {
 	var f Found
 	plan, err := p.plan(none)
@@ -32,7 +32,7 @@ func (p *Prover) stubs(ctx context.Context) (Found, error) {
 		return f, err
 	}
 	if complaint, err := vet(ctx, p.Course.Root, overlay, p.Exercises); err != nil || complaint != "" {
-		f.fault("go vet says of the stubs: %s", complaint)
+		f.fault("go vet failed on the stubs: %s", complaint)
 		return f, err
 	}
 	results, err := p.run(ctx, plan, p.Exercises, suite.Options{})
@@ -51,29 +51,29 @@ func (p *Prover) stubs(ctx context.Context) (Found, error) {
 				f.fault("%s: on the stub, %s %s", r.Exercise.ID, t.Name, fault)
 			}
 			if t.Misconception != "" {
-				f.fault("%s: on the stub, %s blames the misconception %q; Need the call that the stub does not answer first",
+				f.fault("%s: on the stub, %s reports the misconception %q; start the test with a Need that fails on the stub",
 					r.Exercise.ID, t.Name, t.Misconception)
 			}
 		}
 	}
-	f.Summary = fmt.Sprintf("red: %s of %s", plural(tests, "test"), plural(len(results), "exercise"))
+	f.Summary = fmt.Sprintf("%s in %s fail on the stubs", plural(tests, "test"), plural(len(results), "exercise"))
 	return f, nil
 }
 
-// told says what is wrong with how a test failed, or "".
+// told returns what is wrong with a test's failure report, or "" if it is well formed.
 func told(t *suite.Test) string {
 	if t.Ended == suite.Skipped {
-		return "" // a lab may leave out what belongs to a stretch
+		return "" // a lab may skip tests of optional exercises
 	}
 	if t.Ended != suite.Failed {
-		return "is not red"
+		return "does not fail"
 	}
 	text := strings.Join(t.Output, "\n")
 	switch lines := len(t.Output); {
 	case lines > mostLines:
-		return fmt.Sprintf("tells its story in %d lines, want at most %d", lines, mostLines)
+		return fmt.Sprintf("prints a report of %d lines, want at most %d", lines, mostLines)
 	case !strings.Contains(text, "replay:") || !strings.Contains(text, "read:"):
-		return "does not tell a story; let package story say what happened"
+		return "does not print a test report; use package story to report failures"
 	}
 	return ""
 }
@@ -86,7 +86,7 @@ func vet(ctx context.Context, root, overlay string, exercises []*course.Exercise
 	return complain(ctx, root, args...)
 }
 
-// complain returns what go says, unless it is content.
+// complain runs the go command and returns its output if it fails.
 func complain(ctx context.Context, root string, args ...string) (complaint string, err error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = root
@@ -97,7 +97,7 @@ func complain(ctx context.Context, root string, args ...string) (complaint strin
 	return "", err
 }
 
-// solutions shows that solutions are green in any order of tests.
+// solutions checks that the reference solutions pass with the tests in random order.
 func (p *Prover) solutions(ctx context.Context) (Found, error) {
 	var f Found
 	plan, err := p.plan(every)
@@ -117,16 +117,16 @@ func (p *Prover) solutions(ctx context.Context) (Found, error) {
 		times = append(times, r.Elapsed)
 		tests += len(r.Tests)
 		if !r.Solved() {
-			f.fault("%s: the solution is not green: %s", r.Exercise.ID, ending(r))
+			f.fault("%s: the solution fails: %s", r.Exercise.ID, ending(r))
 		}
 		for _, t := range r.Tests {
 			if t.Ended == suite.Skipped {
-				f.fault("%s: %s was skipped, and everything is solved", r.Exercise.ID, t.Name)
+				f.fault("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
 			}
 		}
 	}
 	if complaint, err := p.member(ctx, plan); err != nil || complaint != "" {
-		f.fault("cmd/member does not run on the solutions: %s", complaint)
+		f.fault("cmd/member fails with the solutions: %s", complaint)
 		return f, err
 	}
 	slices.Sort(times)
@@ -134,14 +134,14 @@ func (p *Prover) solutions(ctx context.Context) (Found, error) {
 	if p.Race {
 		with = " with the race detector"
 	}
-	f.Summary = fmt.Sprintf("green%s: %s of %s; an exercise takes %v, the longest %v", with,
+	f.Summary = fmt.Sprintf("passed%s: %s in %s; median exercise %v, slowest %v", with,
 		plural(tests, "test"), plural(len(results), "exercise"),
 		times[len(times)/2].Round(10*time.Millisecond), times[len(times)-1].Round(10*time.Millisecond))
 	return f, nil
 }
 
-// member shows that a member runs on the solutions, as a process would, if that
-// is what a lab is about.
+// member runs the tests of cmd/member against the solutions, if the chapter 4 lab is
+// among the exercises.
 func (p *Prover) member(ctx context.Context, plan *variant.Plan) (complaint string, err error) {
 	if !slices.ContainsFunc(p.Exercises, func(e *course.Exercise) bool { return e.Level == course.Lab && e.Chapter().ID == "4" }) {
 		return "", nil

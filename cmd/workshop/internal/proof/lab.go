@@ -10,10 +10,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
-// verified is the project of the lab that is proven, beside a learner's own.
+// verified is the Compose project used for verification. It is separate from the
+// learner's own lab.
 const verified = lab.Project + "-verify"
 
-// lab shows that a cluster of the solutions survives each scenario of the lab.
+// lab checks that a cluster built from the solutions survives every lab scenario.
 func (p *Prover) lab(ctx context.Context) (f Found, err error) {
 	l := lab.Open(p.Course, verified, p.Tell)
 	free, err := ports.Free(ctx, 1)
@@ -48,7 +49,7 @@ func (p *Prover) lab(ctx context.Context) (f Found, err error) {
 		}
 		f.fault("%s", c.Timeline)
 	}
-	f.Summary = fmt.Sprintf("no user in two places, no acknowledged write lost: %s, %d answers, %d activations",
+	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations",
 		plural(len(lab.Scenarios()), "scenario"), answered, begun)
 	return f, nil
 }

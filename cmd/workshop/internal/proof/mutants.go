@@ -21,16 +21,16 @@ import (
 )
 
 const (
-	// survivorsFile is beside a solution: a line for each mutant that tests
-	// cannot or need not notice, and after " # " why.
+	// survivorsFile, in a solution's directory, lists the mutants that the tests cannot
+	// or need not catch. Each line has a mutant's name, " # ", and the reason.
 	survivorsFile = "survivors.txt"
-	leastDead     = 90 // of 100 mutants
+	leastDead     = 90 // minimum percentage of mutants killed
 	mutantTimeout = 5 * time.Second
 )
 
-// mutants shows that solutions which nobody wrote down as wrong fail too: at
-// least nine of ten small faults are noticed, and for each of the others somebody
-// has said why not. Each run of go test tries one mutant of every exercise.
+// mutants runs mutation tests. The tests must kill at least 90% of the mutants, and every
+// survivor needs a documented reason. Each go test run tries one mutant of every
+// exercise.
 func (p *Prover) mutants(ctx context.Context) (Found, error) {
 	var f Found
 	var all []*mutated
@@ -52,22 +52,22 @@ func (p *Prover) mutants(ctx context.Context) (Found, error) {
 		m.judge(&f)
 		dead, count = dead+m.count-len(m.alive), count+m.count
 	}
-	f.Summary = fmt.Sprintf("noticed: %d of %s%s", dead, plural(count, "mutant"), p.part())
+	f.Summary = fmt.Sprintf("killed %d of %s%s", dead, plural(count, "mutant"), p.part())
 	return f, nil
 }
 
-// mutated is an exercise and what became of its mutants.
+// mutated holds the mutation test results of one exercise.
 type mutated struct {
 	exercise *course.Exercise
 	mutants  []mutant
-	names    map[string]bool   // of all, tried or not
-	reasons  map[string]string // why mutants survive, by their names
-	count    int               // of those that compile
+	names    map[string]bool   // names of all mutants, sampled or not
+	reasons  map[string]string // documented reasons for surviving, by mutant name
+	count    int               // mutants that compiled
 	alive    []mutate.Mutant
-	noticed  map[string]bool // names of those that a test found wrong
+	noticed  map[string]bool // names of mutants killed by a test failure
 }
 
-// mutant is a mutant of that file.
+// mutant is a mutant of the named file.
 type mutant struct {
 	mutate.Mutant
 	file string
@@ -102,17 +102,17 @@ func (p *Prover) mutantsOf(e *course.Exercise) (*mutated, error) {
 	return m, err
 }
 
-// isTest reports whether a solution is a test itself, as those of chapter 5 are.
+// isTest reports whether the solution is itself a test, as in chapter 5.
 func isTest(solution []byte) bool { return bytes.Contains(solution, []byte("\"testing\"\n")) }
 
-// asserts reports whether a mutant of a test leaves out something that it does. Its numbers
-// are examples, of which others would do as well.
+// asserts reports whether a mutant of a test removes one of its steps. Other mutants are
+// not useful, because the values in a test are arbitrary examples.
 func asserts(m mutate.Mutant) bool {
 	return strings.Contains(m.Name, " is left out") && !strings.Contains(m.Name, "t.Helper()")
 }
 
-// sampled reports whether a mutant of that name is tried. It does not depend on
-// what other mutants there are. After as many turns as Sample says all have been tried.
+// sampled reports whether the named mutant is in this turn's sample. The choice depends
+// only on the name, and Sample consecutive turns cover every mutant.
 func (p *Prover) sampled(name string) bool {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(name))
@@ -120,8 +120,8 @@ func (p *Prover) sampled(name string) bool {
 	return int64(sum.Sum32())%int64(parts) == int64(max(p.Turn, 0)%parts)
 }
 
-// tryRound tests the round-th mutant of each exercise, and reports whether there
-// was any.
+// tryRound tests the mutant at index round of each exercise, and reports whether any
+// exercise had one.
 func (p *Prover) tryRound(ctx context.Context, all []*mutated, round int) (some bool, err error) {
 	plan := new(variant.Plan)
 	var tried []*mutated
@@ -148,7 +148,7 @@ func (p *Prover) tryRound(ctx context.Context, all []*mutated, round int) (some 
 	return len(tried) > 0, err
 }
 
-// take notes how the tests of a mutant ended.
+// take records the test result of a mutant.
 func (m *mutated) take(one mutate.Mutant, r *suite.Result) {
 	v := plain.Of(r)
 	switch {
@@ -156,35 +156,35 @@ func (m *mutated) take(one mutate.Mutant, r *suite.Result) {
 		return
 	case r.Solved():
 		m.alive = append(m.alive, one)
-	case v == nil: // not for want of time
+	case v == nil: // killed by a test failure rather than a timeout
 		m.noticed[one.Name] = true
 	}
 	m.count++
 }
 
-// judge finds fault with survivors without a reason, and with reasons without a
+// judge reports survivors that have no documented reason, and reasons that match no
 // survivor.
 func (m *mutated) judge(f *Found) {
 	id, dead := m.exercise.ID, m.count-len(m.alive)
 	if len(m.mutants) == len(m.names) && dead*100 < m.count*leastDead {
-		f.fault("%s: %d of %d mutants die, want %d %%", id, dead, m.count, leastDead)
+		f.fault("%s: %d of %d mutants were killed, want at least %d%%", id, dead, m.count, leastDead)
 	}
 	if excused := len(m.reasons); excused*100 > len(m.names)*(100-leastDead) {
-		f.fault("%s: %s excuses %d of %d mutants, want %d %% at most", id, survivorsFile, excused, len(m.names), 100-leastDead)
+		f.fault("%s: %s lists %d of %d mutants, want at most %d%%", id, survivorsFile, excused, len(m.names), 100-leastDead)
 	}
 	for _, one := range m.alive {
 		if m.reasons[one.Name] == "" {
-			f.fault("%s: line %d: nothing notices if in %s", id, one.Line, one.Name)
+			f.fault("%s: line %d: surviving mutant: %s", id, one.Line, one.Name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.reasons)) {
 		if !m.names[name] || m.noticed[name] {
-			f.fault("%s: %s has a line too many, for nothing survives like that: %s", id, survivorsFile, name)
+			f.fault("%s: %s has a stale entry, which matches no surviving mutant: %s", id, survivorsFile, name)
 		}
 	}
 }
 
-// readReasons returns why mutants survive, by their names.
+// readReasons returns the documented reasons for surviving, keyed by mutant name.
 func readReasons(e *course.Exercise) (map[string]string, error) {
 	text, err := os.ReadFile(e.Path(e.SolutionDir(), survivorsFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

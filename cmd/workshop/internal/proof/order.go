@@ -8,9 +8,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// order shows that whoever solves one exercise after another sees one after
-// another turn green. At each step it looks at the one that was solved last and at the next:
-// the others were looked at before, or will be.
+// order checks that solving the exercises in order makes them pass in order. At each step
+// it tests only the exercise just solved and the next one, since other steps cover the
+// rest.
 func (p *Prover) order(ctx context.Context) (Found, error) {
 	var f Found
 	all := p.written()
@@ -20,15 +20,15 @@ func (p *Prover) order(ctx context.Context) (Found, error) {
 			solved[e] = true
 		}
 		around := all[max(k-1, 0):min(k+1, len(all))]
-		if err := p.exactly(ctx, &f, around, solved, fmt.Sprintf("after the first %d", k)); err != nil {
+		if err := p.exactly(ctx, &f, around, solved, fmt.Sprintf("after solving the first %d", k)); err != nil {
 			return f, err
 		}
 	}
-	f.Summary = fmt.Sprintf("one after another turns green: %s", plural(len(all), "exercise"))
+	f.Summary = fmt.Sprintf("%s passed in order", plural(len(all), "exercise"))
 	return f, nil
 }
 
-// alone shows that no exercise needs another's solution.
+// alone checks that no exercise depends on another exercise's solution.
 func (p *Prover) alone(ctx context.Context) (Found, error) {
 	var f Found
 	all := p.written()
@@ -37,12 +37,12 @@ func (p *Prover) alone(ctx context.Context) (Found, error) {
 			return f, err
 		}
 	}
-	f.Summary = fmt.Sprintf("green on its own: %s", plural(len(all), "solution"))
+	f.Summary = fmt.Sprintf("%s passed independently", plural(len(all), "solution"))
 	return f, nil
 }
 
-// exactly finds fault with those of some exercises that are solved and not green, or green
-// and not solved.
+// exactly runs the tests of some, and reports any exercise that fails with its solution
+// or passes without it.
 func (p *Prover) exactly(ctx context.Context, f *Found, some []*course.Exercise, solved map[*course.Exercise]bool, when string) error {
 	plan, err := p.plan(func(e *course.Exercise) bool { return solved[e] })
 	if err != nil {
@@ -55,9 +55,9 @@ func (p *Prover) exactly(ctx context.Context, f *Found, some []*course.Exercise,
 	for _, r := range results {
 		switch {
 		case solved[r.Exercise] && !r.Solved():
-			f.fault("%s, %s is not green: %s", when, r.Exercise.ID, ending(r))
+			f.fault("%s, %s fails: %s", when, r.Exercise.ID, ending(r))
 		case !solved[r.Exercise] && r.Solved():
-			f.fault("%s, %s is green without its solution", when, r.Exercise.ID)
+			f.fault("%s, %s passes without its solution", when, r.Exercise.ID)
 		}
 	}
 	return nil

@@ -10,20 +10,20 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// build is a right solution: that of the course, or one of another build.
+// build identifies a correct solution: the reference solution or an alternative.
 type build struct {
 	of   *course.Exercise
-	name string // "" is that of the course
+	name string // "" for the reference solution
 }
 
 func (b build) String() string {
 	if b.name == "" {
 		return b.of.ID + ": the solution"
 	}
-	return b.of.ID + ": the right solution " + b.name
+	return b.of.ID + ": alternative solution " + b.name
 }
 
-// stands has b stand for the learner's code.
+// stands adds b to plan in place of the learner's code.
 func (b build) stands(plan *variant.Plan) error {
 	if b.name == "" {
 		return plan.Solution(b.of)
@@ -31,7 +31,7 @@ func (b build) stands(plan *variant.Plan) error {
 	return plan.Right(b.of, b.name)
 }
 
-// count keeps what a solution has cost, if that was asked for.
+// count records a solution's cost metrics, if the run measured them.
 func (p *Prover) count(b build, r *suite.Result) {
 	if p.counted == nil {
 		p.counted = make(map[build]*suite.Price)
@@ -42,13 +42,14 @@ func (p *Prover) count(b build, r *suite.Result) {
 }
 
 const (
-	mostCosts   = 3   // that a price tag has
-	longestName = 34  // of a cost, so that the table fits 60 columns
-	noticeable  = 1.1 // times what the course's solution costs
+	mostCosts   = 3   // maximum number of metrics per exercise
+	longestName = 34  // maximum length of a metric's name, so that the table fits in 60 columns
+	noticeable  = 1.1 // ratio to the reference solution that counts as more expensive
 )
 
-// prices shows that each right solution has a price, and that in half of the exercises
-// one has a price from which something can be learned.
+// prices checks that the cost of every correct solution can be measured. In at least half
+// of the exercises, an alternative must cost noticeably more than the reference solution,
+// so that the metrics teach something.
 func (p *Prover) prices(ctx context.Context) (Found, error) {
 	var f Found
 	builds, err := p.countAll(ctx)
@@ -70,16 +71,16 @@ func (p *Prover) prices(ctx context.Context) (Found, error) {
 		}
 	}
 	if all := p.Sample <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(dear) < len(tags) {
-		f.fault("in %d of %s a right solution costs more than that of the course, want half of them",
+		f.fault("an alternative solution costs more than the reference in %d of %s, want at least half",
 			len(dear), plural(len(tags), "exercise"))
 	}
-	f.Summary = fmt.Sprintf("the same each time: what %s of %s cost%s; in %d one costs more than that of the course",
-		plural(len(builds), "right solution"), plural(len(tags), "exercise"), p.part(), len(dear))
+	f.Summary = fmt.Sprintf("stable costs for %s in %s%s; an alternative costs more than the reference in %d",
+		plural(len(builds), "solution"), plural(len(tags), "exercise"), p.part(), len(dear))
 	return f, nil
 }
 
-// countAll counts what all right solutions of the sample cost, one of each exercise at a
-// time, unless another proof has done so.
+// countAll measures the cost of every sampled correct solution that an earlier check has
+// not already measured. Each run covers one solution per exercise.
 func (p *Prover) countAll(ctx context.Context) (all []build, err error) {
 	for round := 0; ; round++ {
 		plan, more := new(variant.Plan), false
@@ -123,27 +124,30 @@ func (p *Prover) countAll(ctx context.Context) (all []build, err error) {
 	}
 }
 
-// faultOf says what is wrong with a price, beside that of the course's solution; "" if nothing is.
+// faultOf compares p with the reference solution's metrics and returns what is wrong with
+// it, or "".
 func faultOf(p, reference *suite.Price) string {
 	switch {
 	case p.Ended != suite.Passed:
-		return "has no price: " + strings.TrimSpace(strings.Join(p.Output, "\n"))
+		return "could not be measured: " + strings.TrimSpace(strings.Join(p.Output, "\n"))
 	case p.Unsteady:
-		return "does not cost the same each time; what in the scenario is random, or depends on which goroutine runs first?"
+		return "has a cost that varies between runs; look for randomness or dependence on goroutine scheduling in the scenario"
 	case len(p.Costs) == 0 || len(p.Costs) > mostCosts || p.Scenario == "":
-		return fmt.Sprintf("has a price of %s in the scenario %q, want 1 to %d in one that is told",
+		return fmt.Sprintf("reports %s for the scenario %q, want 1 to %d and a description of the scenario",
 			plural(len(p.Costs), "cost"), p.Scenario, mostCosts)
 	case len(p.Costs) != len(reference.Costs):
-		return "has other costs than that of the course"
+		return "reports different metrics from the reference solution"
 	}
 	for i, c := range p.Costs {
 		switch {
 		case c.What != reference.Costs[i].What || c.Least != reference.Costs[i].Least:
-			return fmt.Sprintf("has the cost %q, where that of the course has %q, or another least", c.What, reference.Costs[i].What)
+			return fmt.Sprintf("reports the metric %q where the reference solution reports %q, or has a different "+
+				"minimum", c.What, reference.Costs[i].What)
 		case c.Is < c.Least:
-			return fmt.Sprintf("costs %d %s, and nobody can do with less than %d", c.Is, c.What, c.Least)
+			return fmt.Sprintf("costs %d %s, which is below the stated minimum of %d", c.Is, c.What, c.Least)
 		case c.Why == "" || len(c.What) > longestName:
-			return fmt.Sprintf("has the cost %q, want a name of %d letters at most, and a reason for the least", c.What, longestName)
+			return fmt.Sprintf("reports the metric %q, want a name of at most %d characters and a reason for the "+
+				"minimum", c.What, longestName)
 		}
 	}
 	return ""

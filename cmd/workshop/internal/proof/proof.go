@@ -1,15 +1,13 @@
-// Package proof shows that the workshop itself is right: that every stub is red
-// and every solution green, that wrong solutions fail for the reason they are
-// wrong, and that no exercise depends on another.
+// Package proof verifies the workshop itself. It checks that every stub fails, every
+// solution passes, each incorrect solution fails for the expected reason, and no exercise
+// depends on another.
 //
-// The learner's own files play no part: stubs, solutions and wrong solutions
-// stand for them by overlays, and nothing in the tree changes. Each proof runs go
-// test without network, blocks until that has ended, and may be used by one goroutine.
+// The checks use overlays to substitute stubs and solutions for the learner's files, so
+// they neither depend on nor modify the learner's code. Each check runs go test offline
+// and blocks until it finishes. The exception is the lab check, which needs Docker and
+// about 30 seconds per scenario.
 //
-// The lab's proof is the exception: it takes Docker, and half a minute of real time
-// for each scenario.
-//
-// Read proof.go, then colour.go, right.go, price.go, wrong.go, order.go, trace.go, mutants.go and lab.go.
+// A [Prover] is not safe for concurrent use.
 package proof
 
 import (
@@ -27,59 +25,59 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// Prover proves things of exercises of a course.
+// Prover runs checks on a set of exercises.
 type Prover struct {
 	Course    *course.Course
 	Exercises []*course.Exercise
-	Seeds     int  // of each test with seeds; 0 means the usual number
-	Race      bool // solutions run with the race detector
-	Traces    int  // how often one seed runs to compare its traces; 0 means 20
-	Sample    int  // one mutant, wrong and right solution of so many is tried; 0 means 1
-	Turn      int  // which part of them that is, and which seeds solutions run
-	Load      bool // traces are compared while all processors are busy
+	Seeds     int  // number of seeds per seeded test; 0 means the test's default
+	Race      bool // run solutions with the race detector
+	Traces    int  // number of runs whose traces are compared; 0 means 20
+	Sample    int  // try one in Sample mutants and incorrect and alternative solutions; 0 means all
+	Turn      int  // selects the sample and the seeds that solutions run with
+	Load      bool // compare traces under full CPU load
 
-	counted map[build]*suite.Price // by other proofs, which have run the same code
+	counted map[build]*suite.Price // costs already measured by earlier checks
 
-	// Tell is told how a proof gets on that takes long.
+	// Tell prints progress messages during long checks.
 	Tell func(format string, args ...any)
 }
 
-// Proof is one thing to show.
+// Proof is one check.
 type Proof struct {
-	Name string // a flag of workshop verify
-	Says string // what it shows
+	Name string // its flag in "workshop verify"
+	Says string // the property that it checks
 	Run  func(ctx context.Context) (Found, error)
-	Slow bool // it takes minutes, so it runs only when it is named
+	Slow bool // takes minutes, so it runs only when requested
 }
 
-// Found is what a proof found.
+// Found is the result of a check.
 type Found struct {
-	Summary string   // of what was shown, with numbers
-	Faults  []string // what speaks against it
+	Summary string   // what was checked, with counts
+	Faults  []string // the problems found
 }
 
 func (f *Found) fault(format string, args ...any) {
 	f.Faults = append(f.Faults, fmt.Sprintf(format, args...))
 }
 
-// All are the proofs, quick ones first.
+// All returns all checks, fastest first.
 func (p *Prover) All() []Proof {
 	return []Proof{
-		{Name: "texts", Says: "each exercise is complete, and its stub is what its solution makes", Run: p.texts},
-		{Name: "stubs", Says: "every test of every stub is red, and says why", Run: p.stubs},
-		{Name: "solutions", Says: "every solution is green", Run: p.solutions},
-		{Name: "right", Says: "whoever solves an exercise in another way is green as well", Run: p.right},
-		{Name: "prices", Says: "what right solutions cost is the same each time, and not below the least", Run: p.prices},
-		{Name: "wrong", Says: "every wrong solution is red in the test and for the reason that it names", Run: p.wrong},
-		{Name: "order", Says: "after solving the first k exercises, exactly those are green", Run: p.order},
-		{Name: "alone", Says: "each solution is green while all others are stubs", Run: p.alone},
-		{Name: "traces", Says: "the same seed gives the same trace", Run: p.traces},
-		{Name: "mutants", Says: "nine of ten small faults are noticed, and the others have a reason", Run: p.mutants, Slow: true},
-		{Name: "lab", Says: "with the solutions as the cluster, every scenario of the lab keeps all promises", Run: p.lab, Slow: true},
+		{Name: "texts", Says: "every exercise is complete, and its stub matches its solution", Run: p.texts},
+		{Name: "stubs", Says: "every test fails on the stub with a test report", Run: p.stubs},
+		{Name: "solutions", Says: "every reference solution passes", Run: p.solutions},
+		{Name: "right", Says: "every alternative solution passes", Run: p.right},
+		{Name: "prices", Says: "the cost of every correct solution is stable and not below the minimum", Run: p.prices},
+		{Name: "wrong", Says: "every incorrect solution fails the expected test for the expected reason", Run: p.wrong},
+		{Name: "order", Says: "after solving the first k exercises, exactly those pass", Run: p.order},
+		{Name: "alone", Says: "every solution passes while all other exercises are stubs", Run: p.alone},
+		{Name: "traces", Says: "the same seed produces the same trace", Run: p.traces},
+		{Name: "mutants", Says: "the tests kill nine in ten mutants, and every survivor is documented", Run: p.mutants, Slow: true},
+		{Name: "lab", Says: "a cluster built from the solutions passes every lab scenario", Run: p.lab, Slow: true},
 	}
 }
 
-// written are the exercises that have a solution.
+// written returns the exercises that have a solution.
 func (p *Prover) written() []*course.Exercise {
 	var all []*course.Exercise
 	for _, e := range p.Exercises {
@@ -90,13 +88,13 @@ func (p *Prover) written() []*course.Exercise {
 	return all
 }
 
-// labs are the others.
+// labs returns the exercises that have no solution.
 func (p *Prover) labs() []*course.Exercise {
 	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).Written)
 }
 
-// plan has solutions stand for some exercises of the course, and stubs for all
-// others; for drafts too, as far as they have a solution.
+// plan returns an overlay plan that uses the solution for each exercise that satisfies
+// solved, and the stub for all others. It includes drafts that have a solution.
 func (p *Prover) plan(solved func(*course.Exercise) bool) (*variant.Plan, error) {
 	plan := new(variant.Plan)
 	for _, e := range p.Course.All() {
@@ -117,7 +115,7 @@ func (p *Prover) plan(solved func(*course.Exercise) bool) (*variant.Plan, error)
 	return plan, nil
 }
 
-// run tests exercises with what stands for the learner's code.
+// run tests exercises with plan's overlay in place of the learner's code.
 func (p *Prover) run(ctx context.Context, plan *variant.Plan, exercises []*course.Exercise, o suite.Options) ([]*suite.Result, error) {
 	overlay, err := plan.Write(p.Course.Root)
 	if err != nil {
@@ -130,29 +128,29 @@ func (p *Prover) run(ctx context.Context, plan *variant.Plan, exercises []*cours
 	return suite.Run(ctx, p.Course.Root, exercises, o)
 }
 
-// takes reports whether what has that number among its like is in the sample of this turn.
+// takes reports whether the item with the given index is in this turn's sample.
 func (p *Prover) takes(number int) bool {
 	return p.Sample <= 1 || number%p.Sample == max(p.Turn, 0)%p.Sample
 }
 
-// part says which part of all there is was tried.
+// part returns a suffix that describes the sampling rate, or "" if there is no sampling.
 func (p *Prover) part() string {
 	if p.Sample <= 1 {
 		return ""
 	}
-	return fmt.Sprintf(", one of %d that there are", p.Sample)
+	return fmt.Sprintf(" (sampled 1 in %d)", p.Sample)
 }
 
-// from is the first seed of solutions: each turn has others.
+// from returns the first seed for solutions. Each turn uses different seeds.
 func (p *Prover) from() uint64 {
 	const turns, usual = 1000, 50
-	return 1 + uint64(max(p.Turn, 0)%turns*cmp.Or(p.Seeds, usual)) //nolint:gosec // it is not negative
+	return 1 + uint64(max(p.Turn, 0)%turns*cmp.Or(p.Seeds, usual)) //nolint:gosec // never negative
 }
 
 func every(*course.Exercise) bool { return true }
 func none(*course.Exercise) bool  { return false }
 
-// ending tells how a result ended, in one line.
+// ending returns a one-line description of why r is not solved.
 func ending(r *suite.Result) string {
 	if v := plain.Of(r); v != nil {
 		return v.Sentence + " " + strings.Join(v.Where, "; ")
@@ -162,9 +160,9 @@ func ending(r *suite.Result) string {
 	case len(r.Missing()) > 0:
 		return "these tests did not run: " + strings.Join(r.Missing(), ", ")
 	case len(r.Extra()) > 0:
-		return "these tests ran, and the manifest does not name them: " + strings.Join(r.Extra(), ", ")
+		return "these tests ran but are not listed in the manifest: " + strings.Join(r.Extra(), ", ")
 	case t == nil:
-		return "it ended with " + string(r.Ended)
+		return "the result was " + string(r.Ended)
 	}
 	for _, line := range t.Output {
 		if text := strings.TrimSpace(line); text != "" {
@@ -174,7 +172,7 @@ func ending(r *suite.Result) string {
 	return t.Name + " " + string(t.Ended)
 }
 
-// plural is "1 test", "2 tests".
+// plural formats a count, as in "1 test" or "2 tests".
 func plural(n int, what string) string {
 	if n == 1 {
 		return "1 " + what

@@ -54,7 +54,7 @@ func TestDo(t *testing.T) {
 	wrong = "package %[1]s\n\n// Do takes all.\nfunc Do(int) error { return nil }\n"
 )
 
-// workshop has two exercises that are right, but for what files say instead.
+// workshop creates a valid workshop with two exercises, then overwrites it with files.
 func workshop(t *testing.T, files map[string]string) *proof.Prover {
 	t.Helper()
 	all := map[string]string{}
@@ -78,7 +78,7 @@ func workshop(t *testing.T, files map[string]string) *proof.Prover {
 	return &proof.Prover{Course: c, Exercises: c.Exercises()}
 }
 
-// faults runs one proof and returns what it finds.
+// faults runs the named check and returns the problems it found.
 func faults(t *testing.T, p *proof.Prover, name string) string {
 	t.Helper()
 	for _, one := range p.All() {
@@ -90,7 +90,7 @@ func faults(t *testing.T, p *proof.Prover, name string) string {
 			return strings.Join(found.Faults, "\n")
 		}
 	}
-	t.Fatalf("there is no proof %q", name)
+	t.Fatalf("no check named %q", name)
 	return ""
 }
 
@@ -98,20 +98,20 @@ func TestProofs_HoldWhereAllIsRight(t *testing.T) {
 	p := workshop(t, nil)
 	names := []string{"stubs", "solutions", "wrong", "right", "order", "alone", "traces"}
 	if testing.Short() {
-		names = names[1:3] // the first has vet look at the whole standard library
+		names = names[1:3] // the first would run vet on the whole standard library
 		t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -vet=off")
 	}
 	for _, name := range names {
 		if got := faults(t, p, name); got != "" {
-			t.Errorf("%s finds faults where there are none:\n%s", name, got)
+			t.Errorf("%s reported problems in a valid workshop:\n%s", name, got)
 		}
 	}
 }
 
-// A proof is worth what it finds.
+// Each check must detect the problems that it is meant to catch.
 func TestProofs_FindFaults(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it compiles many small programs")
+		t.Skip("skipping in short mode: compiles many small programs")
 	}
 	const (
 		sourceTwo = "solutions/chapter9/02_two/two.go"
@@ -121,27 +121,27 @@ func TestProofs_FindFaults(t *testing.T) {
 	good := fmt.Sprintf(solution, "two", "9.2")
 	goodTests := fmt.Sprintf(tests, "two", "02_two")
 	rows := []struct{ name, proof, file, text, want string }{
-		{"a test that is green on the stub", "stubs", testTwo,
-			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "_ = two.Do(1)", 1), "TestDo is not red"},
-		{"a stub that is blamed", "stubs", testTwo, strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})",
-			"if two.Do(1) != nil {\n\t\ts.Fatal(story.Failure{Misconception: \"takes-all\"})\n\t}", 1), `blames the misconception "takes-all"`},
-		{"a test without a story", "stubs", testTwo,
-			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "if two.Do(1) != nil {\n\t\tt.Fatal(\"no\")\n\t}", 1), "does not tell a story"},
-		{"a stub that panics", "stubs", sourceTwo, strings.Replace(good, "return todo.Error(\"9.2\")", "panic(todo.Error(\"9.2\"))", 1), "Your code panicked"},
-		{"a stub that does not build", "stubs", sourceTwo, strings.Replace(good, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet says of the stubs"},
-		{"a solution that is red", "solutions", sourceTwo, strings.Replace(good, "n < 0", "n < -1", 1), "9.2: the solution is not green: TestDo: Do refuses"},
-		{"a test that the manifest does not name", "solutions", testTwo, goodTests + "\nfunc TestMore(*testing.T) {}\n", "TestMore"},
-		{"a right solution that is red", "right", "exercises_test/testdata/right/chapter9/02_two/takes-all/two.go", fmt.Sprintf(wrong, "two"), "9.2: the right solution takes-all is not green: TestDo: Do refuses"},
-		{"a wrong solution that is right", "wrong", wrongTwo, strings.ReplaceAll(good, "//workshop:", "// "), "is not red in TestDo"},
-		{"a wrong solution that fails for another reason", "wrong", wrongTwo, "package two\n\nimport \"errors\"\n\n// Do refuses all.\nfunc Do(int) error { return errors.New(\"no\") }\n", `fails in TestDo as ""`},
-		{"a wrong solution that panics", "wrong", wrongTwo, "package two\n\n// Do panics.\nfunc Do(int) error { panic(1) }\n", "does not even fail in a test"},
-		{"an exercise that needs another", "alone", testTwo, strings.NewReplacer("two.Do(1)", "one.Do(1)", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\ttwo \"").Replace(goodTests), "with 9.2 alone, 9.2 is not green"},
-		{"an exercise that another one solves", "order", testTwo, strings.NewReplacer("two.Do(", "one.Do(", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\t_ \"").Replace(goodTests), "after the first 1, 9.2 is green without its solution"},
-		{"a mutant that nothing notices", "mutants", testTwo, goodTests, `9.2: line 14: nothing notices if in Do: "<" becomes "<=" in n < 0`},
-		{"too many mutants that nothing notices", "mutants", testTwo, goodTests, "9.2: 3 of 5 mutants die, want 90 %"},
-		{"a survivor that is none", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \">=\" in n < 0 # no reason\n", "a line too many"},
-		{"a survivor of code that is gone", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \"<=\" in n < 7 # no reason\n", "a line too many"},
-		{"a trace that depends on luck", "traces", testTwo, strings.Replace(goodTests, "s.Need(", "s.Note(\"\", \"%v\", time.Now())\n\ts.Need(", 1), "9.2: TestDo did something else"},
+		{"test passes on the stub", "stubs", testTwo,
+			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "_ = two.Do(1)", 1), "TestDo does not fail"},
+		{"stub reported as a misconception", "stubs", testTwo, strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})",
+			"if two.Do(1) != nil {\n\t\ts.Fatal(story.Failure{Misconception: \"takes-all\"})\n\t}", 1), `reports the misconception "takes-all"`},
+		{"test without a report", "stubs", testTwo,
+			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "if two.Do(1) != nil {\n\t\tt.Fatal(\"no\")\n\t}", 1), "does not print a test report"},
+		{"stub panics", "stubs", sourceTwo, strings.Replace(good, "return todo.Error(\"9.2\")", "panic(todo.Error(\"9.2\"))", 1), "Your code panicked"},
+		{"stub does not build", "stubs", sourceTwo, strings.Replace(good, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet failed on the stubs"},
+		{"solution fails", "solutions", sourceTwo, strings.Replace(good, "n < 0", "n < -1", 1), "9.2: the solution fails: TestDo: Do refuses"},
+		{"test missing from the manifest", "solutions", testTwo, goodTests + "\nfunc TestMore(*testing.T) {}\n", "TestMore"},
+		{"alternative solution fails", "right", "exercises_test/testdata/right/chapter9/02_two/takes-all/two.go", fmt.Sprintf(wrong, "two"), "9.2: alternative solution takes-all fails: TestDo: Do refuses"},
+		{"incorrect solution passes", "wrong", wrongTwo, strings.ReplaceAll(good, "//workshop:", "// "), "does not fail TestDo"},
+		{"incorrect solution fails for another reason", "wrong", wrongTwo, "package two\n\nimport \"errors\"\n\n// Do refuses all.\nfunc Do(int) error { return errors.New(\"no\") }\n", `fails TestDo with the misconception ""`},
+		{"incorrect solution panics", "wrong", wrongTwo, "package two\n\n// Do panics.\nfunc Do(int) error { panic(1) }\n", "does not run to completion"},
+		{"exercise depends on another", "alone", testTwo, strings.NewReplacer("two.Do(1)", "one.Do(1)", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\ttwo \"").Replace(goodTests), "with 9.2 alone, 9.2 fails"},
+		{"exercise solved by another", "order", testTwo, strings.NewReplacer("two.Do(", "one.Do(", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\t_ \"").Replace(goodTests), "after solving the first 1, 9.2 passes without its solution"},
+		{"surviving mutant", "mutants", testTwo, goodTests, `9.2: line 14: surviving mutant: Do: "<" becomes "<=" in n < 0`},
+		{"too many surviving mutants", "mutants", testTwo, goodTests, "9.2: 3 of 5 mutants were killed, want at least 90%"},
+		{"listed survivor is killed", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \">=\" in n < 0 # no reason\n", "a stale entry"},
+		{"listed survivor no longer exists", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \"<=\" in n < 7 # no reason\n", "a stale entry"},
+		{"nondeterministic trace", "traces", testTwo, strings.Replace(goodTests, "s.Need(", "s.Note(\"\", \"%v\", time.Now())\n\ts.Need(", 1), "9.2: TestDo produced different traces"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -151,10 +151,10 @@ func TestProofs_FindFaults(t *testing.T) {
 			}
 			p := workshop(t, map[string]string{row.file: text})
 			if row.proof != "order" && row.proof != "alone" {
-				p.Exercises = p.Exercises[1:] // the first is right, and takes its time
+				p.Exercises = p.Exercises[1:] // skip the valid exercise to save time
 			}
 			if got := faults(t, p, row.proof); !strings.Contains(got, row.want) {
-				t.Errorf("%s finds\n%s\nwant %q", row.proof, got, row.want)
+				t.Errorf("%s reported\n%s\nwant %q", row.proof, got, row.want)
 			}
 		})
 	}

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	rightSeeds = 20 // that a right solution runs
-	rightTimes = 3  // that it does, for the tests that have no seeds
+	rightSeeds = 20 // seeds per alternative solution
+	rightTimes = 3  // repetitions, for tests that have no seeds
 )
 
-// right shows that the tests want what the text says, and no way of doing it:
-// solutions of another build are green, each time.
+// right checks that alternative solutions pass reliably, which shows that the tests
+// require only the documented behavior and not a particular implementation.
 func (p *Prover) right(ctx context.Context) (Found, error) {
 	var f Found
 	seeds := cmp.Or(p.Seeds, rightSeeds)
@@ -43,7 +43,7 @@ func (p *Prover) right(ctx context.Context) (Found, error) {
 			if err := p.assembled(ctx, &f); err != nil {
 				return f, err
 			}
-			f.Summary = fmt.Sprintf("green with %d seeds: %s of another build%s", seeds, plural(count, "right solution"), p.part())
+			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s", seeds, plural(count, "solution"), p.part())
 			return f, nil
 		}
 		if !p.takes(round) {
@@ -57,14 +57,15 @@ func (p *Prover) right(ctx context.Context) (Found, error) {
 			count++
 			p.count(build{r.Exercise, names[r.Exercise]}, r)
 			if !r.Solved() {
-				f.fault("%s: the right solution %s is not green: %s", r.Exercise.ID, names[r.Exercise], ending(r))
+				f.fault("%s: alternative solution %s fails: %s", r.Exercise.ID, names[r.Exercise], ending(r))
 			}
 		}
 	}
 }
 
-// assembled shows that what is put together of exercises works with right solutions of
-// another build as well: in each round with others, and with the course's where there are no more.
+// assembled checks that each lab also works when it is assembled from alternative
+// solutions. Each round uses the next alternative of every exercise, or the reference
+// solution once they run out.
 func (p *Prover) assembled(ctx context.Context, f *Found) error {
 	for _, lab := range p.labs() {
 		for round, more := 0, true; more; round++ {
@@ -95,7 +96,7 @@ func (p *Prover) assembled(ctx context.Context, f *Found) error {
 				return err
 			}
 			if r := results[0]; !r.Solved() {
-				f.fault("%s is not green with the right solutions %s: %s", lab.ID, strings.Join(names, ", "), ending(r))
+				f.fault("%s fails with the alternative solutions %s: %s", lab.ID, strings.Join(names, ", "), ending(r))
 			}
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// texts shows that each exercise has all its parts.
+// texts checks that each exercise has all the required files and sections.
 func (p *Prover) texts(context.Context) (Found, error) {
 	var f Found
 	for _, e := range p.Exercises {
@@ -31,18 +31,18 @@ func (p *Prover) texts(context.Context) (Found, error) {
 			return f, err
 		}
 		for _, b := range broken {
-			faults = append(faults, b+" since the tests were sealed; go tool workshop author stubs seals them")
+			faults = append(faults, b+" since the checksums were recorded; run \"go tool workshop author stubs\" to update them")
 		}
 		faults = append(faults, blamed(e)...)
 		for _, fault := range faults {
 			f.fault("%s: %s", e.ID, fault)
 		}
 	}
-	f.Summary = fmt.Sprintf("text, hints, solution, stub and wrong solutions: %s", plural(len(p.Exercises), "exercise"))
+	f.Summary = fmt.Sprintf("README, hints, solution, stub and incorrect solutions of %s", plural(len(p.Exercises), "exercise"))
 	return f, nil
 }
 
-// sections are the headings that every README of an exercise has.
+// sections lists the headings that every exercise's README must have.
 var sections = []string{"## Why", "## What to write", "## What the tests check", "## What this does not guarantee"}
 
 func readme(e *course.Exercise) []string {
@@ -53,7 +53,7 @@ func readme(e *course.Exercise) []string {
 	}
 	var faults []string
 	if title := fmt.Sprintf("# %s %s\n", e.ID, e.Title); !bytes.HasPrefix(text, []byte(title)) {
-		faults = append(faults, fmt.Sprintf("%s does not begin with %q", file, strings.TrimSpace(title)))
+		faults = append(faults, fmt.Sprintf("%s does not start with %q", file, strings.TrimSpace(title)))
 	}
 	for _, s := range sections {
 		if e.Written() && !bytes.Contains(text, []byte("\n"+s+"\n")) {
@@ -61,15 +61,14 @@ func readme(e *course.Exercise) []string {
 		}
 	}
 	if !bytes.Contains(text, []byte(fmt.Sprintf("%d minutes", e.Minutes))) {
-		faults = append(faults, fmt.Sprintf("%s does not say that it takes %d minutes", file, e.Minutes))
+		faults = append(faults, fmt.Sprintf("%s does not mention its estimate of %d minutes", file, e.Minutes))
 	}
 	return append(faults, anchors(e, string(text))...)
 }
 
 var read = regexp.MustCompile(`\bRead:\s*"([^"]*)"`)
 
-// anchors finds headings that a failure sends its reader to and that are not
-// there.
+// anchors reports links from test failures to headings that are missing from the README.
 func anchors(e *course.Exercise, text string) []string {
 	var faults []string
 	known := map[string]bool{"": true}
@@ -81,7 +80,7 @@ func anchors(e *course.Exercise, text string) []string {
 	for _, source := range sources(e) {
 		for _, m := range read.FindAllStringSubmatch(source, -1) {
 			if !known[m[1]] {
-				faults = append(faults, fmt.Sprintf("a failure sends its reader to the heading #%s, which its README does not have", m[1]))
+				faults = append(faults, fmt.Sprintf("a test failure links to #%s, but the README has no such heading", m[1]))
 				known[m[1]] = true
 			}
 		}
@@ -91,7 +90,7 @@ func anchors(e *course.Exercise, text string) []string {
 
 var notInAnchors = regexp.MustCompile(`[^\p{L}\p{N}\s_-]`)
 
-// anchor is what a link to a heading ends with.
+// anchor returns the URL fragment for a heading.
 func anchor(title string) string {
 	return strings.ReplaceAll(notInAnchors.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), ""), " ", "-")
 }
@@ -112,7 +111,7 @@ func sources(e *course.Exercise) []string {
 
 var blames = regexp.MustCompile(`\bMisconception:\s*"([^"]*)"`)
 
-// blamed finds misconceptions that tests name and that no wrong solution has.
+// blamed reports misconceptions that a test names but that have no incorrect solution.
 func blamed(e *course.Exercise) []string {
 	folders, err := e.Misconceptions()
 	if err != nil {
@@ -122,7 +121,7 @@ func blamed(e *course.Exercise) []string {
 	for _, source := range sources(e) {
 		for _, m := range blames.FindAllStringSubmatch(source, -1) {
 			if m[1] != "" && !slices.Contains(folders, m[1]) {
-				faults = append(faults, fmt.Sprintf("a test names the misconception %q, of which there is no wrong solution", m[1]))
+				faults = append(faults, fmt.Sprintf("a test names the misconception %q, which has no incorrect solution", m[1]))
 				folders = append(folders, m[1])
 			}
 		}
@@ -138,7 +137,7 @@ func hints(e *course.Exercise) []string {
 	}
 	for level := 1; level <= 3; level++ {
 		if !bytes.Contains(text, fmt.Appendf(nil, "\n## %d. ", level)) {
-			return []string{fmt.Sprintf("%s has no heading that begins with ## %d.", file, level)}
+			return []string{fmt.Sprintf("%s has no heading that starts with ## %d.", file, level)}
 		}
 	}
 	return nil
@@ -149,7 +148,7 @@ const (
 	mostCode  = 60
 )
 
-// solution counts what the learner writes.
+// solution checks the length of the solution and the formatting of all solutions.
 func solution(e *course.Exercise) []string {
 	stubs, err := variant.Stubs(e)
 	if err != nil {
@@ -175,13 +174,14 @@ func solution(e *course.Exercise) []string {
 		faults = append(faults, unformatted(e, e.RightDir(name))...)
 	}
 	if lines < leastCode || lines > mostCode {
-		faults = append(faults, fmt.Sprintf("its solution has %d lines of code to write, want %d to %d", lines, leastCode, mostCode))
+		faults = append(faults, fmt.Sprintf("the solution has %d lines for the "+
+			"learner to write, want %d to %d", lines, leastCode, mostCode))
 	}
 	return faults
 }
 
-// unformatted finds the Go files of a folder that gofmt would change; no linter
-// looks into these.
+// unformatted reports the Go files in dir that gofmt would change. No linter covers these
+// directories.
 func unformatted(e *course.Exercise, dir string) []string {
 	names, err := e.GoFiles(dir)
 	if err != nil {
@@ -194,13 +194,13 @@ func unformatted(e *course.Exercise, dir string) []string {
 			return []string{err.Error()}
 		}
 		if formatted, err := format.Source(text); err != nil || !bytes.Equal(formatted, text) {
-			faults = append(faults, dir+"/"+name+" is not formatted; gofmt -w does it")
+			faults = append(faults, dir+"/"+name+" is not formatted; run gofmt -w")
 		}
 	}
 	return faults
 }
 
-// written counts the lines of code between markers; neither comments nor
+// written counts the lines of code between solution markers, excluding comments and
 // imports.
 func written(text string) int {
 	count, inside := 0, false
@@ -218,7 +218,7 @@ func written(text string) int {
 	return count
 }
 
-// committed compares the stub in the tree with what the solution makes.
+// committed checks that the committed stubs match those generated from the solution.
 func committed(e *course.Exercise) []string {
 	stubs, err := variant.Stubs(e)
 	if err != nil {
@@ -229,7 +229,7 @@ func committed(e *course.Exercise) []string {
 		file := e.LearnerDir() + "/" + name
 		got, err := os.ReadFile(e.Path(file))
 		if errors.Is(err, os.ErrNotExist) || err == nil && !bytes.Equal(got, want) {
-			faults = append(faults, file+" is not the stub of the solution; go tool workshop author stubs writes it")
+			faults = append(faults, file+" does not match the solution; run \"go tool workshop author stubs\" to regenerate it")
 		} else if err != nil {
 			faults = append(faults, err.Error())
 		}

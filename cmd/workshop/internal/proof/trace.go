@@ -10,11 +10,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// usualTraces is how often one seed runs.
+// usualTraces is the default number of runs whose traces are compared.
 const usualTraces = 20
 
-// traces shows that one seed does the same each time, if asked for also while
-// the machine has too much to do.
+// traces checks that a seed produces the same trace on every run, optionally under CPU
+// load.
 func (p *Prover) traces(ctx context.Context) (Found, error) {
 	var f Found
 	plan, err := p.plan(every)
@@ -37,27 +37,28 @@ func (p *Prover) traces(ctx context.Context) (Found, error) {
 		for _, r := range results {
 			traces += steady(r, &f)
 		}
-		times = max(times/10, 2) // a lab runs whole clusters
+		times = max(times/10, 2) // labs run entire clusters, so repeat them less often
 	}
-	f.Summary = fmt.Sprintf("the same %d times of %d: %s", often, often, plural(traces, "trace"))
+	f.Summary = fmt.Sprintf("identical in %d of %d runs: %s", often, often, plural(traces, "trace"))
 	return f, nil
 }
 
-// steady finds fault with tests whose traces differ, and counts the traces.
+// steady reports tests whose traces differed between runs, and returns the number of
+// traces.
 func steady(r *suite.Result, f *Found) (traces int) {
 	for _, t := range r.Tests {
 		if t.Trace != "" {
 			traces++
 		}
 		if t.Unsteady {
-			f.fault("%s: %s did something else with the same seed; what in it is random, or depends on which goroutine runs first?",
+			f.fault("%s: %s produced different traces for the same seed; look for randomness or dependence on goroutine scheduling",
 				r.Exercise.ID, t.Name)
 		}
 	}
 	return traces
 }
 
-// burn keeps that many goroutines busy until the function it returns is called.
+// burn keeps n goroutines busy until the returned function is called.
 func burn(n int) (stop func()) {
 	done := make(chan struct{})
 	var busy sync.WaitGroup

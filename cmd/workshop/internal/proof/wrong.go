@@ -13,50 +13,52 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// wrong shows that each wrong solution fails in the test that the manifest says,
-// which names its misconception, and in no other than its fails.txt says.
+// wrong checks that each incorrect solution fails the test listed in the manifest, that
+// the test names its misconception, and that it is not diagnosed as a different one.
 func (p *Prover) wrong(ctx context.Context) (Found, error) {
 	var f Found
 	count := 0
 	err := p.EachWrong(ctx, func(r *suite.Result, w course.Wrong) error {
 		count++
 		for _, fault := range faultsOfWrong(r, w) {
-			f.fault("%s: the wrong solution %s %s", r.Exercise.ID, w.Misconception, fault)
+			f.fault("%s: incorrect solution %s %s", r.Exercise.ID, w.Misconception, fault)
 		}
 		diagnosed, err := belief.Behind(r)
 		if err == nil && diagnosed != nil && diagnosed.Misconception != w.Misconception {
-			f.fault("%s: the wrong solution %s is taken for another one: run go tool workshop author check, which writes its %s",
+			f.fault("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
+				"check\" to update its %s",
 				r.Exercise.ID, w.Misconception, belief.FailsFile)
 		}
 		return err
 	})
-	f.Summary = fmt.Sprintf("red for the reason that it names: %s%s", plural(count, "wrong solution"), p.part())
+	f.Summary = fmt.Sprintf("%s fail for the expected reason%s", plural(count, "incorrect solution"), p.part())
 	return f, err
 }
 
 func faultsOfWrong(r *suite.Result, w course.Wrong) []string {
 	if v := plain.Of(r); v != nil {
-		return []string{"does not even fail in a test: " + ending(r)}
+		return []string{"does not run to completion: " + ending(r)}
 	}
 	t := r.Test(w.Test)
 	switch {
 	case t == nil || t.Ended != suite.Failed:
-		return []string{"is not red in " + w.Test}
+		return []string{"does not fail " + w.Test}
 	case t.Misconception != w.Misconception:
-		return []string{fmt.Sprintf("fails in %s as %q", w.Test, t.Misconception)}
+		return []string{fmt.Sprintf("fails %s with the misconception %q", w.Test, t.Misconception)}
 	}
 	var faults []string
 	for _, t := range r.Tests {
 		if t.Ended == suite.Failed {
 			if fault := told(t); fault != "" {
-				faults = append(faults, "fails in "+t.Name+", which "+fault)
+				faults = append(faults, "fails "+t.Name+", which "+fault)
 			}
 		}
 	}
 	return faults
 }
 
-// EachWrong runs each wrong solution of the sample, one of each exercise at a time.
+// EachWrong tests each sampled incorrect solution and calls f with the result. Each run
+// covers one solution per exercise.
 func (p *Prover) EachWrong(ctx context.Context, f func(r *suite.Result, w course.Wrong) error) error {
 	for round := 0; ; round++ {
 		plan := new(variant.Plan)
@@ -87,10 +89,11 @@ func (p *Prover) EachWrong(ctx context.Context, f func(r *suite.Result, w course
 	}
 }
 
-// leastWrong is how many wrong solutions an exercise has at least.
+// leastWrong is the minimum number of incorrect solutions per exercise.
 const leastWrong = 3
 
-// listed compares the manifest's wrong solutions with the folders.
+// listed checks that the incorrect solutions in the manifest match the directories on
+// disk.
 func listed(e *course.Exercise) []string {
 	var faults []string
 	folders, err := e.Misconceptions()
@@ -103,11 +106,11 @@ func listed(e *course.Exercise) []string {
 	}
 	slices.Sort(names)
 	if !slices.Equal(names, folders) {
-		faults = append(faults, fmt.Sprintf("the manifest lists the wrong solutions %s, and the folders are %s",
+		faults = append(faults, fmt.Sprintf("the manifest lists the incorrect solutions %s, but the directories are %s",
 			strings.Join(names, ", "), strings.Join(folders, ", ")))
 	}
 	if e.Written() && len(names) < leastWrong {
-		faults = append(faults, fmt.Sprintf("it has %s, want at least %d", plural(len(names), "wrong solution"), leastWrong))
+		faults = append(faults, fmt.Sprintf("found %s, want at least %d", plural(len(names), "incorrect solution"), leastWrong))
 	}
 	if _, err := belief.Load(e); err != nil {
 		faults = append(faults, err.Error())

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// Port is that of a room, unless another is given.
+// Port is a room's default port.
 const Port = "7777"
 
-// Address makes host:port of what somebody has typed or copied: with a port or without,
-// perhaps as a browser shows it.
+// Address normalizes user input to host:port. It accepts an address with or without a
+// port, including one copied from a browser's address bar.
 func Address(text string) (string, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "http://"), "/")
 	if host, port, err := net.SplitHostPort(address); err == nil {
@@ -25,10 +25,10 @@ func Address(text string) (string, error) {
 		(!strings.Contains(host, ":") || net.ParseIP(host) != nil) {
 		return net.JoinHostPort(host, Port), nil
 	}
-	return "", fmt.Errorf("%q is no address, such as 192.168.1.5, or 192.168.1.5:%s", text, Port)
+	return "", fmt.Errorf("%q is not a valid address; use a form such as 192.168.1.5 or 192.168.1.5:%s", text, Port)
 }
 
-// reachable is what learners type for a listener's address.
+// reachable returns the address that learners should type to reach a listener.
 func reachable(listens string) string {
 	host, port, err := net.SplitHostPort(listens)
 	if err != nil {
@@ -49,7 +49,8 @@ func reachable(listens string) string {
 	return host
 }
 
-// Addresses are those of this machine in its networks, the likeliest first.
+// Addresses returns this machine's network addresses, with the one most likely to be
+// reachable first.
 func Addresses() []string {
 	cards, err := net.Interfaces()
 	if err != nil {
@@ -73,16 +74,18 @@ func Addresses() []string {
 	return likeliest(all)
 }
 
-// candidate is an address of a network card.
+// candidate is an address of a network interface.
 type candidate struct {
 	card    string
 	address netip.Addr
 }
 
-// unreal are how cards are called that only programs of this machine are behind.
+// unreal lists the name prefixes of virtual interfaces, which other machines cannot
+// reach.
 var unreal = strings.Fields("docker br- veth virbr vmnet vboxnet vmware virtualbox vethernet cni flannel podman lxc")
 
-// likeliest sorts the addresses of version 4 by how likely others reach them.
+// likeliest returns the IPv4 addresses in all, ordered by how likely other machines are
+// to reach them.
 func likeliest(all []candidate) []string {
 	rank := func(c candidate) int {
 		name := strings.ToLower(c.card)

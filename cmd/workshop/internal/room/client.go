@@ -14,23 +14,24 @@ import (
 	"time"
 )
 
-// Why a room did not hear of something.
+// Errors returned when a record could not be delivered to a room.
 var (
-	ErrNoAnswer = errors.New("nobody answers")
-	ErrNoRoom   = errors.New("what answers is no room")
-	ErrWord     = errors.New("the room has another word")
-	ErrOther    = errors.New("the room does not know this exercise")
-	ErrBusy     = errors.New("the room is asked too much")
+	ErrNoAnswer = errors.New("no response")
+	ErrNoRoom   = errors.New("the server is not a workshop room")
+	ErrWord     = errors.New("wrong join code")
+	ErrOther    = errors.New("the room does not recognize this exercise")
+	ErrBusy     = errors.New("too many requests")
 	ErrFull     = errors.New("the room is full")
 )
 
-// patience bounds one request. Those of exercises are not waited for.
+// patience is the timeout of one request. Test runs do not wait for their requests.
 const patience = 3 * time.Second
 
-// Client talks to rooms, and to nobody on the way to them.
+// Client sends records to rooms. It does not use proxies or follow redirects.
 type Client struct{ http *http.Client }
 
-// NewClient returns one that sends by transport; nil means by the network.
+// NewClient returns a client that uses transport, or a direct connection if transport is
+// nil.
 func NewClient(transport http.RoundTripper) *Client {
 	if transport == nil {
 		transport = &http.Transport{DialContext: (&net.Dialer{Timeout: patience}).DialContext, IdleConnTimeout: time.Minute}
@@ -39,8 +40,9 @@ func NewClient(transport http.RoundTripper) *Client {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
-// Join takes part in the room at an address, host:port, and has the working copy remember
-// that. A sign of "" has the room choose. Who joins the same room again stays who he was.
+// Join joins the room at address (host:port) and saves the membership in the working copy
+// at root. If sign is empty, the room assigns a nickname. A learner who rejoins the same
+// room keeps the same identity.
 func (c *Client) Join(ctx context.Context, root, word, address, sign string, where Where) (*Joined, error) {
 	j := &Joined{Version: version, Word: plainWord(word), Address: address, ID: newID(), Sign: sign}
 	before, err := Load(root)
@@ -56,30 +58,32 @@ func (c *Client) Join(ctx context.Context, root, word, address, sign string, whe
 		return nil, err
 	}
 	if before != nil && !again {
-		_, _ = c.tell(ctx, before.Address, before.Record(Where{State: Left})) // nobody is in two rooms
+		_, _ = c.tell(ctx, before.Address, before.Record(Where{State: Left})) // a learner is in at most one room
 	}
 	j.Sign, j.Until = answer.Sign, time.Now().Add(Day)
 	return j, j.save(root)
 }
 
-// Leave forgets the room, and then tells it so. It returns the room, and an error if that
-// did not hear of it; or nil if there was none, or, with an error, if it was not left.
+// Leave deletes the saved membership and then notifies the room. It returns the
+// membership, along with an error if the room could not be notified. It returns a nil
+// membership if there was none, or if deleting it failed; in that case the error is not
+// nil.
 func (c *Client) Leave(ctx context.Context, root string) (*Joined, error) {
-	j, _ := Load(root) // one that cannot be read is removed all the same
+	j, _ := Load(root) // an unreadable file is removed anyway
 	err := os.Remove(joinedFile(root))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("you are still in the room, until this file can be removed: %w", err)
+		return nil, fmt.Errorf("you are still in the room because this file could not be removed: %w", err)
 	case j != nil:
 		_, err = c.tell(ctx, j.Address, j.Record(Where{State: Left}))
 	}
 	return j, err
 }
 
-// Hand raises or lowers the learner's hand, and returns how many were raised before. If
-// the room does not hear of it, the hand stays as it was.
+// Hand raises or lowers the learner's hand and returns the number of learners ahead in
+// the queue. If the request fails, the hand is unchanged.
 func (c *Client) Hand(ctx context.Context, root string, j *Joined, up bool) (ahead int, err error) {
 	changed := *j
 	if changed.Up = up; up {
@@ -93,7 +97,7 @@ func (c *Client) Hand(ctx context.Context, root string, j *Joined, up bool) (ahe
 	return answer.Ahead, j.save(root)
 }
 
-// hello finds out whether a room answers, without telling it anything.
+// hello checks whether a room responds, without sending any data.
 func (c *Client) hello(ctx context.Context, address string) error {
 	_, err := c.ask(ctx, http.MethodGet, address, nil)
 	return err

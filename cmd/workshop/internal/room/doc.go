@@ -1,33 +1,32 @@
-// Package room shows an instructor where the learners in a room are, without their names.
+// Package room shows an instructor the anonymous progress of the learners in a class.
 //
-// An instructor opens a Room on the local network. A learner joins it with its word, and
-// from then on the learner's machine sends a Record after each run of the tests, until the
-// learner leaves, or for a Day. Record is all that is ever sent: no code, no name, nothing
-// of the machine. While nobody has joined, nothing is sent.
+// The instructor opens a [Room] on the local network, and learners join it with a join
+// code. From then on, a learner's machine sends a [Record] after each test run, until the
+// learner leaves or a [Day] has passed. Nothing else is sent: no code, no names and no
+// information about the machine. A learner who has not joined sends nothing.
 //
-// # Promises
+// # Guarantees
 //
-// Exercises never wait for a room and never fail because of it: a Teller works beside them.
-// A record says all that a room has to know, so one that is lost is made good by the next.
-// A room that is started again within a Day has the same word and learners. Its page is
-// for the machine that it runs on; others reach only what takes records, and that takes
-// small ones, of a bounded number of learners, at a bounded rate, with the word. All that
-// it takes is from a list that the room has: there is no text of others on the page.
+// A [Teller] sends records in the background, so exercises never wait for a room or fail
+// because of it. Each record carries the learner's full state, so the next record makes
+// up for a lost one. A room that is restarted within a Day keeps its join code and its
+// learners.
 //
-// Not promised is secrecy: who listens to the network can read the records, and the word.
+// The instructor's page is served only to the local machine. Other machines can only
+// submit records, which must carry the join code and are limited in size, rate and number
+// of learners. Every value in a record is checked against a fixed list, so learners
+// cannot put their own text on the page.
+//
+// Traffic is not encrypted. Anyone who can observe the network can read the records and
+// the join code.
 //
 // # Files
 //
-// In .workshop, with the version of their form: joined.json is of a learner, room.json of
-// a room.
+// A learner's membership is stored in .workshop/joined.json, and a room's state in
+// .workshop/room.json. Both files include a format version.
 //
 // # Goroutines
 //
-// Room.Serve has one for its server, and Teller one that tells; both wait for it.
-//
-// # Reading
-//
-// record.go is what is sent. For learners: joined.go, client.go, teller.go. For the
-// instructor: room.go, door.go, which lets records in, limit.go, learners.go, which
-// remembers them, view.go, which counts, and page.go.
+// [Room.Serve] starts a goroutine for its server, and a Teller starts one to send
+// records. Each waits for its goroutine to exit.
 package room

@@ -7,25 +7,25 @@ import (
 	"net/http"
 )
 
-// mark is the header by which a learner's machine knows that it talks to a room.
+// header is the response header that identifies a server as a room.
 const header = "Workshop-Room"
 
-// What a room answers to a record that it does not take.
+// Status codes for rejected records.
 const (
 	statusWord  = http.StatusForbidden
-	statusOther = http.StatusUnprocessableEntity // its course has no such exercise
+	statusOther = http.StatusUnprocessableEntity // the room's course has no such exercise
 	statusBusy  = http.StatusTooManyRequests
 	statusFull  = http.StatusServiceUnavailable
 )
 
-// hello tells a learner's machine that the room is there.
+// hello responds to a learner's reachability check.
 func (r *Room) hello(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }
 
-// hear takes a learner's record.
+// hear handles a record from a learner.
 func (r *Room) hear(w http.ResponseWriter, q *http.Request) {
 	var record Record
 	if err := json.NewDecoder(http.MaxBytesReader(w, q.Body, mostRecord)).Decode(&record); err != nil || !record.sound() {
-		http.Error(w, "this is no record of a learner", http.StatusBadRequest)
+		http.Error(w, "invalid learner record", http.StatusBadRequest)
 		return
 	}
 	if status := r.admit(record, q); status != http.StatusOK {
@@ -38,11 +38,11 @@ func (r *Room) hear(w http.ResponseWriter, q *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(answer) // the learner may have gone
+	_ = json.NewEncoder(w).Encode(answer) // fails only if the learner has disconnected
 }
 
-// admit says whether a record is taken. A machine that nobody knows pays for a wrong word
-// before it is told that it is one.
+// admit returns the HTTP status for a record. An unknown learner is charged for a wrong
+// join code before the code is checked, and refunded if it is correct.
 func (r *Room) admit(record Record, q *http.Request) (status int) {
 	from, now, price := machine(q.RemoteAddr), r.now(), 1
 	r.mu.Lock()

@@ -21,9 +21,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 )
 
-const at = "192.0.2.1:7777" // where learners believe that the room is
+const at = "192.0.2.1:7777" // the room's address as seen by learners
 
-// workshop is a course of two exercises, each of which has a known mistake.
+// workshop returns a course with two exercises, each with known misconceptions.
 func workshop(t *testing.T) *course.Course {
 	t.Helper()
 	exercises := []fixture.Exercise{
@@ -48,10 +48,10 @@ func open(t *testing.T, c *course.Course) *room.Room {
 	return r
 }
 
-// word is that of a room.
+// word returns the room's join code.
 func word(r *room.Room) string { return strings.Fields(r.Line())[4] }
 
-// record is what the learner of that number sends.
+// record returns a record from the learner with the given number, modified by change.
 func record(r *room.Room, number int, change func(*room.Record)) room.Record {
 	sent := room.Record{Word: word(r), ID: fmt.Sprintf("%016x", number), Sign: fmt.Sprintf("seat %d", number),
 		Where: room.Where{Exercise: "9.1", State: room.Working}}
@@ -61,7 +61,7 @@ func record(r *room.Room, number int, change func(*room.Record)) room.Record {
 	return sent
 }
 
-// post sends a record from a machine of the network, and returns what the room answers.
+// post sends body to the room from the given IP address and returns the response.
 func post(t *testing.T, r *room.Room, from string, body any) (status int, answer room.Reply) {
 	t.Helper()
 	text, ok := body.(string)
@@ -80,7 +80,7 @@ func post(t *testing.T, r *room.Room, from string, body any) (status int, answer
 	return w.Code, answer
 }
 
-// tell is post for a record that the room takes.
+// tell posts a record and requires that the room accepts it.
 func tell(t *testing.T, r *room.Room, number int, change func(*room.Record)) room.Reply {
 	t.Helper()
 	status, answer := post(t, r, "192.0.2.9", record(r, number, change))
@@ -93,7 +93,7 @@ var (
 	blanks = regexp.MustCompile(`\s+`)
 )
 
-// page is what the instructor reads.
+// page returns the text of the instructor's page.
 func page(t *testing.T, r *room.Room) string {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -104,7 +104,8 @@ func page(t *testing.T, r *room.Room) string {
 	return strings.TrimSpace(blanks.ReplaceAllString(tags.ReplaceAllString(w.Body.String(), " "), " "))
 }
 
-// network is one in which there is a room, and which can be away. It is a net.Listener.
+// network is an in-memory network that leads to one room and can go down. It implements
+// net.Listener.
 type network struct {
 	calls chan net.Conn
 	over  chan struct{}
@@ -112,7 +113,7 @@ type network struct {
 	dials atomic.Int32
 	away  atomic.Bool
 
-	others map[string]*network // by address
+	others map[string]*network // keyed by address
 
 	mu   sync.Mutex
 	open []net.Conn // guarded by mu
@@ -132,7 +133,7 @@ func (n *network) dial(ctx context.Context, _, address string) (net.Conn, error)
 	}
 	n.dials.Add(1)
 	if n.away.Load() {
-		<-ctx.Done() // as where packets get lost
+		<-ctx.Done() // simulates dropped packets
 		return nil, ctx.Err()
 	}
 	mine, its := net.Pipe()
@@ -147,7 +148,7 @@ func (n *network) dial(ctx context.Context, _, address string) (net.Conn, error)
 	}
 }
 
-// goAway loses the network, and with it all connections.
+// goAway takes the network down and closes all connections.
 func (n *network) goAway() {
 	n.away.Store(true)
 	n.mu.Lock()
@@ -173,7 +174,7 @@ func (n *network) Close() error {
 
 func (n *network) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 7777} }
 
-// serve has a room serve that network until stop, which returns when it has ended.
+// serve serves r on n. The returned function stops the server and waits for it.
 func serve(t *testing.T, r *room.Room, n *network) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -12,23 +12,22 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// Joined is what a learner's working copy knows of the room that it takes part in. While
-// there is none, nothing is sent.
+// Joined is a working copy's membership in a room. Without one, nothing is sent.
 type Joined struct {
 	Version int       `json:"version"`
 	Word    string    `json:"word"`
 	Address string    `json:"address"` // host:port
 	ID      string    `json:"id"`
 	Sign    string    `json:"sign"`
-	Raised  int       `json:"raised"` // how often the hand was raised
-	Up      bool      `json:"up"`     // the hand is
+	Raised  int       `json:"raised"` // number of times the hand has been raised
+	Up      bool      `json:"up"`     // whether the hand is raised
 	Until   time.Time `json:"until"`
 }
 
 func joinedFile(root string) string { return filepath.Join(root, progress.Dir, "joined.json") }
 
-// Load returns the room that a working copy has joined, or nil if there is none, or it
-// was a Day ago.
+// Load returns the working copy's membership, or nil if there is none or it is more than
+// a [Day] old.
 func Load(root string) (*Joined, error) {
 	text, err := os.ReadFile(joinedFile(root))
 	if errors.Is(err, os.ErrNotExist) {
@@ -39,10 +38,10 @@ func Load(root string) (*Joined, error) {
 		err = json.Unmarshal(text, j)
 	}
 	if err == nil && j.Version != version {
-		err = errors.New("another version of the workshop wrote it")
+		err = errors.New("written by a different version of the workshop")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the room that you have joined cannot be read from %s: %w; join it again", joinedFile(root), err)
+		return nil, fmt.Errorf("cannot read your room membership from %s: %w; join the room again", joinedFile(root), err)
 	}
 	if !time.Now().Before(j.Until) {
 		return nil, nil
@@ -50,7 +49,7 @@ func Load(root string) (*Joined, error) {
 	return j, nil
 }
 
-// save remembers the room.
+// save writes the membership to the working copy.
 func (j *Joined) save(root string) error {
 	text, err := json.MarshalIndent(j, "", "  ")
 	if err != nil {
@@ -59,7 +58,7 @@ func (j *Joined) save(root string) error {
 	return durable.Write(joinedFile(root), append(text, '\n'))
 }
 
-// Record is what is sent of an exercise.
+// Record returns the record to send for the given position.
 func (j *Joined) Record(where Where) Record {
 	r := Record{Word: j.Word, ID: j.ID, Sign: j.Sign, Where: where}
 	if j.Up {

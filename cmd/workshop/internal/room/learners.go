@@ -11,33 +11,33 @@ import (
 const (
 	mostLearners = 200
 
-	// longestGap is what counts at most of the time between two records, so that an
-	// exercise takes no longer because of a lunch.
+	// longestGap caps the time counted between two records, so that a lunch break does
+	// not inflate the time spent on an exercise.
 	longestGap = 10 * time.Minute
 
-	// quietAfter is how long a learner may say nothing and still be counted among those
-	// who work.
+	// quietAfter is how long a learner can go without sending a record before counting as
+	// inactive.
 	quietAfter = 30 * time.Minute
 )
 
-var errFull = errors.New("room: there is no place left")
+var errFull = errors.New("room: too many learners")
 
-// learner is what a room knows of one.
+// learner is the room's state for one learner.
 type learner struct {
 	ID   string `json:"id"`
 	Sign string `json:"sign"`
 	Where
 	Heard  time.Time                `json:"heard"`
-	Hand   int                      `json:"hand"`            // as in the last record
-	Raised time.Time                `json:"raised,omitzero"` // since when it is up and waits
-	Helped int                      `json:"helped"`          // the last hand that the instructor has seen to
-	Spent  map[string]time.Duration `json:"spent"`           // on each exercise
+	Hand   int                      `json:"hand"`            // value from the last record
+	Raised time.Time                `json:"raised,omitzero"` // when the hand was raised; zero if not waiting
+	Helped int                      `json:"helped"`          // the last Hand value that the instructor marked as helped
+	Spent  map[string]time.Duration `json:"spent"`           // time spent, by exercise
 }
 
-// quiet reports whether nothing was heard for long.
+// quiet reports whether the learner is inactive.
 func (l *learner) quiet(now time.Time) bool { return now.Sub(l.Heard) >= quietAfter }
 
-// spent is how long the learner has been at an exercise, this moment included.
+// spent returns how long the learner has spent on an exercise so far.
 func (l *learner) spent(exercise string, now time.Time) time.Duration {
 	if l.Exercise == exercise {
 		return l.Spent[exercise] + l.gap(exercise, now)
@@ -45,9 +45,9 @@ func (l *learner) spent(exercise string, now time.Time) time.Duration {
 	return l.Spent[exercise]
 }
 
-// gap is what an exercise takes of the time since the last record. It is none that was
-// solved by then: the learner reads the next one, whose first test comes when something is
-// written.
+// gap returns how much of the time since the last record counts toward exercise. If the
+// exercise was already solved, none of it does: the learner is reading the next exercise
+// and has not run its tests yet.
 func (l *learner) gap(exercise string, now time.Time) time.Duration {
 	if l.Exercise == exercise && l.State == Solved {
 		return 0
@@ -55,10 +55,10 @@ func (l *learner) gap(exercise string, now time.Time) time.Duration {
 	return max(0, min(now.Sub(l.Heard), longestGap))
 }
 
-// learners are those in a room, by id.
+// learners holds the learners in a room, keyed by ID.
 type learners map[string]*learner
 
-// hear takes in a record that is sound.
+// hear applies a valid record.
 func (ls learners) hear(r Record, now time.Time) (Reply, error) {
 	if r.State == Left {
 		delete(ls, r.ID)
@@ -94,7 +94,8 @@ func (ls learners) hear(r Record, now time.Time) (Reply, error) {
 	return Reply{Sign: l.Sign, Ahead: max(0, slices.Index(ls.hands(), l))}, nil
 }
 
-// forget removes the learner who has been quiet for longest, if there is one.
+// forget removes the learner who has been inactive longest, and reports whether there was
+// one.
 func (ls learners) forget(now time.Time) bool {
 	var longest *learner
 	for _, l := range ls {
@@ -116,7 +117,7 @@ func (ls learners) signs() []string {
 	return signs
 }
 
-// hands are those who wait for help, the first one first.
+// hands returns the learners waiting for help, longest wait first.
 func (ls learners) hands() []*learner {
 	up := slices.DeleteFunc(slices.Collect(maps.Values(ls)), func(l *learner) bool { return l.Raised.IsZero() })
 	slices.SortFunc(up, func(a, b *learner) int {
@@ -128,7 +129,7 @@ func (ls learners) hands() []*learner {
 	return up
 }
 
-// help lowers the hand of a learner who was seen to.
+// help lowers the hand of the learner with the given nickname.
 func (ls learners) help(sign string) {
 	for _, l := range ls.hands() {
 		if l.Sign == sign {

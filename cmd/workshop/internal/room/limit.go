@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	mostCallers     = 4096 // machines that are remembered
-	mostConnections = 100  // of one other machine
-	mostAtOnce      = 1000 // connections of all others
+	mostCallers     = 4096 // machines tracked by the rate limiter
+	mostConnections = 100  // connections per remote machine
+	mostAtOnce      = 1000 // connections from all remote machines
 
-	// A machine may send perSecond records, and burst at once. A wrong word counts as
-	// many, so that trying all words takes hours.
+	// Each machine may send perSecond records, in bursts of up to burst. A wrong join
+	// code costs as much as many records, so trying every code takes hours.
 	perSecond = 10
 	burst     = 400
 	wrong     = 20
 )
 
-// callers limits what each machine may send. Its zero value is ready.
+// callers is a per-machine token bucket rate limiter. Its zero value is ready to use.
 type callers struct {
 	mu   sync.Mutex
 	left map[netip.Addr]budget // guarded by mu
@@ -30,8 +30,8 @@ type budget struct {
 	at      time.Time
 }
 
-// spend takes from what a machine may still send, and reports whether there was enough.
-// Fewer than none gives back.
+// spend takes tokens from a machine's bucket and reports whether it had enough. A
+// negative count refunds tokens.
 func (c *callers) spend(from netip.Addr, records int, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -53,7 +53,7 @@ func (c *callers) spend(from netip.Addr, records int, now time.Time) bool {
 	return enough
 }
 
-// ipOf is the IP address in one with a port.
+// ipOf returns the IP address of a host:port string.
 func ipOf(address string) netip.Addr {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -62,7 +62,8 @@ func ipOf(address string) netip.Addr {
 	return at.Addr().Unmap().WithZone("")
 }
 
-// machine is who sends from an address: in version 6 one has as many as it likes.
+// machine returns the rate-limiting key for an address. IPv6 addresses are grouped by
+// /64, because one host can use any number of them.
 func machine(address string) netip.Addr {
 	ip := ipOf(address)
 	if ip.Is6() && !ip.IsLoopback() {
@@ -71,8 +72,8 @@ func machine(address string) netip.Addr {
 	return ip
 }
 
-// limit hangs up on machines that open too many connections, so that the page on this
-// one always finds a place.
+// limit wraps l to drop excess connections from remote machines, so that the instructor's
+// page can always connect.
 func limit(l net.Listener) net.Listener { return &limited{Listener: l, open: map[netip.Addr]int{}} }
 
 type limited struct {

@@ -9,19 +9,19 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
 )
 
-// endings are how tests end that could not tell their stories.
+// endings describes the abnormal test results that the page reports as mistakes.
 var endings = []struct {
 	kind            plain.Kind
 	claim, question string
 }{
-	{plain.Panic, "have code that panics", "which line of yours comes first in the stack?"},
-	{plain.Deadlock, "have a deadlock", "who waits for whom?"},
-	{plain.Leak, "leave a goroutine behind", "what should end it?"},
-	{plain.Hang, "have code that does not end", "what is it waiting for, or counting to?"},
-	{plain.Race, "have a data race", "who else uses that memory at the same time?"},
+	{plain.Panic, "a panic", "Which of your lines is nearest the top of the stack trace?"},
+	{plain.Deadlock, "a deadlock", "Which goroutine is waiting for which?"},
+	{plain.Leak, "a goroutine leak", "What is supposed to stop that goroutine?"},
+	{plain.Hang, "a hang", "What is the code waiting for, or what should end the loop?"},
+	{plain.Race, "a data race", "Which other goroutine accesses that memory?"},
 }
 
-// mistakes are all that a course knows, by exercise and id.
+// mistakes holds every known mistake, keyed by exercise and then by ID.
 type mistakes map[string]map[string]mistake
 
 func loadMistakes(exercises []*course.Exercise) (mistakes, error) {
@@ -36,14 +36,14 @@ func loadMistakes(exercises []*course.Exercise) (mistakes, error) {
 			all[e.ID][string(end.kind)] = mistake{Claim: end.claim, Question: end.question, id: string(end.kind)}
 		}
 		for _, b := range beliefs {
-			claim := "believe " + strings.TrimSuffix(b.Text, ".")
+			claim := "assuming " + strings.TrimSuffix(b.Text, ".")
 			all[e.ID][b.Misconception] = mistake{Claim: claim, Question: b.Question, id: b.Misconception}
 		}
 	}
 	return all, nil
 }
 
-// known returns the id if the course knows it, or "".
+// known returns id if it is a known mistake for the exercise, or "".
 func (m mistakes) known(exercise, id string) string { return m[exercise][id].id }
 
 func (m mistakes) of(e *course.Exercise, id string) mistake { return m[e.ID][id] }

@@ -17,7 +17,7 @@ var code = regexp.MustCompile("`([^`]+)`")
 
 func templates() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		// prose is a sentence in which code stands between backticks.
+		// prose escapes text and renders spans between backticks as code.
 		"prose": func(text string) template.HTML {
 			return template.HTML(code.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
 		},
@@ -41,13 +41,13 @@ func (r *Room) router() http.Handler {
 				return
 			}
 			w.Header().Set("Content-Type", kind)
-			_, _ = w.Write(text) // the reader may have gone
+			_, _ = w.Write(text) // fails only if the browser has disconnected
 		})
 	}
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (r *Room) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	h := w.Header()
 	h.Set(header, "1")
@@ -59,16 +59,17 @@ func (r *Room) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	r.routes.ServeHTTP(w, q)
 }
 
-// instructors shows a template to who sits at this machine, and to nobody else.
+// instructors returns a handler that renders a template for requests from this machine
+// only.
 func (r *Room) instructors(name string) http.HandlerFunc {
 	return func(w http.ResponseWriter, q *http.Request) {
 		if !atThisMachine(q) {
-			http.Error(w, "This is the room of a workshop. Its page is on the instructor's machine. "+
-				"To join, type what it shows into a terminal, in the folder that you cloned.", http.StatusForbidden)
+			http.Error(w, "This is a workshop room, and its page is available only on the instructor's machine. To "+
+				"join, run the command shown on that page in the directory that you cloned.", http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_ = r.pages.ExecuteTemplate(w, name, r.look()) // the reader may have gone
+		_ = r.pages.ExecuteTemplate(w, name, r.look()) // fails only if the browser has disconnected
 	}
 }
 
@@ -81,10 +82,10 @@ func (r *Room) look() view {
 	return v
 }
 
-// helped lowers a hand for who sits at this machine.
+// helped lowers a learner's hand. It accepts requests from this machine only.
 func (r *Room) helped(w http.ResponseWriter, q *http.Request) {
 	if !atThisMachine(q) {
-		http.Error(w, "only the instructor's machine can do that", http.StatusForbidden)
+		http.Error(w, "allowed only from the instructor's machine", http.StatusForbidden)
 		return
 	}
 	q.Body = http.MaxBytesReader(w, q.Body, mostRecord)
@@ -96,8 +97,9 @@ func (r *Room) helped(w http.ResponseWriter, q *http.Request) {
 	http.Redirect(w, q, "/", http.StatusSeeOther)
 }
 
-// atThisMachine reports whether a request comes from this machine, and under an address of
-// it: a name may be one that somebody else has pointed here.
+// atThisMachine reports whether a request comes from this machine and is addressed to
+// localhost or one of its IP addresses. Other host names are rejected to prevent DNS
+// rebinding.
 func atThisMachine(q *http.Request) bool {
 	from, host := ipOf(q.RemoteAddr), q.Host
 	if h, _, err := net.SplitHostPort(host); err == nil {

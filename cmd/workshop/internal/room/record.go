@@ -5,42 +5,42 @@ import (
 	"time"
 )
 
-// State says how far a learner is with an exercise.
+// State is a learner's status on an exercise.
 type State string
 
-// The states.
+// The possible states.
 const (
 	Working State = "working"
 	Solved  State = "solved"
-	Left    State = "left" // the room, not the exercise
+	Left    State = "left" // the learner left the room
 )
 
-// Where is what a learner's machine knows of the exercise that was tested last. The zero
-// Where says that it is as it was.
+// Where describes the exercise that a learner tested last. The zero value means no
+// change.
 type Where struct {
 	Exercise string `json:"exercise"` // "4.3"
 	State    State  `json:"state"`
-	Mistake  string `json:"mistake"` // the id of a misconception, or how the code ended, such as "deadlock"; or ""
+	Mistake  string `json:"mistake"` // ID of a misconception, an abnormal result such as "deadlock", or ""
 }
 
-// Record is all that a learner's machine sends.
+// Record is the only data that a learner's machine sends.
 type Record struct {
-	Word string `json:"word"` // the room's
-	ID   string `json:"id"`   // drawn by chance on joining
-	Sign string `json:"sign"` // "blue otter" or "seat 12"; "" has the room choose one
+	Word string `json:"word"` // the room's join code
+	ID   string `json:"id"`   // generated randomly on joining
+	Sign string `json:"sign"` // nickname, such as "blue otter" or "seat 12"; if empty, the room assigns one
 	Where
-	Hand int `json:"hand"` // 0 if it is down, else the how manieth time it is up
+	Hand int `json:"hand"` // 0 if lowered; otherwise the number of times it has been raised
 }
 
-// Reply is what a room answers.
+// Reply is a room's response to a record.
 type Reply struct {
 	Sign  string `json:"sign"`
-	Ahead int    `json:"ahead"` // how many hands were raised before this learner's
+	Ahead int    `json:"ahead"` // number of learners ahead in the help queue
 }
 
 const (
-	// Day is how long a room lasts: a learner leaves it that long after joining, and a
-	// room that was closed for so long is not opened again.
+	// Day is the lifetime of a room. A membership expires this long after joining, and a
+	// room that has been closed for this long is not reopened.
 	Day = 12 * time.Hour
 
 	mostRecord = 1 << 10 // bytes
@@ -49,8 +49,8 @@ const (
 
 var isID = regexp.MustCompile(`^[0-9a-f]{16}$`)
 
-// sound reports whether a record is one that a learner's machine sends, whatever
-// course it knows.
+// sound reports whether the record is well formed. It does not check the record against
+// the course.
 func (r *Record) sound() bool {
 	at := r.State == Working || r.State == Solved
 	if r.Exercise == "" {

@@ -17,31 +17,33 @@ import (
 )
 
 const (
-	// faster is how many minutes pass in a rehearsal while one passes outside.
+	// faster is the speedup of time in a rehearsal.
 	faster = 30
-	// eachRuns is how often each made-up learner runs the tests, in a rehearsal of few. Many
-	// do it less often, so that all together send perSecond at most.
+	// eachRuns is the interval between a simulated learner's test runs. Large rehearsals
+	// use a longer interval to stay within perSecond.
 	eachRuns = 4 * time.Second
 )
 
-// Rehearsal returns a room that keeps nothing, and in which an hour takes two minutes.
+// Rehearsal returns a room that saves no state and in which an hour passes in two
+// minutes.
 func Rehearsal(c *course.Course) (*Room, error) {
 	began := time.Now()
 	return newRoom(c, func() time.Time { return began.Add(faster * time.Since(began)) })
 }
 
-// Crowd reads how many learners a rehearsal is to have.
+// Crowd parses the number of learners for a rehearsal.
 func Crowd(text string) (many int, err error) {
 	many, err = strconv.Atoi(text)
 	if err != nil || many < 1 || many > mostLearners {
-		return 0, fmt.Errorf("a room has 1 to %d learners", mostLearners)
+		return 0, fmt.Errorf("must be a number from 1 to %d", mostLearners)
 	}
 	return many, nil
 }
 
-// Rehearse has made-up learners work in the room, which is at an address, until ctx ends;
-// Crowd says how many there can be. They send what others send, by the same code. Each has
-// a goroutine and a temporary folder, which are gone when it returns.
+// Rehearse simulates many learners in the room at address until ctx is done. The number
+// must be one that [Crowd] accepts. Simulated learners use the same client code as real
+// ones. Each has a goroutine and a temporary directory, which are gone when Rehearse
+// returns.
 func (r *Room) Rehearse(ctx context.Context, client *Client, address string, many int) error {
 	dir, err := os.MkdirTemp("", "room")
 	if err != nil {
@@ -58,12 +60,12 @@ func (r *Room) Rehearse(ctx context.Context, client *Client, address string, man
 	}
 	people.Wait()
 	if ctx.Err() != nil {
-		return nil // whatever that has interrupted
+		return nil // ignore errors caused by the cancellation
 	}
 	return errors.Join(faults...)
 }
 
-// actor plays a learner.
+// actor simulates a learner.
 type actor struct {
 	room   *Room
 	root   string
@@ -71,7 +73,7 @@ type actor struct {
 	client *Client
 }
 
-// work solves one exercise after another.
+// work solves the exercises in order.
 func (p *actor) work(ctx context.Context, address string, each time.Duration) error {
 	j, err := p.client.Join(ctx, p.root, p.room.word, address, "", Where{Exercise: p.room.exercises[0].ID, State: Working})
 	if err != nil {
@@ -106,7 +108,7 @@ func (p *actor) work(ctx context.Context, address string, each time.Duration) er
 	return nil
 }
 
-// mistake is one that people make, some more often than others, or none.
+// mistake returns a random mistake, or "". Some mistakes are more likely than others.
 func (p *actor) mistake(exercise string) string {
 	ids := slices.Sorted(maps.Keys(p.room.mistakes[exercise]))
 	if i := int(p.chance.ExpFloat64() * 2); i < len(ids) && p.chance.IntN(3) > 0 {

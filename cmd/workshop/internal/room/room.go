@@ -15,11 +15,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// Room is one that is open: a http.Handler for its learners and for its page.
+// Room is an open room. It is an [http.Handler] for both learners and the instructor's
+// page.
 type Room struct {
 	exercises []*course.Exercise
 	mistakes  mistakes
-	file      string // "" keeps nothing
+	file      string // state file; "" means state is not saved
 	clock     func() time.Time
 	word      string
 	pages     *template.Template
@@ -28,12 +29,12 @@ type Room struct {
 
 	mu       sync.Mutex
 	learners learners // guarded by mu
-	changed  bool     // since it was saved; guarded by mu
-	address  string   // that learners type; guarded by mu
+	changed  bool     // since the last save; guarded by mu
+	address  string   // the address that learners type; guarded by mu
 }
 
-// Open returns the room of a working copy: the one that was open there last, unless
-// that is a Day ago, or a new one.
+// Open returns the working copy's room. It restores the previous room if that was open
+// within the last [Day], and otherwise creates a new one.
 func Open(c *course.Course) (*Room, error) {
 	r, err := newRoom(c, time.Now)
 	if err != nil {
@@ -56,17 +57,18 @@ func newRoom(c *course.Course, clock func() time.Time) (*Room, error) {
 	return r, nil
 }
 
-// now has no monotonic part: that stands still while a laptop sleeps.
+// now returns the time without a monotonic reading, because the monotonic clock stops
+// while a laptop sleeps.
 func (r *Room) now() time.Time { return r.clock().Round(0) }
 
-// Line is what learners type to join.
+// Line returns the command that learners run to join.
 func (r *Room) Line() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return "go tool workshop join " + r.word + " " + r.address
 }
 
-// Page is where the page is for a browser on this machine.
+// Page returns the URL of the instructor's page for a browser on this machine.
 func (r *Room) Page(l net.Listener) string {
 	host, port, _ := net.SplitHostPort(l.Addr().String())
 	if ip, err := netip.ParseAddr(host); err == nil && ip.IsUnspecified() {
@@ -76,24 +78,24 @@ func (r *Room) Page(l net.Listener) string {
 }
 
 const (
-	slowest   = 5 * time.Second // for a request, and for the last ones
+	slowest   = 5 * time.Second // timeout for a request and for shutdown
 	saveEvery = 2 * time.Second
 )
 
-// Listen takes an address, host:port, on which Serve then waits for learners. Without a
-// host those of the whole network can reach it.
+// Listen returns a listener on address (host:port) to pass to [Room.Serve]. If the host
+// is empty, it listens on all interfaces.
 func (r *Room) Listen(ctx context.Context, address string) (net.Listener, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
 		_, port, _ := net.SplitHostPort(address)
-		return nil, fmt.Errorf("the room cannot open at %s: %w; if another one is open there, its page is http://127.0.0.1:%s, "+
-			"else choose another port: go tool workshop room -http :7778", address, err, port)
+		return nil, fmt.Errorf("cannot open the room at %s: %w; if a room is already open there, its page is "+
+			"http://127.0.0.1:%s; otherwise choose another port with \"go tool workshop room -http :7778\"", address, err, port)
 	}
 	r.settle(l)
 	return l, nil
 }
 
-// settle finds out what learners have to type.
+// settle updates the address that learners type.
 func (r *Room) settle(l net.Listener) {
 	address := reachable(l.Addr().String())
 	r.mu.Lock()
@@ -101,9 +103,9 @@ func (r *Room) settle(l net.Listener) {
 	r.address = address
 }
 
-// Serve lets learners in until ctx ends, and then keeps what a later start needs. It
-// closes l. It starts a goroutine for the server, which ends before it returns; what
-// could not be saved is told once, at the end.
+// Serve serves the room on l until ctx is done, then closes l and saves the room's state.
+// Its server goroutine exits before it returns. It retries failed periodic saves silently
+// and reports only an error from the final save.
 func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 	server := &http.Server{Handler: r, ReadHeaderTimeout: slowest, ReadTimeout: slowest, WriteTimeout: slowest,
 		IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
@@ -114,8 +116,8 @@ func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 	for {
 		select {
 		case <-tick.C:
-			r.settle(l)  // a laptop may change its network
-			_ = r.save() // it is tried again
+			r.settle(l)  // a laptop may switch networks
+			_ = r.save() // retried on the next tick
 			continue
 		case err := <-failed:
 			return errors.Join(err, r.close())
@@ -124,7 +126,7 @@ func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 		ending, stop := context.WithTimeout(context.WithoutCancel(ctx), slowest)
 		defer stop()
 		if server.Shutdown(ending) != nil {
-			_ = server.Close() // somebody does not read
+			_ = server.Close() // a client is not reading its response
 		}
 		if err := <-failed; !errors.Is(err, http.ErrServerClosed) {
 			return errors.Join(err, r.close())
@@ -133,7 +135,7 @@ func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// Forget removes what a working copy keeps of its room.
+// Forget deletes the working copy's saved room.
 func Forget(root string) error {
 	err := os.Remove(fileOf(root))
 	if errors.Is(err, os.ErrNotExist) {

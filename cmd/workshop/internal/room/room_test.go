@@ -33,7 +33,7 @@ func mistaken(exercise, mistake string) func(*room.Record) {
 
 func TestPage_BeforeAnybodyIsThere(t *testing.T) {
 	r := open(t, workshop(t))
-	assert.Contains(t, page(t, r), "To join, type "+r.Line())
+	assert.Contains(t, page(t, r), "To join, run "+r.Line())
 }
 
 func TestPage_WhereTheRoomIsAndWhatTakesLong(t *testing.T) {
@@ -46,51 +46,52 @@ func TestPage_WhereTheRoomIsAndWhatTakesLong(t *testing.T) {
 		for n := 1; n <= 5; n++ {
 			tell(t, r, n, nil)
 		}
-		assert.Contains(t, page(t, r), "Most are at 9.1 One. Through it: 0 of 5.")
-		assert.Contains(t, page(t, r), "9.1 One 5 at work 7 of 10")
+		assert.Contains(t, page(t, r), "Most learners are on 9.1 One. Finished: 0 of 5.")
+		assert.Contains(t, page(t, r), "9.1 One 5 working 7 of 10")
 		testkit.Advance(7 * time.Minute)
 		tell(t, r, 1, solved)
 		tell(t, r, 2, solved)
 		tell(t, r, 3, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
-		assert.Contains(t, got, "Most are at 9.1 One. Through it: 3 of 5.")
-		assert.Contains(t, got, "9.1 One 2 through 2 at work 14 of 10 ▲ takes long")
-		assert.Contains(t, got, "9.2 Two 1 at work 7 of 20")
+		assert.Contains(t, got, "Most learners are on 9.1 One. Finished: 3 of 5.")
+		assert.Contains(t, got, "9.1 One 2 done 2 working 14 of 10 ▲ over time")
+		assert.Contains(t, got, "9.2 Two 1 working 7 of 20")
 	})
 }
 
-// Who has solved an exercise reads the next one, and writes, before its first test.
+// The time between solving one exercise and first testing the next counts toward the
+// next.
 func TestPage_TheFirstTryTakesTimeToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		tell(t, r, 1, solved)
 		testkit.Advance(5 * time.Minute)
-		tell(t, r, 1, solved) // once more
-		assert.Contains(t, page(t, r), "9.1 One 1 through 0 of 10")
+		tell(t, r, 1, solved) // runs the passing tests again
+		assert.Contains(t, page(t, r), "9.1 One 1 done 0 of 10")
 		testkit.Advance(8 * time.Minute)
 		tell(t, r, 1, func(r *room.Record) { r.Exercise = "9.2" })
 		testkit.Advance(3 * time.Minute)
-		assert.Contains(t, page(t, r), "9.2 Two 1 at work 11 of 20")
+		assert.Contains(t, page(t, r), "9.2 Two 1 working 11 of 20")
 		tell(t, r, 1, func(r *room.Record) { r.Exercise, r.State = "9.2", room.Solved })
 		testkit.Advance(3 * time.Minute)
-		assert.Contains(t, page(t, r), "9.2 Two 1 through 11 of 20")
+		assert.Contains(t, page(t, r), "9.2 Two 1 done 11 of 20")
 	})
 }
 
-// At most ten minutes of it count, for whatever comes next.
+// A long break counts as at most ten minutes, toward the exercise tested next.
 func TestPage_ALunchIsNoWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		tell(t, r, 1, nil)
 		tell(t, r, 2, solved)
 		testkit.Advance(50 * time.Minute)
-		assert.Contains(t, page(t, r), "2 in the room, 2 quiet")
+		assert.Contains(t, page(t, r), "2 in the room, 2 inactive")
 		tell(t, r, 1, nil)
 		tell(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
-		assert.NotContains(t, got, "quiet")
-		assert.Contains(t, got, "9.1 One 1 at work 10 of 10")
-		assert.Contains(t, got, "9.2 Two 1 at work 10 of 20")
+		assert.NotContains(t, got, "inactive")
+		assert.Contains(t, got, "9.1 One 1 working 10 of 10")
+		assert.Contains(t, got, "9.2 Two 1 working 10 of 20")
 	})
 }
 
@@ -99,14 +100,14 @@ func TestPage_TheCommonestMistakeNow(t *testing.T) {
 	for n, mistake := range []string{"any-list", "no-lock", "no-lock", "deadlock", ""} {
 		tell(t, r, n+1, mistaken("9.1", mistake))
 	}
-	assert.Contains(t, page(t, r), "The commonest mistake now 2 at 9.1 believe that i++ will do. Ask: will it? 1 at 9.1")
+	assert.Contains(t, page(t, r), "Most common mistake 2 on 9.1: assuming that i++ will do. Ask: will it? 1 on 9.1")
 	tell(t, r, 2, nil)
 	tell(t, r, 3, solved)
 	tell(t, r, 1, mistaken("9.1", "deadlock"))
-	assert.Contains(t, page(t, r), "2 at 9.1 have a deadlock.")
+	assert.Contains(t, page(t, r), "2 on 9.1: a deadlock.")
 }
 
-// Of those that are as common, what comes first in the course is shown.
+// Equally common mistakes are listed in course order.
 func TestPage_MistakesInTheOrderOfTheCourse(t *testing.T) {
 	var exercises []fixture.Exercise
 	for n := range 10 {
@@ -119,7 +120,7 @@ func TestPage_MistakesInTheOrderOfTheCourse(t *testing.T) {
 	tell(t, r, 1, mistaken("9.10", "deadlock"))
 	tell(t, r, 2, mistaken("9.2", "panic"))
 	tell(t, r, 3, mistaken("9.2", "deadlock"))
-	assert.Contains(t, page(t, r), "1 at 9.2 have a deadlock. Ask: who waits for whom? 1 at 9.2 have code that panics.")
+	assert.Contains(t, page(t, r), "1 on 9.2: a deadlock. Ask: Which goroutine is waiting for which? 1 on 9.2: a panic.")
 }
 
 func TestHand_WaitsItsTurnUntilItWasHelped(t *testing.T) {
@@ -131,7 +132,7 @@ func TestHand_WaitsItsTurnUntilItWasHelped(t *testing.T) {
 		assert.Equal(t, 0, tell(t, r, 3, raised(1)).Ahead)
 		testkit.Advance(2 * time.Minute)
 		assert.Equal(t, 1, tell(t, r, 1, raised(1)).Ahead)
-		assert.Contains(t, page(t, r), "Hands up seat 3 Helped at 9.1, for 2 min seat 1 Helped at 9.1, for 0 min")
+		assert.Contains(t, page(t, r), "Raised hands seat 3 Helped on 9.1, waiting 2 min seat 1 Helped on 9.1, waiting 0 min")
 		helped := func(from string) int {
 			q := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://127.0.0.1:7777/helped", strings.NewReader("sign=seat+3"))
 			q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -142,13 +143,13 @@ func TestHand_WaitsItsTurnUntilItWasHelped(t *testing.T) {
 		}
 		assert.Equal(t, http.StatusForbidden, helped("192.0.2.9:1"))
 		assert.Equal(t, http.StatusSeeOther, helped("127.0.0.1:1"))
-		tell(t, r, 3, raised(1)) // the learner's machine does not know that yet
+		tell(t, r, 3, raised(1)) // the learner's machine still thinks the hand is raised
 		assert.NotContains(t, page(t, r), "seat 3")
 		tell(t, r, 3, raised(2))
-		assert.Contains(t, page(t, r), "Hands up seat 1 Helped at 9.1, for 0 min seat 3")
+		assert.Contains(t, page(t, r), "Raised hands seat 1 Helped on 9.1, waiting 0 min seat 3")
 		tell(t, r, 1, nil)
 		tell(t, r, 3, nil)
-		assert.Contains(t, page(t, r), "No hand is up")
+		assert.Contains(t, page(t, r), "No raised hands")
 	})
 }
 
@@ -169,16 +170,16 @@ func TestRoom_TakesNothingElse(t *testing.T) {
 		want   int
 		change func(*room.Record)
 	}{
-		"another word":         {http.StatusForbidden, func(r *room.Record) { r.Word = "cedar" }},
-		"no word":              {http.StatusForbidden, func(r *room.Record) { r.Word = "" }},
-		"another course":       {http.StatusUnprocessableEntity, func(r *room.Record) { r.Exercise = "<b>9.9</b>" }},
-		"a sign of one's own":  {http.StatusBadRequest, func(r *room.Record) { r.Sign = "<script>alert(1)</script>" }},
-		"half a sign":          {http.StatusBadRequest, func(r *room.Record) { r.Sign = "blue" }},
-		"a sign with a tail":   {http.StatusBadRequest, func(r *room.Record) { r.Sign = "blue otter, who is best" }},
-		"another id":           {http.StatusBadRequest, func(r *room.Record) { r.ID = "ann" }},
-		"another state":        {http.StatusBadRequest, func(r *room.Record) { r.State = "bored" }},
-		"a hand below nothing": {http.StatusBadRequest, func(r *room.Record) { r.Hand = -1 }},
-		"a long record":        {http.StatusBadRequest, func(r *room.Record) { r.Mistake = strings.Repeat("x", 2000) }},
+		"wrong join code":        {http.StatusForbidden, func(r *room.Record) { r.Word = "cedar" }},
+		"no join code":           {http.StatusForbidden, func(r *room.Record) { r.Word = "" }},
+		"unknown exercise":       {http.StatusUnprocessableEntity, func(r *room.Record) { r.Exercise = "<b>9.9</b>" }},
+		"custom nickname":        {http.StatusBadRequest, func(r *room.Record) { r.Sign = "<script>alert(1)</script>" }},
+		"partial nickname":       {http.StatusBadRequest, func(r *room.Record) { r.Sign = "blue" }},
+		"nickname with a suffix": {http.StatusBadRequest, func(r *room.Record) { r.Sign = "blue otter, who is best" }},
+		"invalid ID":             {http.StatusBadRequest, func(r *room.Record) { r.ID = "ann" }},
+		"invalid state":          {http.StatusBadRequest, func(r *room.Record) { r.State = "bored" }},
+		"negative hand":          {http.StatusBadRequest, func(r *room.Record) { r.Hand = -1 }},
+		"oversized record":       {http.StatusBadRequest, func(r *room.Record) { r.Mistake = strings.Repeat("x", 2000) }},
 	} {
 		status, _ := post(t, r, "192.0.2.9", record(r, 1, row.change))
 		assert.Equal(t, row.want, status, name)
@@ -187,10 +188,10 @@ func TestRoom_TakesNothingElse(t *testing.T) {
 		status, _ := post(t, r, "192.0.2.9", body)
 		assert.Equal(t, http.StatusBadRequest, status, body)
 	}
-	assert.Contains(t, page(t, r), "To join, type")
+	assert.Contains(t, page(t, r), "To join, run")
 	tell(t, r, 1, mistaken("9.1", "<i>ours</i>"))
 	tell(t, r, 1, func(r *room.Record) { r.Word = " " + strings.ToUpper(r.Word) })
-	assert.Contains(t, page(t, r), "No mistake that has a name")
+	assert.Contains(t, page(t, r), "No known mistakes")
 }
 
 func TestRoom_HasRoomForSoMany(t *testing.T) {
@@ -198,23 +199,23 @@ func TestRoom_HasRoomForSoMany(t *testing.T) {
 		r := open(t, workshop(t))
 		for n := range 200 {
 			tell(t, r, n+1, nil)
-			testkit.Advance(2 * time.Second) // what one machine may send lasts
+			testkit.Advance(2 * time.Second) // stays within the rate limit
 		}
 		status, _ := post(t, r, "192.0.2.9", record(r, 201, nil))
 		assert.Equal(t, http.StatusServiceUnavailable, status)
 		testkit.Advance(time.Hour)
-		tell(t, r, 201, nil) // instead of one who has said nothing for long
-		assert.Contains(t, page(t, r), "200 in the room, 199 quiet")
+		tell(t, r, 201, nil) // replaces an inactive learner
+		assert.Contains(t, page(t, r), "200 in the room, 199 inactive")
 	})
 }
 
-// Who tries words gets nowhere, and keeps nobody out.
+// Guessing join codes is rate limited and does not lock out other learners.
 func TestRoom_WrongWordsRunOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		tell(t, r, 1, nil)
 		count := map[int]int{}
-		for n := range 600 { // for a minute
+		for n := range 600 { // one minute in total
 			status, _ := post(t, r, "192.0.2.66", record(r, 3+n, func(r *room.Record) { r.Word = "cedar" }))
 			count[status]++
 			testkit.Advance(100 * time.Millisecond)
@@ -267,15 +268,15 @@ func TestRoom_GoesOnWhenItIsStartedAgain(t *testing.T) {
 		stop = serve(t, again, newNetwork())
 		assert.Equal(t, before, page(t, again))
 		tell(t, again, 3, nil)
-		testkit.Advance(3 * time.Second) // it is not stopped, but the power fails
+		testkit.Advance(3 * time.Second) // enough for a periodic save; simulates a crash without a clean stop
 		assert.Contains(t, page(t, open(t, c)), "3 in the room")
 		stop()
 
 		testkit.Advance(room.Day)
-		assert.Contains(t, page(t, open(t, c)), "To join, type")
+		assert.Contains(t, page(t, open(t, c)), "To join, run")
 	})
 	file := filepath.Join(c.Root, ".workshop", "room.json")
-	for text, want := range map[string]string{"{": "cannot be read", `{"version": 2}`: "another version"} {
+	for text, want := range map[string]string{"{": "cannot read", `{"version": 2}`: "different version"} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		_, err := room.Open(c)
 		assert.ErrorContains(t, err, want)
@@ -291,13 +292,13 @@ func TestRoom_LastsADayFromWhenItWasClosed(t *testing.T) {
 		r := open(t, c)
 		stop := serve(t, r, newNetwork())
 		tell(t, r, 1, nil)
-		testkit.Advance(room.Day + time.Hour) // open, though nobody says anything
+		testkit.Advance(room.Day + time.Hour) // open but idle
 		stop()
 		assert.Equal(t, word(r), word(open(t, c)))
 	})
 }
 
-// What instructors are told that is sent is what is sent.
+// The example record in the instructor's guide must match what is actually sent.
 func TestRecord_IsDocumented(t *testing.T) {
 	text, err := os.ReadFile("../../../../slides/INSTRUCTOR.md")
 	require.NoError(t, err)

@@ -15,11 +15,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// version is that of the files that this package writes.
+// version is the format version of the files that this package writes.
 const version = 1
 
-// saved is the file of a room: no names, and nothing that was not in a record, but for
-// when it came.
+// saved is the contents of a room's state file. It holds only data from records and their
+// arrival times.
 type saved struct {
 	Version  int        `json:"version"`
 	At       time.Time  `json:"at"`
@@ -29,7 +29,7 @@ type saved struct {
 
 func fileOf(root string) string { return filepath.Join(root, progress.Dir, "room.json") }
 
-// load takes up the room that was open last.
+// load restores the previous room's state.
 func (r *Room) load() error {
 	text, err := os.ReadFile(r.file)
 	if errors.Is(err, os.ErrNotExist) {
@@ -40,10 +40,10 @@ func (r *Room) load() error {
 		err = json.Unmarshal(text, &s)
 	}
 	if err != nil {
-		return fmt.Errorf("the last room cannot be read: %w; delete %s to open a new one", err, r.file)
+		return fmt.Errorf("cannot read the previous room's state: %w; delete %s to open a new room", err, r.file)
 	}
 	if s.Version != version {
-		return fmt.Errorf("the last room was open in another version of the workshop; delete %s to open a new one", r.file)
+		return fmt.Errorf("the previous room was saved by a different version of the workshop; delete %s to open a new room", r.file)
 	}
 	if r.now().Sub(s.At) >= Day || s.Word == "" {
 		return nil
@@ -58,8 +58,8 @@ func (r *Room) load() error {
 	return nil
 }
 
-// close keeps the room as of now: it may be opened again for a Day, also if nothing has
-// changed for longer.
+// close saves the room with the current time even if nothing has changed, so that it can
+// be reopened for a full Day.
 func (r *Room) close() error {
 	r.mu.Lock()
 	r.changed = true
@@ -67,7 +67,7 @@ func (r *Room) close() error {
 	return r.save()
 }
 
-// save keeps the room, if anything has changed. Serve alone calls it.
+// save writes the room's state if it has changed. It is called only from Serve.
 func (r *Room) save() error {
 	text, err := r.text()
 	if err != nil || text == nil {
@@ -77,12 +77,12 @@ func (r *Room) save() error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.changed = true
-		return fmt.Errorf("the room could not be kept for a later start: %w", err)
+		return fmt.Errorf("failed to save the room's state: %w", err)
 	}
 	return nil
 }
 
-// text is what the file is to say, or nil if it says that already.
+// text returns the contents of the state file, or nil if the file is up to date.
 func (r *Room) text() ([]byte, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// By these an instructor finds a learner without a name. There are more pairs than
-// learners in a room.
+// A nickname is a color and an animal, which lets an instructor find a learner
+// anonymously. There are more combinations than learners in a room.
 var (
 	colours = strings.Fields("red orange yellow green teal blue purple pink grey")
 	animals = strings.Fields("otter fox owl heron hare badger beaver lynx panda tiger koala falcon dolphin penguin robin swan " +
@@ -18,10 +18,10 @@ var (
 	isSeat = regexp.MustCompile(`^seat [1-9]\d{0,2}$`)
 )
 
-// MostSeat is the highest number that a seat may have.
+// MostSeat is the highest valid seat number.
 const MostSeat = 999
 
-// Seat is the sign of who has chosen a number.
+// Seat returns the nickname for a seat number.
 func Seat(number int) string { return fmt.Sprintf("seat %d", number) }
 
 func isSign(sign string) bool {
@@ -29,8 +29,8 @@ func isSign(sign string) bool {
 	return isSeat.MatchString(sign) || slices.Contains(colours, colour) && slices.Contains(animals, animal)
 }
 
-// freeSign returns one that nobody has, if possible with an animal that nobody has, and a
-// colour that few have.
+// freeSign returns an unused nickname, preferring an unused animal and a rarely used
+// color.
 func freeSign(taken []string) string {
 	used := map[string]int{}
 	for _, sign := range taken {
@@ -55,7 +55,7 @@ func freeSign(taken []string) string {
 	return free[rand.IntN(len(free))]
 }
 
-// colourOf is the colour in a sign, or "".
+// colourOf returns the color in a nickname, or "".
 func colourOf(sign string) string {
 	if colour, _, _ := strings.Cut(sign, " "); slices.Contains(colours, colour) {
 		return colour

@@ -8,37 +8,37 @@ import (
 )
 
 const (
-	// grace is what the end of a command waits for a room that answers.
+	// grace is how long a command waits on exit for a reachable room to respond.
 	grace = 300 * time.Millisecond
-	// tryAgain is how long a command that goes on waits after a room did not answer.
+	// tryAgain is how long a long-running command waits before retrying a failed send.
 	tryAgain = 10 * time.Second
 )
 
-// Teller tells the room that a working copy has joined where its learner is. It does that
-// beside what the learner does, which never waits for it, and tells the newest only. Its
-// methods are for one goroutine.
+// Teller reports a learner's progress to the room that the working copy has joined. It
+// sends in the background and keeps only the latest update. Its methods are not safe for
+// concurrent use.
 type Teller struct {
 	root   string
 	client *Client
-	news   chan Where    // the newest that was not sent yet
+	news   chan Where    // latest unsent update
 	ending chan struct{} // closed by Close
 
 	began  time.Time
-	cancel context.CancelFunc // nil until it begins
+	cancel context.CancelFunc // nil until started
 	work   sync.WaitGroup
 
 	mu      sync.Mutex
-	reached bool  // the room has answered; guarded by mu
-	fault   error // of the last that was told; guarded by mu
+	reached bool  // whether the room has responded; guarded by mu
+	fault   error // result of the latest update; guarded by mu
 }
 
-// NewTeller returns one that does nothing yet.
+// NewTeller returns an idle Teller.
 func NewTeller(root string, client *Client) *Teller {
 	return &Teller{root: root, client: client, news: make(chan Where, 1), ending: make(chan struct{})}
 }
 
-// Begin reports whether there is a room to tell, and sees whether it answers. It does not
-// block, and may be called again.
+// Begin reports whether the learner has joined a room, and if so starts checking that the
+// room is reachable. It does not block and may be called repeatedly.
 func (t *Teller) Begin(ctx context.Context) bool {
 	j, err := Load(t.root)
 	if err != nil || j == nil {
@@ -52,23 +52,23 @@ func (t *Teller) Begin(ctx context.Context) bool {
 	return true
 }
 
-// Tell has the room hear where the learner is. It does not block.
+// Tell queues an update for the room. It does not block.
 func (t *Teller) Tell(ctx context.Context, where Where) {
 	if !t.Begin(ctx) {
 		return
 	}
 	select {
-	case <-t.news: // is not the newest any more
+	case <-t.news: // drop the superseded update
 	default:
 	}
 	t.mu.Lock()
-	t.fault = ErrNoAnswer // until one comes
+	t.fault = ErrNoAnswer // until a response arrives
 	t.mu.Unlock()
 	t.news <- where
 }
 
-// Close ends the telling, and returns why the room did not hear of the last, or nil. It
-// waits for a moment only, and only if the room answers.
+// Close stops the Teller and returns an error if the latest update was not delivered. It
+// waits only briefly, and only if the room may be reachable.
 func (t *Teller) Close() error {
 	if t.cancel == nil {
 		return nil
@@ -90,7 +90,7 @@ func (t *Teller) Close() error {
 	return t.fault
 }
 
-// run tells what is new until the end, and again what the room did not hear.
+// run sends updates until Close is called, retrying those that fail.
 func (t *Teller) run(ctx context.Context, address string) {
 	if t.client.hello(ctx, address) == nil {
 		t.mu.Lock()
@@ -113,7 +113,7 @@ func (t *Teller) run(ctx context.Context, address string) {
 	}
 }
 
-// next waits for news. At the end there may be some still.
+// next waits for an update. After Close, it returns a pending update if there is one.
 func (t *Teller) next() (where Where, more bool) {
 	select {
 	case where = <-t.news:
@@ -128,12 +128,12 @@ func (t *Teller) next() (where Where, more bool) {
 	}
 }
 
-// tell sends a record once, and reports whether that is done with: the room has heard it,
-// or does not want it, or was left.
+// tell makes one attempt to send a record. It returns true if no retry is needed, because
+// the room accepted or permanently rejected the record, or the learner has left.
 func (t *Teller) tell(ctx context.Context, where Where) bool {
 	j, err := Load(t.root)
 	if err != nil || j == nil {
-		return true // it was left meanwhile
+		return true // the learner has since left
 	}
 	_, err = t.client.tell(ctx, j.Address, j.Record(where))
 	t.mu.Lock()

@@ -20,7 +20,7 @@ var (
 	atTwo = room.Where{Exercise: "9.2", State: room.Working}
 )
 
-// inRoom runs a test in a bubble, in which a learner has joined a room from a working copy.
+// inRoom runs test in a bubble, with a learner who has already joined a room.
 func inRoom(t *testing.T, test func(t *testing.T, r *room.Room, n *network, root string)) {
 	t.Helper()
 	c, root := workshop(t), t.TempDir()
@@ -48,11 +48,12 @@ func TestTeller_IsDoneWhenACommandEnds(t *testing.T) {
 		teller.Tell(t.Context(), atOne)
 		teller.Tell(t.Context(), atTwo)
 		require.NoError(t, teller.Close())
-		assert.Contains(t, page(t, r), "9.2 Two 1 at work")
+		assert.Contains(t, page(t, r), "9.2 Two 1 working")
 	})
 }
 
-// A command that took longer than a moment does not wait at all for a room that is gone.
+// A command that has already run longer than the grace period does not wait for an
+// unreachable room.
 func TestTeller_NobodyWaitsForARoomThatIsGone(t *testing.T) {
 	inRoom(t, func(t *testing.T, _ *room.Room, n *network, root string) {
 		n.goAway()
@@ -69,7 +70,7 @@ func TestTeller_NobodyWaitsForARoomThatIsGone(t *testing.T) {
 	})
 }
 
-// As when a laptop has slept, or was in another network.
+// This simulates a laptop that was asleep or on another network.
 func TestTeller_WhatWasNotHeardIsToldLater(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		teller := room.NewTeller(root, n.client())
@@ -78,10 +79,10 @@ func TestTeller_WhatWasNotHeardIsToldLater(t *testing.T) {
 		n.goAway()
 		teller.Tell(t.Context(), atTwo)
 		testkit.Advance(time.Hour)
-		assert.Contains(t, page(t, r), "9.1 One 1 at work")
+		assert.Contains(t, page(t, r), "9.1 One 1 working")
 		n.away.Store(false)
 		testkit.Advance(15 * time.Second)
-		assert.Contains(t, page(t, r), "9.2 Two 1 at work")
+		assert.Contains(t, page(t, r), "9.2 Two 1 working")
 		require.NoError(t, teller.Close())
 	})
 }
@@ -91,23 +92,23 @@ func TestTeller_StopsWhenTheRoomWasLeft(t *testing.T) {
 		teller := room.NewTeller(root, n.client())
 		teller.Tell(t.Context(), atOne)
 		testkit.Advance(time.Second)
-		j, err := n.client().Leave(t.Context(), root) // in another terminal
+		j, err := n.client().Leave(t.Context(), root) // as if from another terminal
 		require.NoError(t, err)
 		assert.Equal(t, "seat 7", j.Sign)
 		teller.Tell(t.Context(), atTwo)
 		require.NoError(t, teller.Close())
-		assert.Contains(t, page(t, r), "To join, type")
+		assert.Contains(t, page(t, r), "To join, run")
 	})
 }
 
-// Nobody is told that nothing is sent any more while that is not so.
+// Leave must not report success while records would still be sent.
 func TestLeave_SaysIfItCannot(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		dir := filepath.Join(root, ".workshop")
 		require.NoError(t, os.Chmod(dir, 0o500))
 		defer func() { _ = os.Chmod(dir, 0o700) }()
 		if os.WriteFile(filepath.Join(dir, "probe"), nil, 0o600) == nil {
-			t.Skip("this user may remove files from any folder")
+			t.Skip("this user can write to read-only directories")
 		}
 		j, err := n.client().Leave(t.Context(), root)
 		require.ErrorContains(t, err, "still in the room")
@@ -130,7 +131,7 @@ func TestJoin_NobodyIsInTwoRooms(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		_, err := n.client().Join(t.Context(), root, "cedar", at, "", atOne)
 		require.ErrorIs(t, err, room.ErrWord)
-		assert.Contains(t, page(t, r), "1 in the room") // a slip does not cost one's place
+		assert.Contains(t, page(t, r), "1 in the room") // a typo does not remove the learner from the current room
 
 		require.NoError(t, room.Forget(c.Root))
 		other, its := open(t, c), newNetwork()
@@ -139,7 +140,7 @@ func TestJoin_NobodyIsInTwoRooms(t *testing.T) {
 		_, err = n.client().Join(t.Context(), root, word(other), "192.0.2.2:7777", "", atOne)
 		require.NoError(t, err)
 		assert.Contains(t, page(t, other), "1 in the room")
-		assert.Contains(t, page(t, r), "To join, type")
+		assert.Contains(t, page(t, r), "To join, run")
 	})
 }
 
@@ -153,7 +154,7 @@ func TestJoin_AgainIsTheSameLearner(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, "seat 7", again.Sign)
 		assert.Contains(t, page(t, r), "1 in the room")
-		assert.Contains(t, page(t, r), "Hands up seat 7 Helped at 9.2")
+		assert.Contains(t, page(t, r), "Raised hands seat 7 Helped on 9.2")
 	})
 }
 
@@ -164,7 +165,7 @@ func TestLoad_WhatCannotBeRead(t *testing.T) {
 	for _, text := range []string{"{", `{"version": 2}`} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		_, err := room.Load(root)
-		assert.ErrorContains(t, err, "join it again")
+		assert.ErrorContains(t, err, "join the room again")
 		assert.False(t, room.NewTeller(root, newNetwork().client()).Begin(t.Context()))
 	}
 }
@@ -176,9 +177,9 @@ func TestRehearse_ThirtyLearners(t *testing.T) {
 		go func() { ended <- r.Rehearse(ctx, n.client(), at, 30) }()
 		testkit.Advance(15 * time.Second)
 		assert.Contains(t, page(t, r), "31 in the room")
-		assert.Contains(t, page(t, r), "The commonest mistake now")
+		assert.Contains(t, page(t, r), "Most common mistake")
 		testkit.Advance(5 * time.Minute)
-		assert.Contains(t, page(t, r), "Most are at 9.2 Two. Through it: 30 of 31.")
+		assert.Contains(t, page(t, r), "Most learners are on 9.2 Two. Finished: 30 of 31.")
 		cancel()
 		require.NoError(t, <-ended)
 	})

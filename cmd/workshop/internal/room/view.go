@@ -10,41 +10,41 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// A screen has room for so many, and those that come first matter most.
+// Limits that keep the page on one screen. Lists show their most important entries first.
 const (
 	mostMistakes = 2
-	mostShown    = 4 // hands
+	mostShown    = 4 // raised hands
 	fewRows      = 3
 	manyRows     = 7
 )
 
-// view is what the page shows.
+// view is the data for the instructor's page.
 type view struct {
-	Line     string // which learners type to join
+	Line     string // the command that learners run to join
 	Everyone int
 	Quiet    int
 	Summary  string
 
 	Rows      []row
-	Size      string // of the rows: few, some or many
+	Size      string // size class of Rows: few, some or many
 	Hands     []hand
-	MoreHands int // that are not shown
+	MoreHands int // raised hands not shown
 	Mistakes  []mistake
 }
 
-// row is an exercise at which somebody is.
+// row is an exercise that at least one learner is on.
 type row struct {
 	ID, Title string
 	Marks     []mark
-	Blanks    int // as many as the longest row has more
+	Blanks    int // padding to the length of the longest row
 	Working   int
 	Solved    int
-	Minutes   int // the median of all who have been at it
+	Minutes   int // median time spent by the learners who have worked on it
 	Plan      int
-	Long      bool // it takes longer than it should
+	Long      bool // the median exceeds the estimate
 }
 
-// mark stands for one learner.
+// mark represents one learner.
 type mark struct{ Kind, Says string }
 
 type hand struct {
@@ -61,7 +61,7 @@ type mistake struct {
 	id string
 }
 
-// look puts together what the page shows of the learners at a time.
+// look builds the page's data as of now.
 func (ls learners) look(exercises []*course.Exercise, said mistakes, now time.Time) view {
 	v := view{Everyone: len(ls)}
 	for _, l := range ls {
@@ -134,8 +134,8 @@ func (ls learners) row(e *course.Exercise, now time.Time) row {
 	return r
 }
 
-// mistakes are the commonest of those who work, the commonest first, in the order of the
-// course.
+// mistakes returns the most common mistakes among active learners, most common first.
+// Ties are in course order.
 func (ls learners) mistakes(exercises []*course.Exercise, said mistakes, now time.Time) []mistake {
 	var found []mistake
 	for _, e := range exercises {
@@ -155,7 +155,7 @@ func (ls learners) mistakes(exercises []*course.Exercise, said mistakes, now tim
 	return found[:min(len(found), mostMistakes)]
 }
 
-// summary says in one sentence where most are.
+// summary describes the exercise that most learners are on.
 func summary(v view) string {
 	if len(v.Rows) == 0 {
 		return ""
@@ -168,7 +168,7 @@ func summary(v view) string {
 		}
 		after = after || r.ID == most.ID
 	}
-	return fmt.Sprintf("Most are at %s %s. Through it: %d of %d.", most.ID, most.Title, solved, v.Everyone)
+	return fmt.Sprintf("Most learners are on %s %s. Finished: %d of %d.", most.ID, most.Title, solved, v.Everyone)
 }
 
 func minutes(d time.Duration) int { return int(d.Round(time.Minute) / time.Minute) }

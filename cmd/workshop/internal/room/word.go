@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// These are easy to read from afar and to spell.
+// words are the words used in join codes. They are easy to spell and to read from a
+// distance.
 var words = strings.Fields("acorn amber anchor apple arrow autumn bamboo barley basket beach birch bridge button cactus candle canoe " +
 	"carpet castle cedar cherry circle clover cloud coconut comet copper coral cotton desert donut dragon eagle ember engine " +
 	"falcon feather forest fossil galaxy garden ginger glacier guitar hammer harbor hazel honey island ivory jacket jasmine " +
@@ -17,26 +18,26 @@ var words = strings.Fields("acorn amber anchor apple arrow autumn bamboo barley 
 	"rocket saddle salmon sandal silver spider spoon spring summer sunset teapot thunder ticket timber tomato trumpet tulip " +
 	"tunnel turnip valley vanilla velvet violin walnut window winter wizard yogurt")
 
-// newWord draws the word of a room, such as cedar47: one of 12,000.
+// newWord returns a random join code, such as cedar47. There are about 12,000 codes.
 func newWord() string {
 	return words[draw(len(words))] + fmt.Sprint(10+draw(90))
 }
 
-// draw returns a number below n that nobody can foresee.
+// draw returns a cryptographically random number in [0, n).
 func draw(n int) int {
 	i, err := rand.Int(rand.Reader, big.NewInt(int64(n)))
 	if err != nil {
-		return 0 // it never fails
+		return 0 // never fails
 	}
 	return int(i.Int64())
 }
 
-// newID draws what tells one learner from another.
+// newID returns a random learner ID.
 func newID() string {
 	var id [8]byte
-	_, _ = rand.Read(id[:]) // it never fails
+	_, _ = rand.Read(id[:]) // never fails
 	return fmt.Sprintf("%x", id)
 }
 
-// plainWord is a word as somebody may type it.
+// plainWord normalizes a join code typed by a learner.
 func plainWord(word string) string { return strings.ToLower(strings.TrimSpace(word)) }

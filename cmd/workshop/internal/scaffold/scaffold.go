@@ -1,7 +1,6 @@
-// Package scaffold writes the first files of an exercise. They compile, they
-// fail, and they say what belongs where.
-//
-// It starts no goroutine and overwrites nothing.
+// Package scaffold creates the initial files of an exercise. The files compile, fail
+// their tests, and contain placeholders that explain what to write. Existing files are
+// never overwritten.
 package scaffold
 
 import (
@@ -20,13 +19,13 @@ import (
 //go:embed files/*.tmpl
 var files embed.FS
 
-// Write makes those files of e that are not there, and returns their names.
+// Write creates the missing files of e and returns their names.
 func Write(e *course.Exercise) ([]string, error) {
 	templates, err := template.ParseFS(files, "files/*.tmpl")
 	if err != nil {
 		return nil, err
 	}
-	const example = "what-somebody-believes"
+	const example = "example-misconception"
 	targets := []struct{ template, file string }{
 		{"readme.tmpl", path.Join(e.LearnerDir(), "README.md")},
 		{"hints.tmpl", path.Join(e.LearnerDir(), "HINTS.md")},
@@ -54,7 +53,7 @@ func Write(e *course.Exercise) ([]string, error) {
 		written = append(written, target.file)
 	}
 	if len(written) == 0 {
-		return nil, fmt.Errorf("all files of %s are there", e.ID)
+		return nil, fmt.Errorf("all files of %s already exist", e.ID)
 	}
 	return written, nil
 }

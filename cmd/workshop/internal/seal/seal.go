@@ -1,7 +1,7 @@
-// Package seal notices that tests of an exercise were edited, so that a green
-// result means what it says. It guards against accidents, not against cheats.
+// Package seal detects changes to an exercise's tests, so that a passing result can be
+// trusted. It guards against accidents, not cheating.
 //
-// It starts no goroutine; its functions may be called concurrently.
+// Its functions are safe for concurrent use.
 package seal
 
 import (
@@ -18,11 +18,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
-// Name is the file in a folder of tests that has a line for each Go file there:
-// its SHA-256 and its name. That of the price tag has none.
+// Name is the checksum file in a test directory. It lists the SHA-256 hash and name of
+// each Go file there, except the cost metrics file.
 const Name = "tests.sum"
 
-// Write seals the tests of e as they are.
+// Write records the checksums of e's current tests.
 func Write(e *course.Exercise) error {
 	text, err := sums(e)
 	if err != nil {
@@ -31,7 +31,7 @@ func Write(e *course.Exercise) error {
 	return durable.Write(e.Path(e.TestDir(), Name), text)
 }
 
-// Broken lists, as sentences, what is not as it was when the tests were sealed.
+// Broken describes each difference between e's tests and their recorded checksums.
 func Broken(e *course.Exercise) ([]string, error) {
 	sealed, err := os.ReadFile(e.Path(e.TestDir(), Name))
 	if errors.Is(err, os.ErrNotExist) {
@@ -81,7 +81,7 @@ func sums(e *course.Exercise) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Hash is that of a text whose lines may end in either way.
+// Hash returns the SHA-256 hash of text, treating CRLF as LF.
 func Hash(text []byte) string {
 	sum := sha256.Sum256(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))
 	return hex.EncodeToString(sum[:])

@@ -30,7 +30,7 @@ func TestBroken(t *testing.T) {
 		want   string
 	}{
 		{"nothing", func(*testing.T, string) {}, ""},
-		{"other line ends", func(t *testing.T, root string) {
+		{"CRLF line endings", func(t *testing.T, root string) {
 			fixture.Write(t, root, tests+"b_test.go", "package one_test\r\n\r\n// B.\r\n")
 		}, ""},
 		{"edited", func(t *testing.T, root string) { fixture.Write(t, root, tests+"b_test.go", "package one_test\n") }, "b_test.go was edited"},
@@ -40,7 +40,7 @@ func TestBroken(t *testing.T) {
 				t.Fatal(err)
 			}
 		}, "a_test.go was deleted"},
-		{"the seal itself", func(t *testing.T, root string) {
+		{"checksum file deleted", func(t *testing.T, root string) {
 			if err := os.Remove(root + "/" + tests + seal.Name); err != nil {
 				t.Fatal(err)
 			}

@@ -46,7 +46,7 @@ func (r *Registry) Register(k cluster.Kind) error {
 `
 
 func TestOf(t *testing.T) {
-	for name, text := range map[string]string{"lines end with LF": solution, "lines end with CRLF": strings.ReplaceAll(solution, "\n", "\r\n")} {
+	for name, text := range map[string]string{"LF": solution, "CRLF": strings.ReplaceAll(solution, "\n", "\r\n")} {
 		got, err := stub.Of("kinds.go", []byte(text))
 		if err != nil || string(got) != want {
 			t.Errorf("%s: Of = %v\n%s\nwant\n%s", name, err, got, want)
@@ -58,12 +58,12 @@ func TestOf_FaultsNameTheLine(t *testing.T) {
 	rows := []struct{ name, text, want string }{
 		{"never closed", "package x\n//workshop:solution\n", "x.go:2: //workshop:solution is never closed"},
 		{"closed twice", "package x\n//workshop:solution\n//workshop:end\n//workshop:end\n", "x.go:4: //workshop:end without"},
-		{"nested", "//workshop:solution\n//workshop:solution\n", "x.go:2: //workshop:solution inside that of line 1"},
-		{"a stub line that is left out", "//workshop:solution\n//workshop:stub x\n", "x.go:2: //workshop:stub inside what is left out"},
-		{"a misspelled marker", "package x\n//workshop:stubs return\n", `x.go:2: "//workshop:stubs return" is no marker`},
-		{"a marker behind code", "package x\nvar x = 1 //workshop:solution\n", "x.go:2: "},
-		{"nothing to write", "package x\n", "x.go: nothing is left to the learner"},
-		{"no Go", "package x\n//workshop:solution\n//workshop:end\nfunc {\n", "x.go: the stub is not Go"},
+		{"nested", "//workshop:solution\n//workshop:solution\n", "x.go:2: //workshop:solution is nested in the block opened on line 1"},
+		{"stub line inside a block", "//workshop:solution\n//workshop:stub x\n", "x.go:2: //workshop:stub is inside the block"},
+		{"misspelled marker", "package x\n//workshop:stubs return\n", `x.go:2: "//workshop:stubs return" is not a valid marker`},
+		{"marker after code", "package x\nvar x = 1 //workshop:solution\n", "x.go:2: "},
+		{"no markers", "package x\n", "x.go: no solution block"},
+		{"invalid Go", "package x\n//workshop:solution\n//workshop:end\nfunc {\n", "x.go: the stub is not valid Go"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

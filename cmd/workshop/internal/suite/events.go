@@ -11,28 +11,28 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// event is a line of go test -json; cmd/test2json and cmd/go/internal/test.
+// event is one line of go test -json output. See cmd/test2json and cmd/go/internal/test.
 type event struct {
 	Action      string
 	Package     string
-	ImportPath  string // of what is built
+	ImportPath  string // set for build events
 	Test        string
 	Output      string
-	Key, Value  string // of an attribute
+	Key, Value  string // set for attr events
 	Elapsed     float64
 	FailedBuild string
 }
 
-// mostSteps is how many of a test's last steps are kept.
+// mostSteps is the number of most recent steps kept for each test.
 const mostSteps = 8
 
-// collector sorts events by exercise.
+// collector groups events by exercise.
 type collector struct {
 	results []*Result
-	builds  map[string][]string // the compiler's lines by import path
+	builds  map[string][]string // compiler output, keyed by import path
 }
 
-// collect reads what go test -json wrote about those exercises.
+// collect parses go test -json output into one result per exercise.
 func collect(exercises []*course.Exercise, in io.Reader) ([]*Result, error) {
 	c := collector{builds: make(map[string][]string)}
 	for _, e := range exercises {
@@ -94,11 +94,11 @@ func (c *collector) addPackage(r *Result, e event) {
 		if e.FailedBuild != "" {
 			r.Ended, r.Build = Broken, c.builds[e.FailedBuild]
 		} else if general := c.builds[""]; e.Action == "fail" && len(r.Tests) == 0 && len(general) > 0 {
-			r.Ended, r.Build = Broken, general // go names no package if there is nothing in it
+			r.Ended, r.Build = Broken, general // go reports no import path for an empty package
 		}
 		for _, t := range r.Tests {
 			if t.Ended == Unfinished && r.Ended == Passed {
-				r.Ended = Failed // nothing should do that
+				r.Ended = Failed // should not happen
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func (r *Result) addTest(e event) {
 			t.Output = append(t.Output, line)
 		}
 	case "run":
-		if !sub && t.Ended == Passed { // again, with -count
+		if !sub && t.Ended == Passed { // a repeated run, with -count
 			t.Ended = Unfinished
 		}
 	case "pass", "fail", "skip":
@@ -142,7 +142,7 @@ func (t *Test) attribute(key, value string) {
 	}
 }
 
-// worse keeps a failure when a test runs again and passes.
+// worse returns latest, unless an earlier run failed.
 func worse(old, latest Outcome) Outcome {
 	if old == Failed {
 		return old
@@ -150,7 +150,7 @@ func worse(old, latest Outcome) Outcome {
 	return latest
 }
 
-// told reports whether a line is the test's own.
+// told reports whether line was printed by the test rather than by the testing framework.
 func told(line string) bool {
 	for _, frame := range []string{"=== RUN", "=== ATTR", "=== PAUSE", "=== CONT", "=== NAME", "--- "} {
 		if strings.HasPrefix(strings.TrimSpace(line), frame) {

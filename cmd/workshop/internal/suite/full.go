@@ -12,16 +12,15 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
-// ErrFull says that go could not compile or link, because a disk is full.
-var ErrFull = errors.New("the tests could not run, because the disk is full: make room and try again (go clean -cache helps, " +
-	"and costs you a minute); your code and your progress are as they were")
+// ErrFull is returned when the tests cannot be built because a disk is full.
+var ErrFull = errors.New("cannot run the tests because the disk is full; free up some space, for example with \"go " +
+	"clean -cache\", and try again (your code and progress are safe)")
 
-// room is about what a test binary takes.
+// room is the approximate size of a test binary.
 const room = 16 << 20
 
-// full reports whether what go test wrote, or did not get to write, is due to a
-// full disk. Go itself says so only sometimes: without room in its cache it finds
-// packages missing that are there.
+// full reports whether go test failed because of a full disk. The go command does not
+// always say so: when its cache is full, it may report existing packages as missing.
 func full(ctx context.Context, results []*Result, written ...[]byte) bool {
 	for _, text := range written {
 		if bytes.Contains(text, []byte("no space left on device")) || bytes.Contains(text, []byte("not enough space on the disk")) {

@@ -6,33 +6,33 @@ import (
 	"strings"
 )
 
-// PriceTest is the test that counts what the code of an exercise costs. Whether an
-// exercise is solved does not depend on it, so it is none of the Tests of a Result.
+// PriceTest is the name of the test that measures an exercise's cost metrics. It does not
+// affect whether the exercise is solved, so it is not included in [Result.Tests].
 const PriceTest = "TestPrice"
 
-// OnlyPrice is the pattern for Options.Run that has nothing else run.
+// OnlyPrice is an [Options.Run] pattern that selects only [PriceTest].
 const OnlyPrice = "^" + PriceTest + "$"
 
-// Price is what one scenario has cost.
+// Price holds the cost metrics of one scenario.
 type Price struct {
-	Ended    Outcome // Unfinished if the binary died first
-	Scenario string  // what happens in it, in a sentence or two
+	Ended    Outcome // Unfinished if the test binary crashed first
+	Scenario string  // short description of the scenario
 	Costs    []Cost
-	Unsteady bool     // it ran more than once, and did not cost the same
-	Output   []string // why it failed
+	Unsteady bool     // the costs differed between runs
+	Output   []string // failure output
 }
 
-// Cost is one thing that was counted. Package price of exercises_test writes it.
+// Cost is one metric, as reported by package exercises_test/internal/price.
 type Cost struct {
-	What   string `json:"what"` // in a few words
+	What   string `json:"what"` // short name
 	Is     int64  `json:"is"`
-	Least  int64  `json:"least"`  // nobody can do with less
-	Timed  bool   `json:"timed"`  // both are in nanoseconds
-	Why    string `json:"why"`    // Least is the least
-	Source string `json:"source"` // of what is above Least, if that is known
+	Least  int64  `json:"least"`  // theoretical minimum
+	Timed  bool   `json:"timed"`  // Is and Least are in nanoseconds
+	Why    string `json:"why"`    // why Least is the minimum
+	Source string `json:"source"` // cause of the cost above Least, if known
 }
 
-// addPrice takes in an event of PriceTest.
+// addPrice processes an event from PriceTest.
 func (r *Result) addPrice(e event) {
 	if r.Price == nil && e.Action != "skip" {
 		r.Price = &Price{Ended: Unfinished}
@@ -50,7 +50,7 @@ func (r *Result) addPrice(e event) {
 			p.Ended = worse(p.Ended, Outcome(e.Action))
 		}
 	case "skip":
-		r.Price = nil // nobody has asked
+		r.Price = nil // cost metrics were not requested
 	}
 }
 

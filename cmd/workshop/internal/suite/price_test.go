@@ -22,11 +22,11 @@ func TestCollect_APriceIsNoTest(t *testing.T) {
 		events []string
 		want   *Price
 	}{
-		"nobody has asked": {[]string{run, skips, over}, nil},
-		"twice the same":   {[]string{run, tells, costs, costs, passes, over}, &Price{Ended: Passed, Scenario: "Two ask.", Costs: counted}},
-		"not the same":     {[]string{run, costs, dearer, passes, over}, &Price{Ended: Passed, Costs: counted, Unsteady: true}},
-		"it fails":         {[]string{run, says, fails, over}, &Price{Ended: Failed, Output: []string{"    no"}}},
-		"the binary died":  {[]string{run, costs, over}, &Price{Ended: Unfinished, Costs: counted}},
+		"not requested": {[]string{run, skips, over}, nil},
+		"stable":        {[]string{run, tells, costs, costs, passes, over}, &Price{Ended: Passed, Scenario: "Two ask.", Costs: counted}},
+		"unstable":      {[]string{run, costs, dearer, passes, over}, &Price{Ended: Passed, Costs: counted, Unsteady: true}},
+		"failure":       {[]string{run, says, fails, over}, &Price{Ended: Failed, Output: []string{"    no"}}},
+		"crash":         {[]string{run, costs, over}, &Price{Ended: Unfinished, Costs: counted}},
 	} {
 		r := read(t, row.events...)[0]
 		if !reflect.DeepEqual(r.Price, row.want) || len(r.Tests) > 0 {

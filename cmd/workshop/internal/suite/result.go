@@ -8,32 +8,32 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// Result is how the tests of one exercise ended.
+// Result is the outcome of running one exercise's tests.
 type Result struct {
 	Exercise *course.Exercise
 	Ended    Outcome
-	Tests    []*Test       // those that began, in that order
-	Price    *Price        // what the code costs; nil if nobody asked, or there is no price tag
-	Build    []string      // what the compiler said, if it failed
-	Output   []string      // of the test binary, outside of all tests
-	Elapsed  time.Duration // of the test binary
-	Cached   bool          // nothing has changed since it ran
+	Tests    []*Test       // in the order they started
+	Price    *Price        // nil unless cost metrics exist and were requested
+	Build    []string      // compiler output, if the build failed
+	Output   []string      // output of the test binary outside any test
+	Elapsed  time.Duration // running time of the test binary
+	Cached   bool          // the result came from the go test cache
 }
 
-// Test is one test function, with all its subtests.
+// Test is the result of one test function, including its subtests.
 type Test struct {
 	Name          string
-	Ended         Outcome // Unfinished if the binary died first
+	Ended         Outcome // Unfinished if the test binary crashed first
 	Output        []string
-	Steps         []string // the last that it took, if Options.Steps asked for them
-	Misconception string   // that it named when it failed, or ""
-	Trace         string   // digest of what happened in it
-	Unsteady      bool     // it ran more than once, and the digest was not the same
+	Steps         []string // its last steps, if Options.Steps was set
+	Misconception string   // the misconception named by its failure, or ""
+	Trace         string   // digest of its trace
+	Unsteady      bool     // the digest differed between runs
 	Elapsed       time.Duration
 }
 
-// Story returns what the test said of its failure, if the test binary died after that, and
-// nothing if it died before.
+// Story returns the test's failure report without any crash output that follows it. It
+// returns nil if the test printed no report.
 func (t *Test) Story() []string {
 	for i, line := range slices.Backward(t.Output) {
 		if strings.HasPrefix(line, "    hint:    ") || strings.HasPrefix(line, "    read:    ") {
@@ -43,21 +43,20 @@ func (t *Test) Story() []string {
 	return nil
 }
 
-// Outcome is how a test or a whole exercise ended.
+// Outcome is the result of a test or of an entire exercise.
 type Outcome string
 
-// The outcomes.
+// The possible outcomes.
 const (
 	Passed     Outcome = "pass"
 	Failed     Outcome = "fail"
 	Skipped    Outcome = "skip"
-	Broken     Outcome = "build" // of an exercise: it does not compile
+	Broken     Outcome = "build" // the exercise does not compile
 	Unfinished Outcome = "unfinished"
 )
 
-// Solved reports whether every test of the exercise ran and passed, and no
-// other was there. Something that was skipped, as a lab does for stretches, is
-// no fault.
+// Solved reports whether exactly the tests in the manifest ran and none of them failed.
+// Skipped tests are allowed, because a lab skips the tests of optional exercises.
 func (r *Result) Solved() bool {
 	if r.Ended != Passed || len(r.Missing()) > 0 || len(r.Extra()) > 0 {
 		return false
@@ -65,12 +64,12 @@ func (r *Result) Solved() bool {
 	return !slices.ContainsFunc(r.Tests, func(t *Test) bool { return t.Ended != Passed && t.Ended != Skipped })
 }
 
-// Missing are the tests that the manifest names and that did not run.
+// Missing returns the tests in the manifest that did not run.
 func (r *Result) Missing() []string {
 	return slices.DeleteFunc(slices.Clone(r.Exercise.Tests), func(name string) bool { return r.Test(name) != nil })
 }
 
-// Extra are the tests that ran and that the manifest does not name.
+// Extra returns the tests that ran but are not in the manifest.
 func (r *Result) Extra() []string {
 	var extra []string
 	for _, t := range r.Tests {
@@ -81,7 +80,7 @@ func (r *Result) Extra() []string {
 	return extra
 }
 
-// Test returns the test of that name, or nil if it did not run.
+// Test returns the named test, or nil if it did not run.
 func (r *Result) Test(name string) *Test {
 	i := slices.IndexFunc(r.Tests, func(t *Test) bool { return t.Name == name })
 	if i < 0 {
@@ -90,8 +89,7 @@ func (r *Result) Test(name string) *Test {
 	return r.Tests[i]
 }
 
-// First returns the first test, in the order of the manifest, that did not
-// pass, or nil.
+// First returns the first test in manifest order that failed or did not finish, or nil.
 func (r *Result) First() *Test {
 	for _, name := range r.Exercise.Tests {
 		if t := r.Test(name); t != nil && t.Ended != Passed && t.Ended != Skipped {
@@ -101,8 +99,8 @@ func (r *Result) First() *Test {
 	return nil
 }
 
-// Last returns the last test that began and did not pass, or nil: the one in which the
-// binary died, if it did.
+// Last returns the most recently started test that failed or did not finish, or nil. If
+// the binary crashed, this is the test that was running.
 func (r *Result) Last() *Test {
 	for _, t := range slices.Backward(r.Tests) {
 		if t.Ended != Passed && t.Ended != Skipped {
@@ -112,7 +110,7 @@ func (r *Result) Last() *Test {
 	return nil
 }
 
-// Count returns how many tests passed.
+// Count returns the number of tests that passed.
 func (r *Result) Count() (passed int) {
 	for _, t := range r.Tests {
 		if t.Ended == Passed {

@@ -1,10 +1,8 @@
-// Package suite runs the tests of exercises and says how each of them ended.
+// Package suite runs the tests of exercises and collects their results.
 //
-// Run blocks until go test has ended or its context has. It starts no goroutine
-// that outlives it, and may be called concurrently. An exercise whose code does
-// not compile, panics or hangs costs only its own result.
-//
-// Read suite.go, then result.go, price.go, events.go and full.go.
+// [Run] blocks until go test exits or the context is done. It leaves no goroutines behind
+// and is safe for concurrent use. An exercise that fails to compile, panics or hangs does
+// not affect the results of the others.
 package suite
 
 import (
@@ -21,32 +19,32 @@ import (
 	"github.com/protocluster/workshop/internal/console"
 )
 
-// Options are how the tests run. The zero value is how a learner's do.
+// Options configures a test run. The zero value runs the tests as a learner would.
 type Options struct {
-	Overlay string        // a file for go test; "" for the learner's own code
-	Race    bool          // with the race detector
-	Shuffle bool          // in another order each time
-	First   bool          // end each exercise at its first failure, and leave go vet out
-	Fresh   bool          // even if nothing has changed since the last run
-	Count   int           // how often; 0 means once
-	Run     string        // a pattern of test names; "" means all
-	Seed    uint64        // of all tests with seeds; 0 means the usual ones
-	Seeds   int           // how many seeds; 0 means the usual number
-	From    uint64        // the first of several seeds; 0 means 1
-	Trace   bool          // print what happened in tests that pass
-	Faults  string        // the schedule that 5.4 replays; "" means that in the user's SCHEDULE, if there is one
-	Steps   bool          // collect the last steps of each test, also of one that dies
-	Price   bool          // also count what the code costs, where an exercise has a price tag
-	Width   int           // the columns of the terminal that stories are for; 0 means the usual number
-	Timeout time.Duration // of one exercise; 0 means 20 s
-	Offline bool          // without network
+	Overlay string        // file for go test -overlay; "" tests the learner's own code
+	Race    bool          // enable the race detector
+	Shuffle bool          // run the tests in random order
+	First   bool          // stop each exercise at its first failure, and skip go vet
+	Fresh   bool          // bypass the test cache
+	Count   int           // number of runs; 0 means 1
+	Run     string        // pattern of test names; "" means all
+	Seed    uint64        // run only this seed; 0 means the default seeds
+	Seeds   int           // number of seeds; 0 means each test's default
+	From    uint64        // first seed; 0 means 1
+	Trace   bool          // also print the traces of passing tests
+	Faults  string        // fault schedule for 5.4 to replay; "" means use $SCHEDULE, if set
+	Steps   bool          // collect each test's last steps, even if it crashes
+	Price   bool          // also measure cost metrics, for exercises that have them
+	Width   int           // terminal width for test reports; 0 means the default
+	Timeout time.Duration // per exercise; 0 means 20s
+	Offline bool          // disable module and toolchain downloads
 }
 
-// defaultTimeout ends endless loops. An exercise takes two seconds.
+// defaultTimeout stops infinite loops. An exercise normally takes at most two seconds.
 const defaultTimeout = 20 * time.Second
 
-// Run tests those exercises and returns a result for each, in their order. Its
-// error is about go itself, not about what the tests found.
+// Run tests the exercises and returns their results in the same order. It returns an
+// error only if go test itself could not run, not if tests fail.
 func Run(ctx context.Context, root string, exercises []*course.Exercise, o Options) ([]*Result, error) {
 	if len(exercises) == 0 {
 		return nil, nil
@@ -54,10 +52,10 @@ func Run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 	cmd := exec.CommandContext(ctx, "go", o.arguments(exercises)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), o.environment()...)
-	console.Group(cmd) // go itself waits for the test binaries, however long they take
+	console.Group(cmd) // interrupt the test binaries too, or go would wait for them
 	cmd.Cancel = func() error {
 		if err := console.Interrupt(cmd); err != nil {
-			return cmd.Process.Kill() // there is no console, as in some editors on Windows
+			return cmd.Process.Kill() // no console, as in some Windows editors
 		}
 		return nil
 	}
@@ -69,7 +67,7 @@ func Run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 		return nil, ctx.Err()
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); err != nil && !failed {
-		return nil, fmt.Errorf("suite: go test: %w; is Go installed, and go in the PATH?", err)
+		return nil, fmt.Errorf("suite: go test: %w; check that Go is installed and in PATH", err)
 	}
 	results, err := collect(exercises, bytes.NewReader(out))
 	if full(ctx, results, out, stderr.Bytes()) {
@@ -80,7 +78,7 @@ func Run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 	}
 	for _, r := range results {
 		if r.Ended == "" {
-			return nil, fmt.Errorf("suite: go test said nothing about %s: %s", r.Exercise.TestDir(), bytes.TrimSpace(stderr.Bytes()))
+			return nil, fmt.Errorf("suite: go test reported no result for %s: %s", r.Exercise.TestDir(), bytes.TrimSpace(stderr.Bytes()))
 		}
 	}
 	return results, nil
@@ -107,14 +105,14 @@ func (o Options) arguments(exercises []*course.Exercise) []string {
 	for _, e := range exercises {
 		args = append(args, "./"+e.TestDir())
 	}
-	if o.First { // -failfast would end the other exercises, too
+	if o.First { // plain -failfast would also stop the other exercises
 		args = append(args, "-args", "-test.failfast")
 	}
 	return args
 }
 
-// environment is set for all runs, so that what the user has set does not
-// change what a result means.
+// environment returns the variables for a run. It always sets every WORKSHOP_ variable,
+// so that the user's environment cannot affect the result.
 func (o Options) environment() []string {
 	number := func(n uint64) string {
 		if n == 0 {

@@ -23,7 +23,8 @@ func exercises(t *testing.T) []*course.Exercise {
 	return c.Exercises()
 }
 
-// read collects events that are written without what all have.
+// read collects events written in shorthand: the exercise's directory, followed by the
+// JSON fields other than Package.
 func read(t *testing.T, events ...string) []*Result {
 	t.Helper()
 	var b strings.Builder
@@ -55,16 +56,16 @@ func TestCollect_Outcomes(t *testing.T) {
 		{"all pass", pass, true, Passed},
 		{"one fails", failed, false, Failed},
 		{"one did not run", slices.Concat(pass[:2], pass[5:]), false, Passed},
-		{"another ran", slices.Concat(pass[:5], []string{`01_one "Action":"run","Test":"TestC"`, `01_one "Action":"pass","Test":"TestC"`}, pass[5:]), false, Passed},
-		{"one never ended", slices.Concat(pass[:3], pass[5:]), false, Failed},
-		{"it fails the first time of two", slices.Concat(failed[:5], pass[2:4], failed[5:]), false, Failed},
+		{"an extra test ran", slices.Concat(pass[:5], []string{`01_one "Action":"run","Test":"TestC"`, `01_one "Action":"pass","Test":"TestC"`}, pass[5:]), false, Passed},
+		{"one never finished", slices.Concat(pass[:3], pass[5:]), false, Failed},
+		{"fails the first of two runs", slices.Concat(failed[:5], pass[2:4], failed[5:]), false, Failed},
 		{"one was skipped", slices.Concat(pass[:3], []string{`01_one "Action":"skip","Test":"TestB"`}, pass[5:]), true, Passed},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			r := read(t, row.events...)[0]
 			if r.Ended != row.want || r.Solved() != row.solved {
-				t.Errorf("ended %q, solved %v, want %q, %v: %+v", r.Ended, r.Solved(), row.want, row.solved, r)
+				t.Errorf("outcome %q, solved %v, want %q, %v: %+v", r.Ended, r.Solved(), row.want, row.solved, r)
 			}
 		})
 	}
@@ -72,7 +73,7 @@ func TestCollect_Outcomes(t *testing.T) {
 		t.Errorf("result = %+v", r)
 	}
 	if r := read(t, failed...)[0]; r.First().Name != "TestB" {
-		t.Errorf("the first that failed is %s, want TestB", r.First().Name)
+		t.Errorf("First = %s, want TestB", r.First().Name)
 	}
 }
 
@@ -120,6 +121,6 @@ func TestOptions(t *testing.T) {
 		t.Errorf("environment = %s\nwant %s", env, want)
 	}
 	if plain := strings.Join(Options{}.environment(), " "); plain != "WORKSHOP_SEED= WORKSHOP_SEEDS= WORKSHOP_TRACE= WORKSHOP_STEPS= WORKSHOP_FIRST= WORKSHOP_WIDTH= WORKSHOP_PRICE=" {
-		t.Errorf("environment = %s, want what the user has set to be unset", plain)
+		t.Errorf("environment = %s, want all variables cleared", plain)
 	}
 }

@@ -1,14 +1,13 @@
-// Package variant has the tests run against other code than the learner's: the
-// solution, the stub, or a solution that is known to be wrong.
+// Package variant runs the tests against code other than the learner's: the reference
+// solution, the stub, or an alternative or incorrect solution.
 //
-// The tests import the learner's packages and nothing else. A file for go test
-// -overlay puts other files in their place; what else lies in the learner's
-// folder is hidden. Nothing in the tree is changed. Overlays and stubs are kept
-// in a cache folder, under names that depend on their content only, so that go
-// test caches its results.
+// The tests always import the learner's packages. A [Plan] produces a file for go test
+// -overlay that substitutes other files and hides the rest of the learner's directory,
+// without modifying it. Overlays and stubs are written to a cache directory under stable
+// names, so that go test can cache its results.
 //
-// It starts no goroutine. Plan is for one goroutine; Write may run in several
-// processes at once.
+// A Plan is not safe for concurrent use, but several processes may call [Plan.Write] at
+// once.
 package variant
 
 import (
@@ -26,27 +25,27 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
-// Cache is the folder for overlays and stubs, below the root.
+// Cache is the directory for overlays and stubs, relative to the repository root.
 const Cache = ".workshop/cache"
 
-// Plan says whose code stands for which exercise; the learner's by default. The
-// zero Plan is the learner's own code.
+// Plan selects the code to test for each exercise. The zero Plan tests the learner's own
+// code.
 type Plan struct {
-	replace map[string]string // absolute paths; "" hides a file
+	replace map[string]string // absolute paths; an empty value hides the file
 }
 
-// Solution has the solution stand for e.
+// Solution selects the reference solution for e.
 func (p *Plan) Solution(e *course.Exercise) error { return p.use(e, e.SolutionDir()) }
 
-// Wrong has the wrong solution with that misconception stand for e.
+// Wrong selects the incorrect solution with the given misconception for e.
 func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
 	return p.use(e, e.WrongDir(misconception))
 }
 
-// Right has the right solution of another build that is called so stand for e.
+// Right selects the named alternative solution for e.
 func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.RightDir(name)) }
 
-// Stub has a stub that is made now stand for e.
+// Stub selects a freshly generated stub for e.
 func (p *Plan) Stub(e *course.Exercise) error {
 	stubs, err := Stubs(e)
 	if err != nil {
@@ -63,7 +62,7 @@ func (p *Plan) Stub(e *course.Exercise) error {
 	return p.put(e, files)
 }
 
-// Stubs returns the stubs of e by the names of their files.
+// Stubs returns the stubs of e, keyed by file name.
 func Stubs(e *course.Exercise) (map[string][]byte, error) {
 	names, err := e.Sources(e.SolutionDir())
 	if err != nil {
@@ -85,7 +84,7 @@ func Stubs(e *course.Exercise) (map[string][]byte, error) {
 	return stubs, nil
 }
 
-// File has one file stand for e's own of that name, beside what else does.
+// File replaces one of e's files, leaving the rest of the plan unchanged.
 func (p *Plan) File(e *course.Exercise, name, replacement string) {
 	p.set(e.Path(e.LearnerDir(), name), replacement)
 }
@@ -99,7 +98,7 @@ func (p *Plan) use(e *course.Exercise, dir string) error {
 		return fmt.Errorf("%s has no Go files", dir)
 	}
 	files := map[string]string{}
-	if !slices.ContainsFunc(names, course.Generated) { // it has the solution's service
+	if !slices.ContainsFunc(names, course.Generated) { // fall back to the reference solution's generated code
 		solution, err := e.GoFiles(e.SolutionDir())
 		if err != nil {
 			return err
@@ -135,7 +134,8 @@ func (p *Plan) set(file, replacement string) {
 	p.replace[file] = replacement
 }
 
-// Write returns the file for go test -overlay; "" if the plan replaces nothing.
+// Write writes the file for go test -overlay and returns its path, or "" if the plan
+// replaces nothing.
 func (p *Plan) Write(root string) (string, error) {
 	if len(p.replace) == 0 {
 		return "", nil
@@ -149,7 +149,7 @@ func (p *Plan) Write(root string) (string, error) {
 	return file, keep(file, text)
 }
 
-// keep writes file unless that is what it says.
+// keep writes text to file, unless the file already has that content.
 func keep(file string, text []byte) error {
 	if old, err := os.ReadFile(file); err == nil && string(old) == string(text) {
 		return nil

@@ -32,7 +32,7 @@ func exercise(t *testing.T) *course.Exercise {
 	return c.Exercises()[0]
 }
 
-// replaced is what an overlay says, with paths below the root.
+// replaced returns the plan's overlay, with paths relative to the root.
 func replaced(t *testing.T, e *course.Exercise, plan *variant.Plan) map[string]string {
 	t.Helper()
 	file, err := plan.Write(e.Path())
@@ -67,11 +67,11 @@ func TestPlan_AnotherFileStandsForTheLearners(t *testing.T) {
 		}
 		got := replaced(t, e, plan)
 		if got[learner+"one.go"] != name || got[learner+"more.go"] != "" || len(got) != 2 {
-			t.Errorf("the overlay is %v, want %s for one.go, and more.go hidden", got, name)
+			t.Errorf("overlay = %v, want %s for one.go, and more.go hidden", got, name)
 		}
 	}
 	if stub := fixture.Read(t, e.Path(), variant.Cache+"/stubs/chapter9/01_one/one.go"); stub != "package one\n\nfunc F() int {\n\treturn 0\n}\n" {
-		t.Errorf("the stub is\n%s", stub)
+		t.Errorf("stub =\n%s", stub)
 	}
 }
 
@@ -96,13 +96,13 @@ func TestPlan_TheSameOverlayHasTheSameName(t *testing.T) {
 		names = append(names, name)
 	}
 	if names[0] != names[1] {
-		t.Errorf("the names are %v; go test caches by name", names)
+		t.Errorf("names = %v, want them equal so that go test can cache results", names)
 	}
 }
 
 func TestPlan_WhatIsMissingIsNamed(t *testing.T) {
 	e := exercise(t)
 	if err := new(variant.Plan).Wrong(e, "nowhere"); err == nil || !strings.Contains(err.Error(), "nowhere has no Go files") {
-		t.Errorf("error = %v, want it to name the folder", err)
+		t.Errorf("error = %v, want it to name the directory", err)
 	}
 }

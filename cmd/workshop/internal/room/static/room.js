@@ -1,4 +1,4 @@
-// Asks for the view each second. That goes on by itself after a sleep, unlike a stream, and costs next to nothing on one machine.
+// Polls for the view every second. Unlike a stream, polling recovers by itself after the machine sleeps, and it is cheap on localhost.
 const view = document.getElementById("view"), stale = document.getElementById("stale");
 let shown = "", last = new Date();
 
@@ -10,13 +10,13 @@ async function look() {
     last = new Date();
     stale.hidden = true;
   } catch {
-    stale.textContent = `The room is closed. This is how it was at ${last.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })}.`;
+    stale.textContent = `The room is closed. Last updated at ${last.toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" })}.`;
     stale.hidden = false;
   }
   document.documentElement.classList.toggle("stale", !stale.hidden);
 }
 
-// show replaces what has changed, and keeps the focus where it was.
+// show updates the view if it has changed, preserving keyboard focus.
 function show(text) {
   if (text === shown) return;
   shown = text;
@@ -24,10 +24,10 @@ function show(text) {
   view.innerHTML = text;
   if (focus) (document.getElementById(focus) ?? document.querySelector("#hands button"))?.focus();
   const hands = document.querySelectorAll("#hands form").length;
-  document.title = hands ? `(${hands}) The room` : "The room";
+  document.title = hands ? `(${hands}) Workshop room` : "Workshop room";
 }
 
-// Without this a button loads the page anew.
+// Submit in the background so that the button does not reload the page.
 view.addEventListener("submit", async (e) => {
   e.preventDefault();
   await fetch("helped", { method: "POST", body: new URLSearchParams({ sign: e.submitter.value }) }).catch(() => {});
