@@ -2,8 +2,6 @@ package pubsub
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -19,12 +17,6 @@ const (
 	lifetime = 3 * renewal
 	// patience bounds what one virtual actor may hold a topic up.
 	patience = time.Second
-	// moment is how long a topic does nothing else while virtual actors are sent a message. They
-	// mostly have it by then. One that does not may be waiting for the topic, to subscribe.
-	moment = 10 * time.Millisecond
-	// handingOn is how long a virtual actor that has moved is sent nothing: what went to its last
-	// member may still be on its way from there.
-	handingOn = 100 * time.Millisecond
 	// settling is how long publications wait at a topic that may have lived elsewhere, until
 	// all nodes have told it of their subscribers.
 	settling = 250 * time.Millisecond
@@ -36,14 +28,9 @@ type topic struct {
 
 	members  *members
 	settling bool // publications wait
-	sending  bool // one goes to virtual actors, and others wait; these may subscribe as they start
-	sends    sync.WaitGroup
 	nodes    map[string]*nodeSubscribers
-	places   map[subscriber]*place // of virtual actors
+	outboxes *outboxes
 }
-
-// place is the address of the member on which a virtual actor was sent a message last.
-type place struct{ atomic.Pointer[string] }
 
 // settled says that the publications need not wait any longer.
 type settled struct{}
@@ -55,7 +42,9 @@ type nodeSubscribers struct {
 	seen    bool // its process was a member of the view
 }
 
-func newTopic(m *members) *topic { return &topic{members: m, nodes: make(map[string]*nodeSubscribers)} }
+func newTopic(m *members) *topic {
+	return &topic{members: m, nodes: make(map[string]*nodeSubscribers), outboxes: newOutboxes()}
+}
 
 // Receive implements actor.Actor.
 func (t *topic) Receive(ctx actor.Context) {
@@ -68,15 +57,15 @@ func (t *topic) Receive(ctx actor.Context) {
 	case settled:
 		t.settling = false
 		ctx.UnstashAll()
-	case *actor.Stopped:
-		t.sends.Wait()
+	case *actor.Stopped, *actor.Restarting:
+		t.outboxes.close()
 	case *actor.ReceiveTimeout:
 		ctx.Stop(ctx.Self()) // there is neither a subscriber nor a publisher
 	case *clusterpb.Subscriptions:
 		t.note(m, cluster.FromContext(ctx).View())
 		ctx.Respond(&clusterpb.Subscriptions{Node: m.GetNode()})
 	case *clusterpb.Publication:
-		if t.settling || t.sending {
+		if t.settling {
 			ctx.Stash()
 			return
 		}
@@ -146,44 +135,12 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 			ctx.Send(actor.NewPID(to.address, to.id), message)
 		}
 	}
-	t.sendAll(ctx, c, virtual, message)
-}
-
-// sendAll sends a message to virtual actors, and then tells the publisher. If that takes more
-// than a moment, subscriptions are noted meanwhile.
-func (t *topic) sendAll(ctx actor.Context, c *cluster.Cluster, all []subscriber, message any) {
-	if len(all) == 0 {
+	sent := t.outboxes.send(ctx, virtual, message)
+	if sent == nil {
 		ctx.Respond(&clusterpb.Publication{})
 		return
 	}
-	sent, left := ctx.System().NewFuture(2*patience), new(atomic.Int64)
-	left.Store(int64(len(all)))
-	before := t.places
-	t.places = make(map[subscriber]*place, len(all))
-	for _, to := range all {
-		last := before[to]
-		if last == nil {
-			last = new(place)
-		}
-		t.places[to] = last
-		t.sends.Go(func() {
-			if send(ctx, c, to, last, message); left.Add(-1) == 0 {
-				sent.Complete(true)
-			}
-		})
-	}
-	waiting, cancel := context.WithTimeout(ctx, moment)
-	defer cancel()
-	if _, err := sent.Wait(waiting); err == nil {
-		ctx.Respond(&clusterpb.Publication{})
-		return
-	}
-	t.sending = true // each time all that wait are stashed anew, which would be too slow without the moment
-	ctx.ReenterAfter(sent, func(any, error) {
-		t.sending = false
-		ctx.Respond(&clusterpb.Publication{})
-		ctx.UnstashAll()
-	})
+	ctx.ReenterAfter(sent, func(any, error) { ctx.Respond(&clusterpb.Publication{}) })
 }
 
 // pass sends a message to a relay. If that is on this node, its subscribers have the message
@@ -197,26 +154,6 @@ func pass(ctx actor.Context, relay subscriber, message any) {
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	_, _ = ctx.System().Ask(waiting, pid, message) // it may have ended since, with all its subscribers
-}
-
-// send sends a message to a virtual actor, behind those that were sent to its last place.
-func send(ctx context.Context, c *cluster.Cluster, to subscriber, last *place, message any) {
-	ctx, cancel := context.WithTimeout(ctx, patience+handingOn)
-	defer cancel()
-	id := cluster.Identity{Kind: to.kind, Identity: to.id}
-	pid, err := c.Locate(ctx, id)
-	if err == nil {
-		if before := last.Swap(&pid.Address); before != nil && *before != pid.Address {
-			select {
-			case <-time.After(handingOn):
-			case <-ctx.Done():
-			}
-		}
-		err = cluster.Send(ctx, c, id, message, cluster.PassHeaders())
-	}
-	if err != nil {
-		c.System().Logger().Warn("pubsub: a subscriber was not reached", "error", err)
-	}
 }
 
 func (t *topic) subscribers(view *cluster.View) map[subscriber]bool {
