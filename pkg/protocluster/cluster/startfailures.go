@@ -13,6 +13,10 @@ import (
 const (
 	firstStartPause   = 10 * time.Millisecond
 	longestStartPause = time.Second // between two tries; twice that after a try, what failed before is forgotten
+
+	// maxStartFailures bounds the records, since callers can invent identities
+	// faster than records expire. Dropping a record only allows an earlier retry.
+	maxStartFailures = 10_000
 )
 
 // startFailures space the starts of activations that have just failed, however many ask
@@ -39,8 +43,8 @@ func (s *startFailures) add(id Identity, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if s.those == nil {
-		s.those = make(map[Identity]startFailure)
+	if s.those == nil || len(s.those) >= maxStartFailures {
+		s.those, s.sweep = make(map[Identity]startFailure), 0
 	}
 	if len(s.those) >= s.sweep {
 		for id, old := range s.those {

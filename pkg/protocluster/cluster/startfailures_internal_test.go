@@ -126,3 +126,15 @@ func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
 		}
 	})
 }
+
+func TestStartFailures_AreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s startFailures
+		for i := range 200_000 {
+			s.add(Identity{"user", fmt.Sprint(i)}, errDown)
+		}
+		if got := s.len(); got > maxStartFailures {
+			t.Errorf("kept %d records, want at most %d", got, maxStartFailures)
+		}
+	})
+}

@@ -15,6 +15,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
+// bytesPerEntry is the average ID length that a full cache allows. With longer IDs
+// it holds fewer entries, which bounds its memory.
+const bytesPerEntry = 128
+
 // Cache is such a memory, by identities of type K. Make it with New. Its methods
 // may be called concurrently.
 type Cache[K comparable] struct {
@@ -74,11 +78,12 @@ func (c *Cache[K]) Put(id K, pid *actor.PID, epoch uint64) {
 	}
 	slot, known := c.find(t, hash, id)
 	if known == nil {
-		if t.live >= c.size {
+		for t.live >= c.size || t.live > 0 && t.bytes+len(pid.ID) > c.size*bytesPerEntry {
 			t.forget(hash)
 		}
 		t.live++
 		t.used++
+		t.bytes += len(pid.ID)
 		slot.hash.Store(hash)
 	}
 	slot.pid.Store(pid)

@@ -150,3 +150,21 @@ func BenchmarkCache(b *testing.B) {
 		})
 	}
 }
+
+func TestCache_BoundsLongIDsByBytes(t *testing.T) {
+	const size, length = 1000, 1280
+	c := newCache(size)
+	id := func(i int) string { return fmt.Sprintf("%0*d", length, i) }
+	for i := range size {
+		c.Put(id(i), actor.NewPID("10.0.0.1:8090", id(i)), 1)
+	}
+	kept := 0
+	for i := range size {
+		if c.Get(id(i), 1) != nil {
+			kept++
+		}
+	}
+	if want := size * 128 / length; kept != want {
+		t.Errorf("kept %d entries of %d bytes, want %d", kept, length, want)
+	}
+}

@@ -17,6 +17,7 @@ type table struct {
 	slots []slot // a power of two of them, of which a quarter at least never had a PID
 
 	used, live int // slots that have or had a PID, and those that have one; guarded by Cache.mu
+	bytes      int // total length of the IDs of live PIDs; guarded by Cache.mu
 }
 
 type slot struct {
@@ -58,7 +59,7 @@ func (t *table) again() *table {
 		to.slot(place).pid.Store(pid)
 		to.live++
 	}
-	to.used = to.live
+	to.used, to.bytes = to.live, t.bytes
 	return to
 }
 
@@ -72,6 +73,6 @@ func (t *table) forget(i uint64) {
 }
 
 func (t *table) empty(s *slot) {
-	s.pid.Store(nobody)
+	t.bytes -= len(s.pid.Swap(nobody).ID)
 	t.live--
 }
