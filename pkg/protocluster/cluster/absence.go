@@ -132,6 +132,9 @@ func (a *absences) welcome(ctx context.Context, back []string) {
 
 // missed answers a node in whose view this member was missing.
 func (a *absences) missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply {
+	if a.node.strict.membership.Load() != nil {
+		return &clusterpb.MissedReply{} // with sealed views, only the view decides that a member was absent
+	}
 	var v absence.Verdict
 	missing := time.Duration(min(m.GetMicroseconds(), 1<<50)) * time.Microsecond
 	a.beginAnew(ctx, func() bool {

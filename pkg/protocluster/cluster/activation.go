@@ -36,6 +36,8 @@ type activation struct {
 	waits   []actor.Envelope // stand for the handlers that wait for its start or its end, beside waiting
 	hook    *actor.Context   // of *Started or *Stopping while that is handled
 
+	pins atomic.Int32 // number of KeepActive calls not yet released
+
 	blank   bool        // a restart has not loaded its state: it must save none; its turn's alone
 	refused atomic.Bool // the *Started of a restart was answered with an error
 }
@@ -120,6 +122,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.System().Kill(ctx.Self())
 		return
 	}
+	a.kind.warnUnusedMethods(ctx)
 	done := false
 	defer func() {
 		if done {

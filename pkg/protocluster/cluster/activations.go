@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -41,6 +42,8 @@ type activations struct {
 // hosted is a kind and what this node has of it.
 type hosted struct {
 	Kind
+	inspected atomic.Bool // warnUnusedMethods has checked an actor of this kind
+
 	strict bool                  // one activation at most
 	active int                   // guarded by activations.mu, as is used
 	used   lru.Heap[*activation] // those that may be deactivated, if the kind is limited

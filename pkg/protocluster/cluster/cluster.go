@@ -30,6 +30,8 @@ type Cluster struct {
 	node   atomic.Pointer[node] // nil unless the node takes part
 	stats  counters
 
+	startFailed throttle // limits warnings about StartMember and StartClient
+
 	lifecycle *lifecycle    // of Join, Connect, Leave and Close; closed by Close, or when the end has begun
 	done      chan struct{} // closed when the node has left, after these were set
 

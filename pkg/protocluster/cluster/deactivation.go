@@ -54,7 +54,7 @@ func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 			idle, oldest := k.used.Until(now-k.IdleTimeout, now)
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
-				if t.node.system.Busy(a.pid) { // with what it does, or waits for
+				if a.pins.Load() > 0 || t.node.system.Busy(a.pid) { // with what it does, or waits for
 					a.Use(now)
 					k.used.Push(&a.Item, a)
 					continue
@@ -69,4 +69,14 @@ func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 		t.finish(a, drained)
 	}
 	return pause
+}
+
+// KeepActive exempts the activation from the idle timeout until release is called.
+// Package grain uses it for open streams.
+func (a *activation) KeepActive() (release func()) {
+	a.pins.Add(1)
+	return func() {
+		a.Use(time.Since(a.node.activations.began))
+		a.pins.Add(-1)
+	}
 }

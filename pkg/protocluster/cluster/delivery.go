@@ -130,7 +130,7 @@ func (e *RequestError) transient(idempotent bool) bool {
 	_, failed := errors.AsType[*ActivationError](e.Err)
 	_, cycle := errors.AsType[*actor.CycleError](e.Err)
 	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
-	if failed || cycle || nowhere && nobody.swapped() || isPermanent(e.Err) {
+	if failed || cycle || nowhere && nobody.swapped() || errors.Is(e.Err, actor.ErrPermanent) {
 		return false
 	}
 	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)

@@ -78,7 +78,7 @@ func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*a
 	_, failed := errors.AsType[*ActivationError](err)
 	_, busy := errors.AsType[*actor.RejectedError](err) // it is there, and says so
 	_, cycle := errors.AsType[*actor.CycleError](err)
-	if _, replied := errors.AsType[*actor.ReplyError](err); !replied && !failed && isPermanent(err) {
+	if !failed && errors.Is(err, actor.ErrPermanent) {
 		return to, nil, err
 	}
 	if !failed && !busy && !cycle && errors.Is(err, actor.ErrNotDelivered) {

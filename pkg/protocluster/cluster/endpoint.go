@@ -55,6 +55,10 @@ func (n *node) verdictOf(member Member, id Identity, reply *clusterpb.LocateRepl
 // receive handles what other nodes send. It answers later where that may take
 // time.
 func (n *node) receive(ctx actor.Context) {
+	from := ""
+	if sender := ctx.Sender(); sender != nil {
+		from = sender.Address
+	}
 	switch m := ctx.Message().(type) {
 	case *clusterpb.LocateRequest:
 		away := &turnedAway{by: n.system.Address(), failures: m.GetFailures()}
@@ -62,14 +66,14 @@ func (n *node) receive(ctx actor.Context) {
 	case *clusterpb.ReleaseRequest:
 		n.answer(ctx, func(ctx context.Context) any {
 			if m.GetHeir() != "" {
-				return n.succession.release(ctx, m)
+				return n.succession.release(ctx, m, from)
 			}
 			stamp := sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
 			return &clusterpb.ReleaseReply{Released: n.releaseStrict(ctx, m.GetGrain(), stamp)}
 		})
 	case *clusterpb.Retiring:
 		n.answer(ctx, func(ctx context.Context) any {
-			n.retire(ctx, m.GetMember())
+			n.retire(ctx, m.GetMember(), from)
 			return m
 		})
 	case *clusterpb.Missed:
@@ -82,6 +86,8 @@ func (n *node) receive(ctx actor.Context) {
 	case *clusterpb.Gossip:
 		n.absences.Hear()
 		n.gossip.Hear(m, n.interesting)
+	default:
+		n.rejectMisaddressed(ctx)
 	}
 }
 

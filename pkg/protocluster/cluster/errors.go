@@ -22,6 +22,26 @@ var (
 	ErrClosed = errors.New("cluster: closed; this node has left")
 )
 
+// ErrInvalidIdentity matches the error for an identity that is malformed (see
+// [Identity.Validate]) or too long (see [WithMaxIdentityBytes]). It wraps
+// [actor.ErrPermanent]: the message was not executed, and a retry would fail too.
+var ErrInvalidIdentity = fmt.Errorf("cluster: invalid identity: %w", actor.ErrPermanent)
+
+// invalidIdentityError marks an error as an ErrInvalidIdentity without changing
+// its text.
+type invalidIdentityError struct{ error }
+
+// invalidIdentity wraps err in an invalidIdentityError, unless err is nil.
+func invalidIdentity(err error) error {
+	if err == nil {
+		return nil
+	}
+	return invalidIdentityError{err}
+}
+
+// Unwrap includes the sentinel because, unlike an Is method, that lets it reach other nodes.
+func (e invalidIdentityError) Unwrap() []error { return []error{ErrInvalidIdentity, e.error} }
+
 // ErrStranded says that the provider gave up, so that the node hears no more of the
 // members. It does not mend itself: start the node anew. It is what a liveness probe
 // looks for in the error of Ready.
@@ -79,11 +99,6 @@ func (e *RequestError) Error() string {
 // Unwrap returns why the request ended.
 func (e *RequestError) Unwrap() error { return e.Err }
 
-// Is reports whether target is [ErrPermanent] and the failure is permanent.
-func (e *RequestError) Is(target error) bool {
-	return target == ErrPermanent && !e.unknown && isPermanent(e.Err)
-}
-
 // because adds why no further try is made.
 func (e *RequestError) because(err error) *RequestError {
 	e.After = time.Since(e.began)
@@ -110,7 +125,7 @@ func (e *earlierError) Error() string {
 }
 
 func (e *earlierError) Is(target error) bool {
-	return target == actor.ErrUnknownOutcome || target != actor.ErrNotDelivered && errors.Is(e.err, target)
+	return target == actor.ErrUnknownOutcome || target != actor.ErrNotDelivered && target != actor.ErrPermanent && errors.Is(e.err, target)
 }
 
 func (e *earlierError) As(target any) bool { return errors.As(e.err, target) }

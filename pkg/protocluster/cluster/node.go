@@ -67,6 +67,8 @@ type node struct {
 	gossip      gossip.State
 	reach       reachability
 
+	misaddressed throttle // limits warnings about application messages sent to the endpoint
+
 	handedOver bool                  // it leaves in peace
 	calls      *background.Turnstile // requests, sends and look-ups of this node's user
 	announcing *background.Tasks     // the provider
@@ -153,7 +155,7 @@ func (n *node) open(ctx context.Context) (err error) {
 	c := n.config
 	faults := []error{c.Validate()}
 	if c.Remote != nil {
-		options := []remote.Option{remote.WithClusterName(c.Name), remote.WithDialFilter(n.mayDial)}
+		options := []remote.Option{remote.WithClusterName(c.Name), remote.WithDialFilter(n.mayDial), remote.WithMembership(n.isMember)}
 		if n.client {
 			options = append(options, remote.WithoutListener())
 		} else if _, ok := c.Provider.(ViewStore); ok {
@@ -351,8 +353,14 @@ func (n *node) Retain(keep func(Identity) bool) {
 
 // mayDial keeps the node from being sent to addresses that are no member's.
 func (n *node) mayDial(address string) error {
-	if _, ok := n.View().At(address); !ok {
+	if !n.isMember(address) {
 		return fmt.Errorf("cluster: %s is no member's address in epoch %d of %q", address, n.View().Epoch, n.config.Name)
 	}
 	return nil
+}
+
+// isMember reports whether a member of the current view has the given address.
+func (n *node) isMember(address string) bool {
+	_, ok := n.View().At(address)
+	return ok
 }

@@ -24,10 +24,10 @@ func (c *Config) WithClusterKind(name string, props *actor.Props) *Config {
 
 // StartMember is Join, for 30 s at most; or for up to a minute and a half, if the members
 // that the cluster had are gone and may still live for all that is known.
-func (c *Cluster) StartMember() error { return c.joinInTheEnd() }
+func (c *Cluster) StartMember() error { return c.logStartFailure("StartMember", c.joinInTheEnd()) }
 
 // StartClient is Connect, for 30 s at most.
-func (c *Cluster) StartClient() error { return patiently(c.Connect) }
+func (c *Cluster) StartClient() error { return c.logStartFailure("StartClient", patiently(c.Connect)) }
 
 // Shutdown is Leave, for 30 s at most, or, if it is not to be graceful, Close.
 func (c *Cluster) Shutdown(graceful bool) error {

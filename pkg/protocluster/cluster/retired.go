@@ -13,20 +13,24 @@ import (
 // value is ready; its methods may be called concurrently.
 type retired struct {
 	mu  sync.Mutex
-	all map[string]time.Time // by ID, when they said so
+	all map[departure]time.Time // when each was announced
 }
+
+// departure is an announcement that the member id is leaving. It counts only if it
+// came from that member's own address.
+type departure struct{ id, from string }
 
 // retiredFor is how long it is remembered. By then providers have told it as well.
 const retiredFor = time.Minute
 
-func (r *retired) add(id string) {
+func (r *retired) add(d departure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.all, func(_ string, at time.Time) bool { return time.Since(at) > retiredFor })
+	maps.DeleteFunc(r.all, func(_ departure, at time.Time) bool { return time.Since(at) > retiredFor })
 	if r.all == nil {
-		r.all = make(map[string]time.Time)
+		r.all = make(map[departure]time.Time)
 	}
-	r.all[id] = time.Now()
+	r.all[d] = time.Now()
 }
 
 // mark returns the members of a report, of whom those are leaving who have said so.
@@ -38,7 +42,7 @@ func (r *retired) mark(members []Member) []Member {
 	}
 	members = slices.Clone(members)
 	for i, m := range members {
-		if _, leaves := r.all[m.ID]; leaves && m.Status < Leaving {
+		if _, leaves := r.all[departure{m.ID, m.Address}]; leaves && m.Status < Leaving {
 			members[i].Status = Leaving
 		}
 	}
@@ -47,10 +51,13 @@ func (r *retired) mark(members []Member) []Member {
 
 // retire returns when this node sends nothing new to a member that leaves, and what it has sent
 // is on its way, or ctx ends.
-func (n *node) retire(ctx context.Context, id string) {
-	n.retired.add(id)
+func (n *node) retire(ctx context.Context, id, from string) {
+	n.retired.add(departure{id, from})
 	n.absences.lookAgain()
-	_ = n.awaitView(ctx, "", func(v *View) bool { m, in := v.Member(id); return !in || m.Status >= Leaving })
+	_ = n.awaitView(ctx, "", func(v *View) bool {
+		m, in := v.Member(id)
+		return !in || m.Status >= Leaving || m.Address != from
+	})
 	if m, in := n.View().Member(id); in {
 		n.remote.Settle(ctx, m.Address)
 	}

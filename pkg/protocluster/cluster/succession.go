@@ -202,7 +202,7 @@ func (s *succession) pass(
 
 // release answers the heir of an identity, or of all that it has taken over if the grain
 // is none, once nothing of it is left here, and for the others that it is to ask.
-func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest) *clusterpb.ReleaseReply {
+func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply {
 	n := s.node
 	limit := releaseTimeout
 	if deadline, limited := ctx.Deadline(); limited {
@@ -230,7 +230,7 @@ func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest) *
 	} else {
 		those = n.activations.eventual()
 	}
-	if one && m.GetInsist() {
+	if heir, _ := n.View().Member(m.GetHeir()); one && m.GetInsist() && heir.Address == from {
 		n.activations.end(those, dropped)
 	}
 	gone := n.activations.gone(ctx, those)
