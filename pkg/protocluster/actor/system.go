@@ -30,6 +30,7 @@ type System struct {
 	renamed   atomic.Pointer[string] // nil unless the ID is another by now
 	logger    *slog.Logger
 	events    EventStream
+	overflow  overflowLog
 	guardian  *Strategy
 	failures  atomic.Uint64 // of its actors, counted
 	workers   *dispatch.Pool
@@ -95,6 +96,8 @@ func NewSystem(opts ...SystemOption) *System {
 		gone:     make(chan struct{}),
 	}
 	s.Root, s.scheduler.system = s, s
+	s.overflow.logger = s.logger
+	s.events.Subscribe(s.overflow.observe)
 	s.wakers.New = func() any { return make(chan struct{}, 1) }
 	s.finish = sync.OnceFunc(func() { close(s.gone) })
 	s.outside.Store(&outside{address: localAddress})
@@ -306,6 +309,7 @@ func (s *System) Shutdown(ctx context.Context) error {
 		}
 	}
 	s.scheduler.timers.Close()
+	s.overflow.close()
 	if called {
 		return nil
 	}
