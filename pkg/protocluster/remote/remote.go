@@ -46,7 +46,8 @@ func New(system *actor.System, config *Config) *Remote {
 	types, _ := NewTypes(config.Types...) // Start reports the faults
 	wire.TellLosses(types, func(text string) { system.Logger().Warn(text) })
 	wire.Foretell(types)
-	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}), warnings: &warnings{system: system}}
+	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}),
+		warnings: &warnings{system: system, told: map[string]bool{}}}
 	clientCertificates := !config.Client && config.TLS != nil && link.AcceptsClientCertificates(config.TLS)
 	if clientCertificates {
 		system.Logger().Warn("remote: this TLS configuration cannot tell members from clients whose certificates name a member's host; " +

@@ -39,8 +39,8 @@ func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 func (r *Remote) claim() (err error) {
 	r.spawner, err = r.system.SpawnNamed(r.spawnerProps(), spawnerName)
 	if errors.Is(err, actor.ErrNameTaken) {
-		return fmt.Errorf("remote: the actor system has a Remote that runs;"+
-			" stop that, or make another system with actor.NewSystem: %w", err)
+		return fmt.Errorf("remote: the actor system already has a running Remote, or an actor with the reserved name %q;"+
+			" stop that Remote, create another system with actor.NewSystem, or rename the actor: %w", spawnerName, err)
 	}
 	return err
 }
@@ -50,6 +50,7 @@ func (r *Remote) spawnerProps() *actor.Props {
 	return actor.PropsFromFunc(func(ctx actor.Context) {
 		request, ok := ctx.Message().(*remotepb.SpawnRequest)
 		if !ok {
+			r.rejectMisaddressed(ctx)
 			return
 		}
 		props := r.config.Kinds[request.Kind]
@@ -65,4 +66,19 @@ func (r *Remote) spawnerProps() *actor.Props {
 		}
 		ctx.Respond(&remotepb.SpawnReply{Id: pid.ID})
 	})
+}
+
+// rejectMisaddressed rejects a message that reached the spawner but was meant for an
+// application's actor of the same name.
+func (r *Remote) rejectMisaddressed(ctx actor.Context) {
+	switch ctx.Message().(type) {
+	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped:
+		return
+	}
+	err := fmt.Errorf("remote: the actor name %q is reserved; give your actor another name: %w", spawnerName, actor.ErrPermanent)
+	typ := fmt.Sprintf("%T", ctx.Message())
+	if r.warnings.first("reserved " + typ) {
+		r.system.Logger().Warn("remote: dropped a message sent to a reserved actor name", "type", typ, "cause", err)
+	}
+	r.system.Refuse(ctx.Self(), ctx.Envelope(), err)
 }

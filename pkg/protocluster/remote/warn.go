@@ -22,7 +22,6 @@ type warnings struct {
 }
 
 func (w *warnings) begin() {
-	w.told = map[string]bool{}
 	w.end = w.system.Events().Subscribe(w.hear)
 }
 
@@ -35,13 +34,18 @@ func (w *warnings) hear(event any) {
 	if b, ok := letter.Message.(Bounced); ok {
 		typ = b.Type
 	}
-	w.mu.Lock()
-	first := !w.told[typ] && len(w.told) < maxWarned
-	if first {
-		w.told[typ] = true
-	}
-	w.mu.Unlock()
-	if first {
+	if w.first(typ) {
 		w.system.Logger().Warn("remote: a message cannot cross to another node", "type", typ, "to", letter.To, "cause", letter.Reason)
 	}
+}
+
+// first reports whether a warning should be logged for key, and remembers the key.
+func (w *warnings) first(key string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.told[key] || len(w.told) >= maxWarned {
+		return false
+	}
+	w.told[key] = true
+	return true
 }
