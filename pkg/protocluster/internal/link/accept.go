@@ -33,16 +33,18 @@ func (e *Endpoint) newServer() *grpc.Server {
 	if len(c.Services) > 0 {
 		streams += serviceStreams
 	}
+	idleTimeout := 12 * c.DeadAfter
+	requests := &requestTimeout{after: idleTimeout, methods: map[string]bool{}}
 	server := grpc.NewServer(
 		grpc.Creds(e.serverTLS()), grpc.ForceServerCodecV2(newCodec(&e.buffers)),
 		grpc.MaxRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes), grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.MaxConcurrentStreams(streams),
 		grpc.InitialWindowSize(streamWindow), grpc.InitialConnWindowSize(connWindow),
-		grpc.ConnectionTimeout(c.DeadAfter), grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: 12 * c.DeadAfter}),
-		grpc.WaitForHandlers(true))
+		grpc.ConnectionTimeout(c.DeadAfter), grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTimeout}),
+		grpc.InTapHandle(requests.start), grpc.WaitForHandlers(true))
 	remotepb.RegisterRemoteServer(server, service{Endpoint: e})
 	for _, other := range c.Services {
-		server.RegisterService(other.Desc, other.Impl)
+		server.RegisterService(requests.wrap(*other.Desc), other.Impl)
 	}
 	return server
 }
