@@ -61,6 +61,7 @@ var layers = []layer{
 	{pkg: "internal/refusal", modules: []string{grpc + "codes/", grpc + "status/"}},
 	{pkg: "internal/link", ours: []string{"actor", "internal/backoff", "internal/refusal", "internal/grains", "internal/wire", "internal/gen/"}, modules: []string{protobuf, grpc}},
 	{pkg: "remote", ours: []string{"actor", "internal/wire", "internal/link", "internal/gen/"}, modules: []string{grpc}},
+	{pkg: "remote/actorpb", ours: []string{"actor"}, modules: []string{protobuf}},
 	{pkg: "remote/certificates", modules: []string{"github.com/protocluster/workshop/internal/textfile"}},
 	{
 		pkg:  "internal/membership",

@@ -9,6 +9,7 @@ library=pkg/protocluster
 grain=protoc-gen-go,protoc-gen-go-grain
 
 "$@" -module $module $library/internal/proto
+"$@" -module $module $library/remote/actorpb/proto
 "$@" -module $module -plugins $grain $library/cluster/grain/internal/proto cmd/internal/proto
 "$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
 

@@ -1,6 +1,10 @@
 package actor
 
-import "time"
+import (
+	"fmt"
+	"log/slog"
+	"time"
+)
 
 // This file has Proto.Actor's names for what the package calls otherwise. They
 // are supported for good.
@@ -38,3 +42,85 @@ func (c Context) ActorSystem() *System { return c.cell.system }
 
 // EventStream is Events.
 func (s *System) EventStream() *EventStream { return &s.events }
+
+// Producer is the type of the function that [PropsFromProducer] takes.
+type Producer = func() Actor
+
+// Proto.Actor's names for the [Directive] values.
+const (
+	RestartDirective  = DirectiveRestart
+	ResumeDirective   = DirectiveResume
+	StopDirective     = DirectiveStop
+	EscalateDirective = DirectiveEscalate
+)
+
+// Logger returns the logger of the actor's system.
+func (c Context) Logger() *slog.Logger { return c.cell.system.logger }
+
+// NewFuture is like [System.NewFuture], but interprets timeout as protoactor-go does: a
+// negative value means no timeout, and zero expires immediately.
+func NewFuture(s *System, timeout time.Duration) *Future {
+	if timeout < 0 {
+		return s.NewFuture(0)
+	}
+	return s.NewFuture(max(timeout, time.Nanosecond))
+}
+
+// StopFuture calls [System.Stop] and returns a future that yields [*Terminated] once the
+// actor has stopped. The future fails after 10 seconds, or if the actor's node is
+// unreachable. Use [System.StopAndWait] to choose the timeout.
+func (s *System) StopFuture(pid *PID) *Future { return s.endFuture(pid, s.Stop) }
+
+// PoisonFuture is like [System.StopFuture], but calls [System.Poison].
+func (s *System) PoisonFuture(pid *PID) *Future { return s.endFuture(pid, s.Poison) }
+
+// StopFuture is shorthand for [System.StopFuture].
+func (c Context) StopFuture(pid *PID) *Future { return c.System().endFuture(pid, c.Stop) }
+
+// PoisonFuture is like [Context.StopFuture], but calls [Context.Poison].
+func (c Context) PoisonFuture(pid *PID) *Future { return c.System().endFuture(pid, c.Poison) }
+
+func (s *System) endFuture(pid *PID, end func(*PID)) *Future {
+	watcher, result := s.NewFuture(10*time.Second), s.NewFuture(0)
+	watcher.MarkSent() // after a timeout, the actor may still stop
+	watcher.onDone(func(v any, err error) {
+		if t, ok := v.(*Terminated); ok && !t.ended() {
+			err = t.Reason
+		}
+		if err != nil {
+			s.sendSystem(pid, &Unwatch{Watcher: watcher.PID()})
+			result.Fail(fmt.Errorf("actor: stop %v: %w", pid, err))
+			return
+		}
+		result.Complete(v)
+	})
+	s.sendSystem(pid, &Watch{Watcher: watcher.PID()})
+	end(pid)
+	return result
+}
+
+// Behavior is a stack of message handlers that an actor keeps in a field and calls from its
+// Receive method. The zero value is an empty stack. [Context.Become] does the same without
+// a field.
+type Behavior []ReceiveFunc
+
+// NewBehavior returns an empty Behavior.
+func NewBehavior() Behavior { return Behavior{} }
+
+// Become replaces the whole stack with receive.
+func (b *Behavior) Become(receive ReceiveFunc) { *b = Behavior{receive} }
+
+// BecomeStacked pushes receive onto the stack.
+func (b *Behavior) BecomeStacked(receive ReceiveFunc) { *b = append(*b, receive) }
+
+// UnbecomeStacked pops the top handler, if there is one.
+func (b *Behavior) UnbecomeStacked() { *b = (*b)[:max(len(*b)-1, 0)] }
+
+// Receive calls the top handler. If the stack is empty, it logs an error and drops the message.
+func (b *Behavior) Receive(ctx Context) {
+	if len(*b) == 0 {
+		ctx.Logger().Error("actor: Behavior is empty; call Become before Receive", "pid", ctx.Self().String())
+		return
+	}
+	(*b)[len(*b)-1](ctx)
+}
