@@ -116,6 +116,8 @@ func (t *Types) encodeOther(buf []byte, message any) (string, []byte, error) {
 	case bool, int8, int16, int32, int64, uint8, uint16, uint32, uint64, float32, float64:
 		buf, err := binary.Append(buf, binary.LittleEndian, m)
 		return reflect.TypeOf(m).Name(), buf, err
+	case *Raw:
+		return m.Type, append(buf, m.Payload...), nil
 	case *actor.PoisonPill:
 		return "actor.PoisonPill", buf, nil
 	case *actor.Stop:
