@@ -31,7 +31,9 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 	if err := check(gen); err != nil {
 		return nil, err
 	}
+	packageNames := map[string]string{}
 	for _, f := range gen.Files {
+		packageNames[string(f.GoImportPath)] = string(f.GoPackageName)
 		if f.Generate && len(f.Services) > 0 {
 			g := gen.NewGeneratedFile(f.GeneratedFilenamePrefix+"_grain.pb.go", f.GoImportPath)
 			(&writer{GeneratedFile: g, file: f}).write()
@@ -39,7 +41,7 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 	}
 	response := gen.Response()
 	for _, f := range response.File {
-		f.Content = new(tidyImports(f.GetContent()))
+		f.Content = new(tidyImports(f.GetContent(), packageNames))
 	}
 	return response, nil
 }

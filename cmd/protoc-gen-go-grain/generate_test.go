@@ -140,6 +140,21 @@ func one(change func(f *descriptorpb.FileDescriptorProto)) *pluginpb.CodeGenerat
 	return &pluginpb.CodeGeneratorRequest{FileToGenerate: []string{"cart.proto"}, ProtoFile: []*descriptorpb.FileDescriptorProto{f}}
 }
 
+// The generated code refers to an import by its directory name, so the import
+// needs an explicit name if the package declares a different one.
+func TestGenerate_PackageNameDiffersFromDirectory(t *testing.T) {
+	request := one(func(f *descriptorpb.FileDescriptorProto) {
+		f.Dependency = []string{"money.proto"}
+		f.Service[0].Method[0].OutputType = new(".odd.money.Money")
+	})
+	money := protoFile("money", "example.com/money/v1;moneyv1", "Money")
+	request.ProtoFile = []*descriptorpb.FileDescriptorProto{money, request.ProtoFile[0]}
+	response, err := generate(request)
+	require.NoError(t, err)
+	assert.Contains(t, response.File[0].GetContent(), "\tv1 \"example.com/money/v1\"\n")
+	assert.Contains(t, response.File[0].GetContent(), "(*v1.Money, error)")
+}
+
 func TestGenerate_SaysWhatIsWrong(t *testing.T) {
 	for want, change := range map[string]func(f *descriptorpb.FileDescriptorProto){
 		"odd.cart.Cart.add_item streams from the client, which a virtual actor cannot take; let it take one message, and call it for each": func(f *descriptorpb.FileDescriptorProto) {
