@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 )
 
 // Client is what a generated client is made of.
@@ -57,7 +58,9 @@ func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...c
 		reply, err = c.node.Do(ctx, &cluster.Call{ID: c.id, Message: request, Method: m.Name, Idempotent: m.Idempotent})
 	}
 	r, ok := reply.(R)
-	if err == nil && !ok {
+	if err != nil {
+		err = grpcstatus.Attach(err)
+	} else if !ok {
 		err = c.wrongReply(m, reply, reflect.TypeFor[R]())
 	}
 	return r, err

@@ -18,6 +18,7 @@ type activation interface {
 	Identity() cluster.Identity
 	Cluster() *cluster.Cluster
 	End() grains.End
+	KeepActive() (release func())
 }
 
 func (c Context) activation() activation {

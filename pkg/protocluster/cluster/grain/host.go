@@ -77,7 +77,7 @@ func (h *host[G]) answer(ctx actor.Context, reply any, err error) {
 
 // start has the grain start, or tells whoever waits for that why it cannot.
 func (h *host[G]) start(ctx actor.Context) {
-	err := h.kind.check(h.grain)
+	err := h.kind.check(Context{ctx}, h.grain)
 	if starter, ok := any(h.grain).(Starter); ok && err == nil {
 		err = starter.OnStart(Context{ctx})
 	}
@@ -111,6 +111,14 @@ func (h *host[G]) other(ctx actor.Context) bool {
 
 // open implements streamer.
 func (h *host[G]) open(ctx Context) (*outlet, error) { return h.streams.open(ctx) }
+
+// HoldOutput delays stream output until ReleaseOutput. Package state calls it
+// before each handler.
+func (h *host[G]) HoldOutput() { h.streams.hold() }
+
+// ReleaseOutput delivers the delayed stream output if the state was saved, and
+// discards it otherwise.
+func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }
 
 // refuse tells the caller, or if nobody waits whoever looks for dead letters.
 func (h *host[G]) refuse(ctx actor.Context, why error) {

@@ -50,9 +50,12 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 		if err != nil {
 			return nil, err
 		}
+		defer o.streams.opened(o)
 		if err := method(grain, ctx, whole(q), &Stream[R]{o}); err != nil {
 			o.end(err)
-			return nil, err
+			if !o.hasOutput() { // otherwise the reader gets the messages first, then err
+				return nil, err
+			}
 		}
 		return o.pid, nil
 	}}
@@ -126,9 +129,28 @@ func (k *kind[G]) method(name string) handle[G] {
 }
 
 // check says what is wrong with the type of the kind's first grain, or nil.
-func (k *kind[G]) check(grain G) error {
-	k.checked.Do(func() { k.fault = k.checkType(grain) })
+func (k *kind[G]) check(ctx Context, grain G) error {
+	k.checked.Do(func() {
+		if k.fault = k.checkType(grain); k.fault == nil {
+			warnOfLegacyHooks(ctx, reflect.ValueOf(any(grain)))
+		}
+	})
 	return k.fault
+}
+
+// warnOfLegacyHooks logs a warning for each protoactor-go lifecycle method that
+// the grain has without also having its replacement.
+func warnOfLegacyHooks(ctx Context, grain reflect.Value) {
+	warn := func(name string, method reflect.Value, replacement string, replaced reflect.Value) {
+		// Lifecycle methods take one argument, and service methods two or three.
+		if method.IsValid() && method.Type().NumIn() == 1 && !replaced.IsValid() {
+			ctx.System().Logger().Warn("grain: protoactor-go's "+name+" method is never called; replace it with "+replacement,
+				"kind", ctx.Identity().Kind, "type", grain.Type().String())
+		}
+	}
+	warn("Init", grain.MethodByName("Init"), "OnStart(grain.Context) error", grain.MethodByName("OnStart"))
+	warn("Terminate", grain.MethodByName("Terminate"), "OnStop(grain.Context, error)", grain.MethodByName("OnStop"))
+	warn("ReceiveDefault", grain.MethodByName("ReceiveDefault"), "OnMessage(grain.Context)", grain.MethodByName("OnMessage"))
 }
 
 // checkType looks for a method that is nearly one of the optional ones: it would never be

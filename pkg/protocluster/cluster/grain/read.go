@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
@@ -46,7 +47,7 @@ func Read[T proto.Message](ctx context.Context, c Client, m Method, request any,
 		var none T
 		r, err := c.read(ctx, m, request, opts)
 		if err != nil {
-			yield(none, err)
+			yield(none, grpcstatus.Attach(err))
 			return
 		}
 		defer r.close()
@@ -117,7 +118,7 @@ func (r *reader) next(ctx context.Context) (any, error) {
 		return nil, context.Cause(ctx)
 	case err != nil:
 		if own, ok := errors.AsType[*actor.ReplyError](err); ok {
-			return nil, own
+			return nil, grpcstatus.Attach(own)
 		}
 		return nil, r.interrupted(err)
 	}

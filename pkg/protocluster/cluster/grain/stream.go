@@ -3,6 +3,8 @@ package grain
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -12,41 +14,59 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
-// streamBuffer is how many messages wait for a reader that has not asked for them.
-const streamBuffer = 64
-
-// readerHeader is where a call tells who reads, so that the stream ends with that.
+// readerHeader carries the PID of the actor that represents a stream's reader.
+// The stream ends when that actor stops.
 const readerHeader = "protocluster-reader"
 
 var (
-	// ErrBehind ends a stream whose reader is too slow: 64 messages wait for it, beside
-	// those that it has asked for.
-	ErrBehind = errors.New("grain: the reader of the stream is too slow")
-	// ErrStreamEnded says that nobody reads a stream any more.
+	// ErrBehind reports that a stream ended because its buffer was full. See
+	// [Stream.Send] for the limits.
+	ErrBehind = errors.New("grain: stream reader is too slow")
+	// ErrStreamEnded is returned by [Stream.Send] and [Stream.Wait] after the
+	// stream has been closed, its reader has gone, or its grain has stopped.
 	ErrStreamEnded = errors.New("grain: the stream has ended")
 
-	errFailed    = errors.New("grain: it has panicked")
-	errNoReader  = errors.New("grain: the method returns a stream; call it with the service's client")
-	errBadReader = errors.New("grain: the reader of a stream has no address")
+	errFailed    = errors.New("grain: the grain panicked or failed to save its state")
+	errNoReader  = errors.New("grain: the method returns a stream; call it with the generated client")
+	errBadReader = errors.New("grain: malformed stream reader address")
 )
 
-// Stream is where a method of a grain puts what its caller reads. The method may keep it
-// and return: the stream stays open until Close, until nobody reads it any more, or until
-// the grain ends. Its methods may be called concurrently.
+// A Stream carries messages from a grain to the caller of a streaming method.
+//
+// The method may keep the Stream and return. The stream stays open until it is
+// closed, the reader stops reading, or the grain stops. While it is open, the
+// grain's idle timeout does not apply.
+//
+// A Stream is safe for concurrent use.
 type Stream[T proto.Message] struct{ *outlet }
 
-// Send hands m to the reader, or keeps it until the reader asks. It never blocks: a slow
-// reader holds up nobody. An error says that the stream is over: ErrBehind if this message
-// was one too many, else ErrStreamEnded. Do not modify m after that.
+// Send queues m for the reader. It never blocks. The caller must not modify m
+// afterward.
+//
+// The streaming method can send up to 65,536 messages before it returns. After
+// that, the stream buffers 64 messages beyond those the reader has requested.
+// If the buffer is full, Send ends the stream and returns [ErrBehind]. If the
+// stream has ended for another reason, Send returns [ErrStreamEnded].
+//
+// If the grain has persistent state, messages sent while a handler is running
+// are delivered after the state is saved, and discarded if the save fails.
 func (s *Stream[T]) Send(m T) error { return s.send(m) }
 
-// Wait returns once Send has room for a message, or with an error when the stream or ctx
-// is over. It is for a goroutine that produces faster than its reader reads. A method that
-// waits holds up all who call the grain.
+// Wait blocks until there is room to send a message. It returns an error if the
+// stream ends or ctx is done first.
+//
+// Wait provides backpressure for a goroutine that produces messages faster than
+// the reader consumes them. Do not pass the method's [Context] to such a
+// goroutine, because that context expires with the call.
+//
+// Wait returns immediately when it is called by the streaming method itself, or
+// by a handler of a grain with persistent state, because the reader cannot
+// receive those messages until the handler returns. In any other handler, it
+// blocks the whole grain.
 func (s *Stream[T]) Wait(ctx context.Context) error { return s.wait(ctx) }
 
-// Close ends the stream once the reader has all that was sent: with err, or without an
-// error if that is nil.
+// Close ends the stream. The reader receives the messages already sent, followed
+// by err if it is not nil.
 func (s *Stream[T]) Close(err error) {
 	if err != nil {
 		s.end(err)
@@ -55,16 +75,19 @@ func (s *Stream[T]) Close(err error) {
 	s.end(&grainpb.End{})
 }
 
-// Done is closed when the stream is over.
+// Done returns a channel that is closed when no more messages can be sent.
 func (s *Stream[T]) Done() <-chan struct{} { return s.over }
 
-// streams are those of one grain that are open.
+// streams is the set of a grain's open streams.
 type streams struct {
+	holding bool // between hold and release; accessed only by the grain's handlers
+
 	mu  sync.Mutex
 	all map[*outlet]struct{}
 }
 
-// open begins a stream for the caller of ctx.
+// open starts a stream for the caller of ctx. The stream's output is held until
+// opened is called.
 func (s *streams) open(ctx Context) (*outlet, error) {
 	reader := ctx.Header(readerHeader)
 	if reader == "" {
@@ -74,167 +97,67 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	if !ok {
 		return nil, errBadReader
 	}
-	o := &outlet{reader: actor.NewPID(address, id), streams: s, over: make(chan struct{})}
-	if o.pid = ctx.System().Spawn(actor.PropsFromProducer(func() actor.Actor { return o })); o.pid == nil {
-		return nil, actor.ErrStopped
+	o := &outlet{
+		system: ctx.System(), grain: ctx.Self(), reader: actor.NewPID(address, id), streams: s,
+		unpin: sync.OnceFunc(ctx.activation().KeepActive()), over: make(chan struct{}), holding: true,
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	if s.all == nil {
 		s.all = map[*outlet]struct{}{}
 	}
 	s.all[o] = struct{}{}
+	s.mu.Unlock()
+	if o.pid = ctx.System().Spawn(actor.PropsFromProducer(func() actor.Actor { return o })); o.pid == nil {
+		s.forget(o)
+		return nil, actor.ErrStopped
+	}
 	return o, nil
 }
 
-// end ends all of them.
+// opened releases the messages that the streaming method sent to o, unless they
+// must also wait for the state to be saved.
+func (s *streams) opened(o *outlet) {
+	if !s.holding {
+		o.release(true)
+	}
+}
+
+// hold delays the output of every stream until release is called.
+func (s *streams) hold() {
+	s.holding = true
+	for _, o := range s.list() {
+		o.hold()
+	}
+}
+
+// release delivers the held output if saved is true, and discards it otherwise.
+func (s *streams) release(saved bool) {
+	s.holding = false
+	for _, o := range s.list() {
+		o.release(saved)
+	}
+}
+
+// end ends every stream for the given reason.
 func (s *streams) end(why grainpb.End_Why) {
-	s.mu.Lock()
-	all := s.all
-	s.all = nil
-	s.mu.Unlock()
-	for o := range all {
+	for _, o := range s.list() {
 		o.end(&grainpb.End{Why: why})
 	}
 }
 
-func (s *streams) forget(o *outlet) {
+func (s *streams) list() []*outlet {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if len(s.all) == 0 {
+		return nil
+	}
+	return slices.Collect(maps.Keys(s.all))
+}
+
+// forget removes o from the set. It may be called more than once.
+func (s *streams) forget(o *outlet) {
+	s.mu.Lock()
 	delete(s.all, o)
-}
-
-// outlet is the actor that a reader asks for the messages of a stream. It outlives the
-// grain until the reader has what was sent.
-type outlet struct {
-	pid     *actor.PID
-	reader  *actor.PID
-	streams *streams
-	over    chan struct{} // closed when nothing more can be sent
-
-	mu    sync.Mutex
-	kept  []any           // not asked for yet
-	asked []actor.Context // for messages that are yet to come; only while none are kept
-	last  any             // what ends the stream, once that is known
-	room  chan struct{}   // closed when there is some; nil: nobody waits for it
-}
-
-// Receive handles the reader's requests, and its end.
-func (o *outlet) Receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
-	case *actor.Started:
-		ctx.Watch(o.reader)
-	case *grainpb.Next:
-		if m, ok := o.next(ctx); ok {
-			ctx.Respond(m)
-		}
-	case *actor.Terminated:
-		why := grainpb.End_COMPLETE
-		if m.Reason != nil {
-			o.forgetAsked() // hardly anybody is there to hear
-			why = grainpb.End_ITSELF
-		}
-		o.end(&grainpb.End{Why: why})
-		ctx.Stop(ctx.Self())
-	case *actor.Stopping:
-		o.end(&grainpb.End{Why: grainpb.End_LEAVING})
-	}
-}
-
-// next returns what is the reply to ctx, if there is something already.
-func (o *outlet) next(ctx actor.Context) (m any, ok bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	switch {
-	case len(o.kept) > 0:
-		m, o.kept[0] = o.kept[0], nil
-		o.kept = o.kept[1:]
-	case o.last != nil:
-		return o.last, true
-	default:
-		o.asked = append(o.asked, ctx)
-	}
-	if o.room != nil {
-		close(o.room)
-		o.room = nil
-	}
-	return m, m != nil
-}
-
-// forgetAsked leaves only the first request of a reader that cannot be reached, to be answered. Its node
-// may not have noticed that it was cut off, and the reader would wait for ever.
-func (o *outlet) forgetAsked() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.asked = o.asked[:min(1, len(o.asked))]
-}
-
-func (o *outlet) send(m any) error {
-	o.mu.Lock()
-	if o.last != nil {
-		defer o.mu.Unlock()
-		if end, ok := o.last.(*grainpb.End); ok && end.GetWhy() == grainpb.End_BEHIND {
-			return ErrBehind
-		}
-		return ErrStreamEnded
-	}
-	if len(o.asked) > 0 {
-		ctx := o.asked[0]
-		o.asked = o.asked[1:]
-		o.mu.Unlock()
-		ctx.Respond(m)
-		return nil
-	}
-	if len(o.kept) < streamBuffer {
-		defer o.mu.Unlock()
-		o.kept = append(o.kept, m)
-		return nil
-	}
-	o.mu.Unlock()
-	o.end(&grainpb.End{Why: grainpb.End_BEHIND})
-	return ErrBehind
-}
-
-// end has last be the reply to all that the reader asks for after what was sent, unless
-// something else is already.
-func (o *outlet) end(last any) {
-	o.mu.Lock()
-	if o.last != nil {
-		o.mu.Unlock()
-		return
-	}
-	o.last = last
-	asked := o.asked
-	o.asked = nil
-	close(o.over)
-	o.mu.Unlock()
-	o.streams.forget(o)
-	for _, ctx := range asked {
-		ctx.Respond(last)
-	}
-}
-
-func (o *outlet) wait(ctx context.Context) error {
-	for {
-		o.mu.Lock()
-		if o.last != nil {
-			o.mu.Unlock()
-			return ErrStreamEnded
-		}
-		if len(o.asked) > 0 || len(o.kept) < streamBuffer {
-			o.mu.Unlock()
-			return nil
-		}
-		if o.room == nil {
-			o.room = make(chan struct{})
-		}
-		room := o.room
-		o.mu.Unlock()
-		select {
-		case <-room:
-		case <-o.over:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	s.mu.Unlock()
+	o.unpin()
 }

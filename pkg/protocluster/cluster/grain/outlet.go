@@ -1,0 +1,213 @@
+package grain
+
+import (
+	"context"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
+)
+
+const (
+	// streamBuffer is the number of messages buffered beyond those that the
+	// reader has requested.
+	streamBuffer = 64
+	// maxBatch is the number of messages that can be sent while output is held.
+	maxBatch = 1 << 16
+)
+
+// An outlet is the sending end of a stream: an actor from which the reader
+// requests one message at a time. It outlives the grain, so that the reader can
+// drain the buffer.
+//
+// Output is held while the streaming method runs and while the grain has unsaved
+// state. The reader cannot consume held messages, so they do not count against
+// streamBuffer. They are released as one batch, which extends the buffer until
+// the reader has caught up.
+type outlet struct {
+	system  *actor.System
+	pid     *actor.PID
+	grain   *actor.PID
+	reader  *actor.PID
+	streams *streams
+	unpin   func()        // lets the grain go idle again
+	over    chan struct{} // closed when last is set
+
+	mu      sync.Mutex
+	kept    []any           // messages not yet delivered
+	held    int             // number of messages at the end of kept that are held
+	extra   int             // temporary buffer capacity for a released batch
+	asked   []actor.Context // pending requests from the reader
+	last    any             // final reply, an *End or an error; nil while the stream is open
+	holding bool            // new output is held
+	endHeld bool            // last is held
+	room    chan struct{}   // closed to wake callers of wait; nil if there are none
+}
+
+// Receive handles the reader's requests and its termination.
+func (o *outlet) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *actor.Started:
+		ctx.Watch(o.reader)
+	case *grainpb.Next:
+		o.mu.Lock()
+		o.asked = append(o.asked, ctx)
+		o.flushAndUnlock()
+	case *actor.Terminated:
+		why := grainpb.End_COMPLETE
+		if m.Reason != nil {
+			why = grainpb.End_ITSELF
+		}
+		o.abandon(why, m.Reason != nil)
+		ctx.Stop(ctx.Self())
+	case *actor.Stopping:
+		o.abandon(grainpb.End_LEAVING, false)
+	}
+}
+
+// abandon ends the stream because the outlet is about to stop, and replies to
+// the pending requests.
+//
+// If the reader is unreachable, only its first request gets a reply. That one is
+// needed because the reader's node may not have noticed the disconnection, and
+// the reader would otherwise wait forever.
+func (o *outlet) abandon(why grainpb.End_Why, unreachable bool) {
+	o.mu.Lock()
+	if unreachable {
+		o.asked = o.asked[:min(1, len(o.asked))]
+	}
+	o.discard(why)
+	o.holding = false
+	o.setLast(&grainpb.End{Why: why})
+	o.flushAndUnlock()
+}
+
+func (o *outlet) send(m any) error {
+	o.mu.Lock()
+	defer o.flushAndUnlock()
+	if o.last != nil {
+		if end, ok := o.last.(*grainpb.End); ok && end.GetWhy() == grainpb.End_BEHIND {
+			return ErrBehind
+		}
+		return ErrStreamEnded
+	}
+	if len(o.kept)-o.held >= streamBuffer+o.extra || o.held == maxBatch {
+		o.setLast(&grainpb.End{Why: grainpb.End_BEHIND})
+		return ErrBehind
+	}
+	o.kept = append(o.kept, m)
+	if o.holding {
+		o.held++
+	}
+	return nil
+}
+
+// end ends the stream, unless it has already ended. The reader receives last
+// after the messages that were sent.
+func (o *outlet) end(last any) {
+	o.mu.Lock()
+	o.setLast(last)
+	o.flushAndUnlock()
+}
+
+// hasOutput reports whether any message is waiting to be delivered.
+func (o *outlet) hasOutput() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return len(o.kept) > 0
+}
+
+func (o *outlet) hold() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.holding = true
+}
+
+// release delivers the held output if saved is true, and discards it otherwise.
+func (o *outlet) release(saved bool) {
+	o.mu.Lock()
+	if !saved {
+		o.discard(grainpb.End_FAILED)
+	}
+	o.extra = max(o.extra, o.held)
+	o.held, o.holding, o.endHeld = 0, false, false
+	o.flushAndUnlock()
+}
+
+// discard drops the held output. If there was any, it interrupts the stream so
+// that the reader cannot miss the gap. The caller must hold o.mu.
+func (o *outlet) discard(why grainpb.End_Why) {
+	if o.held == 0 && !o.endHeld {
+		return
+	}
+	end := &grainpb.End{Why: why}
+	o.setLast(end)
+	o.kept = o.kept[:len(o.kept)-o.held]
+	o.last, o.held, o.endHeld = end, 0, false
+}
+
+// setLast records the final reply if there is none yet. The caller must hold o.mu.
+func (o *outlet) setLast(last any) {
+	if o.last == nil {
+		o.last, o.endHeld = last, o.holding
+		close(o.over)
+	}
+}
+
+// flushAndUnlock replies to as many pending requests as it can. It unlocks o.mu
+// before it sends the replies. Each request has its own future, so concurrent
+// flushes cannot reorder messages.
+func (o *outlet) flushAndUnlock() {
+	n := min(len(o.asked), len(o.kept)-o.held)
+	messages, last := o.kept[:n], o.last
+	o.kept, o.extra = o.kept[n:], max(o.extra-n, 0)
+	ended := last != nil && !o.endHeld
+	if ended && len(o.kept) == 0 {
+		n = len(o.asked)
+	}
+	requests := o.asked[:n]
+	o.asked = o.asked[n:]
+	if o.room != nil && len(o.kept) < streamBuffer {
+		close(o.room)
+		o.room = nil
+	}
+	o.mu.Unlock()
+	if ended {
+		o.streams.forget(o)
+	}
+	for i, ctx := range requests {
+		if i < len(messages) {
+			ctx.Respond(messages[i])
+		} else {
+			ctx.Respond(last)
+		}
+	}
+	clear(messages)
+}
+
+func (o *outlet) wait(ctx context.Context) error {
+	for {
+		o.mu.Lock()
+		if o.last != nil {
+			o.mu.Unlock()
+			return ErrStreamEnded
+		}
+		// A handler must not wait for the reader to consume held messages,
+		// because they are released only when the handler returns.
+		if len(o.kept) < streamBuffer || o.holding && o.system.Caller() == o.grain {
+			o.mu.Unlock()
+			return nil
+		}
+		if o.room == nil {
+			o.room = make(chan struct{})
+		}
+		room := o.room
+		o.mu.Unlock()
+		select {
+		case <-room:
+		case <-o.over:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
