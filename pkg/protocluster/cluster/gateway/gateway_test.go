@@ -161,6 +161,7 @@ func TestRegister_Identity(t *testing.T) {
 			{[]string{"grain-identity", "1", "grain-identity", "2"}, "give the metadata grain-identity once"},
 			{[]string{"grain-identity", "1", "grain-identity-bin", "2"}, "give the metadata grain-identity once"},
 			{[]string{"grain-identity-bin", "\xff"}, "is not valid UTF-8"},
+			{[]string{"grain-identity", strings.Repeat("x", 1<<20)}, "invalid identity"},
 		} {
 			ctx := metadata.AppendToOutgoingContext(t.Context(), row.metadata...)
 			_, err := outside.Total(ctx, &counterpb.TotalRequest{})

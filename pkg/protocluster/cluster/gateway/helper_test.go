@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
@@ -56,6 +57,8 @@ func (c *counter) Add(ctx grain.Context, r *counterpb.AddRequest) (*counterpb.Co
 		return nil, &missing{"counter"}
 	case "plain":
 		return nil, errors.New("it jams")
+	case "downstream":
+		return nil, fmt.Errorf("calling another grain: %w: %w", cluster.ErrClosed, actor.ErrNotDelivered)
 	case "panic":
 		panic("a wheel came off")
 	case "hang":

@@ -89,11 +89,11 @@ func (m *method) unary() grpc.MethodHandler {
 func (m *method) call(ctx context.Context, request any) (any, error) {
 	client, headers, err := m.client(ctx)
 	if err != nil {
-		return nil, err
+		return nil, rejected(ctx, err)
 	}
 	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, headers...)
 	if err != nil {
-		return nil, statusOf(err)
+		return nil, failed(ctx, err)
 	}
 	return reply, m.check(reply)
 }
@@ -108,11 +108,11 @@ func (m *method) stream(_ any, caller grpc.ServerStream) error {
 	ctx := caller.Context()
 	client, headers, err := m.client(ctx)
 	if err != nil {
-		return err
+		return rejected(ctx, err)
 	}
 	for message, err := range grain.Read[proto.Message](ctx, client, m.Method, request, headers...) {
 		if err != nil {
-			return statusOf(err)
+			return failed(ctx, err)
 		}
 		if err := m.check(message); err != nil {
 			return err

@@ -1,0 +1,134 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/stats"
+	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/tap"
+)
+
+// Limits bounds the resources that callers can consume on a gRPC server. By
+// default, gRPC accepts any number of concurrent calls with up to 16 MiB of
+// metadata each, and waits indefinitely for their requests.
+//
+// A zero field selects the default.
+type Limits struct {
+	// MaxCalls is the maximum number of concurrent calls, including open
+	// streams, across all connections. Further calls fail with Unavailable.
+	// The default is 4,096.
+	MaxCalls uint32
+	// MaxCallsPerConn is the maximum number of concurrent calls on one
+	// connection. gRPC clients queue further calls. The default is 256.
+	MaxCallsPerConn uint32
+	// MaxHeaderBytes is the maximum size of a call's metadata. The default is 16 KiB.
+	MaxHeaderBytes uint32
+	// RequestTimeout is the time allowed for a connection's handshake, and for
+	// a call's first request message to arrive. The default is 10 seconds.
+	RequestTimeout time.Duration
+	// IdleTimeout is how long a connection may have no calls, or send nothing
+	// and ignore pings, before it is closed. The default is 5 minutes.
+	IdleTimeout time.Duration
+}
+
+// ServerOptions returns options for [grpc.NewServer] that enforce the limits on
+// every service of the server. They include [grpc.InTapHandle], which a server
+// accepts only once.
+//
+// The options do not limit the size of requests or the number of connections.
+// For those, use [grpc.MaxRecvMsgSize] and a limited listener.
+func (l Limits) ServerOptions() []grpc.ServerOption {
+	a := &admission{max: int64(cmp.Or(l.MaxCalls, 4096)), timeout: cmp.Or(l.RequestTimeout, 10*time.Second)}
+	idle := cmp.Or(l.IdleTimeout, 5*time.Minute)
+	return []grpc.ServerOption{
+		grpc.MaxConcurrentStreams(cmp.Or(l.MaxCallsPerConn, 256)),
+		grpc.MaxHeaderListSize(cmp.Or(l.MaxHeaderBytes, 16<<10)),
+		grpc.ConnectionTimeout(a.timeout),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idle, Time: idle}),
+		grpc.InTapHandle(a.tap),
+		grpc.StatsHandler(a),
+		grpc.ChainUnaryInterceptor(a.unary),
+		grpc.ChainStreamInterceptor(a.stream),
+	}
+}
+
+// overloadTimeout replaces the request timeout for a call beyond MaxCalls. It
+// gives the request time to arrive, so that an interceptor can reject the call
+// with a trailer. An error from the tap handle could not carry one.
+const overloadTimeout = 100 * time.Millisecond
+
+// admission counts a server's calls and cancels those that send no request.
+type admission struct {
+	max     int64
+	timeout time.Duration
+	calls   atomic.Int64
+}
+
+// A ticket is the admission state of one call.
+type ticket struct {
+	timer      *time.Timer // cancels the call unless its request arrives first
+	overloaded bool
+}
+
+type ticketKey struct{}
+
+// tap runs when the headers of a call arrive.
+func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	t, timeout := &ticket{overloaded: a.calls.Add(1) > a.max}, a.timeout
+	if t.overloaded {
+		a.calls.Add(-1)
+		timeout = overloadTimeout
+	}
+	t.timer = time.AfterFunc(timeout, cancel)
+	context.AfterFunc(ctx, func() {
+		t.timer.Stop()
+		if !t.overloaded {
+			a.calls.Add(-1)
+		}
+	})
+	return context.WithValue(ctx, ticketKey{}, t), nil
+}
+
+// check returns an error if the call exceeds MaxCalls.
+func (a *admission) check(ctx context.Context) error {
+	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok && t.overloaded {
+		return rejected(ctx, status.Errorf(codes.Unavailable, "gateway: more than %d concurrent calls; retry with backoff", a.max))
+	}
+	return nil
+}
+
+func (a *admission) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	if err := a.check(ctx); err != nil {
+		return nil, err
+	}
+	return next(ctx, request)
+}
+
+func (a *admission) stream(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	if err := a.check(stream.Context()); err != nil {
+		return err
+	}
+	return next(server, stream)
+}
+
+// HandleRPC stops the request timer when a request arrives. Together with the
+// three methods below, it implements [stats.Handler].
+func (*admission) HandleRPC(ctx context.Context, event stats.RPCStats) {
+	if _, ok := event.(*stats.InPayload); !ok {
+		return
+	}
+	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok {
+		t.timer.Stop()
+	}
+}
+
+func (*admission) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
+func (*admission) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
+func (*admission) HandleConn(context.Context, stats.ConnStats)                       {}

@@ -1,0 +1,59 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+)
+
+// The trailer that marks a failed call as not executed.
+const (
+	outcomeKey         = "grain-outcome"
+	outcomeNotExecuted = "not-executed"
+)
+
+// NotExecuted reports whether the trailer of a failed call proves that the
+// grain's method did not run. If it returns false, the method may have run, and
+// only an idempotent call is safe to retry.
+//
+// The status code is not enough to decide this. A gRPC client also reports
+// Unavailable when its connection breaks in the middle of a call, and a grain
+// can return any code. Clients in other languages should look for the trailer
+// "grain-outcome: not-executed".
+func NotExecuted(trailer metadata.MD) bool {
+	return slices.Contains(trailer.Get(outcomeKey), outcomeNotExecuted)
+}
+
+// rejected marks the call as not executed and returns err.
+func rejected(ctx context.Context, err error) error {
+	_ = grpc.SetTrailer(ctx, metadata.Pairs(outcomeKey, outcomeNotExecuted)) // fails only if the call is over
+	return err
+}
+
+// failed converts an error from the cluster to a gRPC status, and marks the call
+// as not executed if that is certain.
+func failed(ctx context.Context, err error) error {
+	if undelivered(err) {
+		return rejected(ctx, statusOf(err))
+	}
+	return statusOf(err)
+}
+
+// undelivered reports whether err proves that the request never reached its method.
+func undelivered(err error) bool {
+	if _, ok := errors.AsType[*grain.InterruptedError](err); ok || errors.Is(err, actor.ErrUnknownOutcome) {
+		return false
+	}
+	if errors.Is(err, actor.ErrNotDelivered) { // a ReplyError never matches this
+		return true
+	}
+	_, replied := errors.AsType[*actor.ReplyError](err)
+	return !replied && (errors.Is(err, cluster.ErrNotJoined) || errors.Is(err, cluster.ErrClosed))
+}
