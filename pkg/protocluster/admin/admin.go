@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 	"time"
+	"unicode"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -86,8 +87,23 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	if q.json {
 		text = string(reply.GetJson()) + "\n"
 	}
-	_, err = io.WriteString(out, text)
+	_, err = io.WriteString(out, escape(text))
 	return err
+}
+
+// escape replaces control characters other than newline with \u escapes, which
+// are also valid in JSON strings. Replies contain identities chosen by untrusted
+// callers, and those must not be able to control the operator's terminal.
+func escape(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if r != '\n' && unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
 }
 
 // mostAnswer bounds an answer, of which that about a thousand members is the longest.
@@ -164,7 +180,7 @@ func (q *question) usual() time.Duration {
 
 // explain says what can be done about an error; drains tells whether a member was to leave.
 func (c Config) explain(err error, drains bool) error {
-	said := status.Convert(err)
+	said := status.New(status.Code(err), escape(status.Convert(err).Message()))
 	switch said.Code() {
 	case codes.Unavailable:
 		hint := "is a member there, and does it take TLS?"

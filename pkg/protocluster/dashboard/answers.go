@@ -93,6 +93,10 @@ func (r *roll) String() string {
 	return text.String()
 }
 
+// oneLine escapes the newlines in s, so that an identity cannot forge a line of
+// output. Package admin escapes the other control characters.
+func oneLine(s string) string { return strings.ReplaceAll(s, "\n", `\n`) }
+
 // number is a number with its noun.
 func number[N int | uint64](n N, one, many string) string {
 	if n == 1 {
@@ -133,7 +137,7 @@ type whereabout struct {
 
 func (w *whereabout) String() string {
 	var text strings.Builder
-	fmt.Fprintln(&text, w.Answer+".")
+	fmt.Fprintln(&text, oneLine(w.Answer)+".")
 	if w.Placement != "" {
 		fmt.Fprintf(&text, "  %s\n", w.Placement)
 	}
@@ -314,7 +318,7 @@ func (f *failures) String() string {
 		fmt.Fprintln(&text, "No member has warned of anything since it was started.")
 	}
 	for _, w := range f.Failures {
-		fmt.Fprintf(&text, "%s ago  %s  %s  %s\n", span(f.at.Sub(w.At).Seconds()), w.Member, w.Level, w.Text)
+		fmt.Fprintf(&text, "%s ago  %s  %s  %s\n", span(f.at.Sub(w.At).Seconds()), w.Member, w.Level, oneLine(w.Text))
 	}
 	if len(f.Unasked) > 0 {
 		fmt.Fprintf(&text, "not heard of: %s\n", strings.Join(f.Unasked, ", "))

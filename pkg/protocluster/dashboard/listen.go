@@ -7,7 +7,12 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"golang.org/x/net/netutil"
 )
+
+// maxConns is the number of connections that Serve handles at a time.
+const maxConns = 1024
 
 // leastToken is how many bytes a token has at least.
 const leastToken = 16
@@ -49,10 +54,13 @@ func (p *Page) Listen(ctx context.Context, address string) (net.Listener, error)
 func (p *Page) Serve(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	server := &http.Server{Handler: p, ReadHeaderTimeout: slowest, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
+	server := &http.Server{
+		Handler: p, MaxHeaderBytes: 16 << 10, ReadHeaderTimeout: slowest, ReadTimeout: 2 * slowest, IdleTimeout: time.Minute,
+		WriteTimeout: time.Minute, // the event stream extends this before each write
+	}
 	failed := make(chan error, 1)
 	go func() {
-		failed <- server.Serve(l)
+		failed <- server.Serve(netutil.LimitListener(l, maxConns))
 		cancel()
 	}()
 	err := p.Run(ctx) // the streams end with it

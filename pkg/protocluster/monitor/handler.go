@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/pprof"
+	"os"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -23,8 +24,8 @@ type Config struct {
 	// TLS is what the node has in remote.WithTLS. With it /metrics also tells when the
 	// certificate runs out, as member_certificate_expiry_timestamp_seconds; nil: it does not.
 	TLS *tls.Config
-	// Profiles has /debug/pprof/ be served. Whoever reaches it can have the process
-	// work for them, and read its command line.
+	// Profiles enables /debug/pprof/. Anyone who can reach it can make the process
+	// spend CPU time on profiling. The cmdline endpoint omits the arguments.
 	Profiles bool
 }
 
@@ -54,12 +55,18 @@ func Handler(node *cluster.Cluster, config Config) http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
 	if config.Profiles {
 		mux.HandleFunc("/debug/pprof/", pprof.Index)
-		mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+		mux.HandleFunc("/debug/pprof/cmdline", cmdline)
 		mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
-		mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
+		mux.Handle("/debug/pprof/symbol", http.MaxBytesHandler(http.HandlerFunc(pprof.Symbol), 1<<20))
 		mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	}
 	return mux
+}
+
+// cmdline is like [pprof.Cmdline], but omits the arguments, which may contain secrets.
+func cmdline(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	_, _ = io.WriteString(w, os.Args[0])
 }
 
 // answer says well, or why not.

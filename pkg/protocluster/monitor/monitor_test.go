@@ -14,6 +14,7 @@ import (
 	"math/big"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -276,4 +277,11 @@ func TestMetrics_AScrapeOfACrowd(t *testing.T) {
 	t.Logf("a scrape takes %v, and %v with %d activations, when it has %d bytes", empty, quickest, crowd, size)
 	assert.Equal(t, float64(crowd), scrape(t, h)["activations user"])
 	assert.Less(t, quickest, 4*empty)
+}
+
+func TestHandler_CmdlineOmitsArguments(t *testing.T) {
+	node := cluster.New(actor.NewSystem(), nil)
+	defer node.Close()
+	_, body := get(t, monitor.Handler(node, monitor.Config{Profiles: true}), "/debug/pprof/cmdline")
+	assert.Equal(t, os.Args[0], body) // go test passes several flags
 }
