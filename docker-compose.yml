@@ -31,6 +31,9 @@ x-member-environment: &member
   MEMBER_ADDRESS: 0.0.0.0:7000
   MEMBER_LEDGER: http://client.lab:7070/ledger
   MEMBER_STORE: ${MEMBER_STORE-postgres://postgres@postgres/postgres?sslmode=disable}
+  # These limits keep a member within mem_limit.
+  MEMBER_IDLE_TIMEOUT: 10m
+  MEMBER_MAX_ACTIVE: "10000"
   MEMBER_DASHBOARD_REPORTS: "true"
   MEMBER_DASHBOARD_NAMES: "true"
 

@@ -3,8 +3,11 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"flag"
+	"io"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -85,5 +88,43 @@ func TestOperate_FaultsAreTold(t *testing.T) {
 	require.ErrorIs(t, operate(t.Context(), nil, environment(nil), &out), flag.ErrHelp)
 	for _, want := range []string{"member admin where KIND/IDENTITY", "-json", "-at", "-tls-cert", "-dashboard-token"} {
 		assert.Contains(t, out.String(), want)
+	}
+}
+
+// A certificate from the cluster's CA that is valid only for client
+// authentication can query a member, but cannot drain it.
+func TestOperate_DrainNeedsMemberCertificate(t *testing.T) {
+	ca, at := newAuthority(t), free(t, 2)
+	ca.issue("127.0.0.1", time.Hour)
+	begin(t, append(ca.flags(), "-name", "m1", "-address", at[0], "-bind", at[1])...)
+	cert, key := ca.sign(&x509.Certificate{
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}, time.Hour)
+	raw, err := x509.MarshalPKCS8PrivateKey(key)
+	require.NoError(t, err)
+	ca.write("caller.pem", "CERTIFICATE", cert.Raw)
+	ca.write("caller.key", "PRIVATE KEY", raw)
+	env := environment(map[string]string{
+		"MEMBER_ADDRESS": at[0], "MEMBER_TLS_CERT": ca.file("caller.pem"), "MEMBER_TLS_KEY": ca.file("caller.key"), "MEMBER_TLS_CA": ca.file("ca.pem"),
+	})
+	run := func(args ...string) error { return operate(t.Context(), args, env, io.Discard) }
+	require.Eventually(t, func() bool { return run("drain", "-dry-run", "m1") == nil }, time.Minute, 50*time.Millisecond)
+	require.ErrorContains(t, run("drain", "m1"), "certificate")
+	require.NoError(t, asks(t.Context(), t, at[0], ca.flags()...), "the member must still be ready")
+}
+
+func TestOperate_EscapesControlCharacters(t *testing.T) {
+	at := free(t, 2)
+	begin(t, "-address", at[0], "-bind", at[1])
+	for _, format := range []string{"-json=false", "-json"} {
+		var out bytes.Buffer
+		args := []string{"-at", at[0], format, "where", "user/\x1b[2J\u009b\r\nforged"}
+		require.Eventually(t, func() bool {
+			out.Reset()
+			return operate(t.Context(), args, environment(nil), &out) == nil
+		}, time.Minute, 50*time.Millisecond)
+		assert.Contains(t, out.String(), `user/\u001b[2J\u009b`)
+		assert.NotContains(t, out.String(), "\r")
+		assert.NotContains(t, out.String(), "\nforged")
 	}
 }

@@ -61,7 +61,7 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 // report, at /report. It is for the nodes of the cluster and whoever runs it: bind
 // it to a network that nobody else is on.
 func serveLab(ctx context.Context, address string, w *witness.Witness, book *ledger.Ledger) (*http.Server, net.Listener, error) {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	listener, err := listen(ctx, address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("member: -observe %s: %w; choose another port", address, err)
 	}
@@ -69,7 +69,7 @@ func serveLab(ctx context.Context, address string, w *witness.Witness, book *led
 	mux.Handle("/ledger/", http.StripPrefix("/ledger", book.Handler()))
 	mux.HandleFunc("GET /healthy", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("GET /report", func(rw http.ResponseWriter, r *http.Request) { serveReport(rw, r, w) })
-	return &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}, listener, nil
+	return newHTTPServer(mux), listener, nil
 }
 
 // serveReport answers with what was witnessed since ?since=, a time as RFC 3339

@@ -44,6 +44,9 @@ type config struct {
 	probe   string // whom to ask, instead of all else
 	version bool   // tell that, instead of all else
 
+	flagSet *flag.FlagSet // the flags that set this config
+
+	limits    limitsConfig
 	tls       tlsConfig
 	monitor   monitorConfig
 	dashboard dashboardConfig
@@ -76,6 +79,7 @@ and drains members; "member admin -help" says how. "member state" shows what is 
 func parseConfig(args []string, env func(string) string, out io.Writer) (*config, error) {
 	c := &config{drain: 10 * time.Second}
 	flags := c.flags(out)
+	c.flagSet = flags
 	faults := []error{environ(flags, env)}
 	if err := flags.Parse(args); err != nil {
 		return nil, errors.Join(append(faults, err)...)
@@ -90,7 +94,7 @@ func parseConfig(args []string, env func(string) string, out io.Writer) (*config
 func environ(flags *flag.FlagSet, env func(string) string) error {
 	var faults []error
 	flags.VisitAll(func(f *flag.Flag) {
-		name := "MEMBER_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+		name := variableName(f.Name)
 		if v := env(name); v != "" {
 			if err := flags.Set(f.Name, v); err != nil {
 				faults = append(faults, fmt.Errorf("member: environment variable %s=%q: %w", name, v, err))
@@ -130,6 +134,7 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 	flags.StringVar(&c.probe, "probe", "", "`host:port` of a member: status 0 if it is ready;"+
 		" or an http URL: print what it answers; and end")
 	flags.BoolVar(&c.version, "version", false, "print what this program was built from, and end")
+	c.limits.flags(flags)
 	c.tls.flags(flags)
 	c.monitor.flags(flags)
 	c.dashboard.flags(flags)
@@ -160,18 +165,20 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 		faults = append(faults, fmt.Errorf("member: -load %d is less than nobody; leave it out for a member", c.load))
 	}
 	secure, err := c.tls.load()
-	faults = append(faults, err, c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load))
+	faults = append(faults, err, c.limits.check(), c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load, c.tls.cert != ""))
 	if err := errors.Join(faults...); err != nil {
 		return nil, err
 	}
 	for i, k := range kinds {
+		k.IdleTimeout, k.MaxActive = c.limits.idleTimeout, c.limits.maxActive
 		kinds[i] = adapt(k)
 	}
 	if c.load > 0 {
 		kinds = nil // a client hosts nothing
 	}
 	at := remote.Configure(host, port, remote.WithAdvertised(c.announce), remote.WithTLS(secure))
-	return cluster.Configure(c.cluster, provider, lookup, at, cluster.WithKinds(kinds...)), nil
+	return cluster.Configure(c.cluster, provider, lookup, at, cluster.WithKinds(kinds...),
+		cluster.WithMaxIdentityBytes(c.limits.maxIdentityBytes)), nil
 }
 
 func splitAddress(address string) (host string, port int, err error) {

@@ -77,3 +77,12 @@ func monitorNames(node *cluster.Cluster) []string {
 	}
 	return names
 }
+
+func TestDeploy_LimitsActivations(t *testing.T) {
+	for _, file := range []string{"docker-compose.yml", "deploy/kubernetes/base/members.yaml", "deploy/systemd/member.service"} {
+		text, err := os.ReadFile("../../" + file)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), "MEMBER_IDLE_TIMEOUT", file)
+		assert.Contains(t, string(text), "MEMBER_MAX_ACTIVE", file)
+	}
+}

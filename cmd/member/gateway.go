@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"time"
 
@@ -16,21 +17,33 @@ import (
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 )
 
+// maxRequestBytes limits a gateway request. The services of this program take
+// only tiny messages.
+const maxRequestBytes = 16 << 10
+
 // gatewayConfig is what flags say about the port for programs outside of the cluster.
 type gatewayConfig struct {
-	address string // "": there is none
+	address     string // "": there is none
+	authorities string // CA file for callers; "" means -tls-ca
+	maxCalls    uint
 }
 
 func (c *gatewayConfig) flags(flags *flag.FlagSet) {
 	flags.StringVar(&c.address, "gateway", "", "`host:port` to serve the services of -kinds on, as ordinary gRPC, to whoever reaches it;"+
 		" with -tls-cert, to whoever shows a certificate of -tls-ca; default: they are not served")
+	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to gateway callers (default -tls-ca)")
+	flags.UintVar(&c.maxCalls, "gateway-max-calls", 2048, "maximum `number` of concurrent gateway calls")
 }
 
-func (c *gatewayConfig) check(load int) error {
+func (c *gatewayConfig) check(load int, secure bool) error {
+	if c.authorities != "" && (c.address == "" || !secure) {
+		return errors.New("member: -gateway-ca requires -gateway and -tls-cert")
+	}
 	if c.address == "" {
 		return nil
 	}
@@ -51,9 +64,14 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	if c.address == "" {
 		return func() {}, nil
 	}
-	opts := []grpc.ServerOption{grpc.StreamInterceptor(untilLeaving(leaving))}
-	if secure := config.Remote.TLS; secure != nil {
-		opts = append(opts, grpc.Creds(credentials.NewTLS(forCallers(secure))))
+	opts := append(gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32))}.ServerOptions(),
+		grpc.MaxRecvMsgSize(maxRequestBytes), grpc.StreamInterceptor(untilLeaving(leaving)))
+	if config.Remote.TLS != nil {
+		secure, err := c.forCallers(config.Remote.TLS)
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, grpc.Creds(credentials.NewTLS(secure)))
 	}
 	server := grpc.NewServer(opts...)
 	if err := gateway.Register(server, node, config.Kinds); err != nil {
@@ -61,7 +79,7 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	}
 	gateway.RegisterHealth(server, node)
 	reflection.Register(server)
-	listener, err := new(net.ListenConfig).Listen(leaving, "tcp", c.address)
+	listener, err := listen(leaving, c.address)
 	if err != nil {
 		return nil, fmt.Errorf("member: -gateway %s: %w; choose another port", c.address, err)
 	}
@@ -82,11 +100,18 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	}, nil
 }
 
-// forCallers is the TLS of a node for those who call it: they show a certificate, as nodes do.
-func forCallers(node *tls.Config) *tls.Config {
-	c := node.Clone()
-	c.ClientAuth, c.ClientCAs = tls.RequireAndVerifyClientCert, node.RootCAs
-	return c
+// forCallers derives the gateway's TLS configuration from the node's. Callers must
+// present a certificate issued by -gateway-ca, or by -tls-ca if that is not set.
+func (c *gatewayConfig) forCallers(node *tls.Config) (*tls.Config, error) {
+	secure := node.Clone()
+	secure.ClientAuth, secure.ClientCAs = tls.RequireAndVerifyClientCert, node.RootCAs
+	if c.authorities != "" {
+		var err error
+		if secure.ClientCAs, err = textfile.CertPool(c.authorities); err != nil {
+			return nil, fmt.Errorf("member: -gateway-ca: %w", err)
+		}
+	}
+	return secure, nil
 }
 
 // untilLeaving ends streams when leaving does: they may have no end of their own.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"os"
 	"testing"
 	"time"
 
@@ -116,6 +117,7 @@ func TestConfig_FaultsOfTheGateway(t *testing.T) {
 		"write it as host:port":              {"-gateway", "9000"},
 		"-gateway is for members, and -load": {"-gateway", "127.0.0.1:0", "-load", "3"},
 		"none of the 0 kinds has a service":  {"-gateway", "127.0.0.1:0", "-kinds", "", "-bind", "127.0.0.1:0"},
+		"-gateway-ca requires":               {"-gateway", "127.0.0.1:0", "-gateway-ca", "ca.pem"},
 		"; choose another port":              {"-gateway", taken(t), "-bind", "127.0.0.1:0"},
 	} {
 		c, err := parseConfig(append(args, "-cluster", t.Name()), environment(nil), io.Discard)
@@ -131,4 +133,30 @@ func taken(t *testing.T) string {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = listener.Close() })
 	return listener.Addr().String()
+}
+
+func TestRun_GatewayCA(t *testing.T) {
+	members, callers, at := newAuthority(t), newAuthority(t), free(t, 3)
+	members.issue("127.0.0.1", time.Hour)
+	callers.issue("127.0.0.1", time.Hour)
+	bundle, err := os.ReadFile(callers.file("ca.pem"))
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(callers.file("ca.pem"), append([]byte("\uFEFF"), bundle...), 0o600))
+	begin(t, append(members.flags(), "-bind", at[0], "-gateway", at[1], "-address", at[2], "-gateway-ca", callers.file("ca.pem"))...)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	dial := func(address string, issuer *authority) *grpc.ClientConn {
+		secure, err := (&tlsConfig{cert: issuer.file("cert.pem"), key: issuer.file("key.pem"), authorities: members.file("ca.pem")}).load()
+		require.NoError(t, err)
+		return connect(t, address, credentials.NewTLS(secure))
+	}
+	conn := dial(at[1], callers)
+	serves(ctx, t, conn)
+	_, err = visit(ctx, conn, "ada")
+	require.NoError(t, err)
+	_, err = visit(ctx, dial(at[1], members), "ada")
+	assert.Equal(t, codes.Unavailable, status.Code(err), "member certificate on the gateway: %v", err)
+	serves(ctx, t, dial(at[2], members))
+	_, err = grpc_health_v1.NewHealthClient(dial(at[2], callers)).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
+	assert.Equal(t, codes.Unavailable, status.Code(err), "caller certificate on the member port: %v", err)
 }

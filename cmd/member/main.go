@@ -70,6 +70,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	system := actor.NewSystem(actor.WithLogger(logger))
 	logger = system.Logger() // which waits for nobody
 	c.tls.logger = logger
+	c.warn(logger, os.Environ())
 	closeStore, err := c.openStore(ctx, logger)
 	if err != nil {
 		return err

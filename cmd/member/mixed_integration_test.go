@@ -24,29 +24,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
-// builds are the programs of the released version and of this one, by those names.
-func builds(t *testing.T) map[string]string {
+// buildMember compiles the member command of the source tree in dir and returns its path.
+func buildMember(t *testing.T, dir string) string {
 	t.Helper()
-	here, err := filepath.Abs("../..")
-	require.NoError(t, err)
-	released, err := filepath.Glob(filepath.Join(here, ".bin", "released-*"))
-	require.NoError(t, err)
-	if len(released) != 1 {
-		skip := t.Skip
-		if os.Getenv("CI") == "true" {
-			skip = t.Fatal
-		}
-		skip("the released version is not here: run make released")
-	}
-	programs := map[string]string{}
-	for name, source := range map[string]string{"old": released[0], "new": here} {
-		programs[name] = filepath.Join(t.TempDir(), name)
-		build := exec.CommandContext(t.Context(), "go", "build", "-o", programs[name], "./cmd/member")
-		build.Dir = source
-		output, err := build.CombinedOutput()
-		require.NoError(t, err, "%s", output)
-	}
-	return programs
+	program := filepath.Join(t.TempDir(), "member")
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/member")
+	cmd.Dir = dir
+	output, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	return program
 }
 
 // running is a member, or a client, as a process.
@@ -168,10 +154,27 @@ func (c client) sees(ctx context.Context, members int) {
 	}
 }
 
-// Whoever updates a cluster has members of both versions in it for a while. Each is
-// replaced under load, by a newer one or, if the new version is taken back, an older.
-func TestMember_OfTheReleasedVersionAndOfThisAreOneCluster(t *testing.T) {
-	programs := builds(t)
+// During a rolling upgrade or a rollback, a cluster has members of two versions.
+// This test replaces each member in turn, under load, for every release.
+func TestMember_MixedVersions(t *testing.T) {
+	releases, err := filepath.Glob(filepath.Join("..", "..", ".bin", "released-*"))
+	require.NoError(t, err)
+	if len(releases) == 0 {
+		skip := t.Skip
+		if os.Getenv("CI") == "true" {
+			skip = t.Fatal
+		}
+		skip("no released versions found; run make released")
+	}
+	current := buildMember(t, filepath.Join("..", ".."))
+	for _, release := range releases {
+		t.Run(filepath.Base(release), func(t *testing.T) {
+			testRollingReplacement(t, map[string]string{"old": buildMember(t, release), "new": current})
+		})
+	}
+}
+
+func testRollingReplacement(t *testing.T, programs map[string]string) {
 	consul := consultest.Start(t, consultest.Config{})
 	rows := []struct{ name, before, after string }{{"updated", "old", "new"}, {"taken back", "new", "old"}}
 	for _, row := range rows {

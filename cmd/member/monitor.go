@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/monitor"
@@ -47,18 +46,17 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	if c.address == "" {
 		return func() {}, nil
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", c.address)
+	listener, err := listen(ctx, c.address)
 	if err != nil {
 		return nil, fmt.Errorf("member: -http %s: %w; choose another port", c.address, err)
 	}
 	handler := monitor.Handler(node, monitor.Config{Profiles: c.profiles, TLS: secure})
-	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
-				w = speaking{w}
-			}
-			handler.ServeHTTP(w, r)
-		})}
+	server := newHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
+			w = speaking{w}
+		}
+		handler.ServeHTTP(w, r)
+	}))
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

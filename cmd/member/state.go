@@ -2,17 +2,22 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
+	"os"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -47,6 +52,10 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt fu
 	if c.store == "" || c.load > 0 {
 		return func() {}, nil
 	}
+	if isMisnamedFile(c.store) {
+		logger.Warn("-store looks like a database address, but a SQLite file of that name exists and is used instead;" +
+			" migrate its data and remove the file")
+	}
 	patient, cancel := context.WithTimeout(ctx, storePatience)
 	defer cancel()
 	store, err := storeAt(patient, c.store, true)
@@ -78,19 +87,55 @@ func unreached(err error) bool {
 	return unconnected
 }
 
-// storeAt opens the store at a URL of PostgreSQL, or a file of SQLite. Unless it may make
-// the tables, they have to be there.
+var (
+	// connectionString matches PostgreSQL's keyword/value format, such as "host=db dbname=shop".
+	connectionString = regexp.MustCompile(`(^|\s)(host|hostaddr|port|dbname|user|password|passfile|service|sslmode)\s*=`)
+	// misspelledURL matches text that is a URL or contains credentials, and so is not a file name.
+	misspelledURL = regexp.MustCompile(`://|^[^/]*:[^/]*@|(?i)^\s*postgres(ql)?:|(?i)password\s*=`)
+)
+
+// isPostgres reports whether a -store value is a PostgreSQL URL or connection string.
+func isPostgres(where string) bool {
+	return strings.HasPrefix(where, "postgres://") || strings.HasPrefix(where, "postgresql://") || connectionString.MatchString(where)
+}
+
+// isMisnamedFile reports whether where looks like a database address but names an
+// existing file. Earlier versions created a SQLite file for any such value. The
+// file holds acknowledged data, so it remains in use.
+func isMisnamedFile(where string) bool {
+	info, err := os.Stat(where)
+	return err == nil && info.Mode().IsRegular() && (isPostgres(where) || misspelledURL.MatchString(where))
+}
+
+// storeAt opens the PostgreSQL database or SQLite file named by a -store value.
+// If create is false, the tables must already exist.
 func storeAt(ctx context.Context, where string, create bool) (closingStore, error) {
-	if strings.HasPrefix(where, "postgres://") || strings.HasPrefix(where, "postgresql://") {
-		if create {
-			return postgres.Open(ctx, where)
-		}
-		return postgres.Open(ctx, where, postgres.WithoutMigration())
+	switch {
+	case isMisnamedFile(where):
+	case isPostgres(where):
+		return openPostgres(ctx, where, create)
+	case misspelledURL.MatchString(where):
+		return nil, errors.New("the value is neither a file name nor a PostgreSQL address; a URL must begin with postgres://")
 	}
 	if create {
 		return sqlite.Open(ctx, where)
 	}
 	return sqlite.Open(ctx, where, sqlite.WithoutMigration())
+}
+
+func openPostgres(ctx context.Context, where string, create bool) (closingStore, error) {
+	// pgx cannot reliably mask the password in a string that it failed to parse.
+	if _, err := pgxpool.ParseConfig(where); err != nil {
+		if missing, ok := errors.AsType[*fs.PathError](err); ok { // a certificate or key
+			return nil, fmt.Errorf("postgres: %w", missing)
+		}
+		return nil, errors.New("postgres: invalid connection string (not shown, because it may contain a password);" +
+			" use postgres://USER@HOST:PORT/DATABASE, and percent-encode special characters in the password")
+	}
+	if create {
+		return postgres.Open(ctx, where)
+	}
+	return postgres.Open(ctx, where, postgres.WithoutMigration())
 }
 
 // showState is the program when its first word is state.
@@ -101,11 +146,12 @@ func showState(ctx context.Context, args []string, env func(string) string, out,
 		fmt.Fprint(errs, stateUsage)
 		flags.PrintDefaults()
 	}
-	where := flags.String("store", env("MEMBER_STORE"), "`file` of SQLite, or postgres:// URL; default: $MEMBER_STORE")
+	where := flags.String("store", "", "`file` of SQLite, or postgres:// URL; default: $MEMBER_STORE")
 	events := flags.Int("events", 10, "show so many of the last `events`")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
+	*where = cmp.Or(*where, env("MEMBER_STORE")) // as a default value, -help would print it
 	if flags.NArg() != 1 || *where == "" {
 		return errors.New("member: state takes one identity and a store: member state -store shop.db user/123")
 	}

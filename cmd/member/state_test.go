@@ -3,9 +3,11 @@ package main
 import (
 	"bytes"
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -121,4 +123,43 @@ type writer func(line []byte)
 func (w writer) Write(line []byte) (int, error) {
 	w(line)
 	return len(line), nil
+}
+
+func TestStoreAt_AddressIsNeverAFileName(t *testing.T) {
+	t.Chdir(t.TempDir())
+	host, port, _ := strings.Cut(free(t, 1)[0], ":")
+	for where, want := range map[string]string{
+		"host=" + host + " port=" + port + " password=hunter2": "connection refused",
+		"host=" + host + " port=x password='a hunter2":         "invalid connection string",
+		"postgres://shop:a/hunter2@" + host + "/shop":          "invalid connection string",
+		"postgress://shop:hunter2@" + host + "/shop":           "must begin with postgres://",
+		"shop:hunter2@" + host:                                 "must begin with postgres://",
+	} {
+		_, err := storeAt(t.Context(), where, true)
+		require.ErrorContains(t, err, want, where)
+		assert.NotContains(t, err.Error(), "hunter2")
+	}
+	files, err := os.ReadDir(".")
+	require.NoError(t, err)
+	assert.Empty(t, files)
+}
+
+// A SQLite file that an earlier version named after a connection string holds data.
+func TestOpenStore_KeepsUsingMisnamedFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	c := &config{store: "host=127.0.0.1 port=x password=hunter2"}
+	require.NoError(t, os.WriteFile(c.store, nil, 0o600))
+	var log bytes.Buffer
+	closeStore, err := c.openStore(t.Context(), slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, err)
+	closeStore()
+	assert.Contains(t, log.String(), "a SQLite file of that name exists")
+	assert.NotContains(t, log.String(), "hunter2")
+}
+
+func TestShowState_HelpOmitsPassword(t *testing.T) {
+	var out bytes.Buffer
+	env := environment(map[string]string{"MEMBER_STORE": "postgres://shop:hunter2@127.0.0.1/shop"})
+	require.ErrorIs(t, showState(t.Context(), []string{"-help"}, env, &out, &out), flag.ErrHelp)
+	assert.NotContains(t, out.String(), "hunter2")
 }

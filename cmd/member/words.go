@@ -36,13 +36,15 @@ func spoken(text string) string {
 		"set Config.Address to host:port of any node",
 		"add -at host:port of any member, or set MEMBER_ADDRESS as the member of this machine has it",
 		"not joined; call Join or Connect first", "it has not begun to join yet",
-	).Replace(text)
+	).Replace(redact(text))
 }
 
 // attribute has errors logged as they are spoken.
 func attribute(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
 		a.Value = slog.StringValue(spoken(err.Error()))
+	} else if a.Value.Kind() == slog.KindString {
+		a.Value = slog.StringValue(redact(a.Value.String()))
 	}
 	return a
 }

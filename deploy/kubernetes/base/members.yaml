@@ -59,6 +59,11 @@ spec:
             # If the process crashes, the others need not wait for its lease.
             - name: MEMBER_PARENT
               value: "true"
+            # Without these limits, memory use grows with every identity ever called.
+            - name: MEMBER_IDLE_TIMEOUT
+              value: 10m
+            - name: MEMBER_MAX_ACTIVE
+              value: "10000"
             - name: POD_NAME
               valueFrom:
                 fieldRef:

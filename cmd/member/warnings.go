@@ -1,0 +1,59 @@
+package main
+
+import (
+	"flag"
+	"log/slog"
+	"regexp"
+	"strings"
+)
+
+// variableName returns the name of the environment variable that sets a flag.
+func variableName(flagName string) string {
+	return "MEMBER_" + strings.ToUpper(strings.ReplaceAll(flagName, "-", "_"))
+}
+
+// otherVariables matches the MEMBER_ variables that are not flags of the main
+// command: the one for "member admin -at", and those that Kubernetes defines for
+// a Service named member.
+var otherVariables = regexp.MustCompile(`^MEMBER_(AT|SERVICE_HOST|SERVICE_PORT(_.+)?|PORT(_\d+_.+)?)$`)
+
+// lint returns the unknown MEMBER_ variables in environ, and the flags whose
+// values begin or end with whitespace.
+func lint(flags *flag.FlagSet, environ []string) (unknown, padded []string) {
+	known := map[string]bool{}
+	flags.VisitAll(func(f *flag.Flag) {
+		known[variableName(f.Name)] = true
+		if v := f.Value.String(); v != strings.TrimSpace(v) {
+			padded = append(padded, f.Name)
+		}
+	})
+	for _, entry := range environ {
+		name, _, _ := strings.Cut(entry, "=")
+		if strings.HasPrefix(strings.TrimSpace(name), "MEMBER_") && !known[name] && !otherVariables.MatchString(name) {
+			unknown = append(unknown, name)
+		}
+	}
+	return unknown, padded
+}
+
+// warn logs settings that are valid but probably mistaken or unsafe. It never
+// logs a value, which might be a secret.
+func (c *config) warn(logger *slog.Logger, environ []string) {
+	unknown, padded := lint(c.flagSet, environ)
+	for _, name := range unknown {
+		logger.Warn("ignoring unknown environment variable; run member -help for the list of flags", "variable", name)
+	}
+	for _, name := range padded {
+		logger.Warn("value has leading or trailing whitespace and is used as is; remove the whitespace",
+			"flag", "-"+name, "variable", variableName(name))
+	}
+	if c.gateway.address == "" {
+		return
+	}
+	if c.limits.maxActive == 0 {
+		logger.Warn("gateway callers can create activations until memory runs out; set -max-active and -idle-timeout")
+	}
+	if c.tls.cert != "" && (c.gateway.authorities == "" || c.gateway.authorities == c.tls.authorities) {
+		logger.Warn("certificates of gateway callers are also accepted on the member port; set -gateway-ca to a separate CA")
+	}
+}

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestConfig_Warn(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		args []string
+		env  string
+		want string // "" means no warning
+	}{
+		{"known variable", nil, "MEMBER_LOG_LEVEL=info", ""},
+		{"Kubernetes service link", nil, "MEMBER_PORT_7000_TCP_ADDR=127.0.0.1", ""},
+		{"misspelled variable", nil, "MEMBER_DASHBORD_TOKEN=hunter2", "variable=MEMBER_DASHBORD_TOKEN"},
+		{"trailing newline", nil, "MEMBER_DASHBOARD_TOKEN=hunter2\n", "whitespace"},
+		{"padded flag", []string{"-cluster", " shop"}, "", "flag=-cluster"},
+		{"unlimited gateway", []string{"-gateway", "127.0.0.1:0"}, "", "set -max-active"},
+		{"limited gateway", []string{"-gateway", "127.0.0.1:0", "-max-active", "10"}, "", ""},
+		{"shared CA", []string{"-gateway", "127.0.0.1:0", "-max-active", "10", "-tls-cert", "cert.pem"}, "", "set -gateway-ca"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			name, value, _ := strings.Cut(row.env, "=")
+			c, err := parseConfig(row.args, environment(map[string]string{name: value}), io.Discard)
+			require.NoError(t, err)
+			var log bytes.Buffer
+			c.warn(slog.New(slog.NewTextHandler(&log, nil)), []string{row.env})
+			assert.Equal(t, row.want == "", log.Len() == 0, "log: %s", &log)
+			assert.Contains(t, log.String(), row.want)
+			assert.NotContains(t, log.String(), "hunter2")
+		})
+	}
+}
