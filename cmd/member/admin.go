@@ -14,16 +14,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/admin"
 )
 
-// operate is "member admin": it asks a member of a running cluster. What the member
-// itself has in its environment goes for this as well, so that in its container
-// nothing else is needed.
+// operate implements "member admin". It reads the same environment variables as the
+// member, so it needs no flags when run in a member's container.
 func operate(ctx context.Context, args []string, env func(string) string, out io.Writer) error {
 	var at, token string
 	var secure tlsConfig
 	flags := flag.NewFlagSet("member admin", flag.ContinueOnError)
 	flags.SetOutput(out)
-	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster; default: that of MEMBER_ADDRESS, on this machine")
-	flags.StringVar(&token, "dashboard-token", "", "`secret` that the members have as -dashboard-token; better from the environment")
+	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster (default: the port of MEMBER_ADDRESS on this machine)")
+	flags.StringVar(&token, "dashboard-token", "", "the members' dashboard `token`; prefer setting MEMBER_DASHBOARD_TOKEN")
 	secure.flags(flags)
 	mine, question := split(flags, args)
 	if err := errors.Join(environ(flags, env), flags.Parse(mine)); err != nil {
@@ -37,7 +36,7 @@ func operate(ctx context.Context, args []string, env func(string) string, out io
 	var answer bytes.Buffer
 	err = admin.Run(ctx, admin.Config{Address: address, TLS: config, Token: token, Command: "member admin"}, question, &answer)
 	if errors.Is(err, flag.ErrHelp) {
-		fmt.Fprintln(&answer, "\nWhom to ask, and how:")
+		fmt.Fprintln(&answer, "\nConnection flags:")
 		flags.SetOutput(&answer)
 		flags.PrintDefaults()
 	}
@@ -45,7 +44,8 @@ func operate(ctx context.Context, args []string, env func(string) string, out io
 	return err
 }
 
-// split takes those of args that are for flags, each of which has a value.
+// split separates the arguments that belong to flags from the rest. It assumes that every
+// flag takes a value.
 func split(flags *flag.FlagSet, args []string) (mine, others []string) {
 	for i := 0; i < len(args); i++ {
 		name, _, whole := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
@@ -61,7 +61,8 @@ func split(flags *flag.FlagSet, args []string) (mine, others []string) {
 	return mine, others
 }
 
-// nearby is how a member of this machine that listens at address is reached from here.
+// nearby returns the address at which to dial a local member that listens on address, or
+// "" if the port is unknown.
 func nearby(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port == "0" {

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An operator asks one member, over mutual TLS and from the environment that the member
-// has, and has another leave.
+// An operator queries one member over mutual TLS, using that member's environment, and
+// drains another member.
 func TestOperate_AsksARunningCluster(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 4)
 	ca.issue("127.0.0.1", time.Hour)

@@ -24,8 +24,9 @@ import (
 
 const rules = "../../deploy/prometheus/"
 
-// tool finds a program of Prometheus': in the PATH, or in .bin, where make prometheus
-// puts it. Without it the test is skipped, or fails if CI is "true".
+// tool returns the path of a Prometheus program, looking in PATH and then in .bin, where
+// "make prometheus" installs it. If the program is missing, the test is skipped, or fails
+// when CI is "true".
 func tool(t *testing.T, name string) string {
 	t.Helper()
 	program, err := exec.LookPath(name)
@@ -37,7 +38,7 @@ func tool(t *testing.T, name string) string {
 			if os.Getenv("CI") == "true" {
 				skip = t.Fatalf
 			}
-			skip("there is no %s; run make prometheus, or install Debian's package prometheus", name)
+			skip("%s not found; run make prometheus, or install the Debian package prometheus", name)
 		}
 	}
 	return program
@@ -51,7 +52,8 @@ func TestAlerts_Promtool(t *testing.T) {
 	}
 }
 
-// watch runs a Prometheus that looks at members each second, by the rules of deploy.
+// watch starts a Prometheus server that scrapes members every second and evaluates the
+// alert rules in /deploy.
 func watch(t *testing.T, address string, members []string) {
 	t.Helper()
 	folder := t.TempDir()
@@ -60,7 +62,7 @@ func watch(t *testing.T, address string, members []string) {
 	config := fmt.Sprintf("global: {scrape_interval: 1s, evaluation_interval: 1s}\nrule_files: [%q]\n"+
 		"scrape_configs:\n  - job_name: bank\n    static_configs: [{targets: [%s]}]\n", alerts, strings.Join(members, ", "))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "prometheus.yml"), []byte(config), 0o600))
-	prometheus := exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(folder, "prometheus.yml"), //nolint:noctx,gosec // Cleanup ends it
+	prometheus := exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(folder, "prometheus.yml"), //nolint:noctx,gosec // killed in Cleanup
 		"--storage.tsdb.path="+filepath.Join(folder, "data"), "--web.listen-address="+address)
 	log, err := os.Create(filepath.Join(folder, "log"))
 	require.NoError(t, err)
@@ -76,8 +78,8 @@ func watch(t *testing.T, address string, members []string) {
 	})
 }
 
-// query is what Prometheus answers to a query: the value of each series, by what is in
-// that label.
+// query runs a Prometheus query and returns the value of each series, keyed by the given
+// label.
 func query(ctx context.Context, address, query, label string) map[string]string {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/api/v1/query", nil)
 	if err != nil {
@@ -88,7 +90,7 @@ func query(ctx context.Context, address, query, label string) map[string]string 
 	request.URL.RawQuery = q.Encode()
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return nil // it is not there yet
+		return nil // the server has not started yet
 	}
 	defer response.Body.Close()
 	text, _ := io.ReadAll(response.Body)
@@ -110,8 +112,8 @@ func query(ctx context.Context, address, query, label string) map[string]string 
 	return values
 }
 
-// A real Prometheus wakes people when a lease lapses, when a member dies and when Consul
-// is out, and not before.
+// A real Prometheus server raises alerts when a lease expires, a member dies and Consul
+// goes down, and none before that.
 func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
 	tool(t, "prometheus")
 	program := filepath.Join(t.TempDir(), "member")
@@ -137,7 +139,7 @@ func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
 			select {
 			case <-time.After(200 * time.Millisecond):
 			case <-ctx.Done():
-				require.FailNow(t, "it takes too long", "%s; firing: %v", what, query(context.WithoutCancel(ctx), at(3), `ALERTS`, "alertname"))
+				require.FailNow(t, "timed out", "waiting until %s; alerts: %v", what, query(context.WithoutCancel(ctx), at(3), `ALERTS`, "alertname"))
 			}
 		}
 	}
@@ -146,13 +148,13 @@ func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
 		t.Helper()
 		await(alert+" fires", func() bool { return firing()[alert] != "" })
 	}
-	await("Prometheus has seen each member some times", func() bool {
+	await("Prometheus has scraped each member three times", func() bool {
 		seen := query(ctx, at(3), `count_over_time(protocluster_ready[1m]) >= 3`, "instance")
 		return len(seen) == len(members)
 	})
-	require.Empty(t, firing(), "all is well")
+	require.Empty(t, firing(), "alerts are firing for a healthy cluster")
 
-	for _, m := range members[1:] { // m1 hears no majority, and has no lease
+	for _, m := range members[1:] { // m1 loses its majority, and so its lease
 		require.NoError(t, m.cmd.Process.Signal(syscall.SIGSTOP))
 	}
 	<-time.After(3 * time.Second)
@@ -160,7 +162,7 @@ func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
 		require.NoError(t, m.cmd.Process.Signal(syscall.SIGCONT))
 	}
 	fires("ProtoclusterLeaseLapsed")
-	await("all are ready again", func() bool { return len(query(ctx, at(3), `protocluster_ready == 1`, "instance")) == len(members) })
+	await("all members are ready again", func() bool { return len(query(ctx, at(3), `protocluster_ready == 1`, "instance")) == len(members) })
 	require.NotContains(t, firing(), "ProtoclusterStoreOut")
 
 	require.NoError(t, members[2].cmd.Process.Kill())

@@ -7,9 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// chapter4 is the lookup that the learner wrote, and how it wants the kinds. It
-// is built in on request only, so that code which does not compile yet is in
-// nobody's way.
+// chapter4 returns the lookup that the learner wrote and a function that adapts kinds to
+// it. It is behind a build tag so that unfinished exercises cannot break the normal
+// build.
 func chapter4() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
 	lookup := assembled.New()
 	return lookup, lookup.Kind, nil

@@ -12,8 +12,8 @@ import (
 	assembled "github.com/protocluster/workshop/chapters/chapter4/11_lab"
 )
 
-// As long as the exercises are stubs, this says which; with the solutions it
-// runs, which go tool workshop verify tries.
+// While the exercises are stubs, the error lists the unfinished ones. With the solutions
+// in place, as in "go tool workshop verify", the member runs.
 func TestRun_Chapter4IsWhatTheLearnerWrote(t *testing.T) {
 	c, err := parseConfig([]string{"-lookup", "chapter4", "-bind", "127.0.0.1:0", "-cluster", t.Name()}, environment(nil), io.Discard)
 	if err != nil {
@@ -30,6 +30,6 @@ func TestRun_Chapter4IsWhatTheLearnerWrote(t *testing.T) {
 		return
 	}
 	if err != nil || len(log.lines) == 0 || log.lines[len(log.lines)-1]["msg"] != "left" {
-		t.Errorf("run = %v, and the log is %v; want it to join and leave", err, log.lines)
+		t.Errorf("run = %v with log %v; want the member to join and leave", err, log.lines)
 	}
 }

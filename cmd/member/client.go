@@ -17,8 +17,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// runClient is the life of a client that keeps load on c.load users: it connects,
-// asks until ctx ends, and meanwhile serves the ledger and what it has witnessed.
+// runClient runs a cluster client that sends requests to c.load users until ctx is done.
+// It also serves the ledger and the checker's report.
 func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluster.Cluster) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -43,7 +43,7 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 	going.Go(func() { (&load{node, book, w, newSilence(logger.With("observe", observe))}).run(ctx, c.load) })
 	going.Go(func() {
 		if err := served.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			logger.Error("serving what was observed ended", "error", err)
+			logger.Error("ledger and report server failed", "error", err)
 			cancel()
 		}
 	})
@@ -57,9 +57,9 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 	return nil
 }
 
-// serveLab prepares the server of the ledger, below /ledger/, and of the witness's
-// report, at /report. It is for the nodes of the cluster and whoever runs it: bind
-// it to a network that nobody else is on.
+// serveLab returns a server and a listener for the ledger, under /ledger/, and the
+// checker's report, at /report. The server has no authentication, so address should be on
+// a private network.
 func serveLab(ctx context.Context, address string, w *witness.Witness, book *ledger.Ledger) (*http.Server, net.Listener, error) {
 	listener, err := listen(ctx, address)
 	if err != nil {
@@ -72,22 +72,22 @@ func serveLab(ctx context.Context, address string, w *witness.Witness, book *led
 	return newHTTPServer(mux), listener, nil
 }
 
-// serveReport answers with what was witnessed since ?since=, a time as RFC 3339
-// has it; by default since the beginning.
+// serveReport responds with the checker's report. The optional query parameter "since" is
+// an RFC 3339 time at which the report starts.
 func serveReport(rw http.ResponseWriter, r *http.Request, w *witness.Witness) {
 	var since time.Time
 	if text := r.URL.Query().Get("since"); text != "" {
 		var err error
 		if since, err = time.Parse(time.RFC3339Nano, text); err != nil {
-			http.Error(rw, "since is no time; write it as 2026-01-02T15:04:05Z", http.StatusBadRequest)
+			http.Error(rw, "invalid since parameter; use a time such as 2026-01-02T15:04:05Z", http.StatusBadRequest)
 			return
 		}
 	}
 	rw.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(rw).Encode(w.Report(since)) // who has gone does not hear it
+	_ = json.NewEncoder(rw).Encode(w.Report(since)) // fails only if the client has disconnected
 }
 
-// memberNames are the names of the members that are up.
+// memberNames returns the names of the members that are up.
 func memberNames(view *cluster.View) []string {
 	var names []string
 	for _, m := range view.Members {
@@ -98,8 +98,8 @@ func memberNames(view *cluster.View) []string {
 	return names
 }
 
-// memberName is the first part of the name of a member's host, as of
-// member-1.lab:7000; of a host without a name it is the address.
+// memberName returns the first label of the host name in address, such as member-1 for
+// member-1.lab:7000. If the host is an IP address, it returns address unchanged.
 func memberName(address string) string {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil || net.ParseIP(host) != nil {

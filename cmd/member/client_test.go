@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// free are addresses at which nothing listens.
+// free returns n unused loopback addresses.
 func free(t *testing.T, n int) []string {
 	t.Helper()
 	free, err := ports.Free(t.Context(), n)
@@ -44,13 +44,13 @@ func begin(t *testing.T, args ...string) {
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {
-			t.Errorf("run %v = %v, want nil after it was told to leave", args, err)
+			t.Errorf("run %v = %v, want nil after cancellation", args, err)
 		}
 	})
 }
 
-// A client witnesses what a member answers and records, and both can be probed. Another that
-// takes its place finds users that know more than it does, and goes on from there.
+// A load client checks a member's replies and writes, and both nodes answer probes. A
+// second client starts with an empty ledger and resumes from the users' state.
 func TestRun_AClientWitnessesWhatAMemberDoes(t *testing.T) {
 	at := free(t, 4)
 	endpoint, member, observe := at[0], at[1], at[2]
@@ -60,12 +60,12 @@ func TestRun_AClientWitnessesWhatAMemberDoes(t *testing.T) {
 			begin(t, "-cluster", "TestRun_AClientWitnessesWhatAMemberDoes", "-load", "20", "-observe", observe, "-bind", at[3], "-seeds", endpoint)
 			r := witnessed(t, observe, func(total witness.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
 			if r.On()["m1"] != 20 || len(r.Breaches) > 0 || len(r.Members) != 1 {
-				t.Errorf("users are on %v of members %v, with breaches %v; want 20 on m1, and none", r.On(), r.Members, r.Breaches)
+				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Breaches)
 			}
 			var text bytes.Buffer
 			if err := probe(t.Context(), "http://"+observe+"/report?since=today", insecure.NewCredentials(), &text); err == nil ||
-				!strings.Contains(text.String(), "since is no time") {
-				t.Errorf("probe of a bad report = %v, %q, want the fix", err, text.String())
+				!strings.Contains(text.String(), "invalid since parameter") {
+				t.Errorf("probe with an invalid since = %v, %q, want an error that explains the format", err, text.String())
 			}
 		})
 	}
@@ -75,7 +75,7 @@ func TestRun_AClientWitnessesWhatAMemberDoes(t *testing.T) {
 	}
 }
 
-// witnessed waits until a client has seen enough, and returns its report.
+// witnessed polls a client's report until enough returns true, and returns that report.
 func witnessed(t *testing.T, observe string, enough func(witness.Counts) bool) *witness.Report {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -85,12 +85,12 @@ func witnessed(t *testing.T, observe string, enough func(witness.Counts) bool) *
 	r := new(witness.Report)
 	for !enough(r.Total()) {
 		if ctx.Err() != nil {
-			t.Fatalf("after a minute the client has seen %+v, want more; breaches: %v", r.Total(), r.Breaches)
+			t.Fatalf("timed out with counts %+v; violations: %v", r.Total(), r.Breaches)
 		}
 		<-pace.C
 		var text bytes.Buffer
 		if probe(ctx, "http://"+observe+"/report", insecure.NewCredentials(), &text) != nil {
-			continue // it is not there yet
+			continue // the server has not started yet
 		}
 		*r = witness.Report{}
 		if err := json.Unmarshal(text.Bytes(), r); err != nil {
@@ -114,8 +114,8 @@ func TestConfig_FaultsOfTheLabsFlagsAreTold(t *testing.T) {
 		args []string
 		want string
 	}{
-		{[]string{"-load", "-1"}, "-load -1 is less than nobody"},
-		{[]string{"-ledger", "ledger:7070"}, "write it as http://host:port/ledger"},
+		{[]string{"-load", "-1"}, "-load -1 must not be negative"},
+		{[]string{"-ledger", "ledger:7070"}, "use http://host:port/ledger"},
 		{[]string{"-dashboard-published"}, "add -dashboard 0.0.0.0:8080"},
 	}
 	for _, row := range rows {
@@ -134,6 +134,6 @@ func TestMemberName_IsThatOfTheHost(t *testing.T) {
 		{Address: "member-1.lab:7000", Status: cluster.Up}, {Address: "10.0.0.1:7000", Status: cluster.Up}, {Address: "member-2.lab:7000", Status: cluster.Leaving},
 	}}
 	if got := fmt.Sprint(memberNames(view)); got != "[member-1 10.0.0.1:7000]" {
-		t.Errorf("memberNames = %s, want those that are up", got)
+		t.Errorf("memberNames = %s, want only the members that are up", got)
 	}
 }

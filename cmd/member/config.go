@@ -23,7 +23,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// config is what flags and environment say about a member.
+// config holds the settings from the command line and the environment.
 type config struct {
 	cluster  string
 	name     string
@@ -34,15 +34,15 @@ type config struct {
 	kinds    string
 	ledger   string
 	store    string
-	kept     state.Store // that one, once it is open
+	kept     state.Store // set by openStore
 	logLevel slog.Level
 	drain    time.Duration
 	parent   bool
 
-	load    int    // how many users a client asks; 0: it is a member
-	observe string // where that client serves what it has seen
-	probe   string // whom to ask, instead of all else
-	version bool   // tell that, instead of all else
+	load    int    // number of users to send requests to; 0 means run as a member
+	observe string // address of the load client's HTTP server
+	probe   string // if set, probe this target and exit
+	version bool   // if set, print the version and exit
 
 	flagSet *flag.FlagSet // the flags that set this config
 
@@ -53,29 +53,34 @@ type config struct {
 	gateway   gatewayConfig
 }
 
-// What -lookup may be.
+// Values of -lookup.
 const (
 	byHash    = "disthash"
 	bySeal    = "partition"
-	byLearner = "chapter4" // what somebody wrote in the workshop
+	byLearner = "chapter4" // the learner's implementation from the workshop
 	lookups   = byHash + ", " + bySeal + " or " + byLearner
 )
 
-const usage = `member runs one node of a cluster until it is told to stop.
+const usage = `Usage:
 
-SIGTERM or SIGINT drains it: it leaves the cluster, finishes what is queued and
-ends with status 0. Each flag can also be set by the environment variable
-MEMBER_ and its name, such as MEMBER_LOG_LEVEL; the flag wins.
+  member [flags]              run a member of a cluster
+  member -load N [flags]      run a client that generates load
+  member -probe TARGET        check a running member (accepts the -tls flags)
+  member admin COMMAND        inspect a cluster or drain a member
+  member state KIND/IDENTITY  print a virtual actor's stored state
 
-With -load it is a client instead, which asks users again and again. With -probe
-it is neither: it asks one that runs, for which it takes -tls-cert and its like too.
-"member admin" asks a running cluster who is in it, where a user is, what went wrong,
-and drains members; "member admin -help" says how. "member state" shows what is stored.
+On SIGTERM or SIGINT, a member finishes its queued work, leaves the cluster and
+exits with status 0.
+
+Every flag can also be set with an environment variable, such as MEMBER_LOG_LEVEL
+for -log-level. A flag on the command line takes precedence.
+
+Flags:
 
 `
 
-// parseConfig reads flags, which default to the environment. Help and faults go
-// to out.
+// parseConfig parses args, with the environment providing defaults. It writes help and
+// flag errors to out.
 func parseConfig(args []string, env func(string) string, out io.Writer) (*config, error) {
 	c := &config{drain: 10 * time.Second}
 	flags := c.flags(out)
@@ -85,12 +90,12 @@ func parseConfig(args []string, env func(string) string, out io.Writer) (*config
 		return nil, errors.Join(append(faults, err)...)
 	}
 	if flags.NArg() > 0 {
-		faults = append(faults, fmt.Errorf("member: unexpected argument %q; every setting is a flag, see -help", flags.Arg(0)))
+		faults = append(faults, fmt.Errorf("member: unexpected argument %q; all settings are flags (see -help)", flags.Arg(0)))
 	}
 	return c, errors.Join(faults...)
 }
 
-// environ sets flags to what the environment says.
+// environ sets each flag whose environment variable is not empty.
 func environ(flags *flag.FlagSet, env func(string) string) error {
 	var faults []error
 	flags.VisitAll(func(f *flag.Flag) {
@@ -104,7 +109,7 @@ func environ(flags *flag.FlagSet, env func(string) string) error {
 	return errors.Join(faults...)
 }
 
-// flags are what sets c.
+// flags returns a flag set that fills in c.
 func (c *config) flags(out io.Writer) *flag.FlagSet {
 	flags := flag.NewFlagSet("member", flag.ContinueOnError)
 	flags.SetOutput(out)
@@ -112,28 +117,27 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 		fmt.Fprint(out, usage)
 		flags.PrintDefaults()
 	}
-	flags.StringVar(&c.cluster, "cluster", "workshop", "`name` of the cluster; only members with the same name meet")
-	flags.StringVar(&c.name, "name", "", "`name` of this member for people; default: its address")
-	flags.StringVar(&c.address, "address", "127.0.0.1:0", "`host:port` to serve other members on; port 0 picks a free one")
-	flags.StringVar(&c.announce, "advertise", "", "`host:port` at which the others reach it, if that is not -address")
+	flags.StringVar(&c.cluster, "cluster", "workshop", "cluster `name`; only nodes with the same cluster name join each other")
+	flags.StringVar(&c.name, "name", "", "display `name` of this member (default: its address)")
+	flags.StringVar(&c.address, "address", "127.0.0.1:0", "`host:port` to listen on for other nodes; port 0 picks a free port")
+	flags.StringVar(&c.announce, "advertise", "", "`host:port` at which other nodes reach this member (default: -address)")
 	c.provider.flags(flags)
-	flags.StringVar(&c.lookup, "lookup", byHash, "what places identities on members: "+lookups+
-		"; partition never has two of one, for which it needs -provider "+stores)
-	flags.StringVar(&c.kinds, "kinds", "user", "comma-separated `kinds` to host, of: "+names(knownKinds("", nil, nil)))
-	flags.StringVar(&c.ledger, "ledger", "", "`URL` of the ledger in which users record numbers,"+
-		" of a client with -observe; none by default")
-	flags.StringVar(&c.store, "store", "", "`file` of SQLite, for members of one machine, or postgres:// URL, in which users keep their"+
-		" visits; by default they forget them when they end")
-	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "least `level` to log: debug, info, warn or error")
-	flags.DurationVar(&c.drain, "drain", c.drain, "longest `time` to finish what is queued when told to stop")
-	flags.BoolVar(&c.parent, "parent", false, "run the member as a child of this process, which tells the others as soon as it has ended;"+
-		" they then go on at once, instead of after a second")
-	flags.IntVar(&c.load, "load", 0, "be a client, and ask as many `users` each second until told to stop")
-	flags.StringVar(&c.observe, "observe", "127.0.0.1:0", "`host:port` at which a client with -load serves the ledger, at /ledger,"+
-		" and what it has witnessed, at /report")
-	flags.StringVar(&c.probe, "probe", "", "`host:port` of a member: status 0 if it is ready;"+
-		" or an http URL: print what it answers; and end")
-	flags.BoolVar(&c.version, "version", false, "print what this program was built from, and end")
+	flags.StringVar(&c.lookup, "lookup", byHash, "placement `strategy`: "+lookups+
+		"; partition guarantees a single activation and requires -provider "+stores)
+	flags.StringVar(&c.kinds, "kinds", "user", "comma-separated `kinds` to host; available: "+names(knownKinds("", nil, nil)))
+	flags.StringVar(&c.ledger, "ledger", "", "`URL` of the ledger served by a -load client (default: no ledger)")
+	flags.StringVar(&c.store, "store", "", "`database` for the users' visit counts: a SQLite file shared by members on "+
+		"one machine, or a PostgreSQL URL or connection string (default: counts are kept in memory)")
+	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "minimum log `level`: debug, info, warn or error")
+	flags.DurationVar(&c.drain, "drain", c.drain, "maximum `duration` of a graceful shutdown")
+	flags.BoolVar(&c.parent, "parent", false, "run the member as a child process and report its exit to the other "+
+		"members, which then fail over immediately instead of after a second")
+	flags.IntVar(&c.load, "load", 0, "run as a load client that sends about one request per second to each of this many `users`")
+	flags.StringVar(&c.observe, "observe", "127.0.0.1:0", "`host:port` on which a -load client serves the ledger "+
+		"(/ledger) and its report (/report)")
+	flags.StringVar(&c.probe, "probe", "", "check a `target` and exit: for a member's host:port, exit with status 0 if "+
+		"it is ready; for an HTTP URL, print the response")
+	flags.BoolVar(&c.version, "version", false, "print the version and exit")
 	c.limits.flags(flags)
 	c.tls.flags(flags)
 	c.monitor.flags(flags)
@@ -142,7 +146,8 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 	return flags
 }
 
-// clusterConfig translates c for the library, or lists every fault in it.
+// clusterConfig converts c to a cluster configuration. The error lists every invalid
+// setting.
 func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 	var faults []error
 	host, port, err := splitAddress(c.address)
@@ -162,7 +167,7 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 		faults = append(faults, err)
 	}
 	if c.load < 0 {
-		faults = append(faults, fmt.Errorf("member: -load %d is less than nobody; leave it out for a member", c.load))
+		faults = append(faults, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", c.load))
 	}
 	secure, err := c.tls.load()
 	faults = append(faults, err, c.limits.check(), c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load, c.tls.cert != ""))
@@ -187,26 +192,26 @@ func splitAddress(address string) (host string, port int, err error) {
 		port, err = strconv.Atoi(p)
 	}
 	if err != nil {
-		return "", 0, fmt.Errorf("member: -address %q: %w; write it as host:port, such as 127.0.0.1:8080", address, err)
+		return "", 0, fmt.Errorf("member: invalid -address %q: %w; use host:port, such as 127.0.0.1:8080", address, err)
 	}
 	return host, port, nil
 }
 
-// identityLookup returns the lookup, and how it wants the kinds.
+// identityLookup returns the selected lookup and a function that adapts kinds to it.
 func (c *config) identityLookup() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
 	asTheyAre := func(k cluster.Kind) cluster.Kind { return k }
 	switch {
 	case c.lookup == byHash:
 		return disthash.New(), asTheyAre, nil
 	case c.lookup == bySeal && c.provider.name == byGossip:
-		return nil, nil, fmt.Errorf("member: -lookup %s needs a store that all members agree on, and -provider %s has none;"+
-			" use -provider %s, or -lookup %s", bySeal, byGossip, stores, byHash)
+		return nil, nil, fmt.Errorf("member: -lookup %s requires a view store, which -provider %s does not have; use "+
+			"-provider %s, or -lookup %s", bySeal, byGossip, stores, byHash)
 	case c.lookup == bySeal:
 		return partition.New(), asTheyAre, nil
 	case c.lookup == byLearner:
 		return chapter4()
 	}
-	return nil, nil, fmt.Errorf("member: -lookup %q is unknown; use %s", c.lookup, lookups)
+	return nil, nil, fmt.Errorf("member: unknown -lookup %q; use %s", c.lookup, lookups)
 }
 
 func (c *config) hostedKinds() ([]cluster.Kind, error) {
@@ -214,7 +219,7 @@ func (c *config) hostedKinds() ([]cluster.Kind, error) {
 	if c.ledger != "" {
 		u, err := url.Parse(c.ledger)
 		if err != nil || u.Scheme != "http" || u.Host == "" {
-			return nil, fmt.Errorf("member: -ledger %q is no URL; write it as http://host:port/ledger", c.ledger)
+			return nil, fmt.Errorf("member: invalid -ledger URL %q; use http://host:port/ledger", c.ledger)
 		}
 		book = ledger.Dial(c.ledger)
 	}
@@ -223,7 +228,7 @@ func (c *config) hostedKinds() ([]cluster.Kind, error) {
 	for _, name := range list(c.kinds) {
 		kind, ok := known[name]
 		if !ok {
-			return nil, fmt.Errorf("member: -kinds: %q is unknown; this program knows %s", name, names(known))
+			return nil, fmt.Errorf("member: unknown kind %q in -kinds; available kinds: %s", name, names(known))
 		}
 		kinds = append(kinds, kind)
 	}
@@ -234,7 +239,7 @@ func names(kinds map[string]cluster.Kind) string {
 	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
 }
 
-// list splits a comma-separated list; blanks around its items do not count.
+// list splits a comma-separated list, trimming spaces and dropping empty items.
 func list(s string) []string {
 	var items []string
 	for item := range strings.SplitSeq(s, ",") {

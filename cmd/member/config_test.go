@@ -46,7 +46,7 @@ func TestParseConfig_HelpNamesEveryFlagAndTheEnvironment(t *testing.T) {
 		"-lookup", "-kinds", "-log-level", "-drain", "-dashboard", "-dashboard-reports", "-dashboard-names", "-dashboard-token", "-gateway", "MEMBER_LOG_LEVEL", "CONSUL_HTTP_ADDR", "SIGTERM",
 	} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("the help does not mention %s:\n%s", want, out.String())
+			t.Errorf("help does not mention %s:\n%s", want, out.String())
 		}
 	}
 }
@@ -60,15 +60,15 @@ func TestConfig_EveryFaultIsToldAtOnceWithItsFix(t *testing.T) {
 		{
 			"unknown names", []string{"-address", "nowhere", "-provider", "zookeeper", "-lookup", "magic", "-kinds", "user, unicorn"},
 			[]string{
-				"host:port, such as", `-provider "zookeeper" is unknown; use automanaged, consul, etcd or kubernetes`,
-				`-lookup "magic" is unknown; use disthash, partition or chapter4`, `"unicorn" is unknown; this program knows user`,
+				"host:port, such as", `unknown -provider "zookeeper"; use automanaged, consul, etcd or kubernetes`,
+				`unknown -lookup "magic"; use disthash, partition or chapter4`, `unknown kind "unicorn" in -kinds; available kinds: user`,
 			},
 		},
 		{
 			"automanaged", []string{"-lookup", "partition", "-consul", "127.0.0.1:8500", "-consul-prefix", "rooms"},
 			[]string{
-				"-lookup partition needs a store", "use -provider consul, etcd or kubernetes, or -lookup disthash",
-				"-consul means nothing to -provider automanaged", "-consul-prefix means nothing to -provider automanaged",
+				"-lookup partition requires a view store", "use -provider consul, etcd or kubernetes, or -lookup disthash",
+				"-consul does not apply to -provider automanaged", "-consul-prefix does not apply to -provider automanaged",
 			},
 		},
 		{
@@ -77,20 +77,20 @@ func TestConfig_EveryFaultIsToldAtOnceWithItsFix(t *testing.T) {
 				"-consul-token-file", "/nowhere/token", "-lookup", "magic",
 			},
 			[]string{
-				"-seeds means nothing to -provider consul; leave it out, or use -provider automanaged",
-				"begins with ftp; write host:port", `write it as "rooms"`, "/nowhere/token", `-lookup "magic" is unknown`,
+				"-seeds does not apply to -provider consul; remove it, or use -provider automanaged",
+				"begins with ftp; write host:port", `write it as "rooms"`, "/nowhere/token", `unknown -lookup "magic"`,
 			},
 		},
 		{
 			"etcd", []string{"-provider", "etcd", "-etcd", "10.0.0.1,10.0.0.2:2379", "-etcd-user", "shop", "-kubernetes-namespace", "rooms"},
 			[]string{
 				`the endpoint "10.0.0.1" is neither host:port`, `the user "shop" has no password`,
-				"-kubernetes-namespace means nothing to -provider etcd; leave it out, or use -provider kubernetes",
+				"-kubernetes-namespace does not apply to -provider etcd; remove it, or use -provider kubernetes",
 			},
 		},
 		{
 			"kubernetes", []string{"-provider", "kubernetes", "-kubernetes", "10.0.0.1:6443", "-kubernetes-token-file", "/nowhere/token", "-etcd", "x:1"},
-			[]string{`"10.0.0.1:6443" is no URL`, "/nowhere/token", "-etcd means nothing to -provider kubernetes"},
+			[]string{`"10.0.0.1:6443" is no URL`, "/nowhere/token", "-etcd does not apply to -provider kubernetes"},
 		},
 	}
 	for _, row := range rows {
@@ -102,7 +102,7 @@ func TestConfig_EveryFaultIsToldAtOnceWithItsFix(t *testing.T) {
 			_, err = c.clusterConfig(t.Context())
 			for _, want := range row.want {
 				if !strings.Contains(fmt.Sprint(err), want) {
-					t.Errorf("the error lacks %q:\n%v", want, err)
+					t.Errorf("error does not contain %q:\n%v", want, err)
 				}
 			}
 		})
@@ -120,10 +120,10 @@ func TestConfig_TheProviderAndTheLookupAreThoseThatTheFlagsSay(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := config.Provider.(cluster.ViewStore); !ok {
-		t.Errorf("the provider is a %T, want one with a view store", config.Provider)
+		t.Errorf("provider is %T, want a cluster.ViewStore", config.Provider)
 	}
 	if _, ok := config.Lookup.(*partition.Lookup); !ok {
-		t.Errorf("the lookup is a %T, want partition's", config.Lookup)
+		t.Errorf("lookup is %T, want *partition.Lookup", config.Lookup)
 	}
 }
 
@@ -134,7 +134,7 @@ func TestParseConfig_WrongEnvironmentAndArgumentsAreNamed(t *testing.T) {
 	}
 }
 
-// upWatcher is a log that cancels once the member says that it is up.
+// upWatcher collects log lines and calls cancel when the member logs that it is up.
 type upWatcher struct {
 	cancel context.CancelFunc
 	lines  []map[string]any
@@ -167,7 +167,7 @@ func TestRun_JoinsServesAndLeavesWhenTold(t *testing.T) {
 	joined := 0
 	for _, entry := range log.lines {
 		if msg := entry["msg"].(string); msg == "member joined" {
-			joined++ // told by another goroutine, before "up" or after it
+			joined++ // logged by another goroutine, so it may come before or after "up"
 		} else {
 			story = append(story, msg)
 		}
@@ -176,10 +176,10 @@ func TestRun_JoinsServesAndLeavesWhenTold(t *testing.T) {
 		}
 	}
 	if got := strings.Join(story, ", "); !strings.Contains(got, "up, draining") || !strings.HasSuffix(got, "left") {
-		t.Errorf("the log tells: %s; want up, draining, …, left", got)
+		t.Errorf("log messages: %s; want up, draining, …, left", got)
 	}
 	if joined != 1 {
-		t.Errorf("the log tells %d times that a member joined, want once, of itself", joined)
+		t.Errorf("logged \"member joined\" %d times, want 1", joined)
 	}
 }
 
@@ -190,11 +190,11 @@ func TestRun_FaultsOfTheClusterAreToldAtOnce(t *testing.T) {
 	}
 	err = run(t.Context(), c, io.Discard)
 	if err == nil {
-		t.Fatal("run accepts an empty cluster name and an impossible port")
+		t.Fatal("run succeeded with an empty cluster name and an invalid port")
 	}
 	for _, want := range []string{"name", "99999"} {
 		if !strings.Contains(err.Error(), want) {
-			t.Errorf("the error does not mention %s:\n%v", want, err)
+			t.Errorf("error does not mention %s:\n%v", want, err)
 		}
 	}
 }

@@ -28,8 +28,8 @@ func onConsul(t *testing.T, agent *consultest.Agent) *config {
 	return c
 }
 
-// A member on Consul answers under a token, the same one as long as the activation
-// lasts.
+// With Consul, replies carry a fencing token that stays the same for the life of the
+// activation.
 func TestRun_OnConsulAnAnswerHasAToken(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{})
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
@@ -54,22 +54,23 @@ func TestRun_OnConsulAnAnswerHasAToken(t *testing.T) {
 	epoch := client.View().Epoch
 	for i, a := range answers {
 		if a.GetToken().GetEpoch() != epoch || a.GetToken().GetCounter() != 1 || a.GetVisits() != int64(i+1) {
-			t.Errorf("answer %d = %v, want visit %d of the first activation in epoch %d", i+1, a, i+1, epoch)
+			t.Errorf("reply %d = %v, want visit %d from the first activation of epoch %d", i+1, a, i+1, epoch)
 		}
 	}
 	stop()
 	if err := <-ended; err != nil {
-		t.Errorf("run = %v, want nil after it was told to leave", err)
+		t.Errorf("run = %v, want nil after cancellation", err)
 	}
 }
 
-// A token that Consul does not know ends the member at once, with the fix.
+// Without Consul permissions, the member fails immediately with an error that names the
+// missing rule.
 func TestRun_ATokenWithoutRightsIsToldAtOnce(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{HCL: `acl { enabled = true, default_policy = "deny" }`})
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	err := run(ctx, onConsul(t, agent), io.Discard)
 	if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "give the token the rule") {
-		t.Errorf("run = %v, and ctx %v; want an error at once that names the rule", err, ctx.Err())
+		t.Errorf("run = %v, ctx.Err() = %v; want an immediate error that names the rule", err, ctx.Err())
 	}
 }

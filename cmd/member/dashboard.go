@@ -13,9 +13,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard"
 )
 
-// dashboardConfig is what flags say about the live page.
+// dashboardConfig holds the dashboard flags.
 type dashboardConfig struct {
-	address   string // "": this member serves no page
+	address   string // "" means that this member serves no dashboard
 	published bool
 	reports   bool
 	names     bool
@@ -23,22 +23,23 @@ type dashboardConfig struct {
 }
 
 func (c *dashboardConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.address, "dashboard", "", "`host:port` to serve the live page of the cluster on; default: it is not served")
-	flags.BoolVar(&c.published, "dashboard-published", false, "this is a container, of which the port of -dashboard is published on a"+
-		" loopback address only: serve the page beyond this container without a token, to those who call it by a loopback name")
-	flags.BoolVar(&c.reports, "dashboard-reports", true, "answer operators who use member admin, and the live pages of other nodes;"+
-		" a member that serves a page does so anyway")
-	flags.BoolVar(&c.names, "dashboard-names", false, "let live pages show the identities that live here by name")
-	flags.StringVar(&c.token, "dashboard-token", "", "`secret` that live pages ask people for, and show to other members;"+
-		" needed to serve one beyond this machine. Prefer the environment, which others cannot see")
+	flags.StringVar(&c.address, "dashboard", "", "`host:port` to serve the dashboard on (default: disabled)")
+	flags.BoolVar(&c.published, "dashboard-published", false, "let the dashboard listen on any address without a "+
+		"token, for a container whose port is published only on loopback; requests must still use a loopback host "+
+		"name")
+	flags.BoolVar(&c.reports, "dashboard-reports", true, "respond to member admin and to other nodes' dashboards; "+
+		"always on with -dashboard")
+	flags.BoolVar(&c.names, "dashboard-names", false, "let dashboards list the identities on this member by name")
+	flags.StringVar(&c.token, "dashboard-token", "", "`token` that protects the dashboard and member admin, required "+
+		"for a non-loopback -dashboard; prefer setting it in the environment, where other users cannot see it")
 }
 
-// check says all that is wrong with c.
+// check validates the dashboard flags.
 func (c *dashboardConfig) check() error {
 	switch {
 	case c.published && (c.address == "" || c.token != ""):
-		return errors.New("member: -dashboard-published is about a page without a token;" +
-			" add -dashboard 0.0.0.0:8080, and leave -dashboard-token out")
+		return errors.New("member: -dashboard-published requires a dashboard without a token; add -dashboard " +
+			"0.0.0.0:8080 and remove -dashboard-token")
 	case c.published:
 	case c.address != "":
 		if err := dashboard.Check(c.address, c.token); err != nil {
@@ -46,26 +47,28 @@ func (c *dashboardConfig) check() error {
 		}
 	case c.reports:
 	case c.names || c.token != "":
-		return errors.New("member: -dashboard-names and -dashboard-token mean nothing to a member that answers nobody;" +
-			" leave out -dashboard-reports=false, or add -dashboard 127.0.0.1:8080")
+		return errors.New("member: -dashboard-names and -dashboard-token have no effect without reports; remove " +
+			"-dashboard-reports=false, or add -dashboard 127.0.0.1:8080")
 	}
 	return nil
 }
 
-// reporter is what tells pages and operators how the member is, who can have it leave.
+// reporter returns the reporter that serves dashboards and "member admin". It calls leave
+// when an operator drains the member.
 func (c *dashboardConfig) reporter(name string, leave func()) *dashboard.Reporter {
 	r := dashboard.NewReporter(dashboard.ReporterConfig{Name: name, Token: c.token, Names: c.names})
 	r.OnDrain(leave)
 	return r
 }
 
-// board is what a member has of a live page.
+// board is a member's dashboard server.
 type board struct {
-	page     *dashboard.Page // nil: it is served elsewhere, if at all
+	page     *dashboard.Page // nil if this member serves no dashboard
 	listener net.Listener
 }
 
-// node makes the member's node, with whatever the flags want of a live page.
+// node creates the cluster node, with a reporter and a dashboard if the flags enable
+// them.
 func (c *config) node(ctx context.Context, system *actor.System, config *cluster.Config, reporter *dashboard.Reporter) (
 	*cluster.Cluster, *board, error,
 ) {
@@ -89,9 +92,9 @@ func (c *config) node(ctx context.Context, system *actor.System, config *cluster
 	return node, b, err
 }
 
-// listenPublished listens where the page alone would refuse to: whoever reaches
-// this port comes from the loopback address that it is published on. The page
-// still answers loopback names only.
+// listenPublished listens on address without the loopback check of Page.Listen. This is
+// safe in a container whose port is published only on the host's loopback address. The
+// dashboard still rejects requests for other host names.
 func listenPublished(ctx context.Context, address string) (net.Listener, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
@@ -100,21 +103,21 @@ func listenPublished(ctx context.Context, address string) (net.Listener, error) 
 	return listener, nil
 }
 
-// serve serves the page, if there is one, until stop is called, which waits for
-// its end.
+// serve starts the dashboard, if there is one. The returned function stops it and waits
+// for it to finish.
 func (b *board) serve(ctx context.Context, logger *slog.Logger) (stop func()) {
 	if b.page == nil {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // the page shows the member leave
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // keep serving while the member leaves
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		if err := b.page.Serve(ctx, b.listener); err != nil {
-			logger.Error("the live page is not served any more", "error", err)
+			logger.Error("dashboard server failed", "error", err)
 		}
 	}()
-	logger.Info("live page", "url", "http://"+b.listener.Addr().String()+"/")
+	logger.Info("dashboard", "url", "http://"+b.listener.Addr().String()+"/")
 	return func() {
 		cancel()
 		<-ended

@@ -21,13 +21,13 @@ func TestConfig_TheLivePageIsForThisMachineUnlessThereIsAToken(t *testing.T) {
 	}{
 		{"none", nil, nil, ""},
 		{"loopback", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-names"}, nil, ""},
-		{"everywhere", []string{"-dashboard", ":8080"}, nil, "-dashboard and -dashboard-token: dashboard: :8080 can be reached from other machines"},
-		{"everywhere with a token", []string{"-dashboard", ":8080", "-dashboard-token", token}, nil, ""},
-		{"everywhere with one from the environment", []string{"-dashboard", ":8080"}, map[string]string{"MEMBER_DASHBOARD_TOKEN": token}, ""},
-		{"a short token", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-token", "x"}, nil, "use 16 or more"},
+		{"all interfaces", []string{"-dashboard", ":8080"}, nil, "-dashboard and -dashboard-token: dashboard: :8080 can be reached from other machines"},
+		{"all interfaces with a token", []string{"-dashboard", ":8080", "-dashboard-token", token}, nil, ""},
+		{"all interfaces with a token from the environment", []string{"-dashboard", ":8080"}, map[string]string{"MEMBER_DASHBOARD_TOKEN": token}, ""},
+		{"short token", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-token", "x"}, nil, "use 16 or more"},
 		{"reports", []string{"-dashboard-reports", "-dashboard-token", token}, nil, ""},
-		{"a token for nothing", []string{"-dashboard-token", token, "-dashboard-reports=false"}, nil, "leave out -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},
-		{"names for nobody", []string{"-dashboard-names", "-dashboard-reports=false"}, nil, "leave out -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},
+		{"token without reports", []string{"-dashboard-token", token, "-dashboard-reports=false"}, nil, "remove -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},
+		{"names without reports", []string{"-dashboard-names", "-dashboard-reports=false"}, nil, "remove -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -37,17 +37,17 @@ func TestConfig_TheLivePageIsForThisMachineUnlessThereIsAToken(t *testing.T) {
 			}
 			_, err = c.clusterConfig(t.Context())
 			if (err != nil) != (row.want != "") || !strings.Contains(fmt.Sprint(err), row.want) && err != nil {
-				t.Errorf("error = %v, want %q in it", err, row.want)
+				t.Errorf("error = %v, want it to contain %q", err, row.want)
 			}
 			if strings.Contains(fmt.Sprint(err), token) {
-				t.Errorf("the error tells the token: %v", err)
+				t.Errorf("error reveals the token: %v", err)
 			}
 		})
 	}
 }
 
-// visitor is a log that visits the live page once the member is up, and then has
-// the member leave.
+// visitor is a log writer that fetches the dashboard when the member is up, and then
+// makes the member leave.
 type visitor struct {
 	upWatcher
 	t   *testing.T
@@ -58,7 +58,7 @@ type visitor struct {
 func (v *visitor) Write(line []byte) (int, error) {
 	n, err := v.upWatcher.Write(line)
 	switch entry := v.lines[len(v.lines)-1]; entry["msg"] {
-	case "live page":
+	case "dashboard":
 		v.url = entry["url"].(string)
 	case "up":
 		v.visit()
@@ -99,11 +99,11 @@ func TestRun_ServesTheLivePageUntilItLeaves(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(log.got, t.Name()) || !strings.Contains(log.got, "Members") {
-		t.Errorf("the page at %q is %q", log.url, log.got)
+		t.Errorf("unexpected dashboard at %q: %q", log.url, log.got)
 	}
 	if response, err := http.Get(log.url); err == nil {
 		_ = response.Body.Close()
-		t.Error("the page is served after the member has left")
+		t.Error("the dashboard is still served after the member left")
 	}
 }
 
@@ -118,6 +118,6 @@ func TestRun_ALivePageWhosePortIsTakenIsToldAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := run(t.Context(), c, io.Discard); err == nil || !strings.Contains(err.Error(), "is the port in use?") {
-		t.Errorf("run = %v, want that the port is taken", err)
+		t.Errorf("run = %v, want a port-in-use error", err)
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/monitor"
 )
 
-// Rules and dashboards name only what a member tells: one that names anything else is
-// silent for ever.
+// Alert rules and Grafana panels must refer only to metrics that a member exports. A
+// misspelled name would fail silently.
 func TestDeploy_NamesAreThoseOfMetrics(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
 	defer node.Close()
@@ -40,7 +40,7 @@ func TestDeploy_NamesAreThoseOfMetrics(t *testing.T) {
 		names := regexp.MustCompile(`\b(protocluster|member|process|go)_[a-z_]+`).FindAllString(string(text), -1)
 		require.Greater(t, len(names), 10, file)
 		for _, name := range names {
-			assert.True(t, told[regexp.MustCompile(`_(bucket|count|sum)$`).ReplaceAllString(name, "")], "%s of %s is no metric", name, file)
+			assert.True(t, told[regexp.MustCompile(`_(bucket|count|sum)$`).ReplaceAllString(name, "")], "unknown metric %s in %s", name, file)
 		}
 	}
 	text, err := os.ReadFile(folder + "grafana/protocluster.json")
@@ -48,7 +48,8 @@ func TestDeploy_NamesAreThoseOfMetrics(t *testing.T) {
 	require.True(t, json.Valid(text))
 }
 
-// At a shutdown systemd ends units in the other order: a member that leaves needs its store.
+// At shutdown, systemd stops units in reverse order. The member must stop first, because
+// it needs its store to leave.
 func TestDeploy_MemberEndsBeforeItsStore(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/systemd/member.service")
 	require.NoError(t, err)
@@ -57,7 +58,7 @@ func TestDeploy_MemberEndsBeforeItsStore(t *testing.T) {
 	}
 }
 
-// No registry has the image: it is built, and loaded into the machines of the cluster.
+// The image is in no registry. It is built locally and loaded onto the cluster's nodes.
 func TestDeploy_LoadedImageIsUsed(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/kubernetes/base/members.yaml")
 	require.NoError(t, err)
@@ -66,7 +67,8 @@ func TestDeploy_LoadedImageIsUsed(t *testing.T) {
 
 var describes = regexp.MustCompile(`fqName: "([^"]+)"`)
 
-// monitorNames are the metrics of a node, those included that it has nothing to say of yet.
+// monitorNames returns the names of a node's metrics, including those that have no
+// samples yet.
 func monitorNames(node *cluster.Cluster) []string {
 	descs := make(chan *prometheus.Desc, 100)
 	monitor.NewCollector(node).Describe(descs)

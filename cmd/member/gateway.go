@@ -26,17 +26,18 @@ import (
 // only tiny messages.
 const maxRequestBytes = 16 << 10
 
-// gatewayConfig is what flags say about the port for programs outside of the cluster.
+// gatewayConfig holds the flags of the gRPC gateway.
 type gatewayConfig struct {
-	address     string // "": there is none
+	address     string // "" means disabled
 	authorities string // CA file for callers; "" means -tls-ca
 	maxCalls    uint
 }
 
 func (c *gatewayConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.address, "gateway", "", "`host:port` to serve the services of -kinds on, as ordinary gRPC, to whoever reaches it;"+
-		" with -tls-cert, to whoever shows a certificate of -tls-ca; default: they are not served")
-	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to gateway callers (default -tls-ca)")
+	flags.StringVar(&c.address, "gateway", "", "`host:port` to serve the hosted kinds on as ordinary gRPC services; "+
+		"with -tls-cert, callers need a client certificate (default: disabled)")
+	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to gateway "+
+		"callers (default: -tls-ca)")
 	flags.UintVar(&c.maxCalls, "gateway-max-calls", 2048, "maximum `number` of concurrent gateway calls")
 }
 
@@ -48,16 +49,16 @@ func (c *gatewayConfig) check(load int, secure bool) error {
 		return nil
 	}
 	if load > 0 {
-		return errors.New("member: -gateway is for members, and -load makes a client; leave one of them out")
+		return errors.New("member: -gateway cannot be used with -load, which runs a client")
 	}
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
-		return fmt.Errorf("member: -gateway %q: %w; write it as host:port, such as 127.0.0.1:9000", c.address, err)
+		return fmt.Errorf("member: invalid -gateway %q: %w; use host:port, such as 127.0.0.1:9000", c.address, err)
 	}
 	return nil
 }
 
-// serve has programs outside of the cluster call config's kinds, until stop is called: when
-// leaving has ended. Stop waits for calls that are under way.
+// serve starts the gateway for the kinds in config. Streams end when leaving is done. The
+// returned function stops the gateway after waiting briefly for calls in flight.
 func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
@@ -87,12 +88,12 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	go func() {
 		defer close(ended)
 		if err := server.Serve(listener); err != nil {
-			logger.Error("programs outside of the cluster are not answered any more", "error", err)
+			logger.Error("gateway server failed", "error", err)
 		}
 	}()
 	logger.Info("gateway", "address", listener.Addr().String())
 	return func() {
-		const longest = 5 * time.Second // as a call takes that has no deadline
+		const longest = 5 * time.Second // the default request timeout
 		late := time.AfterFunc(longest, server.Stop)
 		defer late.Stop()
 		server.GracefulStop()
@@ -114,7 +115,8 @@ func (c *gatewayConfig) forCallers(node *tls.Config) (*tls.Config, error) {
 	return secure, nil
 }
 
-// untilLeaving ends streams when leaving does: they may have no end of their own.
+// untilLeaving returns an interceptor that cancels streams when leaving is done.
+// Otherwise an endless stream would delay the shutdown.
 func untilLeaving(leaving context.Context) grpc.StreamServerInterceptor {
 	return func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 		ctx, cancel := context.WithCancel(stream.Context())
@@ -122,17 +124,17 @@ func untilLeaving(leaving context.Context) grpc.StreamServerInterceptor {
 		defer context.AfterFunc(leaving, cancel)()
 		err := next(server, bounded{stream, ctx})
 		if err != nil && leaving.Err() != nil && stream.Context().Err() == nil {
-			return status.Error(codes.Unavailable, "member: it is leaving the cluster; call again, to reach another")
+			return status.Error(codes.Unavailable, "member: this member is leaving the cluster; reconnect to another one")
 		}
 		return err
 	}
 }
 
-// bounded is a stream that ends with ctx.
+// bounded is a server stream with a replaced context.
 type bounded struct {
 	grpc.ServerStream
 
-	ctx context.Context //nolint:containedctx // that is how a stream has its context
+	ctx context.Context //nolint:containedctx // gRPC streams carry their context
 }
 
 func (b bounded) Context() context.Context { return b.ctx }

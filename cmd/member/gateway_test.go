@@ -22,7 +22,7 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
 )
 
-// connect is a program outside of the cluster.
+// connect returns a plain gRPC connection to address.
 func connect(t *testing.T, address string, secure credentials.TransportCredentials) *grpc.ClientConn {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(secure), grpc.WithNoProxy())
@@ -31,7 +31,7 @@ func connect(t *testing.T, address string, secure credentials.TransportCredentia
 	return conn
 }
 
-// visit has a user visited by a program that knows only gRPC.
+// visit calls a user's Visit method through the gateway and returns the visit count.
 func visit(ctx context.Context, conn *grpc.ClientConn, user string) (int64, error) {
 	reply := new(userpb.Visited)
 	ctx = metadata.AppendToOutgoingContext(ctx, "grain-identity", user)
@@ -39,7 +39,7 @@ func visit(ctx context.Context, conn *grpc.ClientConn, user string) (int64, erro
 	return reply.GetVisits(), err
 }
 
-// A gateway answers who shows a certificate, as members do.
+// With TLS, the gateway requires a client certificate.
 func TestRun_AGatewayWithTLS(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
@@ -64,7 +64,7 @@ func TestRun_AGatewayWithTLS(t *testing.T) {
 	assert.Equal(t, codes.Unavailable, status.Code(err), "without a certificate: %v", err)
 }
 
-// serves waits until the member behind conn is ready, and returns the stream that told so.
+// serves waits until the member behind conn is ready, and returns the open health stream.
 func serves(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc.ServerStreamingClient[grpc_health_v1.HealthCheckResponse] {
 	t.Helper()
 	health, err := grpc_health_v1.NewHealthClient(conn).Watch(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.WaitForReady(true))
@@ -77,7 +77,7 @@ func serves(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc.Serve
 	return health
 }
 
-// A member that is told to leave waits for no stream.
+// An open stream does not delay a member's shutdown.
 func TestRun_AGatewayEndsWithItsMember(t *testing.T) {
 	at := free(t, 2)
 	c, err := parseConfig([]string{"-cluster", t.Name(), "-bind", at[0], "-gateway", at[1]}, environment(nil), io.Discard)
@@ -114,8 +114,8 @@ func TestRun_AGatewayEndsWithItsMember(t *testing.T) {
 
 func TestConfig_FaultsOfTheGateway(t *testing.T) {
 	for want, args := range map[string][]string{
-		"write it as host:port":              {"-gateway", "9000"},
-		"-gateway is for members, and -load": {"-gateway", "127.0.0.1:0", "-load", "3"},
+		"use host:port":                      {"-gateway", "9000"},
+		"-gateway cannot be used with -load": {"-gateway", "127.0.0.1:0", "-load", "3"},
 		"none of the 0 kinds has a service":  {"-gateway", "127.0.0.1:0", "-kinds", "", "-bind", "127.0.0.1:0"},
 		"-gateway-ca requires":               {"-gateway", "127.0.0.1:0", "-gateway-ca", "ca.pem"},
 		"; choose another port":              {"-gateway", taken(t), "-bind", "127.0.0.1:0"},
@@ -126,7 +126,7 @@ func TestConfig_FaultsOfTheGateway(t *testing.T) {
 	}
 }
 
-// taken is an address at which somebody listens.
+// taken returns an address that is in use until the test ends.
 func taken(t *testing.T) string {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")

@@ -20,33 +20,35 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// probePatience bounds what -probe asks.
+// probePatience is the timeout of -probe.
 const probePatience = 3 * time.Second
 
-// readiness is gRPC's health service, which says whether a member is ready.
+// readiness is a gRPC health service that reports whether the member is ready.
 type readiness struct {
 	*health.Server
 
-	ready atomic.Pointer[func() error] // nil: it has not joined yet
+	ready atomic.Pointer[func() error] // nil until the member has joined
 }
 
-// serveHealth adds gRPC's health service to a member's port. It serves while the
-// member is ready, from the first follow on until Shutdown.
+// serveHealth returns a health service and the option that adds it to the member's port.
+// The service reports SERVING while the member is ready, between the calls to follow and
+// Shutdown.
 func serveHealth() (*readiness, remote.Option) {
 	r := &readiness{Server: health.NewServer()}
 	_ = r.look()
 	return r, remote.WithService(&grpc_health_v1.Health_ServiceDesc, r)
 }
 
-// Check answers by how the member is at this moment.
+// Check reports the member's current readiness.
 func (r *readiness) Check(ctx context.Context, in *grpc_health_v1.HealthCheckRequest) (*grpc_health_v1.HealthCheckResponse, error) {
 	_ = r.look()
 	return r.Server.Check(ctx, in)
 }
 
-var errNotUp = errors.New("member: it is not up yet")
+var errNotUp = errors.New("member: not up yet")
 
-// look has the service say how the member is, and returns why it is not ready.
+// look updates the serving status. It returns the reason why the member is not ready, or
+// nil.
 func (r *readiness) look() error {
 	why := errNotUp
 	if ready := r.ready.Load(); ready != nil {
@@ -60,16 +62,16 @@ func (r *readiness) look() error {
 	return why
 }
 
-// followEvery is how soon those hear of a change who watch the service.
+// followEvery is how often the serving status is updated for watchers.
 const followEvery = time.Second
 
-// follow has the service go by ready until ctx ends, and logs why the member is not, if
-// that lasts.
+// follow keeps the serving status in sync with ready until ctx is done. It logs a warning
+// if the member is not ready twice in a row.
 func (r *readiness) follow(ctx context.Context, ready func() error, logger *slog.Logger) {
 	r.ready.Store(&ready)
 	tick := time.NewTicker(followEvery)
 	defer tick.Stop()
-	for missed := 0; ; { // times in a row
+	for missed := 0; ; { // consecutive failed checks
 		switch why := r.look(); {
 		case why != nil:
 			if missed++; missed == 2 {
@@ -89,11 +91,11 @@ func (r *readiness) follow(ctx context.Context, ready func() error, logger *slog
 	}
 }
 
-// joinPatience is how long a node may wait for others before it says so.
+// joinPatience is how long joining may take before a warning is logged.
 const joinPatience = 3 * time.Second
 
-// patiently is begin, which is Join or Connect: it waits for as long as it takes, and here
-// says what for.
+// patiently calls begin, which is Join or Connect, without a timeout. If the call is
+// slow, it logs what the node is waiting for.
 func patiently(ctx context.Context, begin func(context.Context) error, ready func() error, logger *slog.Logger) error {
 	late := time.AfterFunc(joinPatience, func() {
 		if why := ready(); why != nil {
@@ -104,7 +106,7 @@ func patiently(ctx context.Context, begin func(context.Context) error, ready fun
 	return begin(ctx)
 }
 
-// ask is -probe.
+// ask implements -probe.
 func (c *config) ask(ctx context.Context, out io.Writer) error {
 	config, err := c.tls.toward(c.probe)
 	if err != nil {
@@ -117,8 +119,9 @@ func (c *config) ask(ctx context.Context, out io.Writer) error {
 	return probe(ctx, c.probe, secure, out)
 }
 
-// probe asks a member whether it serves, by its host:port; or writes what an http
-// URL answers to out. It is for containers in which there is no other program.
+// probe checks the health of the member at target. If target is a URL, probe fetches it
+// and copies the response to out instead. It provides health checks in container images
+// that contain no other program.
 func probe(ctx context.Context, target string, secure credentials.TransportCredentials, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
@@ -136,7 +139,7 @@ func probe(ctx context.Context, target string, secure credentials.TransportCrede
 	}
 	fmt.Fprintln(out, answer.GetStatus())
 	if answer.GetStatus() != grpc_health_v1.HealthCheckResponse_SERVING {
-		return fmt.Errorf("member: the one at %s is not ready; its log says why", target)
+		return fmt.Errorf("member: %s is not ready; see its log for the reason", target)
 	}
 	return nil
 }
@@ -146,7 +149,7 @@ func fetch(ctx context.Context, url string, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("member: probe %s: %w", url, err)
 	}
-	client := &http.Client{Transport: new(http.Transport)} // no proxy knows the way to a node
+	client := &http.Client{Transport: new(http.Transport)} // bypass any HTTP proxy
 	defer client.CloseIdleConnections()
 	response, err := client.Do(request)
 	if err != nil {

@@ -15,8 +15,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// Whoever asks hears how the member is now, and whoever watches within a second; the
-// log says why it is not ready, once.
+// Check reflects the member's readiness immediately, and each change is logged once.
 func TestReadiness_FollowsTheMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _ := serveHealth()
@@ -45,7 +44,7 @@ func TestReadiness_FollowsTheMember(t *testing.T) {
 		})
 		synctest.Wait()
 		wants(grpc_health_v1.HealthCheckResponse_SERVING)
-		become(errors.New("voted out"))
+		become(errors.New("removed from the view"))
 		wants(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 		<-time.After(10 * time.Second)
 		become(nil)
@@ -55,13 +54,13 @@ func TestReadiness_FollowsTheMember(t *testing.T) {
 		following.Wait()
 		h.Shutdown()
 		wants(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
-		if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, `"voted out"`) || !strings.Contains(text, "ready again") {
-			t.Errorf("the log says:\n%s", text)
+		if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, `"removed from the view"`) || !strings.Contains(text, "ready again") {
+			t.Errorf("unexpected log:\n%s", text)
 		}
 	})
 }
 
-// full is a pipe that nobody reads.
+// full is a writer that blocks, like a full pipe.
 type full struct{ forever chan struct{} }
 
 func (f full) Write(p []byte) (int, error) {
@@ -69,8 +68,8 @@ func (f full) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A log that stands still keeps a member neither from serving, also with a renewed
-// certificate, nor from its end.
+// A blocked log must not stop a member from serving, reloading its certificate or
+// exiting.
 func TestRun_NobodyReadsTheLog(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
@@ -95,7 +94,7 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 	}
 	ca.issue("127.0.0.1", 2*time.Hour)
 	if err := asks(ctx, t, at[0], ca.flags()...); err != nil {
-		t.Errorf("with another certificate the member does not answer: %v", err)
+		t.Errorf("probe after certificate renewal: %v", err)
 	}
 	cancel()
 	select {
@@ -104,15 +103,15 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 			t.Errorf("run = %v", err)
 		}
 	case <-time.After(30 * time.Second):
-		t.Error("the member does not end")
+		t.Error("the member did not exit")
 	}
 	began := time.Now()
 	if say(out, "the end"); time.Since(began) > 10*lastWords {
-		t.Errorf("the last words took %v", time.Since(began))
+		t.Errorf("writing to a blocked output took %v", time.Since(began))
 	}
 }
 
-// Errors name what an operator can change, which are flags.
+// Errors must refer to flags rather than to the library's Go options.
 func TestSpoken(t *testing.T) {
 	at := free(t, 2)
 	for _, row := range []struct {
@@ -134,10 +133,10 @@ func TestSpoken(t *testing.T) {
 		}
 		text := spoken(err.Error())
 		if !strings.Contains(text, row.want) || strings.Contains(text, "With") {
-			t.Errorf("run %v says %q, want %q in it, and no option of the library", row.args, text, row.want)
+			t.Errorf("run %v = %q, want it to contain %q and no library option", row.args, text, row.want)
 		}
 		if a := attribute(nil, slog.Any("error", err)); a.Value.String() != text {
-			t.Errorf("the log says %q", a.Value)
+			t.Errorf("logged error = %q", a.Value)
 		}
 	}
 }

@@ -32,7 +32,7 @@ import (
 
 const manifests = "../../deploy/kubernetes"
 
-// build returns what kubectl apply -k would send.
+// build returns the manifest that "kubectl apply -k" would send.
 func build(t *testing.T, folder string) []byte {
 	t.Helper()
 	program := os.Getenv("KUSTOMIZE_BIN")
@@ -40,7 +40,7 @@ func build(t *testing.T, folder string) []byte {
 		program, _ = filepath.Abs("../../.bin/kustomize")
 	}
 	if _, err := os.Stat(program); err != nil && os.Getenv("CI") != "true" {
-		t.Skipf("there is no kustomize: run make kustomize, or set KUSTOMIZE_BIN: %v", err)
+		t.Skipf("kustomize not found; run make kustomize, or set KUSTOMIZE_BIN: %v", err)
 	}
 	manifest, err := exec.CommandContext(t.Context(), program, "build", folder).Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -50,7 +50,7 @@ func build(t *testing.T, folder string) []byte {
 	return manifest
 }
 
-// podSpec is what the test plays of a pod.
+// podSpec is the part of a pod specification that the test simulates.
 type podSpec struct {
 	TerminationGracePeriodSeconds int64 `json:"terminationGracePeriodSeconds"`
 	Containers                    []struct {
@@ -75,7 +75,7 @@ type podSpec struct {
 	} `json:"containers"`
 }
 
-// kubelet plays pods by processes, each with an address of this machine's loopback.
+// kubelet simulates pods with local processes, each on its own loopback address.
 type kubelet struct {
 	testing.TB
 
@@ -89,12 +89,12 @@ type pod struct {
 	cmd      *exec.Cmd
 }
 
-// start runs a pod and returns when it is ready.
+// start starts a pod and waits until it is ready.
 func (k *kubelet) start(name, ip string) *pod {
 	k.Helper()
 	container := k.spec.Containers[0]
 	known := map[string]string{}
-	env := []string{ // in place of what a pod finds in its file system
+	env := []string{ // replaces the pod's service account files
 		"MEMBER_KUBERNETES=" + k.server, "MEMBER_KUBERNETES_TOKEN_FILE=" + k.account + "/token",
 		"MEMBER_KUBERNETES_NAMESPACE=default", "SSL_CERT_FILE=" + k.account + "/ca.crt",
 	}
@@ -104,7 +104,7 @@ func (k *kubelet) start(name, ip string) *pod {
 			value = strings.ReplaceAll(value, "$("+before+")", now)
 		}
 		if strings.HasPrefix(value, ":") {
-			value = ip + value // pods do not share their ports
+			value = ip + value // each pod has its own port space
 		}
 		known[e.Name] = value
 		env = append(env, e.Name+"="+value)
@@ -123,20 +123,22 @@ func (k *kubelet) start(name, ip string) *pod {
 		}
 	}
 	ready := fmt.Sprintf("http://%s:%d%s", ip, port, container.ReadinessProbe.HTTPGet.Path)
-	require.Eventually(k, func() bool { return fetch(k.Context(), ready, io.Discard) == nil }, time.Minute, 50*time.Millisecond, "%s is ready", name)
+	require.Eventually(k, func() bool { return fetch(k.Context(), ready, io.Discard) == nil }, time.Minute, 50*time.Millisecond, "%s did not become ready", name)
 	return p
 }
 
-// end has a pod end as Kubernetes does; it must need no force.
+// end terminates a pod as Kubernetes would, and fails the test if the pod has to be
+// killed.
 func (k *kubelet) end(p *pod) {
 	k.Helper()
 	require.NoError(k, p.cmd.Process.Signal(syscall.SIGTERM))
 	force := time.AfterFunc(time.Duration(k.spec.TerminationGracePeriodSeconds)*time.Second, func() { _ = p.cmd.Process.Kill() })
 	defer force.Stop()
-	assert.NoError(k, p.cmd.Wait(), "%s ends by itself", p.name)
+	assert.NoError(k, p.cmd.Wait(), "%s did not exit cleanly", p.name)
 }
 
-// keepAsking asks users again and again until stop is called, which says how often they answered.
+// keepAsking sends requests to users until stop is called. The stop function returns the
+// number of replies.
 func keepAsking(t *testing.T, node *cluster.Cluster, users int) (stop func() int64) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -165,9 +167,9 @@ func keepAsking(t *testing.T, node *cluster.Cluster, users int) (stop func() int
 	}
 }
 
-// The API server takes every manifest. Its members, with no more rights than that permits,
-// are replaced one after another, as an update does it, and no request is lost. A pod that
-// takes the name and the address of one that was killed is another member.
+// This test applies the manifests to a real API server and runs the members with only the
+// permissions that the manifests grant. A rolling update must lose no requests. A pod
+// that reuses the name and address of a killed pod must join as a new member.
 func TestDeploy_Kubernetes(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
 	server.Apply("default", []byte("{apiVersion: v1, kind: Namespace, metadata: {name: shop}}"))
@@ -214,9 +216,9 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	}
 	answers := stop()
 	assert.Greater(t, answers, int64(50))
-	t.Logf("%d members were replaced within %v, while users answered %d times", len(pods), time.Since(begin).Round(time.Millisecond), answers)
+	t.Logf("replaced %d members in %v while serving %d requests", len(pods), time.Since(begin).Round(time.Millisecond), answers)
 
-	admin := exec.CommandContext(t.Context(), k.program, "admin", "members") // as by kubectl exec
+	admin := exec.CommandContext(t.Context(), k.program, "admin", "members") // like kubectl exec
 	admin.Env = pods[0].cmd.Env
 	answer, err := admin.Output()
 	require.NoError(t, err, string(answer))
@@ -225,12 +227,12 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	}
 
 	written := configMaps(t, server)
-	<-time.After(6 * time.Second) // more than a node that joins takes to renew its entry
-	assert.Equal(t, written, configMaps(t, server), "nothing is written while the membership stays as it is")
+	<-time.After(6 * time.Second) // longer than the renewal interval of a join request
+	assert.Equal(t, written, configMaps(t, server), "a ConfigMap was written although the membership did not change")
 
 	before := memberAt(client, pods[0].ip)
 	require.NoError(t, pods[0].cmd.Process.Kill())
-	_ = pods[0].cmd.Wait() // it was killed
+	_ = pods[0].cmd.Wait() // reports the kill
 	pods[0] = k.start(pods[0].name, pods[0].ip)
 	require.Eventually(t, func() bool { now := memberAt(client, pods[0].ip); return now != "" && now != before }, time.Minute, 50*time.Millisecond)
 	for _, p := range pods {
@@ -238,7 +240,7 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	}
 }
 
-// configMaps are the versions of those that the cluster keeps, by name.
+// configMaps returns the resource versions of the cluster's ConfigMaps, by name.
 func configMaps(t *testing.T, server *kubetest.Server) map[string]string {
 	t.Helper()
 	var list struct {
@@ -255,7 +257,7 @@ func configMaps(t *testing.T, server *kubetest.Server) map[string]string {
 	return versions
 }
 
-// memberAt is the id of the member at an address; "" if there is none.
+// memberAt returns the ID of the member at ip, or "" if there is none.
 func memberAt(node *cluster.Cluster, ip string) string {
 	for _, m := range node.View().Members {
 		if strings.HasPrefix(m.Address, ip+":") {

@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	loadPause    = time.Second            // between two requests of one user, give or take half of it
-	loadAgain    = 100 * time.Millisecond // after one that failed
-	loadPatience = time.Second            // with one request
+	loadPause    = time.Second            // mean delay between requests to one user, with ±50% jitter
+	loadAgain    = 100 * time.Millisecond // delay before a retry
+	loadPatience = time.Second            // request timeout
 )
 
-// load asks users again and again, each in a goroutine of its own, in turns for a
-// visit and to record the next number, and has a witness take down what they say.
+// load generates requests and reports their results to the checker. It runs one goroutine
+// per user, which alternates between visiting the user and recording the next number.
 type load struct {
 	node    *cluster.Cluster
 	ledger  *ledger.Ledger
@@ -31,8 +31,8 @@ type load struct {
 	silence *silence
 }
 
-// run asks n users, named 1 to n, until ctx ends, and returns when all have been
-// heard.
+// run sends requests to the users 1 to n until ctx is done, and waits for the requests in
+// flight.
 func (l *load) run(ctx context.Context, n int) {
 	var asking sync.WaitGroup
 	for i := range n {
@@ -41,7 +41,7 @@ func (l *load) run(ctx context.Context, n int) {
 	asking.Wait()
 }
 
-// ask asks one user, at times of its own, so that all ask evenly.
+// ask sends requests to one user, with random delays that spread the load evenly.
 func (l *load) ask(ctx context.Context, user string) {
 	next := time.NewTimer(rand.N(loadPause))
 	defer next.Stop()
@@ -55,14 +55,13 @@ func (l *load) ask(ctx context.Context, user string) {
 		pause := loadPause/2 + rand.N(loadPause)
 		number, err := l.once(ctx, user, acknowledged, turn%2 == 1)
 		if acknowledged = number; err != nil {
-			pause, turn = loadAgain, turn-1 // the same again
+			pause, turn = loadAgain, turn-1 // retry the same request
 		}
 		next.Reset(pause)
 	}
 }
 
-// once makes one request, and returns the last number that is acknowledged by
-// then.
+// once makes one request and returns the highest number acknowledged so far.
 func (l *load) once(ctx context.Context, user string, acknowledged int64, write bool) (int64, error) {
 	within, cancel := context.WithTimeout(ctx, loadPatience)
 	defer cancel()
@@ -97,7 +96,7 @@ func (l *load) once(ctx context.Context, user string, acknowledged int64, write 
 	return max(acknowledged, reply.GetRecorded()), nil
 }
 
-// outcome is what is known after a failure.
+// outcome classifies the error of a failed request.
 func outcome(err error) witness.Outcome {
 	switch {
 	case errors.Is(err, actor.ErrUnknownOutcome):

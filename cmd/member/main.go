@@ -1,4 +1,4 @@
-// Command member runs one node of a cluster as a process: see -help.
+// Member runs one node of a cluster. Run "member -help" for its flags.
 package main
 
 import (
@@ -22,8 +22,8 @@ func main() {
 	finish(command(ctx, os.Args[1:]))
 }
 
-// command does what the arguments say: what their first word names, or else what the
-// flags want.
+// command runs the subcommand named by the first argument, or else the mode selected by
+// the flags.
 func command(ctx context.Context, args []string) error {
 	if len(args) > 0 && args[0] == "admin" {
 		return operate(ctx, args[1:], os.Getenv, os.Stdout)
@@ -47,7 +47,7 @@ func command(ctx context.Context, args []string) error {
 	return run(ctx, c, os.Stdout)
 }
 
-// finish ends the program by what came of it.
+// finish prints err and exits with status 1, unless err is nil or flag.ErrHelp.
 func finish(err error) {
 	switch {
 	case errors.Is(err, flag.ErrHelp):
@@ -57,10 +57,10 @@ func finish(err error) {
 	}
 }
 
-// run is a member's life: it joins, serves until ctx ends, and leaves. It logs
-// to out as JSON, a line each; whoever reads that may stand still.
+// run joins the cluster, serves until ctx is done, and then leaves. It logs JSON lines to
+// out, and keeps running if out blocks.
 func run(ctx context.Context, c *config, out io.Writer) error {
-	ctx, leave := context.WithCancel(ctx) // SIGTERM is not the only way to be told so
+	ctx, leave := context.WithCancel(ctx) // "member admin drain" also triggers a shutdown
 	defer leave()
 	reporter := c.dashboard.reporter(c.name, leave)
 	logger := slog.New(reporter.Log(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: attribute})))
@@ -68,7 +68,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 		logger = logger.With("name", c.name)
 	}
 	system := actor.NewSystem(actor.WithLogger(logger))
-	logger = system.Logger() // which waits for nobody
+	logger = system.Logger() // never blocks
 	c.tls.logger = logger
 	c.warn(logger, os.Environ())
 	closeStore, err := c.openStore(ctx, logger)
@@ -111,7 +111,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	return c.leave(ctx, node, logger)
 }
 
-// up is the time in which the member serves. It ends with ctx.
+// up logs that the member is up and tracks its readiness until ctx is done.
 func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
 	me, _ := node.Self()
 	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(), "kinds", c.kinds, "version", version())
@@ -119,9 +119,9 @@ func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readines
 	health.Shutdown()
 }
 
-// leave hands over what the member hosts, and has it go.
+// leave hands off the member's activations and leaves the cluster.
 func (c *config) leave(ctx context.Context, node *cluster.Cluster, logger *slog.Logger) error {
-	logger.Info("draining", "longest", c.drain.String())
+	logger.Info("draining", "timeout", c.drain.String())
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.drain)
 	defer cancel()
 	if err := node.Leave(drain); err != nil {

@@ -35,23 +35,23 @@ func buildMember(t *testing.T, dir string) string {
 	return program
 }
 
-// running is a member, or a client, as a process.
+// running is a member or client process.
 type running struct {
 	t    *testing.T
 	name string
 	cmd  *exec.Cmd
-	said chan map[string]any // the lines of its log
-	done chan struct{}       // closed when all was read
+	said chan map[string]any // parsed log lines
+	done chan struct{}       // closed when the output ends
 
 	mu  sync.Mutex
 	log []string
 }
 
-// launch starts a process that ends with the test, if it has not before.
+// launch starts a process that is killed when the test ends.
 func launch(t *testing.T, name, program string, args ...string) *running {
 	t.Helper()
 	r := &running{t: t, name: name, said: make(chan map[string]any, 1000), done: make(chan struct{})}
-	r.cmd = exec.Command(program, append([]string{"-name", name}, args...)...) //nolint:noctx,gosec // Cleanup ends what was built above
+	r.cmd = exec.Command(program, append([]string{"-name", name}, args...)...) //nolint:noctx,gosec // a binary built by this test, killed in Cleanup
 	out, err := r.cmd.StdoutPipe()
 	require.NoError(t, err)
 	r.cmd.Stderr = r.cmd.Stdout
@@ -80,13 +80,13 @@ func (r *running) read(lines *bufio.Scanner) {
 		if json.Unmarshal(lines.Bytes(), &line) == nil {
 			select {
 			case r.said <- line:
-			default: // nobody waits for one so late
+			default: // tests wait only for early lines
 			}
 		}
 	}
 }
 
-// says waits for the line with that message.
+// says waits for a log line with the given message and returns it.
 func (r *running) says(ctx context.Context, message string) map[string]any {
 	r.t.Helper()
 	for {
@@ -96,25 +96,25 @@ func (r *running) says(ctx context.Context, message string) map[string]any {
 				return line
 			}
 		case <-r.done:
-			require.FailNow(r.t, "it has ended", "%s was to say %q", r.name, message)
+			require.FailNow(r.t, "process exited", "waiting for %s to log %q", r.name, message)
 		case <-ctx.Done():
-			require.FailNow(r.t, "it takes too long", "%s was to say %q", r.name, message)
+			require.FailNow(r.t, "timed out", "waiting for %s to log %q", r.name, message)
 		}
 	}
 }
 
-// leaves has it leave the cluster, and waits for its end.
+// leaves sends SIGTERM to the process and waits for it to exit.
 func (r *running) leaves(ctx context.Context) {
 	r.t.Helper()
 	require.NoError(r.t, r.cmd.Process.Signal(syscall.SIGTERM))
 	select {
 	case <-r.done:
 	case <-ctx.Done():
-		require.FailNow(r.t, "it does not end", r.name)
+		require.FailNow(r.t, "process did not exit", r.name)
 	}
 }
 
-// client asks users all the time.
+// client is a process running with -load.
 type client struct {
 	*running
 
@@ -133,7 +133,8 @@ func (c client) report(ctx context.Context) witness.Report {
 	return report
 }
 
-// sees waits until that many members answer the client, and all users do.
+// sees waits until the client gets replies from all users, spread over the given number
+// of members.
 func (c client) sees(ctx context.Context, members int) {
 	c.t.Helper()
 	for {
@@ -148,7 +149,7 @@ func (c client) sees(ctx context.Context, members int) {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
-			require.FailNow(c.t, "the cluster does not serve its users", "%s sees %v, %d of %d users answer from %v",
+			require.FailNow(c.t, "timed out waiting for all users to be available", "%s sees members %v; %d of %d users reply, from %v",
 				c.name, report.Members, len(report.Homes)-report.Unheard, report.Users, homes)
 		}
 	}
@@ -176,7 +177,7 @@ func TestMember_MixedVersions(t *testing.T) {
 
 func testRollingReplacement(t *testing.T, programs map[string]string) {
 	consul := consultest.Start(t, consultest.Config{})
-	rows := []struct{ name, before, after string }{{"updated", "old", "new"}, {"taken back", "new", "old"}}
+	rows := []struct{ name, before, after string }{{"upgraded", "old", "new"}, {"rolled back", "new", "old"}}
 	for _, row := range rows {
 		free, err := ports.Free(t.Context(), 4)
 		require.NoError(t, err)
@@ -207,8 +208,8 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 				}
 				report := c.report(ctx)
 				total := report.Total()
-				t.Logf("%+v", total) // on a busy machine one may take longer than the client waits
-				require.Zero(t, total.Failed, "users that answered with an error")
+				t.Logf("%+v", total) // on a busy machine, a request may time out
+				require.Zero(t, total.Failed, "users replied with errors")
 				require.NotZero(t, total.Recorded)
 				require.Empty(t, report.Breaches)
 			})

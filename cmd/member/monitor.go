@@ -14,32 +14,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/monitor"
 )
 
-// monitorConfig is what flags say about the port for probes and Prometheus.
+// monitorConfig holds the flags of the HTTP server for probes and metrics.
 type monitorConfig struct {
-	address  string // "": there is none
+	address  string // "" means disabled
 	profiles bool
 }
 
 func (c *monitorConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.address, "http", "", "`host:port` to serve /livez, /readyz and /metrics on, to whoever reaches it;"+
-		" default: they are not served")
-	flags.BoolVar(&c.profiles, "pprof", false, "serve Go's profiles on the port of -http as well, at /debug/pprof/")
+	flags.StringVar(&c.address, "http", "", "`host:port` to serve /livez, /readyz and /metrics on, without "+
+		"authentication (default: disabled)")
+	flags.BoolVar(&c.profiles, "pprof", false, "serve Go profiles at /debug/pprof/ on the -http port")
 }
 
 func (c *monitorConfig) check() error {
 	if c.address == "" {
 		if c.profiles {
-			return errors.New("member: -pprof without a port to serve it on; add -http 127.0.0.1:9090")
+			return errors.New("member: -pprof requires an HTTP port; add -http 127.0.0.1:9090")
 		}
 		return nil
 	}
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
-		return fmt.Errorf("member: -http %q: %w; write it as host:port, such as :9090", c.address, err)
+		return fmt.Errorf("member: invalid -http %q: %w; use host:port, such as :9090", c.address, err)
 	}
 	return nil
 }
 
-// serve answers probes and Prometheus about node until stop is called.
+// serve serves node's probes and metrics until stop is called.
 func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure *tls.Config, logger *slog.Logger) (
 	stop func(), err error,
 ) {
@@ -61,7 +61,7 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	go func() {
 		defer close(ended)
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			logger.Error("probes and Prometheus are not answered any more", "error", err)
+			logger.Error("monitoring server failed", "error", err)
 		}
 	}()
 	logger.Info("monitoring", "url", "http://"+listener.Addr().String()+"/metrics")
@@ -71,7 +71,7 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	}, nil
 }
 
-// speaking has errors be in the words of who runs this program.
+// speaking is a ResponseWriter that replaces library option names with flag names.
 type speaking struct{ http.ResponseWriter }
 
 func (s speaking) Write(text []byte) (int, error) {

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// Probes without a certificate, and Prometheus, get in beside mutual TLS.
+// Probes and Prometheus need no certificate, even when the cluster uses mutual TLS.
 func TestRun_ProbesAndMetricsOverHTTP(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 3)
 	ca.issue("127.0.0.1", time.Hour)
@@ -28,7 +28,7 @@ func TestRun_ProbesAndMetricsOverHTTP(t *testing.T) {
 	pace := time.NewTicker(50 * time.Millisecond)
 	defer pace.Stop()
 	for text, err := fetch("/readyz"); err != nil && ctx.Err() == nil; text, err = fetch("/readyz") {
-		assert.NotContains(t, text, "Join", "an operator calls no functions")
+		assert.NotContains(t, text, "Join", "the response should not mention Go functions")
 		<-pace.C
 	}
 	for path, want := range map[string]string{

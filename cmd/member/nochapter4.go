@@ -9,6 +9,6 @@ import (
 )
 
 func chapter4() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
-	return nil, nil, errors.New("member: -lookup chapter4 is what you write in the workshop, and is not built in; " +
-		"build the member with go build -tags=chapter4 ./cmd/member")
+	return nil, nil, errors.New("member: -lookup chapter4 uses your workshop code, which is not in this binary; " +
+		"rebuild it with go build -tags=chapter4 ./cmd/member")
 }

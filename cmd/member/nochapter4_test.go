@@ -14,6 +14,6 @@ func TestConfig_WithoutChapter4SaysHowToBuildIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.clusterConfig(t.Context()); err == nil || !strings.Contains(err.Error(), "go build -tags=chapter4 ./cmd/member") {
-		t.Errorf("error = %v, want one that says how to build it in", err)
+		t.Errorf("error = %v, want one that gives the build command", err)
 	}
 }

@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
 )
 
-// begetMember has this process be the parent of the member, if -parent wants that: then it
-// does not return. In the member itself it does.
+// begetMember implements -parent. In the parent process, it starts the member as a child
+// and never returns. In the child, or without -parent, it returns.
 func (c *config) begetMember(out io.Writer) error {
 	switch {
 	case !c.parent:
 		return nil
 	case c.load > 0:
-		return fmt.Errorf("member: -parent is for members, and -load %d makes a client; leave one of them out", c.load)
+		return fmt.Errorf("member: -parent cannot be used with -load %d, which runs a client", c.load)
 	case c.provider.name == byGossip:
-		return fmt.Errorf("member: -parent tells members that go by a view in a store, and -provider %s has none;"+
-			" leave it out, or use -provider %s", byGossip, stores)
+		return fmt.Errorf("member: -parent requires a view store, which -provider %s does not have; remove -parent, or "+
+			"use -provider %s", byGossip, stores)
 	}
 	secure, err := c.tls.load()
 	if err != nil {

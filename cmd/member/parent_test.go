@@ -8,15 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A parent that could tell nobody is refused, and none is had unasked.
+// The -parent flag is off by default, and is rejected where it would have no effect.
 func TestParent_SaysWhereItIsOfNoUse(t *testing.T) {
 	for _, row := range []struct {
 		args []string
 		want string
 	}{
 		{nil, ""},
-		{[]string{"-parent"}, "-provider automanaged has none; leave it out, or use -provider consul"},
-		{[]string{"-parent", "-provider", "consul", "-load", "3"}, "-load 3 makes a client"},
+		{[]string{"-parent"}, "-provider automanaged does not have; remove -parent, or use -provider consul"},
+		{[]string{"-parent", "-provider", "consul", "-load", "3"}, "cannot be used with -load 3"},
 		{[]string{"-parent", "-provider", "consul", "-tls-cert", "x"}, "add -tls-key"},
 	} {
 		c, err := parseConfig(row.args, environment(nil), io.Discard)

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// What -provider may be.
+// Values of -provider.
 const (
 	byGossip     = "automanaged"
 	byConsul     = "consul"
@@ -24,11 +24,11 @@ const (
 	providers    = byGossip + ", " + stores
 )
 
-// providerConfig is what flags and environment say about what finds the other members.
+// providerConfig holds the flags of the membership providers.
 type providerConfig struct {
 	name string
 
-	bind, seeds string // of automanaged
+	bind, seeds string // for automanaged
 
 	consul, consulTokenFile, consulPrefix string
 
@@ -38,34 +38,33 @@ type providerConfig struct {
 }
 
 func (c *providerConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.name, "provider", byGossip, "what finds the other members: "+providers)
-	flags.StringVar(&c.bind, "bind", "", "`host:port` of the automanaged provider's own endpoint;"+
-		" default: the first free of -seeds on this machine, else a free port")
-	flags.StringVar(&c.seeds, "seeds", "", "comma-separated `host:port` list of automanaged endpoints to join through")
-	flags.StringVar(&c.consul, "consul", "", "`host:port`, or http(s) URL, of the Consul agent of this machine;"+
-		" default: what Consul's own CONSUL_HTTP_ADDR says, else localhost:8500")
-	flags.StringVar(&c.consulTokenFile, "consul-token-file", "", "`file` with the token for Consul, read again for each request;"+
-		" default: CONSUL_HTTP_TOKEN_FILE, else CONSUL_HTTP_TOKEN")
+	flags.StringVar(&c.name, "provider", byGossip, "membership `provider`: "+providers)
+	flags.StringVar(&c.bind, "bind", "", "`host:port` to listen on for automanaged gossip (default: the first free "+
+		"local address in -seeds, or else any free port)")
+	flags.StringVar(&c.seeds, "seeds", "", "comma-separated `host:port` list of automanaged gossip endpoints to join through")
+	flags.StringVar(&c.consul, "consul", "", "`host:port` or URL of the local Consul agent (default: CONSUL_HTTP_ADDR, "+
+		"or else localhost:8500)")
+	flags.StringVar(&c.consulTokenFile, "consul-token-file", "", "`file` containing the Consul token, reread for each "+
+		"request (default: CONSUL_HTTP_TOKEN_FILE, or else CONSUL_HTTP_TOKEN)")
 	flags.StringVar(&c.consulPrefix, "consul-prefix", "",
-		"`folder` of all clusters in Consul's key-value store; default: "+consul.DefaultPrefix)
-	flags.StringVar(&c.etcd, "etcd", "", "comma-separated `host:port` list, or http(s) URLs, of etcd's servers;"+
-		" default: what etcdctl's ETCDCTL_ENDPOINTS says, else 127.0.0.1:2379")
-	flags.StringVar(&c.etcdUser, "etcd-user", "", "`name` that etcd knows the node by; default: ETCDCTL_USER")
+		"key `prefix` for all clusters in Consul's key-value store (default: "+consul.DefaultPrefix+")")
+	flags.StringVar(&c.etcd, "etcd", "", "comma-separated `host:port` list or URLs of the etcd servers (default: "+
+		"ETCDCTL_ENDPOINTS, or else 127.0.0.1:2379)")
+	flags.StringVar(&c.etcdUser, "etcd-user", "", "etcd user `name` (default: ETCDCTL_USER)")
 	flags.StringVar(&c.etcdPasswordFile, "etcd-password-file", "",
-		"`file` with the password of that user, read again when etcd refuses the last one;"+
-			" default: ETCDCTL_PASSWORD")
+		"`file` containing the etcd password, reread when etcd rejects it (default: ETCDCTL_PASSWORD)")
 	flags.StringVar(&c.etcdPrefix, "etcd-prefix", "",
-		"`text` before a slash that the keys of all clusters in etcd begin with; default: "+etcd.DefaultPrefix)
+		"key `prefix` for all clusters in etcd, without a trailing slash (default: "+etcd.DefaultPrefix+")")
 	flags.StringVar(&c.kubernetes, "kubernetes", "",
-		"`URL` of the API server, such as that of kubectl proxy; default: the one of the pod")
+		"`URL` of the Kubernetes API server or of kubectl proxy (default: the pod's API server)")
 	flags.StringVar(&c.kubernetesTokenFile, "kubernetes-token-file", "",
-		"`file` with the token for the API server, read again for each request;"+
-			" default: that of the pod, but none with -kubernetes")
+		"`file` containing the API server token, reread for each request (default: the pod's token, or none with -kubernetes)")
 	flags.StringVar(&c.kubernetesNamespace, "kubernetes-namespace", "",
-		"`name` of the namespace that holds the cluster's ConfigMaps; default: the pod's")
+		"`namespace` of the cluster's ConfigMaps (default: the pod's namespace)")
 }
 
-// provider returns what the flags say, or lists every fault in them. It asks nobody.
+// provider returns the selected provider without contacting it. The error lists every
+// invalid setting.
 func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error) {
 	var provider interface {
 		cluster.Provider
@@ -85,12 +84,12 @@ func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error)
 			Server: c.kubernetes, TokenFile: c.kubernetesTokenFile, Namespace: c.kubernetesNamespace,
 		}))
 	default:
-		return nil, fmt.Errorf("member: -provider %q is unknown; use %s", c.name, providers)
+		return nil, fmt.Errorf("member: unknown -provider %q; use %s", c.name, providers)
 	}
 	return provider, errors.Join(c.needless(), provider.Check(ctx, remote.TCP{}))
 }
 
-// needless finds the flags that are set though only another provider heeds them.
+// needless returns an error for each flag that is set but belongs to another provider.
 func (c *providerConfig) needless() error {
 	var faults []error
 	for _, of := range []struct{ provider, flag, value string }{
@@ -108,7 +107,7 @@ func (c *providerConfig) needless() error {
 		{byKubernetes, "kubernetes-namespace", c.kubernetesNamespace},
 	} {
 		if of.provider != c.name && of.value != "" {
-			faults = append(faults, fmt.Errorf("member: -%s means nothing to -provider %s; leave it out, or use -provider %s",
+			faults = append(faults, fmt.Errorf("member: -%s does not apply to -provider %s; remove it, or use -provider %s",
 				of.flag, c.name, of.provider))
 		}
 	}

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// silencePatience is how long a user may be silent before the client says so. Where its
-// member has ended it is back sooner, mostly.
+// silencePatience is how long a user may be unavailable before the client logs a warning.
+// Failover usually takes less time.
 const silencePatience = 2 * time.Second
 
-// silence has a client's log say, once, that users do not answer and why, and when all do
-// again.
+// silence logs one warning when users become unavailable, and one message when all of
+// them have recovered.
 type silence struct {
-	logger *slog.Logger // which waits for nobody
+	logger *slog.Logger // never blocks
 
-	mu    sync.Mutex           // guards all of these
-	since map[string]time.Time // by user
+	mu    sync.Mutex           // guards the fields below
+	since map[string]time.Time // start of each user's outage
 	told  bool
 }
 
@@ -24,7 +24,7 @@ func newSilence(logger *slog.Logger) *silence {
 	return &silence{logger: logger, since: make(map[string]time.Time)}
 }
 
-// failed takes in that what was asked of a user at sent came to err.
+// failed records the failure of a request made to user at the time sent.
 func (s *silence) failed(user string, sent time.Time, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,17 +35,17 @@ func (s *silence) failed(user string, sent time.Time, err error) {
 	}
 	if !s.told && time.Since(since) >= silencePatience {
 		s.told = true
-		s.logger.Warn("users do not answer", "silent", len(s.since), "user", user, "error", err)
+		s.logger.Warn("users are unavailable", "unavailable", len(s.since), "user", user, "error", err)
 	}
 }
 
-// answered takes in that a user did.
+// answered records a reply from user.
 func (s *silence) answered(user string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.since, user)
 	if s.told && len(s.since) == 0 {
 		s.told = false
-		s.logger.Info("all users answer again")
+		s.logger.Info("all users are available again")
 	}
 }

@@ -18,14 +18,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A client whose requests all fail says why, within seconds and once.
+// A client whose requests all fail logs the reason once, within seconds.
 func TestLoad_SaysWhyUsersAreSilent(t *testing.T) {
 	rows := []struct {
 		name  string
 		kinds []cluster.Kind
 		want  string
 	}{
-		{"members without a ledger", []cluster.Kind{knownKinds("m1", nil, nil)["user"]}, "there is no ledger to record anything in; give all members -ledger"},
+		{"members without a ledger", []cluster.Kind{knownKinds("m1", nil, nil)["user"]}, "no ledger is configured; start all members with -ledger"},
 		{"members without users", nil, "add it with -kinds"},
 	}
 	for _, row := range rows {
@@ -39,14 +39,15 @@ func TestLoad_SaysWhyUsersAreSilent(t *testing.T) {
 				defer cancel()
 				l.run(ctx, 3)
 				assert.Contains(t, said.String(), row.want)
-				assert.Equal(t, 1, strings.Count(said.String(), "\n"), "lines in:\n%s", said.String())
+				assert.Equal(t, 1, strings.Count(said.String(), "\n"), "number of lines in:\n%s", said.String())
 				assert.Empty(t, w.Report(time.Time{}).Breaches)
 			}, testkit.WithKinds(row.kinds...))
 		})
 	}
 }
 
-// What lasts for less than a failover is not worth a word, and what is over is.
+// An outage shorter than a failover is not logged. A longer one is logged when it starts
+// and when it ends.
 func TestSilence_EndsWithAWord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said bytes.Buffer
@@ -64,14 +65,14 @@ func TestSilence_EndsWithAWord(t *testing.T) {
 			testkit.Advance(time.Second)
 		}
 		s.answered("1")
-		assert.Equal(t, 1, strings.Count(said.String(), "silent=2 user=1 error=gone"), said.String())
+		assert.Equal(t, 1, strings.Count(said.String(), "unavailable=2 user=1 error=gone"), said.String())
 		assert.NotContains(t, said.String(), "again")
 		s.answered("2")
-		assert.Contains(t, said.String(), "all users answer again")
+		assert.Contains(t, said.String(), "all users are available again")
 	})
 }
 
-// Whoever waits for others to begin says so.
+// A node that is slow to join logs the reason.
 func TestPatiently_SaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said bytes.Buffer

@@ -26,28 +26,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
-const stateUsage = `member state shows what is stored of a virtual actor, such as
+const stateUsage = `member state prints the stored state of a virtual actor. For example:
 
   member state -store shop.db user/123
 
-It only reads, and needs no cluster.
+It only reads the store, and does not need a running cluster.
 
 `
 
-// closingStore is a store that whoever has opened it closes.
+// closingStore is a store that the caller must close.
 type closingStore interface {
 	state.Store
 	io.Closer
 }
 
-// storePatience is how long a member waits at its start for a server that does not answer.
+// A starting member retries an unreachable database for up to storePatience.
 const (
 	storePatience = 30 * time.Second
-	storePause    = 200 * time.Millisecond // until it asks again
+	storePause    = 200 * time.Millisecond // delay between attempts
 )
 
-// openStore opens the store that users keep their visits in, if there is to be one. A server
-// may be started at the same time as the members.
+// openStore opens the store named by -store, if any. It waits for an unreachable server,
+// which may be starting at the same time as the member.
 func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt func(), err error) {
 	if c.store == "" || c.load > 0 {
 		return func() {}, nil
@@ -61,7 +61,7 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt fu
 	store, err := storeAt(patient, c.store, true)
 	for told := false; err != nil && unreached(err) && patient.Err() == nil; store, err = storeAt(patient, c.store, true) {
 		if !told {
-			logger.Warn("the store does not answer yet", "error", err, "patience", storePatience.String())
+			logger.Warn("waiting for the store to become reachable", "error", err, "timeout", storePatience.String())
 			told = true
 		}
 		select {
@@ -74,10 +74,11 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt fu
 		return nil, fmt.Errorf("member: -store: %w", err)
 	}
 	c.kept = store
-	return func() { _ = store.Close() }, nil // all that was acknowledged is there
+	return func() { _ = store.Close() }, nil // acknowledged writes are already durable
 }
 
-// unreached tells whether no server said anything but that it is about to start.
+// unreached reports whether err means that the PostgreSQL server is unreachable or still
+// starting.
 func unreached(err error) bool {
 	const starting = "57P03"
 	if said, ok := errors.AsType[*pgconn.PgError](err); ok {
@@ -138,7 +139,7 @@ func openPostgres(ctx context.Context, where string, create bool) (closingStore,
 	return postgres.Open(ctx, where, postgres.WithoutMigration())
 }
 
-// showState is the program when its first word is state.
+// showState implements "member state".
 func showState(ctx context.Context, args []string, env func(string) string, out, errs io.Writer) error {
 	flags := flag.NewFlagSet("member state", flag.ContinueOnError)
 	flags.SetOutput(errs)
@@ -146,14 +147,15 @@ func showState(ctx context.Context, args []string, env func(string) string, out,
 		fmt.Fprint(errs, stateUsage)
 		flags.PrintDefaults()
 	}
-	where := flags.String("store", "", "`file` of SQLite, or postgres:// URL; default: $MEMBER_STORE")
-	events := flags.Int("events", 10, "show so many of the last `events`")
+	where := flags.String("store", "", "`database` to read: a SQLite file, or a PostgreSQL URL or connection string "+
+		"(default: MEMBER_STORE)")
+	events := flags.Int("events", 10, "`number` of recent events to show")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	*where = cmp.Or(*where, env("MEMBER_STORE")) // as a default value, -help would print it
 	if flags.NArg() != 1 || *where == "" {
-		return errors.New("member: state takes one identity and a store: member state -store shop.db user/123")
+		return errors.New("member: state requires a store and one identity, as in: member state -store shop.db user/123")
 	}
 	id, err := cluster.ParseIdentity(flags.Arg(0))
 	if err != nil {
@@ -167,21 +169,21 @@ func showState(ctx context.Context, args []string, env func(string) string, out,
 	return describe(ctx, store, id, *events, out)
 }
 
-// describe writes what is stored of id, for people.
+// describe prints the stored state of id and its most recent events.
 func describe(ctx context.Context, store state.Store, id cluster.Identity, most int, out io.Writer) error {
 	r, err := store.Load(ctx, id, actor.Token{})
 	if err != nil {
-		return fmt.Errorf("member: state of %s: %w", id, err)
+		return fmt.Errorf("member: load state of %s: %w", id, err)
 	}
 	if r.Version == 0 {
-		return fmt.Errorf("member: nothing is stored of %s", id)
+		return fmt.Errorf("member: no stored state for %s", id)
 	}
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "%s, version %d of %s\n", id, r.Version, r.Changed.Local().Format(time.DateTime))
+	fmt.Fprintf(&text, "%s, version %d, saved %s\n", id, r.Version, r.Changed.Local().Format(time.DateTime))
 	if r.State.JSON == nil {
 		fmt.Fprintln(&text, "no state")
 	} else {
-		fmt.Fprintf(&text, "state of version %d, type %d:\n", r.Taken, r.State.Type)
+		fmt.Fprintf(&text, "state at version %d, type %d:\n", r.Taken, r.State.Type)
 		if json.Indent(&text, r.State.JSON, "", "  ") != nil {
 			text.Write(r.State.JSON)
 		}
@@ -189,7 +191,7 @@ func describe(ctx context.Context, store state.Store, id cluster.Identity, most 
 	}
 	last, err := store.Journal(ctx, id, r.Version-min(r.Version, uint64(max(most, 0))), most)
 	if err != nil {
-		return fmt.Errorf("member: events of %s: %w", id, err)
+		return fmt.Errorf("member: load events of %s: %w", id, err)
 	}
 	for _, e := range last {
 		fmt.Fprintf(&text, "event %d, %s: %s\n", e.Version, e.At.Local().Format(time.DateTime), e.JSON)

@@ -41,12 +41,12 @@ func TestShowState(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{"what is stored", []string{"-store", path, "user/a/b"}, []string{"user/a/b, version 1 of ", "state of version 1, type 3:\n{\n  \"Count\": 5\n}\n", "event 1, ", `: "hello"`}},
-		{"nobody", []string{"-store", path, "user/c"}, []string{"member: nothing is stored of user/c"}},
+		{"stored identity", []string{"-store", path, "user/a/b"}, []string{"user/a/b, version 1, saved ", "state at version 1, type 3:\n{\n  \"Count\": 5\n}\n", "event 1, ", `: "hello"`}},
+		{"unknown identity", []string{"-store", path, "user/c"}, []string{"member: no stored state for user/c"}},
 		{"no identity", []string{"-store", path}, []string{"member state -store shop.db user/123"}},
 		{"no kind", []string{"-store", path, "123"}, []string{"write it as kind/identity"}},
 		{"no store", []string{"user/123"}, []string{"member state -store shop.db user/123"}},
-		{"another file", []string{"-store", path + "x", "user/123"}, []string{"member: -store: ", "at least its folder is there"}},
+		{"missing file", []string{"-store", path + "x", "user/123"}, []string{"member: -store: ", "its directory exists"}},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -56,14 +56,14 @@ func TestShowState(t *testing.T) {
 			}
 			for _, want := range row.want {
 				if !strings.Contains(out.String(), want) {
-					t.Errorf("member state %v says\n%s\nwant %q in it", row.args, out.String(), want)
+					t.Errorf("member state %v printed\n%s\nwant it to contain %q", row.args, out.String(), want)
 				}
 			}
 		})
 	}
 }
 
-// Users go on counting visits after their member has ended, if there is a store.
+// With a store, visit counts survive a restart of the member.
 func TestRun_VisitsAreKept(t *testing.T) {
 	path, want := filepath.Join(t.TempDir(), "shop.db"), int64(0)
 	for range 2 {
@@ -88,34 +88,34 @@ func TestRun_VisitsAreKept(t *testing.T) {
 			want++
 			visited, err := cluster.Request[*userpb.Visited](t.Context(), node, kinds[0].ID("123"), &userpb.Visit{})
 			if err != nil || visited.GetVisits() != want {
-				t.Errorf("the visit = %v, %v, want number %d", visited, err, want)
+				t.Errorf("Visit = %v, %v, want visit %d", visited, err, want)
 			}
 		}
-		if err := node.Close(); err != nil { // nothing is handed over
+		if err := node.Close(); err != nil { // no handoff
 			t.Error(err)
 		}
 		closeStore()
 	}
 }
 
-// A server may start at the same time as the members: they wait, and say for what.
+// A member waits for a database that is still starting, and logs that it is waiting.
 func TestOpenStore_WaitsForAServer(t *testing.T) {
 	free, err := ports.Free(t.Context(), 1)
 	require.NoError(t, err)
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()
 	said := writer(func(line []byte) {
-		assert.Contains(t, string(line), "the store does not answer yet")
+		assert.Contains(t, string(line), "waiting for the store to become reachable")
 		assert.Contains(t, string(line), "connection refused")
 		enough()
 	})
 	c := &config{store: fmt.Sprintf("postgres://user@127.0.0.1:%d/shop?sslmode=disable", free[0])}
 	_, err = c.openStore(ctx, slog.New(slog.NewTextHandler(said, nil)))
 	require.ErrorContains(t, err, "member: -store: postgres: open shop on 127.0.0.1")
-	require.Error(t, ctx.Err(), "it did not wait")
+	require.Error(t, ctx.Err(), "openStore returned without waiting")
 	c.store = "postgres://user@127.0.0.1:none/shop"
 	_, err = c.openStore(t.Context(), nil)
-	require.ErrorContains(t, err, "member: -store: postgres", "waiting does not mend this")
+	require.ErrorContains(t, err, "member: -store: postgres", "an invalid URL must not be retried")
 }
 
 type writer func(line []byte)

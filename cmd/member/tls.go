@@ -12,35 +12,35 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
 )
 
-// tlsConfig is what flags say about certificates.
+// tlsConfig holds the TLS flags.
 type tlsConfig struct {
-	cert, key, authorities string // files
+	cert, key, authorities string // file names
 	serverName             string
 
-	logger *slog.Logger // of who picks up another certificate; nil: nobody is told
+	logger *slog.Logger // logs certificate reloads; may be nil
 }
 
 func (c *tlsConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.cert, "tls-cert", "", "`file` with the certificate to show to other nodes, as PEM, followed by its intermediates;"+
-		" with it all connections between nodes are encrypted, and both ends show one. A renewed one is picked up")
-	flags.StringVar(&c.key, "tls-key", "", "`file` with the key of -tls-cert, as PEM")
-	flags.StringVar(&c.authorities, "tls-ca", "", "`file` with the certificates of the authorities to trust, as PEM")
-	flags.StringVar(&c.serverName, "tls-server-name", "", "`name` that the certificates of all members have in common;"+
-		" default: each is for the host of its member's address")
+	flags.StringVar(&c.cert, "tls-cert", "", "PEM `file` with this node's certificate and its intermediates, reloaded "+
+		"when it changes; enables mutual TLS between nodes")
+	flags.StringVar(&c.key, "tls-key", "", "PEM `file` with the private key for -tls-cert")
+	flags.StringVar(&c.authorities, "tls-ca", "", "PEM `file` of the CAs that issue certificates to the cluster's nodes")
+	flags.StringVar(&c.serverName, "tls-server-name", "", "`name` shared by the certificates of all members (default: "+
+		"each certificate must match its member's host)")
 }
 
-// load returns what the flags say: nil without any.
+// load returns the TLS configuration, or nil if no TLS flag is set.
 func (c *tlsConfig) load() (*tls.Config, error) {
 	if c.cert+c.key+c.authorities+c.serverName == "" {
-		return nil, nil // which is no fault
+		return nil, nil // TLS is disabled
 	}
 	var faults []error
 	for _, file := range []struct{ flag, name, what string }{
-		{"-tls-cert", c.cert, "the certificate to show"}, {"-tls-key", c.key, "its key"},
-		{"-tls-ca", c.authorities, "the authorities to trust"},
+		{"-tls-cert", c.cert, "a certificate"}, {"-tls-key", c.key, "a private key"},
+		{"-tls-ca", c.authorities, "trusted CAs"},
 	} {
 		if file.name == "" {
-			faults = append(faults, fmt.Errorf("member: TLS without %s; add %s", file.what, file.flag))
+			faults = append(faults, fmt.Errorf("member: TLS requires %s; add %s", file.what, file.flag))
 		}
 	}
 	if len(faults) > 0 {
@@ -55,9 +55,12 @@ func (c *tlsConfig) load() (*tls.Config, error) {
 	return config, nil
 }
 
-// toward is how a command asks the member at address; nil without TLS. On this machine's
-// loopback nobody else can be, and a certificate is for the name by which others call
-// it: there it takes any that the authorities vouch for.
+// toward returns the TLS configuration for dialing the member at address, or nil if TLS
+// is disabled.
+//
+// A member's certificate names the host by which other nodes reach it, not the loopback
+// address. For a loopback address, which only this machine can serve, toward therefore
+// accepts any certificate issued by a trusted CA.
 func (c *tlsConfig) toward(address string) (*tls.Config, error) {
 	config, err := c.load()
 	if config == nil || err != nil {
@@ -71,7 +74,7 @@ func (c *tlsConfig) toward(address string) (*tls.Config, error) {
 	return config, nil
 }
 
-// vouched checks all of a certificate but the name.
+// vouched verifies the peer's certificate chain without checking the host name.
 func vouched(s tls.ConnectionState, authorities *x509.CertPool) error {
 	between := x509.NewCertPool()
 	for _, c := range s.PeerCertificates[1:] {

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// authority signs certificates, and writes them where members look for them.
+// authority is a test CA that writes its certificates to a temporary directory.
 type authority struct {
 	t      testing.TB
 	folder string
@@ -61,7 +61,7 @@ func (a *authority) write(name, kind string, raw []byte) {
 
 func (a *authority) file(name string) string { return filepath.Join(a.folder, name) }
 
-// issue writes a certificate for a host, that is valid for so long, and its key.
+// issue writes a certificate for host with the given lifetime, and its key.
 func (a *authority) issue(host string, valid time.Duration) {
 	a.t.Helper()
 	template := &x509.Certificate{DNSNames: []string{host}, KeyUsage: x509.KeyUsageDigitalSignature,
@@ -80,7 +80,7 @@ func (a *authority) flags() []string {
 	return []string{"-tls-cert", a.file("cert.pem"), "-tls-key", a.file("key.pem"), "-tls-ca", a.file("ca.pem")}
 }
 
-// asks probes a member as -probe does.
+// asks probes a member, as -probe does.
 func asks(ctx context.Context, t *testing.T, target string, flags ...string) error {
 	t.Helper()
 	c, err := parseConfig(append([]string{"-probe", target}, flags...), environment(nil), io.Discard)
@@ -88,8 +88,8 @@ func asks(ctx context.Context, t *testing.T, target string, flags ...string) err
 	return c.ask(ctx, io.Discard)
 }
 
-// Members show each other certificates, a probe shows one too, and a new one is picked
-// up while they run.
+// Members and probes authenticate with certificates, and a running member picks up a
+// renewed one.
 func TestRun_MutualTLS(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 4)
 	ca.issue("members.test", time.Hour)
@@ -103,18 +103,18 @@ func TestRun_MutualTLS(t *testing.T) {
 	for asks(ctx, t, at[2], flags...) != nil && ctx.Err() == nil {
 		<-pace.C
 	}
-	require.NoError(t, asks(ctx, t, at[0], ca.flags()...), "on a loopback address the name does not matter")
+	require.NoError(t, asks(ctx, t, at[0], ca.flags()...), "the host name should not be checked on loopback")
 	require.Error(t, asks(ctx, t, at[0]), "without a certificate")
 	stranger := newAuthority(t)
 	stranger.issue("members.test", time.Hour)
-	require.Error(t, asks(ctx, t, at[0], stranger.flags()...), "with one of another authority")
+	require.Error(t, asks(ctx, t, at[0], stranger.flags()...), "with a certificate from another CA")
 
 	ca.issue("members.test", 30*time.Hour)
 	shown := shownBy(ctx, t, at[0], ca)
-	assert.Greater(t, time.Until(shown.NotAfter), 20*time.Hour, "the new certificate is shown")
+	assert.Greater(t, time.Until(shown.NotAfter), 20*time.Hour, "the member still presents the old certificate")
 }
 
-// shownBy is the certificate that a member shows.
+// shownBy returns the certificate that the member at address presents.
 func shownBy(ctx context.Context, t *testing.T, address string, ca *authority) *x509.Certificate {
 	t.Helper()
 	config, err := (&tlsConfig{cert: ca.file("cert.pem"), key: ca.file("key.pem"), authorities: ca.file("ca.pem"), serverName: "members.test"}).load()
@@ -135,11 +135,11 @@ func TestConfig_FaultsOfCertificatesAreToldAtOnce(t *testing.T) {
 		want []string
 	}{
 		{"only a certificate", ca.flags()[:2], []string{"add -tls-key", "add -tls-ca"}},
-		{"a name for nothing", []string{"-tls-server-name", "x"}, []string{"add -tls-cert", "add -tls-key", "add -tls-ca"}},
-		{"no files", []string{"-tls-cert", "/nowhere/c", "-tls-key", "/nowhere/k", "-tls-ca", "/nowhere/a"}, []string{"/nowhere/c", "/nowhere/a"}},
-		{"a key for authorities", append(ca.flags()[:4:4], "-tls-ca", ca.file("key.pem")), []string{"has no certificate as PEM"}},
-		{"pprof for nobody", []string{"-pprof"}, []string{"add -http 127.0.0.1:9090"}},
-		{"half an address", []string{"-http", "9090"}, []string{"write it as host:port, such as :9090"}},
+		{"only a server name", []string{"-tls-server-name", "x"}, []string{"add -tls-cert", "add -tls-key", "add -tls-ca"}},
+		{"missing files", []string{"-tls-cert", "/nowhere/c", "-tls-key", "/nowhere/k", "-tls-ca", "/nowhere/a"}, []string{"/nowhere/c", "/nowhere/a"}},
+		{"key as the CA file", append(ca.flags()[:4:4], "-tls-ca", ca.file("key.pem")), []string{"contains no PEM certificate"}},
+		{"pprof without http", []string{"-pprof"}, []string{"add -http 127.0.0.1:9090"}},
+		{"port without a colon", []string{"-http", "9090"}, []string{"use host:port, such as :9090"}},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

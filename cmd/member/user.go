@@ -15,12 +15,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// user is a grain that counts visits. The count ends with the activation, unless it is
-// kept in a store; what it records is in the ledger, if there is one.
+// user is a grain that counts visits and records numbers in the ledger. Without a store,
+// the count is lost when the activation stops.
 type user struct {
 	member string
-	ledger *ledger.Client // nil: it records nothing
-	kept   bool           // the visits are
+	ledger *ledger.Client // nil if there is no ledger
+	kept   bool           // whether visits are persisted
 
 	claim    ledger.Claim
 	loaded   bool
@@ -28,17 +28,17 @@ type user struct {
 	recorded int64
 }
 
-// visits are what is kept of a user.
+// visits is a user's persistent state.
 type visits struct{ Visits int64 }
 
-// ledgerPatience bounds one access to the ledger.
+// ledgerPatience is the timeout of a ledger request.
 const ledgerPatience = time.Second
 
-const whichLedger = "give all members -ledger http://host:port/ledger, with the host:port that the client has as -observe"
+const whichLedger = "start all members with -ledger http://host:port/ledger, where host:port is the client's -observe address"
 
-var errNoLedger = errors.New("member: there is no ledger to record anything in; " + whichLedger)
+var errNoLedger = errors.New("member: no ledger is configured; " + whichLedger)
 
-// OnStart implements grain.Starter.
+// OnStart implements [grain.Starter].
 func (u *user) OnStart(ctx grain.Context) error {
 	fence := ctx.Fence()
 	u.claim = ledger.Claim{
@@ -47,7 +47,7 @@ func (u *user) OnStart(ctx grain.Context) error {
 	return nil
 }
 
-// Visit implements userpb.UserGrain, as does Record.
+// Visit and Record implement [userpb.UserGrain].
 func (u *user) Visit(ctx grain.Context, _ *userpb.Visit) (*userpb.Visited, error) {
 	return u.answer(ctx, u.load(ctx))
 }
@@ -56,7 +56,7 @@ func (u *user) Record(ctx grain.Context, request *userpb.Record) (*userpb.Visite
 	return u.answer(ctx, u.record(ctx, request.GetNumber()))
 }
 
-// answer is what the user says, unless err says why not.
+// answer counts a visit and builds the reply. If err is not nil, it returns err instead.
 func (u *user) answer(ctx grain.Context, err error) (*userpb.Visited, error) {
 	if err != nil {
 		return nil, err
@@ -78,8 +78,8 @@ func (u *user) answer(ctx grain.Context, err error) (*userpb.Visited, error) {
 	}, nil
 }
 
-// load reads what the user had recorded before this activation, once. Nothing is
-// answered before that.
+// load reads the user's last number from the ledger, unless it is already loaded. The
+// grain must not reply until load has succeeded.
 func (u *user) load(ctx grain.Context) error {
 	if u.loaded || u.ledger == nil {
 		return nil
@@ -88,14 +88,14 @@ func (u *user) load(ctx grain.Context) error {
 	defer cancel()
 	recorded, err := u.ledger.Load(within, u.claim)
 	if err != nil {
-		return u.refused(ctx, fmt.Errorf("member: load what was recorded: %w", err))
+		return u.refused(ctx, fmt.Errorf("member: load from the ledger: %w", err))
 	}
 	u.recorded, u.loaded = recorded, true
 	return nil
 }
 
-// record writes a number down, and returns once that is durable. A number that is
-// there already is no fault: its answer was lost.
+// record saves number in the ledger. A number that is already saved is not an error,
+// because the caller is retrying after a lost reply.
 func (u *user) record(ctx grain.Context, number int64) error {
 	if u.ledger == nil {
 		return errNoLedger
@@ -109,23 +109,24 @@ func (u *user) record(ctx grain.Context, number int64) error {
 	within, cancel := context.WithTimeout(ctx, ledgerPatience)
 	defer cancel()
 	if err := u.ledger.Save(within, u.claim, number); err != nil {
-		u.loaded = false // it may have been written
+		u.loaded = false // the write may have succeeded, so reload
 		return u.refused(ctx, fmt.Errorf("member: record %d: %w", number, err))
 	}
 	u.recorded = number
 	return nil
 }
 
-// refused ends the activation if the ledger knows of a newer one. Else it was not reached.
+// refused handles a ledger error. It stops the activation if a newer one has replaced it.
+// Any other error means that the ledger was unreachable, and gets a hint added.
 func (u *user) refused(ctx grain.Context, err error) error {
 	if errors.Is(err, ledger.ErrStale) {
 		ctx.Stop(ctx.Self())
 		return err
 	}
-	return fmt.Errorf("%w; if that lasts, %s", err, whichLedger)
+	return fmt.Errorf("%w; if this persists, %s", err, whichLedger)
 }
 
-// token is what fences an activation, as a message; nil if nothing does.
+// token converts a fencing token to its protobuf form. It returns nil for the zero token.
 func token(t actor.Token) *userpb.Token {
 	if t == (actor.Token{}) {
 		return nil
@@ -133,13 +134,13 @@ func token(t actor.Token) *userpb.Token {
 	return &userpb.Token{Epoch: t.Epoch, Counter: t.Counter}
 }
 
-// knownKinds are the kinds that a member can be told to host; l and store may be nil.
+// knownKinds returns the kinds available to -kinds, by name. Both l and store may be nil.
 func knownKinds(member string, l *ledger.Client, store state.Store) map[string]cluster.Kind {
 	var opts []cluster.KindOption
 	if store != nil {
 		opts = append(opts, state.Keep(store, state.Type[visits]{}))
 	}
 	users := userpb.NewUserKind(func() userpb.UserGrain { return &user{member: member, ledger: l, kept: store != nil} }, opts...)
-	users.Name = "user" // as it was called before it had a service
+	users.Name = "user" // the name that released versions use
 	return map[string]cluster.Kind{users.Name: users}
 }

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 )
 
-// version is what this program was built from, as far as its builder told it.
+// version describes the module version, Go version and platform of this binary.
 func version() string {
 	built := "(devel)"
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {

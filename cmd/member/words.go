@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// spoken is a text of the library in the words of who runs this program: the library
-// names what a programmer would change, which here is set by flags.
+// spoken prepares a message from the library for an operator. It masks secrets, and
+// replaces the names of Go options with the flags that set them.
 func spoken(text string) string {
 	return strings.NewReplacer(
 		"by WithToken, WithTokenFile,", "by -consul-token-file,",
@@ -39,7 +39,8 @@ func spoken(text string) string {
 	).Replace(redact(text))
 }
 
-// attribute has errors logged as they are spoken.
+// attribute is a ReplaceAttr function that applies spoken to errors and masks secrets in
+// strings.
 func attribute(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
 		a.Value = slog.StringValue(spoken(err.Error()))
@@ -49,15 +50,15 @@ func attribute(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// lastWords is how long the end of this program waits for who reads what it says.
+// lastWords is how long the program waits for a blocked output before it exits.
 const lastWords = time.Second
 
-// say writes text, unless nobody takes it in time.
+// say writes a line to out, giving up after lastWords.
 func say(out io.Writer, text string) {
 	said := make(chan struct{})
 	go func() {
 		defer close(said)
-		_, _ = io.WriteString(out, text+"\n") // nobody is left to hear that it failed
+		_, _ = io.WriteString(out, text+"\n") // there is nowhere to report a failure
 	}()
 	late := time.NewTimer(lastWords)
 	defer late.Stop()

@@ -7,10 +7,9 @@ import (
 	"google.golang.org/protobuf/compiler/protogen"
 )
 
-// check returns everything that keeps the services from being virtual actors, a sentence
-// each.
+// check returns an error that lists every reason why the services cannot be generated.
 func check(gen *protogen.Plugin) error {
-	taken := map[protogen.GoIdent]string{} // what has each name in Go
+	taken := map[protogen.GoIdent]string{} // the declaration that uses each Go name
 	for _, f := range gen.Files {
 		for _, e := range f.Enums {
 			taken[e.GoIdent] = fmt.Sprint("enum ", e.Desc.FullName())
@@ -29,8 +28,8 @@ func check(gen *protogen.Plugin) error {
 				"New" + s.GoName + "Kind"} {
 				ident := protogen.GoIdent{GoName: name, GoImportPath: f.GoImportPath}
 				if other := taken[ident]; other != "" {
-					faults = append(faults, fmt.Errorf("%s and %s both need the name %s in Go; rename one of them,"+
-						" or give its file another go_package", other, this, name))
+					faults = append(faults, fmt.Errorf("%s and %s both need the Go name %s; rename one of them, or "+
+						"give its file a different go_package", other, this, name))
 					break
 				}
 				taken[ident] = this
@@ -54,11 +53,11 @@ func checkMethods(s *protogen.Service) (faults []error) {
 	names := map[string]*protogen.Method{}
 	for _, m := range s.Methods {
 		if m.Desc.IsStreamingClient() {
-			faults = append(faults, fmt.Errorf("%s streams from the client, which a virtual actor cannot take;"+
-				" let it take one message, and call it for each", m.Desc.FullName()))
+			faults = append(faults, fmt.Errorf("%s uses client streaming, which grains do not support; use a unary "+
+				"request and call the method once per message", m.Desc.FullName()))
 		}
 		if other := names[m.GoName]; other != nil {
-			faults = append(faults, fmt.Errorf("%s and %s are both %s in Go; rename one of them",
+			faults = append(faults, fmt.Errorf("%s and %s both map to the Go name %s; rename one of them",
 				other.Desc.FullName(), m.Desc.FullName(), m.GoName))
 		}
 		names[m.GoName] = m

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// What the generated code imports.
+// Packages imported by the generated code.
 const (
 	contextPackage = protogen.GoImportPath("context")
 	iterPackage    = protogen.GoImportPath("iter")
@@ -17,8 +17,7 @@ const (
 	grainPackage   = protogen.GoImportPath("github.com/protocluster/workshop/pkg/protocluster/cluster/grain")
 )
 
-// generate writes a file for each .proto file that has services, or says everything that
-// keeps them from being virtual actors.
+// generate produces a Go file for each .proto file that declares a service.
 func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorResponse, error) {
 	gen, err := protogen.Options{}.New(request)
 	if err != nil {
@@ -46,12 +45,12 @@ func generate(request *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorRe
 	return response, nil
 }
 
-// writer writes the Go of one .proto file.
+// writer generates the Go code for one .proto file.
 type writer struct {
 	*protogen.GeneratedFile
 	file *protogen.File
 
-	parameters map[string]string // by what they are called unless a package has that name
+	parameters map[string]string // maps preferred parameter names to names that shadow no import
 }
 
 func (w *writer) write() {
@@ -67,8 +66,8 @@ func (w *writer) write() {
 	}
 }
 
-// name finds names for parameters that hide no package which is needed where they are
-// known.
+// name chooses parameter names that do not shadow the packages of the reply types, which
+// the method bodies refer to.
 func (w *writer) name(parameters ...string) {
 	packages := map[string]bool{}
 	for _, s := range w.file.Services {
@@ -87,11 +86,11 @@ func (w *writer) name(parameters ...string) {
 	}
 }
 
-// grain writes the interface that a virtual actor has.
+// grain generates the interface that a grain implements.
 func (w *writer) grain(s *protogen.Service) {
 	w.P()
-	w.P("// ", s.GoName, "Grain is what a virtual actor of the kind ", s.Desc.FullName(), " can do. Its type")
-	w.P("// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.")
+	w.P("// ", s.GoName, "Grain is the interface implemented by grains of kind ", s.Desc.FullName(), ".")
+	w.P("// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].")
 	w.comment(s.Comments.Leading, deprecated(s.Desc.Options().(*descriptorpb.ServiceOptions)), true)
 	w.P("type ", s.GoName, "Grain interface {")
 	for _, m := range s.Methods {
@@ -107,10 +106,10 @@ func (w *writer) grain(s *protogen.Service) {
 	w.P("}")
 }
 
-// kind writes the constructor of the service's kind.
+// kind generates the constructor of the service's kind.
 func (w *writer) kind(s *protogen.Service) {
 	w.P()
-	w.P("// New", s.GoName, "Kind returns the kind ", s.Desc.FullName(), ", each activation of which is made by produce.")
+	w.P("// New", s.GoName, "Kind returns the kind ", s.Desc.FullName(), ". It calls produce to create each activation.")
 	w.P("func New", s.GoName, "Kind(produce func() ", s.GoName, "Grain, opts ...", clusterPackage.Ident("KindOption"), ") ",
 		clusterPackage.Ident("Kind"), " {")
 	w.P("return ", grainPackage.Ident("NewKind"), "(", w.file.GoDescriptorIdent, ".Services().ByName(", quote(s.Desc.Name()), "),",
@@ -126,16 +125,16 @@ func (w *writer) kind(s *protogen.Service) {
 	w.P("}")
 }
 
-// client writes what calls the service.
+// client generates the service's client type.
 func (w *writer) client(s *protogen.Service) {
 	client := s.GoName + "GrainClient"
 	w.P()
-	w.P("// ", client, " calls one virtual actor of the kind ", s.Desc.FullName(), ". Its methods")
-	w.P("// may be called concurrently.")
+	w.P("// ", client, " calls one grain of kind ", s.Desc.FullName(), ".")
+	w.P("// It is safe for concurrent use.")
 	w.P("type ", client, " struct{ client ", grainPackage.Ident("Client"), " }")
 	w.P()
-	w.P("// New", client, " returns a client of the virtual actor with that identity. It costs")
-	w.P("// nothing, so make one whenever it is needed.")
+	w.P("// New", client, " returns a client for the grain with the given identity.")
+	w.P("// Clients are cheap to create, so there is no need to cache them.")
 	w.P("func New", client, "(node *", clusterPackage.Ident("Cluster"), ", identity string, opts ...", grainPackage.Ident("ClientOption"),
 		") ", client, " {")
 	w.P("return ", client, "{", grainPackage.Ident("NewClient"), "(node, ", quote(s.Desc.FullName()), ", identity, opts...)}")
@@ -145,7 +144,7 @@ func (w *writer) client(s *protogen.Service) {
 	}
 }
 
-// call writes a client's method.
+// call generates one client method.
 func (w *writer) call(client string, m *protogen.Method) {
 	c, ctx, request, opts := w.parameters["c"], w.parameters["ctx"], w.parameters["request"], w.parameters["opts"]
 	options := m.Desc.Options().(*descriptorpb.MethodOptions)
@@ -160,7 +159,7 @@ func (w *writer) call(client string, m *protogen.Method) {
 	w.P()
 	said := strings.HasPrefix(string(m.Comments.Leading), " "+m.GoName+" ")
 	if !said {
-		w.P("// ", m.GoName, " calls ", m.Desc.Name(), " of the virtual actor.")
+		w.P("// ", m.GoName, " calls ", m.Desc.Name(), " on the grain.")
 	}
 	w.comment(m.Comments.Leading, deprecated(options), !said)
 	signature := []any{"func (", c, " ", client, ") ", m.GoName, "(", ctx, " ", contextPackage.Ident("Context"), ", ",
@@ -171,12 +170,12 @@ func (w *writer) call(client string, m *protogen.Method) {
 	w.P("}")
 }
 
-// comment writes what the .proto file says, as a paragraph of its own if something stands
-// before it.
+// comment generates a doc comment from a .proto comment. If after is true, it continues
+// an existing comment with a new paragraph.
 func (w *writer) comment(c protogen.Comments, deprecated, after bool) {
 	text := strings.TrimRight(strings.Map(func(r rune) rune {
 		if r < ' ' && r != '\n' && r != '\t' || r == '\uFEFF' {
-			return -1 // Go takes none of these
+			return -1 // not allowed in Go source
 		}
 		return r
 	}, string(c)), "\n ")
@@ -194,7 +193,7 @@ func (w *writer) comment(c protogen.Comments, deprecated, after bool) {
 		after = true
 		for line := range strings.SplitSeq(p, "\n") {
 			if line = strings.TrimRight(line, " \t"); line != "" && line[0] != ' ' && line[0] != '\t' {
-				line = " " + line // it is no directive
+				line = " " + line // so that Go does not treat it as a directive
 			}
 			w.P("//", line)
 		}

@@ -21,20 +21,21 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-var update = flag.Bool("update", false, "write testdata/odd.golden anew")
+var update = flag.Bool("update", false, "update testdata/odd.golden")
 
-// oddModule is a user's, with the odd services.
+// oddModule is the path of the user's module in these tests.
 const oddModule = "example.com/odd"
 
-// oddNames are words of Go, of the generated code and of what it imports.
+// oddNames are Go keywords, predeclared names, and identifiers used by the generated code
+// and its imports.
 const oddNames = `type func interface map range select go var const package import string error any len nil true iota main init
 	Client Server Kind Grain Context Handlers Handler Method Stream Cluster Call Read Unary Streaming New Services ctx request opts
 	produce identity node _lead trail_ a__b x1 X_2 HTTP lower UPPER camelCase snake_case Seq2`
 
-// oddPackages have names that the generated code uses for something else.
+// oddPackages are package names that collide with identifiers in the generated code.
 var oddPackages = []string{"c", "ctx", "request", "context"}
 
-// odd is a request for 50 services and more whose names are as unfortunate as can be.
+// odd returns a request for more than 50 services with names chosen to cause collisions.
 func odd() *pluginpb.CodeGeneratorRequest {
 	request := &pluginpb.CodeGeneratorRequest{FileToGenerate: []string{"odd.proto"}, Parameter: new("module=" + oddModule)}
 	file := protoFile("odd", oddModule, "Message")
@@ -46,7 +47,7 @@ func odd() *pluginpb.CodeGeneratorRequest {
 	names := strings.Fields(oddNames)
 	for i, name := range names {
 		service := &descriptorpb.ServiceDescriptorProto{Name: new(name)}
-		for j := range 3 { // with names that are not the same in Go
+		for j := range 3 { // three methods with distinct Go names
 			message := ".odd." + oddPackages[(i+j)%len(oddPackages)] + ".Message"
 			service.Method = append(service.Method, &descriptorpb.MethodDescriptorProto{
 				Name: new(names[(i+j*17)%len(names)] + []string{"", "_b", "_c"}[j]), InputType: new(message),
@@ -72,7 +73,7 @@ func protoFile(name, goPackage string, messages ...string) *descriptorpb.FileDes
 	return f
 }
 
-// What is generated is the same as ever, whatever names there are.
+// The output for awkward names matches the golden file.
 func TestGenerate_OddNames(t *testing.T) {
 	response, err := generate(odd())
 	require.NoError(t, err)
@@ -83,15 +84,15 @@ func TestGenerate_OddNames(t *testing.T) {
 	}
 	want, err := os.ReadFile(golden)
 	require.NoError(t, err)
-	if !assert.Equal(t, string(want), response.File[0].GetContent(), "if that is as it should be: go test ./cmd/protoc-gen-go-grain -update") {
+	if !assert.Equal(t, string(want), response.File[0].GetContent(), "if the change is intended, run: go test ./cmd/protoc-gen-go-grain -update") {
 		t.FailNow()
 	}
 }
 
-// It compiles and passes go vet, in a module of its own as a user's.
+// The generated code compiles and passes go vet in a separate module.
 func TestGenerate_Compiles(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it compiles programs")
+		t.Skip("skipping compilation in short mode")
 	}
 	request := odd()
 	grains, err := generate(request)
@@ -130,7 +131,7 @@ func TestGenerate_Compiles(t *testing.T) {
 	assert.NoError(t, err, "%s", output)
 }
 
-// one is a request for a service with one method.
+// one returns a request for a service with one method, modified by change.
 func one(change func(f *descriptorpb.FileDescriptorProto)) *pluginpb.CodeGeneratorRequest {
 	f := protoFile("cart", "example.com/shop", "Message")
 	f.Service = []*descriptorpb.ServiceDescriptorProto{{Name: new("Cart"), Method: []*descriptorpb.MethodDescriptorProto{
@@ -157,16 +158,19 @@ func TestGenerate_PackageNameDiffersFromDirectory(t *testing.T) {
 
 func TestGenerate_SaysWhatIsWrong(t *testing.T) {
 	for want, change := range map[string]func(f *descriptorpb.FileDescriptorProto){
-		"odd.cart.Cart.add_item streams from the client, which a virtual actor cannot take; let it take one message, and call it for each": func(f *descriptorpb.FileDescriptorProto) {
+		"odd.cart.Cart.add_item uses client streaming, which grains do not support; use a unary request and call the " +
+			"method once per message": func(f *descriptorpb.FileDescriptorProto) {
 			f.Service[0].Method[0].ClientStreaming = new(true)
 		},
-		"message odd.cart.CartGrain and service odd.cart.Cart both need the name CartGrain in Go; rename one of them, or give its file another go_package": func(f *descriptorpb.FileDescriptorProto) {
+		"message odd.cart.CartGrain and service odd.cart.Cart both need the Go name CartGrain; rename one of them, or " +
+			"give its file a different go_package": func(f *descriptorpb.FileDescriptorProto) {
 			f.MessageType = append(f.MessageType, &descriptorpb.DescriptorProto{Name: new("CartGrain")})
 		},
-		"service odd.cart.Cart and service odd.cart.cart both need the name CartGrain in Go; rename one of them, or give its file another go_package": func(f *descriptorpb.FileDescriptorProto) {
+		"service odd.cart.Cart and service odd.cart.cart both need the Go name CartGrain; rename one of them, or give " +
+			"its file a different go_package": func(f *descriptorpb.FileDescriptorProto) {
 			f.Service = append(f.Service, &descriptorpb.ServiceDescriptorProto{Name: new("cart")})
 		},
-		"odd.cart.Cart.add_item and odd.cart.Cart.AddItem are both AddItem in Go; rename one of them": func(f *descriptorpb.FileDescriptorProto) {
+		"odd.cart.Cart.add_item and odd.cart.Cart.AddItem both map to the Go name AddItem; rename one of them": func(f *descriptorpb.FileDescriptorProto) {
 			again := proto.CloneOf(f.Service[0].Method[0])
 			again.Name = new("AddItem")
 			f.Service[0].Method = append(f.Service[0].Method, again)
@@ -177,7 +181,7 @@ func TestGenerate_SaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-// The program answers protoc, and tells people what it is for.
+// The program handles a protoc request, and explains its purpose when run by hand.
 func TestRun(t *testing.T) {
 	raw, err := proto.Marshal(one(func(*descriptorpb.FileDescriptorProto) {}))
 	require.NoError(t, err)
@@ -186,11 +190,11 @@ func TestRun(t *testing.T) {
 	var response pluginpb.CodeGeneratorResponse
 	require.NoError(t, proto.Unmarshal(out.Bytes(), &response))
 	assert.Equal(t, "example.com/shop/cart_grain.pb.go", response.File[0].GetName())
-	assert.ErrorContains(t, run(strings.NewReader(""), &out), "have protoc or buf run this")
-	assert.ErrorContains(t, run(strings.NewReader("hello"), &out), "have protoc or buf run this")
+	assert.ErrorContains(t, run(strings.NewReader(""), &out), "run this plugin through protoc or buf")
+	assert.ErrorContains(t, run(strings.NewReader("hello"), &out), "run this plugin through protoc or buf")
 }
 
-// Whatever the descriptors say, what comes out is Go, or an error.
+// For any descriptors, the generator returns either valid Go or an error.
 func FuzzGenerate(f *testing.F) {
 	for i, name := range strings.Fields(oddNames) {
 		f.Add(name, "Get", "a comment", "example.com/shop", uint8(i))

@@ -1,5 +1,5 @@
-// Command protoc-gen-go-grain makes virtual actors of the services in .proto files. It is
-// a plugin of protoc and buf, beside protoc-gen-go: see README.md.
+// Protoc-gen-go-grain is a plugin for protoc and buf that generates typed grains from the
+// services in .proto files. It is used together with protoc-gen-go. See README.md.
 package main
 
 import (
@@ -13,19 +13,19 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-const usage = `protoc-gen-go-grain makes virtual actors of the services in .proto files, as a
-plugin of protoc or buf, beside protoc-gen-go:
+const usage = `protoc-gen-go-grain generates typed grains from the services in .proto files.
+It is a plugin for protoc and buf, and is used together with protoc-gen-go:
 
   protoc --go_out=. --go-grain_out=. --go_opt=paths=source_relative \
     --go-grain_opt=paths=source_relative cart.proto
 
-It reads a request from its standard input, which protoc and buf write.
+It reads a code generator request from standard input.
 `
 
 func main() {
 	flag.Usage = func() { fmt.Fprint(os.Stderr, usage) }
 	flag.Parse()
-	err := errors.New("it takes no arguments; see -help")
+	err := errors.New("unexpected arguments; see -help")
 	if flag.NArg() == 0 {
 		err = run(os.Stdin, os.Stdout)
 	}
@@ -35,8 +35,8 @@ func main() {
 	}
 }
 
-// run answers one request, as protoc makes it. What is wrong with the .proto files is
-// part of the answer.
+// run handles one protoc request. Problems with the .proto files are reported in the
+// response, not as an error.
 func run(in io.Reader, out io.Writer) error {
 	raw, err := io.ReadAll(in)
 	if err != nil {
@@ -44,7 +44,7 @@ func run(in io.Reader, out io.Writer) error {
 	}
 	var request pluginpb.CodeGeneratorRequest
 	if err := proto.Unmarshal(raw, &request); err != nil || len(raw) == 0 {
-		return errors.New("the standard input holds no request; have protoc or buf run this, see -help")
+		return errors.New("no code generator request on standard input; run this plugin through protoc or buf (see -help)")
 	}
 	response, err := generate(&request)
 	if err != nil {

@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// entry is a request to save, or to load if there is no number.
+// entry is the body of a request or response. Load requests ignore Number.
 type entry struct {
 	Claim
 
 	Number int64 `json:"number"`
 }
 
-const longest = 4096 // of a request or an answer, in bytes
+const longest = 4096 // maximum size of a request or response body, in bytes
 
-// Handler serves the ledger: POST /load and POST /save.
+// Handler returns an HTTP handler that serves POST /load and POST /save.
 func (l *Ledger) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /load", serve(func(e entry) (int64, error) { return l.Load(e.Claim) }))
@@ -32,7 +32,7 @@ func serve(do func(e entry) (int64, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var e entry
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, longest)).Decode(&e); err != nil || e.User == "" {
-			http.Error(w, "write JSON with the name of a user", http.StatusBadRequest)
+			http.Error(w, "the body must be a JSON object with a user field", http.StatusBadRequest)
 			return
 		}
 		number, err := do(e)
@@ -41,33 +41,33 @@ func serve(do func(e entry) (int64, error)) http.HandlerFunc {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(entry{Number: number}) // who has gone does not hear it
+		_ = json.NewEncoder(w).Encode(entry{Number: number}) // fails only if the client has disconnected
 	}
 }
 
-// Client is a ledger elsewhere.
+// A Client accesses a [Ledger] over HTTP.
 type Client struct {
 	url  string
 	http *http.Client
 }
 
-// Dial returns the ledger at url, such as http://ledger:7070. It connects to
-// nobody yet.
+// Dial returns a client for the ledger at url, such as http://ledger:7070. It does not
+// connect until the first request.
 func Dial(url string) *Client {
 	transport := &http.Transport{MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute}
 	return &Client{url: strings.TrimSuffix(url, "/"), http: &http.Client{Transport: transport}}
 }
 
-// Close ends the connections that are idle.
+// Close closes the client's idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Load is Ledger.Load.
+// Load calls [Ledger.Load] on the server.
 func (c *Client) Load(ctx context.Context, claim Claim) (int64, error) {
 	return c.ask(ctx, "/load", entry{Claim: claim})
 }
 
-// Save is Ledger.Save. After any other error than ErrStale the number may have
-// been saved.
+// Save calls [Ledger.Save] on the server. After any error other than [ErrStale], the
+// number may or may not have been saved.
 func (c *Client) Save(ctx context.Context, claim Claim, number int64) error {
 	_, err := c.ask(ctx, "/save", entry{Claim: claim, Number: number})
 	return err

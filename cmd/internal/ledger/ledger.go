@@ -1,13 +1,12 @@
-// Package ledger is storage that activations write to, and that cannot be fooled
-// by one that has been replaced: it keeps the last number of each user, and takes
-// the next only from who knows the last and has a token that is not older than
-// the newest it has seen.
+// Package ledger implements a small fenced store for the failover lab. It holds one
+// number per user. A write is accepted only if it carries the next number and a fencing
+// token at least as new as any the ledger has seen, so an activation that has been
+// replaced cannot corrupt the data.
 //
-// A Ledger is served by Handler, over HTTP, and used by a Client; both may be used
-// concurrently, and start no goroutine. Errors of a Client are ErrStale, where the
-// ledger refused and refuses for ever, or say that the ledger was not reached.
-//
-// Read ledger.go, then http.go.
+// [Ledger.Handler] serves a ledger over HTTP, and a [Client] accesses it. Both are safe
+// for concurrent use and start no goroutines. A Client returns [ErrStale] if the ledger
+// rejected the request, in which case a retry fails too. Any other error means that the
+// ledger could not be reached.
 package ledger
 
 import (
@@ -16,31 +15,32 @@ import (
 	"sync"
 )
 
-// ErrStale says that whoever wrote does not know the newest state: it was replaced.
-var ErrStale = errors.New("ledger: a newer activation has been here")
+// ErrStale reports that the caller has been replaced by a newer activation.
+var ErrStale = errors.New("ledger: activation has been replaced by a newer one")
 
-// Claim is who reads and writes: an activation of a user.
+// A Claim identifies the activation that reads or writes a user's number.
 type Claim struct {
 	User       string `json:"user"`
 	Member     string `json:"member"`
 	Activation string `json:"activation"`
-	Epoch      uint64 `json:"epoch"` // with Counter its fencing token; zero if it has none
+	Epoch      uint64 `json:"epoch"` // Epoch and Counter form the fencing token; zero if there is none
 	Counter    uint64 `json:"counter"`
 }
 
-// Compare tells whose token is newer: c's if it is positive.
+// Compare compares the fencing tokens of c and d. The result is positive if c's token is
+// newer.
 func (c Claim) Compare(d Claim) int {
 	return cmp.Or(cmp.Compare(c.Epoch, d.Epoch), cmp.Compare(c.Counter, d.Counter))
 }
 
-// Observer is told what happens in a ledger, in that order, and must not block.
+// An Observer is notified of a ledger's operations, in order. Its methods must not block.
 type Observer interface {
-	Began(c Claim)               // an activation has read the state, and may act from here on
-	Wrote(c Claim, newest Claim) // its write was taken; newest is the activation that began last
+	Began(c Claim)               // c has loaded the state and may now act
+	Wrote(c Claim, newest Claim) // c's write was accepted; newest is the activation that started last
 	Refused(c Claim, newest Claim)
 }
 
-// Ledger keeps the numbers of all users, in memory.
+// A Ledger stores the number of each user in memory.
 type Ledger struct {
 	observer Observer
 
@@ -50,8 +50,8 @@ type Ledger struct {
 
 type account struct {
 	number int64
-	writer string // the activation that saved it
-	newest Claim  // the one with the newest token, of those without the one that came last
+	writer string // the activation that saved number
+	newest Claim  // the claim with the newest token or, without tokens, the latest claim
 }
 
 // New returns an empty ledger.
@@ -59,7 +59,7 @@ func New(observer Observer) *Ledger {
 	return &Ledger{observer: observer, users: make(map[string]account)}
 }
 
-// Load returns the last number of the claim's user; 0 if there is none.
+// Load returns the last number saved for the claim's user, or 0 if there is none.
 func (l *Ledger) Load(c Claim) (int64, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -74,8 +74,9 @@ func (l *Ledger) Load(c Claim) (int64, error) {
 	return a.number, nil
 }
 
-// Resume takes in what an activation has answered, if nobody has been here for its user:
-// then it began at the ledger before this one, which has ended with its process.
+// Resume initializes an unknown user from an activation's reply. This is needed after the
+// ledger's process restarts, because the activation loaded its state from the previous
+// ledger. Resume does nothing if the user is already known.
 func (l *Ledger) Resume(c Claim, number int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -85,7 +86,8 @@ func (l *Ledger) Resume(c Claim, number int64) {
 	}
 }
 
-// Save takes a number if it is the next. Who saved the last may save it again.
+// Save stores number if it is one more than the last. The activation that saved the last
+// number may save it again, which makes retries safe.
 func (l *Ledger) Save(c Claim, number int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ledger"
 )
 
-// notes are what a ledger has told.
+// notes is an Observer that records a ledger's notifications.
 type notes []string
 
 func (n *notes) Began(c ledger.Claim) { *n = append(*n, c.Activation+" began") }
@@ -49,7 +49,7 @@ func TestLedger_RefusesWhoWasReplaced(t *testing.T) {
 	}
 	load(a, 0, nil)
 	save(a, 1, nil)
-	save(a, 1, nil) // once more, because the answer was lost
+	save(a, 1, nil) // a retry after a lost response
 	save(a, 3, ledger.ErrStale)
 	load(b, 1, nil)
 	save(a, 2, ledger.ErrStale)
@@ -57,11 +57,11 @@ func TestLedger_RefusesWhoWasReplaced(t *testing.T) {
 	save(b, 2, nil)
 	want := notes{"a began", "a wrote under a", "a wrote under a", "a refused for a", "b began", "a refused for b", "a refused for b", "b wrote under b"}
 	if !slices.Equal(told, want) {
-		t.Errorf("the ledger told %q, want %q", told, want)
+		t.Errorf("notifications = %q, want %q", told, want)
 	}
 }
 
-// Without tokens only the numbers tell who is out of date.
+// Without fencing tokens, the ledger detects a stale writer by its number alone.
 func TestLedger_WithoutTokensTheNextNumberDecides(t *testing.T) {
 	var told notes
 	l := ledger.New(&told)
@@ -80,17 +80,17 @@ func TestLedger_WithoutTokensTheNextNumberDecides(t *testing.T) {
 		}
 	}
 	if want := "a wrote under b"; told[2] != want {
-		t.Errorf("the ledger told %q, want %q third", told, want)
+		t.Errorf("notifications = %q, want %q as the third", told, want)
 	}
 }
 
-// A ledger begins anew with its process, and those who write to it do not.
+// Activations survive a restart of the ledger's process.
 func TestLedger_GoesOnFromWhatAnActivationKnows(t *testing.T) {
 	var told notes
 	l := ledger.New(&told)
 	a := claim("a", 7)
 	l.Resume(a, 5)
-	l.Resume(claim("b", 8), 3) // somebody has been here
+	l.Resume(claim("b", 8), 3) // ignored, because the user is already known
 	if err := l.Save(a, 6); err != nil {
 		t.Errorf("Save of the next number = %v, want nil", err)
 	}
@@ -98,7 +98,7 @@ func TestLedger_GoesOnFromWhatAnActivationKnows(t *testing.T) {
 		t.Errorf("Load of an older activation = %v, want %v", err, ledger.ErrStale)
 	}
 	if want := (notes{"a began", "a wrote under a", "c refused for a"}); !slices.Equal(told, want) {
-		t.Errorf("the ledger told %q, want %q", told, want)
+		t.Errorf("notifications = %q, want %q", told, want)
 	}
 }
 
@@ -113,6 +113,6 @@ func TestLedger_BadRequests(t *testing.T) {
 	}
 	c := ledger.Dial("http://127.0.0.1:1")
 	if _, err := c.Load(t.Context(), claim("a", 1)); err == nil || errors.Is(err, ledger.ErrStale) {
-		t.Errorf("Load from nobody = %v, want an error that is not ErrStale", err)
+		t.Errorf("Load from an unreachable ledger = %v, want an error other than ErrStale", err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package ports finds ports for programs that must be told theirs.
+// Package ports finds free ports for programs that need a port number in advance.
 package ports
 
 import (
@@ -8,12 +8,12 @@ import (
 	"net"
 )
 
-// The system gives to whoever asks for any port, as all do who dial, one from 32768
-// (Linux) or 49152 (others). Those from 20000 are for tests of the library.
+// This range lies below the ephemeral ports, which start at 32768 on Linux and 49152
+// elsewhere, and above the ports used by the library's tests, which start at 20000.
 const first, last = 26000, 32000
 
-// Free returns n ports of 127.0.0.1 at which nothing listens now, and which the
-// system gives to nobody; it may be a while until somebody listens there.
+// Free returns n unused ports on 127.0.0.1. They are outside the ephemeral range, so the
+// system will not assign them before the caller starts listening.
 func Free(ctx context.Context, n int) ([]int, error) {
 	var ports []int
 	for _, i := range rand.Perm(last - first) {
@@ -26,5 +26,5 @@ func Free(ctx context.Context, n int) ([]int, error) {
 			ports = append(ports, first+i)
 		}
 	}
-	return nil, fmt.Errorf("ports: fewer than %d from %d to %d are free", n, first, last)
+	return nil, fmt.Errorf("ports: fewer than %d free ports between %d and %d", n, first, last)
 }

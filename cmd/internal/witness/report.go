@@ -5,49 +5,49 @@ import (
 	"time"
 )
 
-// Tick is how long a cell lasts.
+// Tick is the duration of a [Cell].
 const Tick = 250 * time.Millisecond
 
-// Report is what a client saw between two instants.
+// A Report describes what a client observed between Since and Until.
 type Report struct {
 	Since    time.Time         `json:"since"`
 	Until    time.Time         `json:"until"`
-	Users    int               `json:"users"`   // how many are asked
-	Unheard  int               `json:"unheard"` // of them, how many do not answer at Until
-	Epoch    uint64            `json:"epoch"`   // of the view at Until
-	Members  []string          `json:"members"` // in that view
-	Homes    map[string]string `json:"homes"`   // the member that answered last, by user
-	Cells    []Cell            `json:"cells"`   // in order; one in which nothing happened is left out
+	Users    int               `json:"users"`   // number of users under load
+	Unheard  int               `json:"unheard"` // number of users that are unavailable at Until
+	Epoch    uint64            `json:"epoch"`   // epoch of the view at Until
+	Members  []string          `json:"members"` // members of that view
+	Homes    map[string]string `json:"homes"`   // maps each user to the member that last replied for it
+	Cells    []Cell            `json:"cells"`   // in time order; empty cells are omitted
 	Outages  []Outage          `json:"outages"`
 	Breaches []Breach          `json:"breaches"`
 	Views    []View            `json:"views"`
 }
 
-// Cell is what happened in one Tick.
+// A Cell holds the events of one [Tick].
 type Cell struct {
-	At      time.Time       `json:"at"`                // its beginning
-	Answers map[string]int  `json:"answers,omitempty"` // by member
-	Begun   map[string]Wave `json:"begun,omitempty"`   // activations, by member
+	At      time.Time       `json:"at"`                // start of the tick
+	Answers map[string]int  `json:"answers,omitempty"` // number of replies per member
+	Begun   map[string]Wave `json:"begun,omitempty"`   // new activations per member
 	Counts  Counts          `json:"counts,omitzero"`
-	Unheard int             `json:"unheard,omitempty"` // the most users that were waited for in vain at a time
+	Unheard int             `json:"unheard,omitempty"` // peak number of unavailable users
 }
 
-// Wave is how many activations began, and when the first and the last.
+// A Wave is a number of new activations, with the start times of the first and the last.
 type Wave struct {
 	N     int       `json:"n"`
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
 }
 
-// Counts are of requests and writes.
+// Counts holds the numbers of requests and writes by outcome.
 type Counts struct {
 	Answered    int `json:"answered,omitempty"`
 	NotExecuted int `json:"notExecuted,omitempty"`
-	Unknown     int `json:"unknown,omitempty"`  // nobody knows whether they were executed
-	Failed      int `json:"failed,omitempty"`   // the user answered with an error
-	Recorded    int `json:"recorded,omitempty"` // writes that were acknowledged
-	Visited     int `json:"visited,omitempty"`  // visits that were acknowledged and are kept
-	Refused     int `json:"refused,omitempty"`  // writes of the replaced, which the ledger did not take
+	Unknown     int `json:"unknown,omitempty"`  // requests with an unknown outcome
+	Failed      int `json:"failed,omitempty"`   // the user replied with an error
+	Recorded    int `json:"recorded,omitempty"` // acknowledged writes
+	Visited     int `json:"visited,omitempty"`  // acknowledged visits that were persisted
+	Refused     int `json:"refused,omitempty"`  // writes by replaced activations that the ledger rejected
 }
 
 func (c *Counts) add(d Counts) {
@@ -60,49 +60,51 @@ func (c *Counts) add(d Counts) {
 	c.Refused += d.Refused
 }
 
-// Outage is a time in which a user did not answer: from the first request that
-// failed, or took longer than Slow, until the next answer.
+// An Outage is a period in which a user was unavailable. It starts with the first request
+// that failed or took longer than [Slow], and ends with the next reply.
 type Outage struct {
 	User string    `json:"user"`
 	From time.Time `json:"from"`
-	To   time.Time `json:"to,omitzero"` // zero: it goes on
+	To   time.Time `json:"to,omitzero"` // zero if the outage is ongoing
 }
 
-// View is a view of the cluster, when the client came to know it.
+// A View is a cluster view and the time at which the client received it.
 type View struct {
 	At      time.Time `json:"at"`
 	Epoch   uint64    `json:"epoch"`
 	Members []string  `json:"members"`
 }
 
-// Kind is a promise that was broken.
+// A Kind identifies a guarantee that was violated.
 type Kind string
 
-// What a cluster that keeps at most one activation never does.
+// Violations that never occur in a cluster with the single-activation guarantee. The
+// values appear in JSON reports and must not change.
 const (
-	// Overlap: a user had two activations that acted at the same time.
+	// Overlap means that two activations of a user acted concurrently.
 	Overlap Kind = "two at once"
-	// Stale: an answer came from an activation that had been replaced when it
-	// was asked. If it has a token, that was older than one before.
+	// Stale means that a reply came from an activation that had been replaced before the
+	// request was sent. Its fencing token, if it has one, is older than a token seen
+	// earlier.
 	Stale Kind = "stale answer"
-	// Lost: an answer did not know of a write that had been acknowledged when
-	// it was asked.
+	// Lost means that a reply did not reflect a write that had been acknowledged before
+	// the request was sent.
 	Lost Kind = "lost write"
-	// Forgotten: an answer did not count a visit that had been acknowledged when it
-	// was asked.
+	// Forgotten means that a reply did not count a visit that had been acknowledged
+	// before the request was sent.
 	Forgotten Kind = "lost visit"
 )
 
-// Breach is one time that a promise was broken.
+// A Breach is one violation of a guarantee.
 type Breach struct {
 	At     time.Time `json:"at"`
 	Kind   Kind      `json:"kind"`
 	User   string    `json:"user"`
-	Member string    `json:"member"` // who should not have acted
+	Member string    `json:"member"` // the member that should not have acted
 	Text   string    `json:"text"`
 }
 
-// Shift moves all times, to those of another clock.
+// Shift adds d to every time in the report, to correct for clock skew.
 func (r *Report) Shift(d time.Duration) {
 	move := func(times ...*time.Time) {
 		for _, t := range times {
@@ -131,7 +133,7 @@ func (r *Report) Shift(d time.Duration) {
 	}
 }
 
-// Total sums up all cells.
+// Total returns the sum of the counts of all cells.
 func (r *Report) Total() Counts {
 	var sum Counts
 	for _, c := range r.Cells {
@@ -140,7 +142,8 @@ func (r *Report) Total() Counts {
 	return sum
 }
 
-// Broken counts the breaches of a kind: of Overlap the users, of others each.
+// Broken returns the number of violations of the given kind. For [Overlap], it counts
+// each affected user once.
 func (r *Report) Broken(kind Kind) int {
 	n, users := 0, map[string]bool{}
 	for _, b := range r.Breaches {
@@ -155,7 +158,7 @@ func (r *Report) Broken(kind Kind) int {
 	return n
 }
 
-// On counts the users that were last heard from each member.
+// On returns the number of users on each member, based on their latest replies.
 func (r *Report) On() map[string]int {
 	n := map[string]int{}
 	for _, member := range r.Homes {
@@ -164,14 +167,14 @@ func (r *Report) On() map[string]int {
 	return n
 }
 
-// Silence sums up outages: of how many users, and how long they were.
+// Silence summarizes outages by the number of affected users and the outages' durations.
 type Silence struct {
 	Users   int
 	Longest time.Duration
 	Median  time.Duration
 }
 
-// Silence sums up the outages; zero if there are none.
+// Silence summarizes the report's outages. It returns the zero value if there are none.
 func (r *Report) Silence() Silence {
 	users := map[string]bool{}
 	var each []time.Duration
@@ -186,7 +189,7 @@ func (r *Report) Silence() Silence {
 	return Silence{Users: len(users), Longest: each[len(each)-1], Median: each[len(each)/2]}
 }
 
-// end is when an outage ended; Until, if it goes on.
+// end returns the time at which o ended, or Until if o is ongoing.
 func (r *Report) end(o Outage) time.Time {
 	if o.To.IsZero() {
 		return r.Until
@@ -194,15 +197,15 @@ func (r *Report) end(o Outage) time.Time {
 	return o.To
 }
 
-// Gap is a time in which at least one user did not answer.
+// A Gap is a period in which at least one user was unavailable.
 type Gap struct {
 	From, To time.Time
 	Users    int
-	Open     bool // it goes on at Until, which is To
+	Open     bool // the gap is ongoing, and To is the report's Until
 }
 
-// Gaps are the times in which not all users answered, in order; those with less
-// than a Tick between them count as one.
+// Gaps returns the periods in which some user was unavailable, in time order. Periods
+// less than a [Tick] apart are merged.
 func (r *Report) Gaps() []Gap {
 	outages := slices.SortedFunc(slices.Values(r.Outages), func(a, b Outage) int { return a.From.Compare(b.From) })
 	var all []Gap

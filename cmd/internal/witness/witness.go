@@ -1,17 +1,15 @@
-// Package witness judges a cluster from outside: by what a client asked and was
-// answered, and by what activations told the ledger that they write to. Both see
-// the same clock, that of the witness.
+// Package witness is the lab's invariant checker. It checks a cluster from the outside,
+// using a client's requests and replies and the activations' accesses to the ledger. All
+// events are timestamped with the checker's own clock.
 //
-// An activation begins when it has read its state from the ledger. It is replaced
-// when another of the same user begins. From then on it may finish what it was
-// asked before, and no more: what it is asked later it must not answer, and what
-// it writes the ledger must not take. That is a breach; a write that the ledger
-// refuses is none, for a process that is halted between its last check and its
-// write cannot know.
+// An activation starts when it loads its state from the ledger, and is replaced when
+// another activation of the same user starts. A replaced activation may still finish
+// requests that were sent earlier. It is a violation if it replies to a later request, or
+// if the ledger accepts one of its writes. A rejected write is not a violation, because a
+// process can be paused between its last lease check and its write.
 //
-// A Witness may be used concurrently. It starts no goroutine, and forgets what is
-// older than half an hour. Read report.go, which is what it knows, then
-// witness.go.
+// A [Witness] is safe for concurrent use. It starts no goroutines and discards events
+// older than 30 minutes.
 package witness
 
 import (
@@ -24,7 +22,7 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ledger"
 )
 
-// Slow is how long an answer may take before its user counts as unavailable.
+// Slow is the latency above which a user counts as unavailable.
 const Slow = 300 * time.Millisecond
 
 const (
@@ -32,11 +30,11 @@ const (
 	mostBreaches = 10_000
 )
 
-// Witness keeps what happened.
+// A Witness records events and checks them for violations.
 type Witness struct {
-	asked int // how many users there are
+	asked int // number of users under load
 
-	mu       sync.Mutex // guards all of these
+	mu       sync.Mutex // guards the fields below
 	users    map[string]*user
 	unheard  int
 	cells    []Cell
@@ -45,35 +43,35 @@ type Witness struct {
 	views    []View
 }
 
-// user is what is known of one.
+// user holds what the checker has observed of one user.
 type user struct {
 	home     string
 	recorded int64
-	visits   int64            // the last number that was acknowledged, if they are kept
-	begun    map[string]begun // activations by name
+	visits   int64            // last acknowledged visit count, if visits are persisted
+	begun    map[string]begun // activations by ID
 	newest   begun
-	silent   time.Time // since when it is; zero: it is not
+	silent   time.Time // start of the current outage; zero if the user is available
 }
 
-// begun is an activation that has begun.
+// begun records the start of an activation.
 type begun struct {
 	claim ledger.Claim
 	at    time.Time
-	place int // among those of its user
+	place int // position among the user's activations
 }
 
-// New returns a witness of so many users, who has seen nothing yet.
+// New returns a checker for the given number of users.
 func New(users int) *Witness { return &Witness{asked: users, users: make(map[string]*user)} }
 
-// Answer is what a user answered.
+// An Answer is a user's reply.
 type Answer struct {
 	Claim    ledger.Claim
-	Recorded int64 // the last number that it knows to be written
-	Visits   int64 // how often it was visited, with this one; 0 if nobody keeps that
+	Recorded int64 // last number that the activation has seen written
+	Visits   int64 // visit count including this request; 0 if visits are not persisted
 }
 
-// Answered takes in an answer to what was asked at sent; wrote says that it
-// acknowledges a write.
+// Answered records the reply to a request made at the time sent. If wrote is true, the
+// reply acknowledges a write.
 func (w *Witness) Answered(sent time.Time, a Answer, wrote bool) {
 	now := time.Now()
 	w.mu.Lock()
@@ -103,29 +101,30 @@ func (w *Witness) Answered(sent time.Time, a Answer, wrote bool) {
 	}
 }
 
-// judge finds what an answer should not be.
+// judge checks a reply for violations.
 func (w *Witness) judge(u *user, now, sent time.Time, a Answer) {
 	from, known := u.begun[a.Claim.Activation]
 	switch newest := u.newest; {
 	case !known:
-		w.breach(now, Stale, a.Claim, "an answer came from an activation that never read its state")
+		w.breach(now, Stale, a.Claim, "reply from an activation that never loaded its state")
 	case from.place < newest.place && newest.at.Before(sent):
-		w.breach(now, Stale, a.Claim, "%s answered what it was asked %v after %s had begun%s",
+		w.breach(now, Stale, a.Claim, "%s replied to a request sent %v after %s took over%s",
 			a.Claim.Member, sent.Sub(newest.at).Round(time.Millisecond), other(a.Claim, newest.claim), tokens(a.Claim, newest.claim))
-		w.breach(now, Overlap, a.Claim, "%s and %s both answered", a.Claim.Member, other(a.Claim, newest.claim))
+		w.breach(now, Overlap, a.Claim, "%s and %s both replied", a.Claim.Member, other(a.Claim, newest.claim))
 	}
 	if a.Recorded < u.recorded {
-		w.breach(now, Lost, a.Claim, "write %d was acknowledged, and %s knows only of %d", u.recorded, a.Claim.Member, a.Recorded)
+		w.breach(now, Lost, a.Claim, "write %d was acknowledged, but %s has seen only write %d", u.recorded, a.Claim.Member, a.Recorded)
 	}
 	if a.Visits > 0 && a.Visits <= u.visits {
-		w.breach(now, Forgotten, a.Claim, "visit %d was acknowledged, and %s counts the next as %d", u.visits, a.Claim.Member, a.Visits)
+		w.breach(now, Forgotten, a.Claim, "visit %d was acknowledged, but %s "+
+			"counted the next visit as %d", u.visits, a.Claim.Member, a.Visits)
 	}
 }
 
-// other names the member of d as c's people see it.
+// other describes d for a message about c.
 func other(c, d ledger.Claim) string {
 	if c.Member == d.Member {
-		return "a newer activation there"
+		return "a newer activation on the same member"
 	}
 	return d.Member
 }
@@ -134,20 +133,20 @@ func tokens(c, d ledger.Claim) string {
 	if c.Epoch == 0 {
 		return ""
 	}
-	return fmt.Sprintf(", under token %d.%d after %d.%d", c.Epoch, c.Counter, d.Epoch, d.Counter)
+	return fmt.Sprintf(" (fencing token %d.%d is older than %d.%d)", c.Epoch, c.Counter, d.Epoch, d.Counter)
 }
 
-// Outcome is why a request has no answer.
+// An Outcome classifies a failed request.
 type Outcome int
 
-// The outcomes.
+// Outcomes of failed requests.
 const (
 	NotExecuted Outcome = iota
 	Unknown
-	Refused // the user answered with an error
+	Refused // the user replied with an error
 )
 
-// Failed takes in that what was asked of a user at sent has no answer.
+// Failed records the failure of a request made to the named user at the time sent.
 func (w *Witness) Failed(name string, sent time.Time, o Outcome) {
 	now := time.Now()
 	w.mu.Lock()
@@ -173,14 +172,14 @@ func (w *Witness) silence(u *user, now, since time.Time) {
 	c.Unheard = max(c.Unheard, w.unheard)
 }
 
-// Saw takes in a view of the cluster.
+// Saw records a cluster view.
 func (w *Witness) Saw(epoch uint64, members []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.views = append(w.views, View{At: time.Now(), Epoch: epoch, Members: slices.Sorted(slices.Values(members))})
 }
 
-// Began implements ledger.Observer.
+// Began implements [ledger.Observer].
 func (w *Witness) Began(c ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
@@ -203,27 +202,26 @@ func (w *Witness) Began(c ledger.Claim) {
 	cell.Begun[c.Member] = wave
 }
 
-// Wrote implements ledger.Observer.
+// Wrote implements [ledger.Observer].
 func (w *Witness) Wrote(c, _ ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	u := w.user(c.User)
 	if from, known := u.begun[c.Activation]; known && from.place < u.newest.place {
-		w.breach(now, Overlap, c, "a write of %s was taken %v after %s had begun", c.Member,
+		w.breach(now, Overlap, c, "a write by %s was accepted %v after %s took over", c.Member,
 			now.Sub(u.newest.at).Round(time.Millisecond), other(c, u.newest.claim))
 	}
 }
 
-// Refused implements ledger.Observer.
+// Refused implements [ledger.Observer].
 func (w *Witness) Refused(ledger.Claim, ledger.Claim) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cell(time.Now()).Counts.Refused++
 }
 
-// Report returns what happened since an instant, or since the beginning if that
-// is later.
+// Report returns the recorded events from since until now.
 func (w *Witness) Report(since time.Time) *Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -253,7 +251,7 @@ func (w *Witness) Report(since time.Time) *Report {
 	return r
 }
 
-// after is the part of all that is not before an instant.
+// after returns the elements of all whose time is not before since.
 func after[T any](all []T, since time.Time, at func(T) time.Time) []T {
 	var some []T
 	for _, one := range all {
@@ -273,7 +271,7 @@ func (w *Witness) user(name string) *user {
 	return u
 }
 
-// cell is the one of now. What is too old goes when it begins.
+// cell returns the cell for now. Starting a new cell also discards expired events.
 func (w *Witness) cell(now time.Time) *Cell {
 	at := now.Truncate(Tick)
 	if n := len(w.cells); n == 0 || w.cells[n-1].At.Before(at) {

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// a, b and c are activations of user 1, one after another.
+// activation returns the claim of an activation of user 1.
 func activation(name, member string, epoch uint64) ledger.Claim {
 	return ledger.Claim{User: "1", Member: member, Activation: name, Epoch: epoch, Counter: 1}
 }
@@ -33,48 +33,48 @@ func TestWitness_FindsWhatIsBroken(t *testing.T) {
 		play func(w *witness.Witness, start time.Time)
 		want []witness.Kind
 	}{
-		{"one after another", func(w *witness.Witness, start time.Time) {
+		{"sequential activations", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: a, Recorded: 1}, true)
 			w.Began(b)
 			testkit.Advance(time.Second)
 			w.Answered(time.Now(), witness.Answer{Claim: b, Recorded: 1}, false)
 			w.Wrote(b, b)
 		}, nil},
-		{"what was asked before may be answered after", func(w *witness.Witness, start time.Time) {
+		{"late reply to an earlier request", func(w *witness.Witness, start time.Time) {
 			testkit.Advance(time.Millisecond)
 			w.Began(b)
 			w.Answered(start, witness.Answer{Claim: a}, false)
 		}, nil},
-		{"a write that is refused", func(w *witness.Witness, _ time.Time) {
+		{"rejected write", func(w *witness.Witness, _ time.Time) {
 			w.Began(b)
 			w.Refused(a, b)
 		}, nil},
-		{"an answer of the replaced", func(w *witness.Witness, _ time.Time) {
+		{"reply from a replaced activation", func(w *witness.Witness, _ time.Time) {
 			w.Began(b)
 			testkit.Advance(time.Second)
 			w.Answered(time.Now(), witness.Answer{Claim: a}, false)
 		}, []witness.Kind{witness.Stale, witness.Overlap}},
-		{"a write of the replaced", func(w *witness.Witness, _ time.Time) {
+		{"write by a replaced activation", func(w *witness.Witness, _ time.Time) {
 			w.Began(b)
 			w.Wrote(a, b)
 		}, []witness.Kind{witness.Overlap}},
-		{"an answer that has forgotten", func(w *witness.Witness, start time.Time) {
+		{"lost write", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: a, Recorded: 2}, true)
 			w.Answered(start, witness.Answer{Claim: a, Recorded: 1}, false)
 		}, []witness.Kind{witness.Lost}},
-		{"visits that are kept, with one that had no answer", func(w *witness.Witness, start time.Time) {
+		{"persisted visits with one lost reply", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: a, Visits: 5}, false)
 			w.Answered(start, witness.Answer{Claim: a, Visits: 7}, false)
 		}, nil},
-		{"visits that nobody keeps", func(w *witness.Witness, start time.Time) {
+		{"visits are not persisted", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: a}, false)
 			w.Answered(start, witness.Answer{Claim: a}, false)
 		}, nil},
-		{"a visit that does not count", func(w *witness.Witness, start time.Time) {
+		{"lost visit", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: a, Visits: 5}, false)
 			w.Answered(start, witness.Answer{Claim: a, Visits: 5}, false)
 		}, []witness.Kind{witness.Forgotten}},
-		{"an answer from nowhere", func(w *witness.Witness, start time.Time) {
+		{"reply from an unknown activation", func(w *witness.Witness, start time.Time) {
 			w.Answered(start, witness.Answer{Claim: b}, false)
 		}, []witness.Kind{witness.Stale}},
 	}
@@ -88,7 +88,7 @@ func TestWitness_FindsWhatIsBroken(t *testing.T) {
 				row.play(w, start)
 				r := w.Report(time.Time{})
 				if got := kinds(r); !slices.Equal(got, row.want) {
-					t.Errorf("breaches = %v, want %v", r.Breaches, row.want)
+					t.Errorf("violations = %v, want %v", r.Breaches, row.want)
 				}
 				for _, kind := range []witness.Kind{witness.Overlap, witness.Stale, witness.Lost, witness.Forgotten} {
 					if want := min(1, len(slices.DeleteFunc(slices.Clone(row.want), func(k witness.Kind) bool { return k != kind }))); r.Broken(kind) != want {
@@ -108,9 +108,9 @@ func TestWitness_ABreachSaysWhoAndWhen(t *testing.T) {
 		w.Began(b)
 		testkit.Advance(1500 * time.Millisecond)
 		w.Answered(time.Now(), witness.Answer{Claim: a}, false)
-		want := "m1 answered what it was asked 1.5s after m2 had begun, under token 7.1 after 8.1"
+		want := "m1 replied to a request sent 1.5s after m2 took over (fencing token 7.1 is older than 8.1)"
 		if got := w.Report(time.Time{}).Breaches[0]; got.Text != want || got.User != "1" || !got.At.Equal(time.Now()) {
-			t.Errorf("breach = %v, want %q of user 1, now", got, want)
+			t.Errorf("violation = %v, want %q for user 1 at the current time", got, want)
 		}
 	})
 }
@@ -128,16 +128,16 @@ func TestWitness_OutagesLastFromTheFirstFailureToTheNextAnswer(t *testing.T) {
 		start := time.Now()
 		testkit.Advance(time.Second)
 		w.Failed("0", start, witness.Unknown)
-		w.Failed("0", start, witness.NotExecuted) // the first counts
+		w.Failed("0", start, witness.NotExecuted) // the outage starts at the first failure
 		w.Failed("1", time.Now(), witness.Refused)
 		testkit.Advance(time.Second)
 		if r := w.Report(start); r.Unheard != 2 || len(r.Outages) != 2 || !r.Gaps()[0].Open {
-			t.Errorf("%d users are not heard in outages %v, want 2 in 2 that go on", r.Unheard, r.Outages)
+			t.Errorf("%d unavailable users with outages %v, want 2 users with 2 ongoing outages", r.Unheard, r.Outages)
 		}
 		answer("0", time.Now())
 		testkit.Advance(witness.Slow + time.Millisecond)
 		answer("1", time.Now())
-		answer("2", time.Now().Add(-witness.Slow-time.Millisecond)) // slow counts as well
+		answer("2", time.Now().Add(-witness.Slow-time.Millisecond)) // a slow reply also counts as an outage
 		r := w.Report(start)
 		want := witness.Silence{Users: 3, Longest: 2 * time.Second, Median: time.Second + witness.Slow + time.Millisecond}
 		if got := r.Silence(); got != want {
@@ -150,7 +150,7 @@ func TestWitness_OutagesLastFromTheFirstFailureToTheNextAnswer(t *testing.T) {
 			t.Errorf("total = %+v, want %+v", got, want)
 		}
 		if r := w.Report(time.Now().Add(time.Millisecond)); len(r.Outages) != 0 || r.Silence() != (witness.Silence{}) {
-			t.Errorf("outages = %v after all have ended", r.Outages)
+			t.Errorf("outages = %v, want none", r.Outages)
 		}
 	})
 }
@@ -166,13 +166,13 @@ func TestWitness_KeepsHalfAnHourInCells(t *testing.T) {
 		}
 		r := w.Report(time.Time{})
 		if n := len(r.Cells); n < 29 || n > 31 {
-			t.Errorf("%d cells are kept of 40, want about 30", n)
+			t.Errorf("kept %d of 40 cells, want about 30", n)
 		}
 		if r.Epoch != 3 || !slices.Equal(r.Members, []string{"m1", "m2"}) || !maps.Equal(r.On(), map[string]int{"m1": 1}) || r.Users != 3 {
 			t.Errorf("report = epoch %d, members %v, users on %v; want 3, m1 and m2, 1 on m1", r.Epoch, r.Members, r.On())
 		}
 		if total := r.Total(); total.Recorded != total.Answered {
-			t.Errorf("%d of %d answers acknowledge a write, want all", total.Recorded, total.Answered)
+			t.Errorf("%d of %d replies acknowledge a write, want all", total.Recorded, total.Answered)
 		}
 	})
 }

@@ -1,33 +1,41 @@
-// Package gateway serves virtual actors as ordinary gRPC services, so that a program in
-// any language, or grpcurl, calls them. It is off unless a program calls Register.
+// Package gateway exposes typed grains as ordinary gRPC services, so that programs in any
+// language can call them.
 //
-// A member or a client of the cluster registers the services of some kinds on a gRPC server
-// of its own. Who calls says in the metadata grain-identity whose virtual actor is meant;
-// what is no printable ASCII goes into grain-identity-bin. The call goes on to wherever that
-// virtual actor lives, with the caller's deadline.
+// A member or a client of the cluster calls [Register] to add the services to its own
+// gRPC server. Callers name the grain in the metadata key grain-identity, or in
+// grain-identity-bin if the identity is not printable ASCII. The gateway forwards each
+// call, with its deadline, to the member that hosts the grain.
 //
-// All else is the server's. Give it grpc.Creds for TLS; the tls.Config of remote.WithTLS will
-// do, with ClientAuth if callers are to show a certificate, too. Its interceptors decide who
-// may call what: the method is in their info, and Identity tells the virtual actor. Methods
-// that return a stream pass the server's stream interceptors, all others the unary ones. gRPC's
-// package reflection lists the services, and RegisterHealth tells whether the node is ready.
+// # Configuring the server
 //
-// Calls are tried again as those of the service's own client are, and streams end as theirs
-// do. An error has the status code of what became of the call:
+// Create the server with the options from [Limits.ServerOptions], because gRPC's defaults
+// let one caller exhaust the node's memory. For TLS, add grpc.Creds; the configuration
+// passed to remote.WithTLS works, with ClientAuth set if callers must present
+// certificates. Authorize calls in interceptors, using [Identity] to find out which grain
+// is called. Streaming methods pass through the stream interceptors, and all others
+// through the unary interceptors. [RegisterHealth] adds a health service, and gRPC's
+// reflection package lists the registered services.
 //
-//   - the grain's own, if its error has one, as those of package status do, on whichever
-//     member it lives; the details of a status stay behind on another
-//   - DeadlineExceeded and Canceled: the caller's time was up, or it has gone
-//   - Unavailable: it was not executed, or a stream was interrupted; call again
-//   - Unknown: it may have been executed, or the grain's error has no code
-//   - FailedPrecondition: the virtual actor could not be started
-//   - Unimplemented: it does not have the method; its member may be older
-//   - ResourceExhausted: a message is too large, or the reader of a stream too slow
-//   - InvalidArgument: the metadata do not say which virtual actor is meant
-//   - Internal: it has panicked, or its reply cannot be sent
+// # Errors
 //
-// The text of an error is that which the cluster's own callers get, and may name members
-// and their addresses. Where outsiders must not see these, replace it in an interceptor.
+// The gateway retries calls and ends streams in the same way as a generated client. A
+// status error returned by a grain reaches the caller with its code and message. Other
+// failures have these codes:
 //
-// The package starts no goroutines. Read the Example first, then gateway.go.
+//   - InvalidArgument: the identity is missing or invalid.
+//   - ResourceExhausted: a message is too large, or a stream's reader is too slow.
+//   - FailedPrecondition: the grain could not be activated.
+//   - Unimplemented: the grain has no such method, perhaps because its member is older.
+//   - Internal: the grain panicked, or a message could not be encoded or decoded.
+//   - DeadlineExceeded, Canceled: the deadline passed, or the caller canceled the call.
+//   - Unavailable: the failure is temporary, or a stream was interrupted.
+//   - Unknown: the outcome is unknown, or the grain returned an error without a status.
+//
+// No status code proves that a call was not executed. Use [NotExecuted] to decide whether
+// a call that is not idempotent can be retried.
+//
+// Error messages may name members and their addresses. Rewrite them in an interceptor if
+// callers must not see those.
+//
+// The package starts no long-lived goroutines.
 package gateway

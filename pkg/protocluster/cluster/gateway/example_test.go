@@ -20,7 +20,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A member serves what it hosts, and a program that knows only gRPC calls it.
+// This example serves a member's grains over gRPC and calls them with a plain gRPC
+// client.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -29,10 +30,10 @@ func Example() {
 	node := cluster.New(actor.NewSystem(), config)
 	fmt.Println("join:", node.Join(ctx))
 
-	server := grpc.NewServer() // with grpc.Creds and interceptors, where others can reach it
+	server := grpc.NewServer(gateway.Limits{}.ServerOptions()...) // In production, also add grpc.Creds and interceptors.
 	fmt.Println("register:", gateway.Register(server, node, config.Kinds))
 	gateway.RegisterHealth(server, node)
-	reflection.Register(server) // so that grpcurl knows the services
+	reflection.Register(server) // Let grpcurl discover the services.
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		fmt.Println(err)

@@ -27,13 +27,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A client of the cluster, which hosts nothing, serves what the members host.
+// A cluster client, which hosts nothing, can serve the grains that members host.
 func TestRegister(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{counterpb.NewCounterKind(nil)}, gateway.WithHeaders("Tenant")))
 		outside := counterpb.NewCounterClient(dial(t, c, server))
-		for i := range 10 { // on both members
+		for i := range 10 { // enough identities to cover both members
 			id := fmt.Sprint(i)
 			for n := range 3 {
 				reply, err := outside.Add(call(t, id), &counterpb.AddRequest{Count: 2})
@@ -42,14 +42,14 @@ func TestRegister(t *testing.T) {
 			}
 			reply, err := counterpb.NewCounterGrainClient(c.Node(0).Cluster, id).Total(t.Context(), &counterpb.TotalRequest{})
 			require.NoError(t, err)
-			assert.Equal(t, int64(6), reply.GetTotal(), "members call the same counter")
+			assert.Equal(t, int64(6), reply.GetTotal(), "a member should see the same counter")
 
 			reply, err = outside.Add(call(t, id), &counterpb.AddRequest{Note: "deadline"})
 			require.NoError(t, err)
 			assert.Equal(t, "10s", reply.GetNote())
 			reply, err = outside.Add(call(t, id, "tenant", "acme", "tenant", "inc", "secret", "x"), &counterpb.AddRequest{Note: "header"})
 			require.NoError(t, err)
-			assert.Equal(t, "acme,inc|", reply.GetNote(), "only what was asked for goes on")
+			assert.Equal(t, "acme,inc|", reply.GetNote(), "only the keys in WithHeaders should be forwarded")
 		}
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "grain-identity-bin", "Zoë")
 		_, err := outside.Add(ctx, &counterpb.AddRequest{Count: 7})
@@ -60,20 +60,20 @@ func TestRegister(t *testing.T) {
 	}, testkit.WithKinds(counters()))
 }
 
-// The caller gets the same status, on whichever member the virtual actor lives.
+// The caller gets the same status whether the grain is local or remote.
 func TestRegister_Status(t *testing.T) {
 	rows := []struct {
 		identity, note string
 		code           codes.Code
 		text           string
 	}{
-		{"", "status", codes.ResourceExhausted, "it is full"},
+		{"", "status", codes.ResourceExhausted, "counter is full"},
 		{"", "wrapped", codes.OutOfRange, "adding: rpc error: code = OutOfRange desc = too many"},
 		{"", "type", codes.NotFound, "there is no counter"},
-		{"", "plain", codes.Unknown, "it jams"},
-		{"", "panic", codes.Internal, "a wheel came off"},
+		{"", "plain", codes.Unknown, "plain error"},
+		{"", "panic", codes.Internal, "test panic"},
 		{"", "hang", codes.DeadlineExceeded, ""},
-		{"broken", "", codes.FailedPrecondition, "its disk is full"},
+		{"broken", "", codes.FailedPrecondition, "disk is full"},
 		{"absent", "", codes.NotFound, "no such counter"},
 	}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -81,7 +81,7 @@ func TestRegister_Status(t *testing.T) {
 		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}))
 		outside := counterpb.NewCounterClient(dial(t, c, server))
 		for _, row := range rows {
-			for i := range 10 { // on both members
+			for i := range 10 { // enough identities to cover both members
 				_, err := outside.Add(call(t, fmt.Sprint(row.identity, i)), &counterpb.AddRequest{Note: row.note})
 				got := status.Convert(err)
 				assert.Equal(t, row.code, got.Code(), "%+v: %v", row, err)
@@ -97,9 +97,9 @@ func TestRegister_Status(t *testing.T) {
 			other++
 		}
 		_, err := outside.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: strings.Repeat("x", 5<<20)})
-		assert.Equal(t, codes.ResourceExhausted, status.Code(err), "the request is too large: %v", err)
+		assert.Equal(t, codes.ResourceExhausted, status.Code(err), "oversized request: %v", err)
 		_, err = outside.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: "long reply"})
-		assert.Equal(t, codes.Internal, status.Code(err), "the reply is too large: %v", err)
+		assert.Equal(t, codes.Internal, status.Code(err), "oversized reply: %v", err)
 
 		ctx, cancel := context.WithCancel(call(t, fmt.Sprint(other)))
 		time.AfterFunc(time.Second, cancel)
@@ -124,11 +124,11 @@ func TestRegister_OtherMembers(t *testing.T) {
 		require.NoError(t, gateway.Register(server, node.Cluster, []cluster.Kind{counters()}))
 		outside := counterpb.NewCounterClient(dial(t, c, server))
 		_, err := outside.Total(call(t, "1"), &counterpb.TotalRequest{})
-		assert.Equal(t, codes.Unavailable, status.Code(err), "before it has connected: %v", err)
+		assert.Equal(t, codes.Unavailable, status.Code(err), "before Connect: %v", err)
 		require.NoError(t, node.Connect(t.Context()))
 		_, err = outside.Total(call(t, "1"), &counterpb.TotalRequest{})
 		assert.Equal(t, codes.Internal, status.Code(err))
-		assert.ErrorContains(t, err, "replied to /counter.Counter/Total with a counter.AddRequest, want a counter.Count")
+		assert.ErrorContains(t, err, "replied to /counter.Counter/Total with counter.AddRequest, want counter.Count")
 	}, testkit.WithKinds(older))
 }
 
@@ -156,12 +156,12 @@ func TestRegister_Identity(t *testing.T) {
 			metadata []string
 			want     string
 		}{
-			{nil, "add the metadata grain-identity"},
-			{[]string{"grain-identity", ""}, "add the metadata grain-identity"},
-			{[]string{"grain-identity", "1", "grain-identity", "2"}, "give the metadata grain-identity once"},
-			{[]string{"grain-identity", "1", "grain-identity-bin", "2"}, "give the metadata grain-identity once"},
+			{nil, "set the metadata key grain-identity"},
+			{[]string{"grain-identity", ""}, "set the metadata key grain-identity"},
+			{[]string{"grain-identity", "1", "grain-identity", "2"}, "set the metadata key grain-identity once"},
+			{[]string{"grain-identity", "1", "grain-identity-bin", "2"}, "set the metadata key grain-identity once"},
 			{[]string{"grain-identity-bin", "\xff"}, "is not valid UTF-8"},
-			{[]string{"grain-identity", strings.Repeat("x", 1<<20)}, "invalid identity"},
+			{[]string{"grain-identity", strings.Repeat("x", 1<<20)}, "exceeds the"},
 		} {
 			ctx := metadata.AppendToOutgoingContext(t.Context(), row.metadata...)
 			_, err := outside.Total(ctx, &counterpb.TotalRequest{})
@@ -175,7 +175,7 @@ func TestRegister_Identity(t *testing.T) {
 	}, testkit.WithKinds(counters()))
 }
 
-// An interceptor of the server decides who may call what.
+// A server interceptor can authorize calls by method and identity.
 func TestRegister_Interceptor(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		allow := func(ctx context.Context, request any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
@@ -230,10 +230,10 @@ func TestRegister_Streams(t *testing.T) {
 		_, err := stream.Recv()
 		require.NoError(t, err)
 		_, err = stream.Recv()
-		assert.ErrorIs(t, err, io.EOF, "the grain has closed it")
+		assert.ErrorIs(t, err, io.EOF, "the grain closed the stream")
 
 		slow := watch("slow")
-		for range 200 { // more than all buffers on the way hold
+		for range 200 { // enough to overflow every buffer on the path
 			add("slow", strings.Repeat("x", 8<<10))
 		}
 		read := 0
@@ -241,7 +241,7 @@ func TestRegister_Streams(t *testing.T) {
 			_, err = slow.Recv()
 		}
 		assert.Equal(t, codes.ResourceExhausted, status.Code(err), "%v", err)
-		assert.Greater(t, read, 64, "what was sent before comes")
+		assert.Greater(t, read, 64, "buffered messages should arrive before the error")
 
 		on := c.NodeOf(c.Node(0), cluster.Identity{Kind: "counter.Counter", Identity: "moved"})
 		moved := watch("moved")
@@ -263,25 +263,25 @@ func TestRegister_Refuses(t *testing.T) {
 	}{
 		{nil, nil, "none of the 0 kinds has a service"},
 		{[]cluster.Kind{cluster.NewKind("user", nil)}, nil, "none of the 1 kinds has a service"},
-		{[]cluster.Kind{counters(), counters()}, nil, "has a service counter.Counter already"},
-		{[]cluster.Kind{counters(), upload}, nil, "ServerReflectionInfo streams from the client"},
+		{[]cluster.Kind{counters(), counters()}, nil, "service counter.Counter is already registered"},
+		{[]cluster.Kind{counters(), upload}, nil, "ServerReflectionInfo uses client streaming"},
 		{[]cluster.Kind{slash}, nil, "contains a slash"},
 		{[]cluster.Kind{counters()}, []gateway.Option{gateway.WithHeaders("")}, "empty key"},
-		{[]cluster.Kind{counters()}, []gateway.Option{gateway.WithHeaders("Protocluster-reader")}, "the library's own"},
-		{[]cluster.Kind{counters()}, []gateway.Option{gateway.WithHeaders("trace-bin")}, "are bytes"},
+		{[]cluster.Kind{counters()}, []gateway.Option{gateway.WithHeaders("Protocluster-reader")}, "reserved for the library"},
+		{[]cluster.Kind{counters()}, []gateway.Option{gateway.WithHeaders("trace-bin")}, "binary metadata"},
 	} {
 		server := grpc.NewServer()
 		assert.ErrorContains(t, gateway.Register(server, node, row.kinds, row.opts...), row.want)
 		assert.Empty(t, server.GetServiceInfo())
 	}
-	assert.ErrorContains(t, gateway.Register(grpc.NewServer(), nil, nil), "one of them is nil")
-	assert.ErrorContains(t, gateway.Register(nil, node, nil), "one of them is nil")
+	assert.ErrorContains(t, gateway.Register(grpc.NewServer(), nil, nil), "nil server or node")
+	assert.ErrorContains(t, gateway.Register(nil, node, nil), "nil server or node")
 	server := grpc.NewServer()
 	require.NoError(t, gateway.Register(server, node, []cluster.Kind{cluster.NewKind("user", nil), counters()}))
 	assert.ErrorContains(t, gateway.Register(server, node, []cluster.Kind{counters()}), "already")
 }
 
-// Tools that know nothing of the services ask the server for them.
+// Tools can discover the services through gRPC reflection.
 func TestRegister_Reflection(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()

@@ -13,11 +13,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// lookAgain is how soon who watches the health hears of a change.
+// lookAgain is how often Watch polls the node's readiness.
 const lookAgain = time.Second
 
-// RegisterHealth adds gRPC's health service to server, for the probes of Kubernetes and for
-// load balancers: server, and each service on it, is SERVING while node is Ready.
+// RegisterHealth adds the standard gRPC health service to server, for use by Kubernetes
+// probes and load balancers. The server and each of its services report SERVING while
+// [cluster.Cluster.Ready] returns nil.
 func RegisterHealth(server reflection.GRPCServer, node *cluster.Cluster) {
 	grpc_health_v1.RegisterHealthServer(server, &health{server: server, node: node})
 }
@@ -36,7 +37,8 @@ func (h *health) response() *grpc_health_v1.HealthCheckResponse {
 	return &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_SERVING}
 }
 
-// has reports whether the server has a service of that name; "" is the server itself.
+// has reports whether the server has the named service. The empty name refers to the
+// server itself.
 func (h *health) has(service string) bool {
 	_, ok := h.server.GetServiceInfo()[service]
 	return ok || service == ""
@@ -44,7 +46,7 @@ func (h *health) has(service string) bool {
 
 func (h *health) Check(_ context.Context, r *grpc_health_v1.HealthCheckRequest) (*grpc_health_v1.HealthCheckResponse, error) {
 	if !h.has(r.GetService()) {
-		return nil, status.Errorf(codes.NotFound, "gateway: the server has no service %q; leave the name out for the server itself",
+		return nil, status.Errorf(codes.NotFound, "gateway: unknown service %q; use an empty name to check the whole server",
 			r.GetService())
 	}
 	return h.response(), nil
@@ -61,7 +63,7 @@ func (h *health) List(context.Context, *grpc_health_v1.HealthListRequest) (*grpc
 func (h *health) Watch(
 	r *grpc_health_v1.HealthCheckRequest, stream grpc.ServerStreamingServer[grpc_health_v1.HealthCheckResponse],
 ) error {
-	if !h.has(r.GetService()) { // and it will have none: services are registered before it serves
+	if !h.has(r.GetService()) { // it cannot appear later, because services are registered before Serve
 		unknown := &grpc_health_v1.HealthCheckResponse{Status: grpc_health_v1.HealthCheckResponse_SERVICE_UNKNOWN}
 		if err := stream.Send(unknown); err != nil {
 			return err

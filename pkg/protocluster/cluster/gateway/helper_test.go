@@ -22,7 +22,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// counter does what the note of a request asks for.
+// counter is a grain whose behavior is selected by the Note field of the request.
 type counter struct {
 	total    int64
 	watchers []*grain.Stream[*counterpb.Count]
@@ -31,14 +31,14 @@ type counter struct {
 func (c *counter) OnStart(ctx grain.Context) error {
 	switch id := ctx.Identity().Identity; {
 	case strings.HasPrefix(id, "broken"):
-		return errors.New("its disk is full")
+		return errors.New("disk is full")
 	case strings.HasPrefix(id, "absent"):
 		return status.Error(codes.NotFound, "no such counter")
 	}
 	return nil
 }
 
-// missing is an error with a code.
+// missing is an error type with a gRPC status.
 type missing struct{ What string }
 
 func (m *missing) Error() string { return "there is no " + m.What }
@@ -50,17 +50,17 @@ func (c *counter) Add(ctx grain.Context, r *counterpb.AddRequest) (*counterpb.Co
 	reply := &counterpb.Count{Total: c.total, Note: r.GetNote()}
 	switch r.GetNote() {
 	case "status":
-		return nil, status.Error(codes.ResourceExhausted, "it is full")
+		return nil, status.Error(codes.ResourceExhausted, "counter is full")
 	case "wrapped":
 		return nil, fmt.Errorf("adding: %w", status.Error(codes.OutOfRange, "too many"))
 	case "type":
 		return nil, &missing{"counter"}
 	case "plain":
-		return nil, errors.New("it jams")
+		return nil, errors.New("plain error")
 	case "downstream":
 		return nil, fmt.Errorf("calling another grain: %w: %w", cluster.ErrClosed, actor.ErrNotDelivered)
 	case "panic":
-		panic("a wheel came off")
+		panic("test panic")
 	case "hang":
 		return nil, grain.ErrLater
 	case "long reply":
@@ -98,7 +98,7 @@ func counters() cluster.Kind {
 	return counterpb.NewCounterKind(func() counterpb.CounterGrain { return &counter{} })
 }
 
-// dial has server serve on a host of c's network, and connects to it from another.
+// dial serves server on c's simulated network and connects to it from another host.
 func dial(t *testing.T, c *testkit.Cluster, server *grpc.Server) *grpc.ClientConn {
 	t.Helper()
 	listener, err := c.Network.Host("gateway").Listen(t.Context(), ":0")
@@ -116,7 +116,7 @@ func dial(t *testing.T, c *testkit.Cluster, server *grpc.Server) *grpc.ClientCon
 	return conn
 }
 
-// call is the context of a call of one counter.
+// call returns a context for calling the counter with the given identity.
 func call(t *testing.T, identity string, metadataToo ...string) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -20,19 +20,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// Metadata that say which virtual actor a call is for.
+// Metadata keys that name the grain to call.
 const (
 	identityKey       = "grain-identity"
 	binaryIdentityKey = "grain-identity-bin"
 )
 
-// method is one method of a service, as the gateway calls it.
+// method forwards the calls of one service method.
 type method struct {
 	*gateway
 	grain.Method
 
 	kind    string
-	path    string // what gRPC calls it
+	path    string // full gRPC method name
 	streams bool
 	request protoreflect.MessageType
 	reply   protoreflect.FullName
@@ -40,8 +40,8 @@ type method struct {
 
 func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*method, error) {
 	if m.IsStreamingClient() {
-		return nil, fmt.Errorf("gateway: %s streams from the client, which a virtual actor cannot take;"+
-			" let it take one message, and call it for each", m.FullName())
+		return nil, fmt.Errorf("gateway: %s uses client streaming, which grains do not support; use a unary request "+
+			"and call the method once per message", m.FullName())
 	}
 	request, err := typeOf(m, m.Input())
 	if err == nil {
@@ -62,17 +62,18 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 	}, nil
 }
 
-// typeOf is the Go type of a message of m, without which its node cannot decode it.
+// typeOf returns the registered Go type of a message used by m. The node needs the type
+// to decode the message.
 func typeOf(m protoreflect.MethodDescriptor, message protoreflect.MessageDescriptor) (protoreflect.MessageType, error) {
 	t, err := protoregistry.GlobalTypes.FindMessageByName(message.FullName())
 	if err != nil {
-		return nil, fmt.Errorf("gateway: %s needs the Go type of %s; import the package that protoc-gen-go makes of it: %w",
+		return nil, fmt.Errorf("gateway: %s uses %s, which has no registered Go type; import its generated package: %w",
 			m.FullName(), message.FullName(), err)
 	}
 	return t, nil
 }
 
-// unary is the handler of a method that returns one message.
+// unary returns the gRPC handler for a unary method.
 func (m *method) unary() grpc.MethodHandler {
 	return func(server any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 		request := m.request.New().Interface()
@@ -98,8 +99,8 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	return reply, m.check(reply)
 }
 
-// stream is the handler of a method that returns a stream. While the caller does not read,
-// it does not either, so that the grain learns of it.
+// stream is the gRPC handler for a streaming method. It reads from the grain only as fast
+// as the caller reads, so backpressure reaches the grain.
 func (m *method) stream(_ any, caller grpc.ServerStream) error {
 	request := m.request.New().Interface()
 	if err := caller.RecvMsg(request); err != nil {
@@ -124,16 +125,18 @@ func (m *method) stream(_ any, caller grpc.ServerStream) error {
 	return nil
 }
 
-// check reports a message that the caller would take for another.
+// check returns an error if reply has the wrong type, which the caller would silently
+// misdecode.
 func (m *method) check(reply proto.Message) error {
 	if got := reply.ProtoReflect().Descriptor().FullName(); got != m.reply {
-		return status.Errorf(codes.Internal, "gateway: kind %q replied to %s with a %s, want a %s;"+
-			" its member has another version of the service", m.kind, m.path, got, m.reply)
+		return status.Errorf(codes.Internal, "gateway: kind %q replied to %s with %s, want %s; its member has a "+
+			"different version of the service", m.kind, m.path, got, m.reply)
 	}
 	return nil
 }
 
-// client is for the virtual actor that a call's metadata name, with the headers that go on.
+// client returns a client for the grain named in the call's metadata, and the options
+// that forward its headers.
 func (m *method) client(ctx context.Context) (grain.Client, []cluster.CallOption, error) {
 	identity, err := Identity(ctx)
 	if err != nil {
@@ -147,28 +150,28 @@ func (m *method) client(ctx context.Context) (grain.Client, []cluster.CallOption
 		}
 		value := strings.Join(values, ",")
 		if !utf8.ValidString(value) {
-			return grain.Client{}, nil, status.Errorf(codes.InvalidArgument, "gateway: the metadata %s are not valid UTF-8; send text", key)
+			return grain.Client{}, nil, status.Errorf(codes.InvalidArgument, "gateway: metadata %s is not valid UTF-8", key)
 		}
 		headers = append(headers, cluster.WithHeader(key, value))
 	}
 	return grain.NewClient(m.node, m.kind, identity), headers, nil
 }
 
-// Identity returns which virtual actor of its kind a call is for, by the metadata of ctx:
-// for an interceptor that decides who may call what. The error is a status,
-// InvalidArgument, for the caller.
+// Identity returns the identity of the grain being called, without its kind, from the
+// incoming metadata in ctx. It is intended for interceptors that authorize calls. The
+// error is an InvalidArgument status that can be returned to the caller.
 func Identity(ctx context.Context) (string, error) {
 	given := metadata.ValueFromIncomingContext(ctx, identityKey)
 	given = slices.Concat(given, metadata.ValueFromIncomingContext(ctx, binaryIdentityKey))
 	switch {
 	case len(given) == 0 || len(given) == 1 && given[0] == "":
-		return "", status.Errorf(codes.InvalidArgument, "gateway: the call does not say which virtual actor it is for;"+
-			" add the metadata %s, as grpcurl does with -H '%s: 42'", identityKey, identityKey)
+		return "", status.Errorf(codes.InvalidArgument, "gateway: missing grain identity; set the metadata key %s "+
+			"(with grpcurl, -H '%s: 42')", identityKey, identityKey)
 	case len(given) > 1:
-		return "", status.Errorf(codes.InvalidArgument, "gateway: the call names %d virtual actors; give the metadata %s once",
+		return "", status.Errorf(codes.InvalidArgument, "gateway: the call names %d identities; set the metadata key %s once",
 			len(given), identityKey)
 	case !utf8.ValidString(given[0]):
-		return "", status.Errorf(codes.InvalidArgument, "gateway: the identity %.100q is not valid UTF-8; use one that is", given[0])
+		return "", status.Errorf(codes.InvalidArgument, "gateway: identity %.100q is not valid UTF-8", given[0])
 	}
 	return given[0], nil
 }

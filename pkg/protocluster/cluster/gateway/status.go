@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// statusOf is the status that the caller gets for what became of its call.
+// statusOf converts the error of a cluster call to a gRPC status error.
 func statusOf(err error) error {
 	if s, ok := grpcstatus.Of(err); ok {
 		return s.Err()
@@ -23,7 +23,7 @@ func statusOf(err error) error {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	_, ok := errors.AsType[*cluster.ActivationError](err)
-	if ok && errors.Is(err, actor.ErrNotDelivered) { // else it is what a grain has replied with
+	if ok && errors.Is(err, actor.ErrNotDelivered) { // otherwise it is the grain's own reply
 		return status.Error(codes.FailedPrecondition, err.Error())
 	}
 	if own, ok := errors.AsType[*actor.ReplyError](err); ok {
@@ -32,7 +32,8 @@ func statusOf(err error) error {
 	return status.Error(codeOf(err), err.Error())
 }
 
-// codeOf is the code for a call that has no reply. The first that fits counts.
+// codeOf returns the status code for a call that got no reply. The order of the cases
+// matters.
 func codeOf(err error) codes.Code {
 	_, interrupted := errors.AsType[*grain.InterruptedError](err)
 	switch {
@@ -45,7 +46,7 @@ func codeOf(err error) codes.Code {
 	case interrupted:
 		return codes.Unavailable
 	case errors.Is(err, remote.ErrUnknownType), errors.Is(err, remote.ErrMalformed), errors.Is(err, remote.ErrForbidden):
-		return codes.Internal // another try would end likewise
+		return codes.Internal // a retry would fail in the same way
 	case errors.Is(err, actor.ErrPermanent):
 		return codes.FailedPrecondition
 	case undelivered(err):
@@ -54,7 +55,7 @@ func codeOf(err error) codes.Code {
 	return codes.Unknown
 }
 
-// statusOfReply is the status for an error that a virtual actor has replied with.
+// statusOfReply converts a grain's error that has no status of its own.
 func statusOfReply(err error) error {
 	code := status.FromContextError(err).Code()
 	_, panicked := errors.AsType[*actor.PanicError](err)

@@ -14,16 +14,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// missing is an error with a code and a cause.
+// missing is an error with both a status and a cause.
 type missing struct{ error }
 
 func (m missing) Unwrap() error              { return m.error }
 func (m missing) GRPCStatus() *status.Status { return status.New(codes.NotFound, "missing") }
 
-// A virtual actor gives its error a status because of what another one has told it. The
-// caller gets that status, whatever the other has said.
+// When a grain wraps another grain's error with a status of its own, the caller gets the
+// outer status.
 func TestStatusOf_WhatAnotherSaid(t *testing.T) {
-	other := fmt.Errorf("asking: %w", &remote.Error{Message: "rpc error: code = Aborted desc = no"})
+	other := fmt.Errorf("calling: %w", &remote.Error{Message: "rpc error: code = Aborted desc = no"})
 	for _, err := range []error{
 		missing{other},
 		missing{&remote.Error{Message: "no"}},

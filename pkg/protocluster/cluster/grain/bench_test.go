@@ -17,9 +17,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// BenchmarkCall is calls with a method and without, of the same messages, in turns of some
-// microseconds, and the ratio of the time that the fastest tenth of the turns takes: those
-// in which the machine did nothing else.
+// BenchmarkCall compares typed and untyped calls with the same messages. It alternates
+// between them in rounds of a few microseconds, and reports the ratio of the fastest
+// tenth of the rounds, which were least disturbed by other work.
 func BenchmarkCall(b *testing.B) {
 	config := cluster.Configure("bench", test.NewTestProvider(test.NewInMemAgent()), disthash.New(), remote.Configure("127.0.0.1", 0),
 		cluster.WithKinds(quick()...))
@@ -72,7 +72,7 @@ func compareCalls(b *testing.B, node *cluster.Cluster, here bool) {
 	b.ReportMetric(typedTook/float64(n), "ns/call")
 }
 
-// fastest is how long the turns of the fastest tenth take, in ns.
+// fastest returns the mean duration of the fastest tenth of the rounds, in nanoseconds.
 func fastest(turns []time.Duration) float64 {
 	slices.Sort(turns)
 	tenth, sum := turns[:(len(turns)+9)/10], time.Duration(0)
@@ -100,7 +100,8 @@ func requestAll(ctx context.Context, node *cluster.Cluster, ids []cluster.Identi
 	return nil
 }
 
-// living are 100 identities that are active on node, or on another.
+// living activates and returns 100 identities that are hosted on node if here is true, or
+// on another node otherwise.
 func living(b *testing.B, node *cluster.Cluster, kind string, here bool) (ids []cluster.Identity) {
 	b.Helper()
 	for i := 0; len(ids) < 100; i++ {

@@ -10,17 +10,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 )
 
-// Client is what a generated client is made of.
+// Client is the implementation shared by all generated clients.
 type Client struct {
 	node *cluster.Cluster
 	id   cluster.Identity
 }
 
-// ClientOption sets one property of a Client.
+// A ClientOption configures a [Client].
 type ClientOption func(Client) Client
 
-// OfKind has a client call the kind of that name, for one whose Name is not that of its
-// service.
+// OfKind makes a client call the named kind. Use it when the kind's name differs from the
+// name of its service.
 func OfKind(name string) ClientOption {
 	return func(c Client) Client {
 		c.id.Kind = name
@@ -28,7 +28,7 @@ func OfKind(name string) ClientOption {
 	}
 }
 
-// NewClient returns a client of one virtual actor. Generated code calls it.
+// NewClient returns a client for one virtual actor. It is called by generated code.
 func NewClient(node *cluster.Cluster, kind, identity string, opts ...ClientOption) Client {
 	c := Client{node, cluster.Identity{Kind: kind, Identity: identity}}
 	for _, opt := range opts {
@@ -39,16 +39,18 @@ func NewClient(node *cluster.Cluster, kind, identity string, opts ...ClientOptio
 	return c
 }
 
-// Method is a service's method, as its callers know it.
+// Method describes a service method to [Call] and [Read].
 type Method struct {
 	Name       string
-	Idempotent bool // by its idempotency_level: it is tried again after an unknown outcome
+	Idempotent bool // whether the call is retried after an unknown outcome; set by idempotency_level
 }
 
-var errNoCluster = errors.New("grain: the client has no cluster; make it with its constructor, and a node that has joined or connected")
+var errNoCluster = errors.New("grain: client has no cluster; create it with its constructor and a node that has joined or connected")
 
-// Call calls a method that returns one message. Generated code calls it; errors are those
-// of cluster.Request.
+// Call calls a unary method. It is called by generated code.
+//
+// It returns the same errors as [cluster.Request]. If the grain returned a gRPC status
+// error, status.FromError recovers its code and message.
 func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) (R, error) {
 	var reply any
 	var err error
@@ -66,7 +68,8 @@ func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...c
 	return r, err
 }
 
-// callWith is apart from Call, where the cluster.Call stays on the stack.
+// callWith is the slow path of Call. It is separate because options make the cluster.Call
+// escape to the heap.
 func (c Client) callWith(ctx context.Context, m Method, request any, opts []cluster.CallOption) (any, error) {
 	if c.node == nil {
 		return nil, errNoCluster
@@ -81,5 +84,6 @@ func (c Client) callWith(ctx context.Context, m Method, request any, opts []clus
 }
 
 func (c Client) wrongReply(m Method, reply any, want reflect.Type) error {
-	return fmt.Errorf("grain: %s of %s replied with %T, want %v; its member has another version of the service", m.Name, c.id, reply, want)
+	return fmt.Errorf("grain: %s on %s replied with %T, want %v; its "+
+		"member has a different version of the service", m.Name, c.id, reply, want)
 }

@@ -6,14 +6,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// Context is what a method knows of the call that it handles, and can do with it. As a
-// context.Context it is done when the caller's deadline passes or the grain is to end.
+// Context gives a grain's method access to the current call. As a [context.Context], it
+// is done when the caller's deadline passes or the grain is stopping.
 //
-// Besides what is here, Fence is the token that guards what the grain writes elsewhere,
-// Header reads what came with the call, and Deadline is when the caller stops waiting.
-type Context struct{ actor.Context } // no more: it fits into registers, with a grain and a request
+// Useful methods of the embedded [actor.Context] include Header, which returns a header
+// sent by the caller; Deadline, which reports when the caller stops waiting; and Fence,
+// which returns the fencing token for writes to external systems.
+type Context struct{ actor.Context } // No other fields, so that it fits in registers along with a grain and a request.
 
-// activation is what the cluster knows of a grain, under grains.ActivationKey.
+// activation is the cluster's record of a grain, stored in the context under
+// grains.ActivationKey.
 type activation interface {
 	Identity() cluster.Identity
 	Cluster() *cluster.Cluster
@@ -26,8 +28,8 @@ func (c Context) activation() activation {
 	return a
 }
 
-// Identity is whose activation the grain is.
+// Identity returns the grain's kind and identity.
 func (c Context) Identity() cluster.Identity { return c.activation().Identity() }
 
-// Cluster is the node that hosts the grain, for calls of others.
+// Cluster returns the node that hosts the grain. Use it to call other grains.
 func (c Context) Cluster() *cluster.Cluster { return c.activation().Cluster() }

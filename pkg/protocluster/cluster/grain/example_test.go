@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// drawer is a shoppb.TillGrain: it has the methods of the service Till.
+// drawer implements shoppb.TillGrain, the interface generated for the Till service.
 type drawer struct{ cents int64 }
 
 func (d *drawer) Pay(ctx grain.Context, request *shoppb.AddRequest) (*shoppb.AddReply, error) {
@@ -23,7 +23,8 @@ func (d *drawer) Pay(ctx grain.Context, request *shoppb.AddRequest) (*shoppb.Add
 	return &shoppb.AddReply{Count: d.cents}, nil
 }
 
-// A service is a kind, and each of its virtual actors a Go value with its methods.
+// This example hosts a service as a kind and calls one of its grains through the
+// generated client.
 func Example() {
 	tills := shoppb.NewTillKind(func() shoppb.TillGrain { return &drawer{} })
 	config := cluster.Configure("shop", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),

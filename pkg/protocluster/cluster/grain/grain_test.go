@@ -23,7 +23,7 @@ import (
 func TestClient(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ctx := within(t, time.Minute)
-		for i := range 10 { // on both nodes
+		for i := range 10 { // enough identities to cover both nodes
 			carts := shoppb.NewCartGrainClient(c.Node(0).Cluster, fmt.Sprint(i))
 			for want := int64(2); want < 5; want += 2 {
 				reply, err := carts.Add(ctx, &shoppb.AddRequest{Item: "tea", Count: 2})
@@ -39,23 +39,23 @@ func TestClient(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-// till is of the second service in the package. It tells what its Context knows.
+// till implements the package's second service. It checks the values in its Context.
 type till struct{ name string }
 
 func (l *till) Pay(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	deadline, ok := ctx.Deadline()
 	switch {
 	case !ok || time.Until(deadline) > time.Minute:
-		return nil, errors.New("no deadline of the caller's")
+		return nil, errors.New("the caller's deadline is missing")
 	case ctx.Identity() != cluster.Identity{Kind: "shop.Till", Identity: r.GetItem()} || ctx.Cluster().System() != ctx.System():
-		return nil, fmt.Errorf("%s thinks that it is %s", r.GetItem(), ctx.Identity())
+		return nil, fmt.Errorf("%s has the identity %s", r.GetItem(), ctx.Identity())
 	case ctx.Header("tenant") != "acme":
 		return nil, errors.New("no header")
 	}
 	return &shoppb.AddReply{Count: int64(len(l.name))}, nil
 }
 
-// Two nodes of one process host a kind, each in its own way.
+// Two nodes in one process can host the same kind with different producers.
 func TestNewKind_TwoConfigurations(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		counts := map[int64]bool{}
@@ -79,7 +79,7 @@ func TestNewKind_HasItsService(t *testing.T) {
 	assert.Equal(t, 3, kind.Service.Methods().Len())
 }
 
-// What the other side does not know is an error at once.
+// A call with an unknown method or request type fails immediately.
 func TestCall_UnknownMethod(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 10 {
@@ -89,19 +89,20 @@ func TestCall_UnknownMethod(t *testing.T) {
 			start := time.Now()
 			for _, call := range []*cluster.Call{
 				{ID: id, Method: "Remove", Message: &shoppb.AddRequest{}},
-				{ID: cluster.Identity{Kind: "shop.Bell", Identity: fmt.Sprint(i)}, Message: &emptypb.Empty{}}, // both methods take it
+				// ambiguous, because both methods take Empty
+				{ID: cluster.Identity{Kind: "shop.Bell", Identity: fmt.Sprint(i)}, Message: &emptypb.Empty{}},
 			} {
 				_, err = c.Node(0).Do(within(t, time.Minute), call)
 				assert.ErrorIs(t, err, grain.ErrNoMethod)
 			}
 			_, err = c.Node(0).Do(within(t, time.Minute), &cluster.Call{ID: id, Method: "Add", Message: &shoppb.ItemsRequest{}})
-			assert.ErrorContains(t, err, "takes *shoppb.AddRequest, and got *shoppb.ItemsRequest")
+			assert.ErrorContains(t, err, "takes *shoppb.AddRequest, but got *shoppb.ItemsRequest")
 			assert.Less(t, time.Since(start), time.Second)
 		}
 	}, testkit.WithKinds(newShelf().kind(), shoppb.NewBellKind(func() shoppb.BellGrain { return bell{} })))
 }
 
-// Callers and virtual actors without methods go with those that have them.
+// Untyped callers can call typed grains, and typed clients can call untyped actors.
 func TestUntyped(t *testing.T) {
 	plain := cluster.NewKind("plain", actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*shoppb.AddRequest); ok {
@@ -137,10 +138,10 @@ func TestOnStart_SaysWhyNot(t *testing.T) {
 			_, err := carts.Add(within(t, time.Minute), &shoppb.AddRequest{Item: "tea", Count: 1})
 			assert.ErrorIs(t, err, s.failing)
 			_, failed := errors.AsType[*cluster.ActivationError](err)
-			assert.True(t, failed, "%v is no ActivationError", err)
+			assert.True(t, failed, "%v is not an ActivationError", err)
 		}
 		s.note(func(s *shelf) {
-			assert.Empty(t, s.ends, "what has not started does not stop")
+			assert.Empty(t, s.ends, "OnStop was called after OnStart failed")
 			s.failing = nil
 		})
 		_, err := shoppb.NewCartGrainClient(c.Node(0).Cluster, "1").Add(within(t, time.Minute), &shoppb.AddRequest{Item: "tea", Count: 1})
@@ -174,15 +175,15 @@ func TestOnStop_SaysWhy(t *testing.T) {
 		testkit.Advance(time.Minute)
 		took(grain.ErrMoved)
 		for i := range 20 {
-			assert.ErrorContains(t, add(fmt.Sprint(i), "panic"), "a wheel came off")
+			assert.ErrorContains(t, add(fmt.Sprint(i), "panic"), "test panic")
 		}
-		s.note(func(s *shelf) { assert.Empty(t, s.ends, "a panic may have left a grain half changed") })
+		s.note(func(s *shelf) { assert.Empty(t, s.ends, "OnStop was called after a panic") })
 		c.Leave(1)
 		took(grain.ErrLeaving)
 	}, testkit.WithKinds(s.kind(cluster.WithIdleTimeout(time.Hour))))
 }
 
-// nearly has methods that look like the optional ones.
+// nearly has lifecycle methods with the wrong signatures.
 type nearly struct{ till }
 
 func (*nearly) OnStart(context.Context) error { return nil }
@@ -194,12 +195,13 @@ func TestNewKind_SaysWhatIsWrong(t *testing.T) {
 			_, err := shoppb.NewTillGrainClient(c.Node(0).Cluster, "1", grain.OfKind(kind)).Pay(within(t, time.Minute), &shoppb.AddRequest{})
 			return err
 		}
-		assert.ErrorContains(t, pay("nearly"), "OnStart of *grain_test.nearly is a func(context.Context) error, which is never called; make it a func(grain.Context) error")
+		assert.ErrorContains(t, pay("nearly"), "OnStart of *grain_test.nearly has type func(context.Context) error and "+
+			"would never be called; change it to func(grain.Context) error")
 		assert.ErrorContains(t, pay("nearly"), "OnStop of *grain_test.nearly")
-		assert.ErrorContains(t, pay("nil"), "have it return a new one")
+		assert.ErrorContains(t, pay("nil"), "producer returned nil")
 
 		_, err := shoppb.TillGrainClient{}.Pay(within(t, time.Minute), &shoppb.AddRequest{})
-		assert.ErrorContains(t, err, "make it with its constructor")
+		assert.ErrorContains(t, err, "create it with its constructor")
 		_, err = shoppb.NewCartGrainClient(c.Node(0).Cluster, "").Add(within(t, time.Minute), &shoppb.AddRequest{})
 		assert.ErrorContains(t, err, "has no part after the kind")
 		err = c.New(cluster.WithKinds(shoppb.NewCartKind(nil))).Join(within(t, time.Minute))
@@ -223,7 +225,7 @@ func TestCall_TooLarge(t *testing.T) {
 		for i := 0; ; i++ {
 			carts := shoppb.NewCartGrainClient(c.Node(0).Cluster, fmt.Sprint(i))
 			_, err := carts.Add(within(t, time.Minute), &shoppb.AddRequest{Item: strings.Repeat("x", 5<<20)})
-			if err != nil { // on the other node
+			if err != nil { // only a remote call has a size limit
 				assert.ErrorContains(t, err, "exceeds the limit of 4194304; split it, or raise WithMaxMessageBytes on both nodes")
 				return
 			}
@@ -231,7 +233,7 @@ func TestCall_TooLarge(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()), testkit.WithSharedMessages())
 }
 
-// stuck answers on the node that is told to, and else never.
+// stuck blocks in every method unless answers is true.
 type stuck struct {
 	*cart
 	answers bool
@@ -255,9 +257,9 @@ func (s *stuck) Add(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, 
 	return s.cart.Add(ctx, r)
 }
 
-// The idempotency_level decides what is tried again when nobody knows what became of it.
+// The idempotency_level determines whether a call is retried after an unknown outcome.
 func TestCall_AgainIfIdempotent(t *testing.T) {
-	var asked chan struct{} // of the bubble, or else its clock stands still while the test waits for it
+	var asked chan struct{} // must be created inside the bubble, or waiting on it would stop the clock
 	shelf := newShelf()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		asked = make(chan struct{}, 10)
@@ -283,8 +285,8 @@ func TestCall_AgainIfIdempotent(t *testing.T) {
 		}
 		c.Kill(1)
 		first, second := <-errs, <-errs
-		assert.ErrorIs(t, first, actor.ErrUnknownOutcome, "of Add")
-		assert.NoError(t, second, "of Items")
+		assert.ErrorIs(t, first, actor.ErrUnknownOutcome, "Add must not be retried")
+		assert.NoError(t, second, "Items must be retried")
 	}, testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithKinds(shoppb.NewCartKind(func() shoppb.CartGrain {
 			return &stuck{&cart{shelf: shelf}, node != 1, asked}
@@ -292,7 +294,7 @@ func TestCall_AgainIfIdempotent(t *testing.T) {
 	}))
 }
 
-// later answers when it has heard from another.
+// later replies from a continuation, after calling another grain.
 type later struct{}
 
 func (*later) Pay(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
@@ -318,36 +320,36 @@ func TestErrLater(t *testing.T) {
 	}, testkit.WithKinds(named("later", func() shoppb.TillGrain { return &later{} })))
 }
 
-// brittle panics where it handles no call: in what a method goes on with, and in OnMessage.
+// brittle panics outside its methods: in a continuation and in OnMessage.
 type brittle struct{ stops *atomic.Int64 }
 
 func (brittle) Pay(ctx grain.Context, _ *shoppb.AddRequest) (*shoppb.AddReply, error) {
-	ctx.ReenterAfter(ctx.System().NewFuture(time.Second), func(any, error) { panic("a wheel came off") })
+	ctx.ReenterAfter(ctx.System().NewFuture(time.Second), func(any, error) { panic("test panic") })
 	return nil, grain.ErrLater
 }
 
 func (brittle) OnMessage(ctx grain.Context) {
 	if ctx.Message() == "panic" {
-		panic("a wheel came off")
+		panic("test panic")
 	}
 }
 
 func (b brittle) OnStop(grain.Context, error) { b.stops.Add(1) }
 
-// A grain that ends because of a panic may be half changed, wherever that was.
+// OnStop is skipped wherever the panic occurred, because the grain may be inconsistent.
 func TestOnStop_NotAfterAPanic(t *testing.T) {
 	for name, end := range map[string]func(t *testing.T, c *testkit.Cluster){
 		"in a continuation while its member leaves": func(t *testing.T, c *testkit.Cluster) {
 			time.AfterFunc(time.Second/2, func() { c.Leave(1) })
 			till := shoppb.NewTillGrainClient(c.Node(0).Cluster, "1", grain.OfKind("brittle"))
 			_, err := till.Pay(within(t, time.Minute), &shoppb.AddRequest{})
-			assert.ErrorContains(t, err, "a wheel came off")
+			assert.ErrorContains(t, err, "test panic")
 			testkit.Advance(time.Minute)
 		},
-		"in OnMessage, once too often": func(t *testing.T, c *testkit.Cluster) {
+		"in OnMessage, beyond the restart limit": func(t *testing.T, c *testkit.Cluster) {
 			for range 11 {
 				_, err := c.Node(0).Request(within(t, time.Minute), cluster.Identity{Kind: "brittle", Identity: "1"}, "panic")
-				assert.ErrorContains(t, err, "a wheel came off")
+				assert.ErrorContains(t, err, "test panic")
 			}
 			testkit.Advance(time.Second)
 		},
@@ -358,13 +360,13 @@ func TestOnStop_NotAfterAPanic(t *testing.T) {
 				c.Add(cluster.WithKinds(named("brittle", func() shoppb.TillGrain { return brittle{&stops} })))
 				c.AwaitMembers(2)
 				end(t, c)
-				assert.Zero(t, stops.Load(), "calls of OnStop")
+				assert.Zero(t, stops.Load(), "number of OnStop calls")
 			})
 		})
 	}
 }
 
-// A call of a method allocates what one without does.
+// A typed call allocates no more than an untyped one.
 func TestCall_AllocatesNothing(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node, ctx, request := c.Node(0).Cluster, within(t, time.Hour), &shoppb.AddRequest{}
@@ -377,14 +379,14 @@ func TestCall_AllocatesNothing(t *testing.T) {
 	}, testkit.WithSharedMessages(), testkit.WithKinds(quick()...))
 }
 
-// answer is what quick replies.
+// quickly returns a preallocated reply.
 type quickly struct{ reply shoppb.AddReply }
 
 func (q *quickly) Pay(grain.Context, *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	return &q.reply, nil
 }
 
-// quick are two kinds that do the same, with a method and without.
+// quick returns a typed and an untyped kind that do the same work.
 func quick() []cluster.Kind {
 	return []cluster.Kind{
 		named("quick", func() shoppb.TillGrain { return &quickly{} }),
@@ -399,7 +401,8 @@ func quick() []cluster.Kind {
 	}
 }
 
-// frugal is a grain that looks at the fields of what it gets, and returns nothing.
+// frugal accesses request fields directly, which would panic for nil, and can return a
+// nil reply.
 type frugal struct{}
 
 func (frugal) Pay(_ grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
@@ -409,7 +412,7 @@ func (frugal) Pay(_ grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, erro
 	return nil, nil
 }
 
-// Between nodes a nil message arrives as an empty one. So it does on the same node.
+// A nil message arrives as an empty one, whether the grain is local or remote.
 func TestCall_Nil(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 2 {

@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
 )
 
-// shelf is what outlives the carts of a test, and what they note there.
+// shelf stores the carts' changes across activations and records their lifecycle events.
 type shelf struct {
 	mu      sync.Mutex
 	changes map[string][]*shoppb.Change // by identity
-	ends    []error                     // the reasons that OnStop got
+	ends    []error                     // reasons passed to OnStop
 	starts  int
-	failing error // of the next starts
+	failing error // returned by OnStart
 	other   chan any
 }
 
@@ -40,7 +40,7 @@ func (s *shelf) kind(opts ...cluster.KindOption) cluster.Kind {
 	return shoppb.NewCartKind(func() shoppb.CartGrain { return &cart{shelf: s} }, opts...)
 }
 
-// cart keeps its changes on the shelf.
+// cart is a grain that stores its changes on a shelf.
 type cart struct {
 	shelf    *shelf
 	id       string
@@ -81,12 +81,12 @@ func (c *cart) OnMessage(ctx grain.Context) {
 	}
 }
 
-var errNegative = errors.New("a cart holds no negative count")
+var errNegative = errors.New("count must not be negative")
 
 func (c *cart) Add(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	switch {
 	case r.GetItem() == "panic":
-		panic("a wheel came off")
+		panic("test panic")
 	case r.GetCount() < 0:
 		return nil, errNegative
 	}
@@ -129,7 +129,7 @@ func (c *cart) Watch(_ grain.Context, r *shoppb.WatchRequest, stream *grain.Stre
 	return nil
 }
 
-// bell has a method for what it is sent without one.
+// bell has two methods with the same request type.
 type bell struct{}
 
 func (bell) Ring(grain.Context, *emptypb.Empty) (*emptypb.Empty, error) { return &emptypb.Empty{}, nil }

@@ -8,15 +8,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
-// host is the actor that a grain is.
+// host is the actor that runs a grain.
 type host[G any] struct {
 	kind    *kind[G]
 	grain   G
-	whole   bool // it has started, and no method has left it half changed by a panic
+	whole   bool // the grain has started, and no method is running or has panicked
 	streams streams
 }
 
-// Receive handles a call, or what else comes.
+// Receive dispatches a message to the grain.
 func (h *host[G]) Receive(ctx actor.Context) {
 	if name := ctx.Method(); name != "" {
 		if handle := h.kind.method(name); handle != nil {
@@ -27,17 +27,17 @@ func (h *host[G]) Receive(ctx actor.Context) {
 				return
 			}
 			h.whole = true
-			ctx.Respond(reply) // not in answer, nor is handle called there: each copy of a Context takes its time
+			ctx.Respond(reply) // inlined from answer, because each copy of a Context is measurable
 			return
 		}
-		h.refuse(ctx, fmt.Errorf("%w: %s has no %q; the caller may have a newer version of the service than member %s",
+		h.refuse(ctx, fmt.Errorf("%w: %s has no method %q; the caller may have a newer version of the service than member %s",
 			ErrNoMethod, Context{ctx}.Identity(), name, ctx.Self().Address))
 		return
 	}
 	h.message(ctx)
 }
 
-// message handles what names no method.
+// message handles a message that names no method.
 func (h *host[G]) message(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
@@ -48,7 +48,7 @@ func (h *host[G]) message(ctx actor.Context) {
 		h.streams.end(grainpb.End_FAILED)
 		h.other(ctx)
 	case *actor.Stopped:
-		h.streams.end(endOf(Context{ctx})) // unless they have ended in stop, which a grain that is killed does not come to
+		h.streams.end(endOf(Context{ctx})) // a killed grain skips stop, so its streams are still open
 		h.other(ctx)
 	case *actor.Terminated, *actor.ReceiveTimeout:
 		h.other(ctx)
@@ -58,24 +58,25 @@ func (h *host[G]) message(ctx actor.Context) {
 			reply, err := h.kind.method(name)(h.grain, Context{ctx})
 			h.answer(ctx, reply, err)
 		} else if ok || !h.other(ctx) {
-			h.refuse(ctx, fmt.Errorf("%w: %s has none, or several, that take a %T; call it with the service's client",
+			h.refuse(ctx, fmt.Errorf("%w: %s does not have exactly one method that takes %T; call it with the generated client",
 				ErrNoMethod, Context{ctx}.Identity(), m))
 		}
 	}
 }
 
-// answer has the caller get what a method has returned, if it has returned that.
+// answer sends a method's result to the caller, unless the method will reply later.
 func (h *host[G]) answer(ctx actor.Context, reply any, err error) {
 	h.whole = true
 	switch {
 	case err == nil && ctx.Sender() != nil:
 		ctx.Respond(reply)
-	case err != nil && err != ErrLater: //nolint:errorlint // itself
+	case err != nil && err != ErrLater: //nolint:errorlint // only the sentinel itself defers the reply
 		ctx.Respond(err)
 	}
 }
 
-// start has the grain start, or tells whoever waits for that why it cannot.
+// start starts the grain. On failure, it reports the error to the waiting callers and
+// stops the actor.
 func (h *host[G]) start(ctx actor.Context) {
 	err := h.kind.check(Context{ctx}, h.grain)
 	if starter, ok := any(h.grain).(Starter); ok && err == nil {
@@ -100,7 +101,8 @@ func (h *host[G]) stop(ctx actor.Context) {
 	h.streams.end(why)
 }
 
-// other hands the grain what is no call; false if it takes none.
+// other passes a message to the grain's OnMessage method. It reports false if there is no
+// such method.
 func (h *host[G]) other(ctx actor.Context) bool {
 	receiver, ok := any(h.grain).(Receiver)
 	if ok {
@@ -120,7 +122,7 @@ func (h *host[G]) HoldOutput() { h.streams.hold() }
 // discards it otherwise.
 func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }
 
-// refuse tells the caller, or if nobody waits whoever looks for dead letters.
+// refuse responds with why, or publishes a dead letter if the message has no sender.
 func (h *host[G]) refuse(ctx actor.Context, why error) {
 	if ctx.Sender() != nil {
 		ctx.Respond(why)

@@ -13,10 +13,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Handlers are the methods of a service by their names there, of grains of type G.
+// Handlers maps the method names of a service to their handlers for grains of type G.
 type Handlers[G any] map[string]Handler[G]
 
-// Handler handles the calls of one method.
+// A Handler handles the calls of one method.
 type Handler[G any] struct {
 	request reflect.Type
 	handle  handle[G]
@@ -24,7 +24,7 @@ type Handler[G any] struct {
 
 type handle[G any] = func(grain G, ctx Context) (reply any, err error)
 
-// Unary returns the handler of a method that returns one message.
+// Unary returns the handler for a unary method. It is called by generated code.
 func Unary[G any, Q, R proto.Message](method func(grain G, ctx Context, request Q) (R, error)) Handler[G] {
 	return Handler[G]{reflect.TypeFor[Q](), func(grain G, ctx Context) (any, error) {
 		q, ok := ctx.Message().(Q)
@@ -39,7 +39,8 @@ func Unary[G any, Q, R proto.Message](method func(grain G, ctx Context, request 
 	}}
 }
 
-// Streaming returns the handler of a method that returns a stream.
+// Streaming returns the handler for a server-streaming method. It is called by generated
+// code.
 func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, request Q, stream *Stream[R]) error) Handler[G] {
 	return Handler[G]{reflect.TypeFor[Q](), func(grain G, ctx Context) (any, error) {
 		q, ok := ctx.Message().(Q)
@@ -61,27 +62,31 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 	}}
 }
 
-// whole returns m, or for nil an empty message, as which nil comes from another node.
+// whole returns m, or an empty message if m is nil. This makes local calls behave like
+// remote ones, where nil is decoded as an empty message.
 func whole[M proto.Message](m M) M {
 	var none M
-	if any(m) != any(none) || any(m) == nil { // nothing is asked of the message, which takes longer
-		return m // also if M is an interface
+	if any(m) != any(none) || any(m) == nil { // faster than calling ProtoReflect().IsValid
+		return m // includes a nil interface, which has no type to instantiate
 	}
 	return m.ProtoReflect().New().Interface().(M)
 }
 
-// streamer is the actor that a grain is.
+// streamer is implemented by host, whatever its type parameter.
 type streamer interface {
 	open(ctx Context) (*outlet, error)
 }
 
 func wrongRequest(ctx Context, want reflect.Type) error {
-	return fmt.Errorf("grain: %s of %s takes %v, and got %T; the caller has another version of the service",
+	return fmt.Errorf("grain: %s on %s takes %v, but got %T; the caller has a different version of the service",
 		ctx.Method(), ctx.Identity(), want, ctx.Message())
 }
 
-// NewKind returns the kind of a service, whose grains produce makes. Generated code calls
-// it. The kind has the service's full name; set its Name for another.
+// NewKind returns a kind that implements service, calling produce to create each grain.
+// It is called by generated code.
+//
+// The kind is named after the service's full name. Set its Name field to use another
+// name.
 func NewKind[G any](
 	service protoreflect.ServiceDescriptor, produce func() G, handlers Handlers[G], opts ...cluster.KindOption,
 ) cluster.Kind {
@@ -91,7 +96,7 @@ func NewKind[G any](
 		for name, h := range handlers {
 			k.methods = append(k.methods, named[G]{name, h.handle})
 			if _, another := k.byRequest[h.request]; another {
-				name = "" // then the type does not tell which
+				name = "" // the request type is ambiguous
 			}
 			k.byRequest[h.request] = name
 		}
@@ -101,24 +106,24 @@ func NewKind[G any](
 	return cluster.NewKind(string(service.FullName()), props, opts...)
 }
 
-// kind is what all grains of one have in common.
+// kind holds the data shared by all grains of a kind.
 type kind[G any] struct {
 	service   protoreflect.ServiceDescriptor
 	methods   []named[G]
-	byRequest map[reflect.Type]string // "" where several methods take the type
+	byRequest map[reflect.Type]string // maps request types to method names; "" if ambiguous
 
 	checked sync.Once
 	fault   error
 }
 
-// named is a method.
+// named is a method's name and handler.
 type named[G any] struct {
 	name   string
 	handle handle[G]
 }
 
-// method returns what handles the calls of the method of that name, or nil. A service has
-// few methods, of which a map would take longer to find one.
+// method returns the handler for the named method, or nil. A service has few methods, so
+// a linear search is faster than a map.
 func (k *kind[G]) method(name string) handle[G] {
 	for i := range k.methods {
 		if m := &k.methods[i]; m.name == name {
@@ -128,7 +133,8 @@ func (k *kind[G]) method(name string) handle[G] {
 	return nil
 }
 
-// check says what is wrong with the type of the kind's first grain, or nil.
+// check validates the type of the kind's first grain, and returns that result for every
+// grain.
 func (k *kind[G]) check(ctx Context, grain G) error {
 	k.checked.Do(func() {
 		if k.fault = k.checkType(grain); k.fault == nil {
@@ -153,25 +159,25 @@ func warnOfLegacyHooks(ctx Context, grain reflect.Value) {
 	warn("ReceiveDefault", grain.MethodByName("ReceiveDefault"), "OnMessage(grain.Context)", grain.MethodByName("OnMessage"))
 }
 
-// checkType looks for a method that is nearly one of the optional ones: it would never be
-// called, and nobody would know why.
+// checkType reports lifecycle methods with the wrong signature, which would otherwise be
+// silently ignored.
 func (k *kind[G]) checkType(grain G) error {
 	v := reflect.ValueOf(any(grain))
 	if !v.IsValid() {
-		return errors.New("grain: the function that makes grains has returned nil; have it return a new one")
+		return errors.New("grain: producer returned nil; it must return a new grain")
 	}
 	_, starts := any(grain).(Starter)
 	_, stops := any(grain).(Stopper)
 	_, receives := any(grain).(Receiver)
-	return errors.Join( // the names are constants, so that the linker can leave out other methods
+	return errors.Join( // constant names let the linker remove unused methods
 		misfit(starts, v, "OnStart", v.MethodByName("OnStart"), reflect.TypeFor[func(Context) error]()),
 		misfit(stops, v, "OnStop", v.MethodByName("OnStop"), reflect.TypeFor[func(Context, error)]()),
 		misfit(receives, v, "OnMessage", v.MethodByName("OnMessage"), reflect.TypeFor[func(Context)]()),
 	)
 }
 
-// misfit is what is wrong with a method that is there and does not fit, unless it is one
-// of the service.
+// misfit returns an error if method exists but has neither the wanted signature nor that
+// of a service method.
 func misfit(fits bool, grain reflect.Value, name string, method reflect.Value, want reflect.Type) error {
 	if fits || !method.IsValid() {
 		return nil
@@ -179,5 +185,6 @@ func misfit(fits bool, grain reflect.Value, name string, method reflect.Value, w
 	if t := method.Type(); t.NumIn() == 2 && t.In(1).Implements(reflect.TypeFor[proto.Message]()) {
 		return nil
 	}
-	return fmt.Errorf("grain: %s of %v is a %v, which is never called; make it a %v, or rename it", name, grain.Type(), method.Type(), want)
+	return fmt.Errorf("grain: %s of %v has type %v and would never "+
+		"be called; change it to %v, or rename it", name, grain.Type(), method.Type(), want)
 }

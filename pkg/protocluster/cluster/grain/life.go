@@ -7,51 +7,56 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// Starter is a grain that has something to do before its first call, such as to load its
-// state; so does the one that takes its place after a panic. If it returns an error the grain does not start: whoever called it gets the
-// error, in a *cluster.ActivationError, and the next call begins anew.
+// Starter is implemented by grains that need initialization, such as loading data.
+// OnStart is called before the first call, and again on the new instance after a panic.
+//
+// If OnStart returns an error, the grain does not start. Callers receive the error in a
+// [*cluster.ActivationError], and the next call tries to activate the grain again.
 type Starter interface {
 	OnStart(ctx Context) error
 }
 
-// Stopper is a grain that has something to do after its last call, such as to save its
-// state. Reason is ErrIdle, ErrMoved or ErrLeaving, nil if the grain stops by itself.
+// Stopper is implemented by grains that need to act after their last call, for example to
+// save data. The reason is [ErrIdle], [ErrMoved] or [ErrLeaving], or nil if the grain
+// stopped itself.
 //
-// OnStop is called once, and only after an OnStart that succeeded. It is not called after
-// a panic, which may have left the grain half changed, nor where the grain has no right to
-// save anything any more, or its process ends without a Leave.
+// OnStop is called at most once, and only if the grain started successfully. It is not
+// called after a panic, which may have left the grain inconsistent, when the member has
+// lost the right to act for the grain, or when the process exits without leaving the
+// cluster.
 type Stopper interface {
 	OnStop(ctx Context, reason error)
 }
 
-// Receiver is a grain that takes messages that are no calls: what others send it without
-// the service's client, and *actor.Terminated, *actor.ReceiveTimeout, *actor.Restarting
-// and *actor.Stopped. The last two are where to give back what the grain holds, however
-// it ends.
+// Receiver is implemented by grains that handle messages other than method calls.
+// OnMessage receives messages sent without the generated client, as well as
+// [*actor.Terminated], [*actor.ReceiveTimeout], [*actor.Restarting] and [*actor.Stopped].
+// Release resources in the last two, which are delivered even when OnStop is skipped.
 type Receiver interface {
 	OnMessage(ctx Context)
 }
 
 var (
-	// ErrIdle ends a grain that was not used for cluster.WithIdleTimeout, or less than
-	// others of more than cluster.WithMaxActive.
-	ErrIdle = errors.New("grain: it was idle, or one of too many")
-	// ErrMoved ends a grain that lives on another member from now on.
-	ErrMoved = errors.New("grain: it lives on another member now")
-	// ErrLeaving ends a grain whose member leaves the cluster.
-	ErrLeaving = errors.New("grain: its member leaves the cluster")
+	// ErrIdle is the stop reason of a grain that exceeded [cluster.WithIdleTimeout] or
+	// was evicted because of [cluster.WithMaxActive].
+	ErrIdle = errors.New("grain: deactivated because it was idle or over the activation limit")
+	// ErrMoved is the stop reason of a grain that now belongs to another member.
+	ErrMoved = errors.New("grain: moved to another member")
+	// ErrLeaving is the stop reason of a grain whose member is leaving the cluster.
+	ErrLeaving = errors.New("grain: member is leaving the cluster")
 
-	// ErrNoMethod is the reply to a call of a method that the grain does not have. Nothing
-	// was executed.
+	// ErrNoMethod reports a call to a method that the grain does not have. The call was
+	// not executed.
 	ErrNoMethod = errors.New("grain: no such method")
-	// ErrLater is returned by a method that has not answered yet: it does so itself, by
-	// Context.Respond with the reply or an error, as after a ReenterAfter.
-	ErrLater = errors.New("grain: the method answers later")
+	// ErrLater is returned by a method to defer its reply. The method must later call
+	// Respond on its [Context] with the reply or an error, typically from a ReenterAfter
+	// continuation.
+	ErrLater = errors.New("grain: the method will reply later")
 )
 
-// reasons are what Stopper and readers are told.
+// reasons maps end reasons to the errors passed to OnStop and to stream readers.
 //
-//nolint:gochecknoglobals // a table that never changes
+//nolint:gochecknoglobals // a constant table
 var reasons = map[grainpb.End_Why]error{
 	grainpb.End_IDLE:    ErrIdle,
 	grainpb.End_MOVED:   ErrMoved,
@@ -60,7 +65,8 @@ var reasons = map[grainpb.End_Why]error{
 	grainpb.End_FAILED:  errFailed,
 }
 
-// endOf is why the grain ends whose handler of *actor.Stopping or *actor.Stopped got ctx.
+// endOf returns the reason why the grain is stopping, given the context of its
+// *actor.Stopping or *actor.Stopped message.
 func endOf(ctx Context) grainpb.End_Why {
 	if failed, _ := ctx.Value(grains.Failed{}).(bool); failed {
 		return grainpb.End_FAILED

@@ -15,33 +15,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
-// window is how many messages a reader asks for before it needs them.
+// window is the number of messages that a reader requests in advance.
 const window = 16
 
-// InterruptedError says that a stream ended though its grain has not ended it: the grain
-// moved or ended, its member was lost, or the reader was too slow. What the grain sent
-// after the last message is lost; to go on, call the method again from there.
+// An InterruptedError reports that a stream ended without being closed by its grain,
+// because the grain moved or stopped, its member failed, or the reader was too slow. Any
+// messages sent after Last are lost. To resume, call the method again with a request that
+// continues from Last.
 type InterruptedError struct {
 	ID       cluster.Identity
 	Method   string
-	Received int           // how many messages came
-	Last     proto.Message // of these; nil: none came
-	Err      error         // ErrMoved, ErrIdle, ErrLeaving, ErrBehind, or what became of the connection
+	Received int           // number of messages received
+	Last     proto.Message // last message received; nil if there was none
+	Err      error         // the cause, such as ErrMoved, ErrIdle, ErrLeaving, ErrBehind or a connection error
 }
 
 func (e *InterruptedError) Error() string {
-	return fmt.Sprintf("grain: %s of %s was interrupted after %d messages: %v; call it again from there", e.Method, e.ID, e.Received, e.Err)
+	return fmt.Sprintf("grain: stream %s on %s was interrupted after %d "+
+		"messages: %v; call the method again to resume", e.Method, e.ID, e.Received, e.Err)
 }
 
-// Unwrap returns why.
+// Unwrap returns e.Err.
 func (e *InterruptedError) Unwrap() error { return e.Err }
 
-var errEndedItself = errors.New("grain: it has ended")
+var errEndedItself = errors.New("grain: the grain stopped")
 
-// Read calls a method that returns a stream when the loop over it begins, and ends the
-// stream with the loop. Each message comes without an error. An error is the last: the
-// grain's own as it is, an *InterruptedError if the stream can be gone on with, or else
-// that of the call. Generated code calls it.
+// Read returns an iterator over the messages of a streaming method. It is called by
+// generated code. The method is called when the loop starts, and the stream is closed
+// when the loop ends.
+//
+// A non-nil error is always the last value. It is the grain's own error, an
+// [*InterruptedError] if the stream can be resumed, or the error of the call itself.
 func Read[T proto.Message](ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var none T
@@ -69,15 +73,15 @@ func Read[T proto.Message](ctx context.Context, c Client, m Method, request any,
 	}
 }
 
-// reader reads one stream.
+// reader is the receiving end of a stream.
 type reader struct {
 	Client
 
 	method   Method
 	system   *actor.System
-	here     *actor.PID // an actor that lives as long as the reader reads
+	here     *actor.PID // an actor that stops when the reader does; the outlet watches it
 	stream   *actor.PID
-	asked    []*actor.Future // for the next messages, in order
+	asked    []*actor.Future // pending requests for messages, in order
 	received int
 	last     proto.Message
 }
@@ -106,7 +110,7 @@ func (c Client) read(ctx context.Context, m Method, request any, opts []cluster.
 	return &reader{Client: c, method: m, system: system, here: here, stream: stream}, nil
 }
 
-// next returns the next message; nil without an error after the last.
+// next returns the next message, or nil and no error at the end of the stream.
 func (r *reader) next(ctx context.Context) (any, error) {
 	for len(r.asked) < window {
 		r.asked = append(r.asked, r.system.RequestFuture(r.stream, &grainpb.Next{}, 0))
@@ -141,5 +145,6 @@ func (r *reader) interrupted(why error) error {
 	return &InterruptedError{ID: r.id, Method: r.method.Name, Received: r.received, Last: r.last, Err: why}
 }
 
-// close has the stream end, which then answers what it was still asked for.
+// close stops the reader's actor. The outlet then replies to the pending requests and
+// stops.
 func (r *reader) close() { r.system.Stop(r.here) }

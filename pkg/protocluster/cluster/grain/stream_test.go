@@ -20,7 +20,7 @@ import (
 func TestStream(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
-		for i := range 10 { // on both nodes
+		for i := range 10 { // enough identities to cover both nodes
 			carts := shoppb.NewCartGrainClient(client.Cluster, fmt.Sprint(i))
 			add := func(n int) {
 				for range n {
@@ -28,7 +28,7 @@ func TestStream(t *testing.T) {
 					require.NoError(t, err)
 				}
 			}
-			add(30) // more than are asked for at a time
+			add(30) // more than the reader's window
 			want := int64(11)
 			for change, err := range carts.Watch(within(t, time.Hour), &shoppb.WatchRequest{After: 10}) {
 				require.NoError(t, err)
@@ -41,7 +41,7 @@ func TestStream(t *testing.T) {
 					require.NoError(t, err)
 				}
 			}
-			assert.Equal(t, int64(71), want, "the loop ends when the grain closes the stream")
+			assert.Equal(t, int64(71), want, "the loop should end when the grain closes the stream")
 		}
 	}, testkit.WithKinds(newShelf().kind()))
 }
@@ -67,7 +67,7 @@ func TestStream_TellsTheGrainsError(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-// A reader that is told of an interruption goes on where it was, and misses nothing.
+// A reader can resume after an interruption without missing a message.
 func TestStream_GoesOnElsewhere(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
@@ -141,7 +141,7 @@ func TestStream_TellsOfACrash(t *testing.T) {
 					continue
 				}
 				lost, ok := errors.AsType[*grain.InterruptedError](err)
-				require.True(t, ok, "%v is no InterruptedError", err)
+				require.True(t, ok, "%v is not an InterruptedError", err)
 				assert.Equal(t, 1, lost.Received)
 				interrupted++
 			}
@@ -151,7 +151,8 @@ func TestStream_TellsOfACrash(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-// A grain whose member was voted out has lost its place, and has not panicked.
+// When a member is removed from the view, its streams end with ErrMoved rather than a
+// panic error.
 func TestStream_TellsOfAnEviction(t *testing.T) {
 	s := newShelf()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -159,7 +160,7 @@ func TestStream_TellsOfAnEviction(t *testing.T) {
 		for i := 1; c.NodeOf(c.Node(0), cluster.Identity{Kind: "shop.Cart", Identity: id}) != 2; i++ {
 			id = fmt.Sprint(i)
 		}
-		carts := shoppb.NewCartGrainClient(c.Node(2).Cluster, id) // reads on the grain's own node, which hears of the end
+		carts := shoppb.NewCartGrainClient(c.Node(2).Cluster, id) // read on the grain's node, which receives the end reason
 		_, err := carts.Add(within(t, time.Minute), &shoppb.AddRequest{Item: "tea", Count: 1})
 		require.NoError(t, err)
 		for _, err := range carts.Watch(within(t, time.Hour), &shoppb.WatchRequest{}) {
@@ -171,15 +172,16 @@ func TestStream_TellsOfAnEviction(t *testing.T) {
 			testkit.Advance(time.Minute)
 			c.Resume(2)
 		}
-		s.note(func(s *shelf) { assert.Empty(t, s.ends, "it has no right to save anything") })
+		s.note(func(s *shelf) { assert.Empty(t, s.ends, "OnStop was called on a removed member") })
 	}, testkit.WithKinds(s.kind()), testkit.WithLookup(partition.New()))
 }
 
-// Of two members that were cut off from each other one may take the other for dead that has
-// noticed nothing. The reader gets what is sent after that, or is told to call again.
+// After a partition, one member may consider the other dead while the other has noticed
+// nothing. The reader must then receive either the later messages or an error, and must
+// not hang.
 func TestStream_OutlastsACut(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		testkit.Advance(time.Second) // so that the members do not look at the same time whether the other is silent
+		testkit.Advance(time.Second) // stagger the members' heartbeat checks
 		c.Add()
 		c.AwaitMembers(2)
 		for i := range 100 {
@@ -192,7 +194,7 @@ func TestStream_OutlastsACut(t *testing.T) {
 				require.NoError(t, err)
 			}
 			add()
-			began, last := time.Now(), int64(2+i%20) // before the cut, which comes at any time between two heartbeats
+			began, last := time.Now(), int64(2+i%20) // vary when the partition starts between two heartbeats
 			for change, err := range shoppb.NewCartGrainClient(c.Node(0).Cluster, id).Watch(within(t, time.Minute), &shoppb.WatchRequest{}) {
 				if err != nil || change.GetRevision() > last {
 					break
@@ -211,7 +213,7 @@ func TestStream_OutlastsACut(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-// Whoever does not read is told so, and holds up nobody.
+// A slow reader gets ErrBehind and does not block the grain.
 func TestStream_SlowReader(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 6 {
@@ -238,7 +240,7 @@ func TestStream_SlowReader(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-// Many read at once. When they stop, nothing is left of it.
+// Many concurrent readers receive every message, and leak nothing when they stop.
 func TestStream_Thousand(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
@@ -280,7 +282,7 @@ func TestStream_Thousand(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()), testkit.WithSharedMessages())
 }
 
-// counter sends numbers from a goroutine, as fast as they are read.
+// counter sends numbers from a goroutine, using Wait for backpressure.
 type counter struct {
 	cart
 	ended chan int
@@ -301,7 +303,7 @@ func (c *counter) Watch(_ grain.Context, r *shoppb.WatchRequest, stream *grain.S
 }
 
 func TestStream_Wait(t *testing.T) {
-	var ended chan int // of the bubble, or else its clock stands still while the test waits for it
+	var ended chan int // must be created inside the bubble, or waiting on it would stop the clock
 	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &counter{cart{shelf: newShelf()}, ended} })
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ended = make(chan int, 10)
@@ -318,7 +320,7 @@ func TestStream_Wait(t *testing.T) {
 				assert.NoError(t, err)
 				break
 			}
-			assert.Less(t, <-ended, 100, "sent after the reader had gone")
+			assert.Less(t, <-ended, 100, "the producer kept sending after the reader left")
 		}
 	}, testkit.WithKinds(kind))
 }
