@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// ShowGrain is what a virtual actor of the kind theater.Show can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// ShowGrain is the interface implemented by grains of kind theater.Show.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
 // Show sells the seats of one show.
 type ShowGrain interface {
@@ -21,7 +21,7 @@ type ShowGrain interface {
 	Free(ctx grain.Context, request *FreeRequest) (*Seats, error)
 }
 
-// NewShowKind returns the kind theater.Show, each activation of which is made by produce.
+// NewShowKind returns the kind theater.Show. It calls produce to create each activation.
 func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_show_proto.Services().ByName("Show"), produce, grain.Handlers[ShowGrain]{
 		"Book": grain.Unary(ShowGrain.Book),
@@ -29,12 +29,12 @@ func NewShowKind(produce func() ShowGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
-// ShowGrainClient calls one virtual actor of the kind theater.Show. Its methods
-// may be called concurrently.
+// ShowGrainClient calls one grain of kind theater.Show.
+// It is safe for concurrent use.
 type ShowGrainClient struct{ client grain.Client }
 
-// NewShowGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewShowGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewShowGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) ShowGrainClient {
 	return ShowGrainClient{grain.NewClient(node, "theater.Show", identity, opts...)}
 }

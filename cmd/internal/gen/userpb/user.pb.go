@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: userpb/user.proto
 
-// The user that cmd/member hosts: a virtual actor.
+// The virtual actor hosted by cmd/member.
 
 package userpb
 
@@ -23,7 +23,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Visit counts one more visit of the user.
+// Visit increments the user's visit count.
 type Visit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -60,8 +60,8 @@ func (*Visit) Descriptor() ([]byte, []int) {
 	return file_userpb_user_proto_rawDescGZIP(), []int{0}
 }
 
-// Record has the user write a number down in the ledger before it answers. The
-// number must be one more than the last.
+// Record saves a number in the ledger before the user replies. The number must be one
+// more than the last.
 type Record struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        int64                  `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -106,16 +106,16 @@ func (x *Record) GetNumber() int64 {
 	return 0
 }
 
-// Visited says who answers.
+// Visited describes the activation that replied.
 type Visited struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        string                 `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`         // the name of the member that hosts the user
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`       // its address
-	Activation    string                 `protobuf:"bytes,3,opt,name=activation,proto3" json:"activation,omitempty"` // differs from one activation of the user to the next
-	Visits        int64                  `protobuf:"varint,4,opt,name=visits,proto3" json:"visits,omitempty"`        // including this one; since the activation began, unless they are kept
-	Token         *Token                 `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`           // of the activation; none where the lookup keeps no promise of one
-	Recorded      int64                  `protobuf:"varint,6,opt,name=recorded,proto3" json:"recorded,omitempty"`    // the last number that was written down, as far as the activation knows
-	Kept          bool                   `protobuf:"varint,7,opt,name=kept,proto3" json:"kept,omitempty"`            // visits go on from one activation to the next: they are saved before the answer
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`       // the member's address
+	Activation    string                 `protobuf:"bytes,3,opt,name=activation,proto3" json:"activation,omitempty"` // a unique ID of the activation
+	Visits        int64                  `protobuf:"varint,4,opt,name=visits,proto3" json:"visits,omitempty"`        // the visit count, including this request
+	Token         *Token                 `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`           // the fencing token; unset without the single-activation guarantee
+	Recorded      int64                  `protobuf:"varint,6,opt,name=recorded,proto3" json:"recorded,omitempty"`    // the last recorded number that the activation has seen
+	Kept          bool                   `protobuf:"varint,7,opt,name=kept,proto3" json:"kept,omitempty"`            // whether the visit count is saved before each reply
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,12 +199,12 @@ func (x *Visited) GetKept() bool {
 	return false
 }
 
-// Token fences an activation: of two of the same user, the later has the higher
-// epoch, or the higher counter in the same epoch.
+// Token is a fencing token. A later activation of a user has a higher epoch, or the same
+// epoch and a higher counter.
 type Token struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`     // of the view in which the activation began
-	Counter       uint64                 `protobuf:"varint,2,opt,name=counter,proto3" json:"counter,omitempty"` // of the activations on its member
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`     // the epoch of the view in which the activation started
+	Counter       uint64                 `protobuf:"varint,2,opt,name=counter,proto3" json:"counter,omitempty"` // the activation's sequence number on its member
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

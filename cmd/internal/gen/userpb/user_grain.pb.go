@@ -10,17 +10,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// UserGrain is what a virtual actor of the kind workshop.user.User can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// UserGrain is the interface implemented by grains of kind workshop.user.User.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// User counts visits. The count lives and dies with the activation, unless its member has a
-// store; what it records does not.
+// User counts visits and records numbers in a ledger. The visit count is lost when the
+// activation stops, unless the member has a store. Recorded numbers always survive.
 type UserGrain interface {
 	Visit(ctx grain.Context, request *Visit) (*Visited, error)
 	Record(ctx grain.Context, request *Record) (*Visited, error)
 }
 
-// NewUserKind returns the kind workshop.user.User, each activation of which is made by produce.
+// NewUserKind returns the kind workshop.user.User. It calls produce to create each activation.
 func NewUserKind(produce func() UserGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_userpb_user_proto.Services().ByName("User"), produce, grain.Handlers[UserGrain]{
 		"Visit":  grain.Unary(UserGrain.Visit),
@@ -28,22 +28,22 @@ func NewUserKind(produce func() UserGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
-// UserGrainClient calls one virtual actor of the kind workshop.user.User. Its methods
-// may be called concurrently.
+// UserGrainClient calls one grain of kind workshop.user.User.
+// It is safe for concurrent use.
 type UserGrainClient struct{ client grain.Client }
 
-// NewUserGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewUserGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewUserGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) UserGrainClient {
 	return UserGrainClient{grain.NewClient(node, "workshop.user.User", identity, opts...)}
 }
 
-// Visit calls Visit of the virtual actor.
+// Visit calls Visit on the grain.
 func (c UserGrainClient) Visit(ctx context.Context, request *Visit, opts ...cluster.CallOption) (*Visited, error) {
 	return grain.Call[*Visited](ctx, c.client, grain.Method{Name: "Visit"}, request, opts...)
 }
 
-// Record calls Record of the virtual actor.
+// Record calls Record on the grain.
 func (c UserGrainClient) Record(ctx context.Context, request *Record, opts ...cluster.CallOption) (*Visited, error) {
 	return grain.Call[*Visited](ctx, c.client, grain.Method{Name: "Record", Idempotent: true}, request, opts...)
 }

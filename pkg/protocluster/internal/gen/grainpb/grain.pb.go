@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: grainpb/grain.proto
 
-// What the reader of a virtual actor's stream and the stream say to each other.
+// Control messages between the two ends of a grain's stream.
 
 package grainpb
 
@@ -26,12 +26,12 @@ const (
 type End_Why int32
 
 const (
-	End_COMPLETE End_Why = 0 // the virtual actor has sent all
-	End_ITSELF   End_Why = 1 // it has ended by itself
-	End_IDLE     End_Why = 2 // it was idle, or one of too many
-	End_MOVED    End_Why = 3 // it lives on another member from now on
-	End_LEAVING  End_Why = 4 // its member leaves the cluster
-	End_FAILED   End_Why = 5 // it has panicked
+	End_COMPLETE End_Why = 0 // the grain closed the stream
+	End_ITSELF   End_Why = 1 // the grain stopped itself
+	End_IDLE     End_Why = 2 // the grain was idle or over the activation limit
+	End_MOVED    End_Why = 3 // the grain moved to another member
+	End_LEAVING  End_Why = 4 // the grain's member is leaving the cluster
+	End_FAILED   End_Why = 5 // the grain panicked or failed to save its state
 	End_BEHIND   End_Why = 6 // the reader was too slow
 )
 
@@ -84,8 +84,7 @@ func (End_Why) EnumDescriptor() ([]byte, []int) {
 	return file_grainpb_grain_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// Next asks a stream for its next message, which is the reply. The replies to several
-// are in their order.
+// Next requests the next message of a stream. Requests are answered in order.
 type Next struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -122,7 +121,7 @@ func (*Next) Descriptor() ([]byte, []int) {
 	return file_grainpb_grain_proto_rawDescGZIP(), []int{0}
 }
 
-// End is the reply when there is no further message.
+// End is the reply to Next after the last message.
 type End struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Why           End_Why                `protobuf:"varint,1,opt,name=why,proto3,enum=protocluster.grain.End_Why" json:"why,omitempty"`

@@ -10,32 +10,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// AccountGrain is what a virtual actor of the kind protocluster.bench.account.Account can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// AccountGrain is the interface implemented by grains of kind protocluster.bench.account.Account.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
 // Account keeps what is paid in.
 type AccountGrain interface {
 	Deposit(ctx grain.Context, request *Amount) (*Balance, error)
 }
 
-// NewAccountKind returns the kind protocluster.bench.account.Account, each activation of which is made by produce.
+// NewAccountKind returns the kind protocluster.bench.account.Account. It calls produce to create each activation.
 func NewAccountKind(produce func() AccountGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_accountpb_account_proto.Services().ByName("Account"), produce, grain.Handlers[AccountGrain]{
 		"Deposit": grain.Unary(AccountGrain.Deposit),
 	}, opts...)
 }
 
-// AccountGrainClient calls one virtual actor of the kind protocluster.bench.account.Account. Its methods
-// may be called concurrently.
+// AccountGrainClient calls one grain of kind protocluster.bench.account.Account.
+// It is safe for concurrent use.
 type AccountGrainClient struct{ client grain.Client }
 
-// NewAccountGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewAccountGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewAccountGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) AccountGrainClient {
 	return AccountGrainClient{grain.NewClient(node, "protocluster.bench.account.Account", identity, opts...)}
 }
 
-// Deposit calls Deposit of the virtual actor.
+// Deposit calls Deposit on the grain.
 func (c AccountGrainClient) Deposit(ctx context.Context, request *Amount, opts ...cluster.CallOption) (*Balance, error) {
 	return grain.Call[*Balance](ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
 }

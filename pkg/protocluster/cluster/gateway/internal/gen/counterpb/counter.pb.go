@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: counterpb/counter.proto
 
-// What the tests and the example of package gateway call.
+// The service for the tests and examples of package gateway.
 
 package counterpb
 

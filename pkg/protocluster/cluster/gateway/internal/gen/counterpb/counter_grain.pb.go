@@ -11,18 +11,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// CounterGrain is what a virtual actor of the kind counter.Counter can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// CounterGrain is the interface implemented by grains of kind counter.Counter.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Counter counts.
+// Counter keeps a running total.
 type CounterGrain interface {
 	Add(ctx grain.Context, request *AddRequest) (*Count, error)
 	Total(ctx grain.Context, request *TotalRequest) (*Count, error)
-	// Watch tells the total after each change.
+	// Watch streams the total after each change.
 	Watch(ctx grain.Context, request *WatchRequest, stream *grain.Stream[*Count]) error
 }
 
-// NewCounterKind returns the kind counter.Counter, each activation of which is made by produce.
+// NewCounterKind returns the kind counter.Counter. It calls produce to create each activation.
 func NewCounterKind(produce func() CounterGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_counterpb_counter_proto.Services().ByName("Counter"), produce, grain.Handlers[CounterGrain]{
 		"Add":   grain.Unary(CounterGrain.Add),
@@ -31,27 +31,27 @@ func NewCounterKind(produce func() CounterGrain, opts ...cluster.KindOption) clu
 	}, opts...)
 }
 
-// CounterGrainClient calls one virtual actor of the kind counter.Counter. Its methods
-// may be called concurrently.
+// CounterGrainClient calls one grain of kind counter.Counter.
+// It is safe for concurrent use.
 type CounterGrainClient struct{ client grain.Client }
 
-// NewCounterGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewCounterGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewCounterGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) CounterGrainClient {
 	return CounterGrainClient{grain.NewClient(node, "counter.Counter", identity, opts...)}
 }
 
-// Add calls Add of the virtual actor.
+// Add calls Add on the grain.
 func (c CounterGrainClient) Add(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) (*Count, error) {
 	return grain.Call[*Count](ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
 }
 
-// Total calls Total of the virtual actor.
+// Total calls Total on the grain.
 func (c CounterGrainClient) Total(ctx context.Context, request *TotalRequest, opts ...cluster.CallOption) (*Count, error) {
 	return grain.Call[*Count](ctx, c.client, grain.Method{Name: "Total", Idempotent: true}, request, opts...)
 }
 
-// Watch tells the total after each change.
+// Watch streams the total after each change.
 func (c CounterGrainClient) Watch(ctx context.Context, request *WatchRequest, opts ...cluster.CallOption) iter.Seq2[*Count, error] {
 	return grain.Read[*Count](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }

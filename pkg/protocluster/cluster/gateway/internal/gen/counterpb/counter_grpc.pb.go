@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: counterpb/counter.proto
 
-// What the tests and the example of package gateway call.
+// The service for the tests and examples of package gateway.
 
 package counterpb
 
@@ -30,11 +30,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Counter counts.
+// Counter keeps a running total.
 type CounterClient interface {
 	Add(ctx context.Context, in *AddRequest, opts ...grpc.CallOption) (*Count, error)
 	Total(ctx context.Context, in *TotalRequest, opts ...grpc.CallOption) (*Count, error)
-	// Watch tells the total after each change.
+	// Watch streams the total after each change.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[Count], error)
 }
 
@@ -89,11 +89,11 @@ type Counter_WatchClient = grpc.ServerStreamingClient[Count]
 // All implementations must embed UnimplementedCounterServer
 // for forward compatibility.
 //
-// Counter counts.
+// Counter keeps a running total.
 type CounterServer interface {
 	Add(context.Context, *AddRequest) (*Count, error)
 	Total(context.Context, *TotalRequest) (*Count, error)
-	// Watch tells the total after each change.
+	// Watch streams the total after each change.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[Count]) error
 	mustEmbedUnimplementedCounterServer()
 }

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: shoppb/cart.proto
 
-// What the tests and examples of package grain call.
+// Services for the tests and examples of package grain.
 
 package shoppb
 
@@ -78,7 +78,7 @@ func (x *AddRequest) GetCount() int64 {
 
 type AddReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Count         int64                  `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"` // of the item, by now
+	Count         int64                  `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"` // the new quantity of the item
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -202,7 +202,7 @@ func (x *ItemsReply) GetItems() map[string]int64 {
 
 type WatchRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         int64                  `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // a revision
+	After         int64                  `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"` // the last revision that the caller has seen
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

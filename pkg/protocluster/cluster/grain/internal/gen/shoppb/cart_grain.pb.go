@@ -12,20 +12,20 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// CartGrain is what a virtual actor of the kind shop.Cart can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// CartGrain is the interface implemented by grains of kind shop.Cart.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Cart is what somebody is about to buy.
+// Cart is a shopping cart.
 type CartGrain interface {
-	// Add puts some of an item into the cart.
+	// Add adds a quantity of an item to the cart.
 	Add(ctx grain.Context, request *AddRequest) (*AddReply, error)
-	// Items tells what is in the cart.
+	// Items returns the contents of the cart.
 	Items(ctx grain.Context, request *ItemsRequest) (*ItemsReply, error)
-	// Watch tells each change after the revision that is asked for.
+	// Watch streams every change after the requested revision.
 	Watch(ctx grain.Context, request *WatchRequest, stream *grain.Stream[*Change]) error
 }
 
-// NewCartKind returns the kind shop.Cart, each activation of which is made by produce.
+// NewCartKind returns the kind shop.Cart. It calls produce to create each activation.
 func NewCartKind(produce func() CartGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_shoppb_cart_proto.Services().ByName("Cart"), produce, grain.Handlers[CartGrain]{
 		"Add":   grain.Unary(CartGrain.Add),
@@ -34,72 +34,72 @@ func NewCartKind(produce func() CartGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
-// CartGrainClient calls one virtual actor of the kind shop.Cart. Its methods
-// may be called concurrently.
+// CartGrainClient calls one grain of kind shop.Cart.
+// It is safe for concurrent use.
 type CartGrainClient struct{ client grain.Client }
 
-// NewCartGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewCartGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewCartGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) CartGrainClient {
 	return CartGrainClient{grain.NewClient(node, "shop.Cart", identity, opts...)}
 }
 
-// Add puts some of an item into the cart.
+// Add adds a quantity of an item to the cart.
 func (c CartGrainClient) Add(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) (*AddReply, error) {
 	return grain.Call[*AddReply](ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
 }
 
-// Items tells what is in the cart.
+// Items returns the contents of the cart.
 func (c CartGrainClient) Items(ctx context.Context, request *ItemsRequest, opts ...cluster.CallOption) (*ItemsReply, error) {
 	return grain.Call[*ItemsReply](ctx, c.client, grain.Method{Name: "Items", Idempotent: true}, request, opts...)
 }
 
-// Watch tells each change after the revision that is asked for.
+// Watch streams every change after the requested revision.
 func (c CartGrainClient) Watch(ctx context.Context, request *WatchRequest, opts ...cluster.CallOption) iter.Seq2[*Change, error] {
 	return grain.Read[*Change](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }
 
-// TillGrain is what a virtual actor of the kind shop.Till can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// TillGrain is the interface implemented by grains of kind shop.Till.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Till is a second service of the package.
+// Till is a second service in the same package.
 type TillGrain interface {
 	Pay(ctx grain.Context, request *AddRequest) (*AddReply, error)
 }
 
-// NewTillKind returns the kind shop.Till, each activation of which is made by produce.
+// NewTillKind returns the kind shop.Till. It calls produce to create each activation.
 func NewTillKind(produce func() TillGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_shoppb_cart_proto.Services().ByName("Till"), produce, grain.Handlers[TillGrain]{
 		"Pay": grain.Unary(TillGrain.Pay),
 	}, opts...)
 }
 
-// TillGrainClient calls one virtual actor of the kind shop.Till. Its methods
-// may be called concurrently.
+// TillGrainClient calls one grain of kind shop.Till.
+// It is safe for concurrent use.
 type TillGrainClient struct{ client grain.Client }
 
-// NewTillGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewTillGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewTillGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) TillGrainClient {
 	return TillGrainClient{grain.NewClient(node, "shop.Till", identity, opts...)}
 }
 
-// Pay calls Pay of the virtual actor.
+// Pay calls Pay on the grain.
 func (c TillGrainClient) Pay(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) (*AddReply, error) {
 	return grain.Call[*AddReply](ctx, c.client, grain.Method{Name: "Pay", Idempotent: true}, request, opts...)
 }
 
-// BellGrain is what a virtual actor of the kind shop.Bell can do. Its type
-// may also have the methods of grain.Starter, grain.Stopper and grain.Receiver.
+// BellGrain is the interface implemented by grains of kind shop.Bell.
+// A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Bell has two methods that take the same.
+// Bell has two methods that take the same request type.
 type BellGrain interface {
 	Ring(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
 	// Deprecated: Do not use.
 	Toll(ctx grain.Context, request *emptypb.Empty) (*emptypb.Empty, error)
 }
 
-// NewBellKind returns the kind shop.Bell, each activation of which is made by produce.
+// NewBellKind returns the kind shop.Bell. It calls produce to create each activation.
 func NewBellKind(produce func() BellGrain, opts ...cluster.KindOption) cluster.Kind {
 	return grain.NewKind(File_shoppb_cart_proto.Services().ByName("Bell"), produce, grain.Handlers[BellGrain]{
 		"Ring": grain.Unary(BellGrain.Ring),
@@ -107,22 +107,22 @@ func NewBellKind(produce func() BellGrain, opts ...cluster.KindOption) cluster.K
 	}, opts...)
 }
 
-// BellGrainClient calls one virtual actor of the kind shop.Bell. Its methods
-// may be called concurrently.
+// BellGrainClient calls one grain of kind shop.Bell.
+// It is safe for concurrent use.
 type BellGrainClient struct{ client grain.Client }
 
-// NewBellGrainClient returns a client of the virtual actor with that identity. It costs
-// nothing, so make one whenever it is needed.
+// NewBellGrainClient returns a client for the grain with the given identity.
+// Clients are cheap to create, so there is no need to cache them.
 func NewBellGrainClient(node *cluster.Cluster, identity string, opts ...grain.ClientOption) BellGrainClient {
 	return BellGrainClient{grain.NewClient(node, "shop.Bell", identity, opts...)}
 }
 
-// Ring calls Ring of the virtual actor.
+// Ring calls Ring on the grain.
 func (c BellGrainClient) Ring(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
 }
 
-// Toll calls Toll of the virtual actor.
+// Toll calls Toll on the grain.
 //
 // Deprecated: Do not use.
 func (c BellGrainClient) Toll(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
