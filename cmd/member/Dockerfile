@@ -1,8 +1,8 @@
-# The member as an image of nothing but itself. Build it from the top folder:
+# Builds an image that contains only the member binary. Run this from the repository root:
 #
 #   docker build --file cmd/member/Dockerfile .
 #
-# Where no registry can be reached, make images makes the same without one.
+# Without access to a registry, "make images" builds the same image.
 FROM golang:1.26.8 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

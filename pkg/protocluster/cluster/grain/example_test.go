@@ -47,3 +47,35 @@ func Example() {
 	// shop.Till/7 has 449
 	// leave: <nil>
 }
+
+// history is a shoppb.CartGrain whose Watch method streams a fixed list.
+type history struct{ shoppb.CartGrain }
+
+func (history) Watch(_ grain.Context, _ *shoppb.WatchRequest, stream *grain.Stream[*shoppb.Change]) error {
+	for _, item := range []string{"tea", "milk"} {
+		if err := stream.Send(&shoppb.Change{Item: item}); err != nil {
+			return err
+		}
+	}
+	stream.Close(nil)
+	return nil
+}
+
+// The caller reads a stream with a range loop, which ends when the grain closes it.
+func ExampleStream() {
+	carts := shoppb.NewCartKind(func() shoppb.CartGrain { return history{} })
+	node := cluster.New(actor.NewSystem(), cluster.Configure("shop", test.NewTestProvider(test.NewInMemAgent()),
+		disthash.New(), remote.Configure("127.0.0.1", 0), cluster.WithKinds(carts)))
+	defer node.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	fmt.Println("join:", node.Join(ctx))
+
+	for change, err := range shoppb.NewCartGrainClient(node, "42").Watch(ctx, &shoppb.WatchRequest{}) {
+		fmt.Println(change.GetItem(), err)
+	}
+	// Output:
+	// join: <nil>
+	// tea <nil>
+	// milk <nil>
+}
