@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/credentials/insecure"
 )
 
 // An operator queries one member over mutual TLS, using that member's environment, and
@@ -108,7 +109,8 @@ func TestOperate_DrainNeedsMemberCertificate(t *testing.T) {
 		"MEMBER_ADDRESS": at[0], "MEMBER_TLS_CERT": ca.file("caller.pem"), "MEMBER_TLS_KEY": ca.file("caller.key"), "MEMBER_TLS_CA": ca.file("ca.pem"),
 	})
 	run := func(args ...string) error { return operate(t.Context(), args, env, io.Discard) }
-	require.Eventually(t, func() bool { return run("drain", "-dry-run", "m1") == nil }, time.Minute, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return asks(t.Context(), t, at[0], ca.flags()...) == nil }, time.Minute, 50*time.Millisecond)
+	require.NoError(t, run("drain", "-dry-run", "m1"))
 	require.ErrorContains(t, run("drain", "m1"), "certificate")
 	require.NoError(t, asks(t.Context(), t, at[0], ca.flags()...), "the member must still be ready")
 }
@@ -116,13 +118,11 @@ func TestOperate_DrainNeedsMemberCertificate(t *testing.T) {
 func TestOperate_EscapesControlCharacters(t *testing.T) {
 	at := free(t, 2)
 	begin(t, "-address", at[0], "-bind", at[1])
+	serves(t.Context(), t, connect(t, at[0], insecure.NewCredentials()))
 	for _, format := range []string{"-json=false", "-json"} {
 		var out bytes.Buffer
 		args := []string{"-at", at[0], format, "where", "user/\x1b[2J\u009b\r\nforged"}
-		require.Eventually(t, func() bool {
-			out.Reset()
-			return operate(t.Context(), args, environment(nil), &out) == nil
-		}, time.Minute, 50*time.Millisecond)
+		require.NoError(t, operate(t.Context(), args, environment(nil), &out))
 		assert.Contains(t, out.String(), `user/\u001b[2J\u009b`)
 		assert.NotContains(t, out.String(), "\r")
 		assert.NotContains(t, out.String(), "\nforged")
