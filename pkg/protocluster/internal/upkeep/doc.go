@@ -1,6 +1,6 @@
-// Package upkeep is what providers with a view store have in common: a Keeper repeats
-// what a store forgets unless it hears of it, an Outage tells people once that something
-// does not work, and once that it does, and a Pace spaces what is asked again and again.
+// Package upkeep provides helpers shared by the view store providers. A [Keeper]
+// periodically renews an entry that would otherwise expire, an [Outage] logs the start
+// and end of a series of failures, and a [Pace] rate-limits a polling loop.
 //
-// The package starts goroutines only in Keep; Stop ends them.
+// Only [Keep] starts a goroutine, and [Keeper.Stop] stops it.
 package upkeep

@@ -8,23 +8,23 @@ import (
 )
 
 const (
-	// Beat is how often a store hears of what is kept.
+	// Beat is the interval between renewals.
 	Beat = 5 * time.Second
-	// beatTimeout bounds one time.
+	// beatTimeout is the timeout for one renewal.
 	beatTimeout = 5 * time.Second
-	// Between failures a keeper waits from firstBeat to lastBeat.
+	// After a failure, a Keeper backs off from firstBeat up to lastBeat.
 	firstBeat = 250 * time.Millisecond
 	lastBeat  = Beat
 )
 
-// Keeper repeats something on a goroutine of its own until it is stopped.
+// A Keeper calls a function periodically on its own goroutine until it is stopped.
 type Keeper struct {
 	cancel context.CancelFunc
-	done   chan struct{} // closed when the goroutine has ended
+	done   chan struct{} // closed when the goroutine exits
 }
 
-// Keep calls f every Beat from now on, and sooner while that fails, which out tells
-// of. It keeps the values of ctx and outlives it.
+// Keep calls f every [Beat], retrying sooner after a failure, and reports the results to
+// out. The context passed to f has the values of ctx but is not canceled with it.
 func Keep(ctx context.Context, out *Outage, f func(ctx context.Context) error) *Keeper {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	k := &Keeper{cancel: cancel, done: make(chan struct{})}
@@ -51,7 +51,8 @@ func once(ctx context.Context, f func(ctx context.Context) error) error {
 	return f(ctx)
 }
 
-// Stop returns when f runs no more and never will. A nil Keeper has stopped.
+// Stop stops the Keeper and waits for any call of f to return. It does nothing if k is
+// nil.
 func (k *Keeper) Stop() {
 	if k != nil {
 		k.cancel()

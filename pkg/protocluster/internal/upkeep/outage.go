@@ -5,25 +5,26 @@ import (
 	"sync"
 )
 
-// Outage tells people once that something does not work, and once that it does. It
-// outlives whoever repeats that, so that no line is left without the other. Make it with
-// NewOutage. Its methods may be called concurrently.
+// An Outage logs one warning when renewals start failing and one message when the
+// failures end. It outlives any single Keeper, so that every warning gets a matching
+// message. It is safe for concurrent use.
 type Outage struct {
 	log         *slog.Logger
 	store, what string
 
 	mu       sync.Mutex
-	before   bool // it has worked
-	failures int  // since then
-	told     bool // of those
+	before   bool // a renewal has succeeded before
+	failures int  // failures since the last success
+	told     bool // the warning has been logged
 }
 
-// NewOutage returns that of a node which is to be something, as after "not", in a store.
+// NewOutage returns an Outage whose messages are prefixed with store. The what argument
+// names the entry being renewed, such as "join request".
 func NewOutage(log *slog.Logger, store, what string) *Outage {
 	return &Outage{log: log, store: store, what: what}
 }
 
-// Fails takes note of a failure, and tells of the first.
+// Fails records a failure, and logs a warning if it is the first.
 func (o *Outage) Fails(err error) {
 	o.mu.Lock()
 	first := !o.told
@@ -31,35 +32,36 @@ func (o *Outage) Fails(err error) {
 	o.failures++
 	o.mu.Unlock()
 	if first {
-		o.log.Warn(o.store+": not "+o.what+" at the moment", "error", err)
+		o.log.Warn(o.store+": failed to renew the "+o.what, "error", err)
 	}
 }
 
-// Failed takes note of a failure of which the caller tells.
+// Failed records a failure without logging it, because the caller reports it.
 func (o *Outage) Failed() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.failures++
 }
 
-// Works takes note that it does, and tells so after a failure.
+// Works records a success, and logs the recovery if it follows a failure.
 func (o *Outage) Works() {
 	if failures, when := o.end(true); failures > 0 {
-		o.log.Info(o.store+": "+o.what+when, "failures", failures)
+		o.log.Info(o.store+": renewed the "+o.what+when, "failures", failures)
 	}
 }
 
-// Over takes note that nobody needs it any more, and tells so if it was said to fail.
+// Over records that the entry is no longer needed, and logs that if a warning is
+// outstanding.
 func (o *Outage) Over() {
 	if failures, _ := o.end(false); failures > 0 {
-		o.log.Info(o.store+": need not be "+o.what+" any more", "failures", failures)
+		o.log.Info(o.store+": the "+o.what+" is no longer needed", "failures", failures)
 	}
 }
 
 func (o *Outage) end(works bool) (failures int, when string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if when = " now"; o.before {
+	if o.before {
 		when = " again"
 	}
 	if failures = o.failures; !works && !o.told {

@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	// leastPause is the least time between two waits, should a store, or what
-	// stands for it, not let them wait.
+	// leastPause is the minimum interval between attempts, in case a store or proxy
+	// answers blocking requests immediately.
 	leastPause = 10 * time.Millisecond
-	// A retry comes after between half of firstRetry and lastRetry. Members
-	// have to agree within two seconds after the store is back.
+	// Retries back off from firstRetry to lastRetry, with jitter. The limit is low
+	// because members must agree on a view within two seconds of the store's return.
 	firstRetry = 100 * time.Millisecond
 	lastRetry  = time.Second
 )
 
-// Pace spaces what is done again and again. Its zero value is ready for use. Its methods
-// may be called concurrently.
+// A Pace rate-limits a loop and backs off after failures. The zero value is ready to use.
+// It is safe for concurrent use.
 type Pace struct {
 	mu       sync.Mutex
-	failures int       // in a row
-	next     time.Time // nothing begins before
+	failures int       // consecutive failures
+	next     time.Time // earliest start of the next attempt
 }
 
-// Begin returns when it is time, or with ctx's error.
+// Begin waits until the next attempt may start. It returns ctx's error if ctx is done.
 func (p *Pace) Begin(ctx context.Context) error {
 	p.mu.Lock()
 	pause := max(0, time.Until(p.next))
@@ -37,7 +37,8 @@ func (p *Pace) Begin(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// End counts a failure, after which there is a longer pause.
+// End records the result of an attempt. Each consecutive failure lengthens the next
+// pause.
 func (p *Pace) End(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,7 +50,7 @@ func (p *Pace) End(err error) {
 	p.next = time.Now().Add(pause(p.failures, firstRetry, lastRetry))
 }
 
-// pause is how long to wait after so many failures in a row.
+// pause returns the backoff after the given number of consecutive failures.
 func pause(failures int, first, last time.Duration) time.Duration {
 	return backoff.Half(backoff.Delay(failures, first, last))
 }

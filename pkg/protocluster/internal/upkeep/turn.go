@@ -2,14 +2,14 @@ package upkeep
 
 import "context"
 
-// Turn is what one call at a time has. Make it with NewTurn.
+// A Turn is a mutex whose lock operation can be canceled. Create one with [NewTurn].
 type Turn chan struct{}
 
-// NewTurn returns a turn that nobody has.
+// NewTurn returns an unlocked Turn.
 func NewTurn() Turn { return make(Turn, 1) }
 
-// Take waits for the turn, or returns ctx's error; never if the turn is free, so that
-// who has to clean up can do so late.
+// Take locks t, or returns ctx's error if ctx is done first. It always succeeds if t is
+// unlocked, so that cleanup can run with an expired context.
 func (t Turn) Take(ctx context.Context) error {
 	select {
 	case t <- struct{}{}:
@@ -24,5 +24,5 @@ func (t Turn) Take(ctx context.Context) error {
 	}
 }
 
-// Pass gives the turn back.
+// Pass unlocks t.
 func (t Turn) Pass() { <-t }

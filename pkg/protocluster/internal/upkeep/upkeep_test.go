@@ -18,10 +18,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// told has an outage whose words go to text.
+// told returns an Outage that logs to text.
 func told() (out *upkeep.Outage, text *bytes.Buffer) {
 	text = new(bytes.Buffer)
-	return upkeep.NewOutage(slog.New(slog.NewTextHandler(text, nil)), "store", "announced"), text
+	return upkeep.NewOutage(slog.New(slog.NewTextHandler(text, nil)), "store", "join request"), text
 }
 
 func TestKeep_RepeatsAndTellsOnceOfFailures(t *testing.T) {
@@ -48,8 +48,8 @@ func TestKeep_RepeatsAndTellsOnceOfFailures(t *testing.T) {
 		after := calls.Load()
 		testkit.Advance(time.Minute)
 		assert.Equal(t, after, calls.Load(), "calls after Stop")
-		assert.Equal(t, 1, strings.Count(text.String(), "store: not announced at the moment"), text)
-		assert.Equal(t, 1, strings.Count(text.String(), "store: announced again"), text)
+		assert.Equal(t, 1, strings.Count(text.String(), "store: failed to renew the join request"), text)
+		assert.Equal(t, 1, strings.Count(text.String(), "store: renewed the join request again"), text)
 		assert.Less(t, time.Since(begin), 5*time.Minute)
 		(*upkeep.Keeper)(nil).Stop()
 	})
@@ -62,10 +62,10 @@ func TestOutage_NobodyIsToldTheEndOfWhatWasNotTold(t *testing.T) {
 	assert.Empty(t, text.String())
 	out.Fails(errors.New("no"))
 	out.Over()
-	assert.Contains(t, text.String(), "need not be announced any more")
+	assert.Contains(t, text.String(), "the join request is no longer needed")
 	out.Fails(errors.New("no"))
 	out.Works()
-	assert.Contains(t, text.String(), "store: announced now")
+	assert.Contains(t, text.String(), "store: renewed the join request\"")
 }
 
 func TestPace_WaitsLongerAfterFailures(t *testing.T) {
@@ -94,7 +94,7 @@ func TestTurn_IsOneAtATime(t *testing.T) {
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
 		turn := upkeep.NewTurn()
-		require.NoError(t, turn.Take(ended), "a free turn is for who comes late, too")
+		require.NoError(t, turn.Take(ended), "an unlocked Turn can be taken with a canceled context")
 		assert.ErrorIs(t, turn.Take(ended), context.Canceled)
 		go func() {
 			testkit.Advance(time.Second)

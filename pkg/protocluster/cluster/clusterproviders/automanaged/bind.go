@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// bind opens the node's endpoint: where the configuration says, or at the first
-// seed that is free on this host, or at any free port.
+// bind opens the node's membership endpoint. It uses the configured address if there is
+// one, otherwise the first seed that is free on this host, otherwise any free port.
 func (s *session) bind(ctx context.Context) (*transport, error) {
 	place := s.config.Bind
 	if s.provider.lease != nil {
@@ -35,7 +35,7 @@ func (s *session) bind(ctx context.Context) (*transport, error) {
 	}
 	t, err := s.listen(ctx, net.JoinHostPort(host.String(), "0"))
 	if err != nil && !s.node.Client() {
-		t, err = s.listen(ctx, ":0") // host is not of this machine, as behind NAT
+		t, err = s.listen(ctx, ":0") // host is not a local address, as happens behind NAT
 	}
 	if err != nil {
 		return nil, &BindError{host.String(), err}
@@ -43,16 +43,17 @@ func (s *session) bind(ctx context.Context) (*transport, error) {
 	return s.reachable(ctx, t)
 }
 
-// listenOnSeed listens on the first seed that is free on this host; nil if there is
-// none. A seed whose name nobody knows yet may be this host, which is about to get it:
-// as long as no other answers, it is tried again until JoinTimeout.
+// listenOnSeed listens on the first seed that is free on this host, and returns nil if
+// there is none. A seed whose name does not resolve yet may turn out to be this host, so
+// listenOnSeed retries until JoinTimeout unless another seed responds.
 func (s *session) listenOnSeed(ctx context.Context) *transport {
 	for begin := time.Now(); ; {
 		var unknown, known []string
 		for _, seed := range s.config.Seeds {
 			addresses, err := resolve(ctx, s.node.Network(), seed)
 			for _, a := range addresses {
-				// It fails where a seed is taken, or of another host.
+				// This fails if the port is in use or the address belongs to another
+				// host.
 				if t, err := s.listen(ctx, a.String()); err == nil {
 					return t
 				}
@@ -78,20 +79,21 @@ func (s *session) listen(ctx context.Context, address string) (*transport, error
 	return listen(ctx, s.node.Network(), address, s.node.ClusterName(), len(s.config.SecretKey) > 0)
 }
 
-// host is the address of this machine as the other nodes know it: that of the
-// node's remote, or for a client, which has none, the way to the seeds.
+// host returns the address at which other nodes can reach this machine. For a member,
+// that is the host of its remote address. A client has no remote address, so it uses the
+// local address of a connection to a seed.
 func (s *session) host(ctx context.Context) (netip.Addr, error) {
 	if s.node.Client() {
 		return toward(ctx, s.node.Network(), s.config, false)
 	}
 	addresses, err := s.resolve(ctx, s.self.Address)
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("automanaged: the node's address %s cannot be resolved; set Bind: %w", s.self.Address, err)
+		return netip.Addr{}, fmt.Errorf("automanaged: cannot resolve the node's address %s; set Bind: %w", s.self.Address, err)
 	}
 	return addresses[0].Addr(), nil
 }
 
-// reachable gives t the address that others reach it at.
+// reachable sets the address that t advertises to other nodes.
 func (s *session) reachable(ctx context.Context, t *transport) (*transport, error) {
 	var err error
 	switch advertise := s.config.Advertise; {
@@ -103,7 +105,7 @@ func (s *session) reachable(ctx context.Context, t *transport) (*transport, erro
 	case t.advertise.Addr().IsUnspecified():
 		var host netip.Addr
 		if host, err = s.host(ctx); err == nil && host.IsUnspecified() {
-			err = errors.New("neither Bind nor the node's address say where others reach it")
+			err = errors.New("neither Bind nor the node's address names a specific host")
 		}
 		t.advertise = netip.AddrPortFrom(host, t.advertise.Port())
 	}
@@ -114,8 +116,8 @@ func (s *session) reachable(ctx context.Context, t *transport) (*transport, erro
 	return t, nil
 }
 
-// resolve is resolve for an address of this host, whose name others may not know yet:
-// it is looked up again until JoinTimeout.
+// resolve looks up an address of this host. The DNS record may not exist yet, so resolve
+// retries until JoinTimeout.
 func (s *session) resolve(ctx context.Context, address string) ([]netip.AddrPort, error) {
 	for begin := time.Now(); ; {
 		found, err := resolve(ctx, s.node.Network(), address)
@@ -126,7 +128,7 @@ func (s *session) resolve(ctx context.Context, address string) ([]netip.AddrPort
 	}
 }
 
-// pause waits for d; false if ctx ended before.
+// pause waits for d. It returns false if ctx is done first.
 func pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -16,29 +16,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Bounds of what a node says of itself, here and from others.
+// Limits on the metadata that a node announces or accepts.
 const (
 	maxID       = 256
-	maxAddress  = 262 // a host name of 255 bytes, the colon, the port
+	maxAddress  = 262 // a 255-byte host name, a colon and a port
 	maxKindName = 255
-	maxKinds    = 64 << 10 // all names of one node together
+	maxKinds    = 64 << 10 // total length of a node's kind names
 )
 
-// card is what a node says of itself in memberlist's node meta, as JSON. The
-// node's name there is the member's ID.
+// A card is the metadata that a node announces, stored as JSON in memberlist's node meta.
+// The memberlist node name is the member's ID.
 type card struct {
 	Version int            `json:"v"`
 	Address string         `json:"a,omitempty"`
 	Status  cluster.Status `json:"s,omitempty"`
 	Client  bool           `json:"c,omitempty"`
-	Started int64          `json:"t"`           // Unix nanoseconds; at one address the latest counts
-	Kinds   []string       `json:"k,omitempty"` // unless they are too long for the meta, then
-	Digest  []byte         `json:"d,omitempty"` // of the kinds, which the courier brings
+	Started int64          `json:"t"`           // Unix nanoseconds; of two nodes at one address, the later wins
+	Kinds   []string       `json:"k,omitempty"` // omitted if too long for the meta
+	Digest  []byte         `json:"d,omitempty"` // replaces Kinds when omitted; the courier fetches the list
 }
 
 const cardVersion = 1
 
-// digest identifies a list of kinds.
+// A digest identifies a list of kinds.
 type digest [sha256.Size]byte
 
 func digestOf(kinds []string) digest {
@@ -49,8 +49,8 @@ func digestOf(kinds []string) digest {
 	return digest(h.Sum(nil))
 }
 
-// newCard returns the card of a node and its form on the wire, which fits into
-// the meta whatever the kinds.
+// newCard returns a node's card and its encoding. The encoding fits in the meta
+// regardless of the number of kinds.
 func newCard(m cluster.Member, client bool, started int64) (card, []byte, error) {
 	c := card{Version: cardVersion, Status: m.Status, Client: client, Started: started}
 	if !client {
@@ -66,19 +66,19 @@ func newCard(m cluster.Member, client bool, started int64) (card, []byte, error)
 		meta, err = json.Marshal(c)
 	}
 	if err == nil && len(meta) > memberlist.MetaMaxSize {
-		err = fmt.Errorf("its address %q is too long to announce", m.Address)
+		err = fmt.Errorf("address %q is too long to announce", m.Address)
 	}
 	return c, meta, err
 }
 
-// readCard is newCard's inverse, for the card of any node.
+// readCard decodes and validates the card of any node.
 func readCard(id string, meta []byte) (card, error) {
 	if len(meta) > memberlist.MetaMaxSize {
-		return card{}, fmt.Errorf("its meta has %d bytes, more than %d", len(meta), memberlist.MetaMaxSize)
+		return card{}, fmt.Errorf("metadata is %d bytes long; the limit is %d", len(meta), memberlist.MetaMaxSize)
 	}
 	var c card
 	if err := json.Unmarshal(meta, &c); err != nil {
-		return card{}, fmt.Errorf("its meta cannot be read: %w", err)
+		return card{}, fmt.Errorf("invalid metadata: %w", err)
 	}
 	return c, errors.Join(validID(id), c.validate())
 }
@@ -86,20 +86,20 @@ func readCard(id string, meta []byte) (card, error) {
 func (c card) validate() error {
 	switch {
 	case c.Version != cardVersion:
-		return fmt.Errorf("its meta has version %d, not %d", c.Version, cardVersion)
+		return fmt.Errorf("metadata has version %d, want %d", c.Version, cardVersion)
 	case c.Status > cluster.Leaving:
-		return fmt.Errorf("it announces status %d", c.Status)
+		return fmt.Errorf("unknown status %d", c.Status)
 	case c.Client:
 		return nil
 	case len(c.Digest) != 0 && (len(c.Digest) != len(digest{}) || len(c.Kinds) != 0):
-		return errors.New("it announces kinds by a digest that is none")
+		return errors.New("invalid digest of kinds")
 	}
 	return errors.Join(validAddress(c.Address), validKinds(c.Kinds))
 }
 
 func validID(id string) error {
 	if id == "" || len(id) > maxID || !utf8.ValidString(id) || strings.ContainsFunc(id, unicode.IsControl) {
-		return fmt.Errorf("its id %.40q is not text of 1 to %d bytes", id, maxID)
+		return fmt.Errorf("invalid ID %.40q: must be 1 to %d bytes of UTF-8 without control characters", id, maxID)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func validAddress(address string) error {
 	port, notNumber := strconv.ParseUint(digits, 10, 16)
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == ' ' }
 	if err != nil || notNumber != nil || port == 0 || host == "" || len(address) > maxAddress || strings.ContainsFunc(host, odd) {
-		return fmt.Errorf("its address %.40q is not host:port", address)
+		return fmt.Errorf("address %.40q is not host:port", address)
 	}
 	return nil
 }
@@ -118,12 +118,12 @@ func validKinds(kinds []string) error {
 	size := 0
 	for _, k := range kinds {
 		if k == "" || len(k) > maxKindName || !utf8.ValidString(k) || strings.Contains(k, "/") {
-			return fmt.Errorf("its kind %.40q is not text of 1 to %d bytes without a slash", k, maxKindName)
+			return fmt.Errorf("invalid kind %.40q: must be 1 to %d bytes of UTF-8 without a slash", k, maxKindName)
 		}
 		size += len(k)
 	}
 	if size > maxKinds {
-		return fmt.Errorf("its %d kinds have names of %d bytes together, more than %d", len(kinds), size, maxKinds)
+		return fmt.Errorf("the names of %d kinds total %d bytes; the limit is %d", len(kinds), size, maxKinds)
 	}
 	return nil
 }

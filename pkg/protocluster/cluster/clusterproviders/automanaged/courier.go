@@ -10,24 +10,24 @@ import (
 )
 
 const (
-	askEvery   = 500 * time.Millisecond // for one list of kinds that is missing
-	maxNote    = 8 * maxKinds           // JSON escapes a byte as six at most
-	maxLibrary = 1 << 20                // lists of kinds given to one node that joins
+	askEvery   = 500 * time.Millisecond // interval between requests for a missing list of kinds
+	maxNote    = 8 * maxKinds           // JSON escapes one byte as at most six
+	maxLibrary = 1 << 20                // total size of the lists sent to a joining node
 )
 
-// courier brings the lists of kinds that do not fit into memberlist's meta,
-// which then has their digest: to a node that joins with memberlist's own
-// exchange of state, later by a note to whoever asks for one. It is
-// memberlist's Delegate. One goroutine, carry, sends the notes; asks may be
-// lost and are repeated.
+// A courier transfers lists of kinds that are too long for memberlist's meta, which holds
+// only their digest. A joining node receives the lists in memberlist's state exchange;
+// after that, nodes request them individually. Requests may be lost, so they are
+// repeated. The courier is memberlist's Delegate, and its carry goroutine sends all
+// messages.
 type courier struct {
 	roster *roster
-	meta   atomic.Pointer[[]byte] // this node's card
+	meta   atomic.Pointer[[]byte] // this node's encoded card
 	notes  chan note
-	asked  map[digest]time.Time // of the session's goroutine only
+	asked  map[digest]time.Time // used only by the session's goroutine
 }
 
-// note is what one node tells another: a list, or that it wants one.
+// A note is a message between two nodes: either a list of kinds or a request for one.
 type note struct {
 	to    memberlist.Node
 	Ask   []byte   `json:"ask,omitempty"` // digest of the list that From wants
@@ -39,8 +39,8 @@ func newCourier(r *roster) *courier {
 	return &courier{roster: r, notes: make(chan note, 64), asked: map[digest]time.Time{}}
 }
 
-// ask asks for the lists that are missing, and returns how long to wait before
-// the next time; 0 if none is missing.
+// ask requests the missing lists. It returns the time until the next attempt, or 0 if no
+// list is missing.
 func (c *courier) ask(missing map[digest]memberlist.Node) time.Duration {
 	now := time.Now()
 	for d, owner := range missing {
@@ -63,11 +63,11 @@ func (c *courier) ask(missing map[digest]memberlist.Node) time.Duration {
 func (c *courier) post(n note) {
 	select {
 	case c.notes <- n:
-	default: // whoever needs it asks again
+	default: // the requester will retry
 	}
 }
 
-// carry sends what is posted until ctx ends.
+// carry sends queued notes until ctx is done.
 func (c *courier) carry(ctx context.Context, list *memberlist.Memberlist) {
 	for {
 		select {
@@ -75,16 +75,16 @@ func (c *courier) carry(ctx context.Context, list *memberlist.Memberlist) {
 			return
 		case n := <-c.notes:
 			if text, err := json.Marshal(n); err == nil {
-				_ = list.SendReliable(&n.to, text) // as above
+				_ = list.SendReliable(&n.to, text) // the requester will retry
 			}
 		}
 	}
 }
 
-// NodeMeta implements memberlist.Delegate.
+// NodeMeta implements [memberlist.Delegate].
 func (c *courier) NodeMeta(int) []byte { return *c.meta.Load() }
 
-// NotifyMsg implements memberlist.Delegate: a note from anybody.
+// NotifyMsg implements [memberlist.Delegate]. The note is untrusted input.
 func (c *courier) NotifyMsg(text []byte) {
 	var n note
 	if len(text) > maxNote || json.Unmarshal(text, &n) != nil {
@@ -102,11 +102,11 @@ func (c *courier) NotifyMsg(text []byte) {
 	}
 }
 
-// GetBroadcasts implements memberlist.Delegate.
+// GetBroadcasts implements [memberlist.Delegate].
 func (c *courier) GetBroadcasts(int, int) [][]byte { return nil }
 
-// LocalState implements memberlist.Delegate: all lists, to a node that joins,
-// so that its first view is complete.
+// LocalState implements [memberlist.Delegate]. It sends every list to a joining node, so
+// that the node's first view is complete.
 func (c *courier) LocalState(join bool) []byte {
 	lists := c.roster.lists()
 	if !join || len(lists) == 0 {
@@ -114,12 +114,12 @@ func (c *courier) LocalState(join bool) []byte {
 	}
 	text, err := json.Marshal(lists)
 	if err != nil || len(text) > maxLibrary {
-		return nil // it will ask
+		return nil // the joining node will request them individually
 	}
 	return text
 }
 
-// MergeRemoteState implements memberlist.Delegate.
+// MergeRemoteState implements [memberlist.Delegate].
 func (c *courier) MergeRemoteState(text []byte, _ bool) {
 	var lists [][]string
 	if len(text) > maxLibrary || json.Unmarshal(text, &lists) != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Two members of one process find each other through their provider. In
-// processes of their own they would have automanaged.New("127.0.0.1:6330").
+// Two members in one process find each other through a shared provider. In separate
+// processes, each would use automanaged.New("127.0.0.1:6330").
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()

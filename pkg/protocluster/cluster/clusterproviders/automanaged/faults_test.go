@@ -21,7 +21,7 @@ func TestCheckReportsEveryFault(t *testing.T) {
 	})
 	err := p.Check(t.Context(), testkit.NewNetwork().Host(host(1)))
 	mentions(t, err, `"10.0.0.1"`, `"10.0.0.1:0"`, `"0.0.0.0:6330"`, `"10.0.0.1:seventy"`, `Bind "here"`, `Advertise ":0"`,
-		"ProbeInterval is -1s", "SecretKey has 5 bytes")
+		"ProbeInterval is -1s", "SecretKey is 5 bytes long")
 }
 
 func TestNoSeedAnswers(t *testing.T) {
@@ -53,7 +53,7 @@ func TestCheckPassesWhereANodeCanStart(t *testing.T) {
 			config automanaged.Config
 			host   int
 		}{
-			{"a seed of its own", automanaged.Config{Seeds: []string{seed(9), seed(1)}}, 1},
+			{"a local seed", automanaged.Config{Seeds: []string{seed(9), seed(1)}}, 1},
 			{"bound to a seed", automanaged.Config{Seeds: []string{seed(9), seed(1)}, Bind: seed(1)}, 1},
 			{"no seeds", automanaged.Config{Bind: "10.0.0.1:0"}, 1},
 			{"defaults", automanaged.Config{}, 1},
@@ -83,12 +83,13 @@ func TestASeedOfAnotherClusterIsNamed(t *testing.T) {
 		network := testkit.NewNetwork()
 		baker := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1), inCluster("bakery"))
 		baker.sees(t, baker)
-		for _, seeds := range [][]string{{seed(1)}, {seed(1), seed(2)}} { // the second may be the first of its cluster
+		// with the second list, the node could start a new cluster
+		for _, seeds := range [][]string{{seed(1)}, {seed(1), seed(2)}} {
 			began := time.Now()
 			n := run(t, automanaged.New(seeds...), network.Host(host(2)), address(2))
 			mentions(t, n.failed(t), seed(1), `it belongs to cluster "bakery", this node to "shop"`)
 			if took := time.Since(began); took > 3*time.Second {
-				t.Errorf("Run failed after %v; waiting does not mend it", took)
+				t.Errorf("Run failed after %v, want it to fail without retrying", took)
 			}
 		}
 		baker.sees(t, baker)
@@ -108,7 +109,7 @@ func TestASecretKeepsStrangersOut(t *testing.T) {
 		mentions(t, run(t, with(b), network.Host(host(3)), address(3)).failed(t), seed(1), "decrypt")
 		mentions(t, run(t, with(""), network.Host(host(3)), address(3)).failed(t), seed(1), "encrypt")
 		err := run(t, with(""), network.Host(host(3)), address(3), inCluster("bakery")).failed(t)
-		mentions(t, err, seed(1), "hung up")
+		mentions(t, err, seed(1), "closed the connection")
 		allSee(t, first, second)
 	})
 }
@@ -143,8 +144,8 @@ func TestNamesOutOfBounds(t *testing.T) {
 			option option
 			want   string
 		}{
-			{"no cluster name", inCluster(""), "cluster's name"},
-			{"long cluster name", inCluster(string(make([]byte, 300))), "cluster's name"},
+			{"no cluster name", inCluster(""), "cluster name"},
+			{"long cluster name", inCluster(string(make([]byte, 300))), "cluster name"},
 			{"no id", withID(""), "id"},
 			{"kind with a slash", hosting("a/b"), `kind "a/b"`},
 		} {
@@ -165,13 +166,13 @@ func TestRunEndsWithItsContextWhateverItWaitsFor(t *testing.T) {
 			began := time.Now()
 			n.leave(t)
 			if took := time.Since(began); took > time.Second {
-				t.Errorf("Run ended %v after its context, want a second", took)
+				t.Errorf("Run returned %v after cancellation, want at most 1s", took)
 			}
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := p.Check(ctx, network.Host(host(2))); err == nil {
-			t.Error("Check without time = nil, want an error")
+			t.Error("Check with a canceled context = nil, want an error")
 		}
 	})
 }

@@ -11,20 +11,20 @@ import (
 	"time"
 )
 
-// rested is how long a seed is left alone that answered and is no member: it
-// is known by another address.
+// rested is how long to skip a seed that responded but is not a member. Such a seed is a
+// member under a different address.
 const rested = 15 * time.Second
 
-// target is one address that a seed stands for, or why it stands for none.
+// A target is one resolved address of a seed, or the error from resolving it.
 type target struct {
 	seed string
 	at   netip.AddrPort
 	err  error
 }
 
-// enter joins the others. A node that listens on a seed, or whose cluster has
-// none, may be the first; the others need somebody to let them in, who may be
-// starting just now.
+// enter joins the cluster. A node may be the first member if it listens on a seed or if
+// there are no seeds. Any other node must be admitted by a seed, and retries in case the
+// seed is still starting.
 func (s *session) enter(ctx context.Context) error {
 	start := time.Now()
 	for pause := s.config.JoinRetry / 16; ; pause = min(2*pause, s.config.JoinRetry) {
@@ -53,8 +53,8 @@ func (s *session) enter(ctx context.Context) error {
 	}
 }
 
-// absent returns what the seeds stand for and is no member, and whether this
-// node may be the first of its cluster.
+// absent returns the seed addresses that are not members, and reports whether this node
+// may start a new cluster.
 func (s *session) absent(ctx context.Context) (targets []target, founder bool) {
 	present, _ := s.roster.endpoints()
 	seeds := s.config.Seeds
@@ -77,8 +77,9 @@ func (s *session) absent(ctx context.Context) (targets []target, founder bool) {
 	return targets, founder && !s.node.Client()
 }
 
-// join calls every target at once. It returns nil as soon as one lets the node
-// in, or else what came of each call. The session waits for those under way.
+// join contacts all targets concurrently. It returns nil as soon as one admits the node,
+// and otherwise the result of each attempt. Attempts still in flight are tracked by
+// s.tasks.
 func (s *session) join(ctx context.Context, targets []target) []Attempt {
 	attempts := make([]Attempt, len(targets))
 	done := make(chan int, len(targets))
@@ -101,13 +102,13 @@ func (s *session) join(ctx context.Context, targets []target) []Attempt {
 	return attempts
 }
 
-// strangerError says that a seed belongs to another cluster.
+// A strangerError reports that a seed belongs to another cluster.
 type strangerError struct{ text string }
 
 func (e *strangerError) Error() string { return e.text }
 
-// call exchanges state with one target, which makes both know all that either
-// does.
+// call exchanges state with a target. Afterward, each side knows every node that the
+// other knew.
 func (s *session) call(to target) error {
 	if to.err != nil {
 		return to.err
@@ -116,12 +117,12 @@ func (s *session) call(to target) error {
 		return explain(err, s.node.ClusterName())
 	}
 	if _, others := s.roster.endpoints(); others == 0 {
-		return errors.New("it answers, but as this node itself")
+		return errors.New("the address leads back to this node")
 	}
 	return nil
 }
 
-// explain makes memberlist's error, which is a list of text, short and clear.
+// explain turns memberlist's multiline error into a short, readable one.
 func explain(err error, name string) error {
 	text := strings.Join(strings.Fields(err.Error()), " ")
 	if _, after, ok := strings.Cut(text, "failed to join "); ok {
@@ -134,14 +135,14 @@ func explain(err error, name string) error {
 		return &strangerError{fmt.Sprintf("%s%s, this node to %q", foreign, after, name)}
 	}
 	if text == "EOF" || strings.HasSuffix(text, "connection reset by peer") {
-		text += ": it hung up, as something that is no membership endpoint does, or one of another cluster that has a SecretKey"
+		text += ": the peer closed the connection; it may not be a membership endpoint, or it may belong to another " +
+			"cluster that has a SecretKey"
 	}
 	return errors.New(text)
 }
 
-// rejoin keeps calling the seeds that are not members until ctx ends: they may
-// have started since, or be on the other side of a partition, which memberlist
-// would never try to cross again.
+// rejoin keeps contacting seeds that are not members until ctx is done. They may have
+// started later, or be across a partition, which memberlist would never retry.
 func (s *session) rejoin(ctx context.Context) {
 	called := map[netip.AddrPort]time.Time{}
 	for {
@@ -159,13 +160,14 @@ func (s *session) rejoin(ctx context.Context) {
 			}
 			switch err := s.call(to); {
 			case err == nil:
-				if present, _ := s.roster.endpoints(); !present[to.at] { // else it is called again when it has gone again
+				// a member must be contacted again as soon as it disappears
+				if present, _ := s.roster.endpoints(); !present[to.at] {
 					called[to.at] = time.Now()
 				}
 			case ctx.Err() != nil:
 				return
 			default:
-				s.log.Debug("automanaged: a seed is not a member", "seed", to.seed, "error", err)
+				s.log.Debug("automanaged: failed to contact a seed", "seed", to.seed, "error", err)
 			}
 		}
 	}

@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// The environment of a child.
+// Environment variables of the child process.
 const (
 	seedOfChild = "AUTOMANAGED_TEST_SEED"
 	idOfChild   = "AUTOMANAGED_TEST_ID"
 )
 
-// TestChild is a node in a process of its own, for TestAKilledProcessIsDropped.
+// TestChild runs a node in a child process for TestAKilledProcessIsDropped.
 func TestChild(t *testing.T) {
 	seed := os.Getenv(seedOfChild)
 	if seed == "" {
@@ -32,8 +32,8 @@ func TestChild(t *testing.T) {
 	<-t.Context().Done()
 }
 
-// How long it takes is asserted by TestACrashedNodeIsDropped, whose time is virtual:
-// nodes that have to wait for a processor blame themselves, and probe more slowly.
+// This test does not check the detection time, because nodes that are short of CPU probe
+// more slowly. TestACrashedNodeIsDropped checks it in virtual time.
 func TestAKilledProcessIsDropped(t *testing.T) {
 	seed := free(t, 1)[0]
 	nodes := []*node{
@@ -59,7 +59,7 @@ func TestAKilledProcessIsDropped(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		_ = child.Wait() // it was killed
+		_ = child.Wait() // the process was killed
 		allSee(t, nodes...)
 		t.Logf("dropped after %v", time.Since(began).Round(time.Millisecond))
 	}

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 )
 
-// journal takes memberlist's log lines to slog: what memberlist calls a
-// warning or an error is a warning, the rest is for debugging. Once closed it
-// drops them: memberlist has timers that end after it was shut down.
+// A journal forwards memberlist's log lines to slog. Warnings and errors are logged as
+// warnings, and everything else at debug level. After close it discards lines, because
+// some of memberlist's timers fire after shutdown.
 type journal struct {
 	log    *slog.Logger
 	closed atomic.Bool
@@ -17,7 +17,7 @@ type journal struct {
 
 func (j *journal) logger() *log.Logger { return log.New(j, "", 0) }
 
-// Write implements io.Writer for lines such as "[WARN] memberlist: text".
+// Write implements [io.Writer] for lines such as "[WARN] memberlist: text".
 func (j *journal) Write(line []byte) (int, error) {
 	if j.closed.Load() {
 		return len(line), nil

@@ -19,8 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// The tests of this file are the few that need the sockets of the operating
-// system: TCP and UDP on 127.0.0.1.
+// The tests in this file use real TCP and UDP sockets on 127.0.0.1.
 
 func TestLoopbackLease(t *testing.T) {
 	t.Parallel()
@@ -74,14 +73,14 @@ func TestLoopbackLeavesNoGoroutine(t *testing.T) {
 		select {
 		case <-limit:
 			stacks := make([]byte, 1<<20)
-			t.Fatalf("%d goroutines, want %d as before:\n%s", runtime.NumGoroutine(), before, stacks[:runtime.Stack(stacks, true)])
+			t.Fatalf("%d goroutines, want the original %d:\n%s", runtime.NumGoroutine(), before, stacks[:runtime.Stack(stacks, true)])
 		default:
-			runtime.Gosched() // those that have done their last bit of work
+			runtime.Gosched() // let finished goroutines exit
 		}
 	}
 }
 
-// lines is a slog.Handler that keeps what is logged.
+// lines is a slog.Handler that records log messages.
 type lines struct {
 	slog.Handler
 	mu   sync.Mutex
@@ -109,7 +108,7 @@ func (l *lines) count(part string) int {
 	return n
 }
 
-// stranger is a memberlist node that announces whatever it is made of.
+// A stranger is a memberlist delegate that announces its own value as metadata.
 type stranger string
 
 func (s stranger) NodeMeta(int) []byte           { return []byte(s) }
@@ -159,7 +158,7 @@ func TestLoopbackGarbageIsIgnored(t *testing.T) {
 		}
 		defer conn.Close()
 		for _, bytes := range []string{"\xf4", "\xf4\x04shop\xff\xff", "\xf4\xffshop", "GET / HTTP/1.1\r\n\r\n", "\x00\x00\xff\xff"} {
-			_, _ = conn.Write([]byte(bytes)) // it may have hung up
+			_, _ = conn.Write([]byte(bytes)) // the node may have closed the connection
 		}
 	}
 	late := run(t, automanaged.New(seed), remote.TCP{}, "127.0.0.1:8092")

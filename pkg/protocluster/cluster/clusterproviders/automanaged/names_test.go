@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// named is a network in which hosts get their names a while after they began.
+// named is a network whose host names resolve only after a delay.
 type named struct {
 	*testkit.Host
 
@@ -55,7 +55,7 @@ func (n named) Listen(ctx context.Context, address string) (net.Listener, error)
 	return n.Host.Listen(ctx, address)
 }
 
-// Where a host gets its name only after its program has begun, the first node still
+// If a host's DNS name appears only after the program has started, the first node still
 // listens on its seed, and the others find it there.
 func TestNamesThatComeLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestNamesThatComeLate(t *testing.T) {
 		for i, name := range []string{"first", "second"} {
 			provider := automanaged.New("first:6330", "absent:6330")
 			at := named{network.Host(host(i + 1)), names, time.Now().Add(3 * time.Second)}
-			if i == 0 { // the other has nobody to call before
+			if i == 0 { // the second node has no seed to contact yet
 				checked := make(chan error, 1)
 				go func() { checked <- provider.Check(t.Context(), at) }()
 				if err := <-checked; err != nil {

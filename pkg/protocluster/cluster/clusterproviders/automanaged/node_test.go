@@ -16,10 +16,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// patience bounds a wait for something that should happen.
+// patience is the timeout for an expected event.
 const patience = 20 * time.Second
 
-// node is a cluster.Node without a cluster.
+// A node is a cluster.Node that records what its provider reports.
 type node struct {
 	name    string
 	client  bool
@@ -27,11 +27,11 @@ type node struct {
 	logger  *slog.Logger
 
 	cancel context.CancelFunc
-	done   chan struct{} // Run has returned
-	err    error         // what, then
+	done   chan struct{} // closed when Run returns
+	err    error         // the result of Run
 
 	mu       sync.Mutex
-	self     cluster.Member // guarded by mu, as is all below
+	self     cluster.Member // mu guards this and the following fields
 	changed  chan struct{}
 	members  []cluster.Member
 	reports  int
@@ -48,7 +48,7 @@ func hosting(kinds ...string) option { return func(n *node) { n.self.Kinds = kin
 func withID(id string) option        { return func(n *node) { n.self.ID = id } }
 func logTo(h slog.Handler) option    { return func(n *node) { n.logger = slog.New(h) } }
 
-// run has provider serve a node at address until the test ends.
+// run runs provider for a node at address until the test ends.
 func run(t testing.TB, provider cluster.Provider, network remote.Network, address string, options ...option) *node {
 	t.Helper()
 	n := &node{
@@ -96,7 +96,7 @@ func (n *node) Report(members []cluster.Member) {
 	n.reported = make(chan struct{})
 }
 
-// become changes what the node announces.
+// become changes the member that the node announces.
 func (n *node) become(change func(*cluster.Member)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -105,7 +105,7 @@ func (n *node) become(change func(*cluster.Member)) {
 	n.changed = make(chan struct{})
 }
 
-// leave ends Run and waits for it.
+// leave cancels Run and waits for it to return.
 func (n *node) leave(t testing.TB) {
 	t.Helper()
 	n.cancel()
@@ -115,7 +115,7 @@ func (n *node) leave(t testing.TB) {
 	}
 }
 
-// failed waits for the error with which Run ends by itself.
+// failed waits for Run to return on its own, and returns its error.
 func (n *node) failed(t testing.TB) error {
 	t.Helper()
 	select {
@@ -128,7 +128,8 @@ func (n *node) failed(t testing.TB) error {
 	return err
 }
 
-// sees waits until the node's view holds exactly these nodes, as they are.
+// sees waits until the node's view contains exactly the given nodes, in their current
+// state.
 func (n *node) sees(t testing.TB, others ...*node) {
 	t.Helper()
 	var want []cluster.Member
@@ -143,7 +144,7 @@ func (n *node) sees(t testing.TB, others ...*node) {
 	})
 }
 
-// until waits for a view.
+// until waits for a view that satisfies ok.
 func (n *node) until(t testing.TB, what string, ok func([]cluster.Member) bool) {
 	t.Helper()
 	limit := time.After(patience)
@@ -164,14 +165,14 @@ func (n *node) until(t testing.TB, what string, ok func([]cluster.Member) bool) 
 	}
 }
 
-// view is what was reported last, and how often there was a report.
+// view returns the last reported members and the number of reports.
 func (n *node) view() ([]cluster.Member, int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.members, n.reports
 }
 
-// allSee waits until each of the nodes sees all of them.
+// allSee waits until every node's view contains exactly the given nodes.
 func allSee(t testing.TB, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -179,7 +180,7 @@ func allSee(t testing.TB, nodes ...*node) {
 	}
 }
 
-// free are endpoints of this machine that nobody else listens at.
+// free returns n unused loopback addresses.
 func free(t testing.TB, n int) []string {
 	t.Helper()
 	var endpoints []string

@@ -15,20 +15,20 @@ import (
 
 const (
 	maxPacket   = 64 << 10
-	queue       = 64               // packets that wait for a line
-	lineTimeout = time.Second      // to dial a line, or to write a packet to it
-	lineIdle    = 10 * time.Second // after which a line is closed
+	queue       = 64               // packets queued per line
+	lineTimeout = time.Second      // for dialing a line or writing one packet
+	lineIdle    = 10 * time.Second // an idle line is closed after this long
 )
 
-// datagrams are packets over UDP, at the port of the listener.
+// datagrams sends packets over UDP, using the same port as the TCP listener.
 type datagrams struct {
 	conn *net.UDPConn
 	t    *transport
 }
 
-// listenUDP listens at address for connections and packets.
+// listenUDP listens on address for both TCP connections and UDP packets.
 func listenUDP(ctx context.Context, network remote.Network, address string, t *transport) (net.Listener, packets, error) {
-	const attempts = 10 // any port that is free for TCP may be taken for UDP
+	const attempts = 10 // a port that is free for TCP may be in use for UDP
 	for i := 1; ; i++ {
 		l, err := network.Listen(ctx, address)
 		if err != nil {
@@ -41,7 +41,7 @@ func listenUDP(ctx context.Context, network remote.Network, address string, t *t
 		conn, err := new(net.ListenConfig).ListenPacket(ctx, "udp", at.String())
 		if err == nil {
 			d := &datagrams{conn.(*net.UDPConn), t}
-			_ = d.conn.SetReadBuffer(1 << 20) // a smaller one is no fault
+			_ = d.conn.SetReadBuffer(1 << 20) // a smaller buffer also works
 			t.tasks.Go(d.receive)
 			return l, d, nil
 		}
@@ -78,9 +78,9 @@ func (d *datagrams) send(packet []byte, to string) error {
 
 func (d *datagrams) close() { _ = d.conn.Close() }
 
-// lines are packets over connections of a Network without packets, one for
-// each node that is sent to. A frame is its length in four bytes, then the
-// packet: the first byte is 0, which no stream begins with.
+// lines sends packets over a Network that has only streams, using one connection per
+// peer. A frame is a four-byte length followed by the packet. Its first byte is therefore
+// 0, which distinguishes it from a memberlist stream.
 type lines struct {
 	t *transport
 
@@ -104,13 +104,13 @@ func (l *lines) send(packet []byte, to string) error {
 	}
 	select {
 	case line <- frame:
-	default: // lost, as a packet may be
+	default: // drop the packet, as UDP would
 	}
 	return nil
 }
 
-// run writes what comes on line until the line fails or is idle. What is
-// queued then is lost.
+// run writes the frames from line until the connection fails or becomes idle. Any frames
+// still queued are dropped.
 func (l *lines) run(to string, line chan []byte) {
 	defer func() {
 		l.mu.Lock()
@@ -143,12 +143,12 @@ func (l *lines) run(to string, line chan []byte) {
 	}
 }
 
-// receive reads the frames of a line until it ends.
+// receive reads frames from conn until it is closed.
 func (l *lines) receive(conn net.Conn) {
 	defer conn.Close()
 	var header [4]byte
 	for {
-		_ = conn.SetReadDeadline(time.Now().Add(2 * lineIdle)) // it would have been closed before
+		_ = conn.SetReadDeadline(time.Now().Add(2 * lineIdle)) // a live sender closes an idle line sooner
 		if _, err := io.ReadFull(conn, header[:]); err != nil {
 			return
 		}

@@ -16,57 +16,57 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// DefaultSeed is the seed of a Config that names neither seeds nor Bind: the
-// first node of a machine listens there, the others find it there. Nodes on
-// other machines do not.
+// DefaultSeed is the seed used when a [Config] sets neither Seeds nor Bind. The first
+// node on a machine listens there, and later nodes on the same machine connect to it. It
+// does not work across machines.
 const DefaultSeed = "127.0.0.1:6330"
 
-// Config says where the membership endpoints are and how fast failures are
-// noticed. The zero value of a field means its default.
+// Config sets the addresses of the membership endpoints and the speed of failure
+// detection. A zero field selects the default.
 type Config struct {
-	// Seeds are the membership endpoints, host:port, where a node looks for
-	// the others. A node listens on the first of them that is free on its
-	// own host. Default: DefaultSeed, or none if Bind is set, which makes
-	// the node the first of its cluster.
+	// Seeds lists the membership endpoints, as host:port, that a node contacts to find
+	// the cluster. A node listens on the first seed that is free on its own host. The
+	// default is [DefaultSeed]. If Bind is set, the default is no seeds, and the node
+	// starts a new cluster.
 	Seeds []string
-	// Bind is where the node's own endpoint listens, host:port; port 0 is
-	// any free one. Default: a seed of this host, else a free port at the
-	// host of the node's remote address.
+	// Bind is the host:port on which this node's endpoint listens. Port 0 selects a free
+	// port. The default is a seed on this host, or else a free port on the host of the
+	// node's remote address.
 	Bind string
-	// Advertise is where others reach the endpoint, host:port, if not where
-	// it listens: behind NAT, or bound to 0.0.0.0.
+	// Advertise is the host:port at which other nodes reach the endpoint. Set it when
+	// that differs from the listening address, such as behind NAT or when binding to
+	// 0.0.0.0.
 	Advertise string
-	// ProbeInterval is how often a node checks one of the others. A probe
-	// that stays unanswered that long, directly, through three others and
-	// over a stream, makes the member suspect. Default: 250 ms.
+	// ProbeInterval is how often a node probes one of its peers. The peer becomes a
+	// suspect if, within this interval, it answers neither directly, nor through three
+	// other nodes, nor over TCP. The default is 250 ms.
 	ProbeInterval time.Duration
-	// Suspicion is how long a suspect may still answer before it is taken
-	// for dead, rounded up to whole probe intervals. It is doubled if no
-	// other member confirms, and multiplied by log10 of the number of nodes
-	// if that is more than 1. Default: 3 probe intervals, 750 ms.
+	// Suspicion is how long a suspect has to respond before it is declared dead, rounded
+	// up to a whole number of probe intervals. It is doubled if no other member confirms
+	// the suspicion. In clusters of more than ten nodes, it is multiplied by log10 of the
+	// node count. The default is three probe intervals, or 750 ms.
 	Suspicion time.Duration
-	// GossipInterval is how often news are passed on. Default: 50 ms.
+	// GossipInterval is how often a node gossips updates. The default is 50 ms.
 	GossipInterval time.Duration
-	// JoinRetry is how often seeds are called that are not members: those
-	// that were not there yet, or went with a partition. Default: 1 s.
+	// JoinRetry is how often a node contacts seeds that are not members, because they
+	// have not started or are partitioned. The default is 1 second.
 	JoinRetry time.Duration
-	// JoinTimeout is how long a node that listens on no seed calls them
-	// before it gives up. Default: 5 s.
+	// JoinTimeout is how long a node that is not itself a seed tries to join before it
+	// gives up. The default is 5 seconds.
 	JoinTimeout time.Duration
-	// SecretKey encrypts what the endpoints say to one another, with AES in
-	// GCM mode: 16, 24 or 32 bytes, the same on all nodes. Default: none.
+	// SecretKey encrypts traffic between the endpoints with AES-GCM. It must be 16, 24 or
+	// 32 bytes long and the same on all nodes. By default, traffic is not encrypted.
 	SecretKey []byte
 }
 
-// Provider is a cluster.Provider over hashicorp/memberlist. It holds no state
-// of a node. What NewWithLease returns also keeps the list of the endpoints
-// leased through it that are alive, guarded by a mutex: it is how the nodes of
-// one process find each other.
+// Provider is a [cluster.Provider] based on hashicorp/memberlist. Several nodes can share
+// one Provider. A Provider returned by [NewWithLease] tracks the live endpoints of its
+// nodes, which is how they find each other.
 type Provider struct {
 	config Config
 	lease  func() string
 	leases leases
-	clock  func() time.Time // nil: the machine's
+	clock  func() time.Time // nil means time.Now
 }
 
 var (
@@ -74,22 +74,23 @@ var (
 	_ cluster.Checker  = (*Provider)(nil)
 )
 
-// New is a provider whose nodes find each other at the seeds, host:port; none
-// means DefaultSeed, which is for the nodes of one machine. All nodes of a
-// cluster may have the same list.
+// New returns a provider whose nodes find each other at the given seeds, each written as
+// host:port. All nodes of a cluster can use the same list. With no seeds, New uses
+// [DefaultSeed], which works only on a single machine.
 func New(seeds ...string) *Provider { return NewWith(Config{Seeds: seeds}) }
 
-// NewWith is New with everything that can be configured.
+// NewWith is like [New] but takes a full configuration.
 func NewWith(config Config) *Provider {
 	config.Seeds = slices.Clone(config.Seeds)
 	config.SecretKey = slices.Clone(config.SecretKey)
 	return &Provider{config: config.withDefaults()}
 }
 
-// NewWithLease is a provider for several nodes of one process: lease returns
-// where the endpoint of each node listens; "127.0.0.1:0" is any free port, and
-// "" one at the host of the node's remote address. Nodes that share the provider
-// and the cluster's name find each other.
+// NewWithLease returns a provider for several nodes in one process. Nodes that share the
+// provider and a cluster name find each other.
+//
+// The provider calls lease to get each node's listening address. Return "127.0.0.1:0" for
+// any free loopback port, or "" for a free port on the host of the node's remote address.
 func NewWithLease(lease func() string) *Provider {
 	if lease == nil {
 		lease = func() string { return "" }
@@ -99,7 +100,7 @@ func NewWithLease(lease func() string) *Provider {
 	return &Provider{config: config, lease: lease}
 }
 
-// now is the time of day.
+// now returns the wall-clock time.
 func (p *Provider) now() time.Time {
 	if p.clock == nil {
 		return time.Now()
@@ -119,7 +120,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// faults are all that is wrong with c, whatever the network.
+// faults returns the errors in c that can be detected without using the network.
 func (c Config) faults() []error {
 	var faults []error
 	for _, seed := range c.Seeds {
@@ -139,37 +140,37 @@ func (c Config) faults() []error {
 		{"JoinRetry", c.JoinRetry}, {"JoinTimeout", c.JoinTimeout},
 	} {
 		if d.Duration < 0 {
-			faults = append(faults, fmt.Errorf("automanaged: %s is %v; make it longer than 0, or leave it 0 for the default",
+			faults = append(faults, fmt.Errorf("automanaged: %s is %v; use a positive duration, or 0 for the default",
 				d.name, d.Duration))
 		}
 	}
 	switch len(c.SecretKey) {
 	case 0, 16, 24, 32:
 	default:
-		faults = append(faults, fmt.Errorf("automanaged: SecretKey has %d bytes; AES takes 16, 24 or 32", len(c.SecretKey)))
+		faults = append(faults, fmt.Errorf("automanaged: SecretKey is %d bytes long; AES requires 16, 24 or 32", len(c.SecretKey)))
 	}
 	return faults
 }
 
-// faultyEndpoint says what is wrong with an address, or nil.
+// faultyEndpoint returns an error if address is not a valid endpoint.
 func faultyEndpoint(what, address string, bind bool) error {
 	host, digits, err := net.SplitHostPort(address)
 	if err != nil {
-		return fmt.Errorf("automanaged: %s %q is no address; write host:port, such as 10.0.0.1:6330: %w", what, address, err)
+		return fmt.Errorf("automanaged: %s %q is not a valid address; use host:port, such as 10.0.0.1:6330: %w", what, address, err)
 	}
 	port, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || port == 0 && !bind {
 		return fmt.Errorf("automanaged: the port of %s %q is not a number from 1 to 65535", what, address)
 	}
 	if ip, err := netip.ParseAddr(host); !bind && (host == "" || err == nil && ip.IsUnspecified()) {
-		return fmt.Errorf("automanaged: nobody can reach %s %q; name one address of its host", what, address)
+		return fmt.Errorf("automanaged: %s %q is not reachable; use a specific address of the host", what, address)
 	}
 	return nil
 }
 
-// Check implements cluster.Checker: it reports every fault of the
-// configuration, and if there is none, that this host has no seed of its own
-// and none answers within JoinTimeout.
+// Check implements [cluster.Checker]. It reports all configuration errors. If there are
+// none, it checks that this host can listen on a seed, or that a seed responds within
+// [Config.JoinTimeout].
 func (p *Provider) Check(ctx context.Context, network remote.Network) error {
 	if p.lease != nil {
 		return nil
@@ -182,12 +183,12 @@ func (p *Provider) Check(ctx context.Context, network remote.Network) error {
 		if err != nil {
 			return &BindError{Address: bind, Err: err}
 		}
-		defer l.Close() // after reach: a seed that is this node answers
+		defer l.Close() // stay open during reach, in case a seed is this node
 	}
 	return reach(ctx, network, p.config)
 }
 
-// leases are the endpoints that are alive, by cluster.
+// leases tracks the live endpoints of each cluster.
 type leases struct {
 	mu        sync.Mutex
 	endpoints map[string][]netip.AddrPort // guarded by mu
@@ -211,7 +212,7 @@ func (l *leases) drop(name string, endpoint netip.AddrPort) {
 	}
 }
 
-// of returns the endpoints of a cluster as seeds.
+// of returns a cluster's live endpoints, for use as seeds.
 func (l *leases) of(name string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

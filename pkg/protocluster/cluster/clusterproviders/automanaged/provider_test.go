@@ -14,14 +14,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// address is where the remote of node i would listen.
+// address returns the remote address of node i.
 func address(i int) string { return fmt.Sprintf("10.0.0.%d:8090", i) }
 
 func host(i int) string { return fmt.Sprintf("10.0.0.%d", i) }
 
 func seed(i int) string { return fmt.Sprintf("10.0.0.%d:6330", i) }
 
-// start runs nodes 1 to n, at hosts of their own, with the given seeds.
+// start runs nodes 1 to n with the given seeds, each on its own host.
 func start(t testing.TB, network *testkit.Network, n int, seeds ...string) []*node {
 	t.Helper()
 	var nodes []*node
@@ -66,15 +66,15 @@ func TestANodeThatOtherMachinesCannotFindWarns(t *testing.T) {
 		name     string
 		provider *automanaged.Provider
 		address  string
-		want     string // "" is no warning
+		want     string // empty if no warning is expected
 	}{
-		{"an address for others", automanaged.New(), "10.0.0.7:8080", "such as 10.0.0.7:6330"},
-		{"a name for others", automanaged.New("127.0.0.1:7000"), "m7:8080", "such as m7:7000"},
-		{"an address of IPv6", automanaged.New(), "[fd00::7]:8080", "such as [fd00::7]:6330"},
+		{"a routable address", automanaged.New(), "10.0.0.7:8080", "such as 10.0.0.7:6330"},
+		{"a host name", automanaged.New("127.0.0.1:7000"), "m7:8080", "such as m7:7000"},
+		{"an IPv6 address", automanaged.New(), "[fd00::7]:8080", "such as [fd00::7]:6330"},
 		{"a loopback address", automanaged.New(), "127.0.0.1:8080", ""},
 		{"localhost", automanaged.New(), "localhost:8080", ""},
 		{"one process", automanaged.NewWithLease(func() string { return "127.0.0.1:0" }), "10.0.0.7:8080", ""},
-		{"where it was told to", automanaged.NewWith(automanaged.Config{Bind: "127.0.0.1:0"}), "10.0.0.7:8080", ""},
+		{"an explicit Bind", automanaged.NewWith(automanaged.Config{Bind: "127.0.0.1:0"}), "10.0.0.7:8080", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestABurstOfJoinsIsFewReports(t *testing.T) {
 		allSee(t, nodes...)
 		for _, n := range nodes {
 			if _, reports := n.view(); reports > 8 {
-				t.Errorf("%d reports of 20 members that came at once, want at most 8", reports)
+				t.Errorf("%d reports for 20 concurrent joins, want at most 8", reports)
 			}
 		}
 	})
@@ -151,7 +151,7 @@ func TestAChangeOfStatusIsSeenByOthers(t *testing.T) {
 			began := time.Now()
 			allSee(t, nodes...)
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Errorf("%v was known everywhere after %v, want 500ms", status, took)
+				t.Errorf("status %v reached all nodes after %v, want at most 500ms", status, took)
 			}
 		}
 	})
@@ -165,7 +165,7 @@ func TestANodeThatLeavesIsGoneWhenRunReturns(t *testing.T) {
 		nodes[0].leave(t)
 		allSee(t, nodes[1:]...)
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("leaving took %v, want a second", took)
+			t.Errorf("leaving took %v, want at most 1s", took)
 		}
 	})
 }
@@ -208,7 +208,7 @@ func TestARestartReplacesTheNodeAtItsAddressAtOnce(t *testing.T) {
 	})
 }
 
-// A machine whose clock was wrong is started again with the right one.
+// A machine whose clock was ahead restarts with the correct time.
 func TestARestartReplacesTheNodeThoughTheClockWasSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
@@ -236,7 +236,7 @@ func TestAShortCutLosesNobody(t *testing.T) {
 		testkit.Advance(10 * time.Second)
 		allSee(t, nodes...)
 		if _, after := nodes[0].view(); after != before {
-			t.Errorf("%d reports since the cut, want none", after-before)
+			t.Errorf("%d reports since the partition, want none", after-before)
 		}
 	})
 }
@@ -270,21 +270,21 @@ func TestTheLatestAtAnAddressCounts(t *testing.T) {
 		log := &lines{Handler: slog.DiscardHandler}
 		witness := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1), logTo(log))
 		told := &lines{Handler: slog.DiscardHandler}
-		early := run(t, automanaged.New(seed(1)), network.Host(host(2)), address(9), logTo(told)) // as behind NAT
+		early := run(t, automanaged.New(seed(1)), network.Host(host(2)), address(9), logTo(told)) // as can happen behind NAT
 		allSee(t, witness, early)
 		testkit.Advance(time.Second)
 		late := run(t, automanaged.New(seed(1)), network.Host(host(3)), address(9))
 		witness.sees(t, witness, late)
 		late.sees(t, witness, late)
-		testkit.Advance(time.Second) // until early has heard of it, too
+		testkit.Advance(time.Second) // let early learn about late too
 		early.sees(t, witness, early)
 		late.leave(t)
 		witness.sees(t, witness, early)
 		if got := log.count("started later at the same address " + address(9)); got != 1 {
 			t.Errorf("%d lines about the address, want 1", got)
 		}
-		if got := told.count("give each node an address of its own"); got != 1 {
-			t.Errorf("the node that has the address as well logs %d lines about it, want 1", got)
+		if got := told.count("give each node its own address"); got != 1 {
+			t.Errorf("the node that shares the address logged %d lines about it, want 1", got)
 		}
 	})
 }
@@ -295,9 +295,9 @@ func TestHalvesThatWereCutApartFindEachOtherAgain(t *testing.T) {
 		left, right []int
 		cut         time.Duration
 	}{
-		{"the only seed alone", []int{1}, []int{2, 3, 4}, time.Minute},
-		{"the seed with another", []int{1, 2}, []int{3, 4}, 5 * time.Minute},
-		{"one that is no seed", []int{1, 2, 3}, []int{4}, 10 * time.Minute},
+		{"only the seed is partitioned", []int{1}, []int{2, 3, 4}, time.Minute},
+		{"the seed and another node", []int{1, 2}, []int{3, 4}, 5 * time.Minute},
+		{"a node that is not a seed", []int{1, 2, 3}, []int{4}, 10 * time.Minute},
 	} {
 		if testing.Short() {
 			tt.cut /= 5
@@ -324,7 +324,7 @@ func TestHalvesThatWereCutApartFindEachOtherAgain(t *testing.T) {
 				began := time.Now()
 				allSee(t, nodes...)
 				if took := time.Since(began); took > 5*time.Second {
-					t.Errorf("together again after %v, want 5s", took)
+					t.Errorf("merged after %v, want at most 5s", took)
 				}
 			})
 		})
@@ -370,7 +370,7 @@ func TestTooManyKindsAreRefused(t *testing.T) {
 			many = append(many, fmt.Sprint(i, strings.Repeat("x", 240)))
 		}
 		n := run(t, automanaged.New(seed(1)), testkit.NewNetwork().Host(host(1)), address(1), hosting(many...))
-		mentions(t, n.failed(t), "cannot be announced", "300 kinds", "65536")
+		mentions(t, n.failed(t), "cannot announce", "300 kinds", "65536")
 	})
 }
 
@@ -384,7 +384,7 @@ func TestClientsSeeAndAreNotSeen(t *testing.T) {
 		client.sees(t, nodes...)
 		testkit.Advance(5 * time.Second)
 		if members, after := nodes[0].view(); after != before {
-			t.Errorf("view with a client = %v, want no report of it", members)
+			t.Errorf("view = %v, want no new report when a client joins", members)
 		}
 		network.Kill(host(2))
 		client.sees(t, nodes[0])

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	recallOften = 30 * time.Second // how long a member that was taken for dead is called each time; then less and less often
+	recallOften = 30 * time.Second // a failed member is retried regularly for this long, then less and less often
 	recallUntil = time.Hour
-	recallers   = 10 // about how many nodes of a large cluster call it at a time
+	recallers   = 10 // roughly how many nodes of a large cluster retry it concurrently
 )
 
-// lost are the endpoints of members that were taken for dead. The zero value has none. Its
-// methods may be called concurrently.
+// lost is the set of endpoints of members that were declared dead. The zero value is
+// empty and ready to use. It is safe for concurrent use.
 type lost struct {
 	mu    sync.Mutex
 	since map[netip.AddrPort]time.Time
@@ -36,8 +36,8 @@ func (l *lost) drop(at netip.AddrPort) {
 	delete(l.since, at)
 }
 
-// pick returns one that is to be called now, if any. Those where somebody is alive are none any
-// more. Of a large cluster not all nodes call at a time.
+// pick returns an endpoint to retry now, if there is one. It forgets endpoints that are
+// alive again. In a large cluster, only some nodes retry in each round.
 func (l *lost) pick(alive map[netip.AddrPort]bool) (at netip.AddrPort, found bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,8 +56,8 @@ func (l *lost) pick(alive map[netip.AddrPort]bool) (at netip.AddrPort, found boo
 	return due[rand.IntN(len(due))], true
 }
 
-// recall calls members that were taken for dead until ctx ends. If they are alive, as after a
-// cut, both sides know each other again, also where no seed is left, or the news of it was lost.
+// recall retries members that were declared dead until ctx is done. This merges the two
+// sides of a healed partition even if no seed remains or the gossip about it was lost.
 func (s *session) recall(ctx context.Context) {
 	for {
 		select {
@@ -71,7 +71,7 @@ func (s *session) recall(ctx context.Context) {
 			continue
 		}
 		if err := s.call(target{seed: at.String(), at: at}); err == nil {
-			s.roster.lost.drop(at) // if it is no member even so, another has its place
+			s.roster.lost.drop(at) // if it is still not a member, another node has taken its address
 		}
 	}
 }

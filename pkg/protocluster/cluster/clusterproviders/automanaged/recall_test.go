@@ -10,8 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Members, and clients, that were cut off find the others again when the seed, which has let
-// them in, is no more.
+// Partitioned members and clients rejoin even after the seed that admitted them has left.
 func TestWhoWasCutOffComesBackWithoutASeed(t *testing.T) {
 	for _, cut := range []time.Duration{4 * time.Second, 5 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
@@ -34,17 +33,17 @@ func TestWhoWasCutOffComesBackWithoutASeed(t *testing.T) {
 			client.sees(t)
 			network.HealAll()
 			testkit.Advance(max(3*time.Second, cut/2))
-			for name, n := range map[string]*node{"the member that was cut off": second, "the other": third, "the client": client} {
+			for name, n := range map[string]*node{"the partitioned member": second, "the other member": third, "the client": client} {
 				if members, _ := n.view(); len(members) != 2 {
-					t.Errorf("%s sees %v after a cut of %v, want both members", name, members, cut)
+					t.Errorf("%s sees %v after a partition of %v, want both members", name, members, cut)
 				}
 			}
 		})
 	}
 }
 
-// The only seed, which knows nobody when it starts anew, is found by the others soon, however
-// often it is restarted.
+// The only seed knows no peers after a restart. The other members find it quickly,
+// however often it restarts.
 func TestTheSeedIsRestartedAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()

@@ -15,22 +15,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// roster is who memberlist says is alive, this node and clients included. It is
-// memberlist's EventDelegate: memberlist's own list may not be read while it
-// changes. All methods may be called concurrently.
+// A roster tracks the nodes that memberlist considers alive, including this node and
+// clients. It is memberlist's EventDelegate, because memberlist's own list cannot be read
+// safely while it changes. It is safe for concurrent use.
 type roster struct {
 	self  string
-	dirty chan struct{} // holds one: something changed since it was taken out
+	dirty chan struct{} // has capacity 1; signals a change
 	lost  lost
 
 	mu    sync.Mutex
-	nodes map[string]*entry   // guarded by mu, as is all below
-	kinds map[digest][]string // lists that did not fit into a meta
+	nodes map[string]*entry   // mu guards this and the following fields
+	kinds map[digest][]string // lists that were too long for a meta
 }
 
-// namesake returns, as an error, a node on another machine whose actors are said to be at
-// the same address as this node's: a loopback address is each machine's own. At other
-// addresses it may be what this node was before it was started anew.
+// namesake returns an error if a node on another machine announces the same loopback
+// address for its actors as this node does. Duplicates of other addresses are allowed,
+// because they may be this node's previous incarnation.
 func (r *roster) namesake(address string, here netip.Addr) error {
 	host, _, _ := net.SplitHostPort(address)
 	if !isLoopback(host) {
@@ -41,30 +41,30 @@ func (r *roster) namesake(address string, here netip.Addr) error {
 	for name, e := range r.nodes {
 		there := e.endpoint().Addr()
 		if c, err := e.get(); err == nil && name != r.self && !c.Client && c.Address == address && there != here && !there.IsLoopback() {
-			return fmt.Errorf("automanaged: node %.40q at %s says that its actors are at %s, and so does this node;"+
-				" give each an address that the other can dial", name, e.endpoint(), address)
+			return fmt.Errorf("automanaged: node %.40q at %s and this node both announce %s as the address of their "+
+				"actors; give each node an address that the other can dial", name, e.endpoint(), address)
 		}
 	}
 	return nil
 }
 
-// isLoopback reports whether host means each machine itself.
+// isLoopback reports whether host is a loopback address or "localhost".
 func isLoopback(host string) bool {
 	ip, _ := netip.ParseAddr(host)
 	return ip.IsLoopback() || host == "localhost"
 }
 
-// entry is one node, by the meta that came last.
+// An entry is a node and its latest meta.
 type entry struct {
-	node  memberlist.Node // name, address, port
+	node  memberlist.Node // only the name, address and port are set
 	meta  []byte
 	read  bool
 	card  card
-	fault error // why the card is not believed
+	fault error // why the card was rejected
 	told  bool
 }
 
-// get reads what the node says of itself, once.
+// get returns the node's card, decoding it on first use.
 func (e *entry) get() (card, error) {
 	if !e.read {
 		e.read = true
@@ -77,10 +77,10 @@ func newRoster(self string) *roster {
 	return &roster{self: self, dirty: make(chan struct{}, 1), nodes: map[string]*entry{}, kinds: map[digest][]string{}}
 }
 
-// NotifyJoin implements memberlist.EventDelegate.
+// NotifyJoin implements [memberlist.EventDelegate].
 func (r *roster) NotifyJoin(n *memberlist.Node) { r.NotifyUpdate(n) }
 
-// NotifyUpdate implements memberlist.EventDelegate.
+// NotifyUpdate implements [memberlist.EventDelegate].
 func (r *roster) NotifyUpdate(n *memberlist.Node) {
 	e := &entry{
 		node: memberlist.Node{Name: n.Name, Addr: slices.Clone(n.Addr), Port: n.Port},
@@ -95,7 +95,7 @@ func (r *roster) NotifyUpdate(n *memberlist.Node) {
 	r.touch()
 }
 
-// NotifyLeave implements memberlist.EventDelegate.
+// NotifyLeave implements [memberlist.EventDelegate].
 func (r *roster) NotifyLeave(n *memberlist.Node) {
 	r.mu.Lock()
 	if e := r.nodes[n.Name]; e != nil {
@@ -115,8 +115,8 @@ func (r *roster) touch() {
 	}
 }
 
-// learn keeps a list of kinds that a node's digest stands for; there is no need
-// to trust who brought it.
+// learn stores a list of kinds if it matches the digest of some node. Because of that
+// check, the sender need not be trusted.
 func (r *roster) learn(kinds []string) {
 	if validKinds(kinds) != nil {
 		return
@@ -138,14 +138,14 @@ func (r *roster) learn(kinds []string) {
 	}
 }
 
-// list returns the kinds that a digest stands for.
+// list returns the kinds that have digest d, or nil if they are unknown.
 func (r *roster) list(d digest) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.kinds[d]
 }
 
-// lists returns every list that is known by a digest.
+// lists returns all stored lists of kinds.
 func (r *roster) lists() [][]string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -156,7 +156,7 @@ func (r *roster) lists() [][]string {
 	return all
 }
 
-// node returns where a node's endpoint is.
+// node returns the endpoint of the named node.
 func (r *roster) node(name string) (memberlist.Node, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -167,8 +167,8 @@ func (r *roster) node(name string) (memberlist.Node, bool) {
 	return e.node, true
 }
 
-// endpoints returns where the endpoints of all nodes are, and how many nodes
-// there are beside this one.
+// endpoints returns the endpoints of all nodes, and the number of nodes other than this
+// one.
 func (r *roster) endpoints() (at map[netip.AddrPort]bool, others int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -182,8 +182,8 @@ func (r *roster) endpoints() (at map[netip.AddrPort]bool, others int) {
 	return at, others
 }
 
-// former returns the nodes that others still know at an endpoint which is this node's by
-// now, and when the latest of them started by its clock.
+// former returns the other nodes that are still listed at this node's endpoint, and the
+// latest start time that they announced.
 func (r *roster) former(endpoint netip.AddrPort) (names []string, started int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -200,16 +200,16 @@ func (e *entry) endpoint() netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), e.node.Port)
 }
 
-// muster is the roster as the cluster shall see it.
+// A muster is a snapshot of the roster, in the form reported to the cluster.
 type muster struct {
 	members []cluster.Member
-	asks    map[digest]memberlist.Node // lists of kinds that are missing, and who has them
-	faults  []error                    // nodes that are not believed, each told once
+	asks    map[digest]memberlist.Node // missing lists of kinds, and a node that has each one
+	faults  []error                    // why nodes are ignored; each is reported once
 }
 
-// muster returns the members but this node, sorted by ID. Of several at one
-// address, which only a restart makes, the one that started last is alive: the
-// others are left out before memberlist knows that they are dead.
+// muster returns the members other than this node, sorted by ID. After a restart, several
+// members can share an address. Only the one that started last is included, without
+// waiting for memberlist to declare the others dead.
 func (r *roster) muster() muster {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -257,18 +257,18 @@ func (r *roster) muster() muster {
 	return m
 }
 
-// displaced says why a node is ignored that has a rival.
+// displaced returns an error explaining that e is ignored in favor of rival.
 func (r *roster) displaced(e, rival *entry) error {
 	if rival.node.Name == r.self {
-		return fmt.Errorf("node %.40q at %s is ignored: its actors would be at %s, as those of this node are;"+
-			" give each node an address of its own that the others can dial", e.node.Name, e.endpoint(), e.card.Address)
+		return fmt.Errorf("node %.40q at %s is ignored: it announces %s for its actors, as this node does; give each "+
+			"node its own address that the others can dial", e.node.Name, e.endpoint(), e.card.Address)
 	}
 	return fmt.Errorf("node %.40q at %s is ignored: %.40q started later at the same address %s",
 		e.node.Name, e.endpoint(), rival.node.Name, e.card.Address)
 }
 
-// rivals returns the nodes, each with the one that has taken its address or
-// endpoint over, if any.
+// rivals yields each node together with the node that has taken over its address or
+// endpoint, or nil if none has.
 func (r *roster) rivals(nodes []*entry) iter.Seq2[*entry, *entry] {
 	slices.SortFunc(nodes, func(a, b *entry) int {
 		switch r.self {

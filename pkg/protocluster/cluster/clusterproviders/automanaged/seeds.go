@@ -13,18 +13,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// dialTimeout bounds one dial to a seed.
+// dialTimeout is the timeout for dialing a seed.
 const dialTimeout = 2 * time.Second
 
-// JoinError says why a node that listens on no seed is in no cluster: none of
-// the seeds let it in.
+// A JoinError reports that a node could not join a cluster, because it is not a seed
+// itself and no seed admitted it.
 type JoinError struct {
-	Cluster  string        // "" if only the seeds' addresses were tried
-	Waited   time.Duration // how long they were called
-	Attempts []Attempt     // the last one for each seed
+	Cluster  string        // empty if the seeds were only dialed
+	Waited   time.Duration // total time spent trying
+	Attempts []Attempt     // the last attempt for each seed
 }
 
-// Attempt is one call to a seed and what came of it.
+// An Attempt is the result of contacting one seed.
 type Attempt struct {
 	Seed string
 	Err  error
@@ -32,24 +32,24 @@ type Attempt struct {
 
 func (e *JoinError) Error() string {
 	var b strings.Builder
-	b.WriteString("automanaged: this node listens on no seed and no seed ")
+	b.WriteString("automanaged: this node is not a seed, and no seed ")
 	if e.Cluster == "" {
-		b.WriteString("answers")
+		b.WriteString("responded")
 	} else {
-		fmt.Fprintf(&b, "lets it into cluster %q", e.Cluster)
+		fmt.Fprintf(&b, "admitted it to cluster %q", e.Cluster)
 	}
-	fmt.Fprintf(&b, ", tried for %v: ", e.Waited.Round(10*time.Millisecond))
+	fmt.Fprintf(&b, " within %v: ", e.Waited.Round(10*time.Millisecond))
 	for _, a := range e.Attempts {
 		fmt.Fprintf(&b, "%s: %v; ", a.Seed, a.Err)
 	}
 	if len(e.Attempts) == 0 {
-		b.WriteString("there are none; ")
+		b.WriteString("there are no seeds; ")
 	}
-	b.WriteString("start a member at one of these addresses, correct the list, or add to it an address of this host with a free port")
+	b.WriteString("start a member at one of these addresses, correct the list, or add an address of this host with a free port")
 	return b.String()
 }
 
-// Unwrap returns what came of each attempt.
+// Unwrap returns the errors of all attempts.
 func (e *JoinError) Unwrap() []error {
 	var errs []error
 	for _, a := range e.Attempts {
@@ -58,8 +58,8 @@ func (e *JoinError) Unwrap() []error {
 	return errs
 }
 
-// BindError says that a node's membership endpoint cannot listen where it was
-// told to.
+// A BindError reports that a node's membership endpoint cannot listen on its configured
+// address.
 type BindError struct {
 	Address string
 	Err     error
@@ -72,8 +72,7 @@ func (e *BindError) Error() string {
 
 func (e *BindError) Unwrap() error { return e.Err }
 
-// reach returns nil if the node could be the one that listens on a seed, or
-// once a seed answers.
+// reach returns nil if the node can listen on a seed, or as soon as a seed responds.
 func reach(ctx context.Context, network remote.Network, c Config) error {
 	if len(c.Seeds) == 0 {
 		return nil
@@ -82,8 +81,8 @@ func reach(ctx context.Context, network remote.Network, c Config) error {
 	return err
 }
 
-// toward calls the seeds until one answers, and returns the address of this
-// host from which it was reached. If the node may listen on one, that it can is enough.
+// toward dials the seeds until one responds, and returns the local address of that
+// connection. If listens is true, being able to listen on a seed also counts as success.
 func toward(ctx context.Context, network remote.Network, c Config, listens bool) (netip.Addr, error) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, c.JoinTimeout)
@@ -126,14 +125,13 @@ func dial(ctx context.Context, network remote.Network, address string) (netip.Ad
 	return local.Addr(), err
 }
 
-// resolver is what a remote.Network may also be that has names for addresses of its own,
-// as the operating system's has.
+// resolver is an optional interface for a remote.Network that resolves host names itself.
 type resolver interface {
-	// LookupNetIP returns the addresses of a host, or a *net.DNSError.
+	// LookupNetIP returns the addresses of a host, or a [*net.DNSError].
 	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// namesOf are those of a network, or nil.
+// namesOf returns the resolver for network, or nil if it has none.
 func namesOf(network remote.Network) resolver {
 	switch n := network.(type) {
 	case resolver:
@@ -144,8 +142,8 @@ func namesOf(network remote.Network) resolver {
 	return nil
 }
 
-// resolve returns what host:port stands for. A name that has any address of IPv4 means
-// those: all endpoints have to be of one family, for the sake of UDP.
+// resolve looks up host:port. If the host has IPv4 addresses, only those are returned,
+// because UDP requires all endpoints to use the same IP version.
 func resolve(ctx context.Context, network remote.Network, address string) ([]netip.AddrPort, error) {
 	host, digits, err := net.SplitHostPort(address)
 	if err != nil {
@@ -179,7 +177,7 @@ func resolve(ctx context.Context, network remote.Network, address string) ([]net
 
 func isIPv4(ip netip.Addr) bool { return ip.Unmap().Is4() }
 
-// addrPort reads the address of a listener or a connection.
+// addrPort parses the address of a listener or connection.
 func addrPort(a net.Addr) (netip.AddrPort, error) {
 	p, err := netip.ParseAddrPort(a.String())
 	if err != nil {

@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	coalesce    = 20 * time.Millisecond // changes within it make one report
-	leaveRounds = 5                     // of gossip, to tell that this node leaves
+	coalesce    = 20 * time.Millisecond // changes within this window are reported together
+	leaveRounds = 5                     // gossip rounds spent announcing this node's departure
 )
 
-// session is one node's run.
+// A session is the state of one call to Run.
 type session struct {
 	provider *Provider
 	config   Config
 	node     cluster.Node
-	self     cluster.Member // as announced; of Run's goroutine, as is card
+	self     cluster.Member // as announced; self and card are used only by Run's goroutine
 	card     card
 	log      *slog.Logger
 
-	outlived map[string]bool // by name; of Run's goroutine
+	outlived map[string]bool // by node name; used only by Run's goroutine
 
 	roster    *roster
 	courier   *courier
@@ -39,13 +39,13 @@ type session struct {
 	transport *transport
 	list      *memberlist.Memberlist
 
-	stop  context.CancelFunc // ends the tasks
+	stop  context.CancelFunc // cancels the tasks
 	tasks sync.WaitGroup
 }
 
-// Run implements cluster.Provider. It returns an error if the node cannot
-// listen or be announced, and a *JoinError if it listens on no seed and no seed
-// lets it in within JoinTimeout.
+// Run implements [cluster.Provider]. It returns an error if the node cannot listen or
+// announce itself. If the node is not a seed and no seed admits it within
+// [Config.JoinTimeout], the error is a [*JoinError].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	changed := node.Changed()
 	s := &session{provider: p, config: p.config, node: node, self: node.Self(), log: node.Logger()}
@@ -71,7 +71,7 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	return nil
 }
 
-// open makes the node's endpoint, alone as yet.
+// open creates the node's endpoint without joining the cluster.
 func (s *session) open(ctx context.Context) error {
 	if err := errors.Join(s.config.faults()...); err != nil {
 		return err
@@ -80,11 +80,11 @@ func (s *session) open(ctx context.Context) error {
 	s.courier = newCourier(s.roster)
 	s.journal = &journal{log: s.log}
 	if err := s.write(s.self); err != nil {
-		return fmt.Errorf("automanaged: this node cannot be announced: %w", err)
+		return fmt.Errorf("automanaged: cannot announce this node: %w", err)
 	}
 	name := s.node.ClusterName()
 	if name == "" || len(name) > memberlist.LabelMaxSize {
-		return fmt.Errorf("automanaged: the cluster's name %.40q has %d bytes; choose one of 1 to %d",
+		return fmt.Errorf("automanaged: cluster name %.40q is %d bytes long; it must be 1 to %d bytes",
 			name, len(name), memberlist.LabelMaxSize)
 	}
 	var err error
@@ -103,22 +103,24 @@ func (s *session) open(ctx context.Context) error {
 	return nil
 }
 
-// warnIfHidden warns of a seed that is a loopback address, as DefaultSeed is, where the
-// node's own address is for other machines: their nodes would be clusters of their own.
+// warnIfHidden warns if the node listens on a loopback seed, such as DefaultSeed,
+// although its remote address is routable. Nodes on other machines would form separate
+// clusters.
 func (s *session) warnIfHidden() {
 	endpoint := s.transport.advertise
 	host, _, _ := net.SplitHostPort(s.self.Address)
 	if s.provider.lease != nil || s.config.Bind != "" || s.node.Client() || !endpoint.Addr().IsLoopback() || isLoopback(host) {
 		return
 	}
-	s.log.Warn("automanaged: nodes on other machines cannot find this one; if there are any, give all of them the same seeds, such as "+
+	s.log.Warn("automanaged: nodes on other machines cannot find this node; to run on several machines, give all nodes "+
+		"the same seeds, such as "+
 		net.JoinHostPort(host, strconv.Itoa(int(endpoint.Port()))), "endpoint", endpoint)
 }
 
-// leases reports whether others find this node through the provider's list.
+// leases reports whether other nodes find this one through the provider's list of leases.
 func (s *session) leases() bool { return s.provider.lease != nil && !s.node.Client() }
 
-// write makes m this node's card.
+// write updates this node's card from m.
 func (s *session) write(m cluster.Member) error {
 	c, meta, err := newCard(m, s.node.Client(), s.card.Started)
 	if err != nil {
@@ -132,24 +134,24 @@ func (s *session) write(m cluster.Member) error {
 func (s *session) memberlistConfig() *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = s.self.ID
-	c.Label, c.SkipInboundLabelCheck = s.node.ClusterName(), true // the transport checks it
+	c.Label, c.SkipInboundLabelCheck = s.node.ClusterName(), true // the transport checks the label
 	c.Transport, c.Delegate, c.Events = s.transport, s.courier, s.roster
 	c.Logger = s.journal.logger()
 	c.SecretKey = s.config.SecretKey
 	c.ProbeInterval = s.config.ProbeInterval
-	c.ProbeTimeout = s.config.ProbeInterval * 2 / 5 // twice, for an indirect probe, is within the interval
+	c.ProbeTimeout = s.config.ProbeInterval * 2 / 5 // leaves time for an indirect probe within the interval
 	c.SuspicionMult = int((s.config.Suspicion + s.config.ProbeInterval - 1) / s.config.ProbeInterval)
 	c.SuspicionMaxTimeoutMult = 2
-	c.AwarenessMaxMultiplier = 4 // a node in trouble probes at most four times as slowly
+	c.AwarenessMaxMultiplier = 4 // an unhealthy node probes up to four times more slowly
 	c.GossipInterval = s.config.GossipInterval
-	c.GossipNodes, c.RetransmitMult = 5, 8 // news miss a node once in 10,000 times; memberlist's 3 and 4 once in 100
-	c.PushPullInterval = 5 * time.Second   // which repairs that
+	c.GossipNodes, c.RetransmitMult = 5, 8 // an update misses a node 1 time in 10,000, versus 1 in 100 with the defaults
+	c.PushPullInterval = 5 * time.Second   // repairs missed updates
 	c.TCPTimeout = streamTimeout
-	c.EnableCompression = false // what is sent is short
+	c.EnableCompression = false // messages are short
 	return c
 }
 
-// watch announces and reports changes until ctx ends.
+// watch announces local changes and reports membership changes until ctx is done.
 func (s *session) watch(ctx context.Context, changed <-chan struct{}) {
 	last, again := s.report(nil, true)
 	due, soon := after(again), false
@@ -171,7 +173,7 @@ func (s *session) watch(ctx context.Context, changed <-chan struct{}) {
 	}
 }
 
-// after is time.After, and never for 0.
+// after is like time.After, but never fires if d is 0.
 func after(d time.Duration) <-chan time.Time {
 	if d == 0 {
 		return nil
@@ -179,20 +181,20 @@ func after(d time.Duration) <-chan time.Time {
 	return time.After(d)
 }
 
-// announce tells the others that this node is m now.
+// announce gossips this node's new state, m.
 func (s *session) announce(m cluster.Member) {
 	if err := s.write(m); err != nil {
-		s.log.Error("automanaged: a change of this node cannot be announced", "error", err)
+		s.log.Error("automanaged: failed to announce a change to this node", "error", err)
 		return
 	}
-	_ = s.list.UpdateNode(1) // after 1 ns: gossip takes it on, nobody need wait
+	_ = s.list.UpdateNode(1) // a 1 ns timeout: gossip continues in the background
 	s.roster.learn(m.Kinds)
 	s.roster.touch()
 }
 
-// outlive has this node count as the later one than those that were at its endpoint
-// before, though its clock was set back since. It does so once for each, lest two nodes
-// that advertise the same endpoint go on for ever.
+// outlive makes this node's start time later than that of any previous node at its
+// endpoint, in case the clock was set back. It does so only once per predecessor.
+// Otherwise, two nodes that advertise the same endpoint would outbid each other forever.
 func (s *session) outlive() {
 	names, started := s.roster.former(s.transport.advertise)
 	fresh := slices.ContainsFunc(names, func(name string) bool { return !s.outlived[name] })
@@ -205,8 +207,8 @@ func (s *session) outlive() {
 	}
 }
 
-// report tells the node who the members are, if they are not those of last. It
-// returns them, and when to report again whatever happens; 0 is never.
+// report reports the members to the node if they differ from last. It returns the members
+// and the delay after which it must be called again, or 0 if it need not be.
 func (s *session) report(last []cluster.Member, first bool) ([]cluster.Member, time.Duration) {
 	s.outlive()
 	m := s.roster.muster()
@@ -228,18 +230,18 @@ func same(a, b cluster.Member) bool {
 	return a.ID == b.ID && a.Address == b.Address && a.Status == b.Status && slices.Equal(a.Kinds, b.Kinds)
 }
 
-// close leaves the others and ends all that open began. The last to end is a
-// probe of memberlist: its Shutdown does not wait for the answer that one may
-// be waiting for, and nothing tells when it has given up but the time.
+// close leaves the cluster and stops everything that open started. Memberlist's Shutdown
+// does not wait for a probe in flight and offers no way to observe it, so close finally
+// waits for that probe to time out.
 func (s *session) close() {
 	s.stop()
 	if s.leases() {
 		s.provider.leases.drop(s.node.ClusterName(), s.transport.advertise)
 	}
 	if err := s.list.Leave(leaveRounds * s.config.GossipInterval); err != nil {
-		s.log.Debug("automanaged: the others may not know that this node left", "error", err)
+		s.log.Debug("automanaged: failed to announce this node's departure", "error", err)
 	}
-	s.journal.close()     // what follows are no faults
+	s.journal.close()     // errors during shutdown are expected
 	_ = s.list.Shutdown() // never fails
 	s.tasks.Wait()
 	probe := s.config.ProbeInterval * time.Duration(s.list.GetHealthScore()+1)

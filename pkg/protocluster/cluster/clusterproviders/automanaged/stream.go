@@ -5,15 +5,15 @@ import (
 	"sync"
 )
 
-// stream is a connection that Shutdown breaks.
+// A stream is a connection that Shutdown closes.
 type stream struct {
 	net.Conn
 	t    *transport
 	once sync.Once
 }
 
-// track returns conn as a stream; nil, with conn closed, if there are too many
-// or none any more.
+// track wraps conn in a stream. If there are too many connections or the transport has
+// shut down, it closes conn and returns nil.
 func (t *transport) track(conn net.Conn) *stream {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -27,8 +27,8 @@ func (t *transport) track(conn net.Conn) *stream {
 	return s
 }
 
-// Write implements net.Conn. A stream that cannot be written is of no use, and
-// memberlist forgets to close it if that is so from the start.
+// Write implements [net.Conn]. It closes the stream on error, because memberlist leaks a
+// connection whose first write fails.
 func (s *stream) Write(p []byte) (int, error) {
 	n, err := s.Conn.Write(p)
 	if err != nil {
@@ -37,7 +37,7 @@ func (s *stream) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements net.Conn.
+// Close implements [net.Conn].
 func (s *stream) Close() error {
 	err := s.Conn.Close()
 	s.once.Do(func() {

@@ -16,40 +16,40 @@ import (
 )
 
 const (
-	streamTimeout = 2 * time.Second // of one exchange of state, and of dialling for it
-	maxConns      = 1024            // open at once; more are refused
+	streamTimeout = 2 * time.Second // for dialing, and for one state exchange
+	maxConns      = 1024            // further connections are rejected
 )
 
 var errShutdown = errors.New("automanaged: the membership endpoint has shut down")
 
-// foreign begins what an endpoint answers to a node of another cluster.
+// foreign is the prefix of the error sent to a node of another cluster. Peers parse it,
+// so it must not change.
 const foreign = "it belongs to cluster "
 
-// transport is memberlist's Transport over a node's Network: streams are its
-// connections, packets go over UDP if the Network is the operating system's, or
-// else framed over connections that are kept. In difference to memberlist's
-// own it says what is wrong to a node of another cluster, and its Shutdown
-// breaks what is under way and waits for it.
+// transport implements memberlist's Transport over a node's Network. Packets travel over
+// UDP on a real network, and as frames on persistent connections otherwise. Unlike
+// memberlist's own transport, it tells a node of another cluster why it was rejected, and
+// its Shutdown interrupts and waits for I/O in progress.
 type transport struct {
 	network   remote.Network
-	label     string // the cluster's name, in front of every stream and packet
-	secret    bool   // strangers are not told the label
+	label     string // the cluster name, which prefixes every stream and packet
+	secret    bool   // do not reveal the label to other clusters
 	advertise netip.AddrPort
 	listener  net.Listener
 	packets   packets
 	inbox     chan *memberlist.Packet
 	streams   chan net.Conn
-	open      context.Context //nolint:containedctx // ends with Shutdown; memberlist's Transport has no contexts
+	open      context.Context //nolint:containedctx // canceled by Shutdown; memberlist's Transport takes no contexts
 	close     context.CancelFunc
-	tasks     sync.WaitGroup // the goroutines that run here
-	users     sync.WaitGroup // the connections that memberlist has not closed
+	tasks     sync.WaitGroup // the transport's goroutines
+	users     sync.WaitGroup // connections that memberlist has yet to close
 
 	mu    sync.Mutex
 	conns map[*stream]bool // guarded by mu; nil after Shutdown
-	sent  time.Time        // guarded by mu: when the last packet was
+	sent  time.Time        // guarded by mu; when the last packet was sent
 }
 
-// packets is how packets travel. Methods may be called concurrently.
+// packets is a way to send packets. Implementations must be safe for concurrent use.
 type packets interface {
 	send(packet []byte, to string) error // does not block; the packet may be lost
 	close()
@@ -81,7 +81,7 @@ func listen(ctx context.Context, network remote.Network, address, label string, 
 	return t, nil
 }
 
-// accept takes connections until the listener is closed.
+// accept accepts connections until the listener is closed.
 func (t *transport) accept() {
 	for {
 		conn, err := t.listener.Accept()
@@ -92,13 +92,13 @@ func (t *transport) accept() {
 			}
 		case t.open.Err() != nil:
 			return
-		default: // out of file descriptors, say
+		default: // for example, out of file descriptors
 			t.pause(50 * time.Millisecond)
 		}
 	}
 }
 
-// greet finds out what a connection is for.
+// greet reads a new connection's label and dispatches the connection.
 func (t *transport) greet(s *stream) {
 	_ = s.SetDeadline(time.Now().Add(streamTimeout))
 	conn, label, err := memberlist.RemoveLabelHeaderFromStream(s)
@@ -108,7 +108,7 @@ func (t *transport) greet(s *stream) {
 		_ = s.Close()
 	case label == t.label:
 		select {
-		case t.streams <- conn: // its user closes it
+		case t.streams <- conn: // memberlist closes it
 		case <-t.open.Done():
 			_ = s.Close()
 		}
@@ -118,13 +118,13 @@ func (t *transport) greet(s *stream) {
 	default:
 		if !t.secret {
 			_, _ = s.Write(refusal(fmt.Sprintf("%s%q", foreign, t.label)))
-			_, _ = io.Copy(io.Discard, io.LimitReader(s, maxPacket)) // closing before would take the answer back
+			_, _ = io.Copy(io.Discard, io.LimitReader(s, maxPacket)) // closing with unread data would discard the reply
 		}
 		_ = s.Close()
 	}
 }
 
-// refusal is memberlist's errResp in MessagePack: {"Error": text}.
+// refusal encodes memberlist's errResp, {"Error": text}, in MessagePack.
 func refusal(text string) []byte {
 	const errMsg, mapOf1, str5, str16 = 13, 0x81, 0xa5, 0xda
 	b := append([]byte{errMsg, mapOf1, str5}, "Error"...)
@@ -132,7 +132,7 @@ func refusal(text string) []byte {
 	return append(b, text...)
 }
 
-// arrived hands a packet to memberlist if it is of this cluster.
+// arrived passes a packet to memberlist if it belongs to this cluster.
 func (t *transport) arrived(packet []byte, from net.Addr) {
 	at := time.Now()
 	packet, label, err := memberlist.RemoveLabelHeaderFromPacket(packet)
@@ -145,7 +145,7 @@ func (t *transport) arrived(packet []byte, from net.Addr) {
 	}
 }
 
-// pause waits for d or Shutdown.
+// pause waits for d, or until Shutdown is called.
 func (t *transport) pause(d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -153,12 +153,12 @@ func (t *transport) pause(d time.Duration) {
 	}
 }
 
-// FinalAdvertiseAddr implements memberlist.Transport.
+// FinalAdvertiseAddr implements [memberlist.Transport].
 func (t *transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return t.advertise.Addr().AsSlice(), int(t.advertise.Port()), nil
 }
 
-// WriteTo implements memberlist.Transport.
+// WriteTo implements [memberlist.Transport].
 func (t *transport) WriteTo(packet []byte, to string) (time.Time, error) {
 	now := time.Now()
 	t.mu.Lock()
@@ -173,12 +173,12 @@ func (t *transport) WriteTo(packet []byte, to string) (time.Time, error) {
 	return now, t.packets.send(packet, to)
 }
 
-// WriteToAddress implements memberlist.NodeAwareTransport.
+// WriteToAddress implements [memberlist.NodeAwareTransport].
 func (t *transport) WriteToAddress(packet []byte, to memberlist.Address) (time.Time, error) {
 	return t.WriteTo(packet, to.Addr)
 }
 
-// DialTimeout implements memberlist.Transport.
+// DialTimeout implements [memberlist.Transport].
 func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(t.open, timeout)
 	defer cancel()
@@ -192,18 +192,18 @@ func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn
 	return nil, errShutdown
 }
 
-// DialAddressTimeout implements memberlist.NodeAwareTransport.
+// DialAddressTimeout implements [memberlist.NodeAwareTransport].
 func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	return t.DialTimeout(a.Addr, timeout)
 }
 
-// PacketCh implements memberlist.Transport.
+// PacketCh implements [memberlist.Transport].
 func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.inbox }
 
-// StreamCh implements memberlist.Transport.
+// StreamCh implements [memberlist.Transport].
 func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
-// Shutdown implements memberlist.Transport. It may be called twice.
+// Shutdown implements [memberlist.Transport]. It is idempotent.
 func (t *transport) Shutdown() error {
 	t.mu.Lock()
 	conns := t.conns
@@ -216,14 +216,14 @@ func (t *transport) Shutdown() error {
 	_ = t.listener.Close()
 	t.packets.close()
 	for s := range conns {
-		_ = s.Conn.Close() // its user finds it broken, and closes s
+		_ = s.Conn.Close() // the stream's user gets an error and closes s
 	}
 	t.tasks.Wait()
 	t.users.Wait()
 	return nil
 }
 
-// lastSent is when memberlist last sent a packet.
+// lastSent returns the time at which memberlist last sent a packet.
 func (t *transport) lastSent() time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -20,8 +20,8 @@ import (
 
 const root = "11111111-2222-3333-4444-555555555555"
 
-// guarded starts an agent that permits nothing but to the root token. It may
-// guard listings separately.
+// guarded starts an agent with a default-deny ACL policy. If listings is true, listing
+// keys requires its own permission.
 func guarded(t *testing.T, listings bool) *consultest.Agent {
 	t.Helper()
 	agent := consultest.Start(t, consultest.Config{HCL: fmt.Sprintf(`
@@ -35,7 +35,7 @@ func guarded(t *testing.T, listings bool) *consultest.Agent {
 	return agent
 }
 
-// token makes a token whose policy has the rules.
+// token creates an ACL token with the given rules.
 func token(t *testing.T, agent *consultest.Agent, rules ...string) string {
 	t.Helper()
 	name := fmt.Sprint("policy-", time.Now().UnixNano())
@@ -52,8 +52,8 @@ func token(t *testing.T, agent *consultest.Agent, rules ...string) string {
 	return made.SecretID
 }
 
-// What the errors tell to permit, one rule after the other, is enough in the
-// end, and no more than the documentation says.
+// Adding the rules that the errors suggest eventually grants enough access, and takes
+// only the three documented rules.
 func TestLive_Rules(t *testing.T) {
 	agent := guarded(t, false)
 	var rules []string
@@ -70,11 +70,11 @@ func TestLive_Rules(t *testing.T) {
 				t.Fatalf("%s = %v, want a PermissionError", c.name, err)
 			}
 			if !strings.Contains(err.Error(), denied.Rule) || !strings.Contains(err.Error(), agent.Address) {
-				t.Errorf("%s = %v, want the rule and the address in it", c.name, err)
+				t.Errorf("%s = %v, want it to mention the rule and the address", c.name, err)
 			}
 			lacking[denied.Rule] = true
 		}
-		_ = l.store.Close(l.within(patience)) // it may lack the rights
+		_ = l.store.Close(l.within(patience)) // may be denied
 		if len(lacking) == 0 {
 			break
 		}
@@ -83,11 +83,11 @@ func TestLive_Rules(t *testing.T) {
 		}
 	}
 	if len(rules) != 3 {
-		t.Errorf("it took the rules %q, want three", rules)
+		t.Errorf("needed the rules %q, want three rules", rules)
 	}
 	l := goLive(t, agent, consul.WithToken(token(t, agent, rules...)))
 	for _, c := range calls(l.store) {
-		if err := c.call(l.within(patience)); err != nil && c.name != "Write" { // it was written above
+		if err := c.call(l.within(patience)); err != nil && c.name != "Write" { // the loop above already wrote the record
 			t.Errorf("%s with %q = %v", c.name, rules, err)
 		}
 	}
@@ -131,17 +131,17 @@ func TestLive_NoRules(t *testing.T) {
 			if _, ok := errors.AsType[*consul.PermissionError](err); !ok {
 				t.Errorf("%s with %s = %v, want a PermissionError", c.name, name, err)
 			}
-			if name == "unknown token" && !strings.Contains(err.Error(), "does not know the token") {
-				t.Errorf("%s with %s = %v, want that said", c.name, name, err)
+			if name == "unknown token" && !strings.Contains(err.Error(), "does not recognize the token") {
+				t.Errorf("%s with %s = %v, want it to report the unknown token", c.name, name, err)
 			}
 			if strings.Contains(fmt.Sprint(err), "99999999") {
-				t.Errorf("%s with %s = %v, which tells the token", c.name, name, err)
+				t.Errorf("%s with %s = %v, which reveals the token", c.name, name, err)
 			}
 		}
 	}
 }
 
-// A token that is revoked while the node is at work, and replaced in its file.
+// A running node recovers when its token is revoked and then replaced in the token file.
 func TestLive_TokenRotation(t *testing.T) {
 	agent := guarded(t, false)
 	all := []string{`key_prefix "protocluster/shop/" { policy = "write" }`, `session_prefix "" { policy = "write" }`, `service "shop" { policy = "write" }`}
@@ -161,7 +161,7 @@ func TestLive_TokenRotation(t *testing.T) {
 	}
 	agent.Token = root
 	agent.Delete("acl/token/" + self.AccessorID)
-	l.until("the refusal", func() bool {
+	l.until("the permission error", func() bool {
 		_, err := l.store.Read(l.within(patience))
 		_, ok := errors.AsType[*consul.PermissionError](err)
 		return ok
@@ -172,10 +172,10 @@ func TestLive_TokenRotation(t *testing.T) {
 	l.until("the announcement", func() bool { return len(l.read().Joiners) == 1 })
 }
 
-// A client gets along with the one rule that its error names.
+// A client needs only the rule that its error suggests.
 func TestLive_ClientRule(t *testing.T) {
 	for _, listings := range []bool{false, true} {
-		t.Run(fmt.Sprint("listings guarded: ", listings), func(t *testing.T) { clientRule(t, guarded(t, listings)) })
+		t.Run(fmt.Sprint("key list policy: ", listings), func(t *testing.T) { clientRule(t, guarded(t, listings)) })
 	}
 }
 

@@ -27,24 +27,24 @@ const (
 	idleTimeout = 90 * time.Second
 )
 
-// agent is one node's way to Consul.
+// An agent is a node's client for the Consul API.
 type agent struct {
 	*api.Client
 
-	address   string // as errors name it
-	namespace string // of Consul Enterprise, as is partition
+	address   string // as shown in errors
+	namespace string // namespace and partition apply only to Consul Enterprise
 	partition string
 	transport *http.Transport
 }
 
-// dial makes an agent; it connects with the first request.
+// dial validates c and returns an agent, which connects on its first request.
 func dial(c Config, network remote.Network) (*agent, error) {
 	a := &agent{address: c.address()}
 	a.transport = &http.Transport{
 		DialContext:         dialer(a.address, network),
 		TLSHandshakeTimeout: dialTimeout,
 		IdleConnTimeout:     idleTimeout,
-		MaxIdleConnsPerHost: 4, // a wait, a renewal, a read and a write
+		MaxIdleConnsPerHost: 4, // a watch, a renewal, a read and a write
 	}
 	if _, ok := network.(remote.TCP); ok {
 		a.transport.Proxy = proxy
@@ -54,7 +54,7 @@ func dial(c Config, network remote.Network) (*agent, error) {
 	if c.TLS != nil {
 		a.transport.TLSClientConfig, config.Scheme = c.TLS.Clone(), "https"
 	} else if encrypted, err := loadTLS(config.TLSConfig); err != nil {
-		faults = append(faults, fmt.Errorf("consul: TLS from the environment: %w", err))
+		faults = append(faults, fmt.Errorf("consul: loading TLS settings from the environment: %w", err))
 	} else {
 		a.transport.TLSClientConfig = encrypted
 	}
@@ -63,12 +63,12 @@ func dial(c Config, network remote.Network) (*agent, error) {
 	}
 	config.Address = a.address
 	if strings.HasPrefix(a.address, "unix://") {
-		config.Address = "localhost" // else api makes a transport of its own
+		config.Address = "localhost" // otherwise package api replaces the transport
 	}
 	config.Datacenter = c.Datacenter
 	a.namespace, a.partition = cmp.Or(c.Namespace, config.Namespace), cmp.Or(c.Partition, config.Partition)
 	config.Namespace, config.Partition = a.namespace, a.partition
-	config.Token, config.TokenFile = c.credentials() // only so that api does not read others
+	config.Token, config.TokenFile = c.credentials() // overrides what package api read from the environment
 	config.HttpClient = &http.Client{Transport: &identified{next: a.transport, file: config.TokenFile, token: config.Token}}
 	var err error
 	if a.Client, err = api.NewClient(config); err != nil {
@@ -108,17 +108,18 @@ func loadTLS(c api.TLSConfig) (*tls.Config, error) {
 	return api.SetupTLSConfig(&c)
 }
 
-// proxy is the one that the environment has for r. To a host without a domain, such as
-// "consul" in a network of containers, no proxy knows the way; to this machine net/http
-// takes none.
+// proxy returns the proxy that the environment specifies for r. It bypasses the proxy for
+// a host without a domain, such as a container named "consul", which no proxy could
+// resolve. Package net/http already bypasses it for localhost.
 func proxy(r *http.Request) (*url.URL, error) {
 	if !strings.ContainsAny(r.URL.Hostname(), ".:") {
-		return nil, nil //nolint:nilnil // as http.Transport has it: no proxy
+		return nil, nil //nolint:nilnil // http.Transport treats nil, nil as no proxy
 	}
 	return http.ProxyFromEnvironment(r)
 }
 
-// dialer connects over the node's network, or to a socket of this machine.
+// dialer returns a function that dials over the node's network, or dials a Unix socket if
+// address names one.
 func dialer(address string, network remote.Network) func(ctx context.Context, _, address string) (net.Conn, error) {
 	socket, local := strings.CutPrefix(address, "unix://")
 	return func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -131,16 +132,16 @@ func dialer(address string, network remote.Network) func(ctx context.Context, _,
 	}
 }
 
-// identified is a transport whose requests carry the token of this moment.
+// identified is a transport that adds the current ACL token to each request.
 type identified struct {
 	next http.RoundTripper
-	file string // holds the token, if set
+	file string // the token file, if any
 
 	mu    sync.Mutex
-	token string // guarded by mu: the last one read, if there is a file
+	token string // guarded by mu; the fixed token, or the last one read from file
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip implements [http.RoundTripper].
 func (i *identified) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	if token := i.now(); token != "" {
@@ -149,7 +150,8 @@ func (i *identified) RoundTrip(r *http.Request) (*http.Response, error) {
 	return i.next.RoundTrip(r)
 }
 
-// now is the token; while the file is being replaced, the one that it had.
+// now returns the current token. If the file is missing or empty, as it may be during
+// rotation, now returns the previous token.
 func (i *identified) now() string {
 	var text string
 	if i.file != "" {

@@ -12,27 +12,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
 )
 
-// lockDelay is how long Consul keeps a key from being acquired again after its
-// session: the least that can be said, for api leaves out 0, and then it is 15 s.
+// lockDelay is how long Consul blocks a key from being reacquired after its session ends.
+// It is the smallest usable value, because package api omits zero and Consul then
+// defaults to 15 seconds.
 const lockDelay = time.Millisecond
 
-// announcement is a key that Consul deletes with its session, and that is when
-// nobody has renewed it for the TTL, or up to twice as long.
+// An announcement is a join request, stored as a key that Consul deletes when its session
+// expires. That happens one to two TTLs after the last renewal.
 type announcement struct {
 	store   *store
 	key     string
 	data    []byte
-	session string // "" before there is one; the keeper's while that runs
+	session string // empty until created; owned by the keeper while it runs
 	keeper  *upkeep.Keeper
 }
 
-// ttl is how long Consul believes in a node that it does not hear of: a check exactly,
-// a session up to twice as long.
+// ttl is the TTL of health checks and sessions. Consul enforces it exactly for a check,
+// but may allow a session twice as long.
 const ttl = 3 * upkeep.Beat
 
-var errTaken = errors.New("another session holds the announcement of that id; every start needs an id of its own")
+var errTaken = errors.New("another session holds the join request for this ID; each incarnation needs a unique ID")
 
-// Announce implements cluster.Store. It starts a goroutine, which Withdraw ends.
+// Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
+// Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	if err := s.begin(ctx); err != nil {
 		return err
@@ -51,7 +53,7 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	return nil
 }
 
-// Withdraw implements cluster.Store.
+// Withdraw implements [cluster.Store].
 func (s *store) Withdraw(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
@@ -79,7 +81,7 @@ func (s *store) withdraw(ctx context.Context) error {
 
 // make creates the session and the key.
 func (a *announcement) make(ctx context.Context) error {
-	// Without checks, for else the agent's health would decide.
+	// The session has no checks, so that it does not depend on the agent's health.
 	session := &api.SessionEntry{Name: a.key, TTL: ttl.String(), Behavior: api.SessionBehaviorDelete, LockDelay: lockDelay}
 	id, _, err := a.store.Session().CreateNoChecks(session, new(api.WriteOptions).WithContext(ctx))
 	if err == nil && id == "" {
@@ -92,12 +94,12 @@ func (a *announcement) make(ctx context.Context) error {
 	return a.acquire(ctx)
 }
 
-// acquire writes the key, or finds it written.
+// acquire writes the key, unless the session already holds it.
 func (a *announcement) acquire(ctx context.Context) error {
 	pair := &api.KVPair{Key: a.key, Value: a.data, Session: a.session}
 	got, err := a.store.lock(ctx, pair)
 	for try := 1; err == nil && !got && try < 4; try++ {
-		if background.Sleep(ctx, 5*lockDelay) { // it may just have been withdrawn
+		if background.Sleep(ctx, 5*lockDelay) { // the lock delay of a withdrawn announcement may still apply
 			got, err = a.store.lock(ctx, pair)
 		} else {
 			err = ctx.Err()
@@ -112,16 +114,16 @@ func (a *announcement) acquire(ctx context.Context) error {
 	return nil
 }
 
-// renew keeps the session, or makes another if that is lost, and puts the key
-// back if somebody deleted it.
+// renew renews the session, replacing it if it has expired, and restores the key if it
+// was deleted.
 func (a *announcement) renew(ctx context.Context) error {
-	// Not api's Renew, whose errors do not have Consul's words in them.
+	// Avoid api's Renew method, whose errors omit Consul's message.
 	_, err := a.store.Raw().Write("/v1/session/renew/"+a.session, nil, nil, new(api.WriteOptions).WithContext(ctx))
 	if status, ok := errors.AsType[api.StatusError](err); ok && status.Code == http.StatusNotFound {
 		return a.make(ctx)
 	}
 	if err != nil {
-		return a.store.failed("renew the session of "+a.key, a.store.sessions(), err)
+		return a.store.failed("renew the session for "+a.key, a.store.sessions(), err)
 	}
 	return a.acquire(ctx)
 }

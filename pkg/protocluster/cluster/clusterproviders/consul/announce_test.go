@@ -19,15 +19,15 @@ func TestAnnounce_LockDelay(t *testing.T) {
 	})
 }
 
-// Whatever takes the announcement away, it is back within a beat.
+// A lost announcement is restored within one renewal interval, whatever the cause.
 func TestAnnounce_ComesBack(t *testing.T) {
 	rows := []struct {
 		name string
 		lose func(b *bench)
 	}{
 		{"the session is lost", func(b *bench) { b.DropSessions() }},
-		{"somebody deletes the key", func(b *bench) { b.SetValue(folder+"join/a", nil) }},
-		{"Consul is a new one", func(b *bench) { b.Reset() }},
+		{"the key is deleted", func(b *bench) { b.SetValue(folder+"join/a", nil) }},
+		{"Consul loses its data", func(b *bench) { b.Reset() }},
 		{"a backup is restored", func(b *bench) { b.SetValue(folder+"join/a", nil); b.DropSessions() }},
 		{"Consul is down for a minute", func(b *bench) {
 			b.link.Cut()
@@ -42,7 +42,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 					t.Fatal(err)
 				}
 				row.lose(b)
-				testkit.Advance(11 * time.Second) // a time-out and a beat
+				testkit.Advance(11 * time.Second) // one timeout plus one interval
 				if got, want := b.joiners(), []string{"a joins"}; !slices.Equal(got, want) {
 					t.Errorf("joiners = %q, want %q", got, want)
 				}
@@ -62,21 +62,21 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 			b.link.Heal()
 			testkit.Advance(time.Minute)
 		}
-		if got := b.node.Log.Lines("not announced"); got != 2 {
-			t.Errorf("%d lines of two outages:\n%s", got, b.node.Log.String())
+		if got := b.node.Log.Lines("failed to renew the join request"); got != 2 {
+			t.Errorf("%d warnings for two outages, want 2:\n%s", got, b.node.Log.String())
 		}
-		if got := b.node.Log.Lines("announced again"); got != 2 {
-			t.Errorf("%d lines of two recoveries:\n%s", got, b.node.Log.String())
+		if got := b.node.Log.Lines("renewed the join request again"); got != 2 {
+			t.Errorf("%d recovery messages for two outages, want 2:\n%s", got, b.node.Log.String())
 		}
 	})
 }
 
-// A failure leaves nothing that comes to life later.
+// A failed Announce must not take effect later.
 func TestAnnounce_FailsWhole(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.Permit("", "session:write", "key:read")
 		if err := b.store.Announce(b.within(time.Second), "a", nil); err == nil {
-			t.Error("Announce without the right to write = nil, want an error")
+			t.Error("Announce without write permission = nil, want an error")
 		}
 		b.Permit("", "session:write", "key:write")
 		testkit.Advance(time.Minute)

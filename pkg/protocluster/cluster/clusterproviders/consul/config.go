@@ -14,87 +14,93 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
-// DefaultPrefix is the folder of Consul's key-value store that holds the
-// folders of the clusters.
+// DefaultPrefix is the default value of [Config.Prefix].
 const DefaultPrefix = "protocluster"
 
-// Config says where Consul is and what a cluster may call its own there. The
-// zero value of a field means its default, and that is mostly what one of
-// Consul's own environment variables says.
+// Config specifies how to reach Consul and where to store a cluster's data. A zero field
+// selects the default, which usually comes from Consul's standard environment variables.
 type Config struct {
-	// Address is where a Consul agent listens: host:port, an http or https
-	// URL, or unix:///path. It should be the agent of the node's own
-	// machine; with several agents behind one address people may see the
-	// node several times. Default: CONSUL_HTTP_ADDR, else localhost:8500.
-	// HTTP_PROXY, HTTPS_PROXY and NO_PROXY count, but not on the way to this
-	// machine or to a host without a domain, such as consul:8500.
+	// Address is the address of a Consul agent: host:port, an http or https URL, or
+	// unix:///path. Use the agent on the node's own machine. If several agents share one
+	// address, the node may be listed more than once. The default is CONSUL_HTTP_ADDR, or
+	// else localhost:8500.
+	//
+	// HTTP_PROXY, HTTPS_PROXY and NO_PROXY apply, except for localhost and for hosts
+	// without a domain, such as consul:8500.
 	Address string
-	// Token is what Consul's access control knows the node by. Default:
-	// CONSUL_HTTP_TOKEN.
+	// Token is the node's ACL token. The default is CONSUL_HTTP_TOKEN.
 	Token string
-	// TokenFile holds the token instead, and is read again for each request.
-	// Default: CONSUL_HTTP_TOKEN_FILE, unless Token is set.
+	// TokenFile names a file that contains the ACL token. It overrides Token and is
+	// reread for each request. Unless Token is set, the default is
+	// CONSUL_HTTP_TOKEN_FILE.
 	TokenFile string
-	// TLS makes the connection an encrypted one. Default: if the address is
-	// an https URL or CONSUL_HTTP_SSL is true, what CONSUL_CACERT,
-	// CONSUL_CAPATH, CONSUL_CLIENT_CERT, CONSUL_CLIENT_KEY,
-	// CONSUL_TLS_SERVER_NAME and CONSUL_HTTP_SSL_VERIFY say.
+	// TLS enables and configures TLS. If it is nil, TLS is used when the address is an
+	// https URL or CONSUL_HTTP_SSL is true. It is then configured by CONSUL_CACERT,
+	// CONSUL_CAPATH, CONSUL_CLIENT_CERT, CONSUL_CLIENT_KEY, CONSUL_TLS_SERVER_NAME and
+	// CONSUL_HTTP_SSL_VERIFY.
 	TLS *tls.Config
-	// Prefix is the folder in Consul's key-value store in which each cluster
-	// has a folder of its name. Default: DefaultPrefix.
+	// Prefix is the key prefix in Consul's key-value store. Each cluster stores its keys
+	// under Prefix/name/. The default is [DefaultPrefix].
 	Prefix string
-	// Service is the name of the service that people see the members as.
-	// Default: the cluster's name.
+	// Service is the name under which members appear in Consul's service catalog. The
+	// default is the cluster's name followed by "-protocluster", or just the cluster's
+	// name if the ACL token allows only that.
+	//
+	// A protoactor-go cluster treats every instance of the service named after it as a
+	// member, and the instance's tags as its kinds. When the service has the cluster's
+	// name, the tags are therefore prefixed with "kind:".
 	Service string
-	// Datacenter is where the record is kept. Default: the agent's own, which
-	// is the right one for most. Members join with a session for the agent's
-	// machine, which the servers there have to know: they know those of their
-	// own datacenter, and of others only what somebody registered. A client of
-	// the cluster only reads, by any agent that has a way there.
+	// Datacenter is the datacenter that stores the view. The default is the agent's own,
+	// which is usually correct.
+	//
+	// To join, a member creates a session for its agent's machine, so the datacenter's
+	// servers must know that machine. A machine in another datacenter must be registered
+	// there manually. Clients only read, and can use any agent that can reach the
+	// datacenter.
 	Datacenter string
-	// Namespace and Partition are where Consul Enterprise keeps all that.
-	// Default: CONSUL_NAMESPACE and CONSUL_PARTITION.
+	// Namespace and Partition select a Consul Enterprise namespace and admin partition.
+	// The defaults are CONSUL_NAMESPACE and CONSUL_PARTITION.
 	Namespace, Partition string
 }
 
-// Option sets one property of a Provider.
+// An Option configures a [Provider].
 type Option func(*Config)
 
-// WithConfig replaces all that was configured before.
+// WithConfig replaces the whole configuration, including the effects of earlier options.
 func WithConfig(config Config) Option { return func(c *Config) { *c = config } }
 
-// WithAddress sets Config.Address.
+// WithAddress sets [Config.Address].
 func WithAddress(address string) Option { return func(c *Config) { c.Address = address } }
 
-// WithToken sets Config.Token.
+// WithToken sets [Config.Token].
 func WithToken(token string) Option { return func(c *Config) { c.Token = token } }
 
-// WithTokenFile sets Config.TokenFile.
+// WithTokenFile sets [Config.TokenFile].
 func WithTokenFile(path string) Option { return func(c *Config) { c.TokenFile = path } }
 
-// WithTLS sets Config.TLS.
+// WithTLS sets [Config.TLS].
 func WithTLS(t *tls.Config) Option { return func(c *Config) { c.TLS = t } }
 
-// WithPrefix sets Config.Prefix.
+// WithPrefix sets [Config.Prefix].
 func WithPrefix(prefix string) Option { return func(c *Config) { c.Prefix = prefix } }
 
-// WithService sets Config.Service.
+// WithService sets [Config.Service].
 func WithService(name string) Option { return func(c *Config) { c.Service = name } }
 
-// WithDatacenter sets Config.Datacenter.
+// WithDatacenter sets [Config.Datacenter].
 func WithDatacenter(name string) Option { return func(c *Config) { c.Datacenter = name } }
 
-// WithNamespace sets Config.Namespace.
+// WithNamespace sets [Config.Namespace].
 func WithNamespace(name string) Option { return func(c *Config) { c.Namespace = name } }
 
 func (c Config) prefix() string { return cmp.Or(c.Prefix, DefaultPrefix) }
 
-// address is where the agent listens, as it was written.
+// address returns the agent's address as configured.
 func (c Config) address() string {
 	return cmp.Or(c.Address, os.Getenv(api.HTTPAddrEnvName), "localhost:8500")
 }
 
-// credentials returns the token, or else the file that holds it.
+// credentials returns either the token or the name of the token file.
 func (c Config) credentials() (token, file string) {
 	switch {
 	case c.TokenFile != "":
@@ -107,7 +113,7 @@ func (c Config) credentials() (token, file string) {
 	return os.Getenv(api.HTTPTokenEnvName), ""
 }
 
-// faults are what is wrong with c as far as can be seen without Consul.
+// faults returns the errors in c that can be detected without contacting Consul.
 func (c Config) faults() error {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("consul: "+format, args...)) }
@@ -121,17 +127,17 @@ func (c Config) faults() error {
 			fault("the address %q is not host:port, such as 127.0.0.1:8500", address)
 		}
 	case scheme != "http" && scheme != "https" && scheme != "unix":
-		fault("the address %q begins with %s; write host:port, http://, https:// or unix://", address, scheme)
+		fault("the address %q has the unsupported scheme %s; use host:port, http://, https:// or unix://", address, scheme)
 	case rest == "":
-		fault("the address %q ends after its scheme", address)
+		fault("the address %q has no host or path", address)
 	}
 	folders := strings.FieldsFunc(c.prefix(), func(r rune) bool { return r == '/' })
 	if plain := strings.Join(folders, "/"); plain != c.prefix() {
-		fault("the prefix %q has a slash too many; write it as %q", c.prefix(), plain)
+		fault("the prefix %q has an extra slash; write it as %q", c.prefix(), plain)
 	}
 	if _, file := c.credentials(); file != "" {
 		if _, err := os.ReadFile(file); err != nil {
-			fault("the token's file: %w", err)
+			fault("reading the token file: %w", err)
 		}
 	}
 	return errors.Join(faults...)

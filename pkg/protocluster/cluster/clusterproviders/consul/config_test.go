@@ -32,17 +32,17 @@ func TestCheck(t *testing.T) {
 		{"a URL", []consul.Option{consul.WithAddress("https://consul.example/path")}, nil, nil},
 		{"a socket", []consul.Option{consul.WithAddress("unix:///run/consul")}, nil, nil},
 		{"no port", []consul.Option{consul.WithAddress("10.0.0.1")}, nil, []string{`"10.0.0.1" is not host:port`}},
-		{"an unknown scheme", []consul.Option{consul.WithAddress("ftp://x")}, nil, []string{`begins with ftp`}},
+		{"an unknown scheme", []consul.Option{consul.WithAddress("ftp://x")}, nil, []string{`unsupported scheme ftp`}},
 		{"credentials", []consul.Option{consul.WithAddress("http://ann:secret@x:1")}, nil, []string{`"http://xxxxx@x:1" contains credentials`}},
-		{"only a scheme", []consul.Option{consul.WithAddress("http://")}, nil, []string{"ends after its scheme"}},
+		{"only a scheme", []consul.Option{consul.WithAddress("http://")}, nil, []string{"has no host or path"}},
 		{"an address in the environment", nil, map[string]string{"CONSUL_HTTP_ADDR": "10.0.0.1"}, []string{`"10.0.0.1" is not host:port`}},
 		{"a prefix", []consul.Option{consul.WithPrefix("a/b")}, nil, nil},
 		{"slashes", []consul.Option{consul.WithPrefix("/a//b/")}, nil, []string{`write it as "a/b"`}},
-		{"no token file", []consul.Option{consul.WithTokenFile(missing)}, nil, []string{"the token's file: open " + missing}},
+		{"no token file", []consul.Option{consul.WithTokenFile(missing)}, nil, []string{"reading the token file: open " + missing}},
 		{"no token file in the environment", nil, map[string]string{"CONSUL_HTTP_TOKEN_FILE": missing}, []string{missing}},
-		{"a token instead of that file", []consul.Option{consul.WithToken("x")}, map[string]string{"CONSUL_HTTP_TOKEN_FILE": missing}, nil},
-		{"no authority", nil, map[string]string{"CONSUL_CACERT": missing}, []string{"TLS from the environment", missing}},
-		{"all at once", []consul.Option{consul.WithAddress("x"), consul.WithPrefix("/"), consul.WithTokenFile(missing)}, nil,
+		{"a token overrides the environment's file", []consul.Option{consul.WithToken("x")}, map[string]string{"CONSUL_HTTP_TOKEN_FILE": missing}, nil},
+		{"missing CA file", nil, map[string]string{"CONSUL_CACERT": missing}, []string{"TLS settings from the environment", missing}},
+		{"several errors", []consul.Option{consul.WithAddress("x"), consul.WithPrefix("/"), consul.WithTokenFile(missing)}, nil,
 			[]string{"host:port", "slash", missing}},
 	}
 	for _, row := range rows {
@@ -57,7 +57,7 @@ func TestCheck(t *testing.T) {
 			}
 			for _, want := range row.faults {
 				if err != nil && !strings.Contains(err.Error(), want) {
-					t.Errorf("Check = %v, want %q in it", err, want)
+					t.Errorf("Check = %v, want it to contain %q", err, want)
 				}
 			}
 			if _, opened := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}}); (opened == nil) != (err == nil) {
@@ -67,8 +67,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// A token that is replaced in its file is used from the next request on, and
-// the former one while the file is away.
+// A new token in the file takes effect on the next request. While the file is missing,
+// the previous token is used.
 func TestTokenFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	write := func(token string) {
@@ -143,8 +143,8 @@ func TestTLS(t *testing.T) {
 		{"by environment", nil, map[string]string{"CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_SSL": "true", "CONSUL_CACERT": file}, ""},
 		{"by URL", []consul.Option{consul.WithAddress("https://" + address)}, map[string]string{"CONSUL_CACERT": file}, ""},
 		{"by directory", []consul.Option{consul.WithAddress("https://" + address)}, map[string]string{"CONSUL_CAPATH": filepath.Dir(file)}, ""},
-		{"of an unknown authority", []consul.Option{consul.WithAddress("https://" + address)}, nil, "certificate signed by unknown authority"},
-		{"not used", []consul.Option{consul.WithAddress(address)}, nil, "400"},
+		{"unknown CA", []consul.Option{consul.WithAddress("https://" + address)}, nil, "certificate signed by unknown authority"},
+		{"plain HTTP", []consul.Option{consul.WithAddress(address)}, nil, "400"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -167,13 +167,13 @@ func TestUnixSocket(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "unix", path)
 	if err != nil {
-		t.Skip("no Unix sockets here:", err)
+		t.Skip("Unix sockets are not available:", err)
 	}
 	server := &http.Server{Handler: consultest.NewServer()}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(listener) // it ends with Close
+		_ = server.Serve(listener) // returns when the server is closed
 	}()
 	defer func() {
 		_ = server.Close()

@@ -1,70 +1,64 @@
-// Package consul keeps a cluster's view in HashiCorp Consul's key-value store,
-// so that kinds can be strict: it is a cluster.Provider by a cluster.ViewStore.
-// Members are also shown in Consul's own pages, as a service with a check.
+// Package consul is a cluster provider that stores the membership view in HashiCorp
+// Consul's key-value store. It implements [cluster.ViewStore], so it supports strict
+// kinds. Members also appear in Consul's UI as instances of a service with a health
+// check.
 //
-// Nothing decides by what Consul believes of a node: the members watch over each
-// other, and need Consul to change the view. While it cannot be reached, those
-// who are members serve on for more than a minute, and for as long as one of them
-// reaches it.
+// Consul's health status never affects membership. The members detect failures
+// themselves, and need Consul only to change the view. If Consul is unreachable, existing
+// members keep serving for more than a minute, and indefinitely as long as one of them
+// can reach it.
 //
-// New takes the address, token and encryption from its options or, as Consul's
-// own tools do, from the environment. The package's Example shows all of it.
+// [New] takes the address, ACL token and TLS settings from its options or from Consul's
+// standard environment variables.
 //
-// # What it asks of Consul
+// # API usage
 //
-//	read to decide  GET kv/P/?recurse&consistent
-//	watch           GET kv/P/?recurse&index=I&wait=15s
-//	write           PUT txn, of one cas of kv/P/view
-//	announce        PUT session/create, kv/P/join/<id>?acquire=…, session/renew/…
-//	withdraw        PUT session/destroy/…
-//	show            PUT agent/service/register, agent/check/update/…
-//	hide            PUT agent/service/deregister/…
+//	read      GET kv/P/?recurse&consistent
+//	watch     GET kv/P/?recurse&index=I&wait=15s
+//	write     PUT txn, with one cas of kv/P/view
+//	announce  PUT session/create, kv/P/join/<id>?acquire=…, session/renew/…
+//	withdraw  PUT session/destroy/…
+//	show      PUT agent/service/register, agent/check/update/…
+//	hide      PUT agent/service/deregister/…
 //
-// P is <prefix>/<cluster's name>, which is escaped as in a URL. All of that is in
-// Consul 1.8 and later. Where Consul refuses such a name in a path, as 1.21.5 does, the
-// cluster is read by what the name begins with, and announced by transactions. A write
-// is a transaction because the answer to that has the new index in it; its
-// limit, txn_max_req_len, allows records of 380 KiB, well over 1,000 members.
+// P is <prefix>/<cluster name>, with the name URL-escaped. Consul 1.8 and later support
+// all these requests. Some versions, such as 1.21.5, reject escaped names in a path. The
+// provider then lists keys by a shorter prefix and announces with transactions.
 //
-// Where access control is on, the token of a member needs the rules
+// A write uses a transaction because the response includes the new index. Consul's
+// default txn_max_req_len allows a view of 380 KiB, which is well over 1,000 members.
+//
+// # Access control
+//
+// If ACLs are enabled, a member of the cluster "shop" needs these rules:
 //
 //	key_prefix "protocluster/shop/" { policy = "write" }
 //	session_prefix "" { policy = "write" }
-//	service "shop" { policy = "write" }
+//	service "shop-protocluster" { policy = "write" }
 //
-// and that of a client only the first, with policy "read". Whoever may write
-// the key is in control of the cluster.
+// A rule for the service "shop" works in place of the last one; see [Config.Service]. A
+// client needs only the first rule, with policy "read". Anyone who can write the view
+// controls the cluster.
 //
-// # Promises
+// # Guarantees
 //
-// Those of cluster.Store, as long as Consul's servers keep theirs. A wait that
-// began after a backup was restored may take 15 s to notice; all others notice
-// at once. Who announced itself and is not heard of is forgotten after 15 to
-// 30 s, or within a minute if Consul's leader changes meanwhile, for the next one
-// begins to count anew. No health status, lock or lock delay decides
-// anything.
+// The provider meets the contract of [cluster.Store] as long as Consul's servers are
+// consistent. A watch notices changes immediately, except that one started just after a
+// snapshot restore can take 15 seconds. An abandoned join request expires after 15 to 30
+// seconds, or within a minute if a leader change resets its TTL.
 //
-// Not promised: that versions differ for ever. Servers that lose their state and
-// begin anew count from 1 again; a write that spans this may succeed although
-// the record is another.
+// Versions are not unique across a loss of data. Servers that start again from scratch
+// count from 1, so a write that spans the loss may succeed against a different record.
 //
 // # Goroutines
 //
-// Announce starts one that renews the session, until Withdraw or Close, and
-// Show one that passes the check, until Close. Connections are kept between
-// requests, each with two goroutines of net/http, until Close.
+// Announce starts a goroutine that renews the session until Withdraw or Close. Show
+// starts one that updates the health check until Close. Idle HTTP connections, with two
+// goroutines each, also stay open until Close.
 //
 // # Errors
 //
-// A *PermissionError names the rule that the token lacks. Every error names the
-// agent's address. The first failure of what goes on in the background is
-// logged as a warning, and the end of the failures too.
-//
-// # Reading order
-//
-// provider.go and config.go are the surface. store.go is the record,
-// announce.go and show.go are what has to be repeated, by package upkeep, which also
-// tells of outages. names.go is about Consuls that refuse some. agent.go
-// is the connection, errors.go makes sense of what Consul says. In consultest
-// are a fake Consul and a way to run a real one.
+// Every error includes the agent's address, and a [*PermissionError] names the missing
+// ACL rule. A background operation logs a warning when it starts failing, and another
+// message when it recovers.
 package consul

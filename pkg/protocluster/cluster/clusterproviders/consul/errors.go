@@ -15,37 +15,38 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// PermissionError says that Consul's access control refused something, and did
-// nothing.
+// A PermissionError reports that Consul's ACL system denied an operation. The operation
+// had no effect.
 type PermissionError struct {
-	Address string // of the agent
-	Doing   string // what was refused
-	Rule    string // what a policy of the node's token has to say
-	Err     error  // what Consul said
+	Address string // the agent's address
+	Doing   string // the operation that was denied
+	Rule    string // the ACL rule that the node's token needs
+	Err     error  // the error from Consul
 }
 
 func (e *PermissionError) Error() string {
 	if strings.Contains(e.Err.Error(), "ACL not found") {
-		return fmt.Sprintf("consul: %s: the agent at %s does not know the token; set another by WithToken, WithTokenFile, %s or %s: %v",
+		return fmt.Sprintf("consul: %s: the agent at %s does not recognize the token; set a valid one with WithToken, "+
+			"WithTokenFile, %s or %s: %v",
 			e.Doing, e.Address, api.HTTPTokenEnvName, api.HTTPTokenFileEnvName, e.Err)
 	}
-	return fmt.Sprintf("consul: %s: the agent at %s does not permit that; give the token the rule %s: %v",
+	return fmt.Sprintf("consul: %s: permission denied by the agent at %s; give the token the rule %s: %v",
 		e.Doing, e.Address, e.Rule, e.Err)
 }
 
 func (e *PermissionError) Unwrap() error { return e.Err }
 
-// Is makes a PermissionError a cluster.ErrDenied.
+// Is reports whether target is [cluster.ErrDenied].
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
-// errForeign is an answer that Consul does not give.
-var errForeign = errors.New("this is not how Consul answers; does something else listen there, or stand between?")
+// errForeign reports a response that cannot have come from Consul.
+var errForeign = errors.New("the response is not from Consul; check the address and any proxy")
 
-// rule is one of Consul's access control, as a policy has it.
+// A rule is an ACL rule in policy syntax.
 type rule string
 
-// failed says what failed, where, and what to do about it, such as to give the
-// token the rule that it needs.
+// failed wraps err with the operation, the agent's address and a suggested remedy. The
+// operation requires the ACL rule needs.
 func (s *store) failed(doing string, needs rule, err error) error {
 	status, answered := errors.AsType[api.StatusError](err)
 	lost, unanswered := errors.AsType[*url.Error](err)
@@ -59,19 +60,18 @@ func (s *store) failed(doing string, needs rule, err error) error {
 	case !answered:
 		return fmt.Errorf("consul: %s at %s: %w", doing, s.address, err)
 	case strings.Contains(status.Body, "Missing node registration"):
-		return fmt.Errorf("consul: %s: the servers of that datacenter do not know the machine of the agent at %s;"+
-			" name an agent of the datacenter itself by WithAddress, or leave WithDatacenter out: %w", doing, s.address, said(status))
+		return fmt.Errorf("consul: %s: the agent at %s is not registered in that datacenter; use WithAddress to select "+
+			"an agent in the datacenter, or omit WithDatacenter: %w", doing, s.address, said(status))
 	case status.Code == http.StatusForbidden || denied(status.Body):
 		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: said(status)}
 	case status.Code == http.StatusRequestEntityTooLarge:
-		return fmt.Errorf("consul: %s: too large for %s; raise kv_max_value_size and txn_max_req_len in its servers' limits: %w",
+		return fmt.Errorf("consul: %s: request too large for %s; raise kv_max_value_size and txn_max_req_len in the servers' limits: %w",
 			doing, s.address, said(status))
 	}
-	return fmt.Errorf("consul: %s: %s answers status %d: %w", doing, s.address, status.Code, said(status))
+	return fmt.Errorf("consul: %s: %s returned status %d: %w", doing, s.address, status.Code, said(status))
 }
 
-// said is what Consul, or what stood in its place, answered, as far as somebody
-// wants to read it.
+// said returns the response body as an error, truncated to a readable length.
 func said(status api.StatusError) error {
 	const enough = 500
 	if len(status.Body) > enough {
@@ -80,8 +80,8 @@ func said(status api.StatusError) error {
 	return errors.New(status.Body)
 }
 
-// orList is r, or if Consul was told to guard listings separately, the rule for
-// these, which includes it.
+// orList returns r, upgraded from "read" to "list" if the error shows that Consul's key
+// list policy is enabled.
 func (r rule) orList(refusal string) rule {
 	if strings.Contains(refusal, "key:list") {
 		return rule(strings.Replace(string(r), `"read"`, `"list"`, 1))
@@ -89,36 +89,36 @@ func (r rule) orList(refusal string) rule {
 	return r
 }
 
-// garbled reports an answer that is not the JSON of Consul.
+// garbled reports whether err came from decoding an unexpected response body.
 func garbled(err error) bool {
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, shape := errors.AsType[*json.UnmarshalTypeError](err)
 	return syntax || shape
 }
 
-// hint says what may be wrong with the address.
+// hint returns advice if err suggests that the address is wrong.
 func hint(err error) string {
 	_, unknown := errors.AsType[*net.DNSError](err)
 	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (does Consul listen there? see WithAddress and " + api.HTTPAddrEnvName + ")"
+		return " (is Consul listening there? see WithAddress and " + api.HTTPAddrEnvName + ")"
 	}
 	return ""
 }
 
-// denied recognises what Consul's access control says, from 1.8 on.
+// denied reports whether text is an ACL error from Consul 1.8 or later.
 func denied(text string) bool {
 	return strings.Contains(text, "Permission denied") || strings.Contains(text, "ACL not found")
 }
 
-// keys is the rule for the cluster's folder.
+// keys returns the rule needed to access the cluster's keys.
 func (s *store) keys() rule {
 	return rule(fmt.Sprintf("key_prefix %q { policy = %q }", s.folder, s.access))
 }
 
-// sessions is the rule for announcements.
+// sessions returns the rule needed to announce a join request.
 func (s *store) sessions() rule { return `session_prefix "" { policy = "write" }` }
 
-// services is the rule for being seen.
+// serviceRule returns the rule needed to register the named service.
 func serviceRule(name string) rule {
 	return rule(fmt.Sprintf("service %q { policy = \"write\" }", name))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 )
 
-// calls are those that Consul may refuse, each with the rule it needs.
+// calls returns the store calls that Consul can deny, with the rule that each needs.
 func calls(s cluster.Store) []struct {
 	name, rule string
 	call       func(ctx context.Context) error
@@ -36,22 +36,22 @@ func TestPermissionError(t *testing.T) {
 			err := c.call(b.within(time.Second))
 			denied, ok := errors.AsType[*consul.PermissionError](err)
 			if !ok || denied.Rule != c.rule || denied.Address != "consul:8500" || !strings.Contains(err.Error(), c.rule) {
-				t.Errorf("%s without rights = %v, want a PermissionError with the rule %s", c.name, err, c.rule)
+				t.Errorf("%s without permission = %v, want a PermissionError with the rule %s", c.name, err, c.rule)
 			}
 		}
 		b.Permit("", "key:read", "session:write")
 		if _, err := b.store.Read(b.within(time.Second)); err != nil {
-			t.Errorf("Read with the right to read = %v", err)
+			t.Errorf("Read with read permission = %v", err)
 		}
 		err := b.store.Announce(b.within(time.Second), "a", nil)
 		if denied, ok := errors.AsType[*consul.PermissionError](err); !ok || !strings.HasPrefix(denied.Rule, "key_prefix") {
-			t.Errorf("Announce with the right to sessions = %v, want the rule for keys", err)
+			t.Errorf("Announce with only session permission = %v, want the key rule", err)
 		}
 		b.Permit("", "key:write", "session:write", "service:write")
 	})
 }
 
-// A client needs no more than to read.
+// A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.Permit("")
@@ -70,23 +70,23 @@ func TestPermissionError_UnknownToken(t *testing.T) {
 		b.Permit("known", "key:write", "session:write", "service:write")
 		for _, c := range calls(b.store) {
 			err := c.call(b.within(time.Second))
-			if _, ok := errors.AsType[*consul.PermissionError](err); !ok || !strings.Contains(err.Error(), "does not know the token") ||
+			if _, ok := errors.AsType[*consul.PermissionError](err); !ok || !strings.Contains(err.Error(), "does not recognize the token") ||
 				!strings.Contains(err.Error(), "CONSUL_HTTP_TOKEN") || strings.Contains(err.Error(), "nonsense") {
-				t.Errorf("%s with an unknown token = %v, want that said, and how to set another", c.name, err)
+				t.Errorf("%s with an unknown token = %v, want the cause and how to set a token", c.name, err)
 			}
 		}
 		b.Permit("nonsense", "session:write", "service:write")
 	}, consul.WithToken("nonsense"))
 }
 
-// Each kind of call says what it was about.
+// Every call reports the agent's address and the server's error.
 func TestStore_ServerErrors(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		for _, c := range calls(b.store) {
 			b.FailNext(1)
 			err := c.call(b.within(time.Second))
-			if want := "consul:8500 answers status 500: rpc error making call: No cluster leader"; err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s = %v, want %q in it", c.name, err, want)
+			if want := "consul:8500 returned status 500: rpc error making call: No cluster leader"; err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s = %v, want it to contain %q", c.name, err, want)
 			}
 			if _, ok := errors.AsType[*consul.PermissionError](err); ok {
 				t.Errorf("%s = %T", c.name, err)
@@ -98,12 +98,12 @@ func TestStore_ServerErrors(t *testing.T) {
 func TestProvider_RunIsForClusters(t *testing.T) {
 	err := consul.New().Run(t.Context(), storetest.Node{Name: "shop"})
 	if err == nil || !strings.Contains(err.Error(), "the Node that Run was given") {
-		t.Errorf("Run with a node that is no cluster's = %v, want an error that says so", err)
+		t.Errorf("Run with a foreign node = %v, want an error explaining which node is required", err)
 	}
 }
 
 func TestPermissionError_EndsAJoin(t *testing.T) {
 	if err := error(&consul.PermissionError{Err: errors.New("no")}); !errors.Is(err, cluster.ErrDenied) {
-		t.Errorf("%v is no cluster.ErrDenied", err)
+		t.Errorf("%v does not match cluster.ErrDenied", err)
 	}
 }

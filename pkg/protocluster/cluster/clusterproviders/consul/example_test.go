@@ -5,39 +5,32 @@ import (
 	"fmt"
 	"net/http/httptest"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A program passes New to cluster.Configure, and package cluster does the rest.
-// Here is what that is.
+var _ cluster.ViewStore = consul.New()
+
+// A member joins the cluster "shop". This example uses a fake Consul. Without
+// options, the provider connects to the local agent.
 func Example() {
-	server := httptest.NewServer(consultest.NewServer()) // in place of Consul
+	server := httptest.NewServer(consultest.NewServer())
 	defer server.Close()
-	provider := consul.New(consul.WithAddress(server.URL), consul.WithPrefix("examples"))
+	provider := consul.New(consul.WithAddress(server.URL))
 
 	ctx := context.Background()
-	store, err := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}, Log: new(storetest.Journal)})
-	if err != nil {
+	node := cluster.New(actor.NewSystem(), cluster.Configure("shop", provider, partition.New(), remote.Configure("127.0.0.1", 0)))
+	if err := node.Join(ctx); err != nil {
 		fmt.Println(err)
 		return
 	}
-	defer store.Close(ctx)
-	if _, err := store.Write(ctx, []byte("the first view"), 0); err != nil {
-		fmt.Println(err)
-		return
-	}
-	_, err = store.Write(ctx, []byte("another first view"), 0)
-	record, _ := store.Read(ctx)
-	fmt.Printf("%s, of version %d\n", record.Data, record.Version)
-	_, _ = store.Write(ctx, []byte("the next view"), record.Version)
-	fmt.Println("too late:", err != nil)
+	fmt.Println("members:", len(node.View().Members))
+	fmt.Println("leave:", node.Leave(ctx))
 	// Output:
-	// the first view, of version 2
-	// too late: true
+	// members: 1
+	// leave: <nil>
 }
-
-var _ cluster.ViewStore = consul.New()

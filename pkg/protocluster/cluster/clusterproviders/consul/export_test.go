@@ -1,4 +1,4 @@
 package consul
 
-// Proxy is what requests to Consul go through.
+// Proxy selects the proxy for a request to Consul.
 var Proxy = proxy

@@ -14,15 +14,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// answer is what a server says to everything.
+// An answer is the response that the test server gives to every request.
 type answer struct {
 	status int
 	index  string
 	body   []byte
 }
 
-// FuzzConsulResponses has something other than Consul answer. Whatever it says,
-// the store says something that makes sense, soon, and leaves nothing running.
+// FuzzConsulResponses feeds the store arbitrary responses. The store must return
+// consistent results promptly and leave no goroutines running.
 func FuzzConsulResponses(f *testing.F) {
 	f.Add(uint16(200), "7", []byte(`[{"Key":"protocluster/shop/view","Value":"eA==","ModifyIndex":7,"LockIndex":1,"Flags":0}]`))
 	f.Add(uint16(200), "7", []byte(`[{"Key":"protocluster/shop/view","Value":null,"ModifyIndex":0},null]`))
@@ -46,7 +46,7 @@ func FuzzConsulResponses(f *testing.F) {
 		_, _ = w.Write(a.body)
 	}))
 	f.Fuzz(func(t *testing.T, status uint16, index string, body []byte) {
-		if status < 200 || status > 599 { // net/http takes no others
+		if status < 200 || status > 599 { // net/http rejects other codes
 			status = 200 + status%400
 		}
 		current.Store(&answer{int(status), strings.ToValidUTF8(index, ""), body})
@@ -71,7 +71,7 @@ func FuzzConsulResponses(f *testing.F) {
 			}
 		}
 		if ctx.Err() != nil {
-			t.Error("it took too long")
+			t.Error("the calls timed out")
 		}
 	})
 }

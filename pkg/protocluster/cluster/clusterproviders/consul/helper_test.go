@@ -20,8 +20,9 @@ const (
 	viewKey = folder + "view"
 )
 
-// TestMain forgets the environment's Consul, which is not the tests', and has a proxy
-// there, of which net/http takes note once.
+// TestMain clears the Consul environment variables, so that tests cannot reach the
+// developer's Consul. It also sets a proxy, because net/http reads that setting only
+// once.
 func TestMain(m *testing.M) {
 	_ = os.Setenv("HTTP_PROXY", "http://proxy.example:3128")
 	_ = os.Setenv("NO_PROXY", "inside.example")
@@ -29,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// bench is a fake Consul at consul:8500, and a node's store on it.
+// A bench is a fake Consul at consul:8500 and a store connected to it.
 type bench struct {
 	*testing.T
 	*consultest.Server
@@ -39,7 +40,8 @@ type bench struct {
 	store   cluster.Store
 }
 
-// inBubble runs f with a bench; the store is closed, which has to succeed.
+// inBubble runs f with a new bench in a synctest bubble, then checks that the store
+// closes cleanly.
 func inBubble(t *testing.T, f func(t *testing.T, b *bench), opts ...consul.Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -60,14 +62,14 @@ func (b *bench) close() {
 	}
 }
 
-// within is a context for one call.
+// within returns a context that times out after d.
 func (b *bench) within(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(b.Context(), d)
 	b.Cleanup(cancel)
 	return ctx
 }
 
-// joiners are what a read shows.
+// joiners reads the store and returns the join requests.
 func (b *bench) joiners() []string {
 	b.Helper()
 	r, err := b.store.Read(b.within(time.Second))
@@ -90,7 +92,7 @@ func open(t testing.TB, n storetest.Node, opts ...consul.Option) cluster.Store {
 	return store
 }
 
-// serve has a fake Consul listen at consul:8500 of the network.
+// serve starts a fake Consul at consul:8500 on network.
 func serve(t testing.TB, network *testkit.Network) *consultest.Server {
 	t.Helper()
 	fake := consultest.NewServer()
@@ -108,7 +110,7 @@ func serveWith(t testing.TB, network *testkit.Network, handler http.Handler) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(listener) // it ends with Close
+		_ = server.Serve(listener) // returns when the server is closed
 	}()
 	t.Cleanup(func() {
 		_ = server.Close()

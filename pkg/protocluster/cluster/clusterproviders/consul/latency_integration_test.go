@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
-// TestLive_Latency prints how long the calls take that a view change is made of,
-// with a record of three members and one of a thousand.
+// TestLive_Latency logs the latency of the calls that make up a view change, for views of
+// 3 and 1,000 members.
 func TestLive_Latency(t *testing.T) {
 	for _, mode := range []string{"in memory", "on disk"} {
 		var config consultest.Config
@@ -44,7 +44,7 @@ func latency(t *testing.T, agent *consultest.Agent, mode string, members int) {
 			errs <- watcher.store.Wait(watcher.within(patience), since)
 			noticed <- time.Now()
 		}()
-		<-time.After(15 * time.Millisecond) // so that the wait has begun
+		<-time.After(15 * time.Millisecond) // let the watch start
 		begin := time.Now()
 		version = writer.write(fmt.Sprint(i, data), version)
 		done := time.Now()

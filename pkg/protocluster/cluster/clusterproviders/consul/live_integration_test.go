@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience bounds a wait for something that should happen.
+// patience is the timeout for an expected event.
 const patience = 20 * time.Second
 
 func TestLive_ViewStore(t *testing.T) {
@@ -49,7 +49,7 @@ func TestLive_ViewStore(t *testing.T) {
 	})
 }
 
-// live is a node's store on a real agent.
+// live is a store connected to a real agent.
 type live struct {
 	testing.TB
 	agent *consultest.Agent
@@ -64,7 +64,7 @@ func goLive(t testing.TB, agent *consultest.Agent, opts ...consul.Option) *live 
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Second)
 		defer cancel()
-		_ = l.store.Close(ctx) // the agent may be gone
+		_ = l.store.Close(ctx) // the agent may have been killed
 	})
 	return l
 }
@@ -99,12 +99,12 @@ func (l *live) until(what string, is func() bool) {
 	defer tick.Stop()
 	for begin := time.Now(); !is(); <-tick.C {
 		if time.Since(begin) > patience {
-			l.Fatalf("%s did not happen; the node logged\n%s", what, l.log.String())
+			l.Fatalf("timed out waiting for %s; node log:\n%s", what, l.log.String())
 		}
 	}
 }
 
-// What the session is made of is what Consul took, not what was sent.
+// Check the session's settings as Consul stored them, not as they were sent.
 func TestLive_Session(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
 	if err := l.store.Announce(l.within(patience), "a", []byte("a joins")); err != nil {
@@ -124,7 +124,7 @@ func TestLive_Session(t *testing.T) {
 	}
 }
 
-// The agent loses everything and counts from the beginning again.
+// The agent loses its data and restarts its index.
 func TestLive_NewConsul(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
 	version := l.write("one", 0)
@@ -155,10 +155,10 @@ func TestLive_NewConsul(t *testing.T) {
 		t.Errorf("Read = %+v, want nothing, and a revision below %d", after, before.Revision)
 	}
 	if _, err := l.store.Write(l.within(patience), []byte("two"), version); !errors.Is(err, cluster.ErrConflict) {
-		t.Errorf("Write with the version from before = %v, want ErrConflict", err)
+		t.Errorf("Write with the old version = %v, want ErrConflict", err)
 	}
 	if err := l.store.Wait(l.within(patience), before); err != nil {
-		t.Errorf("Wait from before = %v, want it to end by itself", err)
+		t.Errorf("Wait with the old record = %v, want nil", err)
 	}
 	l.until("the announcement", func() bool { return len(l.read().Joiners) == 1 })
 	l.until("the service", func() bool {
@@ -167,7 +167,7 @@ func TestLive_NewConsul(t *testing.T) {
 	l.write("two", l.read().Version)
 }
 
-// The agent keeps its state.
+// The agent keeps its data across a restart.
 func TestLive_Restart(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{Dir: t.TempDir()}))
 	version := l.write("one", 0)
@@ -179,24 +179,24 @@ func TestLive_Restart(t *testing.T) {
 	l.write("two", version)
 }
 
-// The agent stands still for longer than a call may take.
+// The agent is paused for longer than a call's timeout.
 func TestLive_Pause(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
 	version := l.write("one", 0)
 	l.agent.Pause()
 	begin := time.Now()
 	if _, err := l.store.Read(l.within(500 * time.Millisecond)); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Read = %v, want a deadline", err)
+		t.Errorf("Read = %v, want DeadlineExceeded", err)
 	}
 	_, err := l.store.Write(l.within(500*time.Millisecond), []byte("two"), version)
 	if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrConflict) {
-		t.Errorf("Write = %v, want a deadline, which says nothing about the outcome", err)
+		t.Errorf("Write = %v, want DeadlineExceeded and not ErrConflict", err)
 	}
 	if took := time.Since(begin); took > 2*time.Second {
-		t.Errorf("calls of a second took %v", took)
+		t.Errorf("two calls with 500ms timeouts took %v", took)
 	}
 	l.agent.Resume()
-	// What was sent may have happened or not, and may happen until now.
+	// The write may or may not have been applied, and may still be in flight.
 	if r := l.read(); string(r.Data) != "one" && string(r.Data) != "two" {
 		t.Errorf("Read = %+v", r)
 	}
@@ -230,7 +230,7 @@ func TestLive_RestoredBackup(t *testing.T) {
 		t.Errorf("Read = %+v, want %q of version %d", r, "one", one)
 	}
 	if _, err := l.store.Write(l.within(patience), []byte("three"), two); !errors.Is(err, cluster.ErrConflict) {
-		t.Errorf("Write with the version that is gone = %v, want ErrConflict", err)
+		t.Errorf("Write with a version newer than the backup = %v, want ErrConflict", err)
 	}
 	if three := l.write("three", one); three <= two {
 		t.Errorf("the version after the backup is %d, want more than %d", three, two)
@@ -245,18 +245,18 @@ func TestLive_Show(t *testing.T) {
 	shown := func() string { return string(l.agent.Get("agent/service/shop-m-1")) }
 	for _, want := range []string{`"10.0.0.1"`, "8090", `"cart"`, `"up"`} {
 		if got := shown(); !strings.Contains(got, want) {
-			t.Errorf("Consul shows %s, want %s in it", got, want)
+			t.Errorf("service = %s, want it to contain %s", got, want)
 		}
 	}
 	l.agent.Put("agent/service/deregister/shop-m-1", nil)
-	l.until("the service's return", func() bool {
+	l.until("the service to be registered again", func() bool {
 		return strings.Contains(string(l.agent.Get("health/checks/shop-protocluster")), `"Status": "passing"`)
 	})
 	if err := l.store.Close(l.within(patience)); err != nil {
 		t.Fatal(err)
 	}
 	if got := string(l.agent.Get("agent/services")); strings.Contains(got, "shop-m-1") {
-		t.Errorf("after Close Consul shows %s", got)
+		t.Errorf("services after Close = %s, want the member to be gone", got)
 	}
 }
 
@@ -265,6 +265,6 @@ func TestLive_TooLarge(t *testing.T) {
 	l.write(strings.Repeat("x", 380<<10), 0)
 	_, err := l.store.Write(l.within(patience), make([]byte, 600<<10), 0)
 	if err == nil || !strings.Contains(err.Error(), "too large") || !strings.Contains(err.Error(), "txn_max_req_len") {
-		t.Errorf("Write of 600 KiB = %v, want what to raise", err)
+		t.Errorf("Write of 600 KiB = %v, want it to name the limit to raise", err)
 	}
 }

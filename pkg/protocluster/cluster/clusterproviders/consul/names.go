@@ -11,28 +11,29 @@ import (
 	"github.com/hashicorp/consul/api"
 )
 
-// Consul 1.21.5 refuses keys with other characters than these in the path of a request,
-// which are in use where the cluster's name has them. In transactions it takes them, and
-// it lists them by what they begin with. So the names stay what they always were, and
-// members of all versions meet.
+// plain lists the characters that Consul 1.21.5 accepts in a key in a request path. A
+// cluster's keys can contain others. That version still accepts such keys in transactions
+// and returns them in prefix listings. The provider uses those workarounds instead of
+// renaming the keys, so members of all versions share the same data.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789,_./-?&="
 
-// segment writes a name as one part of a key.
+// segment escapes name for use as one path segment of a key.
 func segment(name string) string {
-	if name == "." || name == ".." { // Consul's server would follow them
+	if name == "." || name == ".." { // Consul would treat these as relative paths
 		return strings.ReplaceAll(name, ".", "%2E")
 	}
 	return url.PathEscape(name)
 }
 
-// refusesName tells whether that is why Consul refused a request.
+// refusesName reports whether err means that Consul rejected a key name.
 func refusesName(err error) bool {
 	status, ok := errors.AsType[api.StatusError](err)
 	return ok && (status.Code == http.StatusInternalServerError || status.Code == http.StatusBadRequest) &&
 		strings.Contains(status.Body, "invalid key name")
 }
 
-// tolerated is how key begins, as far as every Consul takes it.
+// tolerated returns the longest prefix of key that every Consul version accepts in a
+// path.
 func tolerated(key string) string {
 	if i := strings.Index(key, ".."); i >= 0 {
 		key = key[:i]
@@ -40,7 +41,7 @@ func tolerated(key string) string {
 	return key[:len(key)-len(strings.TrimLeft(key, plain))]
 }
 
-// list returns what is in the folder.
+// list returns the cluster's keys.
 func (s *store) list(query *api.QueryOptions) (api.KVPairs, *api.QueryMeta, error) {
 	if !s.picky.Load() {
 		pairs, meta, err := s.KV().List(s.folder, query)
@@ -53,8 +54,8 @@ func (s *store) list(query *api.QueryOptions) (api.KVPairs, *api.QueryMeta, erro
 	return slices.DeleteFunc(pairs, func(p *api.KVPair) bool { return p != nil && !strings.HasPrefix(p.Key, s.folder) }), meta, err
 }
 
-// get returns a key that no session holds. If there is none it returns nil, or a pair without
-// an index.
+// get reads a key that is not held by a session. If the key does not exist, it returns
+// nil or a pair with a zero index.
 func (s *store) get(key string, query *api.QueryOptions) (*api.KVPair, error) {
 	if !s.picky.Load() {
 		pair, meta, err := s.KV().Get(key, query)
@@ -63,8 +64,8 @@ func (s *store) get(key string, query *api.QueryOptions) (*api.KVPair, error) {
 		}
 		return pair, err
 	}
-	// Where a token may not read a key, a transaction that gets it finds nothing; only one
-	// that checks it is refused.
+	// Without read permission, a get operation just finds nothing. Adding a check makes
+	// Consul report the permission error.
 	get := &api.KVTxnOp{Verb: api.KVGet, Key: key, Namespace: s.namespace, Partition: s.partition}
 	check := *get
 	check.Verb = api.KVCheckSession
@@ -83,7 +84,7 @@ func (s *store) get(key string, query *api.QueryOptions) (*api.KVPair, error) {
 	return nil, errForeign
 }
 
-// lock writes a key for its session, or says that another has it.
+// lock acquires and writes a key. It returns false if another session holds the key.
 func (s *store) lock(ctx context.Context, pair *api.KVPair) (got bool, err error) {
 	got, _, err = s.KV().Acquire(pair, new(api.WriteOptions).WithContext(ctx))
 	if !refusesName(err) {

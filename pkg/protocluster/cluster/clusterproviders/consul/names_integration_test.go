@@ -20,7 +20,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// refusesNames is an agent before that one which refuses such names in paths.
+// refusesNames starts a proxy for agent that rejects unusual key names in paths.
 func refusesNames(t *testing.T, agent *consultest.Agent) *httptest.Server {
 	t.Helper()
 	target, err := url.Parse("http://" + agent.Address)
@@ -39,8 +39,8 @@ func refusesNames(t *testing.T, agent *consultest.Agent) *httptest.Server {
 	return picky
 }
 
-// Two members of a cluster with an escaped name meet on a real Consul, one of them by an
-// agent that refuses such names in paths.
+// Two members of a cluster with an escaped name share data on a real Consul, although one
+// of their agents rejects that name in paths.
 func TestLive_NamesThatConsulRefuses(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{})
 	picky := refusesNames(t, agent)
@@ -60,7 +60,7 @@ func TestLive_NamesThatConsulRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := open(t, n, consul.WithAddress(picky.URL)).Announce(t.Context(), "a", nil); err == nil {
-		t.Error("Announce of an id that another session holds = nil")
+		t.Error("Announce of an ID that another session holds = nil, want an error")
 	}
 	for name, store := range map[string]cluster.Store{"one": one, "other": other} {
 		r, err := store.Read(t.Context())
@@ -83,11 +83,11 @@ func TestLive_NamesThatConsulRefuses(t *testing.T) {
 			t.Errorf("Wait = %v", err)
 		}
 	case <-time.After(10 * time.Second):
-		t.Error("one does not notice what the other wrote")
+		t.Error("Wait did not notice the other store's write")
 	}
 }
 
-// The rule that such an agent's refusal names is enough.
+// The suggested ACL rule is also sufficient with an agent that rejects the name.
 func TestLive_RulesForNamesThatConsulRefuses(t *testing.T) {
 	agent := guarded(t, false)
 	picky := refusesNames(t, agent)

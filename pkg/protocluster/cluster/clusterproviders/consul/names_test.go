@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Whatever a cluster is called, all Consuls keep its record where they always did, so
-// that members meet that reach Consul by agents of different versions.
+// A cluster's keys are the same on every Consul version, whatever its name, so members
+// can use agents of different versions.
 func TestStore_NamesThatConsulRefuses(t *testing.T) {
 	for name, kept := range map[string]string{
 		"shop": "shop", "my shop": "my%20shop", "shop~eu": "shop~eu", "a/b:c": "a%2Fb:c", "żółw": "%C5%BC%C3%B3%C5%82w", "a..b": "a..b", "..": "%2E%2E",
@@ -46,7 +46,7 @@ func TestStore_NamesThatConsulRefuses(t *testing.T) {
 				defer store.Close(t.Context())
 				r, err := store.Read(b.within(time.Second))
 				if err != nil || string(r.Data) != "one" || r.Version != version || len(r.Joiners) != 1 {
-					t.Fatalf("Read = %+v, %v, want what is there", r, err)
+					t.Fatalf("Read = %+v, %v, want the existing record", r, err)
 				}
 				waited := make(chan error, 1)
 				go func() { waited <- store.Wait(t.Context(), r) }()
@@ -56,7 +56,7 @@ func TestStore_NamesThatConsulRefuses(t *testing.T) {
 				}
 				synctest.Wait()
 				if len(waited) != 1 {
-					t.Error("Wait does not notice who joins")
+					t.Error("Wait did not notice the join request")
 				}
 				if err := <-waited; err != nil {
 					t.Errorf("Wait = %v", err)
@@ -68,15 +68,15 @@ func TestStore_NamesThatConsulRefuses(t *testing.T) {
 				r, err = store.Read(b.within(time.Second))
 				joiners := []string{string(r.Joiners[0]), string(r.Joiners[len(r.Joiners)-1])}
 				if err != nil || string(r.Data) != "two" || !slices.Equal(joiners, []string{"a joins", "c joins"}) {
-					t.Errorf("Read = %q and %q, %v, want two, and both who join", r.Data, joiners, err)
+					t.Errorf("Read = %q and %q, %v, want \"two\" and both join requests", r.Data, joiners, err)
 				}
 			})
 		})
 	}
 }
 
-// A token without rights is told so whatever the cluster is called: it sees no keys, and
-// must not take that for a view that is lost.
+// A token without permission gets an error, whatever the cluster's name. Its listing is
+// empty, which must not be mistaken for a lost view.
 func TestPermissionError_NamesThatConsulRefuses(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.node.Name = "my shop"
@@ -84,7 +84,7 @@ func TestPermissionError_NamesThatConsulRefuses(t *testing.T) {
 		store := open(t, b.node, consul.WithAddress("consul:8500"))
 		defer store.Close(t.Context())
 		if r, err := store.Read(b.within(time.Second)); err != nil || r.Version != 0 {
-			t.Fatalf("Read = %+v, %v, want that there is nothing", r, err)
+			t.Fatalf("Read = %+v, %v, want an empty record", r, err)
 		}
 		version, err := store.Write(b.within(time.Second), []byte("one"), 0)
 		if err != nil {
@@ -93,17 +93,17 @@ func TestPermissionError_NamesThatConsulRefuses(t *testing.T) {
 		b.Permit("", "session:write", "service:write")
 		_, err = store.Read(b.within(time.Second))
 		if denied, ok := errors.AsType[*consul.PermissionError](err); !ok || !strings.Contains(denied.Rule, `"protocluster/my%20shop/"`) {
-			t.Errorf("Read without the right = %v, want a PermissionError with the rule", err)
+			t.Errorf("Read without permission = %v, want a PermissionError with the rule", err)
 		}
 		b.Permit("", "key:write", "session:write", "service:write")
 		if r, err := store.Read(b.within(time.Second)); err != nil || r.Version != version {
-			t.Errorf("Read with the right = %+v, %v, want what is there", r, err)
+			t.Errorf("Read with permission = %+v, %v, want the existing record", r, err)
 		}
 	})
 }
 
-// Members that were voted out come back by their next ID, whatever their cluster is
-// called, also where Consul refuses names.
+// A removed member rejoins with a new ID, even if Consul rejects the cluster's name in
+// paths.
 func TestCluster_NamesThatConsulRefuses(t *testing.T) {
 	for _, name := range []string{"shop", "Straßen & Plätze", "100 %"} {
 		t.Run(name, func(t *testing.T) {
@@ -128,7 +128,7 @@ func TestCluster_NamesThatConsulRefuses(t *testing.T) {
 					t.Fatal(err)
 				}
 				if after, in := c.Node(2).Self(); !in || after.ID == before.ID {
-					t.Errorf("it is %+v, %t, after a pause, and was %+v", after, in, before)
+					t.Errorf("Self after a pause = %+v, %t, want a member with a different ID from %+v", after, in, before)
 				}
 			}, testkit.WithLookup(partition.New()), testkit.WithConfig(config),
 				testkit.WithKinds(cluster.NewKind("user", actor.PropsFromFunc(func(actor.Context) {}))))
@@ -136,7 +136,7 @@ func TestCluster_NamesThatConsulRefuses(t *testing.T) {
 	}
 }
 
-// A session is for a machine that the servers of its datacenter know.
+// A session can be created only for a machine that is registered in the datacenter.
 func TestAnnounce_UnknownMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
@@ -147,13 +147,13 @@ func TestAnnounce_UnknownMachine(t *testing.T) {
 			consul.WithAddress("consul:8500"), consul.WithDatacenter("far"))
 		defer store.Close(t.Context())
 		err := store.Announce(t.Context(), "a", nil)
-		if err == nil || !strings.Contains(err.Error(), "name an agent of the datacenter itself") {
-			t.Errorf("Announce = %v, want what to do about it", err)
+		if err == nil || !strings.Contains(err.Error(), "select an agent in the datacenter") {
+			t.Errorf("Announce = %v, want it to suggest a fix", err)
 		}
 	})
 }
 
-// No proxy knows the way to a host of one's own network, or to this machine.
+// Requests to localhost and to hosts without a domain bypass the proxy.
 func TestProxy(t *testing.T) {
 	for target, want := range map[string]bool{
 		"http://consul:8500": false, "http://localhost:8500": false, "http://127.0.0.1:8500": false, "http://[::1]:8500": false,
@@ -164,42 +164,42 @@ func TestProxy(t *testing.T) {
 			t.Fatal(err)
 		}
 		if through, err := consul.Proxy(r); err != nil || (through != nil) != want {
-			t.Errorf("to %s it takes the proxy %v, %v, want one: %t", target, through, err, want)
+			t.Errorf("Proxy(%s) = %v, %v, want a proxy: %t", target, through, err, want)
 		}
 	}
 }
 
-// Whoever reads that something does not work reads also that it does, and "again" only
-// of what did before.
+// Every logged outage is followed by a message that ends it. That message says "again"
+// only if the operation had succeeded before.
 func TestOutage_EndsInTheLog(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		log := func(words string, want int) {
 			t.Helper()
 			if got := b.node.Log.Lines(words); got != want {
-				t.Errorf("%d lines say %q, want %d:\n%s", got, words, want, b.node.Log.String())
+				t.Errorf("%d lines contain %q, want %d:\n%s", got, words, want, b.node.Log.String())
 			}
 		}
 		b.Permit("", "key:write", "session:write")
 		if err := b.store.Show(b.within(time.Second), storetest.Member()); err == nil {
-			t.Error("Show without the right = nil")
+			t.Error("Show without permission = nil, want an error")
 		}
 		testkit.Advance(time.Minute)
-		log("not visible", 1)
+		log("failed to renew the service registration", 1)
 		b.Permit("", "key:write", "session:write", "service:write")
 		testkit.Advance(time.Minute)
-		log("visible now", 1)
+		log("renewed the service registration\"", 1)
 		log("again", 0)
 
 		b.link.Cut()
 		testkit.Advance(time.Minute)
-		log("not visible", 2)
+		log("failed to renew the service registration", 2)
 		b.Reset()
 		b.link.Heal()
 		other := cluster.Member{ID: "m-2", Address: storetest.Member().Address}
 		if err := b.store.Show(b.within(time.Second), other); err != nil {
 			t.Fatal(err)
 		}
-		log("visible again", 1)
+		log("renewed the service registration again", 1)
 
 		if err := b.store.Announce(b.within(time.Second), "a", nil); err != nil {
 			t.Fatal(err)
@@ -210,7 +210,7 @@ func TestOutage_EndsInTheLog(t *testing.T) {
 		if err := b.store.Withdraw(b.within(time.Second)); err != nil {
 			t.Fatal(err)
 		}
-		log("not announced", 1)
-		log("need not be announced any more", 1)
+		log("failed to renew the join request", 1)
+		log("the join request is no longer needed", 1)
 	})
 }

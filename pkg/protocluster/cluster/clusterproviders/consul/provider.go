@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Provider is a cluster.ViewStore on Consul. It holds no state of a node, so
-// one value may serve several.
+// Provider is a [cluster.ViewStore] backed by Consul. It holds no per-node state, so
+// several nodes can share one Provider.
 type Provider struct{ config Config }
 
 var (
@@ -17,9 +17,9 @@ var (
 	_ cluster.Checker   = (*Provider)(nil)
 )
 
-// New is a provider for the Consul that the options, or else Consul's own
-// environment variables, name; by default the agent on this machine. What is
-// wrong with them is said by Check and OpenStore.
+// New returns a Consul provider. Settings that the options omit come from Consul's
+// environment variables, and the address defaults to the local agent. Configuration
+// errors are reported by [Provider.Check] and [Provider.OpenStore].
 func New(opts ...Option) *Provider {
 	p := new(Provider)
 	for _, opt := range opts {
@@ -28,14 +28,14 @@ func New(opts ...Option) *Provider {
 	return p
 }
 
-// Check implements cluster.Checker: it reports every fault of the
-// configuration, and does not ask Consul.
+// Check implements [cluster.Checker]. It reports all configuration errors without
+// contacting Consul.
 func (p *Provider) Check(_ context.Context, network remote.Network) error {
 	_, err := dial(p.config, network)
 	return err
 }
 
-// Run implements cluster.Provider.
+// Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	store, err := p.OpenStore(node)
 	if err != nil {
@@ -44,7 +44,7 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, store)
 }
 
-// OpenStore implements cluster.ViewStore.
+// OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	agent, err := dial(p.config, node.Network())
 	if err != nil {
@@ -52,7 +52,8 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	}
 	name := node.ClusterName()
 	s := &store{agent: agent, turn: upkeep.NewTurn(), log: node.Logger().With("cluster", name, "consul", agent.address)}
-	s.announcing, s.showing = upkeep.NewOutage(s.log, "consul", "announced"), upkeep.NewOutage(s.log, "consul", "visible")
+	s.announcing = upkeep.NewOutage(s.log, "consul", "join request")
+	s.showing = upkeep.NewOutage(s.log, "consul", "service registration")
 	s.folder = p.config.prefix() + "/" + segment(name) + "/"
 	s.cluster, s.service = name, p.config.Service
 	s.access = "write"

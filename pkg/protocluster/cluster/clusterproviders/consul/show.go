@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
 )
 
-// forgetAfter is when the agent drops the service of a node that does not pass
-// its check: the least that Consul takes.
+// forgetAfter is how long a check may stay critical before the agent deregisters the
+// service. It is Consul's minimum.
 const forgetAfter = "1m"
 
 // serviceSuffix follows the cluster's name in the default service name.
@@ -25,16 +25,16 @@ const forgetAfter = "1m"
 // its cluster as a member, and the instance's tags as the kinds that it hosts.
 const serviceSuffix = "-protocluster"
 
-// appearance is a service with a check, by which people see a member in Consul.
+// An appearance is the service and health check that show a member in Consul's catalog.
 type appearance struct {
 	store      *store
 	service    *api.AgentServiceRegistration
-	output     string // of the check
-	registered bool   // as far as known; the keeper's while that runs
+	output     string // output of the health check
+	registered bool   // as far as is known; owned by the keeper while it runs
 	keeper     *upkeep.Keeper
 }
 
-// Show implements cluster.Store. It starts a goroutine, which Close ends.
+// Show implements [cluster.Store]. It starts a goroutine that runs until Close.
 func (s *store) Show(ctx context.Context, m cluster.Member) error {
 	if err := s.begin(ctx); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 		old.keeper.Stop()
 		if old.service.ID != a.service.ID {
 			if err := old.deregister(ctx); err != nil {
-				s.log.Warn("consul: a former self stays visible for a while", "error", err)
+				s.log.Warn("consul: failed to deregister the previous member ID; it will expire on its own", "error", err)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 	return err
 }
 
-// hide ends what Show began.
+// hide undoes Show.
 func (s *store) hide(ctx context.Context) error {
 	if err := s.begin(ctx); err != nil {
 		return err
@@ -95,7 +95,8 @@ func (s *store) appearance(m cluster.Member) *appearance {
 	return a
 }
 
-// pass keeps the check passing, and registers what the agent does not know.
+// pass marks the check as passing, and registers the service if the agent does not have
+// it.
 func (a *appearance) pass(ctx context.Context) error {
 	if !a.registered {
 		return a.register(ctx)
@@ -105,7 +106,7 @@ func (a *appearance) pass(ctx context.Context) error {
 		a.registered = false
 		return a.register(ctx)
 	}
-	return a.failed("pass the check of", err)
+	return a.failed("update the health check of", err)
 }
 
 // register registers the service. If the token may not use the default name, it
@@ -134,7 +135,7 @@ func (a *appearance) registerAs(ctx context.Context, name string) error {
 	return a.failed("register", a.store.Agent().ServiceRegisterOpts(&service, api.ServiceRegisterOpts{}.WithContext(ctx)))
 }
 
-// deregister tells the agent to forget the service, which it may have done.
+// deregister removes the service. It is not an error if the service is already gone.
 func (a *appearance) deregister(ctx context.Context) error {
 	err := a.store.Agent().ServiceDeregisterOpts(a.service.ID, new(api.QueryOptions).WithContext(ctx))
 	if unknown(err) {
@@ -150,9 +151,9 @@ func (a *appearance) failed(doing string, err error) error {
 	return a.store.failed(doing+" "+a.service.ID, serviceRule(a.service.Name), err)
 }
 
-// unknown reports that the agent does not know the service or its check: it
-// lost its state, or another agent answers at its address. Before 1.10 Consul
-// said so by a status of 500.
+// unknown reports whether err means that the agent does not have the service or its
+// check. Either the agent lost its state, or another agent now has its address. Consul
+// versions before 1.10 report this with status 500.
 func unknown(err error) bool {
 	status, ok := errors.AsType[api.StatusError](err)
 	return ok && (status.Code == http.StatusNotFound ||

@@ -20,7 +20,7 @@ var appearance = consultest.Service{
 func (b *bench) shows(want ...consultest.Service) {
 	b.Helper()
 	if got := b.Services(); len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) {
-		b.Errorf("Consul shows %+v, want %+v", got, want)
+		b.Errorf("services = %+v, want %+v", got, want)
 	}
 }
 
@@ -44,12 +44,12 @@ func TestShow(t *testing.T) {
 		b.shows(changed)
 		b.close()
 		b.shows()
-		testkit.Advance(time.Hour) // and it stays away
+		testkit.Advance(time.Hour) // it must not be registered again
 		b.shows()
 	})
 }
 
-// A process that crashed does not stay in people's sight.
+// A crashed member's service is eventually deregistered.
 func TestShow_Crash(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		if err := b.store.Show(b.within(time.Second), storetest.Member()); err != nil {
@@ -79,29 +79,29 @@ func TestShow_AgentLosesIt(t *testing.T) {
 			testkit.Advance(11 * time.Second)
 			b.shows(appearance)
 		}
-		if got := b.node.Log.Lines("not visible"); got != 0 {
-			t.Errorf("%d warnings of what mends itself", got)
+		if got := b.node.Log.Lines("failed to renew the service registration"); got != 0 {
+			t.Errorf("%d warnings, want none for an automatic recovery", got)
 		}
 		b.DropServices()
-		b.close() // which deregisters what nobody knows
+		b.close() // deregisters a service that is already gone
 		testkit.Advance(time.Minute)
 		b.shows()
 	})
 }
 
-// Whatever keeps Show from working, it is tried again, not too often.
+// A failed registration is retried with backoff.
 func TestShow_FailsAtFirst(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.Permit("", "key:write")
 		err := b.store.Show(b.within(time.Second), storetest.Member())
 		if err == nil || !strings.Contains(err.Error(), `service "shop-protocluster" { policy = "write" }`) {
-			t.Errorf("Show without the right = %v, want the rule", err)
+			t.Errorf("Show without permission = %v, want the missing rule", err)
 		}
 		testkit.Advance(10 * time.Minute)
 		if got := len(b.Requests("PUT", "service/register")) / 2; got < 10 || got > 300 { // each attempt tries two names
 			t.Errorf("%d attempts in 10 minutes, want between 10 and 300", got)
 		}
-		if got := b.node.Log.Lines("not visible"); got != 1 {
+		if got := b.node.Log.Lines("failed to renew the service registration"); got != 1 {
 			t.Errorf("%d warnings, want 1:\n%s", got, b.node.Log.String())
 		}
 		b.Permit("", "key:write", "service:write")

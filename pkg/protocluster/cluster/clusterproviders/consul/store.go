@@ -18,37 +18,36 @@ import (
 )
 
 const (
-	// waitTime is how long Consul lets a query of a Wait wait. Where Consul was
-	// restored from a backup between a Read and a Wait, this is how late it
-	// shows.
+	// waitTime is the duration of one blocking query. If Consul is restored from a
+	// snapshot between a Read and a Wait, the change can go unnoticed for this long.
 	waitTime = 15 * time.Second
-	// maxWaits is how many of them a Wait makes one after another as long as
-	// nothing happens. A Read follows each Wait, and costs Consul's leader
-	// more than to let a query wait.
+	// maxWaits is the number of consecutive blocking queries that Wait makes while
+	// nothing changes. Each Wait is followed by a Read, which costs Consul's leader more
+	// than a blocking query does.
 	maxWaits = 3
-	// waitSlack is what Consul and the network may take beyond it: Consul
-	// adds up to a sixteenth, so that not all come back at once.
+	// waitSlack allows for network and server delays. It is in addition to Consul's
+	// jitter of up to one sixteenth of waitTime.
 	waitSlack = 5 * time.Second
 )
 
-// store is one node's use of a cluster's folder:
+// A store is a node's handle on a cluster's keys:
 //
-//	<folder>view       the record
-//	<folder>join/<id>  an announcement
+//	<folder>view       the view record
+//	<folder>join/<id>  a join request
 type store struct {
 	*agent
 
 	folder  string // ends in a slash
 	cluster string // the cluster's name
 	service string // Config.Service; empty means the default
-	access  string // what the node needs: "read" or "write"
+	access  string // the permission that the node needs: "read" or "write"
 	log     *slog.Logger
 	waits   upkeep.Pace
-	picky   atomic.Bool // Consul refuses the names of this cluster's keys
+	picky   atomic.Bool // Consul rejects this cluster's key names in paths
 
-	announcing, showing *upkeep.Outage // of what the agent is told again and again
+	announcing, showing *upkeep.Outage // track failures of the periodic renewals
 
-	turn      upkeep.Turn   // of what announced and shown are at work on
+	turn      upkeep.Turn   // serializes changes to announced and shown
 	announced *announcement // guarded by turn
 	shown     *appearance   // guarded by turn
 }
@@ -58,8 +57,8 @@ var _ cluster.Store = (*store)(nil)
 func (s *store) view() string            { return s.folder + "view" }
 func (s *store) joiner(id string) string { return s.folder + "join/" + segment(id) }
 
-// Read implements cluster.Store by one consistent listing of the folder, which
-// Consul answers from one instant.
+// Read implements [cluster.Store] with one consistent listing, which Consul serves from a
+// single snapshot.
 func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	query := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	pairs, meta, err := s.list(query)
@@ -81,19 +80,20 @@ func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	if record.Version > 0 {
 		return record, nil
 	}
-	// A token without rights sees an empty folder; of a key it is told.
+	// Without permission, a listing is just empty. Reading a single key reports the
+	// error.
 	pair, err := s.get(s.view(), query)
 	if err != nil {
 		return cluster.Record{}, s.failed("read "+s.view(), s.keys(), err)
 	}
-	if pair != nil && pair.ModifyIndex > 0 { // written since
+	if pair != nil && pair.ModifyIndex > 0 { // written since the listing
 		record.Data, record.Version = append([]byte{}, pair.Value...), pair.ModifyIndex
 	}
 	return record, nil
 }
 
-// Write implements cluster.Store by a transaction of one check-and-set, because
-// the answer to that has the new version in it.
+// Write implements [cluster.Store]. It wraps the check-and-set in a transaction, because
+// that response includes the new version.
 func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
 	version, err := s.transact(ctx, api.KVTxnOp{Verb: api.KVCAS, Key: s.view(), Value: data, Index: version})
 	if err != nil {
@@ -102,9 +102,9 @@ func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 	return version, nil
 }
 
-// transact makes a transaction of op, and returns the key's new version.
+// transact runs op as a transaction and returns the key's new version.
 func (s *store) transact(ctx context.Context, op api.KVTxnOp) (uint64, error) {
-	op.Namespace, op.Partition = s.namespace, s.partition // a transaction's own count for nothing
+	op.Namespace, op.Partition = s.namespace, s.partition // Consul ignores the request's own values
 	var done api.TxnResponse
 	if _, err := s.Raw().Write("/v1/txn", api.TxnOps{{KV: &op}}, &done, new(api.WriteOptions).WithContext(ctx)); err != nil {
 		return 0, refusal(err)
@@ -117,7 +117,8 @@ func (s *store) transact(ctx context.Context, op api.KVTxnOp) (uint64, error) {
 	return 0, errForeign
 }
 
-// refusal is what err says if it is a transaction's that did nothing.
+// refusal extracts the cause from the error of a rolled-back transaction. It returns
+// other errors unchanged.
 func refusal(err error) error {
 	status, ok := errors.AsType[api.StatusError](err)
 	if !ok || status.Code != http.StatusConflict {
@@ -137,7 +138,7 @@ func refusal(err error) error {
 	return errors.New(what)
 }
 
-// Wait implements cluster.Store by blocking queries for the whole folder.
+// Wait implements [cluster.Store] with blocking queries on the cluster's keys.
 func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	for range maxWaits {
 		if now, err := s.blocked(ctx, since.Revision); err != nil || now != since.Revision {
@@ -147,8 +148,8 @@ func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	return nil
 }
 
-// blocked returns the folder's index once it is another, or after waitTime. It
-// makes the query of Read, because Consul counts other queries' indexes differently.
+// blocked returns the index of the cluster's keys once it changes, or after waitTime. It
+// uses the same query as Read, because indexes of different queries are not comparable.
 func (s *store) blocked(ctx context.Context, index uint64) (now uint64, err error) {
 	if err := s.waits.Begin(ctx); err != nil {
 		return 0, s.failed("watch "+s.folder, s.keys(), err)
@@ -167,14 +168,14 @@ func (s *store) blocked(ctx context.Context, index uint64) (now uint64, err erro
 	return meta.LastIndex, nil
 }
 
-// Close implements cluster.Store.
+// Close implements [cluster.Store].
 func (s *store) Close(ctx context.Context) error {
 	err := errors.Join(s.Withdraw(ctx), s.hide(ctx))
 	s.transport.CloseIdleConnections()
 	return err
 }
 
-// begin takes the turn, which Announce, Withdraw and Show take one after another.
+// begin acquires the lock that serializes Announce, Withdraw and Show.
 func (s *store) begin(ctx context.Context) error {
 	if err := s.turn.Take(ctx); err != nil {
 		return s.failed("wait for another call", "", err)
@@ -184,8 +185,8 @@ func (s *store) begin(ctx context.Context) error {
 
 func (s *store) end() { s.turn.Pass() }
 
-// credible reports an answer that Consul did not give: it counts every state of
-// the keys, and of each key, from 1.
+// credible returns errForeign if a response has a zero index. Consul's indexes start at
+// 1.
 func credible(meta *api.QueryMeta, pairs ...*api.KVPair) error {
 	if meta.LastIndex == 0 || slices.ContainsFunc(pairs, func(p *api.KVPair) bool { return p == nil || p.ModifyIndex == 0 }) {
 		return errForeign

@@ -15,13 +15,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A read that decides must not be answered by a leader that is none any more.
+// Reads must be consistent, or a deposed leader could serve stale data.
 func TestStore_ReadsConsistently(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.joiners()
 		for _, r := range b.Requests("GET") {
 			if !strings.Contains(r, "consistent") {
-				t.Errorf("a read asked %s, without consistent", r)
+				t.Errorf("read request %s is not consistent", r)
 			}
 		}
 	})
@@ -38,7 +38,7 @@ func TestStore_WaitBlocksInConsul(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(begin); took < 30*time.Second || took > time.Minute {
-			t.Errorf("a wait in which nothing happened took %v, want between 30 s and a minute", took)
+			t.Errorf("an idle Wait took %v, want between 30s and 1m", took)
 		}
 		if n := len(b.Requests()) - before; n != 3 {
 			t.Errorf("a wait made %d requests, want 3: %v", n, b.Requests())
@@ -46,7 +46,7 @@ func TestStore_WaitBlocksInConsul(t *testing.T) {
 	})
 }
 
-// A Consul that answers, but badly, is not asked without pause.
+// Wait backs off while Consul returns errors.
 func TestStore_WaitsArePaced(t *testing.T) {
 	rows := []struct {
 		name   string
@@ -55,7 +55,7 @@ func TestStore_WaitsArePaced(t *testing.T) {
 	}{
 		{"errors", func(b *bench) { b.FailNext(1000000) }, 21},
 		{"refusals", func(b *bench) { b.Permit("other") }, 21},
-		{"nobody listens", func(b *bench) { b.network.Kill("consul") }, 21},
+		{"connection refused", func(b *bench) { b.network.Kill("consul") }, 21},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestStore_WaitsArePaced(t *testing.T) {
 					failures++
 				}
 				if row.name == "refusals" {
-					row.atMost = 1100 // it is shown an empty folder, and paced like any answer
+					row.atMost = 1100 // the listing is empty and succeeds, so only the minimum interval applies
 				}
 				if failures > row.atMost {
 					t.Errorf("%d waits failed within %v, want %d at most", failures, time.Since(total), row.atMost)
@@ -80,7 +80,7 @@ func TestStore_WaitsArePaced(t *testing.T) {
 	}
 }
 
-// Consul counts from the beginning again when it lost its state, or starts anew.
+// Consul's index restarts from 1 when it loses its data.
 func TestStore_IndexGoesBack(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		for range 50 {
@@ -97,14 +97,14 @@ func TestStore_IndexGoesBack(t *testing.T) {
 		b.Reset()
 		b.SetValue(viewKey, []byte("by somebody else"))
 		if err := b.store.Wait(b.within(20*time.Second), r); err != nil {
-			t.Errorf("Wait from before = %v, want it to end by itself", err)
+			t.Errorf("Wait with the old record = %v, want nil", err)
 		}
 		if _, err := b.store.Write(b.within(time.Second), []byte("two"), version); !errors.Is(err, cluster.ErrConflict) {
-			t.Errorf("Write with a version from before = %v, want ErrConflict", err)
+			t.Errorf("Write with the old version = %v, want ErrConflict", err)
 		}
 		old := r
 		if r, err = b.store.Read(b.within(time.Second)); err != nil || string(r.Data) != "by somebody else" || r.Revision >= old.Revision {
-			t.Errorf("Read = %q at %d, %v, want what is there, at less than %d", r.Data, r.Revision, err, old.Revision)
+			t.Errorf("Read = %q at revision %d, %v, want the new record at a revision below %d", r.Data, r.Revision, err, old.Revision)
 		}
 		done := make(chan error, 1)
 		go func() { done <- b.store.Wait(b.Context(), r) }()
@@ -117,7 +117,7 @@ func TestStore_IndexGoesBack(t *testing.T) {
 				t.Errorf("Wait = %v", err)
 			}
 		default:
-			t.Error("Wait with the new index does not notice the next change")
+			t.Error("Wait with the new index did not notice the next change")
 			if err := <-done; err != nil {
 				t.Errorf("Wait = %v", err)
 			}
@@ -138,7 +138,7 @@ func TestStore_RestoredBackup(t *testing.T) {
 		}
 		restore()
 		if _, err := b.store.Write(b.within(time.Second), []byte("three"), two); !errors.Is(err, cluster.ErrConflict) {
-			t.Errorf("Write with the version that is gone = %v, want ErrConflict", err)
+			t.Errorf("Write with a version newer than the backup = %v, want ErrConflict", err)
 		}
 		if three, err := b.store.Write(b.within(time.Second), []byte("three"), one); err != nil || three <= two {
 			t.Errorf("Write with the restored version = %d, %v, want more than %d", three, err, two)
@@ -162,7 +162,7 @@ func TestStore_PrefixesDoNotMix(t *testing.T) {
 	})
 }
 
-// What others keep in the folder is none of the store's business.
+// The store ignores unrelated keys under its prefix.
 func TestStore_ForeignKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		for _, key := range []string{"", "view/", "views", "join", "join/", "x/view"} {
@@ -181,19 +181,19 @@ func TestStore_NotConsul(t *testing.T) {
 		answer func(w http.ResponseWriter, r *http.Request)
 		want   string
 	}{
-		{"a web server without that page", http.NotFound, "this is not how Consul answers"},
+		{"a web server's 404", http.NotFound, "the response is not from Consul"},
 		{"a web page", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-Consul-Index", "7")
 			_, _ = w.Write([]byte("<html>"))
-		}, "this is not how Consul answers"},
-		{"JSON of another shape", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"a":1}`)) }, "this is not how Consul answers"},
+		}, "the response is not from Consul"},
+		{"unexpected JSON", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"a":1}`)) }, "the response is not from Consul"},
 		{"a proxy's error", func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "bad gateway", http.StatusBadGateway)
-		}, "consul:8500 answers status 502: bad gateway"},
-		{"a conflict of nothing", func(w http.ResponseWriter, _ *http.Request) {
+		}, "consul:8500 returned status 502: bad gateway"},
+		{"a conflict without errors", func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "{}", http.StatusConflict)
 		}, "consul:8500"},
-		{"half an answer", func(w http.ResponseWriter, _ *http.Request) {
+		{"a truncated response", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "100")
 			_, _ = w.Write([]byte(`[{"Key":`))
 		}, "consul:8500"},
@@ -230,7 +230,7 @@ func TestStore_TooLarge(t *testing.T) {
 		}
 		for _, want := range []string{viewKey, "consul:8500", "too large", "kv_max_value_size", "txn_max_req_len"} {
 			if !strings.Contains(err.Error(), want) {
-				t.Errorf("Write of 600 KiB = %v, want %q in it", err, want)
+				t.Errorf("Write of 600 KiB = %v, want it to contain %q", err, want)
 			}
 		}
 	})
@@ -240,7 +240,7 @@ func TestStore_Unreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.network.Kill("consul")
 		_, err := b.store.Read(b.within(time.Second))
-		want := "consul: read protocluster/shop/: no answer from consul:8500 (does Consul listen there? see WithAddress and CONSUL_HTTP_ADDR): "
+		want := "consul: read protocluster/shop/: no answer from consul:8500 (is Consul listening there? see WithAddress and CONSUL_HTTP_ADDR): "
 		if err == nil || !strings.HasPrefix(err.Error(), want) || !strings.HasSuffix(err.Error(), "connection refused") {
 			t.Errorf("Read = %v, want %s…connection refused", err, want)
 		}
@@ -248,12 +248,12 @@ func TestStore_Unreachable(t *testing.T) {
 		defer b.link.Heal()
 		_, err = b.store.Read(b.within(time.Second))
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "no answer from consul:8500") {
-			t.Errorf("Read = %v, want a deadline, and the address", err)
+			t.Errorf("Read = %v, want DeadlineExceeded and the address", err)
 		}
 	})
 }
 
-// Close stops what runs also if nobody can be told; the bubble sees to it.
+// Close stops all goroutines even if Consul is unreachable. The bubble fails on a leak.
 func TestClose_WithoutConsul(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		if err := errors.Join(b.store.Announce(b.within(time.Second), "a", nil), b.store.Show(b.within(time.Second), storetest.Member())); err != nil {
@@ -264,14 +264,14 @@ func TestClose_WithoutConsul(t *testing.T) {
 		go func() { waited <- b.store.Wait(ctx, cluster.Record{Revision: 1000}) }()
 		testkit.Advance(time.Second)
 		b.link.Cut()
-		testkit.Advance(12 * time.Second) // beats have failed
+		testkit.Advance(12 * time.Second) // let some renewals fail
 		cancel()
 		if err := <-waited; !errors.Is(err, context.Canceled) {
 			t.Errorf("Wait = %v, want context.Canceled", err)
 		}
 		begin, requests := time.Now(), len(b.Requests())
 		if err := b.store.Close(b.within(time.Second)); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Close = %v, want a deadline", err)
+			t.Errorf("Close = %v, want DeadlineExceeded", err)
 		}
 		if took := time.Since(begin); took > time.Second {
 			t.Errorf("Close took %v, want a second at most", took)

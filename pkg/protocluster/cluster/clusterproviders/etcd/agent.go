@@ -19,11 +19,12 @@ import (
 
 const (
 	dialTimeout = 5 * time.Second
-	// A connection that is silent for so long is asked whether it works. etcd takes
-	// offence at less than 5 s.
+	// pingAfter is how long a connection may be idle before it is pinged. etcd rejects
+	// pings that are less than 5 seconds apart.
 	pingAfter   = 10 * time.Second
 	pingTimeout = 5 * time.Second
-	// mostAnswer is more than a folder may have: etcd takes records of 1.5 MiB.
+	// mostAnswer limits the size of a response. It is well above etcd's 1.5 MiB limit for
+	// one value.
 	mostAnswer = 64 << 20
 )
 
@@ -32,15 +33,15 @@ const (
 type agent struct {
 	config  Config
 	network remote.Network
-	address string // as errors name it
+	address string // as shown in errors
 	lost    atomic.Pointer[error]
 	token   atomic.Pointer[string] // nil until the next login
 
 	turn   upkeep.Turn
-	client *clientv3.Client // guarded by turn; nil if there is none yet
+	client *clientv3.Client // guarded by turn; nil until the first request
 }
 
-// newAgent reports all that is wrong with c, too.
+// newAgent validates c and returns an agent.
 func newAgent(c Config, network remote.Network) (*agent, error) {
 	_, err := c.encryption()
 	if err := errors.Join(c.faults(), err); err != nil {
@@ -49,7 +50,7 @@ func newAgent(c Config, network remote.Network) (*agent, error) {
 	return &agent{config: c, network: network, address: strings.Join(c.redactedEndpoints(), ","), turn: upkeep.NewTurn()}, nil
 }
 
-// Invoke implements grpc.ClientConnInterface.
+// Invoke implements [grpc.ClientConnInterface].
 func (a *agent) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	conn, err := a.connect(ctx)
 	if err != nil {
@@ -68,7 +69,7 @@ func (a *agent) NewStream(ctx context.Context, desc *grpc.StreamDesc, method str
 	return conn.NewStream(ctx, desc, method, opts...)
 }
 
-// connect returns the connection, and logs in if need be.
+// connect returns the connection, creating the client if necessary.
 func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if err := a.turn.Take(ctx); err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 		DialOptions: []grpc.DialOption{
 			grpc.WithContextDialer(a.dial),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(mostAnswer)),
-			// Members have to agree within two seconds after etcd is back.
+			// Reconnect quickly: members must agree on a view within two seconds of
+			// etcd's return.
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 				MinConnectTimeout: dialTimeout,
@@ -102,7 +104,7 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	return client.ActiveConnection(), nil
 }
 
-// dial connects over the node's network, and remembers why it cannot.
+// dial connects over the node's network and records the last error, for use in messages.
 func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -115,12 +117,12 @@ func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
 	return conn, nil
 }
 
-// close ends the connections; the next request makes others.
+// close closes the connections. The next request opens new ones.
 func (a *agent) close() {
 	a.turn <- struct{}{}
 	defer a.turn.Pass()
 	if a.client != nil {
-		_ = a.client.Close() // it says that its context has ended, which it has
+		_ = a.client.Close() // only reports its own cancellation
 		a.client = nil
 	}
 }

@@ -12,20 +12,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
 )
 
-// ttl is how long etcd believes in a node that it does not hear of.
+// ttl is the TTL of a join request's lease.
 const ttl = 4 * upkeep.Beat
 
-// announcement is a key that etcd deletes with its lease, and that is when nobody has
-// renewed it for the ttl, or longer if its leader changes meanwhile.
+// An announcement is a join request, stored as a key that etcd deletes when its lease
+// expires. That happens ttl after the last renewal, or later if etcd's leader changes.
 type announcement struct {
 	store  *store
 	key    string
 	data   []byte
-	lease  int64 // 0 before there is one; the keeper's while that runs
+	lease  int64 // 0 until granted; owned by the keeper while it runs
 	keeper *upkeep.Keeper
 }
 
-// Announce implements cluster.Store. It starts a goroutine, which Withdraw ends.
+// Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
+// Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	if err := s.turn.Take(ctx); err != nil {
 		return s.failed("wait for another call", err)
@@ -44,7 +45,7 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	return nil
 }
 
-// Withdraw implements cluster.Store.
+// Withdraw implements [cluster.Store].
 func (s *store) Withdraw(ctx context.Context) error {
 	if err := s.turn.Take(ctx); err != nil {
 		return s.failed("wait for another call", err)
@@ -53,7 +54,7 @@ func (s *store) Withdraw(ctx context.Context) error {
 	return s.withdraw(ctx)
 }
 
-// withdraw ends the lease, which deletes the key.
+// withdraw revokes the lease, which deletes the key.
 func (s *store) withdraw(ctx context.Context) error {
 	a := s.announced
 	if a == nil {
@@ -71,20 +72,20 @@ func (s *store) withdraw(ctx context.Context) error {
 	return nil
 }
 
-// make begins a lease and writes the key.
+// make creates a lease and writes the key.
 func (a *announcement) make(ctx context.Context) error {
 	lease, err := a.store.leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(ttl / time.Second)})
 	if err == nil && lease.GetID() == 0 {
 		err = errForeign
 	}
 	if err != nil {
-		return a.store.failed("begin a lease for "+a.key, clientv3.ContextError(ctx, err))
+		return a.store.failed("create a lease for "+a.key, clientv3.ContextError(ctx, err))
 	}
 	a.lease = lease.GetID()
 	return a.put(ctx)
 }
 
-// put writes the key unless it is there, with this lease.
+// put writes the key, unless it already exists with this lease.
 func (a *announcement) put(ctx context.Context) error {
 	_, err := a.store.keys.Txn(ctx).
 		If(clientv3.Compare(clientv3.LeaseValue(a.key), "=", clientv3.LeaseID(a.lease))).
@@ -96,13 +97,13 @@ func (a *announcement) put(ctx context.Context) error {
 	return nil
 }
 
-// renew keeps the lease, or makes another if that is lost, and puts the key back if
-// somebody deleted it.
+// renew renews the lease, replacing it if it has expired, and restores the key if it was
+// deleted.
 func (a *announcement) renew(ctx context.Context) error {
 	var left *pb.LeaseKeepAliveResponse
 	err := a.store.call(ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancel(ctx)
-		defer cancel() // ends the stream
+		defer cancel() // closes the stream
 		stream, err := a.store.leases.LeaseKeepAlive(ctx)
 		if err != nil {
 			return err
@@ -112,7 +113,7 @@ func (a *announcement) renew(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		return a.store.failed("renew the lease of "+a.key, clientv3.ContextError(ctx, err))
+		return a.store.failed("renew the lease for "+a.key, clientv3.ContextError(ctx, err))
 	}
 	if left.GetTTL() <= 0 {
 		return a.make(ctx)

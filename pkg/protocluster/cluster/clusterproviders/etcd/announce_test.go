@@ -11,14 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Whatever takes the announcement away, it is back within a beat.
+// A lost announcement is restored within one renewal interval, whatever the cause.
 func TestAnnounce_ComesBack(t *testing.T) {
 	for name, lose := range map[string]func(b *bench){
-		"the lease is lost":        func(b *bench) { b.dropLeases() },
-		"somebody deletes the key": func(b *bench) { b.overwrite(folder+"join/a", nil) },
-		"etcd begins anew":         func(b *bench) { b.reset() },
-		"somebody else writes it":  func(b *bench) { b.overwrite(folder+"join/a", []byte("x")) },
-		"etcd is away for a minute": func(b *bench) {
+		"the lease is lost":      func(b *bench) { b.dropLeases() },
+		"the key is deleted":     func(b *bench) { b.overwrite(folder+"join/a", nil) },
+		"etcd loses its data":    func(b *bench) { b.reset() },
+		"the key is overwritten": func(b *bench) { b.overwrite(folder+"join/a", []byte("x")) },
+		"etcd is down for a minute": func(b *bench) {
 			b.link.Cut()
 			testkit.Advance(time.Minute)
 			b.link.Heal()
@@ -28,7 +28,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 			inBubble(t, func(t *testing.T, b *bench) {
 				require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 				lose(b)
-				testkit.Advance(11 * time.Second) // a time-out and a beat
+				testkit.Advance(11 * time.Second) // one timeout plus one interval
 				assert.Equal(t, []string{"a joins"}, b.joiners())
 			})
 		})
@@ -45,8 +45,8 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 			testkit.Advance(time.Minute)
 		}
 		log := b.node.Log.String()
-		assert.Equal(t, 2, strings.Count(log, "etcd: not announced at the moment"), log)
-		assert.Equal(t, 2, strings.Count(log, "etcd: announced again"), log)
+		assert.Equal(t, 2, strings.Count(log, "etcd: failed to renew the join request"), log)
+		assert.Equal(t, 2, strings.Count(log, "etcd: renewed the join request again"), log)
 	})
 }
 

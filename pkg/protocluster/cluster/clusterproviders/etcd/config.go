@@ -14,42 +14,44 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
-// DefaultPrefix is what the keys of all clusters begin with.
+// DefaultPrefix is the default value of [Config.Prefix].
 const DefaultPrefix = "protocluster"
 
-// Config says where etcd is and what a cluster may call its own there. The zero value
-// of a field means its default, and that is mostly what one of the environment variables
-// of etcdctl says.
+// Config specifies how to reach etcd and where to store a cluster's data. A zero field
+// selects the default, which usually comes from etcdctl's environment variables.
 type Config struct {
-	// Endpoints are where etcd's servers listen to clients: host:port, or http or https
-	// URLs. Name all servers, so that the node can do without some of them. Default:
-	// ETCDCTL_ENDPOINTS, a list with commas, else 127.0.0.1:2379. No proxy is used.
+	// Endpoints lists the client addresses of the etcd servers, as host:port or as http
+	// or https URLs. List every server, so that the node can tolerate the loss of some.
+	// The default is the comma-separated list in ETCDCTL_ENDPOINTS, or else
+	// 127.0.0.1:2379. Proxy settings are ignored.
 	Endpoints []string
-	// Username is what etcd's access control knows the node by. Default: the name in
-	// ETCDCTL_USER, which may also be name:password. A node whose certificate says who
-	// it is needs none.
+	// Username is the etcd user to log in as. The default is ETCDCTL_USER, which has the
+	// form name or name:password. A node that authenticates with a client certificate
+	// needs no username.
 	Username string
-	// Password is that of Username. Default: ETCDCTL_PASSWORD, or that in ETCDCTL_USER.
+	// Password is the user's password. The default is the password in ETCDCTL_USER, or
+	// else ETCDCTL_PASSWORD.
 	Password string
-	// PasswordFile holds the password instead, and is read again when etcd does not
-	// accept the last one.
+	// PasswordFile names a file that contains the password. It overrides Password and is
+	// reread at each login.
 	PasswordFile string
-	// TLS makes the connections encrypted ones. Default: if an endpoint is an https URL,
-	// or one of them is set, what ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY say; the
-	// certificate is read again for each connection.
+	// TLS enables and configures TLS. If it is nil, TLS is used when the endpoints are
+	// https URLs or when ETCDCTL_CACERT, ETCDCTL_CERT or ETCDCTL_KEY is set. Those
+	// variables then configure it, and the client certificate is reread for each
+	// connection.
 	TLS *tls.Config
-	// Prefix is what the keys of all clusters begin with, before a slash. Default:
-	// DefaultPrefix.
+	// Prefix is the key prefix. Each cluster stores its keys under Prefix/name/. The
+	// default is [DefaultPrefix].
 	Prefix string
 }
 
-// Option sets one property of a Provider.
+// An Option configures a [Provider].
 type Option func(*Config)
 
-// WithConfig replaces all that was configured before.
+// WithConfig replaces the whole configuration, including the effects of earlier options.
 func WithConfig(config Config) Option { return func(c *Config) { *c = config } }
 
-// WithEndpoints sets Config.Endpoints.
+// WithEndpoints sets [Config.Endpoints].
 func WithEndpoints(endpoints ...string) Option {
 	return func(c *Config) { c.Endpoints = endpoints }
 }
@@ -81,8 +83,8 @@ func (c Config) redactedEndpoints() []string {
 	return all
 }
 
-// user is who the node is, and its password of this moment. Both are "" if it does not
-// say who it is.
+// user returns the username and its current password. The name is empty if the node does
+// not log in.
 func (c Config) user() (name, password string, err error) {
 	name, password = c.Username, c.Password
 	if name == "" {
@@ -91,27 +93,27 @@ func (c Config) user() (name, password string, err error) {
 	}
 	if c.PasswordFile != "" {
 		if password, err = textfile.Token(c.PasswordFile); err != nil {
-			return "", "", fmt.Errorf("etcd: the password's file: %w", err)
+			return "", "", fmt.Errorf("etcd: reading the password file: %w", err)
 		}
 	}
 	password = cmp.Or(password, os.Getenv(passwordVariable))
 	switch {
 	case name == "" && c.PasswordFile+c.Password != "":
-		return "", "", errors.New("etcd: there is a password, and nobody whose it is; set Username, or " + userVariable)
+		return "", "", errors.New("etcd: a password is set without a username; set Username or " + userVariable)
 	case name != "" && password == "":
 		return "", "", fmt.Errorf("etcd: the user %q has no password; set Password, PasswordFile or %s", name, passwordVariable)
 	}
 	return name, password, nil
 }
 
-// encryption is nil if connections are not encrypted.
+// encryption returns the TLS configuration, or nil if TLS is not used.
 func (c Config) encryption() (*tls.Config, error) {
 	if c.TLS != nil {
 		return c.TLS.Clone(), nil
 	}
 	ca, cert, key := os.Getenv(caVariable), os.Getenv(certVariable), os.Getenv(keyVariable)
 	if ca+cert+key == "" && !strings.HasPrefix(c.endpoints()[0], "https://") {
-		return nil, nil //nolint:nilnil // as Config.TLS has it: none
+		return nil, nil //nolint:nilnil // nil means no TLS
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
@@ -132,7 +134,7 @@ func (c Config) encryption() (*tls.Config, error) {
 	return config, nil
 }
 
-// faults are what is wrong with c as far as can be seen without etcd.
+// faults returns the errors in c that can be detected without contacting etcd.
 func (c Config) faults() error {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("etcd: "+format, args...)) }
@@ -145,18 +147,18 @@ func (c Config) faults() error {
 		schemes[scheme] = true
 		_, port, err := net.SplitHostPort(host)
 		if err != nil || port == "" || strings.ContainsAny(host, "@?") || scheme != "" && scheme != "http" && scheme != "https" {
-			fault("the endpoint %q is neither host:port, such as 127.0.0.1:2379, nor an http or https URL with a port", redact.URL(endpoint))
+			fault("the endpoint %q is neither host:port, such as 127.0.0.1:2379, nor an http(s) URL with a port", redact.URL(endpoint))
 		}
 	}
 	if len(schemes) > 1 {
-		fault("the endpoints %v are not all encrypted, or not all not; write all of them in the same way", c.redactedEndpoints())
+		fault("the endpoints %v use different schemes; use the same scheme for all of them", c.redactedEndpoints())
 	}
 	if schemes["http"] && c.TLS != nil {
-		fault("the endpoints %v are http URLs, and there is a TLS; write https, or leave TLS out", c.redactedEndpoints())
+		fault("the endpoints %v are http URLs, but TLS is set; use https or leave TLS nil", c.redactedEndpoints())
 	}
 	folders := strings.FieldsFunc(c.prefix(), func(r rune) bool { return r == '/' })
 	if plain := strings.Join(folders, "/"); plain != strings.TrimPrefix(c.prefix(), "/") {
-		fault("the prefix %q has a slash too many; write it as %q", c.prefix(), plain)
+		fault("the prefix %q has an extra slash; write it as %q", c.prefix(), plain)
 	}
 	_, _, err := c.user()
 	return errors.Join(append(faults, err)...)

@@ -28,23 +28,23 @@ func TestCheck(t *testing.T) {
 		{name: "nothing"},
 		{name: "endpoints", config: etcd.Config{Endpoints: []string{"10.0.0.1:2379", "etcd-2:2379"}}},
 		{name: "URLs", config: etcd.Config{Endpoints: []string{"https://etcd-1:2379", "https://etcd-2:2379"}}},
-		{name: "a prefix with a slash before it", config: etcd.Config{Prefix: "/a/b"}},
+		{name: "a prefix with a leading slash", config: etcd.Config{Prefix: "/a/b"}},
 		{name: "no port", config: etcd.Config{Endpoints: []string{"10.0.0.1"}}, faults: []string{`"10.0.0.1" is neither host:port`}},
-		{name: "another scheme", config: etcd.Config{Endpoints: []string{"unix:///run/etcd"}}, faults: []string{`"unix:///run/etcd" is neither`}},
+		{name: "an unsupported scheme", config: etcd.Config{Endpoints: []string{"unix:///run/etcd"}}, faults: []string{`"unix:///run/etcd" is neither`}},
 		{
-			name: "of two kinds", config: etcd.Config{Endpoints: []string{"http://a:1", "https://b:1"}},
-			faults: []string{"are not all encrypted"},
+			name: "mixed schemes", config: etcd.Config{Endpoints: []string{"http://a:1", "https://b:1"}},
+			faults: []string{"use different schemes"},
 		},
 		{name: "in the environment", env: map[string]string{"ETCDCTL_ENDPOINTS": "a:1,b"}, faults: []string{`"b" is neither host:port`}},
 		{name: "slashes", config: etcd.Config{Prefix: "a//b/"}, faults: []string{`write it as "a/b"`}},
 		{name: "a user without a password", config: etcd.Config{Username: "shop"}, faults: []string{`"shop" has no password`}},
-		{name: "a password without a user", config: etcd.Config{Password: "x"}, faults: []string{"nobody whose it is"}},
+		{name: "a password without a user", config: etcd.Config{Password: "x"}, faults: []string{"without a username"}},
 		{name: "a user in the environment", env: map[string]string{"ETCDCTL_USER": "shop:x"}},
 		{name: "no password file", config: etcd.Config{Username: "shop", PasswordFile: missing}, faults: []string{missing}},
-		{name: "no authority", env: map[string]string{"ETCDCTL_CACERT": missing}, faults: []string{"ETCDCTL_CACERT", missing}},
+		{name: "missing CA file", env: map[string]string{"ETCDCTL_CACERT": missing}, faults: []string{"ETCDCTL_CACERT", missing}},
 		{name: "no certificate", env: map[string]string{"ETCDCTL_CERT": missing}, faults: []string{"ETCDCTL_CERT and ETCDCTL_KEY", missing}},
 		{
-			name: "all at once", config: etcd.Config{Endpoints: []string{"x"}, Prefix: "/a/", Username: "shop"},
+			name: "several errors", config: etcd.Config{Endpoints: []string{"x"}, Prefix: "/a/", Username: "shop"},
 			faults: []string{"host:port", "slash", "password"},
 		},
 	}
@@ -56,7 +56,7 @@ func TestCheck(t *testing.T) {
 			provider := etcd.New(etcd.WithConfig(row.config))
 			err := provider.Check(t.Context(), remote.TCP{})
 			_, opened := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}, Log: new(storetest.Journal)})
-			assert.Equal(t, err, opened, "OpenStore says what Check says")
+			assert.Equal(t, err, opened, "OpenStore and Check must report the same errors")
 			if row.faults == nil {
 				require.NoError(t, err)
 			}

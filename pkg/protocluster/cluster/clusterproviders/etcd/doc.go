@@ -1,63 +1,63 @@
-// Package etcd keeps a cluster's view in etcd, so that kinds can be strict: it is a
-// cluster.Provider by a cluster.ViewStore.
+// Package etcd is a cluster provider that stores the membership view in etcd. It
+// implements [cluster.ViewStore], so it supports strict kinds.
 //
-// Nothing decides by what etcd believes of a node: the members watch over each other, and
-// need etcd to change the view. While it cannot be reached, those who are members serve on
-// for more than a minute, and for as long as one of them reaches it.
+// The members detect failures themselves, and need etcd only to change the view. If etcd
+// is unreachable, existing members keep serving for more than a minute, and indefinitely
+// as long as one of them can reach it. Requests avoid any etcd server that has no leader.
 //
-// New takes endpoints, user and encryption from its options or, as etcdctl does, from the
-// environment. The package's Example shows it.
+// [New] takes the endpoints, credentials and TLS settings from its options or from the
+// same environment variables as etcdctl.
 //
-// # What it asks of etcd
+// # API usage
 //
-//	read to decide  a linearizable range of all keys that begin with P
-//	watch           a watch of them, from the revision of that range on
-//	write           a transaction: if Pview has the mod_revision, put it
-//	announce        a lease of 20 s, kept alive every 5 s, and Pjoin/<id> under it
-//	withdraw        the end of the lease
+//	read      a linearizable range over the keys that start with P
+//	watch     a watch on those keys, from the revision of that range
+//	write     a transaction that puts Pview if its mod_revision matches
+//	announce  Pjoin/<id>, under a 20-second lease that is renewed every 5 seconds
+//	withdraw  revocation of that lease
 //
-// P is <prefix>/<cluster's name>/, which is escaped as in a URL. All of that is in etcd 3.4
-// and later. While the membership does not change, nothing is written. The record is JSON:
+// P is <prefix>/<cluster name>/, with the name URL-escaped. The provider works with etcd
+// 3.4 and later. It writes nothing while membership is stable. The view is stored as
+// JSON:
 //
 //	etcdctl get protocluster/shop/view --print-value-only
 //
-// etcd takes records of 1.5 MiB, well over 1,000 members.
+// The default size limit in etcd is 1.5 MiB, which is well over 1,000 members.
 //
-// # Rights and encryption
+// # Access control
 //
-// Whoever may write the record is in control of the cluster. Where access control is on, a
-// member's user needs a role with
+// If authentication is enabled, a member of the cluster "shop" needs a role with this
+// permission:
 //
 //	etcdctl role grant-permission shop --prefix readwrite protocluster/shop/
 //
-// and a client's one with read. The password may be in a file, which is read again when
-// etcd refuses the last one. With TLS, servers that take client certificates may know a
-// node by its common name, and then it needs no user.
+// A client needs only read permission. Anyone who can write the view controls the
+// cluster.
 //
-// # Promises
+// The provider logs in again after a failed request, so a password in
+// [Config.PasswordFile] can be rotated without a restart. If the servers authenticate
+// client certificates, the certificate's common name identifies the node, and no username
+// is needed.
 //
-// Those of cluster.Store, as long as etcd's servers keep theirs. Who announced itself and
-// is not heard of is forgotten after 15 to 20 s, or later if etcd's leader changes
-// meanwhile, for the next one begins to count anew.
+// # Guarantees
 //
-// Not promised: that versions differ for ever. Servers that lose their state, or get back
-// that of a backup, count on from there; a write that spans this may succeed although the
-// record is another. When you restore a backup, let etcdutl raise the revisions, with
-// --bump-revision and --mark-compacted.
+// The provider meets the contract of [cluster.Store] as long as the etcd servers are
+// consistent. An abandoned join request expires after 15 to 20 seconds, or later if a
+// leader change resets its lease.
+//
+// Versions are not unique across a loss of data or a restore. Revisions then resume from
+// an earlier value, so a write that spans the event may succeed against a different
+// record. When you restore a snapshot with etcdutl, pass --bump-revision and
+// --mark-compacted.
 //
 // # Goroutines
 //
-// Announce starts one that renews the lease, until Withdraw or Close. Connections are those
-// of etcd's official client, with goroutines of its own until Close.
+// Announce starts a goroutine that renews the lease until Withdraw or Close. The official
+// etcd client runs its own goroutines until Close.
 //
 // # Errors
 //
-// A *PermissionError says what to permit. Every error names the endpoints. The first failure
-// of what goes on in the background is logged as a warning, and the end of the failures too.
-//
-// # Reading order
-//
-// provider.go and config.go are the surface. store.go is the record, announce.go what has to
-// be repeated, by package upkeep. agent.go is the connection, errors.go makes sense of what
-// etcd says.
+// Every error includes the endpoints, and a [*PermissionError] names the missing
+// permission. A background operation logs a warning when it starts failing, and another
+// message when it recovers.
 package etcd

@@ -14,38 +14,39 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// PermissionError says that etcd's access control refused something, and did nothing.
+// A PermissionError reports that etcd's access control denied an operation. The operation
+// had no effect.
 type PermissionError struct {
 	Address string // the endpoints
-	Doing   string // what was refused
-	Rule    string // what permits it: arguments of etcdctl, with ROLE for one of the user's roles
-	Err     error  // what etcd said
+	Doing   string // the operation that was denied
+	Rule    string // etcdctl arguments that grant access; replace ROLE with one of the user's roles
+	Err     error  // the error from etcd
 }
 
 func (e *PermissionError) Error() string {
 	switch {
 	case errors.Is(e.Err, rpctypes.ErrAuthFailed):
-		return fmt.Sprintf("etcd: %s: %s does not know the user, or it has another password;"+
-			" set them by Username and Password or PasswordFile, or by %s: %v",
+		return fmt.Sprintf("etcd: %s: %s rejected the username or password; check Username, Password, PasswordFile and %s: %v",
 			e.Doing, e.Address, userVariable, e.Err)
 	case errors.Is(e.Err, rpctypes.ErrUserEmpty):
-		return fmt.Sprintf("etcd: %s: %s wants to know who asks; set Username and a password, or %s: %v",
+		return fmt.Sprintf("etcd: %s: %s requires authentication; set Username and a password, or %s: %v",
 			e.Doing, e.Address, userVariable, e.Err)
 	}
-	return fmt.Sprintf("etcd: %s: %s does not permit that; give the user a role, and run etcdctl %s: %v", e.Doing, e.Address, e.Rule, e.Err)
+	return fmt.Sprintf("etcd: %s: permission denied by %s; give "+
+		"the user a role and run etcdctl %s: %v", e.Doing, e.Address, e.Rule, e.Err)
 }
 
 func (e *PermissionError) Unwrap() error { return e.Err }
 
-// Is makes a PermissionError a cluster.ErrDenied.
+// Is reports whether target is [cluster.ErrDenied].
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
 var (
-	errForeign = errors.New("this is not how etcd answers; does something else listen there, or stand between?")
+	errForeign = errors.New("the response is not from etcd; check the endpoints and any proxy")
 	errSilent  = fmt.Errorf("no answer within %v: %w", answerTimeout, context.DeadlineExceeded)
 )
 
-// failed says what failed, where, and what to do about it.
+// failed wraps err with the operation, the server's address and a suggested remedy.
 func (s *store) failed(doing string, err error) error {
 	code := status.Code(err)
 	_, words := errors.AsType[rpctypes.EtcdError](err)
@@ -56,9 +57,10 @@ func (s *store) failed(doing string, err error) error {
 		rule := fmt.Sprintf("role grant-permission ROLE --prefix %s %s", s.access, s.folder)
 		return &PermissionError{Address: s.address, Doing: doing, Rule: rule, Err: err}
 	case errors.Is(err, rpctypes.ErrRequestTooLarge):
-		return fmt.Errorf("etcd: %s: too large for %s; raise --max-request-bytes of its servers: %w", doing, s.address, err)
+		return fmt.Errorf("etcd: %s: request too large for %s; raise --max-request-bytes on the servers: %w", doing, s.address, err)
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		return fmt.Errorf("etcd: %s: %s is full; compact and defragment it, and disarm its alarm, or raise --quota-backend-bytes: %w",
+		return fmt.Errorf("etcd: %s: %s is out of space; compact it, defragment it and disarm the alarm, or raise "+
+			"--quota-backend-bytes: %w",
 			doing, s.address, err)
 	case lost != nil && late:
 		return fmt.Errorf("etcd: %s: no answer from %s%s: %w: %w", doing, s.address, hint(*lost), *lost, err)
@@ -72,11 +74,11 @@ func (s *store) failed(doing string, err error) error {
 	return fmt.Errorf("etcd: %s at %s: %w", doing, s.address, err)
 }
 
-// hint says what may be wrong with the endpoints.
+// hint returns advice if err suggests that the endpoints are wrong.
 func hint(err error) string {
 	_, unknown := errors.AsType[*net.DNSError](err)
 	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (does etcd listen there? see WithEndpoints and " + endpointsVariable + ")"
+		return " (is etcd listening there? see WithEndpoints and " + endpointsVariable + ")"
 	}
 	return ""
 }

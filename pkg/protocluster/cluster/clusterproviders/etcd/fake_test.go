@@ -20,9 +20,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// fake is an etcd of one server: it has what package etcd asks for, and can be given
-// faults. It keeps everything in memory; make it inside the bubble that uses it. The same
-// tests run against a real one, or else it would drift.
+// A fake is an in-memory etcd server that supports the requests this package makes and
+// can inject faults. Create it inside the bubble that uses it. The same tests run against
+// a real server, which keeps the fake accurate.
 type fake struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedWatchServer
@@ -35,13 +35,13 @@ type fake struct {
 	history           []*mvccpb.Event
 	leases            map[int64]*time.Timer
 	grants            int64
-	passwords, rights map[string]string // by user; nil: everybody may do everything
-	losing            bool              // the answer of the next write
+	passwords, rights map[string]string // by user; nil if authentication is disabled
+	losing            bool              // lose the response to the next write
 	requests          []string
-	changed           chan struct{} // closed at the next change
+	changed           chan struct{} // closed on the next change
 }
 
-// serve has a fake listen at example.com:2379 of the network.
+// serve starts a fake at example.com:2379 on network.
 func serve(t testing.TB, network *testkit.Network, options ...grpc.ServerOption) *fake {
 	t.Helper()
 	return serveAt(t, network, "example.com", options...)
@@ -64,7 +64,7 @@ func serveAt(t testing.TB, network *testkit.Network, host string, options ...grp
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(listener) // it ends with Stop
+		_ = server.Serve(listener) // returns when the server is stopped
 	}()
 	t.Cleanup(func() {
 		server.Stop()
@@ -74,7 +74,7 @@ func serveAt(t testing.TB, network *testkit.Network, host string, options ...grp
 	return f
 }
 
-// reset loses everything, and counts from the beginning again.
+// reset discards all data and restarts the revision counter.
 func (f *fake) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -85,8 +85,8 @@ func (f *fake) reset() {
 	f.wake()
 }
 
-// permit gives a user a password and rights: "read" or "readwrite". From the first call on
-// nobody may do what is not permitted.
+// permit sets a user's password and permission, "read" or "readwrite". The first call
+// enables authentication.
 func (f *fake) permit(user, password, rights string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,7 +96,7 @@ func (f *fake) permit(user, password, rights string) {
 	f.passwords[user], f.rights[user] = password, rights
 }
 
-// overwrite replaces a key by hand, or deletes it if data is nil.
+// overwrite writes a key directly, or deletes it if data is nil.
 func (f *fake) overwrite(key string, data []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -107,14 +107,14 @@ func (f *fake) overwrite(key string, data []byte) {
 	f.put(&pb.PutRequest{Key: []byte(key), Value: data})
 }
 
-// loseAnswer has the next write happen and fail.
+// loseAnswer makes the next write take effect but return an error.
 func (f *fake) loseAnswer() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.losing = true
 }
 
-// asked counts the requests of a kind.
+// asked returns the number of requests of the given kind.
 func (f *fake) asked(kind string) (n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -126,7 +126,7 @@ func (f *fake) asked(kind string) (n int) {
 	return n
 }
 
-// enter takes note of a request, and says why it is refused; the caller holds the mutex.
+// enter records a request and checks its permission. f.mu must be held.
 func (f *fake) enter(ctx context.Context, kind, right string) error {
 	f.requests = append(f.requests, kind)
 	if f.passwords == nil {
@@ -178,7 +178,7 @@ func (f *fake) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse
 		return nil, err
 	}
 	if r.Serializable {
-		return nil, status.Error(codes.InvalidArgument, "a read that decides has to be linearizable")
+		return nil, status.Error(codes.InvalidArgument, "reads must be linearizable")
 	}
 	answer := &pb.RangeResponse{Header: f.header()}
 	for _, kv := range f.keys {
@@ -226,7 +226,7 @@ func (f *fake) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, erro
 	return answer, nil
 }
 
-// put writes a key; the caller holds the mutex.
+// put writes a key. f.mu must be held.
 func (f *fake) put(r *pb.PutRequest) {
 	f.revision++
 	kv := &mvccpb.KeyValue{Key: r.Key, Value: r.Value, Lease: r.Lease, ModRevision: f.revision}
@@ -235,7 +235,7 @@ func (f *fake) put(r *pb.PutRequest) {
 	f.wake()
 }
 
-// remove deletes keys; the caller holds the mutex.
+// remove deletes the matching keys. f.mu must be held.
 func (f *fake) remove(those func(kv *mvccpb.KeyValue) bool) {
 	for key, kv := range f.keys {
 		if those(kv) {
@@ -345,7 +345,7 @@ func (f *fake) LeaseKeepAlive(stream grpc.BidiStreamingServer[pb.LeaseKeepAliveR
 	}
 }
 
-// dropLeases has etcd forget who is there, as if nobody had renewed a lease.
+// dropLeases expires all leases.
 func (f *fake) dropLeases() {
 	f.mu.Lock()
 	var ids []int64

@@ -25,10 +25,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience bounds a wait for something that should happen.
+// patience is the timeout for an expected event.
 const patience = 20 * time.Second
 
-// forgetful is a network that loses what comes after the next write of a record.
+// forgetful is a network that can lose the response to the next write of the view.
 type forgetful struct {
 	remote.Network
 
@@ -50,7 +50,7 @@ type forgetfulConn struct {
 func (c *forgetfulConn) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte("/view")) && c.network.losing.CompareAndSwap(true, false) {
 		c.lost.Store(true)
-		time.AfterFunc(200*time.Millisecond, func() { _ = c.Close() }) // etcd has done it by then
+		time.AfterFunc(200*time.Millisecond, func() { _ = c.Close() }) // by then, etcd has applied the write
 	}
 	return c.Conn.Write(p)
 }
@@ -110,7 +110,7 @@ func TestLive_ViewStore(t *testing.T) {
 	})
 }
 
-// live is a node's store on a real etcd.
+// live is a store connected to a real etcd.
 type live struct {
 	testing.TB
 
@@ -125,7 +125,7 @@ func goLive(t testing.TB, config etcd.Config) *live {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Second)
 		defer cancel()
-		_ = l.store.Close(ctx) // etcd may be gone
+		_ = l.store.Close(ctx) // etcd may have been killed
 	})
 	return l
 }
@@ -150,19 +150,19 @@ func (l *live) write(data string, version uint64) uint64 {
 	return now
 }
 
-// soon tries f until it succeeds, within a few seconds.
+// soon retries f until it succeeds, for up to five seconds.
 func (l *live) soon(f func(ctx context.Context) error) {
 	l.Helper()
 	ctx, err := l.within(5*time.Second), errors.New("not tried")
 	for err != nil && ctx.Err() == nil {
-		try, cancel := context.WithTimeout(ctx, time.Second) // a leader that is gone answers nothing any more
+		try, cancel := context.WithTimeout(ctx, time.Second) // a request forwarded to a dead leader hangs
 		err = f(try)
 		cancel()
 	}
 	require.NoError(l, err)
 }
 
-// replace writes the record, whatever it is.
+// replace overwrites the record, whatever its version.
 func (l *live) replace(data string) (version uint64) {
 	l.Helper()
 	l.soon(func(ctx context.Context) error {
@@ -175,7 +175,7 @@ func (l *live) replace(data string) (version uint64) {
 	return version
 }
 
-// The leader is killed, then all servers; then they come back without what they knew.
+// Kill the leader, then all servers, and finally restart them with no data.
 func TestLive_Servers(t *testing.T) {
 	servers := etcdtest.Start(t, etcdtest.Config{Hosts: []string{"127.43.0.1", "127.43.0.2", "127.43.0.3"}})
 	l := goLive(t, etcd.Config{Endpoints: servers.Endpoints})
@@ -192,7 +192,7 @@ func TestLive_Servers(t *testing.T) {
 	before := l.read()
 	waited := make(chan error, 1)
 	go func() { waited <- l.store.Wait(l.within(time.Minute), before) }()
-	<-time.After(100 * time.Millisecond) // so that the wait has begun
+	<-time.After(100 * time.Millisecond) // let the watch start
 	servers.Kill()
 	require.ErrorContains(t, <-waited, servers.Endpoints[0])
 	_, err := l.store.Read(l.within(time.Second))
@@ -200,17 +200,17 @@ func TestLive_Servers(t *testing.T) {
 	require.ErrorContains(t, err, "connection refused")
 	servers.Restart()
 	l.soon(func(ctx context.Context) error { _, err := l.store.Read(ctx); return err })
-	assert.Equal(t, version, l.read().Version, "etcd has kept it")
+	assert.Equal(t, version, l.read().Version, "the record should survive a restart")
 
 	servers.Wipe()
 	l.soon(func(ctx context.Context) error { return l.store.Wait(ctx, before) })
 	assert.Nil(t, l.read().Data)
 	_, err = l.store.Write(l.within(patience), []byte("three"), version)
 	require.ErrorIs(t, err, cluster.ErrConflict)
-	assert.Eventually(t, func() bool { return len(l.read().Joiners) == 1 }, patience, 50*time.Millisecond, "the announcement is back")
+	assert.Eventually(t, func() bool { return len(l.read().Joiners) == 1 }, patience, 50*time.Millisecond, "the join request should be restored")
 }
 
-// A backup takes back the record, and its version.
+// Restoring a backup rolls back the record and its version.
 func TestLive_Backup(t *testing.T) {
 	servers := etcdtest.Start(t, etcdtest.Config{})
 	l := goLive(t, etcd.Config{Endpoints: servers.Endpoints})
@@ -225,7 +225,8 @@ func TestLive_Backup(t *testing.T) {
 	require.ErrorIs(t, err, cluster.ErrConflict)
 }
 
-// What the errors tell to permit is enough, and other clusters are out of reach.
+// The permission that the errors suggest is sufficient, and invalid credentials are
+// rejected.
 func TestLive_Rights(t *testing.T) {
 	servers := etcdtest.Start(t, etcdtest.Config{Args: []string{"--bcrypt-cost", "4"}})
 	root := control(t, servers)

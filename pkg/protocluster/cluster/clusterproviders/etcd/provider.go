@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Provider is a cluster.ViewStore on etcd. It holds no state of a node, so one value may
-// serve several.
+// Provider is a [cluster.ViewStore] backed by etcd. It holds no per-node state, so
+// several nodes can share one Provider.
 type Provider struct{ config Config }
 
 var (
@@ -22,9 +22,9 @@ var (
 	_ cluster.Checker   = (*Provider)(nil)
 )
 
-// New is a provider for the etcd that the options, or else the environment variables of
-// etcdctl, name; by default the one on this machine. What is wrong with them is said by
-// Check and OpenStore.
+// New returns an etcd provider. Settings that the options omit come from etcdctl's
+// environment variables, and the endpoints default to the local server. Configuration
+// errors are reported by [Provider.Check] and [Provider.OpenStore].
 func New(opts ...Option) *Provider {
 	p := new(Provider)
 	for _, opt := range opts {
@@ -33,14 +33,14 @@ func New(opts ...Option) *Provider {
 	return p
 }
 
-// Check implements cluster.Checker: it reports every fault of the configuration, and
-// does not ask etcd.
+// Check implements [cluster.Checker]. It reports all configuration errors without
+// contacting etcd.
 func (p *Provider) Check(_ context.Context, network remote.Network) error {
 	_, err := newAgent(p.config, network)
 	return err
 }
 
-// Run implements cluster.Provider.
+// Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	store, err := p.OpenStore(node)
 	if err != nil {
@@ -49,7 +49,7 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, store)
 }
 
-// OpenStore implements cluster.ViewStore.
+// OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	a, err := newAgent(p.config, node.Network())
 	if err != nil {
@@ -59,7 +59,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	s := &store{
 		agent: a, keys: clientv3.NewKVFromKVClient(pb.NewKVClient(a), nil), watches: pb.NewWatchClient(a), leases: pb.NewLeaseClient(a),
 		folder: p.config.prefix() + "/" + segment(node.ClusterName()) + "/", access: "readwrite",
-		announcing: upkeep.NewOutage(log, "etcd", "announced"), turn: upkeep.NewTurn(),
+		announcing: upkeep.NewOutage(log, "etcd", "join request"), turn: upkeep.NewTurn(),
 	}
 	if node.Client() {
 		s.access = "read"
@@ -67,7 +67,8 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	return s, nil
 }
 
-// segment writes a name as one part of a key, as the keys in Consul have it.
+// segment escapes name for use as one path segment of a key, in the same way as package
+// consul.
 func segment(name string) string {
 	if name == "." || name == ".." {
 		return strings.ReplaceAll(name, ".", "%2E")

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// waitTime is how long a Wait lasts if nothing happens.
+	// waitTime is how long Wait blocks if nothing changes.
 	waitTime = 45 * time.Second
-	// answerTimeout is how long etcd may take to say that it watches.
+	// answerTimeout is how long etcd may take to confirm a watch or a login.
 	answerTimeout = 5 * time.Second
 )
 
-// store is one node's use of a cluster's folder:
+// A store is a node's handle on a cluster's keys:
 //
-//	<folder>view       the record
-//	<folder>join/<id>  an announcement
+//	<folder>view       the view record
+//	<folder>join/<id>  a join request
 type store struct {
 	*agent
 
@@ -33,12 +33,12 @@ type store struct {
 	watches pb.WatchClient
 	leases  pb.LeaseClient
 	folder  string // ends in a slash
-	access  string // what the node needs: "read" or "readwrite"
+	access  string // the permission that the node needs: "read" or "readwrite"
 	pace    upkeep.Pace
 
 	announcing *upkeep.Outage
 
-	turn      upkeep.Turn   // of what announced is at work on
+	turn      upkeep.Turn   // serializes changes to announced
 	announced *announcement // guarded by turn
 }
 
@@ -47,8 +47,8 @@ var _ cluster.Store = (*store)(nil)
 func (s *store) view() string            { return s.folder + "view" }
 func (s *store) joiner(id string) string { return s.folder + "join/" + segment(id) }
 
-// Read implements cluster.Store by one linearizable range, all of which is of one
-// revision.
+// Read implements [cluster.Store] with one linearizable range request, which reads a
+// single revision.
 func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	folder, err := s.keys.Get(ctx, s.folder, clientv3.WithPrefix())
 	if err == nil && folder.Header.GetRevision() <= 0 {
@@ -69,7 +69,7 @@ func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	return record, nil
 }
 
-// Write implements cluster.Store. A key that is not there has the revision 0.
+// Write implements [cluster.Store]. A key that does not exist has revision 0.
 func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
 	done, err := s.keys.Txn(ctx).
 		If(clientv3.Compare(clientv3.ModRevision(s.view()), "=", int64(version))).
@@ -88,7 +88,7 @@ func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 	return uint64(done.Header.GetRevision()), nil
 }
 
-// Wait implements cluster.Store.
+// Wait implements [cluster.Store].
 func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	err := s.pace.Begin(ctx)
 	if err == nil {
@@ -101,10 +101,10 @@ func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	return nil
 }
 
-// watch returns when something has happened in the folder after a revision, or may have,
-// or after waitTime. It has a stream to itself instead of the client's Watch, which goes
-// on by itself after the connection broke, and then waits for revisions that an etcd
-// which lost its data will not have for long.
+// watch returns when the cluster's keys may have changed since revision, or after
+// waitTime. It uses a raw stream instead of the client's Watch, which resumes
+// automatically after a broken connection. If etcd has lost its data, such a watch would
+// wait for a revision that is far in the future.
 func (s *store) watch(ctx context.Context, revision int64) error {
 	watching, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
@@ -126,14 +126,15 @@ func (s *store) watch(ctx context.Context, revision int64) error {
 		}
 		switch {
 		case err != nil && ctx.Err() == nil && watching.Err() != nil && begun:
-			return nil // the time is up
+			return nil // the wait ended without a change
 		case err != nil && ctx.Err() == nil && watching.Err() != nil:
 			return errSilent
 		case err != nil:
 			return clientv3.ContextError(ctx, err)
 		case r.GetCanceled() && r.GetCompactRevision() == 0:
 			return canceled(r.GetCancelReason())
-		case r.GetCanceled(), len(r.GetEvents()) > 0, r.GetHeader().GetRevision() < revision: // etcd has begun anew
+		// compaction, a change, or loss of data
+		case r.GetCanceled(), len(r.GetEvents()) > 0, r.GetHeader().GetRevision() < revision:
 			return nil
 		case r.GetCreated() && !begun:
 			begun = true
@@ -142,7 +143,8 @@ func (s *store) watch(ctx context.Context, revision int64) error {
 	}
 }
 
-// canceled is why etcd does not watch, which it says in the words of an error of gRPC.
+// canceled converts a watch's cancel reason, which is formatted as a gRPC error, to an
+// etcd error.
 func canceled(reason string) error {
 	if _, words, ok := strings.Cut(reason, "desc = "); ok {
 		reason = words
@@ -150,10 +152,11 @@ func canceled(reason string) error {
 	return rpctypes.Error(errors.New(reason))
 }
 
-// Show implements cluster.Store. People see the members in the record.
+// Show implements [cluster.Store]. It does nothing, because the view already lists the
+// members.
 func (s *store) Show(ctx context.Context, _ cluster.Member) error { return ctx.Err() }
 
-// Close implements cluster.Store.
+// Close implements [cluster.Store].
 func (s *store) Close(ctx context.Context) error {
 	err := s.Withdraw(ctx)
 	s.close()

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// While nothing happens, etcd is asked to watch now and then, and nothing else.
+// An idle store only renews its watch occasionally.
 func TestStore_WaitsInEtcd(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		r, err := b.store.Read(b.within(time.Second))
@@ -28,8 +28,8 @@ func TestStore_WaitsInEtcd(t *testing.T) {
 	})
 }
 
-// An etcd that lost its data counts from the beginning again. Nobody waits for the
-// revisions that it had.
+// After etcd loses its data, its revisions start over. Wait must not block until the old
+// revision is reached.
 func TestStore_EtcdBeginsAnew(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		version := uint64(0)
@@ -41,7 +41,7 @@ func TestStore_EtcdBeginsAnew(t *testing.T) {
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		b.reset()
-		require.NoError(t, b.store.Wait(b.within(time.Second), r), "it ends at once")
+		require.NoError(t, b.store.Wait(b.within(time.Second), r), "Wait should return immediately")
 		_, err = b.store.Write(b.within(time.Second), []byte("x"), version)
 		require.ErrorIs(t, err, cluster.ErrConflict)
 		now, err := b.store.Read(b.within(time.Second))
@@ -51,8 +51,8 @@ func TestStore_EtcdBeginsAnew(t *testing.T) {
 	})
 }
 
-// An etcd that cannot be reached is not asked without pause, and is found again within two
-// seconds after it is back.
+// The store backs off while etcd is unreachable, and reconnects within two seconds of its
+// return.
 func TestStore_Outage(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		r, err := b.store.Read(b.within(time.Second))
@@ -66,7 +66,7 @@ func TestStore_Outage(t *testing.T) {
 		}
 		assert.Less(t, waits, 400)
 		_, err = b.store.Read(b.within(2 * time.Second))
-		assert.ErrorContains(t, err, "no answer from example.com:2379 (does etcd listen there? see WithEndpoints and ETCDCTL_ENDPOINTS)")
+		assert.ErrorContains(t, err, "no answer from example.com:2379 (is etcd listening there? see WithEndpoints and ETCDCTL_ENDPOINTS)")
 		assert.ErrorContains(t, err, "refused")
 
 		serve(t, b.network)
@@ -76,7 +76,7 @@ func TestStore_Outage(t *testing.T) {
 	})
 }
 
-// A user's password is asked for again when etcd does not take the last one any more.
+// The password file is reread after etcd rejects the old password.
 func TestStore_User(t *testing.T) {
 	path := t.TempDir() + "/password"
 	writeFile(t, path, "one\n")
@@ -87,7 +87,7 @@ func TestStore_User(t *testing.T) {
 		b.permit("shop", "two", "readwrite")
 		_, err = b.store.Read(b.within(time.Second))
 		require.ErrorIs(t, err, cluster.ErrDenied)
-		assert.ErrorContains(t, err, "does not know the user, or it has another password")
+		assert.ErrorContains(t, err, "rejected the username or password")
 		writeFile(t, path, "\ufefftwo\r\n")
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
@@ -95,11 +95,11 @@ func TestStore_User(t *testing.T) {
 	}, etcd.WithConfig(etcd.Config{Endpoints: []string{"example.com:2379"}, Username: "shop", PasswordFile: path}))
 }
 
-// Each call that is refused says what to permit.
+// Every denied call names the missing permission.
 func TestPermissionError(t *testing.T) {
 	for rights, want := range map[string]string{
 		"":  "etcdctl role grant-permission ROLE --prefix readwrite protocluster/shop/",
-		"-": "wants to know who asks; set Username and a password",
+		"-": "requires authentication; set Username and a password",
 	} {
 		options := []etcd.Option{etcd.WithConfig(etcd.Config{Endpoints: []string{"example.com:2379"}, Username: "shop", Password: "secret"})}
 		if rights == "-" {
@@ -128,7 +128,7 @@ func TestPermissionError(t *testing.T) {
 	}
 }
 
-// A client needs no more than to read.
+// A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.permit("shop", "secret", "")

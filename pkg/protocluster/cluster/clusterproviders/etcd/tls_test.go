@@ -18,8 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// An etcd that wants a certificate gets the one that etcdctl would show; one that etcdctl
-// would not trust is not trusted.
+// The provider takes its client certificate and CA from etcdctl's environment variables.
 func TestTLS_AsForEtcdctl(t *testing.T) {
 	server := httptest.NewTLSServer(nil) // has a certificate for example.com
 	server.Close()

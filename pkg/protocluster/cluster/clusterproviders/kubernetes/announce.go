@@ -12,12 +12,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
 )
 
-// silence is after how long who has announced itself is taken for gone.
+// silence is how long a join request may go without renewal before it is considered
+// abandoned.
 const silence = 4 * upkeep.Beat
 
-// announcement is an entry that its node renews, by a count before the data. Kubernetes
-// forgets nothing by itself: whoever reads it says how long the count has stood still, by a
-// clock of its own, and members delete it then.
+// An announcement is a join request, stored as a ConfigMap entry that starts with a
+// counter. Its node renews it by incrementing the counter. Kubernetes has no TTLs for
+// entries, so each reader uses its own clock to notice when the counter stops changing,
+// and members then delete the entry.
 type announcement struct {
 	store  *store
 	key    string
@@ -26,13 +28,14 @@ type announcement struct {
 	keeper *upkeep.Keeper
 }
 
-// sighting is when an announcement was first seen as it is.
+// A sighting records when an announcement's counter was first seen at its current value.
 type sighting struct {
 	count []byte
 	since time.Time
 }
 
-// Announce implements cluster.Store. It starts a goroutine, which Withdraw ends.
+// Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
+// Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	if err := s.turn.Take(ctx); err != nil {
 		return s.failed("wait for another call", err)
@@ -51,7 +54,7 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 	return nil
 }
 
-// Withdraw implements cluster.Store.
+// Withdraw implements [cluster.Store].
 func (s *store) Withdraw(ctx context.Context) error {
 	if err := s.turn.Take(ctx); err != nil {
 		return s.failed("wait for another call", err)
@@ -74,7 +77,7 @@ func (s *store) withdraw(ctx context.Context) error {
 	return nil
 }
 
-// renew writes the entry with another count.
+// renew writes the entry with the next counter value.
 func (a *announcement) renew(ctx context.Context) error {
 	a.count++
 	c := newChange().set(a.key, append(strconv.AppendUint(nil, a.count, 10), "\n"+string(a.data)...))
@@ -90,8 +93,8 @@ func (a *announcement) renew(ctx context.Context) error {
 	return nil
 }
 
-// change changes the entries of join. Where many do so at once the API server gives up, and
-// says that there was a conflict.
+// change patches the join ConfigMap. It retries conflicts, which the API server reports
+// when many nodes patch concurrently.
 func (s *store) change(ctx context.Context, c *change) error {
 	for failures := 1; ; failures++ {
 		_, err := s.api.patch(ctx, s.join, c)
@@ -102,7 +105,7 @@ func (s *store) change(ctx context.Context, c *change) error {
 	}
 }
 
-// joiners are the data of those announcements that somebody renews.
+// joiners returns the data of the join requests that are still being renewed.
 func (s *store) joiners(join *configMap) [][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -124,7 +127,7 @@ func (s *store) joiners(join *configMap) [][]byte {
 	return all
 }
 
-// lapse is how long until the next announcement is taken for gone.
+// lapse returns the time until the next join request expires.
 func (s *store) lapse() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -137,13 +140,13 @@ func (s *store) lapse() time.Duration {
 	return next
 }
 
-// sweep deletes the announcements of those who are gone, unless anything has changed. If it
-// fails another member does, or this one later.
+// sweep deletes abandoned join requests, provided that the ConfigMap has not changed.
+// Errors are ignored, because some member will try again later.
 func (s *store) sweep(ctx context.Context, join *configMap) {
 	if s.client {
 		return
 	}
-	s.joiners(join) // takes note of those that were renewed
+	s.joiners(join) // update the sightings
 	gone, found := newChange().from(join.version), false
 	s.mu.Lock()
 	for key, sight := range s.sightings {

@@ -28,9 +28,10 @@ import (
 const (
 	dialTimeout = 5 * time.Second
 	idleTimeout = 90 * time.Second
-	// answerTimeout is how long the API server may take to begin an answer.
+	// answerTimeout is how long the API server may take to send response headers.
 	answerTimeout = 10 * time.Second
-	// mostAnswer is more than a ConfigMap may have, which is 1 MiB.
+	// mostAnswer limits the size of a response. It is well above the 1 MiB limit of a
+	// ConfigMap.
 	mostAnswer = 16 << 20
 	// maxRetryAfter caps the delay that a Retry-After header can impose.
 	maxRetryAfter = 30 * time.Second
@@ -38,7 +39,8 @@ const (
 	throttledRetries = 3
 )
 
-// configMap is what a store needs of one. Its zero value is none.
+// A configMap holds the fields of a ConfigMap that the store uses. The zero value
+// represents one that does not exist.
 type configMap struct {
 	Metadata struct {
 		ResourceVersion string `json:"resourceVersion"`
@@ -46,10 +48,10 @@ type configMap struct {
 	Data       map[string]string `json:"data"`
 	BinaryData map[string][]byte `json:"binaryData"`
 
-	version uint64 // 0 if there is none
+	version uint64 // 0 if the ConfigMap does not exist
 }
 
-// entry is what a key holds.
+// entry returns the value of key.
 func (m *configMap) entry(key string) (data []byte, there bool) {
 	if text, ok := m.Data[key]; ok {
 		return []byte(text), true
@@ -58,14 +60,14 @@ func (m *configMap) entry(key string) (data []byte, there bool) {
 	return data, there
 }
 
-// keys are all there are, in order.
+// keys returns all keys in sorted order.
 func (m *configMap) keys() []string {
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(m.Data)), maps.Keys(m.BinaryData))
 	slices.Sort(keys)
 	return keys
 }
 
-// check takes in the version, or reports what is no ConfigMap.
+// check parses the resource version. It returns errForeign if the version is invalid.
 func (m *configMap) check() error {
 	var err error
 	if m.version, err = strconv.ParseUint(m.Metadata.ResourceVersion, 10, 64); err != nil || m.version == 0 {
@@ -74,7 +76,8 @@ func (m *configMap) check() error {
 	return nil
 }
 
-// change is a merge patch of entries: a key that is null goes. Text stays text, for people.
+// A change is a JSON merge patch for a ConfigMap, in which a null value deletes a key.
+// UTF-8 values go in Data, where operators can read them.
 type change struct {
 	Metadata   map[string]any     `json:"metadata,omitempty"`
 	Data       map[string]*string `json:"data"`
@@ -98,13 +101,13 @@ func (c *change) remove(key string) *change {
 	return c
 }
 
-// from has the change happen only if the version is still that.
+// from makes the change conditional on the ConfigMap's resource version.
 func (c *change) from(version uint64) *change {
 	c.Metadata = map[string]any{"resourceVersion": strconv.FormatUint(version, 10)}
 	return c
 }
 
-// api is one node's way to the API server.
+// An api is a node's client for the API server.
 type api struct {
 	http      http.Client
 	transport *http.Transport
@@ -116,7 +119,7 @@ type api struct {
 
 func newAPI(c Config, network remote.Network) *api {
 	a := &api{server: redact.URL(c.Server), all: c.Server + "/api/v1/namespaces/" + c.Namespace + "/configmaps", tokenFile: c.TokenFile}
-	// HTTP/1.1, of which a request that got no answer takes its connection along.
+	// Use HTTP/1.1, so that a request that times out also closes its connection.
 	a.transport = &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -203,7 +206,7 @@ func (a *api) send(ctx context.Context, method, address, contentType string, bod
 	if a.tokenFile != "" {
 		token, err := textfile.Token(a.tokenFile)
 		if err != nil {
-			return nil, fmt.Errorf("the token's file: %w", err)
+			return nil, fmt.Errorf("reading the token file: %w", err)
 		}
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -232,7 +235,7 @@ func (a *api) send(ctx context.Context, method, address, contentType string, bod
 	return nil, refusal
 }
 
-// object makes a request whose answer is a ConfigMap.
+// object sends a request and decodes the response as a ConfigMap.
 func (a *api) object(ctx context.Context, method, address, contentType string, body any) (*configMap, error) {
 	answer, err := a.do(ctx, method, address, contentType, body)
 	if err != nil {
@@ -246,8 +249,7 @@ func (a *api) object(ctx context.Context, method, address, contentType string, b
 	return m, m.check()
 }
 
-// get returns the ConfigMap as it is at some instant after the call began; its version is 0
-// if there is none.
+// get reads a ConfigMap linearizably. If it does not exist, the result has version 0.
 func (a *api) get(ctx context.Context, name string) (*configMap, error) {
 	m, err := a.object(ctx, http.MethodGet, a.all+"/"+name, "", nil)
 	if refused(err, http.StatusNotFound) {
@@ -256,13 +258,14 @@ func (a *api) get(ctx context.Context, name string) (*configMap, error) {
 	return m, err
 }
 
-// patch changes a ConfigMap that is there.
+// patch updates an existing ConfigMap.
 func (a *api) patch(ctx context.Context, name string, c *change) (*configMap, error) {
 	return a.object(ctx, http.MethodPatch, a.all+"/"+name, "application/merge-patch+json", c)
 }
 
-// make returns the ConfigMap, and makes it if there is none. The request has the name in its
-// path, as no other that creates something: so it can be permitted for one name.
+// make returns a ConfigMap, creating it if necessary. It uses server-side apply, the only
+// way to create an object that has the name in the path. That lets RBAC restrict creation
+// to specific names.
 func (a *api) make(ctx context.Context, name string) (*configMap, error) {
 	address := a.all + "/" + name + "?fieldManager=protocluster&force=true"
 	return a.object(ctx, http.MethodPatch, address, "application/apply-patch+yaml", map[string]any{
@@ -271,17 +274,18 @@ func (a *api) make(ctx context.Context, name string) (*configMap, error) {
 	})
 }
 
-// event is what a watch tells.
+// An event is a notification from a watch.
 type event struct {
-	Type   string          `json:"type"` // "" is the first, which says that it has begun
+	Type   string          `json:"type"` // empty in the first event, which signals that the watch has started
 	Object json.RawMessage `json:"object"`
 
 	name string
-	err  error // io.EOF once the API server ends the watch
+	err  error // io.EOF when the API server ends the watch
 }
 
-// watch tells of all that happens to a ConfigMap after it has begun, and maybe of some that
-// happened before, until ctx or the API server ends it.
+// watch sends an event for every change to a ConfigMap after the watch starts, and
+// possibly for some earlier changes. It runs until ctx is done or the API server ends the
+// watch.
 func (a *api) watch(ctx context.Context, name string, d time.Duration, events chan<- event) {
 	tell := func(e event) bool {
 		e.name = name
@@ -304,7 +308,7 @@ func (a *api) watch(ctx context.Context, name string, d time.Duration, events ch
 		e = event{}
 		e.err = stream.Decode(&e)
 		if e.err != nil && !errors.Is(e.err, io.EOF) && ctx.Err() == nil {
-			e.err = fmt.Errorf("the watch broke: %w", e.err)
+			e.err = fmt.Errorf("watch interrupted: %w", e.err)
 		}
 	}
 }

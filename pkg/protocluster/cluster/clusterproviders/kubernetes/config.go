@@ -15,33 +15,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
-// Config says where the API server is, and in which namespace a cluster keeps its view. In
-// a pod the zero value is right.
+// Config specifies how to reach the API server and which namespace stores the cluster's
+// view. The zero value is correct for a process that runs in a pod.
 type Config struct {
-	// Server is the API server's URL. Default: that of the Kubernetes in one of whose pods
-	// this process is. Outside of pods, kubectl proxy serves one at http://127.0.0.1:8001.
-	// No proxy of the environment is used.
+	// Server is the API server's URL. The default is the in-cluster address. Outside a
+	// pod, you can run kubectl proxy and use http://127.0.0.1:8001. Proxy environment
+	// variables are ignored.
 	Server string
-	// TokenFile holds what the API server knows the node by, and is read again for each
-	// request. Default: that of the pod's service account, but nothing if Server is set.
+	// TokenFile names a file that contains a bearer token. It is reread for each request.
+	// If Server is empty, the default is the token of the pod's service account.
+	// Otherwise, the default is no token.
 	TokenFile string
-	// TLS is whom to trust as the API server, and maybe a certificate of the node's own.
-	// Default: the pod's authority, but that of the system if Server is set.
+	// TLS specifies the CAs to trust and an optional client certificate. If Server is
+	// empty, the default is the service account's CA, which is reread for each connection
+	// so that it can be rotated. Otherwise, the default is the system's CAs.
 	TLS *tls.Config
-	// Namespace is where the ConfigMaps are. Default: the pod's, else "default".
+	// Namespace is the namespace of the ConfigMaps. The default is the pod's namespace,
+	// or else "default".
 	Namespace string
 
-	account string // the folder of the pod's service account; "" is where Kubernetes puts it
+	account string // the service account directory; empty means the standard location
 	caFile  string // if set, supplies TLS.RootCAs for each new connection
 }
 
-// Option sets one property of a Provider.
+// An Option configures a [Provider].
 type Option func(*Config)
 
-// WithConfig replaces all that was configured before.
+// WithConfig replaces the whole configuration, including the effects of earlier options.
 func WithConfig(config Config) Option { return func(c *Config) { *c = config } }
 
-// WithNamespace sets Config.Namespace.
+// WithNamespace sets [Config.Namespace].
 func WithNamespace(name string) Option { return func(c *Config) { c.Namespace = name } }
 
 const (
@@ -49,42 +52,42 @@ const (
 	portVariable = "KUBERNETES_SERVICE_PORT"
 )
 
-// inAccount is the path of a file that each pod has.
+// inAccount returns the path of a file in the service account directory.
 func (c Config) inAccount(name string) string {
 	return filepath.Join(cmp.Or(c.account, "/var/run/secrets/kubernetes.io/serviceaccount"), name)
 }
 
-// complete is c with its defaults filled in, or all that is wrong with it.
+// complete returns c with its defaults filled in, and all configuration errors.
 func (c Config) complete() (Config, error) {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("kubernetes: "+format, args...)) }
 	if c.Server == "" {
 		faults = append(faults, c.asPod())
 	} else if u, err := url.Parse(c.Server); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		fault("the server %q is no URL; write it as https://10.0.0.1:6443", redact.URL(c.Server))
+		fault("the server %q is not a URL; use the form https://10.0.0.1:6443", redact.URL(c.Server))
 	}
 	c.Server = strings.TrimRight(c.Server, "/")
 	if c.Namespace == "" {
-		text, _ := textfile.Token(c.inAccount("namespace")) // outside of pods there is none
+		text, _ := textfile.Token(c.inAccount("namespace")) // missing outside a pod
 		c.Namespace = cmp.Or(text, "default")
 	}
 	if !isLabel(c.Namespace) {
-		fault("the namespace %q cannot be; a name has small letters, digits and hyphens", c.Namespace)
+		fault("the namespace %q is invalid; use only lowercase letters, digits and hyphens", c.Namespace)
 	}
 	if c.TokenFile != "" {
 		if _, err := os.ReadFile(c.TokenFile); err != nil {
-			fault("the token's file: %w", err)
+			fault("reading the token file: %w", err)
 		}
 	}
 	return c, errors.Join(faults...)
 }
 
-// asPod fills in what Kubernetes tells each pod.
+// asPod fills in the in-cluster configuration.
 func (c *Config) asPod() error {
 	host, port := os.Getenv(hostVariable), os.Getenv(portVariable)
 	if host == "" || port == "" {
-		return errors.New("kubernetes: this process is in no pod, as " + hostVariable + " and " + portVariable +
-			" are not set; set Server, such as http://127.0.0.1:8001 while kubectl proxy runs")
+		return errors.New("kubernetes: not running in a pod: " + hostVariable + " and " + portVariable +
+			" are not set; set Server, for example to http://127.0.0.1:8001 with kubectl proxy running")
 	}
 	c.Server = "https://" + net.JoinHostPort(host, port)
 	c.TokenFile = cmp.Or(c.TokenFile, c.inAccount("token"))
@@ -94,7 +97,7 @@ func (c *Config) asPod() error {
 	c.caFile = c.inAccount("ca.crt")
 	roots, err := textfile.CertPool(c.caFile)
 	if err != nil {
-		return fmt.Errorf("kubernetes: whom to trust as the API server: %w; let the pod have the token of its service account", err)
+		return fmt.Errorf("kubernetes: reading the API server's CA: %w; mount the service account token in the pod", err)
 	}
 	c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
 	return nil

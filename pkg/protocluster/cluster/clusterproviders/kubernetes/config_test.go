@@ -33,16 +33,16 @@ func TestCheck(t *testing.T) {
 		env    map[string]string
 		faults []string
 	}{
-		{name: "in no pod", faults: []string{"in no pod", "KUBERNETES_SERVICE_HOST", "kubectl proxy"}},
+		{name: "not running in a pod", faults: []string{"not running in a pod", "KUBERNETES_SERVICE_HOST", "kubectl proxy"}},
 		{name: "in a pod", env: pod, more: []kubernetes.Option{kubernetes.WithAccount(account)}},
 		{name: "in a pod without an account", env: pod, more: []kubernetes.Option{kubernetes.WithAccount(empty)}, faults: []string{"ca.crt", "token"}},
 		{name: "a URL", config: kubernetes.Config{Server: "https://10.0.0.1:6443/"}},
-		{name: "no URL", config: kubernetes.Config{Server: "10.0.0.1:6443"}, faults: []string{`"10.0.0.1:6443" is no URL; write it as https://`}},
-		{name: "a namespace", config: kubernetes.Config{Server: "http://x", Namespace: "Team A"}, faults: []string{`"Team A" cannot be`}},
+		{name: "not a URL", config: kubernetes.Config{Server: "10.0.0.1:6443"}, faults: []string{`"10.0.0.1:6443" is not a URL; use the form https://`}},
+		{name: "a namespace", config: kubernetes.Config{Server: "http://x", Namespace: "Team A"}, faults: []string{`"Team A" is invalid`}},
 		{name: "no token file", config: kubernetes.Config{Server: "http://x", TokenFile: missing}, faults: []string{missing}},
 		{
-			name: "all at once", config: kubernetes.Config{Server: "x", Namespace: "-", TokenFile: missing},
-			faults: []string{"is no URL", "cannot be", missing},
+			name: "several errors", config: kubernetes.Config{Server: "x", Namespace: "-", TokenFile: missing},
+			faults: []string{"is not a URL", "is invalid", missing},
 		},
 	}
 	for _, row := range rows {
@@ -53,7 +53,7 @@ func TestCheck(t *testing.T) {
 			provider := kubernetes.New(append([]kubernetes.Option{kubernetes.WithConfig(row.config)}, row.more...)...)
 			err := provider.Check(t.Context(), remote.TCP{})
 			_, opened := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}, Log: new(storetest.Journal)})
-			assert.Equal(t, err, opened, "OpenStore says what Check says")
+			assert.Equal(t, err, opened, "OpenStore and Check must report the same errors")
 			if row.faults == nil {
 				require.NoError(t, err)
 			}

@@ -1,75 +1,73 @@
-// Package kubernetes keeps a cluster's view in Kubernetes itself, so that kinds can be strict
-// with nothing else to install: it is a cluster.Provider by a cluster.ViewStore.
+// Package kubernetes is a cluster provider that stores the membership view in the
+// Kubernetes API server. It implements [cluster.ViewStore], so it supports strict kinds
+// with nothing else to install.
 //
-// Nothing decides by what Kubernetes believes of a pod: the members watch over each other,
-// and need the API server to change the view. While it cannot be reached, those who are
-// members serve on for more than a minute, and for as long as one of them reaches it. A pod
-// that takes another's name or address is another member.
+// Pod status never affects membership. The members detect failures themselves, and need
+// the API server only to change the view. If it is unreachable, existing members keep
+// serving for more than a minute, and indefinitely as long as one of them can reach it. A
+// pod that reuses another pod's name or address is a new member.
 //
-// New needs no options in a pod. The folder deploy/ of this repository has manifests.
+// In a pod, [New] needs no options. The repository's deploy directory has example
+// manifests.
 //
-// # What it keeps in Kubernetes
+// # Stored objects
 //
-// Two ConfigMaps in the pod's namespace:
+// The provider creates two ConfigMaps on demand in the pod's namespace:
 //
-//	protocluster-<cluster>-view  the record, as JSON; its resourceVersion is the version
-//	protocluster-<cluster>-join  the nodes that want to join, an entry each
+//	protocluster-<cluster>-view  the view as JSON, versioned by resourceVersion
+//	protocluster-<cluster>-join  one entry for each node that is waiting to join
 //
-// They are made when they are needed. While the membership does not change, nothing is
-// written. A ConfigMap takes 1 MiB, well over 1,000 members.
+// It writes nothing while membership is stable. A ConfigMap holds 1 MiB, which is well
+// over 1,000 members. To print the view, run:
 //
 //	kubectl get configmap protocluster-shop-view -o jsonpath='{.data.view}'
 //
-// Why no custom resource: an administrator of the whole Kubernetes would have to install it
-// first. Why no Lease: it has room for a third of that, and rights on Leases that nobody
-// can name in advance are rights on the elections of other programs.
+// A custom resource would have to be installed by a cluster administrator. A Lease holds
+// only a third as much data, and access to Leases whose names are not known in advance
+// would include other programs' leader elections.
 //
-// # Rights
+// # Access control
 //
-// A member's service account needs a role with one rule, on these two names alone:
+// The service account of a member of the cluster "shop" needs a role with one rule:
 //
 //	apiGroups: [""]
 //	resources: [configmaps]
 //	resourceNames: [protocluster-shop-view, protocluster-shop-join]
 //	verbs: [get, watch, create, patch]
 //
-// and a client's the same with get and watch. Whoever may patch the view is in control of the
-// cluster.
+// A client needs only get and watch. Anyone who can patch the view controls the cluster.
 //
-// # What it asks of the API server
+// # API usage
 //
-//	read to decide  GET both, from etcd, not from a cache
-//	watch           GET configmaps?watch&fieldSelector=metadata.name=…, one for each
-//	write           PATCH with the resourceVersion that it replaces
-//	announce        PATCH of an entry, every 5 s until the node is a member
-//	make            PATCH by server-side apply, for only there a right to create can be bound to a name
+//	read      GET of both ConfigMaps, bypassing the API server's cache
+//	watch     GET configmaps?watch&fieldSelector=metadata.name=…, for each ConfigMap
+//	write     PATCH, conditional on the resourceVersion
+//	announce  PATCH of one entry, every 5 seconds until the node is a member
+//	create    PATCH with server-side apply, which RBAC can restrict by name
 //
-// That is in Kubernetes 1.22 and later. It is done with net/http: the official client would
-// add 39 modules to go.mod, for five requests.
+// The provider works with Kubernetes 1.22 and later. It uses net/http directly, because
+// the official client would add 39 modules for these five requests. After status 429 or a
+// Retry-After header, the node pauses all its requests for the given time, up to 30
+// seconds.
 //
-// # Promises
+// # Guarantees
 //
-// Those of cluster.Store, as long as Kubernetes keeps its own. Who announced itself and is not
-// heard of is forgotten after 15 to 20 s, by the clock of whoever reads that; members delete
-// what is left of it.
+// The provider meets the contract of [cluster.Store] as long as the API server is
+// consistent. An abandoned join request expires after 15 to 20 seconds, as measured by
+// each reader's clock, and a member then deletes it.
 //
-// Not promised: that versions differ for ever. After a restored backup of Kubernetes' etcd they
-// count on from there, unless its revisions were raised.
+// Versions are not unique across a restore of the etcd behind Kubernetes, unless the
+// restore bumps its revision.
 //
 // # Goroutines
 //
-// Announce starts one that renews the entry, until Withdraw or Close. Wait starts two, and ends
-// them. Connections are kept between requests, each with two goroutines of net/http, until Close.
+// Announce starts a goroutine that renews the join request until Withdraw or Close. Wait
+// runs two goroutines for the duration of the call. Idle HTTP connections, with two
+// goroutines each, stay open until Close.
 //
 // # Errors
 //
-// A *PermissionError has the rule that is missing. Every error names the API server. The first
-// failure of what goes on in the background is logged as a warning, and the end of the failures
-// too.
-//
-// # Reading order
-//
-// provider.go and config.go are the surface. store.go is the record, wait.go the watch, announce.go
-// what has to be repeated, by package upkeep. api.go is the connection, names.go says what is
-// called how, errors.go makes sense of what the API server says.
+// Every error includes the API server's address, and a [*PermissionError] names the
+// missing rule. A background operation logs a warning when it starts failing, and another
+// message when it recovers.
 package kubernetes

@@ -12,34 +12,34 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// PermissionError says that the API server's access control refused something, and did
-// nothing.
+// A PermissionError reports that the API server denied an operation. The operation had no
+// effect.
 type PermissionError struct {
-	Address string // of the API server
-	Doing   string // what was refused
-	Rule    string // what a role of the node's service account has to have, as YAML on one line
-	Err     error  // what the API server said
+	Address string // the API server's address
+	Doing   string // the operation that was denied
+	Rule    string // the RBAC rule that the node's service account needs, as one line of YAML
+	Err     error  // the error from the API server
 }
 
 func (e *PermissionError) Error() string {
 	if refused(e.Err, http.StatusUnauthorized) {
-		return fmt.Sprintf("kubernetes: %s: %s does not know the node;"+
-			" set TokenFile to the token of a service account, or TLS to a certificate: %v",
+		return fmt.Sprintf("kubernetes: %s: %s could not authenticate the node; set TokenFile to a service account "+
+			"token, or TLS to a client certificate: %v",
 			e.Doing, e.Address, e.Err)
 	}
-	return fmt.Sprintf("kubernetes: %s: %s does not permit that; give a role of the service account the rule %s: %v",
+	return fmt.Sprintf("kubernetes: %s: permission denied by %s; give the service account a role with the rule %s: %v",
 		e.Doing, e.Address, e.Rule, e.Err)
 }
 
 func (e *PermissionError) Unwrap() error { return e.Err }
 
-// Is makes a PermissionError a cluster.ErrDenied.
+// Is reports whether target is [cluster.ErrDenied].
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
-// errForeign is an answer that an API server does not give.
-var errForeign = errors.New("this is not how Kubernetes answers; does something else listen there, or stand between?")
+// errForeign reports a response that cannot have come from an API server.
+var errForeign = errors.New("the response is not from Kubernetes; check the server's URL and any proxy")
 
-// statusError is an answer other than success.
+// A statusError is an error response from the API server.
 type statusError struct {
 	Kind    string `json:"kind"`
 	Message string `json:"message"`
@@ -49,13 +49,13 @@ type statusError struct {
 
 func (e *statusError) Error() string { return fmt.Sprintf("%s (%d %s)", e.Message, e.Code, e.Reason) }
 
-// refused tells whether err is an answer of that status.
+// refused reports whether err is an error response with the given status.
 func refused(err error, status int) bool {
 	answer, ok := errors.AsType[*statusError](err)
 	return ok && answer.Code == status
 }
 
-// failed says what failed, where, and what to do about it.
+// failed wraps err with the operation, the server's address and a suggested remedy.
 func (s *store) failed(doing string, err error) error {
 	answer, answered := errors.AsType[*statusError](err)
 	lost, unanswered := errors.AsType[*url.Error](err)
@@ -70,12 +70,12 @@ func (s *store) failed(doing string, err error) error {
 		return &PermissionError{Address: s.api.server, Doing: doing, Rule: s.rule(), Err: answer}
 	case answer.Code == http.StatusRequestEntityTooLarge,
 		answer.Code == http.StatusUnprocessableEntity && strings.Contains(answer.Message, "Too long"):
-		return fmt.Errorf("kubernetes: %s: a ConfigMap cannot be larger than 1 MiB; let the cluster have fewer members: %w", doing, answer)
+		return fmt.Errorf("kubernetes: %s: the ConfigMap would exceed 1 MiB; reduce the number of members: %w", doing, answer)
 	}
 	return fmt.Errorf("kubernetes: %s at %s: %w", doing, s.api.server, answer)
 }
 
-// rule is all that the node needs.
+// rule returns the RBAC rule that the node needs.
 func (s *store) rule() string {
 	verbs := "get, watch, create, patch"
 	if s.client {
@@ -84,11 +84,11 @@ func (s *store) rule() string {
 	return fmt.Sprintf(`{apiGroups: [""], resources: [configmaps], resourceNames: [%s, %s], verbs: [%s]}`, s.view, s.join, verbs)
 }
 
-// hint says what may be wrong with the server.
+// hint returns advice if err suggests that the server's address is wrong.
 func hint(err error) string {
 	_, unknown := errors.AsType[*net.DNSError](err)
 	if unknown || errors.Is(err, syscall.ECONNREFUSED) {
-		return " (does the API server listen there? see Config.Server)"
+		return " (is the API server listening there? see Config.Server)"
 	}
 	return ""
 }

@@ -1,13 +1,28 @@
 package kubernetes_test
 
 import (
+	"context"
+	"fmt"
+	"os"
+
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A member in a pod, whose kinds are strict. POD_IP would come from the pod's status.podIP.
+// In a pod, the provider needs no options. Set POD_IP from the pod's status.podIP.
 func Example() {
-	_ = cluster.Configure("shop", kubernetes.New(), partition.New(), remote.Configure("10.244.0.7", 7000))
+	config := cluster.Configure("shop", kubernetes.New(), partition.New(), remote.Configure(os.Getenv("POD_IP"), 7000))
+	fmt.Println(config.Name)
+	// Output: shop
+}
+
+// Outside a pod, connect through kubectl proxy.
+func ExampleWithConfig() {
+	provider := kubernetes.New(kubernetes.WithConfig(kubernetes.Config{Server: "http://127.0.0.1:8001", Namespace: "shop"}))
+
+	// Check validates the settings without contacting the API server.
+	fmt.Println(provider.Check(context.Background(), remote.TCP{}))
+	// Output: <nil>
 }

@@ -1,4 +1,4 @@
 package kubernetes
 
-// WithAccount has a pod's service account in another folder.
+// WithAccount overrides the service account directory.
 func WithAccount(folder string) Option { return func(c *Config) { c.account = folder } }

@@ -14,23 +14,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// object is JSON of a ConfigMap.
+// An object is a ConfigMap as decoded JSON.
 type object = map[string]any
 
-// fake is an API server: it has what package kubernetes asks for, and can be given faults. It
-// keeps everything in memory; make it inside the bubble that uses it. The same tests run
-// against a real one, or else it would drift.
+// A fake is an in-memory API server that supports the requests this package makes and can
+// inject faults. Create it inside the bubble that uses it. The same tests run against a
+// real server, which keeps the fake accurate.
 type fake struct {
 	mu       sync.Mutex
 	version  uint64
 	objects  map[string]object
-	verbs    []string // that are permitted; nil: all
-	losing   bool     // the answer of the next write
+	verbs    []string // the permitted verbs; nil permits all
+	losing   bool     // lose the response to the next write
 	requests []string
-	changed  chan struct{} // closed at the next change
+	changed  chan struct{} // closed on the next change
 }
 
-// serve has a fake listen at api:80 of the network.
+// serve starts a fake at api:80 on network.
 func serve(t testing.TB, network *testkit.Network) *fake {
 	t.Helper()
 	f := &fake{version: 100, objects: map[string]object{}, changed: make(chan struct{})}
@@ -42,7 +42,7 @@ func serve(t testing.TB, network *testkit.Network) *fake {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(listener) // it ends with Close
+		_ = server.Serve(listener) // returns when the server is closed
 	}()
 	t.Cleanup(func() {
 		_ = server.Close()
@@ -51,21 +51,21 @@ func serve(t testing.TB, network *testkit.Network) *fake {
 	return f
 }
 
-// permit permits these verbs alone.
+// permit allows only the given verbs.
 func (f *fake) permit(verbs ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.verbs = append([]string{}, verbs...)
 }
 
-// loseAnswer has the next write happen and fail.
+// loseAnswer makes the next write take effect but return an error.
 func (f *fake) loseAnswer() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.losing = true
 }
 
-// asked counts the requests of a verb.
+// asked returns the number of requests with the given verb.
 func (f *fake) asked(verb string) (n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -77,7 +77,7 @@ func (f *fake) asked(verb string) (n int) {
 	return n
 }
 
-// overwrite replaces a record by hand, or deletes its ConfigMap if data is nil.
+// overwrite replaces a record directly, or deletes its ConfigMap if data is nil.
 func (f *fake) overwrite(name string, data []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -90,7 +90,7 @@ func (f *fake) overwrite(name string, data []byte) {
 	f.put(name, object{"metadata": object{}, "data": object{"view": string(data)}})
 }
 
-// entries are the keys of a ConfigMap.
+// entries returns the keys of a ConfigMap.
 func (f *fake) entries(name string) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,7 +103,7 @@ func (f *fake) wake() {
 	f.changed = make(chan struct{})
 }
 
-// put writes an object; the caller holds the mutex.
+// put writes an object. f.mu must be held.
 func (f *fake) put(name string, o object) {
 	f.version++
 	o["metadata"].(object)["resourceVersion"] = strconv.FormatUint(f.version, 10)
@@ -165,18 +165,18 @@ func (f *fake) answer(w http.ResponseWriter, r *http.Request, verb, name string)
 		}
 		before, _ := json.Marshal(o)
 		o = merged(o, patch)
-		if after, _ := json.Marshal(o); string(before) != string(after) { // else nothing is written
+		if after, _ := json.Marshal(o); string(before) != string(after) { // a no-op patch keeps the version
 			f.put(name, o)
 		}
 		if f.losing {
 			f.losing = false
-			panic(http.ErrAbortHandler) // so net/http breaks the connection
+			panic(http.ErrAbortHandler) // makes net/http drop the connection
 		}
 	}
 	_ = json.NewEncoder(w).Encode(o)
 }
 
-// merged is o after a JSON merge patch, RFC 7386.
+// merged returns the result of applying a JSON merge patch (RFC 7386) to o.
 func merged(o, patch object) object {
 	result := maps.Clone(o)
 	if result == nil {

@@ -22,13 +22,14 @@ const (
 	join = "protocluster-shop-join"
 )
 
-// TestMain forgets the environment's Kubernetes, which is not the tests'.
+// TestMain clears the Kubernetes environment variables, so that tests cannot reach a real
+// cluster.
 func TestMain(m *testing.M) {
 	storetest.Forget("KUBERNETES_")
 	os.Exit(m.Run())
 }
 
-// bench is a fake API server at api:80, and a node's store on it.
+// A bench is a fake API server at api:80 and a store connected to it.
 type bench struct {
 	*testing.T
 	*fake
@@ -39,7 +40,8 @@ type bench struct {
 	store   cluster.Store
 }
 
-// inBubble runs f with a bench; the store is closed, which has to succeed.
+// inBubble runs f with a new bench in a synctest bubble, then checks that the store
+// closes cleanly.
 func inBubble(t *testing.T, f func(t *testing.T, b *bench), opts ...kubernetes.Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,14 +55,14 @@ func inBubble(t *testing.T, f func(t *testing.T, b *bench), opts ...kubernetes.O
 	})
 }
 
-// within is a context for one call.
+// within returns a context that times out after d.
 func (b *bench) within(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(b.Context(), d)
 	b.Cleanup(cancel)
 	return ctx
 }
 
-// joiners are what a read shows.
+// joiners reads the store and returns the join requests.
 func (b *bench) joiners() []string {
 	b.Helper()
 	r, err := b.store.Read(b.within(time.Second))

@@ -29,11 +29,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience bounds a wait for something that should happen.
+// patience is the timeout for an expected event.
 const patience = 20 * time.Second
 
-// account makes a service account with a role of one rule, unless that is "", and returns how
-// its pods are configured.
+// account creates a service account and returns a configuration that uses it. If rule is
+// not empty, the account gets a role with that rule.
 func account(t testing.TB, server *kubetest.Server, name, rule string) kubernetes.Config {
 	t.Helper()
 	apply := func(path, text string) {
@@ -55,7 +55,8 @@ func account(t testing.TB, server *kubetest.Server, name, rule string) kubernete
 	return config
 }
 
-// forgetful is a way to the API server that loses the answer of the next write of a record.
+// forgetful is a proxy for the API server that can lose the response to the next write of
+// the view.
 type forgetful struct {
 	proxy  *httputil.ReverseProxy
 	losing atomic.Bool
@@ -64,7 +65,7 @@ type forgetful struct {
 func (f *forgetful) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPatch && strings.HasSuffix(r.URL.Path, "-view") && f.losing.CompareAndSwap(true, false) {
 		f.proxy.ServeHTTP(httptest.NewRecorder(), r)
-		panic(http.ErrAbortHandler) // so net/http breaks the connection
+		panic(http.ErrAbortHandler) // makes net/http drop the connection
 	}
 	f.proxy.ServeHTTP(w, r)
 }
@@ -116,7 +117,7 @@ func TestLive_ViewStore(t *testing.T) {
 	})
 }
 
-// live is a node's store on a real API server.
+// live is a store connected to a real API server.
 type live struct {
 	testing.TB
 
@@ -129,7 +130,7 @@ func goLive(t testing.TB, config kubernetes.Config) *live {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Second)
 		defer cancel()
-		_ = l.store.Close(ctx) // the API server may be gone
+		_ = l.store.Close(ctx) // the API server may have been killed
 	})
 	return l
 }
@@ -149,7 +150,7 @@ func (l *live) calls() map[string]func() error {
 	}
 }
 
-// The rule that the errors have is enough, and is about one cluster alone.
+// The rule that the errors suggest is sufficient, and grants no access to other clusters.
 func TestLive_Rights(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
 	config := account(t, server, "member", "")
@@ -160,7 +161,7 @@ func TestLive_Rights(t *testing.T) {
 		rule = denied.Rule
 	}
 	account(t, server, "member", rule)
-	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, patience, 50*time.Millisecond, "the rule counts")
+	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, patience, 50*time.Millisecond, "the rule should take effect")
 	for _, name := range []string{"Write", "Wait", "Announce", "Read"} {
 		require.NoError(t, l.calls()[name](), name)
 	}
@@ -173,11 +174,11 @@ func TestLive_Rights(t *testing.T) {
 	require.NoError(t, os.WriteFile(config.TokenFile, []byte("nonsense"), 0o600))
 	_, err = goLive(t, config).store.Read(l.within(patience))
 	require.ErrorIs(t, err, cluster.ErrDenied)
-	assert.ErrorContains(t, err, "does not know the node; set TokenFile")
+	assert.ErrorContains(t, err, "could not authenticate the node; set TokenFile")
 	assert.NotContains(t, err.Error(), "nonsense")
 }
 
-// The API server is killed and comes back, and then without what it knew.
+// The API server is killed and restarted twice: first with its data, then without.
 func TestLive_Outage(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
 	l := goLive(t, account(t, server, "member", `{apiGroups: [""], resources: [configmaps], verbs: ["*"]}`))
@@ -187,7 +188,7 @@ func TestLive_Outage(t *testing.T) {
 	require.NoError(t, err)
 	waited := make(chan error, 1)
 	go func() { waited <- l.store.Wait(l.within(time.Minute), before) }()
-	<-time.After(100 * time.Millisecond) // so that the wait has begun
+	<-time.After(100 * time.Millisecond) // let the watch start
 	server.Kill()
 	require.ErrorContains(t, <-waited, server.URL)
 	_, err = l.store.Read(l.within(time.Second))
@@ -195,14 +196,14 @@ func TestLive_Outage(t *testing.T) {
 	server.Restart()
 	r, err := l.store.Read(l.within(patience))
 	require.NoError(t, err)
-	assert.Equal(t, before, r, "it has kept all")
+	assert.Equal(t, before, r, "the record should survive a restart")
 
 	server.Kill()
 	server.Etcd.Wipe()
 	server.Restart()
 	l = goLive(t, account(t, server, "member", `{apiGroups: [""], resources: [configmaps], verbs: ["*"]}`))
 	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, patience, 50*time.Millisecond)
-	require.NoError(t, l.store.Wait(l.within(patience), before), "it ends by itself")
+	require.NoError(t, l.store.Wait(l.within(patience), before), "Wait should notice the loss of data")
 	_, err = l.store.Write(l.within(patience), []byte("two"), version)
 	require.ErrorIs(t, err, cluster.ErrConflict)
 }

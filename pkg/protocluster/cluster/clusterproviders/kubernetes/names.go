@@ -10,17 +10,18 @@ import (
 const (
 	small  = "abcdefghijklmnopqrstuvwxyz0123456789"
 	inKeys = small + "ABCDEFGHIJKLMNOPQRSTUVWXYZ-."
-	// A label has up to 63 characters, a key of a ConfigMap up to 253.
+	// Maximum lengths of a DNS label and of a ConfigMap key.
 	mostLabel, mostKey = 63, 253
 )
 
-// isLabel tells whether Kubernetes takes name as it is.
+// isLabel reports whether name is a valid DNS label.
 func isLabel(name string) bool {
 	return name != "" && len(name) <= mostLabel && strings.Trim(name, small+"-") == "" && strings.Trim(name, "-") == name
 }
 
-// mapNames are the names of the cluster's ConfigMaps. Of a cluster whose name Kubernetes does
-// not take they have a digest behind a dot, which no other name has.
+// mapNames returns the names of a cluster's ConfigMaps. If the cluster's name is not a
+// valid label, it is sanitized and followed by a dot and a digest. Valid labels contain
+// no dots, so names cannot collide.
 func mapNames(cluster string) (view, join string) {
 	if !isLabel(cluster) {
 		plain := strings.Trim(strings.Map(func(r rune) rune {
@@ -34,7 +35,7 @@ func mapNames(cluster string) (view, join string) {
 	return "protocluster-" + cluster + "-view", "protocluster-" + cluster + "-join"
 }
 
-// key is the name of an id as a key of a ConfigMap.
+// key escapes id for use as a ConfigMap key.
 func key(id string) string {
 	var b strings.Builder
 	for i := range len(id) {

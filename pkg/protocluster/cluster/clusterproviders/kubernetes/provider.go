@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Provider is a cluster.ViewStore on Kubernetes' API server. It holds no state of a node, so
-// one value may serve several.
+// Provider is a [cluster.ViewStore] backed by the Kubernetes API server. It holds no
+// per-node state, so several nodes can share one Provider.
 type Provider struct{ config Config }
 
 var (
@@ -18,8 +18,9 @@ var (
 	_ cluster.Checker   = (*Provider)(nil)
 )
 
-// New is a provider for the Kubernetes that the options name; by default the one in one of
-// whose pods this process is. What is wrong with them is said by Check and OpenStore.
+// New returns a Kubernetes provider. By default, it uses the in-cluster configuration of
+// the current pod. Configuration errors are reported by [Provider.Check] and
+// [Provider.OpenStore].
 func New(opts ...Option) *Provider {
 	p := new(Provider)
 	for _, opt := range opts {
@@ -28,14 +29,14 @@ func New(opts ...Option) *Provider {
 	return p
 }
 
-// Check implements cluster.Checker: it reports every fault of the configuration, and does
-// not ask the API server.
+// Check implements [cluster.Checker]. It reports all configuration errors without
+// contacting the API server.
 func (p *Provider) Check(context.Context, remote.Network) error {
 	_, err := p.config.complete()
 	return err
 }
 
-// Run implements cluster.Provider.
+// Run implements [cluster.Provider].
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	store, err := p.OpenStore(node)
 	if err != nil {
@@ -44,7 +45,7 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, store)
 }
 
-// OpenStore implements cluster.ViewStore.
+// OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	config, err := p.config.complete()
 	if err != nil {
@@ -53,7 +54,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", redact.URL(config.Server))
 	s := &store{
 		api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting),
-		announcing: upkeep.NewOutage(log, "kubernetes", "announced"), turn: upkeep.NewTurn(),
+		announcing: upkeep.NewOutage(log, "kubernetes", "join request"), turn: upkeep.NewTurn(),
 	}
 	s.view, s.join = mapNames(node.ClusterName())
 	return s, nil

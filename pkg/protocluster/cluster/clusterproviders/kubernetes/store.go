@@ -10,17 +10,18 @@ import (
 )
 
 const (
-	// viewKey is where the record is in its ConfigMap.
+	// viewKey is the ConfigMap key that holds the view.
 	viewKey = "view"
-	// replaces is an annotation with the version that a write replaced. It makes each write a
-	// change, as the API server gives no new version to what is as it was.
+	// replaces is an annotation that records the version a write replaced. It makes every
+	// write a real change, because the API server keeps the old version if a patch
+	// changes nothing.
 	replaces = "protocluster/replaces"
 )
 
-// store is one node's use of a cluster's two ConfigMaps:
+// A store is a node's handle on a cluster's two ConfigMaps:
 //
-//	view  the record
-//	join  an announcement by each node that wants to join
+//	view  the view record
+//	join  one join request per waiting node
 type store struct {
 	api        *api
 	view, join string
@@ -28,18 +29,18 @@ type store struct {
 	pace       upkeep.Pace
 
 	mu        sync.Mutex
-	sightings map[string]sighting // of announcements; guarded by mu
+	sightings map[string]sighting // by join request key; guarded by mu
 
 	announcing *upkeep.Outage
 
-	turn      upkeep.Turn   // of what announced is at work on
+	turn      upkeep.Turn   // serializes changes to announced
 	announced *announcement // guarded by turn
-	renewals  uint64        // of those before; guarded by turn
+	renewals  uint64        // final counter of the previous announcement; guarded by turn
 }
 
 var _ cluster.Store = (*store)(nil)
 
-// Read implements cluster.Store.
+// Read implements [cluster.Store].
 func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	now, err := s.look(ctx)
 	if err != nil {
@@ -48,12 +49,13 @@ func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	return s.record(now), nil
 }
 
-// folder is what both ConfigMaps hold at an instant.
+// A folder is a consistent snapshot of both ConfigMaps.
 type folder struct{ view, join *configMap }
 
-// look reads both as they are at one instant after the call began: at the one at which the
-// second was read, if the first has not changed around it. Versions count the changes of all
-// ConfigMaps.
+// look returns a snapshot of both ConfigMaps, taken at some instant during the call. It
+// reads join, then view, then join again to confirm that join did not change in between.
+// Resource versions are comparable across ConfigMaps, which often makes the last read
+// unnecessary.
 func (s *store) look(ctx context.Context) (folder, error) {
 	join, err := s.api.get(ctx, s.join)
 	for err == nil {
@@ -63,7 +65,7 @@ func (s *store) look(ctx context.Context) (folder, error) {
 		}
 		now.join = join
 		if 0 < now.view.version && now.view.version < join.version {
-			return now, nil // it is older than what was read before it
+			return now, nil // view was last changed before join was read
 		}
 		if join, err = s.api.get(ctx, s.join); err == nil && join.version == now.join.version {
 			return now, nil
@@ -72,7 +74,7 @@ func (s *store) look(ctx context.Context) (folder, error) {
 	return folder{}, err
 }
 
-// record is what a folder says.
+// record converts a snapshot to a cluster.Record.
 func (s *store) record(now folder) cluster.Record {
 	var r cluster.Record
 	if data, there := now.view.entry(viewKey); there {
@@ -85,7 +87,7 @@ func (s *store) record(now folder) cluster.Record {
 	return r
 }
 
-// Write implements cluster.Store.
+// Write implements [cluster.Store].
 func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
 	now, err := s.write(ctx, data, version)
 	if err != nil {
@@ -114,7 +116,8 @@ func (s *store) write(ctx context.Context, data []byte, version uint64) (uint64,
 	return written.version, nil
 }
 
-// vacant returns the ConfigMap for the record if there is none yet.
+// vacant returns the view's ConfigMap, creating it if necessary. It returns ErrConflict
+// if a view already exists.
 func (s *store) vacant(ctx context.Context) (*configMap, error) {
 	now, err := s.api.get(ctx, s.view)
 	if err == nil && now.version == 0 {
@@ -129,10 +132,11 @@ func (s *store) vacant(ctx context.Context) (*configMap, error) {
 	return now, nil
 }
 
-// Show implements cluster.Store. People see the members as pods, and in the record.
+// Show implements [cluster.Store]. It does nothing, because members are already visible
+// as pods and in the view.
 func (s *store) Show(ctx context.Context, _ cluster.Member) error { return ctx.Err() }
 
-// Close implements cluster.Store.
+// Close implements [cluster.Store].
 func (s *store) Close(ctx context.Context) error {
 	err := s.Withdraw(ctx)
 	s.api.transport.CloseIdleConnections()

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// While nothing happens, the API server is asked to watch now and then, and little else.
+// An idle store renews its watches occasionally and makes few other requests.
 func TestStore_WaitsInKubernetes(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		r, err := b.store.Read(b.within(time.Second))
@@ -29,7 +29,7 @@ func TestStore_WaitsInKubernetes(t *testing.T) {
 	})
 }
 
-// An API server that is away is not asked without pause.
+// The store backs off while the API server is unreachable.
 func TestStore_Outage(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		r, err := b.store.Read(b.within(time.Second))
@@ -42,14 +42,14 @@ func TestStore_Outage(t *testing.T) {
 		}
 		assert.Less(t, waits, 130)
 		_, err = b.store.Read(b.within(2 * time.Second))
-		assert.ErrorContains(t, err, "no answer from http://api (does the API server listen there? see Config.Server)")
+		assert.ErrorContains(t, err, "no answer from http://api (is the API server listening there? see Config.Server)")
 		serve(t, b.network)
 		_, err = b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 	})
 }
 
-// Something that ends each watch at once is not asked without pause either.
+// The store also backs off if a proxy ends every watch immediately.
 func TestStore_WatchesThatEnd(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		listener, err := b.network.Host("proxy").Listen(t.Context(), ":80")
@@ -75,7 +75,7 @@ func TestStore_WatchesThatEnd(t *testing.T) {
 	})
 }
 
-// Each call that is refused has the rule that is missing.
+// Every denied call names the missing rule.
 func TestPermissionError(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.permit()
@@ -94,7 +94,7 @@ func TestPermissionError(t *testing.T) {
 	})
 }
 
-// A client needs no more than to read.
+// A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		b.node.IsClient = true
@@ -109,11 +109,11 @@ func TestPermissionError_Client(t *testing.T) {
 	})
 }
 
-// Whatever takes the announcement away, it is back within a beat.
+// A lost announcement is restored within one renewal interval, whatever the cause.
 func TestAnnounce_ComesBack(t *testing.T) {
 	for name, lose := range map[string]func(b *bench){
-		"somebody deletes the ConfigMap": func(b *bench) { b.overwrite(join, nil) },
-		"Kubernetes is away for a minute": func(b *bench) {
+		"the ConfigMap is deleted": func(b *bench) { b.overwrite(join, nil) },
+		"the API server is down for a minute": func(b *bench) {
 			b.link.Cut()
 			testkit.Advance(time.Minute)
 			b.link.Heal()
@@ -123,14 +123,14 @@ func TestAnnounce_ComesBack(t *testing.T) {
 			inBubble(t, func(t *testing.T, b *bench) {
 				require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 				lose(b)
-				testkit.Advance(11 * time.Second) // a time-out and a beat
+				testkit.Advance(11 * time.Second) // one timeout plus one interval
 				assert.Equal(t, []string{"a joins"}, b.joiners())
 			})
 		})
 	}
 }
 
-// Members delete what is left of a node that was killed while it joined; clients do not.
+// Members delete the join request of a node that crashed while joining. Clients do not.
 func TestAnnounce_IsDeletedByOthers(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		dead := b.node
@@ -155,7 +155,7 @@ func TestAnnounce_IsDeletedByOthers(t *testing.T) {
 		require.NoError(t, reader.Close(b.within(time.Second)))
 		ended, cancel := context.WithCancel(b.Context())
 		cancel()
-		_ = store.Close(ended) // its host is gone
+		_ = store.Close(ended) // fails, because its host was killed
 	})
 }
 
@@ -169,12 +169,12 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 			testkit.Advance(time.Minute)
 		}
 		log := b.node.Log.String()
-		assert.Equal(t, 2, strings.Count(log, "kubernetes: not announced at the moment"), log)
-		assert.Equal(t, 2, strings.Count(log, "kubernetes: announced again"), log)
+		assert.Equal(t, 2, strings.Count(log, "kubernetes: failed to renew the join request"), log)
+		assert.Equal(t, 2, strings.Count(log, "kubernetes: renewed the join request again"), log)
 	})
 }
 
-// Names that Kubernetes does not take are written otherwise, and never meet.
+// Invalid cluster names are mapped to valid ConfigMap names without collisions.
 func TestNames(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *bench) {
 		for _, name := range []string{"shop-", "Shop", "my shop", "my_shop", "", "ü", strings.Repeat("x", 300), "a.b", "shop-view"} {

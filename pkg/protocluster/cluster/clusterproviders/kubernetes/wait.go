@@ -16,26 +16,26 @@ import (
 )
 
 const (
-	// waitTime is how long a Wait lasts if nothing happens.
+	// waitTime is how long Wait blocks if nothing changes.
 	waitTime = 45 * time.Second
-	// waitSlack is what the API server and the network may take beyond it.
+	// waitSlack allows for network and server delays beyond waitTime.
 	waitSlack = 5 * time.Second
-	// atOnce is less than any watch should last in which nothing happens.
+	// atOnce is the minimum plausible duration of an idle watch.
 	atOnce = time.Second
 )
 
-var errEnded = errors.New("the API server ended the watch at once")
+var errEnded = errors.New("the API server ended the watch immediately")
 
-// revision digests what a Wait compares. It is no count, so nothing can be taken for newer
-// than it is when Kubernetes got back a backup.
+// revision hashes the state that Wait compares. A hash has no order, so it stays correct
+// if resource versions go backward after a restore.
 func revision(n uint64, data ...byte) uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write(binary.BigEndian.AppendUint64(nil, n)) // a hash takes every write
+	_, _ = h.Write(binary.BigEndian.AppendUint64(nil, n)) // writing to a hash never fails
 	_, _ = h.Write(data)
 	return h.Sum64()
 }
 
-// Wait implements cluster.Store.
+// Wait implements [cluster.Store].
 func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	err := s.pace.Begin(ctx)
 	if err == nil {
@@ -48,8 +48,8 @@ func (s *store) Wait(ctx context.Context, since cluster.Record) error {
 	return nil
 }
 
-// wait begins to watch both ConfigMaps, and only then looks at them. So it needs no version
-// to watch from, which the API server may have forgotten, and misses nothing.
+// wait starts watching both ConfigMaps before it reads them. That way it misses no
+// change, and needs no starting version, which the API server might have compacted.
 func (s *store) wait(ctx context.Context, since uint64) error {
 	begin := time.Now()
 	bounded, cancel := context.WithTimeout(ctx, waitTime+waitSlack)
@@ -85,7 +85,7 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 		case errors.Is(err, io.EOF):
 			ended++
 		case err != nil && ctx.Err() == nil && bounded.Err() != nil:
-			return nil // the time is up
+			return nil // the wait ended without a change
 		case err != nil:
 			return err
 		case e.name != "":
@@ -100,7 +100,7 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 	return nil
 }
 
-// next returns the next event, or none when lapse says so.
+// next returns the next event, or a zero event if lapse fires first.
 func next(ctx context.Context, events <-chan event, lapse <-chan time.Time) (event, error) {
 	select {
 	case e := <-events:
@@ -112,14 +112,14 @@ func next(ctx context.Context, events <-chan event, lapse <-chan time.Time) (eve
 	}
 }
 
-// take takes in an event, unless it is older than what was seen.
+// take applies an event to f, unless the event is older than f.
 func (f *folder) take(e event, view string) error {
 	if e.Type == "ERROR" {
 		refusal := new(statusError)
 		if err := json.Unmarshal(e.Object, refusal); err != nil {
 			return errForeign
 		}
-		if refusal.Code == http.StatusGone { // events got lost
+		if refusal.Code == http.StatusGone { // events were missed
 			f.view, f.join = new(configMap), new(configMap)
 			return nil
 		}

@@ -11,16 +11,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
-// InMemAgent keeps the members of any number of clusters, by name, in the memory
-// of one process. A member that does not refresh its entry in time is dropped.
-// Its methods may be called concurrently.
+// An InMemAgent tracks the members of any number of clusters in memory. It drops a member
+// that does not refresh its entry in time. It is safe for concurrent use.
 type InMemAgent struct {
-	store *memstore.Store // for strict nodes
+	store *memstore.Store // used by nodes with strict kinds
 
 	mu       sync.Mutex
-	clusters map[string][]entry // in the order in which they registered
-	cut      map[string]bool    // IDs of members that do not reach the agent
-	changed  chan struct{}      // closed at the next change of clusters or cut
+	clusters map[string][]entry // entries in registration order
+	cut      map[string]bool    // IDs of members that cannot reach the agent
+	changed  chan struct{}      // closed on the next change to clusters or cut
 }
 
 type entry struct {
@@ -30,17 +29,17 @@ type entry struct {
 
 var errUnreachable = errors.New("test: the agent cannot be reached")
 
-// NewInMemAgent returns an agent that knows nobody.
+// NewInMemAgent returns an agent with no members.
 func NewInMemAgent() *InMemAgent {
 	return &InMemAgent{store: memstore.New(), clusters: make(map[string][]entry), cut: make(map[string]bool), changed: make(chan struct{})}
 }
 
-// Store is the view store of strict nodes. It knows a node by the ID under which
-// it joined first.
+// Store returns the view store that nodes with strict kinds use. When injecting faults,
+// identify a node by the ID with which it first joined.
 func (a *InMemAgent) Store() *memstore.Store { return a.store }
 
-// Cut keeps the member from reaching the agent, as a crash, a pause or a broken
-// link does: its entry expires, and it learns of no change.
+// Cut disconnects a member from the agent, as a crash, pause or network partition would.
+// The member's entry expires, and it receives no updates.
 func (a *InMemAgent) Cut(memberID string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -48,7 +47,7 @@ func (a *InMemAgent) Cut(memberID string) {
 	a.store.Stall(membership.FirstID(memberID))
 }
 
-// Restore undoes Cut: the member registers again if its entry has expired.
+// Restore undoes [InMemAgent.Cut]. The member registers again if its entry has expired.
 func (a *InMemAgent) Restore(memberID string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,15 +56,15 @@ func (a *InMemAgent) Restore(memberID string) {
 	a.notify()
 }
 
-// news is what a node learns of its cluster.
+// news is a snapshot of a cluster's membership.
 type news struct {
 	members []cluster.Member
-	next    time.Time       // when the next of them expires
-	changed <-chan struct{} // closed when they change
+	next    time.Time       // when the next entry expires
+	changed <-chan struct{} // closed when the members change
 }
 
-// exchange registers or refreshes self for ttl, or nobody for 0, and returns the
-// members of the cluster.
+// exchange registers or refreshes self for ttl and returns the cluster's members. If ttl
+// is 0, it does not register self.
 func (a *InMemAgent) exchange(name string, self cluster.Member, ttl time.Duration) (news, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -1,19 +1,16 @@
-// Package test is a cluster.Provider for nodes of one process: in tests, and to
-// try things out.
+// Package test is an in-memory [cluster.Provider] for nodes in one process. Use it for
+// tests and experiments.
 //
-// It promises that a member that joins, changes its status or leaves is seen by
-// all others at once, in the same order, and that one that falls silent (it
-// crashed, was paused, or InMemAgent.Cut keeps it away) is dropped when its time
-// to live has passed: a crash takes longer to be noticed than a leave, as in
-// reality. It does not fence a member that was dropped: when it is heard of again it
-// is back, under its old ID.
+// When a member joins, changes its status or leaves, all other nodes see the change
+// immediately and in the same order. A member that stops refreshing its entry, because it
+// crashed, was paused or was disconnected by [InMemAgent.Cut], is dropped when its TTL
+// expires. As in a real cluster, a crash therefore takes longer to notice than a graceful
+// leave. A dropped member is not fenced: it returns with the same ID when it reconnects.
 //
-// That is so for nodes whose kinds are eventual. A node with strict kinds joins by
-// the agent's view store (InMemAgent.Store, package memstore), which can be given
-// faults of its own; there a member that was dropped comes back under another ID.
+// That describes nodes with eventual kinds. A node with strict kinds uses the agent's
+// view store instead, and rejoins with a new ID if it is removed. See [InMemAgent.Store]
+// and package [memstore] for the faults that you can inject there.
 //
-// It starts no goroutines and returns no errors. In the .NET of Proto.Actor the
-// same names are TestProvider and InMemAgent.
-//
-// Read provider.go, then agent.go.
+// The package starts no goroutines. It corresponds to TestProvider and InMemAgent in
+// Proto.Actor for .NET.
 package test

@@ -8,22 +8,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Provider is a cluster.Provider whose members meet at an InMemAgent.
+// Provider is a [cluster.Provider] whose nodes find each other through an [InMemAgent].
 type Provider struct {
 	agent *InMemAgent
 	ttl   time.Duration
 }
 
-// Option sets one property of a Provider.
+// An Option configures a [Provider].
 type Option func(*Provider)
 
-// WithTTL sets how long a member stays after it was last heard of; it refreshes
-// three times as often. 0 means 3 s.
+// WithTTL sets how long a member stays in the cluster after its last refresh. Members
+// refresh three times per TTL. Zero selects the default of 3 seconds.
 func WithTTL(d time.Duration) Option { return func(p *Provider) { p.ttl = d } }
 
-// NewTestProvider returns a provider for any number of nodes in this process:
-// those whose providers share an agent, and who share a cluster's name, see each
-// other.
+// NewTestProvider returns a provider for any number of nodes in this process. Nodes see
+// each other if they have the same cluster name and their providers share an agent.
 func NewTestProvider(agent *InMemAgent, opts ...Option) *Provider {
 	p := &Provider{agent: agent}
 	for _, opt := range opts {
@@ -33,8 +32,8 @@ func NewTestProvider(agent *InMemAgent, opts ...Option) *Provider {
 	return p
 }
 
-// Run implements cluster.Provider. A strict node goes by the agent's view store,
-// all others by who is heard of.
+// Run implements [cluster.Provider]. A node with strict kinds uses the agent's view
+// store. Other nodes use the agent's TTL-based member list.
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	if node.Strict() {
 		return p.agent.store.For(node.Self().ID).Run(ctx, node)
@@ -42,12 +41,12 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	return p.observe(ctx, node)
 }
 
-// OpenStore implements cluster.ViewStore.
+// OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	return p.agent.store.For(node.Self().ID).OpenStore(node)
 }
 
-// observe announces the node and reports whom the agent has heard of.
+// observe keeps the node registered and reports the agent's member list.
 func (p *Provider) observe(ctx context.Context, node cluster.Node) error {
 	name, ttl := node.ClusterName(), p.ttl
 	if node.Client() {
@@ -55,7 +54,7 @@ func (p *Provider) observe(ctx context.Context, node cluster.Node) error {
 	}
 	defer func() { p.agent.withdraw(name, node.Self().ID) }()
 	for {
-		turned := node.Changed() // before Self, so that no change is missed
+		turned := node.Changed() // call before Self, so that no change is missed
 		news, err := p.agent.exchange(name, node.Self(), ttl)
 		pause := p.ttl / 3
 		if err == nil {

@@ -26,8 +26,8 @@ func TestProvider(t *testing.T) {
 	})
 }
 
-// The agent's store is one of its own kind, and who is cut off from the agent is
-// cut off from it.
+// The provider is a conforming view store, and Cut also disconnects a node from that
+// store.
 func TestProvider_IsAViewStore(t *testing.T) {
 	testkit.TestViewStore(t, func(testing.TB) testkit.ViewStoreSetup {
 		agent := test.NewInMemAgent()
@@ -45,7 +45,7 @@ func TestProvider_IsAViewStore(t *testing.T) {
 	})
 }
 
-// A member that was evicted has another ID, and is as cut off as it was.
+// Cut also works with the new ID that a member gets after its removal.
 func TestProvider_CutsOffAMemberUnderItsNextID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		agent := test.NewInMemAgent()
@@ -62,16 +62,16 @@ func TestProvider_CutsOffAMemberUnderItsNextID(t *testing.T) {
 		}
 		agent.Cut("a.2")
 		if err := read(); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Read of a member that is cut off = %v, want a deadline", err)
+			t.Errorf("Read after Cut = %v, want DeadlineExceeded", err)
 		}
 		agent.Restore("a.2")
 		if err := read(); err != nil {
-			t.Errorf("Read of a member that is back = %v, want nil", err)
+			t.Errorf("Read after Restore = %v, want nil", err)
 		}
 	})
 }
 
-// seated is a cluster.Node that has an ID.
+// seated is a cluster.Node with only a cluster name and an ID.
 type seated struct {
 	cluster.Node
 	id string

@@ -19,27 +19,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 )
 
-// readiness bounds how long an agent may take to have a leader.
+// readiness is how long an agent may take to elect a leader.
 const readiness = 30 * time.Second
 
-// Agent is a real Consul: one process that is agent and server. Its methods are
-// for the test's goroutine.
+// An Agent is a real Consul process that acts as both agent and server. Call its methods
+// only from the test's goroutine.
 type Agent struct {
-	// Address is its HTTP API's, host:port; it stays over a restart.
+	// Address is the host:port of the HTTP API. It does not change on restart.
 	Address string
-	// Token is what Get, Put and Delete use.
+	// Token is the ACL token that Get, Put and Delete send.
 	Token string
 
 	t      testing.TB
 	args   []string
-	ctx    context.Context //nolint:containedctx // the test's, which outlives no call
+	ctx    context.Context //nolint:containedctx // the server lives only as long as the test
 	cmd    *exec.Cmd
-	log    io.Writer    // gets what it logs, too, if not nil
-	output bytes.Buffer // what it logs; read it after the process has ended
+	log    io.Writer    // if not nil, also receives the log
+	output bytes.Buffer // the server's log; read it only after the process exits
 }
 
-// Binary finds Consul: $CONSUL_BIN, in the PATH, or .bin/consul at the top of
-// this repository, which make consul puts there.
+// Binary returns the path of the Consul executable. It tries $CONSUL_BIN, then $PATH,
+// then .bin/consul in the module's root directory, where "make consul" installs it.
 func Binary() (string, error) {
 	if path := os.Getenv("CONSUL_BIN"); path != "" {
 		return path, nil
@@ -61,17 +61,18 @@ func Binary() (string, error) {
 	return "", errors.New("consultest: no go.mod above the working directory")
 }
 
-// Config is what an Agent may be told.
+// Config configures an [Agent].
 type Config struct {
-	// Dir is where it keeps its state over a restart. If empty, it runs in
-	// development mode and then begins anew.
+	// Dir is the data directory, which survives restarts. If Dir is empty, the agent runs
+	// in development mode and loses its data on restart.
 	Dir string
-	// HCL is more of Consul's own configuration.
+	// HCL is additional Consul configuration.
 	HCL string
 }
 
-// Start runs an agent until the test ends, and returns once it has a leader. If
-// there is no Consul the test is skipped, or fails if CI is "true".
+// Start starts an agent, waits until it has a leader, and stops it when the test ends. If
+// Consul is not installed, Start skips the test, or fails it if the CI environment
+// variable is "true".
 func Start(t testing.TB, config Config) *Agent {
 	t.Helper()
 	binary := find(t)
@@ -89,14 +90,13 @@ func Start(t testing.TB, config Config) *Agent {
 		fmt.Sprint("-http-port=", ports[0]), fmt.Sprint("-server-port=", ports[1]), fmt.Sprint("-serf-lan-port=", ports[2]),
 		"-serf-wan-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1", "-dns-port=-1"}, mode...)
 	if err := a.start(); err != nil {
-		t.Fatalf("Consul does not start: %v\n%s", err, a.output.String())
+		t.Fatalf("Consul did not start: %v\n%s", err, a.output.String())
 	}
 	t.Cleanup(a.Kill)
 	return a
 }
 
-// find is Binary for a test, which is skipped if there is none, or fails if CI is
-// "true".
+// find is like Binary, but skips the test if Consul is not installed, or fails it in CI.
 func find(t testing.TB) string {
 	t.Helper()
 	binary, err := Binary()
@@ -105,42 +105,42 @@ func find(t testing.TB) string {
 		if os.Getenv("CI") == "true" {
 			skip = t.Fatalf
 		}
-		skip("no Consul: run make consul, or set CONSUL_BIN: %v", err)
+		skip("Consul is not installed; run make consul, or set CONSUL_BIN: %v", err)
 	}
 	return binary
 }
 
-// Restart starts the process again after Kill.
+// Restart starts the process again after [Agent.Kill].
 func (a *Agent) Restart() {
 	a.t.Helper()
 	if err := a.start(); err != nil {
-		a.t.Fatalf("Consul does not start again: %v\n%s", err, a.output.String())
+		a.t.Fatalf("Consul did not restart: %v\n%s", err, a.output.String())
 	}
 }
 
-// Kill ends the process without warning, and returns when it has ended.
+// Kill kills the process and waits for it to exit.
 func (a *Agent) Kill() {
 	if a.cmd != nil {
 		_ = a.cmd.Process.Kill()
-		_ = a.cmd.Wait() // it was killed
+		_ = a.cmd.Wait() // the process was killed
 		a.cmd = nil
 	}
 }
 
-// Get asks the agent; path begins after /v1/. The test fails unless the answer
-// is 200.
+// Get sends a GET request for path, which is relative to /v1/, and returns the response
+// body. It fails the test unless the status is 200.
 func (a *Agent) Get(path string) []byte {
 	a.t.Helper()
 	return a.do(http.MethodGet, path, nil)
 }
 
-// Put is Get for what changes something.
+// Put is like [Agent.Get] but sends a PUT request.
 func (a *Agent) Put(path string, body []byte) []byte {
 	a.t.Helper()
 	return a.do(http.MethodPut, path, body)
 }
 
-// TryPut is Put for what may never be answered: false if it was not within d.
+// TryPut is like [Agent.Put] but returns false if there is no response within d.
 func (a *Agent) TryPut(path string, body []byte, d time.Duration) bool {
 	a.t.Helper()
 	ctx, cancel := context.WithTimeout(a.ctx, d)
@@ -153,7 +153,7 @@ func (a *Agent) TryPut(path string, body []byte, d time.Duration) bool {
 	return true
 }
 
-// Delete is Get for what takes something away.
+// Delete is like [Agent.Get] but sends a DELETE request.
 func (a *Agent) Delete(path string) {
 	a.t.Helper()
 	a.do(http.MethodDelete, path, nil)
@@ -189,7 +189,7 @@ func (a *Agent) request(ctx context.Context, method, path string, body []byte) (
 	return response.StatusCode, answer.Bytes(), err
 }
 
-// start returns when the agent answers consistent reads.
+// start launches the agent and waits until it is ready.
 func (a *Agent) start() error {
 	if err := a.launch(); err != nil {
 		return err
@@ -212,7 +212,8 @@ func (a *Agent) launch() error {
 	return nil
 }
 
-// await returns when the agent answers consistent reads, or kills it.
+// await waits until the agent has a leader and accepts writes. On timeout, it kills the
+// agent.
 func (a *Agent) await() error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -226,9 +227,9 @@ func (a *Agent) await() error {
 	return cmp.Or(a.ctx.Err(), fmt.Errorf("no leader after %v", readiness))
 }
 
-// writes reports whether the leader is ready for writes and knows the agent's node,
-// which it does a moment later and without which there are no sessions; an agent
-// without rights is refused then.
+// writes reports whether the agent can create sessions. That requires the leader to have
+// registered the agent's node, which happens shortly after the election. A permission
+// error also counts as ready.
 func (a *Agent) writes() bool {
 	status, answer, err := a.request(a.ctx, http.MethodPut, "session/create", []byte(`{"Name": "consultest/ready", "NodeChecks": []}`))
 	if err != nil || status != http.StatusOK {

@@ -1,12 +1,11 @@
-// Package consultest has what tests of a cluster on Consul need: Server, a fake
-// that runs in a bubble of testing/synctest; Start, which runs a real agent in
-// a process of its own, and StartServers, which runs several that elect a leader;
-// and Link, a node's network that can be cut before either. The same tests run
-// against both, or else the fake would drift.
+// Package consultest provides Consul servers for tests.
 //
-// The package starts goroutines only in those two, where they read what the agent
-// logs, and end with the process. A real agent ends with its test.
+// [Server] is an in-memory fake that can run in a [testing/synctest] bubble. [Start] runs
+// a real agent in a separate process, and [StartServers] runs several servers that elect
+// a leader. [Link] injects network faults between a node and either kind of server.
+// Package consul runs the same tests against the fake and a real agent, which keeps the
+// fake accurate.
 //
-// Read server.go, then keys.go, sessions.go and services.go; agent.go and
-// servers.go are the real ones.
+// Real agents are stopped when their test ends, along with the goroutines that read their
+// logs. The package starts no other goroutines.
 package consultest

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// maxBody is Consul's default for a value and for a transaction.
+// maxBody is Consul's default size limit for a value or a transaction.
 const maxBody = 512 << 10
 
-// pair is a key and its value, as Consul writes it in JSON.
+// A pair is a key-value entry in Consul's JSON format.
 type pair struct {
 	LockIndex   uint64
 	Key         string
@@ -25,7 +25,7 @@ type pair struct {
 	ModifyIndex uint64
 }
 
-// Value is what a key holds, nil if it does not exist.
+// Value returns the value of key, or nil if the key does not exist.
 func (s *Server) Value(key string) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,7 +35,7 @@ func (s *Server) Value(key string) []byte {
 	return nil
 }
 
-// SetValue writes a key as somebody does by hand; nil deletes it.
+// SetValue writes a key directly, as an operator might. A nil value deletes the key.
 func (s *Server) SetValue(key string, value []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,9 +46,9 @@ func (s *Server) SetValue(key string, value []byte) {
 	s.write(key, value)
 }
 
-// Snapshot returns a function that restores the keys as they are now, with
-// their indexes, as Consul does from a backup: what changes next has a newer
-// index, and waits end.
+// Snapshot saves the current keys and their indexes, and returns a function that restores
+// them. As with a real Consul snapshot, restoring ends blocking queries, and later
+// changes get higher indexes.
 func (s *Server) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -89,7 +89,7 @@ func (s *Server) remove(key string) {
 	}
 }
 
-// list answers GET kv, blocking as Consul does if there is an index.
+// list handles GET kv. If the request has an index, it is a blocking query.
 func (s *Server) list(w http.ResponseWriter, r *http.Request, key string) {
 	query := r.URL.Query()
 	since, _ := strconv.ParseUint(query.Get("index"), 10, 64)
@@ -106,7 +106,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, key string) {
 		changed := s.changed
 		s.mu.Unlock()
 		if query.Has("recurse") && refusal != nil && !strings.Contains(refusal.Error(), "ACL not found") {
-			found, refusal = nil, nil // it shows what may be seen
+			found, refusal = nil, nil // Consul filters a listing instead of rejecting it
 		}
 		if refusal != nil {
 			http.Error(w, refusal.Error(), http.StatusForbidden)
@@ -133,7 +133,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, key string) {
 	}
 }
 
-// find returns copies of the pairs, and the index of the last change among them.
+// find returns copies of the matching pairs and the index of their last change.
 func (s *Server) find(key string, recurse bool) (found []pair, index uint64) {
 	is := func(k string) bool { return k == key || recurse && strings.HasPrefix(k, key) }
 	for k, p := range s.keys {
@@ -147,14 +147,14 @@ func (s *Server) find(key string, recurse bool) (found []pair, index uint64) {
 			index = max(index, grave)
 		}
 	}
-	if index == 0 { // nothing was ever there: then Consul says when anything changed
+	if index == 0 { // for keys that never existed, Consul returns the global index
 		index = s.index
 	}
 	slices.SortFunc(found, func(a, b pair) int { return strings.Compare(a.Key, b.Key) })
 	return found, index
 }
 
-// putKey answers PUT kv with cas or acquire.
+// putKey handles PUT kv, with or without acquire.
 func (s *Server) putKey(r *http.Request, key string) (any, error) {
 	if err := s.may(r, "key:write", key); err != nil {
 		return nil, err
@@ -171,7 +171,7 @@ func (s *Server) putKey(r *http.Request, key string) (any, error) {
 	return s.acquire(key, body, id)
 }
 
-// acquire writes a key for a session, unless another has it.
+// acquire locks and writes a key, unless another session holds it.
 func (s *Server) acquire(key string, body []byte, id string) (any, error) {
 	x := s.sessions[id]
 	if x == nil {
@@ -180,7 +180,7 @@ func (s *Server) acquire(key string, body []byte, id string) (any, error) {
 	p := s.keys[key]
 	switch {
 	case p != nil && p.Session == id && string(p.Value) == string(body):
-		return true, nil // nothing changes
+		return true, nil // no change
 	case p != nil && p.Session != "" && p.Session != id, time.Now().Before(s.delays[key]):
 		return false, nil
 	}
@@ -190,10 +190,11 @@ func (s *Server) acquire(key string, body []byte, id string) (any, error) {
 	return true, nil
 }
 
-// conflict is the answer to a transaction that did nothing.
+// A conflict is the error message of a transaction that was rolled back.
 type conflict string
 
-// transact answers PUT txn with one cas or lock, or a get and a check-session of one key.
+// transact handles PUT txn. It supports a single cas, a single lock, or a get followed by
+// a check-session of the same key.
 func (s *Server) transact(r *http.Request) (any, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil || len(body) > maxBody {
@@ -210,7 +211,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 	err = json.Unmarshal(body, &ops)
 	gets := err == nil && len(ops) == 2 && ops[0].KV.Verb == "get" && ops[1].KV.Verb == "check-session" && ops[0].KV.Key == ops[1].KV.Key
 	if !gets && (err != nil || len(ops) != 1 || ops[0].KV.Verb != "cas" && ops[0].KV.Verb != "lock") {
-		return nil, refuse(http.StatusBadRequest, "the fake does not know that transaction: %v", err)
+		return nil, refuse(http.StatusBadRequest, "the fake does not support this transaction: %v", err)
 	}
 	op, right := ops[0].KV, "key:write"
 	if gets {
@@ -235,7 +236,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 	if op.Verb == "lock" {
 		got, err := s.acquire(op.Key, op.Value, op.Session)
 		if err != nil {
-			return conflict(err.Error()), nil //nolint:nilerr // it is what a transaction answers
+			return conflict(err.Error()), nil //nolint:nilerr // a transaction reports errors in its response
 		}
 		if got != true {
 			return conflict(fmt.Sprintf("failed to lock key %q, lock is already held", op.Key)), nil
@@ -252,7 +253,7 @@ func (s *Server) transact(r *http.Request) (any, error) {
 	return done(*s.write(op.Key, op.Value)), nil
 }
 
-// done is the answer to a transaction that wrote p.
+// done returns the response to a transaction that wrote p.
 func done(p pair) any {
 	p.Value = nil
 	return map[string]any{"Results": []any{map[string]any{"KV": p}}, "Errors": nil}

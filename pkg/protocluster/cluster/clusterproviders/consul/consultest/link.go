@@ -11,17 +11,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Link is one node's Network with faults, before a Consul that is a fake or a
-// real one. Its methods may be called concurrently.
+// A Link wraps a node's network to inject faults between the node and a real or fake
+// Consul. It is safe for concurrent use.
 type Link struct {
 	remote.Network
 
 	mu     sync.Mutex
-	healed chan struct{} // nil while nothing is cut; then closed by Heal
-	losing bool          // the next transaction's answer
+	healed chan struct{} // non-nil while the link is cut; closed by Heal
+	losing bool          // lose the response to the next transaction
 }
 
-// Cut lets nothing pass, in silence, until Heal.
+// Cut silently blocks all traffic until [Link.Heal] is called.
 func (l *Link) Cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -30,7 +30,7 @@ func (l *Link) Cut() {
 	}
 }
 
-// Heal undoes Cut.
+// Heal undoes [Link.Cut].
 func (l *Link) Heal() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,15 +40,15 @@ func (l *Link) Heal() {
 	}
 }
 
-// LoseAnswer breaks the connection of the next transaction once its answer is
-// there.
+// LoseAnswer makes the next transaction's connection break after Consul has responded, so
+// that the client never sees the response.
 func (l *Link) LoseAnswer() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.losing = true
 }
 
-// Dial implements remote.Network.
+// Dial implements [remote.Network].
 func (l *Link) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err := l.pass(ctx.Done()); err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
@@ -60,7 +60,7 @@ func (l *Link) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return &linked{Conn: conn, link: l, closed: make(chan struct{})}, nil
 }
 
-// pass waits until nothing is cut, or until given up.
+// pass waits until the link is healthy or end is closed.
 func (l *Link) pass(end <-chan struct{}) error {
 	for {
 		l.mu.Lock()
@@ -86,10 +86,10 @@ type linked struct {
 	closed chan struct{}
 
 	mu   sync.Mutex
-	lost bool // what comes now
+	lost bool // the next response is to be lost
 }
 
-// Write implements net.Conn.
+// Write implements [net.Conn].
 func (c *linked) Write(p []byte) (int, error) {
 	if err := c.link.pass(c.closed); err != nil {
 		return 0, err
@@ -106,7 +106,7 @@ func (c *linked) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Read implements net.Conn.
+// Read implements [net.Conn].
 func (c *linked) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if err := c.link.pass(c.closed); err != nil {
@@ -121,7 +121,7 @@ func (c *linked) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close implements net.Conn.
+// Close implements [net.Conn].
 func (c *linked) Close() error {
 	c.once.Do(func() { close(c.closed) })
 	return c.Conn.Close()

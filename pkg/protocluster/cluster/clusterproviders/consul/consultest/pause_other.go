@@ -2,11 +2,11 @@
 
 package consultest
 
-// Pause skips the test: no process can be made to stand still here.
+// Pause skips the test, because this system cannot pause a process.
 func (a *Agent) Pause() {
 	a.t.Helper()
-	a.t.Skip("no process can be made to stand still on this system")
+	a.t.Skip("pausing a process is not supported on this system")
 }
 
-// Resume undoes Pause.
+// Resume undoes [Agent.Pause].
 func (a *Agent) Resume() {}

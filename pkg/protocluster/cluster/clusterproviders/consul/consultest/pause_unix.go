@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// Pause stops the process until Resume, and returns when all of it stands still,
-// which is some time after the signal was sent: until then a thread that runs may
-// answer a request. Pause and Resume take turns.
+// Pause suspends the process until [Agent.Resume] is called. It waits until every thread
+// has stopped, because a thread can still answer requests just after the signal is sent.
+// Calls to Pause and Resume must alternate.
 func (a *Agent) Pause() {
 	a.t.Helper()
 	a.signal(syscall.SIGSTOP)
@@ -20,11 +20,11 @@ func (a *Agent) Pause() {
 		_, err = syscall.Wait4(a.cmd.Process.Pid, &status, syscall.WUNTRACED, nil)
 	}
 	if err != nil || !status.Stopped() {
-		a.t.Fatalf("Consul does not stand still: wait status %#x, %v", status, err)
+		a.t.Fatalf("Consul did not stop: wait status %#x, %v", status, err)
 	}
 }
 
-// Resume undoes Pause.
+// Resume undoes [Agent.Pause].
 func (a *Agent) Resume() { a.signal(syscall.SIGCONT) }
 
 func (a *Agent) signal(s os.Signal) {

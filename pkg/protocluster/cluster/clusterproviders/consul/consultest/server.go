@@ -11,35 +11,37 @@ import (
 	"time"
 )
 
-// Server is a fake Consul: one agent that is its own server, as an
-// http.Handler. It has what package consul asks for, answers as Consul 1.19
-// does, and can be given faults. It keeps everything in memory and starts no
-// goroutine; make it inside the bubble that uses it. Its methods may be called
-// concurrently and take effect before they return.
+// A Server is a fake Consul agent that implements [http.Handler]. It supports the
+// requests that package consul makes, responds as Consul 1.19 does, and can inject
+// faults.
+//
+// A Server keeps its data in memory and starts no goroutines. Create it inside the
+// synctest bubble that uses it. Its methods are safe for concurrent use and take effect
+// before they return.
 type Server struct {
 	mu       sync.Mutex
-	index    uint64 // of the last change
+	index    uint64 // index of the last change
 	keys     map[string]*pair
-	graves   map[string]uint64    // when keys were deleted
-	delays   map[string]time.Time // until when keys must not be acquired
+	graves   map[string]uint64    // index at which each key was deleted
+	delays   map[string]time.Time // end of each key's lock delay
 	sessions map[string]*session
 	services map[string]*service
-	rights   map[string][]string // by token; nil: everybody may do everything
-	failing  int                 // requests that will fail
-	picky    bool                // about names of keys
+	rights   map[string][]string // by token; nil if ACLs are disabled
+	failing  int                 // number of upcoming requests to fail
+	picky    bool                // reject unusual key names
 	requests []string
-	changed  chan struct{} // closed at the next change
+	changed  chan struct{} // closed on the next change
 }
 
-// NewServer returns a Consul that has just begun.
+// NewServer returns an empty Server.
 func NewServer() *Server {
 	s := &Server{changed: make(chan struct{})}
 	s.Reset()
 	return s
 }
 
-// Reset loses everything, and counts from the beginning again, as an agent in
-// development mode does when it is started again.
+// Reset discards all data and restarts the index, as restarting an agent in development
+// mode does.
 func (s *Server) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,25 +54,27 @@ func (s *Server) Reset() {
 	s.wake()
 }
 
-// FailNext has the next requests fail, and do nothing.
+// FailNext makes the given number of upcoming requests fail without effect.
 func (s *Server) FailNext(requests int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failing = requests
 }
 
-// RefuseNames has requests refused whose path names a key that Consul 1.21.5 refuses.
+// RefuseNames makes the server reject unusual key names in request paths, as Consul
+// 1.21.5 does.
 func (s *Server) RefuseNames() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.picky = true
 }
 
-// badName is what that Consul does not find in a name.
+// badName matches the parts of a key name that Consul 1.21.5 rejects.
 var badName = regexp.MustCompile(`[^a-zA-Z0-9,_./\-?&=]|\.\.`)
 
-// Permit gives a token rights: "key:read", "key:write", "session:write" and
-// "service:write". From the first call on nobody may do what is not permitted.
+// Permit sets a token's permissions, chosen from "key:read", "key:write", "session:write"
+// and "service:write". After the first call, the server denies anything that is not
+// permitted.
 func (s *Server) Permit(token string, rights ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,8 +84,9 @@ func (s *Server) Permit(token string, rights ...string) {
 	s.rights[token] = rights
 }
 
-// Requests are the method, path and query of what was asked so far that
-// contains all of the words; of transactions also what they do, and where.
+// Requests returns the logged requests that contain all the given words. Each entry has
+// the method, path and query. A transaction has an additional entry with its verb, key,
+// namespace and partition.
 func (s *Server) Requests(words ...string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,7 +99,7 @@ func (s *Server) Requests(words ...string) []string {
 	return found
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.requests = append(s.requests, r.Method+" "+r.URL.RequestURI())
@@ -121,7 +126,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// refused is an answer other than 200.
+// refused is an error response.
 type refused struct {
 	status int
 	text   string
@@ -133,7 +138,7 @@ func refuse(status int, format string, args ...any) error {
 	return &refused{status, fmt.Sprintf(format, args...)}
 }
 
-// put does all that changes something.
+// put handles all PUT requests.
 func (s *Server) put(w http.ResponseWriter, r *http.Request, path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,7 +165,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, path string) {
 		err = refuse(http.StatusNotFound, "Invalid URL path: not a recognized HTTP API endpoint")
 	}
 	status := http.StatusOK
-	if refusal, ok := err.(*refused); ok { //nolint:errorlint // it is never wrapped
+	if refusal, ok := err.(*refused); ok { //nolint:errorlint // never wrapped
 		http.Error(w, refusal.text, refusal.status)
 		return
 	}
@@ -171,7 +176,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, path string) {
 	reply(w, status, answer)
 }
 
-// split cuts path into what to do and to what.
+// split splits path into an endpoint and an ID.
 func split(path string) (head, id string) {
 	for _, head := range []string{"kv", "session/renew", "session/destroy", "agent/service/deregister", "agent/check/update"} {
 		if id, ok := strings.CutPrefix(path, head+"/"); ok {
@@ -189,7 +194,7 @@ func reply(w http.ResponseWriter, status int, answer any) {
 	}
 }
 
-// may checks the token's right; the caller holds the mutex.
+// may checks that the request's token has a permission. s.mu must be held.
 func (s *Server) may(r *http.Request, right, what string) error {
 	if s.rights == nil {
 		return nil
@@ -204,7 +209,7 @@ func (s *Server) may(r *http.Request, right, what string) error {
 	return refuse(http.StatusForbidden, "Permission denied: token with AccessorID '0-2' lacks permission '%s' on %q", right, what)
 }
 
-// step counts a change; the caller holds the mutex.
+// step advances the index. s.mu must be held.
 func (s *Server) step() uint64 {
 	s.index++
 	s.wake()

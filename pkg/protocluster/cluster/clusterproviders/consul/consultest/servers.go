@@ -12,29 +12,30 @@ import (
 	"time"
 )
 
-// httpPort, serverPort and serfPort are Consul's own; each server has a host to
-// itself.
+// These are Consul's standard ports. They do not conflict, because each server has its
+// own host.
 const (
 	httpPort   = 8500
 	serverPort = 8300
 	serfPort   = 8301
 )
 
-// Servers are a real Consul of several servers, each a process with a host and a
-// folder of its own. The methods are for the test's goroutine.
+// Servers is a real Consul cluster. Each server is a process with its own address and
+// data directory. Call the methods only from the test's goroutine.
 type Servers struct {
-	// Agents are the servers, which may also be killed, paused and restarted one
-	// by one.
+	// Agents holds the servers, which can be killed, paused and restarted individually.
 	Agents []*Agent
 
 	t     testing.TB
 	hosts []string
 }
 
-// StartServers runs one server at each host, an address of this machine's
-// loopback at which nothing else listens, until the test ends, and returns once
-// they have a leader. Below dir they keep their state, over a restart, and their
-// logs. If there is no Consul the test is skipped, or fails if CI is "true".
+// StartServers starts a server on each host, waits until they have a leader, and stops
+// them when the test ends. Each host must be an unused loopback address. The servers keep
+// their data and logs under dir.
+//
+// If Consul is not installed, StartServers skips the test, or fails it if the CI
+// environment variable is "true".
 func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 	t.Helper()
 	binary := find(t)
@@ -42,7 +43,7 @@ func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 	for i, host := range hosts {
 		name := fmt.Sprint("consul-", i+1)
 		extra := filepath.Join(dir, name+".hcl")
-		// A leader is found within a second or two, and who is dead may come back.
+		// Elect a leader within a second or two, and let dead servers rejoin.
 		config := "performance { raft_multiplier = 1 }\nautopilot { cleanup_dead_servers = false }\n"
 		if err := os.WriteFile(extra, []byte(config), 0o600); err != nil {
 			t.Fatal(err)
@@ -69,8 +70,7 @@ func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 	return s
 }
 
-// Restart starts those servers again that were killed, and returns once all have
-// a leader.
+// Restart restarts the servers that were killed and waits until they have a leader.
 func (s *Servers) Restart() {
 	s.t.Helper()
 	var faults []error
@@ -85,19 +85,18 @@ func (s *Servers) Restart() {
 		faults = append(faults, a.await())
 	}
 	if err := errors.Join(faults...); err != nil {
-		s.t.Fatalf("Consul's servers do not start: %v", err)
+		s.t.Fatalf("Consul servers did not start: %v", err)
 	}
 }
 
-// Kill ends all servers without warning.
+// Kill kills all servers.
 func (s *Servers) Kill() {
 	for _, a := range s.Agents {
 		a.Kill()
 	}
 }
 
-// Leader is the server that leads, as those which run agree, or nil if they do
-// not within d.
+// Leader returns the leader, or nil if the running servers do not agree on one within d.
 func (s *Servers) Leader(d time.Duration) *Agent {
 	s.t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -120,7 +119,7 @@ func (s *Servers) Leader(d time.Duration) *Agent {
 	return nil
 }
 
-// leaderOf is the leader as one server knows it.
+// leaderOf returns the leader according to a.
 func (s *Servers) leaderOf(a *Agent) *Agent {
 	_, answer, err := a.request(a.ctx, "GET", "status/leader", nil)
 	var address string

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
-// patience bounds an election.
+// patience is the timeout for an election.
 const patience = 30 * time.Second
 
 func TestAgent_TryPutGivesUp(t *testing.T) {
@@ -18,11 +18,11 @@ func TestAgent_TryPutGivesUp(t *testing.T) {
 		t.Fatal("there is no leader")
 	}
 	if !a.TryPut("kv/x", []byte("1"), patience) {
-		t.Error("TryPut to a server that answers = false, want true")
+		t.Error("TryPut to a running server = false, want true")
 	}
 	a.Pause()
 	if a.TryPut("kv/x", []byte("2"), 100*time.Millisecond) {
-		t.Error("TryPut to a server that stands still = true, want false")
+		t.Error("TryPut to a paused server = true, want false")
 	}
 	a.Resume()
 }
@@ -37,12 +37,12 @@ func TestServers_KeepTheirStateOverLossOfTheLeaderAndOfAll(t *testing.T) {
 	leader.Kill()
 	next := s.Leader(patience)
 	if next == nil || next == leader {
-		t.Fatalf("after the leader was killed, %v leads; want another", next)
+		t.Fatalf("leader = %v after killing the leader, want a new one", next)
 	}
 	s.Kill()
 	s.Restart()
 	if s.Leader(patience) == nil {
-		t.Fatal("there is no leader after all were killed and restarted")
+		t.Fatal("no leader after restarting all servers")
 	}
 	for _, a := range s.Agents {
 		if got := string(a.Get("kv/x?raw")); got != "1" {

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Service is what people see of a member.
+// A Service is a member's entry in the service catalog.
 type Service struct {
 	ID, Name, Address string
 	Port              int
 	Tags              []string
 	Meta              map[string]string
-	Output            string // of its check
+	Output            string // output of the health check
 	Passing           bool
 }
 
@@ -23,10 +23,10 @@ type service struct {
 	check  string
 	ttl    time.Duration
 	heard  time.Time
-	forget time.Duration // after it was critical for that long
+	forget time.Duration // deregister after being critical for this long
 }
 
-// Services are those that are registered, sorted by ID.
+// Services returns the registered services, sorted by ID.
 func (s *Server) Services() []Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,14 +40,14 @@ func (s *Server) Services() []Service {
 	return all
 }
 
-// DropServices has the agent lose what was registered.
+// DropServices discards all registered services.
 func (s *Server) DropServices() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.services)
 }
 
-// forget deregisters who was critical for too long.
+// forget deregisters services that have been critical for too long.
 func (s *Server) forget() {
 	for id, x := range s.services {
 		if x.forget > 0 && time.Since(x.heard) > x.ttl+x.forget {

@@ -10,7 +10,7 @@ import (
 const (
 	nodeName  = "fake"
 	leastTTL  = 10 * time.Second
-	ttlFactor = 2 // of what was asked for, how long Consul waits
+	ttlFactor = 2 // Consul waits this multiple of the requested TTL
 )
 
 type session struct {
@@ -19,8 +19,8 @@ type session struct {
 	expiry             *time.Timer
 }
 
-// DropSessions loses all sessions and what they hold, as Consul does when it
-// takes the agent's machine for dead.
+// DropSessions invalidates all sessions and their locks, as Consul does when it declares
+// the agent's machine dead.
 func (s *Server) DropSessions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -29,7 +29,7 @@ func (s *Server) DropSessions() {
 	}
 }
 
-// LockDelays are those of the sessions that are alive.
+// LockDelays returns the lock delay of each live session.
 func (s *Server) LockDelays() []time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,7 +52,7 @@ func (s *Server) createSession(r *http.Request) (any, error) {
 		return nil, refuse(http.StatusBadRequest, "Request decode failed: %v", err)
 	}
 	if asked.NodeChecks == nil || len(*asked.NodeChecks) > 0 {
-		return nil, refuse(http.StatusInternalServerError, "the fake has no checks of nodes, and serfHealth is the default")
+		return nil, refuse(http.StatusInternalServerError, "the fake does not support node checks; disable the default serfHealth check")
 	}
 	x := &session{Name: asked.Name, Behavior: asked.Behavior, LockDelay: 15 * time.Second}
 	var err error
@@ -96,7 +96,7 @@ func (s *Server) destroySession(r *http.Request, id string) (any, error) {
 	return true, nil
 }
 
-// invalidate ends a session and does to its keys what it was made to do.
+// invalidate ends a session, and deletes or releases its keys according to its behavior.
 func (s *Server) invalidate(x *session) {
 	x.expiry.Stop()
 	delete(s.sessions, x.ID)

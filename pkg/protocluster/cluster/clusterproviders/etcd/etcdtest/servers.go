@@ -1,6 +1,5 @@
-// Package etcdtest runs a real etcd for tests, of one server or of several, each a process.
-//
-// The package starts no goroutine.
+// Package etcdtest runs real etcd servers for tests. Each server is a separate process.
+// The package starts no goroutines.
 package etcdtest
 
 import (
@@ -19,21 +18,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 )
 
-// Config is what Servers may be told.
+// Config configures [Servers].
 type Config struct {
-	// Hosts are addresses of this machine's loopback at which nothing else listens. Each
-	// gets a server, at etcd's own ports. Default: one server, at free ports of 127.0.0.1.
+	// Hosts lists unused loopback addresses. Each gets one server on etcd's standard
+	// ports. The default is a single server on free ports of 127.0.0.1.
 	Hosts []string
-	// Dir is where the servers keep their state, over a restart, and their logs. Default: a
-	// folder that goes with the test.
+	// Dir holds the servers' data and logs, which survive restarts. The default is a
+	// temporary directory.
 	Dir string
-	// Args are more of etcd's flags.
+	// Args holds additional command-line flags for etcd.
 	Args []string
 }
 
-// Servers are an etcd. The methods are for the test's goroutine.
+// Servers is an etcd cluster. Call its methods only from the test's goroutine.
 type Servers struct {
-	// Endpoints are where the servers listen to clients, host:port; they stay over a restart.
+	// Endpoints holds each server's client address as host:port. The addresses do not
+	// change on restart.
 	Endpoints []string
 
 	t       testing.TB
@@ -41,9 +41,10 @@ type Servers struct {
 	servers []*daemon.Daemon
 }
 
-// Start runs an etcd until the test ends, and returns once it has a leader. The program is
-// $ETCD_BIN, or in the PATH, or the one that make etcd makes. If there is none the test is
-// skipped, or fails if CI is "true".
+// Start starts an etcd cluster, waits until it has a leader, and stops it when the test
+// ends. It looks for the executable in $ETCD_BIN, in $PATH, and where "make etcd"
+// installs it. If there is none, Start skips the test, or fails it if the CI environment
+// variable is "true".
 func Start(t testing.TB, config Config) *Servers {
 	t.Helper()
 	program := daemon.Find(t, "etcd")
@@ -71,7 +72,8 @@ func Start(t testing.TB, config Config) *Servers {
 			program, "--name", name, "--data-dir", s.data(i), "--log-level", "warn",
 			"--listen-client-urls", client, "--advertise-client-urls", client,
 			"--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i], "--initial-cluster", strings.Join(members, ","),
-			// The machine does not go down with a test, and a leader is found within a second.
+			// Tests don't need to survive a power failure. Elect a leader within a
+			// second.
 			"--unsafe-no-fsync", "--heartbeat-interval", "50", "--election-timeout", "500",
 		}, config.Args...)...))
 	}
@@ -81,7 +83,7 @@ func Start(t testing.TB, config Config) *Servers {
 
 func (s *Servers) data(server int) string { return filepath.Join(s.dir, fmt.Sprint("data-", server+1)) }
 
-// Restart starts those servers again that were killed, and returns once all answer.
+// Restart restarts the servers that were killed and waits until all servers are healthy.
 func (s *Servers) Restart() {
 	s.t.Helper()
 	for _, server := range s.servers {
@@ -97,14 +99,15 @@ func (s *Servers) Restart() {
 	}
 }
 
-// Kill ends some servers without warning, or all if none is named.
+// Kill kills the servers with the given indexes, or all servers if none is given.
 func (s *Servers) Kill(servers ...int) {
 	for _, i := range s.or(servers) {
 		s.servers[i].Kill()
 	}
 }
 
-// Halt has some servers stand still until Resume, or all if none is named.
+// Halt pauses the servers with the given indexes, or all servers if none is given, until
+// Resume is called.
 func (s *Servers) Halt(servers ...int) {
 	s.t.Helper()
 	for _, i := range s.or(servers) {
@@ -129,7 +132,7 @@ func (s *Servers) or(servers []int) []int {
 	return servers
 }
 
-// Wipe kills all servers and starts them again without what they knew.
+// Wipe kills all servers and restarts them with no data.
 func (s *Servers) Wipe() {
 	s.t.Helper()
 	s.Kill()
@@ -141,8 +144,8 @@ func (s *Servers) Wipe() {
 	s.Restart()
 }
 
-// Backup keeps what the servers know, all of which are restarted for it. What it returns
-// has them go back to that, with another restart.
+// Backup copies the servers' data and returns a function that restores it. Both
+// operations restart all servers.
 func (s *Servers) Backup() (restore func()) {
 	s.t.Helper()
 	kept := s.t.TempDir()
@@ -172,7 +175,7 @@ func (s *Servers) replace(data func(server int) error) {
 	s.Restart()
 }
 
-// Leader is the server that leads, or -1 if none is found within d.
+// Leader returns the index of the leader, or -1 if there is none within d.
 func (s *Servers) Leader(d time.Duration) int {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), d)
@@ -194,7 +197,7 @@ func (s *Servers) Leader(d time.Duration) int {
 	return -1
 }
 
-// answer is what is read of etcd's answers in JSON.
+// An answer holds the fields that this package reads from etcd's JSON responses.
 type answer struct {
 	Health string `json:"health"`
 	Leader string `json:"leader"`
@@ -203,8 +206,8 @@ type answer struct {
 	} `json:"header"`
 }
 
-// ask makes a request over a connection of its own, as a server that was halted may keep
-// an older one for ever.
+// ask sends a request on a new connection, because an old connection to a halted server
+// may hang forever.
 func ask(ctx context.Context, method, url string) (a answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()

@@ -1,5 +1,5 @@
-// Package storetest is what the tests of view stores have in common: a node that opens
-// one, its log, and its way to the server.
+// Package storetest provides helpers for testing view stores: a minimal node, a log
+// recorder, and network links with faults.
 package storetest
 
 import (
@@ -15,14 +15,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Member is who a Node is.
+// Member returns the member that every Node represents.
 func Member() cluster.Member {
 	return cluster.Member{ID: "m-1", Address: "10.0.0.1:8090", Kinds: []string{"cart", "user"}, Status: cluster.Up}
 }
 
-// Node is a cluster.Node that has only what a store asks for.
+// Node is a minimal [cluster.Node], sufficient for opening a store.
 type Node struct {
-	Name     string // of the cluster
+	Name     string // the cluster name
 	IsClient bool
 	Over     remote.Network
 	Log      *Journal
@@ -30,7 +30,7 @@ type Node struct {
 
 var _ cluster.Node = Node{}
 
-// ClusterName implements cluster.Node, as do all below.
+// ClusterName returns Name.
 func (n Node) ClusterName() string { return n.Name }
 
 // Self returns Member.
@@ -51,30 +51,30 @@ func (n Node) Report([]cluster.Member) {}
 // Network returns Over.
 func (n Node) Network() remote.Network { return n.Over }
 
-// Logger writes to Log.
+// Logger returns a logger that writes to Log.
 func (n Node) Logger() *slog.Logger { return slog.New(slog.NewTextHandler(n.Log, nil)) }
 
-// Journal keeps what is logged. Its methods may be called concurrently.
+// A Journal records log output. It is safe for concurrent use.
 type Journal struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 }
 
-// Write implements io.Writer.
+// Write implements [io.Writer].
 func (j *Journal) Write(p []byte) (int, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.text.Write(p)
 }
 
-// String returns all lines.
+// String returns everything logged so far.
 func (j *Journal) String() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.text.String()
 }
 
-// Lines counts those that have the words in them.
+// Lines returns the number of lines that contain words.
 func (j *Journal) Lines(words string) int {
 	n := 0
 	for line := range strings.Lines(j.String()) {
@@ -85,7 +85,8 @@ func (j *Journal) Lines(words string) int {
 	return n
 }
 
-// Links returns each node's Link, the same each time.
+// Links returns a function that creates each node's Link on first use and returns the
+// same Link afterward.
 func Links(network func(node int) remote.Network) func(node int) *consultest.Link {
 	all := map[int]*consultest.Link{}
 	return func(node int) *consultest.Link {
@@ -96,8 +97,8 @@ func Links(network func(node int) remote.Network) func(node int) *consultest.Lin
 	}
 }
 
-// Forget takes variables out of the environment that begin so, but for some: they name a
-// server that is not the tests'.
+// Forget unsets the environment variables that start with prefix, except those listed in
+// but. It keeps tests from reaching the developer's own servers.
 func Forget(prefix string, but ...string) {
 	for _, entry := range os.Environ() {
 		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, prefix) && !slices.Contains(but, name) {

@@ -11,8 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Apply makes what a manifest has, objects in YAML with a line --- between them, or changes
-// what is there. Those without a namespace go to the one that is given. An unknown field
+// Apply creates or updates the objects in a YAML manifest, which may contain several
+// documents. Objects that have no namespace are placed in the given one. An unknown field
 // fails the test.
 func (s *Server) Apply(namespace string, manifest []byte) {
 	s.t.Helper()
@@ -44,7 +44,7 @@ func (s *Server) Apply(namespace string, manifest []byte) {
 	}
 }
 
-// collection is the path of the objects of a kind.
+// collection returns the API path for objects of the given kind.
 func (s *Server) collection(version, kind, namespace string) string {
 	s.t.Helper()
 	path := "/apis/" + version
@@ -70,6 +70,6 @@ func (s *Server) collection(version, kind, namespace string) string {
 			return path + "/" + r.Name
 		}
 	}
-	s.t.Fatalf("the API server knows no %s of %s", kind, version)
+	s.t.Fatalf("the API server has no kind %s in %s", kind, version)
 	return ""
 }

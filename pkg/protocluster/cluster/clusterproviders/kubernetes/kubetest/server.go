@@ -1,7 +1,6 @@
-// Package kubetest runs a real API server of Kubernetes for tests, on an etcd of its own, with
-// its access control on. There are no nodes, so pods are records without processes.
-//
-// The package starts no goroutine.
+// Package kubetest runs a real Kubernetes API server for tests, with its own etcd and
+// with RBAC enabled. There are no nodes, so pods can be created but never run. The
+// package starts no goroutines.
 package kubetest
 
 import (
@@ -28,24 +27,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ports"
 )
 
-// adminToken is that of a user who may do everything.
+// adminToken is the bearer token of a cluster administrator.
 const adminToken = "admin-token"
 
-// Config is what a Server may be told.
+// Config configures a [Server].
 type Config struct {
-	// Host is an address of this machine's loopback at which nothing else listens, for the API
-	// server and its etcd. Default: 127.0.0.1, with free ports.
+	// Host is an unused loopback address for the API server and its etcd. The default is
+	// 127.0.0.1, with free ports.
 	Host string
-	// Dir is where they keep their state and their logs. Default: a folder that goes with the
-	// test.
+	// Dir holds the servers' data and logs. The default is a temporary directory.
 	Dir string
 }
 
-// Server is an API server. Its methods are for the test's goroutine.
+// A Server is a running API server. Call its methods only from the test's goroutine.
 type Server struct {
-	// URL is where it listens; it stays over a restart.
+	// URL is the server's address. It does not change on restart.
 	URL string
-	// Etcd is where it keeps everything.
+	// Etcd is the server's backing store.
 	Etcd *etcdtest.Servers
 
 	t      testing.TB
@@ -53,9 +51,10 @@ type Server struct {
 	daemon *daemon.Daemon
 }
 
-// Start runs an API server until the test ends, and returns once it is ready. The programs are
-// $KUBE_APISERVER_BIN and $ETCD_BIN, or in the PATH, or those that make kube-apiserver etcd
-// makes. If there is none the test is skipped, or fails if CI is "true".
+// Start starts an API server, waits until it is ready, and stops it when the test ends.
+// It looks for the executables in $KUBE_APISERVER_BIN and $ETCD_BIN, in $PATH, and where
+// "make kube-apiserver etcd" installs them. If one is missing, Start skips the test, or
+// fails it if the CI environment variable is "true".
 func Start(t testing.TB, config Config) *Server {
 	t.Helper()
 	program := daemon.Find(t, "kube-apiserver")
@@ -97,7 +96,8 @@ func (s *Server) write(name string, data []byte) {
 	}
 }
 
-// Restart starts what was killed, and returns once it is ready.
+// Restart restarts the API server and etcd if they were killed, and waits until they are
+// ready.
 func (s *Server) Restart() {
 	s.t.Helper()
 	s.Etcd.Restart()
@@ -110,17 +110,17 @@ func (s *Server) Restart() {
 	})
 }
 
-// Kill ends the API server without warning; its etcd runs on.
+// Kill kills the API server. Its etcd keeps running.
 func (s *Server) Kill() { s.daemon.Kill() }
 
-// Halt has the API server stand still until Resume.
+// Halt pauses the API server until [Server.Resume] is called.
 func (s *Server) Halt() { s.daemon.Halt() }
 
 // Resume undoes Halt.
 func (s *Server) Resume() { s.daemon.Resume() }
 
-// Do makes a request as somebody who may do everything. A status that is not of success fails
-// the test.
+// Do sends a request as a cluster administrator and returns the response body. It fails
+// the test unless the status is 2xx.
 func (s *Server) Do(method, path, contentType string, body []byte) []byte {
 	s.t.Helper()
 	status, answer, err := s.request(s.t.Context(), method, path, contentType, body)
@@ -152,16 +152,17 @@ func (s *Server) request(ctx context.Context, method, path, contentType string, 
 	return response.StatusCode, answer, err
 }
 
-// authority is whom to trust; the server makes its certificate when it starts.
+// authority returns a pool with the self-signed certificate that the server creates at
+// startup.
 func (s *Server) authority() *x509.CertPool {
 	pool := x509.NewCertPool()
-	text, _ := os.ReadFile(s.path("certificates/apiserver.crt")) // it may not be there yet
+	text, _ := os.ReadFile(s.path("certificates/apiserver.crt")) // it may not exist yet
 	pool.AppendCertsFromPEM(text)
 	return pool
 }
 
-// Account returns a folder with what a pod of a service account has: token, ca.crt and
-// namespace. The account has to exist.
+// Account returns a directory with the files that a pod of the given service account
+// would have: token, ca.crt and namespace. The account must exist.
 func (s *Server) Account(namespace, name string) (dir string) {
 	s.t.Helper()
 	answer := s.Do(http.MethodPost, "/api/v1/namespaces/"+namespace+"/serviceaccounts/"+name+"/token", "application/json",
@@ -172,7 +173,7 @@ func (s *Server) Account(namespace, name string) (dir string) {
 		} `json:"status"`
 	}
 	if err := json.Unmarshal(answer, &token); err != nil || token.Status.Token == "" {
-		s.t.Fatalf("the API server made no token: %s, %v", answer, err)
+		s.t.Fatalf("the API server returned no token: %s, %v", answer, err)
 	}
 	certificate, err := os.ReadFile(s.path("certificates/apiserver.crt"))
 	if err != nil {

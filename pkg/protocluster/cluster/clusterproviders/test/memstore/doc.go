@@ -1,13 +1,11 @@
-// Package memstore is a view store in the memory of one process: what Consul is
-// to a cluster of processes, with faults that a test gives it.
+// Package memstore is an in-memory view store with fault injection. It stands in for
+// Consul, etcd or Kubernetes in tests, and meets the contract of [cluster.Store].
 //
-// It promises what cluster.Store asks for, and that a fault has taken effect when
-// its method returns: a store that stalls, fails without effect, fails with
-// effect, is slow, notices late, forgets, goes back to an earlier state or was
-// overwritten by hand, for one node or for all of them.
+// A test can make the store stall, respond slowly, deliver notifications late, or fail
+// before or after applying a write, either for one node or for all of them. It can also
+// erase, roll back or overwrite the data. A fault is in effect when its method returns,
+// and the errors that it causes are marked as injected.
 //
-// It starts no goroutine; timers end at once. Make a Store inside the bubble that
-// uses it. Errors say that a test asked for them.
-//
-// Read store.go, then fault.go; node.go is how a node uses it.
+// The package starts no long-lived goroutines. Create a [Store] inside the synctest
+// bubble that uses it.
 package memstore

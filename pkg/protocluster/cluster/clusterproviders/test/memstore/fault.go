@@ -7,54 +7,54 @@ import (
 	"time"
 )
 
-// fault is what stands between a node and the store.
+// A fault describes the faults injected between a node and the store.
 type fault struct {
 	stalled bool
-	failing int           // calls that will fail without having happened
-	losing  int           // writes that will happen and fail
-	delay   time.Duration // of each call
-	lag     time.Duration // of each Wait
+	failing int           // upcoming calls that fail without effect
+	losing  int           // upcoming writes that take effect but report failure
+	delay   time.Duration // added to each call
+	lag     time.Duration // added to each Wait
 }
 
 var (
-	errFailed = errors.New("the view store failed and did nothing, as the test told it")
-	errLost   = errors.New("the view store's answer got lost, as the test told it")
-	errGone   = errors.New("the node has crashed, as the test told it")
+	errFailed = errors.New("injected fault: the call failed without effect")
+	errLost   = errors.New("injected fault: the response was lost")
+	errGone   = errors.New("injected fault: the node has crashed")
 )
 
-// Stall lets nothing pass between the nodes and the store until Heal. What they
-// send meanwhile is held, and happens at Heal even if nobody waits for it any
-// more. Who has announced itself is forgotten in time. If no node is named,
-// here and below, it is the store: the fault holds for all nodes, those to come
-// included.
+// Stall blocks all traffic between the named nodes and the store until [Store.Heal] is
+// called. Calls made in the meantime are queued and take effect on Heal, even if their
+// callers have given up. The nodes' join requests eventually expire.
+//
+// If no node is named, this and the other fault methods apply to all nodes, including
+// future ones.
 func (s *Store) Stall(nodes ...string) {
 	s.afflict(nodes, func(f *fault) { f.stalled = true })
 }
 
-// FailNext has the next calls of the nodes, but for Wait, fail and not happen.
+// FailNext makes the nodes' next calls fail without effect. It does not affect Wait.
 func (s *Store) FailNext(calls int, nodes ...string) {
 	s.afflict(nodes, func(f *fault) { f.failing = calls })
 }
 
-// LoseNext has the next writes of the nodes happen and fail, so that their
-// outcome is unknown.
+// LoseNext makes the nodes' next writes take effect but return an error, so that their
+// outcome is unknown to the caller.
 func (s *Store) LoseNext(writes int, nodes ...string) {
 	s.afflict(nodes, func(f *fault) { f.losing = writes })
 }
 
-// Delay has each call of the nodes take that long, half of it before it happens.
+// Delay makes each of the nodes' calls take d. A call takes effect halfway through.
 func (s *Store) Delay(d time.Duration, nodes ...string) {
 	s.afflict(nodes, func(f *fault) { f.delay = d })
 }
 
-// Lag has the nodes' waits notice a change that much later, as they do on a
-// server that is behind.
+// Lag delays the nodes' change notifications by d, as a lagging server would.
 func (s *Store) Lag(d time.Duration, nodes ...string) {
 	s.afflict(nodes, func(f *fault) { f.lag = d })
 }
 
-// Crash ends the processes of the nodes: their calls fail, and who has announced
-// itself is forgotten in time. What is opened later under these names works.
+// Crash simulates a crash of the nodes. Their calls fail, and their join requests
+// eventually expire. Stores opened later under the same names work normally.
 func (s *Store) Crash(nodes ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,8 +71,8 @@ func (s *Store) Crash(nodes ...string) {
 	s.notify()
 }
 
-// Heal takes all faults from the nodes; if none is named, from the store and
-// from all nodes.
+// Heal removes all faults from the named nodes. If no node is named, it removes every
+// fault.
 func (s *Store) Heal(nodes ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +108,7 @@ func (s *Store) fault(name string) *fault {
 	return f
 }
 
-// settle lets the faults, as they are now, take effect on every node.
+// settle applies the current faults to every node.
 func (s *Store) settle() {
 	for _, n := range slices.Clone(s.nodes) {
 		if n.stalled() || n.crashed || n.ended {
@@ -127,7 +127,7 @@ func (s *Store) settle() {
 	}
 }
 
-// faults are those that hold for n.
+// faults returns the store-wide fault and n's own.
 func (n *node) faults() [2]*fault {
 	return [2]*fault{n.store.fault(""), n.store.fault(n.name)}
 }
@@ -147,7 +147,7 @@ func (n *node) lag() time.Duration {
 	return f[0].lag + f[1].lag
 }
 
-// fails reports whether this call is one that FailNext meant.
+// fails reports whether FailNext applies to this call, and counts the call if so.
 func (n *node) fails() bool {
 	for _, f := range n.faults() {
 		if f.failing > 0 {
@@ -158,7 +158,7 @@ func (n *node) fails() bool {
 	return false
 }
 
-// loses reports whether this write is one that LoseNext meant.
+// loses reports whether LoseNext applies to this write, and counts the write if so.
 func (n *node) loses() bool {
 	for _, f := range n.faults() {
 		if f.losing > 0 {
@@ -169,7 +169,7 @@ func (n *node) loses() bool {
 	return false
 }
 
-// pause waits for d, or returns ctx's error.
+// pause waits for d. It returns ctx's error if ctx is done first.
 func pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

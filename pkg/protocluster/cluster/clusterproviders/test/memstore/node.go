@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	longestWait = 45 * time.Second // how long a Wait waits at most
+	longestWait = 45 * time.Second // how long Wait blocks if nothing changes
 	retryPause  = 100 * time.Millisecond
 )
 
-// provider is a Store as one node reaches it.
+// A provider connects one named node to a Store.
 type provider struct {
 	store *Store
 	name  string
 }
 
-// Run implements cluster.Provider.
+// Run implements [cluster.Provider].
 func (p provider) Run(ctx context.Context, node cluster.Node) error {
 	store, err := p.OpenStore(node)
 	if err != nil {
@@ -31,7 +31,7 @@ func (p provider) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, store)
 }
 
-// OpenStore implements cluster.ViewStore.
+// OpenStore implements [cluster.ViewStore].
 func (p provider) OpenStore(self cluster.Node) (cluster.Store, error) {
 	p.store.mu.Lock()
 	defer p.store.mu.Unlock()
@@ -40,31 +40,31 @@ func (p provider) OpenStore(self cluster.Node) (cluster.Store, error) {
 	return n, nil
 }
 
-// node is a node's cluster.Store. The store's mutex guards it.
+// A node is one node's cluster.Store. Its fields are guarded by store.mu.
 type node struct {
 	store         *Store
 	name, cluster string
 
-	id      string // of what it announces; "" is nothing
+	id      string // ID of the current join request; empty if none
 	data    []byte
-	expiry  *time.Timer // while nothing is heard of it
+	expiry  *time.Timer // runs while the node is not renewing its join request
 	held    []*call
 	crashed bool
 	ended   bool // Close was called
 }
 
-// call is something on its way to the store.
+// A call is a request in flight to the store.
 type call struct {
-	apply func() error // what the store does, under its mutex
+	apply func() error // runs with store.mu held
 	write bool
-	reply chan error // takes one
+	reply chan error // has capacity 1
 }
 
 func (c *call) answer(err error) { c.reply <- err }
 
-// Read implements cluster.Store.
+// Read implements [cluster.Store].
 func (n *node) Read(ctx context.Context) (cluster.Record, error) {
-	var r cluster.Record // the store may write to it after ctx has ended
+	var r cluster.Record // the store may still write to r after ctx is done
 	err := n.call(ctx, "read", false, func() error {
 		r = n.folder().record()
 		return nil
@@ -75,7 +75,7 @@ func (n *node) Read(ctx context.Context) (cluster.Record, error) {
 	return r, nil
 }
 
-// Write implements cluster.Store.
+// Write implements [cluster.Store].
 func (n *node) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
 	var now uint64
 	data = append([]byte{}, data...)
@@ -94,7 +94,7 @@ func (n *node) Write(ctx context.Context, data []byte, version uint64) (uint64, 
 	return now, nil
 }
 
-// Announce implements cluster.Store.
+// Announce implements [cluster.Store].
 func (n *node) Announce(ctx context.Context, id string, data []byte) error {
 	data = append([]byte{}, data...)
 	return n.call(ctx, "announce", false, func() error {
@@ -105,7 +105,7 @@ func (n *node) Announce(ctx context.Context, id string, data []byte) error {
 	})
 }
 
-// Withdraw implements cluster.Store.
+// Withdraw implements [cluster.Store].
 func (n *node) Withdraw(ctx context.Context) error {
 	return n.call(ctx, "withdraw", false, func() error {
 		n.withdraw()
@@ -113,7 +113,7 @@ func (n *node) Withdraw(ctx context.Context) error {
 	})
 }
 
-// Show implements cluster.Store.
+// Show implements [cluster.Store].
 func (n *node) Show(ctx context.Context, m cluster.Member) error {
 	return n.call(ctx, "show", false, func() error {
 		n.folder().shown[n] = m
@@ -121,7 +121,7 @@ func (n *node) Show(ctx context.Context, m cluster.Member) error {
 	})
 }
 
-// Close implements cluster.Store.
+// Close implements [cluster.Store].
 func (n *node) Close(ctx context.Context) error {
 	n.store.mu.Lock()
 	n.ended = true
@@ -135,7 +135,7 @@ func (n *node) Close(ctx context.Context) error {
 	})
 }
 
-// Wait implements cluster.Store.
+// Wait implements [cluster.Store].
 func (n *node) Wait(ctx context.Context, since cluster.Record) error {
 	enough := time.NewTimer(longestWait)
 	defer enough.Stop()
@@ -160,7 +160,7 @@ func (n *node) Wait(ctx context.Context, since cluster.Record) error {
 	}
 }
 
-// call sends to the store what apply does there, and waits for the answer.
+// call sends apply to the store and waits for its result.
 func (n *node) call(ctx context.Context, doing string, write bool, apply func() error) error {
 	if err := ctx.Err(); err != nil {
 		return n.failed(doing, err)
@@ -185,7 +185,7 @@ func (n *node) send(c *call) {
 	n.later(n.delay()/2, func() { n.arrive(c) })
 }
 
-// arrive has the store do c, or fail to; or holds c.
+// arrive applies c, fails it, or queues it, according to the current faults.
 func (n *node) arrive(c *call) {
 	switch {
 	case n.crashed:
@@ -205,7 +205,8 @@ func (n *node) arrive(c *call) {
 	n.later(n.delay()-n.delay()/2, func() { c.answer(err) })
 }
 
-// later calls f under the mutex, after d or at once.
+// later calls f after d, or immediately if d is not positive. In both cases, store.mu is
+// held.
 func (n *node) later(d time.Duration, f func()) {
 	if d <= 0 {
 		f()
@@ -227,7 +228,7 @@ func (n *node) failed(doing string, err error) error {
 
 func (n *node) folder() *folder { return n.store.folder(n.cluster) }
 
-// withdraw takes the announcement back.
+// withdraw removes the node's join request.
 func (n *node) withdraw() {
 	if notice := n.folder().notices[n.id]; notice != nil && notice.by == n {
 		delete(n.folder().notices, n.id)
@@ -236,7 +237,8 @@ func (n *node) withdraw() {
 	n.id = ""
 }
 
-// revive puts the announcement where it belongs, and back if it was forgotten.
+// revive stores the node's join request, restoring it if it was lost, and cancels its
+// expiry.
 func (n *node) revive() {
 	if n.expiry != nil {
 		n.expiry.Stop()
@@ -251,8 +253,8 @@ func (n *node) revive() {
 	}
 }
 
-// fade has the announcement forgotten in time: once to twice the TTL, which the
-// id decides.
+// fade schedules the join request to expire after one to two TTLs. The delay is derived
+// from the ID, so it is deterministic.
 func (n *node) fade() {
 	if n.id == "" || n.expiry != nil {
 		return

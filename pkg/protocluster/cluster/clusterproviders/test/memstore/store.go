@@ -9,66 +9,63 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// ttl is how long the store believes in a node that it does not hear of;
-// it takes up to twice as long to forget it, as Consul does.
+// ttl is the TTL of a join request. As in Consul, expiry can take up to twice as long.
 const ttl = 15 * time.Second
 
-// Store is a linearizable store in memory that keeps the records of any
-// number of clusters, by name, and whose nodes can be given faults. For gives
-// each node its cluster.ViewStore. It starts no goroutine; make it inside the
-// bubble that uses it. All methods may be called concurrently and take effect
-// before they return.
+// A Store is a linearizable in-memory store that holds the views of any number of
+// clusters. [Store.For] returns the [cluster.ViewStore] for each node. Its methods are
+// safe for concurrent use and take effect before they return.
 type Store struct {
 	mu      sync.Mutex
-	count   uint64 // of all changes, which number versions and revisions
+	count   uint64 // counts changes; the source of versions and revisions
 	folders map[string]*folder
-	nodes   []*node           // which are open, in the order in which they opened
-	faults  map[string]*fault // by node; "" is all of them
-	changed chan struct{}     // closed at the next change of anything
+	nodes   []*node           // open stores, in the order they were opened
+	faults  map[string]*fault // by node name; "" applies to all nodes
+	changed chan struct{}     // closed on the next change
 }
 
-// folder is what the store keeps of one cluster.
+// A folder holds the data of one cluster.
 type folder struct {
 	data     []byte
 	version  uint64
 	revision uint64
-	notices  map[string]*notice       // by id
-	shown    map[*node]cluster.Member // what people see
+	notices  map[string]*notice       // join requests by ID
+	shown    map[*node]cluster.Member // members registered by Show
 }
 
-// notice is an announcement.
+// A notice is a join request.
 type notice struct {
 	by   *node
 	data []byte
 }
 
-// New returns a store that holds nothing and has no faults.
+// New returns an empty Store with no faults.
 func New() *Store {
 	return &Store{folders: map[string]*folder{}, faults: map[string]*fault{}, changed: make(chan struct{})}
 }
 
-// For is the store as the node of that name reaches it; the name is what faults
-// are given to, and may be any.
+// For returns the view store for one node. The name is arbitrary, and identifies the node
+// in fault methods such as [Store.Stall].
 func (s *Store) For(node string) cluster.ViewStore { return provider{s, node} }
 
-// Record is what the store now holds for the cluster.
+// Record returns the named cluster's current record.
 func (s *Store) Record(name string) cluster.Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.folder(name).record()
 }
 
-// Overwrite replaces the cluster's record as somebody does by hand, or deletes
-// it if data is nil.
+// Overwrite replaces a cluster's record directly, as an operator might. If data is nil,
+// it deletes the record.
 func (s *Store) Overwrite(name string, data []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.put(s.folder(name), data)
 }
 
-// Restore puts an earlier Record back, with its version and revision, as a
-// restored backup does. Later versions are still new. Announcements are lost,
-// and are there again once the nodes notice, after seconds.
+// Restore rolls a cluster back to an earlier record, including its version and revision,
+// as restoring a backup would. Later writes still get unused versions. Join requests are
+// lost, and their nodes recreate them a few seconds later.
 func (s *Store) Restore(name string, r cluster.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,8 +75,8 @@ func (s *Store) Restore(name string, r cluster.Record) {
 	s.forgotten()
 }
 
-// Reset makes the store a new one that holds nothing and counts from the
-// beginning, so that versions repeat. Announcements come back as after Restore.
+// Reset discards all data and restarts the version counter, so versions will repeat. Join
+// requests are recreated as after [Store.Restore].
 func (s *Store) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +85,7 @@ func (s *Store) Reset() {
 	s.forgotten()
 }
 
-// forgotten lets the nodes notice that announcements are lost.
+// forgotten schedules the nodes to recreate their lost join requests.
 func (s *Store) forgotten() {
 	s.notify()
 	time.AfterFunc(ttl/3, func() {
@@ -98,7 +95,7 @@ func (s *Store) forgotten() {
 	})
 }
 
-// Shown are the members that people see, sorted by ID.
+// Shown returns the named cluster's members that have called Show, sorted by ID.
 func (s *Store) Shown(name string) []cluster.Member {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +125,7 @@ func (s *Store) put(f *folder, data []byte) {
 	}
 }
 
-// touch counts a change of f that is made under the same lock.
+// touch records a change to f. s.mu must be held.
 func (s *Store) touch(f *folder) {
 	s.count++
 	f.revision = s.count

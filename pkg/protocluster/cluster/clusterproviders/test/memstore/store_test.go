@@ -20,7 +20,7 @@ func TestViewStore(t *testing.T) {
 		name  string
 		adapt func(s *memstore.Store)
 	}{
-		{"at once", func(*memstore.Store) {}},
+		{"immediate", func(*memstore.Store) {}},
 		{"slow", func(s *memstore.Store) { s.Delay(20 * time.Millisecond) }},
 		{"behind", func(s *memstore.Store) { s.Lag(50 * time.Millisecond) }},
 	}
@@ -46,7 +46,7 @@ func TestViewStore(t *testing.T) {
 	}
 }
 
-// shopper is a cluster.Node of the cluster "shop" that has no more than that.
+// shopper is a minimal cluster.Node of the cluster "shop".
 type shopper struct{}
 
 func (shopper) ClusterName() string      { return "shop" }
@@ -58,7 +58,7 @@ func (shopper) Report([]cluster.Member)  {}
 func (shopper) Network() remote.Network  { return remote.TCP{} }
 func (shopper) Logger() *slog.Logger     { return slog.New(slog.DiscardHandler) }
 
-// withStore runs f in a bubble with a store that nodes a and b use.
+// withStore runs f in a bubble with a Store and the stores of two nodes, a and b.
 func withStore(t *testing.T, f func(t *testing.T, s *memstore.Store, a, b cluster.Store)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -72,7 +72,7 @@ func withStore(t *testing.T, f func(t *testing.T, s *memstore.Store, a, b cluste
 	})
 }
 
-// soon bounds a call.
+// soon returns a context that times out after one second.
 func soon(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -87,12 +87,12 @@ func holds(t *testing.T, s *memstore.Store, want string) {
 	}
 }
 
-// A write that nobody waits for any more may yet happen.
+// A write can take effect after its caller has given up.
 func TestViewStore_StallHoldsWrites(t *testing.T) {
 	withStore(t, func(t *testing.T, s *memstore.Store, a, b cluster.Store) {
 		s.Stall("a")
 		if _, err := a.Write(soon(t), []byte("late"), 0); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Write = %v, want a deadline", err)
+			t.Errorf("Write = %v, want DeadlineExceeded", err)
 		}
 		testkit.Advance(time.Hour)
 		if r, err := b.Read(soon(t)); err != nil || r.Data != nil {
@@ -102,7 +102,7 @@ func TestViewStore_StallHoldsWrites(t *testing.T) {
 		holds(t, s, "late")
 		s.Stall()
 		if _, err := b.Read(soon(t)); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Read from a store that stands still = %v, want a deadline", err)
+			t.Errorf("Read from a stalled store = %v, want DeadlineExceeded", err)
 		}
 		s.Heal()
 		if _, err := b.Read(soon(t)); err != nil {
@@ -121,7 +121,7 @@ func TestViewStore_FailNext(t *testing.T) {
 			holds(t, s, "")
 		}
 		if _, err := b.Write(soon(t), []byte("b"), 0); err != nil {
-			t.Errorf("Write by another = %v", err)
+			t.Errorf("Write by another node = %v", err)
 		}
 		if _, err := a.Read(soon(t)); err != nil {
 			t.Errorf("the third call = %v", err)
@@ -141,7 +141,7 @@ func TestViewStore_Lag(t *testing.T) {
 			t.Errorf("Wait = %v after %v, want 3s", err, time.Since(begin))
 		}
 		if err := b.Wait(t.Context(), before); err != nil || time.Since(begin) != 3*time.Second {
-			t.Errorf("Wait by another = %v after %v, want at once", err, time.Since(begin)-3*time.Second)
+			t.Errorf("Wait by another node = %v after %v, want no delay", err, time.Since(begin)-3*time.Second)
 		}
 	})
 }
@@ -180,11 +180,11 @@ func TestViewStore_Crash(t *testing.T) {
 		}
 		testkit.Advance(10 * time.Second)
 		if n := len(s.Record("shop").Joiners); n != 1 {
-			t.Errorf("%d announcements 12 s after the crash, want it still there", n)
+			t.Errorf("%d join requests 12s after the crash, want 1", n)
 		}
 		testkit.Advance(20 * time.Second)
 		if n := len(s.Record("shop").Joiners); n != 0 {
-			t.Errorf("%d announcements 32 s after the crash, want none", n)
+			t.Errorf("%d join requests 32s after the crash, want none", n)
 		}
 		again, err := s.For("a").OpenStore(shopper{})
 		if err != nil {
@@ -194,7 +194,7 @@ func TestViewStore_Crash(t *testing.T) {
 			t.Errorf("Read by the node's successor = %v", err)
 		}
 		if _, err := b.Read(soon(t)); err != nil {
-			t.Errorf("Read by another = %v", err)
+			t.Errorf("Read by another node = %v", err)
 		}
 	})
 }
@@ -216,20 +216,20 @@ func TestViewStore_Restore(t *testing.T) {
 		before := s.Record("shop")
 		s.Restore("shop", backup)
 		if err := b.Wait(soon(t), before); err != nil {
-			t.Errorf("Wait = %v, want it to notice", err)
+			t.Errorf("Wait = %v, want it to notice the restore", err)
 		}
 		if r := s.Record("shop"); string(r.Data) != "one" || r.Version != one || r.Revision >= before.Revision || r.Joiners != nil {
-			t.Errorf("the store holds %+v, want what was saved, and nobody announced", r)
+			t.Errorf("record = %+v, want the backup and no join requests", r)
 		}
 		if _, err := a.Write(soon(t), []byte("three"), two); !errors.Is(err, cluster.ErrConflict) {
-			t.Errorf("Write with the version that is gone = %v, want ErrConflict", err)
+			t.Errorf("Write with a version newer than the backup = %v, want ErrConflict", err)
 		}
 		if three, err := a.Write(soon(t), []byte("three"), one); err != nil || three <= two {
 			t.Errorf("Write = %d, %v, want a version over %d", three, err, two)
 		}
 		testkit.Advance(10 * time.Second)
 		if n := len(s.Record("shop").Joiners); n != 1 {
-			t.Errorf("%d announcements after 10 s, want 1 again", n)
+			t.Errorf("%d join requests after 10s, want 1", n)
 		}
 	})
 }
@@ -246,7 +246,7 @@ func TestViewStore_Reset(t *testing.T) {
 			t.Errorf("the first write's version = %d, %v, want %d again", again, err, one)
 		}
 		if _, err := a.Write(soon(t), []byte("two"), before.Version); err != nil {
-			t.Errorf("Write with a version that repeats = %v, want that it succeeds: this is what to be ready for", err)
+			t.Errorf("Write with a repeated version = %v, want nil; callers must be prepared for this", err)
 		}
 	})
 }
