@@ -12,14 +12,14 @@ func Ahead(p *Provider, by time.Duration) *Provider {
 	return p
 }
 
-// ReadCard decodes and validates another node's meta.
-func ReadCard(id string, meta []byte) (address string, kinds []string, err error) {
-	c, err := readCard(id, meta)
+// ReadMetadata decodes and validates another node's meta.
+func ReadMetadata(id string, meta []byte) (address string, kinds []string, err error) {
+	c, err := readMetadata(id, meta)
 	return c.Address, c.Kinds, err
 }
 
-// NewCard returns the encoded meta of a member.
-func NewCard(m cluster.Member) ([]byte, error) {
-	_, meta, err := newCard(m, false, 1)
+// NewMetadata returns the encoded meta of a member.
+func NewMetadata(m cluster.Member) ([]byte, error) {
+	_, meta, err := newMetadata(m, false, 1)
 	return meta, err
 }

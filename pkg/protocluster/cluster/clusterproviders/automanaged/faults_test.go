@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestCheckReportsEveryFault(t *testing.T) {
+func TestCheck_ReportsAllErrors(t *testing.T) {
 	p := automanaged.NewWith(automanaged.Config{
 		Seeds:         []string{"10.0.0.1", "10.0.0.1:0", "0.0.0.0:6330", "10.0.0.1:seventy"},
 		Bind:          "here",
@@ -65,7 +65,7 @@ func TestCheckPassesWhereANodeCanStart(t *testing.T) {
 	})
 }
 
-func TestANonSeedWaitsForASeedToStart(t *testing.T) {
+func TestJoin_WaitsForSeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		p := automanaged.New(seed(1))
@@ -78,7 +78,7 @@ func TestANonSeedWaitsForASeedToStart(t *testing.T) {
 	})
 }
 
-func TestASeedOfAnotherClusterIsNamed(t *testing.T) {
+func TestJoin_ReportsForeignCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		baker := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1), inCluster("bakery"))
@@ -96,7 +96,7 @@ func TestASeedOfAnotherClusterIsNamed(t *testing.T) {
 	})
 }
 
-func TestASecretKeepsStrangersOut(t *testing.T) {
+func TestJoin_RequiresSecretKey(t *testing.T) {
 	const a, b = "0123456789abcdef", "fedcba9876543210"
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
@@ -155,7 +155,7 @@ func TestNamesOutOfBounds(t *testing.T) {
 	})
 }
 
-func TestRunEndsWithItsContextWhateverItWaitsFor(t *testing.T) {
+func TestRun_ReturnsOnCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		network.Crash(host(1))

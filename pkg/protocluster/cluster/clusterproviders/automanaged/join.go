@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// rested is how long to skip a seed that responded but is not a member. Such a seed is a
+// seedCooldown is how long to skip a seed that responded but is not a member. Such a seed is a
 // member under a different address.
-const rested = 15 * time.Second
+const seedCooldown = 15 * time.Second
 
 // A target is one resolved address of a seed, or the error from resolving it.
 type target struct {
@@ -32,7 +32,7 @@ func (s *session) enter(ctx context.Context) error {
 		attempts := s.join(ctx, targets)
 		strangers := 0
 		for _, a := range attempts {
-			if _, ok := errors.AsType[*strangerError](a.Err); ok {
+			if _, ok := errors.AsType[*foreignClusterError](a.Err); ok {
 				strangers++
 			}
 		}
@@ -102,10 +102,10 @@ func (s *session) join(ctx context.Context, targets []target) []Attempt {
 	return attempts
 }
 
-// A strangerError reports that a seed belongs to another cluster.
-type strangerError struct{ text string }
+// A foreignClusterError reports that a seed belongs to another cluster.
+type foreignClusterError struct{ text string }
 
-func (e *strangerError) Error() string { return e.text }
+func (e *foreignClusterError) Error() string { return e.text }
 
 // call exchanges state with a target. Afterward, each side knows every node that the
 // other knew.
@@ -132,7 +132,7 @@ func explain(err error, name string) error {
 		text = text[:300]
 	}
 	if _, after, ok := strings.Cut(text, foreign); ok {
-		return &strangerError{fmt.Sprintf("%s%s, this node to %q", foreign, after, name)}
+		return &foreignClusterError{fmt.Sprintf("%s%s, this node to %q", foreign, after, name)}
 	}
 	if text == "EOF" || strings.HasSuffix(text, "connection reset by peer") {
 		text += ": the peer closed the connection; it may not be a membership endpoint, or it may belong to another " +
@@ -153,7 +153,7 @@ func (s *session) rejoin(ctx context.Context) {
 			return
 		}
 		targets, _ := s.absent(ctx)
-		maps.DeleteFunc(called, func(_ netip.AddrPort, at time.Time) bool { return time.Since(at) >= rested })
+		maps.DeleteFunc(called, func(_ netip.AddrPort, at time.Time) bool { return time.Since(at) >= seedCooldown })
 		for _, to := range targets {
 			if _, resting := called[to.at]; resting {
 				continue

@@ -7,18 +7,18 @@ import (
 	"sync/atomic"
 )
 
-// A journal forwards memberlist's log lines to slog. Warnings and errors are logged as
+// A logWriter forwards memberlist's log lines to slog. Warnings and errors are logged as
 // warnings, and everything else at debug level. After close it discards lines, because
 // some of memberlist's timers fire after shutdown.
-type journal struct {
+type logWriter struct {
 	log    *slog.Logger
 	closed atomic.Bool
 }
 
-func (j *journal) logger() *log.Logger { return log.New(j, "", 0) }
+func (j *logWriter) logger() *log.Logger { return log.New(j, "", 0) }
 
 // Write implements [io.Writer] for lines such as "[WARN] memberlist: text".
-func (j *journal) Write(line []byte) (int, error) {
+func (j *logWriter) Write(line []byte) (int, error) {
 	if j.closed.Load() {
 		return len(line), nil
 	}
@@ -34,4 +34,4 @@ func (j *journal) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (j *journal) close() { j.closed.Store(true) }
+func (j *logWriter) close() { j.closed.Store(true) }

@@ -69,7 +69,7 @@ func TestLoopbackLeavesNoGoroutine(t *testing.T) {
 			n.leave(t)
 		}
 	}
-	for limit := time.After(patience); runtime.NumGoroutine() > before; {
+	for limit := time.After(eventTimeout); runtime.NumGoroutine() > before; {
 		select {
 		case <-limit:
 			stacks := make([]byte, 1<<20)
@@ -147,7 +147,7 @@ func TestLoopbackGarbageIsIgnored(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := list.UpdateNode(patience); err != nil {
+		if err := list.UpdateNode(eventTimeout); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -57,7 +57,7 @@ func (n named) Listen(ctx context.Context, address string) (net.Listener, error)
 
 // If a host's DNS name appears only after the program has started, the first node still
 // listens on its seed, and the others find it there.
-func TestNamesThatComeLate(t *testing.T) {
+func TestJoin_DelayedDNS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		names := map[string]string{"first": host(1), "second": host(2)}

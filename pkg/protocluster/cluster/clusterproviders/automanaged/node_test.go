@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// patience is the timeout for an expected event.
-const patience = 20 * time.Second
+// eventTimeout is the timeout for an expected event.
+const eventTimeout = 20 * time.Second
 
 // A node is a cluster.Node that records what its provider reports.
 type node struct {
@@ -120,8 +120,8 @@ func (n *node) failed(t testing.TB) error {
 	t.Helper()
 	select {
 	case <-n.done:
-	case <-time.After(patience):
-		t.Fatalf("Run has not failed after %v", patience)
+	case <-time.After(eventTimeout):
+		t.Fatalf("Run has not failed after %v", eventTimeout)
 	}
 	err := n.err
 	n.err = nil
@@ -147,7 +147,7 @@ func (n *node) sees(t testing.TB, others ...*node) {
 // until waits for a view that satisfies ok.
 func (n *node) until(t testing.TB, what string, ok func([]cluster.Member) bool) {
 	t.Helper()
-	limit := time.After(patience)
+	limit := time.After(eventTimeout)
 	for {
 		n.mu.Lock()
 		members, reports, next := n.members, n.reports, n.reported
@@ -160,7 +160,7 @@ func (n *node) until(t testing.TB, what string, ok func([]cluster.Member) bool) 
 		case <-n.done:
 			t.Fatalf("Run returned %v, want %s", n.err, what)
 		case <-limit:
-			t.Fatalf("view after %d reports and %v = %v, want %s", reports, patience, members, what)
+			t.Fatalf("view after %d reports and %v = %v, want %s", reports, eventTimeout, members, what)
 		}
 	}
 }

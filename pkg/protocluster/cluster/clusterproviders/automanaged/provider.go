@@ -124,13 +124,13 @@ func (c Config) withDefaults() Config {
 func (c Config) faults() []error {
 	var faults []error
 	for _, seed := range c.Seeds {
-		faults = append(faults, faultyEndpoint("seed", seed, false))
+		faults = append(faults, checkEndpoint("seed", seed, false))
 	}
 	if c.Bind != "" {
-		faults = append(faults, faultyEndpoint("Bind", c.Bind, true))
+		faults = append(faults, checkEndpoint("Bind", c.Bind, true))
 	}
 	if c.Advertise != "" {
-		faults = append(faults, faultyEndpoint("Advertise", c.Advertise, false))
+		faults = append(faults, checkEndpoint("Advertise", c.Advertise, false))
 	}
 	for _, d := range []struct {
 		name string
@@ -152,8 +152,8 @@ func (c Config) faults() []error {
 	return faults
 }
 
-// faultyEndpoint returns an error if address is not a valid endpoint.
-func faultyEndpoint(what, address string, bind bool) error {
+// checkEndpoint returns an error if address is not a valid endpoint.
+func checkEndpoint(what, address string, bind bool) error {
 	host, digits, err := net.SplitHostPort(address)
 	if err != nil {
 		return fmt.Errorf("automanaged: %s %q is not a valid address; use host:port, such as 10.0.0.1:6330: %w", what, address, err)

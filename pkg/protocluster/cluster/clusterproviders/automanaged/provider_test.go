@@ -31,7 +31,7 @@ func start(t testing.TB, network *testkit.Network, n int, seeds ...string) []*no
 	return nodes
 }
 
-func TestNodesThatStartAtOnceFindEachOther(t *testing.T) {
+func TestJoin_ConcurrentStart(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		seeds []string
@@ -107,7 +107,7 @@ func TestNodesOfOneLeaseFindEachOther(t *testing.T) {
 	})
 }
 
-func TestFirstReportIsTheNodeItselfAlone(t *testing.T) {
+func TestFirstReport_SingleNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t, testkit.NewNetwork(), 1, seed(1))[0]
 		n.sees(t, n)
@@ -130,7 +130,7 @@ func TestFirstReportOfAJoinIsComplete(t *testing.T) {
 	})
 }
 
-func TestABurstOfJoinsIsFewReports(t *testing.T) {
+func TestReport_CoalescesJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := start(t, testkit.NewNetwork(), 20, seed(1))
 		allSee(t, nodes...)
@@ -188,7 +188,7 @@ func TestACrashedNodeIsDropped(t *testing.T) {
 	}
 }
 
-func TestARestartReplacesTheNodeAtItsAddressAtOnce(t *testing.T) {
+func TestRestart_ReplacesPredecessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		nodes := start(t, network, 3, seed(1), seed(2), seed(3))
@@ -209,22 +209,22 @@ func TestARestartReplacesTheNodeAtItsAddressAtOnce(t *testing.T) {
 }
 
 // A machine whose clock was ahead restarts with the correct time.
-func TestARestartReplacesTheNodeThoughTheClockWasSetBack(t *testing.T) {
+func TestRestart_ClockSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
-		witness := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1))
+		observer := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1))
 		ahead := automanaged.Ahead(automanaged.New(seed(1), seed(2)), time.Hour)
-		allSee(t, witness, run(t, ahead, network.Host(host(2)), address(2)))
+		allSee(t, observer, run(t, ahead, network.Host(host(2)), address(2)))
 		network.Kill(host(2))
 		began := time.Now()
-		allSee(t, witness, run(t, automanaged.New(seed(1), seed(2)), network.Host(host(2)), address(2)))
+		allSee(t, observer, run(t, automanaged.New(seed(1), seed(2)), network.Host(host(2)), address(2)))
 		if took := time.Since(began); took > 500*time.Millisecond {
 			t.Errorf("the node was replaced after %v, want 500ms", took)
 		}
 	})
 }
 
-func TestAShortCutLosesNobody(t *testing.T) {
+func TestPartition_BriefOneDropsNoMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		nodes := start(t, network, 3, seed(1))
@@ -264,32 +264,32 @@ func TestAPausedNodeIsDroppedAndComesBack(t *testing.T) {
 	})
 }
 
-func TestTheLatestAtAnAddressCounts(t *testing.T) {
+func TestDuplicateAddress_LatestWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		log := &lines{Handler: slog.DiscardHandler}
-		witness := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1), logTo(log))
-		told := &lines{Handler: slog.DiscardHandler}
-		early := run(t, automanaged.New(seed(1)), network.Host(host(2)), address(9), logTo(told)) // as can happen behind NAT
-		allSee(t, witness, early)
+		observer := run(t, automanaged.New(seed(1)), network.Host(host(1)), address(1), logTo(log))
+		logged := &lines{Handler: slog.DiscardHandler}
+		early := run(t, automanaged.New(seed(1)), network.Host(host(2)), address(9), logTo(logged)) // as can happen behind NAT
+		allSee(t, observer, early)
 		testkit.Advance(time.Second)
 		late := run(t, automanaged.New(seed(1)), network.Host(host(3)), address(9))
-		witness.sees(t, witness, late)
-		late.sees(t, witness, late)
+		observer.sees(t, observer, late)
+		late.sees(t, observer, late)
 		testkit.Advance(time.Second) // let early learn about late too
-		early.sees(t, witness, early)
+		early.sees(t, observer, early)
 		late.leave(t)
-		witness.sees(t, witness, early)
+		observer.sees(t, observer, early)
 		if got := log.count("started later at the same address " + address(9)); got != 1 {
 			t.Errorf("%d lines about the address, want 1", got)
 		}
-		if got := told.count("give each node its own address"); got != 1 {
+		if got := logged.count("give each node its own address"); got != 1 {
 			t.Errorf("the node that shares the address logged %d lines about it, want 1", got)
 		}
 	})
 }
 
-func TestHalvesThatWereCutApartFindEachOtherAgain(t *testing.T) {
+func TestPartition_MergesAfterHealing(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		left, right []int
@@ -331,7 +331,7 @@ func TestHalvesThatWereCutApartFindEachOtherAgain(t *testing.T) {
 	}
 }
 
-func TestHalvesThatStartedApartFindEachOther(t *testing.T) {
+func TestPartition_AtStartup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		network.Partition(host(1), host(2))
@@ -344,7 +344,7 @@ func TestHalvesThatStartedApartFindEachOther(t *testing.T) {
 	})
 }
 
-func TestLongListsOfKindsTravel(t *testing.T) {
+func TestLongKindListsPropagate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		nodes := start(t, network, 3, seed(1))

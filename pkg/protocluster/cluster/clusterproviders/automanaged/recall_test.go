@@ -11,7 +11,7 @@ import (
 )
 
 // Partitioned members and clients rejoin even after the seed that admitted them has left.
-func TestWhoWasCutOffComesBackWithoutASeed(t *testing.T) {
+func TestPartition_RejoinsWithoutSeed(t *testing.T) {
 	for _, cut := range []time.Duration{4 * time.Second, 5 * time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			network := testkit.NewNetwork()
@@ -44,7 +44,7 @@ func TestWhoWasCutOffComesBackWithoutASeed(t *testing.T) {
 
 // The only seed knows no peers after a restart. The other members find it quickly,
 // however often it restarts.
-func TestTheSeedIsRestartedAgainAndAgain(t *testing.T) {
+func TestRestart_OnlySeedRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		p := automanaged.New(seed(1))

@@ -28,10 +28,10 @@ type roster struct {
 	kinds map[digest][]string // lists that were too long for a meta
 }
 
-// namesake returns an error if a node on another machine announces the same loopback
+// checkLoopbackConflict returns an error if a node on another machine announces the same loopback
 // address for its actors as this node does. Duplicates of other addresses are allowed,
 // because they may be this node's previous incarnation.
-func (r *roster) namesake(address string, here netip.Addr) error {
+func (r *roster) checkLoopbackConflict(address string, here netip.Addr) error {
 	host, _, _ := net.SplitHostPort(address)
 	if !isLoopback(host) {
 		return nil
@@ -56,21 +56,21 @@ func isLoopback(host string) bool {
 
 // An entry is a node and its latest meta.
 type entry struct {
-	node  memberlist.Node // only the name, address and port are set
-	meta  []byte
-	read  bool
-	card  card
-	fault error // why the card was rejected
-	told  bool
+	node     memberlist.Node // only the name, address and port are set
+	meta     []byte
+	read     bool
+	metadata metadata
+	fault    error // why the metadata was rejected
+	logged   bool
 }
 
-// get returns the node's card, decoding it on first use.
-func (e *entry) get() (card, error) {
+// get returns the node's metadata, decoding it on first use.
+func (e *entry) get() (metadata, error) {
 	if !e.read {
 		e.read = true
-		e.card, e.fault = readCard(e.node.Name, e.meta)
+		e.metadata, e.fault = readMetadata(e.node.Name, e.meta)
 	}
-	return e.card, e.fault
+	return e.metadata, e.fault
 }
 
 func newRoster(self string) *roster {
@@ -88,7 +88,7 @@ func (r *roster) NotifyUpdate(n *memberlist.Node) {
 	}
 	r.mu.Lock()
 	if old := r.nodes[n.Name]; old != nil {
-		e.told = old.told
+		e.logged = old.logged
 	}
 	r.nodes[n.Name] = e
 	r.mu.Unlock()
@@ -200,25 +200,25 @@ func (e *entry) endpoint() netip.AddrPort {
 	return netip.AddrPortFrom(ip.Unmap(), e.node.Port)
 }
 
-// A muster is a snapshot of the roster, in the form reported to the cluster.
-type muster struct {
+// A snapshot is a copy of the roster, in the form reported to the cluster.
+type snapshot struct {
 	members []cluster.Member
 	asks    map[digest]memberlist.Node // missing lists of kinds, and a node that has each one
 	faults  []error                    // why nodes are ignored; each is reported once
 }
 
-// muster returns the members other than this node, sorted by ID. After a restart, several
+// snapshot returns the members other than this node, sorted by ID. After a restart, several
 // members can share an address. Only the one that started last is included, without
 // waiting for memberlist to declare the others dead.
-func (r *roster) muster() muster {
+func (r *roster) snapshot() snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var m muster
+	var m snapshot
 	var alive []*entry
 	for _, e := range r.nodes {
 		switch c, err := e.get(); {
-		case err != nil && !e.told:
-			e.told = true
+		case err != nil && !e.logged:
+			e.logged = true
 			m.faults = append(m.faults, fmt.Errorf("node %.40q at %s is ignored: %w", e.node.Name, e.endpoint(), err))
 		case err == nil && !c.Client:
 			alive = append(alive, e)
@@ -228,15 +228,15 @@ func (r *roster) muster() muster {
 	needed := map[digest]bool{}
 	for e, rival := range r.rivals(alive) {
 		if rival != nil {
-			if !e.told {
-				e.told = true
+			if !e.logged {
+				e.logged = true
 				m.faults = append(m.faults, r.displaced(e, rival))
 			}
 			continue
 		}
-		member := cluster.Member{ID: e.node.Name, Address: e.card.Address, Kinds: e.card.Kinds, Status: e.card.Status}
-		if len(e.card.Digest) > 0 {
-			d := digest(e.card.Digest)
+		member := cluster.Member{ID: e.node.Name, Address: e.metadata.Address, Kinds: e.metadata.Kinds, Status: e.metadata.Status}
+		if len(e.metadata.Digest) > 0 {
+			d := digest(e.metadata.Digest)
 			needed[d] = true
 			var known bool
 			if member.Kinds, known = r.kinds[d]; !known {
@@ -261,10 +261,10 @@ func (r *roster) muster() muster {
 func (r *roster) displaced(e, rival *entry) error {
 	if rival.node.Name == r.self {
 		return fmt.Errorf("node %.40q at %s is ignored: it announces %s for its actors, as this node does; give each "+
-			"node its own address that the others can dial", e.node.Name, e.endpoint(), e.card.Address)
+			"node its own address that the others can dial", e.node.Name, e.endpoint(), e.metadata.Address)
 	}
 	return fmt.Errorf("node %.40q at %s is ignored: %.40q started later at the same address %s",
-		e.node.Name, e.endpoint(), rival.node.Name, e.card.Address)
+		e.node.Name, e.endpoint(), rival.node.Name, e.metadata.Address)
 }
 
 // rivals yields each node together with the node that has taken over its address or
@@ -277,14 +277,14 @@ func (r *roster) rivals(nodes []*entry) iter.Seq2[*entry, *entry] {
 		case b.node.Name:
 			return 1
 		}
-		return cmp.Or(cmp.Compare(b.card.Started, a.card.Started), cmp.Compare(b.node.Name, a.node.Name))
+		return cmp.Or(cmp.Compare(b.metadata.Started, a.metadata.Started), cmp.Compare(b.node.Name, a.node.Name))
 	})
 	return func(yield func(*entry, *entry) bool) {
 		addresses, endpoints := map[string]*entry{}, map[netip.AddrPort]*entry{}
 		for _, e := range nodes {
-			rival := cmp.Or(addresses[e.card.Address], endpoints[e.endpoint()])
+			rival := cmp.Or(addresses[e.metadata.Address], endpoints[e.endpoint()])
 			if rival == nil {
-				addresses[e.card.Address], endpoints[e.endpoint()] = e, e
+				addresses[e.metadata.Address], endpoints[e.endpoint()] = e, e
 			}
 			if !yield(e, rival) {
 				return

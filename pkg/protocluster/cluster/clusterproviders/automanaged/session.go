@@ -27,17 +27,17 @@ type session struct {
 	provider *Provider
 	config   Config
 	node     cluster.Node
-	self     cluster.Member // as announced; self and card are used only by Run's goroutine
-	card     card
+	self     cluster.Member // as announced; self and metadata are used only by Run's goroutine
+	metadata metadata
 	log      *slog.Logger
 
-	outlived map[string]bool // by node name; used only by Run's goroutine
+	superseded map[string]bool // by node name; used only by Run's goroutine
 
-	roster    *roster
-	courier   *courier
-	journal   *journal
-	transport *transport
-	list      *memberlist.Memberlist
+	roster       *roster
+	kindExchange *kindExchange
+	logWriter    *logWriter
+	transport    *transport
+	list         *memberlist.Memberlist
 
 	stop  context.CancelFunc // cancels the tasks
 	tasks sync.WaitGroup
@@ -49,14 +49,14 @@ type session struct {
 func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 	changed := node.Changed()
 	s := &session{provider: p, config: p.config, node: node, self: node.Self(), log: node.Logger()}
-	s.card.Started, s.outlived = p.now().UnixNano(), make(map[string]bool)
+	s.metadata.Started, s.superseded = p.now().UnixNano(), make(map[string]bool)
 	err := s.open(ctx)
 	if err == nil {
 		tasks, stop := context.WithCancel(ctx)
 		s.stop = stop
-		s.tasks.Go(func() { s.courier.carry(tasks, s.list) })
+		s.tasks.Go(func() { s.kindExchange.carry(tasks, s.list) })
 		if err = s.enter(ctx); err == nil {
-			err = s.roster.namesake(s.self.Address, s.transport.advertise.Addr())
+			err = s.roster.checkLoopbackConflict(s.self.Address, s.transport.advertise.Addr())
 		}
 		if err == nil {
 			s.tasks.Go(func() { s.rejoin(tasks) })
@@ -77,8 +77,8 @@ func (s *session) open(ctx context.Context) error {
 		return err
 	}
 	s.roster = newRoster(s.self.ID)
-	s.courier = newCourier(s.roster)
-	s.journal = &journal{log: s.log}
+	s.kindExchange = newKindExchange(s.roster)
+	s.logWriter = &logWriter{log: s.log}
 	if err := s.write(s.self); err != nil {
 		return fmt.Errorf("automanaged: cannot announce this node: %w", err)
 	}
@@ -120,14 +120,14 @@ func (s *session) warnIfHidden() {
 // leases reports whether other nodes find this one through the provider's list of leases.
 func (s *session) leases() bool { return s.provider.lease != nil && !s.node.Client() }
 
-// write updates this node's card from m.
+// write updates this node's metadata from m.
 func (s *session) write(m cluster.Member) error {
-	c, meta, err := newCard(m, s.node.Client(), s.card.Started)
+	c, meta, err := newMetadata(m, s.node.Client(), s.metadata.Started)
 	if err != nil {
 		return err
 	}
-	s.self, s.card = m, c
-	s.courier.meta.Store(&meta)
+	s.self, s.metadata = m, c
+	s.kindExchange.meta.Store(&meta)
 	return nil
 }
 
@@ -135,8 +135,8 @@ func (s *session) memberlistConfig() *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = s.self.ID
 	c.Label, c.SkipInboundLabelCheck = s.node.ClusterName(), true // the transport checks the label
-	c.Transport, c.Delegate, c.Events = s.transport, s.courier, s.roster
-	c.Logger = s.journal.logger()
+	c.Transport, c.Delegate, c.Events = s.transport, s.kindExchange, s.roster
+	c.Logger = s.logWriter.logger()
 	c.SecretKey = s.config.SecretKey
 	c.ProbeInterval = s.config.ProbeInterval
 	c.ProbeTimeout = s.config.ProbeInterval * 2 / 5 // leaves time for an indirect probe within the interval
@@ -192,17 +192,17 @@ func (s *session) announce(m cluster.Member) {
 	s.roster.touch()
 }
 
-// outlive makes this node's start time later than that of any previous node at its
+// supersede makes this node's start time later than that of any previous node at its
 // endpoint, in case the clock was set back. It does so only once per predecessor.
 // Otherwise, two nodes that advertise the same endpoint would outbid each other forever.
-func (s *session) outlive() {
+func (s *session) supersede() {
 	names, started := s.roster.former(s.transport.advertise)
-	fresh := slices.ContainsFunc(names, func(name string) bool { return !s.outlived[name] })
+	fresh := slices.ContainsFunc(names, func(name string) bool { return !s.superseded[name] })
 	for _, name := range names {
-		s.outlived[name] = true
+		s.superseded[name] = true
 	}
-	if fresh && started >= s.card.Started {
-		s.card.Started = started + 1
+	if fresh && started >= s.metadata.Started {
+		s.metadata.Started = started + 1
 		s.announce(s.node.Self())
 	}
 }
@@ -210,8 +210,8 @@ func (s *session) outlive() {
 // report reports the members to the node if they differ from last. It returns the members
 // and the delay after which it must be called again, or 0 if it need not be.
 func (s *session) report(last []cluster.Member, first bool) ([]cluster.Member, time.Duration) {
-	s.outlive()
-	m := s.roster.muster()
+	s.supersede()
+	m := s.roster.snapshot()
 	for _, fault := range m.faults {
 		s.log.Warn("automanaged: " + fault.Error())
 	}
@@ -223,7 +223,7 @@ func (s *session) report(last []cluster.Member, first bool) ([]cluster.Member, t
 	if first || !slices.EqualFunc(last, members, same) {
 		s.node.Report(slices.Clone(members))
 	}
-	return members, s.courier.ask(m.asks)
+	return members, s.kindExchange.ask(m.asks)
 }
 
 func same(a, b cluster.Member) bool {
@@ -241,7 +241,7 @@ func (s *session) close() {
 	if err := s.list.Leave(leaveRounds * s.config.GossipInterval); err != nil {
 		s.log.Debug("automanaged: failed to announce this node's departure", "error", err)
 	}
-	s.journal.close()     // errors during shutdown are expected
+	s.logWriter.close()   // errors during shutdown are expected
 	_ = s.list.Shutdown() // never fails
 	s.tasks.Wait()
 	probe := s.config.ProbeInterval * time.Duration(s.list.GetHealthScore()+1)

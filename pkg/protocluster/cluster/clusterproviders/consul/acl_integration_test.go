@@ -61,7 +61,7 @@ func TestLive_Rules(t *testing.T) {
 		l := goLive(t, agent, consul.WithToken(token(t, agent, rules...)))
 		lacking := map[string]bool{}
 		for _, c := range calls(l.store) {
-			err := c.call(l.within(patience))
+			err := c.call(l.within(eventTimeout))
 			if err == nil {
 				continue
 			}
@@ -74,7 +74,7 @@ func TestLive_Rules(t *testing.T) {
 			}
 			lacking[denied.Rule] = true
 		}
-		_ = l.store.Close(l.within(patience)) // may be denied
+		_ = l.store.Close(l.within(eventTimeout)) // may be denied
 		if len(lacking) == 0 {
 			break
 		}
@@ -87,11 +87,11 @@ func TestLive_Rules(t *testing.T) {
 	}
 	l := goLive(t, agent, consul.WithToken(token(t, agent, rules...)))
 	for _, c := range calls(l.store) {
-		if err := c.call(l.within(patience)); err != nil && c.name != "Write" { // the loop above already wrote the record
+		if err := c.call(l.within(eventTimeout)); err != nil && c.name != "Write" { // the loop above already wrote the record
 			t.Errorf("%s with %q = %v", c.name, rules, err)
 		}
 	}
-	if err := l.store.Close(l.within(patience)); err != nil {
+	if err := l.store.Close(l.within(eventTimeout)); err != nil {
 		t.Errorf("Close with %q = %v", rules, err)
 	}
 }
@@ -103,7 +103,7 @@ func TestLive_ServiceName(t *testing.T) {
 	for name, tag := range map[string]string{"shop-protocluster": `"cart"`, "shop": `"kind:cart"`} {
 		l := goLive(t, agent, consul.WithToken(token(t, agent, fmt.Sprintf(`service %q { policy = "write" }`, name))))
 		for range 2 {
-			if err := l.store.Show(l.within(patience), storetest.Member()); err != nil {
+			if err := l.store.Show(l.within(eventTimeout), storetest.Member()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -111,7 +111,7 @@ func TestLive_ServiceName(t *testing.T) {
 		if !strings.Contains(got, fmt.Sprintf(`"Service": %q`, name)) || !strings.Contains(got, tag) {
 			t.Errorf("registered %s, want service %q with tag %s", got, name, tag)
 		}
-		if err := l.store.Close(l.within(patience)); err != nil {
+		if err := l.store.Close(l.within(eventTimeout)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -127,7 +127,7 @@ func TestLive_NoRules(t *testing.T) {
 	} {
 		l := goLive(t, agent, opts...)
 		for _, c := range calls(l.store) {
-			err := c.call(l.within(patience))
+			err := c.call(l.within(eventTimeout))
 			if _, ok := errors.AsType[*consul.PermissionError](err); !ok {
 				t.Errorf("%s with %s = %v, want a PermissionError", c.name, name, err)
 			}
@@ -151,7 +151,7 @@ func TestLive_TokenRotation(t *testing.T) {
 		t.Fatal(err)
 	}
 	l := goLive(t, agent, consul.WithTokenFile(path))
-	if err := l.store.Announce(l.within(patience), "a", []byte("a joins")); err != nil {
+	if err := l.store.Announce(l.within(eventTimeout), "a", []byte("a joins")); err != nil {
 		t.Fatal(err)
 	}
 	var self struct{ AccessorID string }
@@ -162,7 +162,7 @@ func TestLive_TokenRotation(t *testing.T) {
 	agent.Token = root
 	agent.Delete("acl/token/" + self.AccessorID)
 	l.until("the permission error", func() bool {
-		_, err := l.store.Read(l.within(patience))
+		_, err := l.store.Read(l.within(eventTimeout))
 		_, ok := errors.AsType[*consul.PermissionError](err)
 		return ok
 	})
@@ -197,7 +197,7 @@ func clientRule(t *testing.T, agent *consultest.Agent) {
 	}
 	l := goLive(t, agent, consul.WithToken(root))
 	l.write("one", 0)
-	if err := permitted.Wait(l.within(patience), r); err != nil {
+	if err := permitted.Wait(l.within(eventTimeout), r); err != nil {
 		t.Errorf("Wait with %s = %v", denied.Rule, err)
 	}
 }

@@ -49,16 +49,16 @@ func dial(c Config, network remote.Network) (*agent, error) {
 	if _, ok := network.(remote.TCP); ok {
 		a.transport.Proxy = proxy
 	}
-	faults := []error{c.faults()}
+	errs := []error{c.validate()}
 	config := api.DefaultConfig()
 	if c.TLS != nil {
 		a.transport.TLSClientConfig, config.Scheme = c.TLS.Clone(), "https"
 	} else if encrypted, err := loadTLS(config.TLSConfig); err != nil {
-		faults = append(faults, fmt.Errorf("consul: loading TLS settings from the environment: %w", err))
+		errs = append(errs, fmt.Errorf("consul: loading TLS settings from the environment: %w", err))
 	} else {
 		a.transport.TLSClientConfig = encrypted
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	config.Address = a.address
@@ -69,7 +69,7 @@ func dial(c Config, network remote.Network) (*agent, error) {
 	a.namespace, a.partition = cmp.Or(c.Namespace, config.Namespace), cmp.Or(c.Partition, config.Partition)
 	config.Namespace, config.Partition = a.namespace, a.partition
 	config.Token, config.TokenFile = c.credentials() // overrides what package api read from the environment
-	config.HttpClient = &http.Client{Transport: &identified{next: a.transport, file: config.TokenFile, token: config.Token}}
+	config.HttpClient = &http.Client{Transport: &tokenTransport{next: a.transport, file: config.TokenFile, token: config.Token}}
 	var err error
 	if a.Client, err = api.NewClient(config); err != nil {
 		return nil, fmt.Errorf("consul: %w", err)
@@ -132,8 +132,8 @@ func dialer(address string, network remote.Network) func(ctx context.Context, _,
 	}
 }
 
-// identified is a transport that adds the current ACL token to each request.
-type identified struct {
+// tokenTransport is a transport that adds the current ACL token to each request.
+type tokenTransport struct {
 	next http.RoundTripper
 	file string // the token file, if any
 
@@ -142,7 +142,7 @@ type identified struct {
 }
 
 // RoundTrip implements [http.RoundTripper].
-func (i *identified) RoundTrip(r *http.Request) (*http.Response, error) {
+func (i *tokenTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	if token := i.now(); token != "" {
 		r.Header.Set("X-Consul-Token", token)
@@ -152,7 +152,7 @@ func (i *identified) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // now returns the current token. If the file is missing or empty, as it may be during
 // rotation, now returns the previous token.
-func (i *identified) now() string {
+func (i *tokenTransport) now() string {
 	var text string
 	if i.file != "" {
 		text, _ = textfile.Token(i.file)

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
 // lockDelay is how long Consul blocks a key from being reacquired after its session ends.
@@ -23,13 +23,13 @@ type announcement struct {
 	store   *store
 	key     string
 	data    []byte
-	session string // empty until created; owned by the keeper while it runs
-	keeper  *upkeep.Keeper
+	session string // empty until created; owned by the renewer while it runs
+	renewer *keepalive.Renewer
 }
 
 // ttl is the TTL of health checks and sessions. Consul enforces it exactly for a check,
 // but may allow a session twice as long.
-const ttl = 3 * upkeep.Beat
+const ttl = 3 * keepalive.Interval
 
 var errTaken = errors.New("another session holds the join request for this ID; each incarnation needs a unique ID")
 
@@ -49,7 +49,7 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 		return err
 	}
 	s.announcing.Works()
-	a.keeper = upkeep.Keep(ctx, s.announcing, a.renew)
+	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
 	return nil
 }
 
@@ -68,7 +68,7 @@ func (s *store) withdraw(ctx context.Context) error {
 	if a == nil {
 		return nil
 	}
-	a.keeper.Stop()
+	a.renewer.Stop()
 	if a.session != "" {
 		if _, err := s.Session().Destroy(a.session, new(api.WriteOptions).WithContext(ctx)); err != nil {
 			return s.failed("withdraw "+a.key, s.sessions(), err)
@@ -85,7 +85,7 @@ func (a *announcement) make(ctx context.Context) error {
 	session := &api.SessionEntry{Name: a.key, TTL: ttl.String(), Behavior: api.SessionBehaviorDelete, LockDelay: lockDelay}
 	id, _, err := a.store.Session().CreateNoChecks(session, new(api.WriteOptions).WithContext(ctx))
 	if err == nil && id == "" {
-		err = errForeign
+		err = errUnexpectedResponse
 	}
 	if err != nil {
 		return a.store.failed("create a session for "+a.key, a.store.sessions(), err)

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAnnounce_LockDelay(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Announce(b.within(time.Second), "a", []byte("a joins")); err != nil {
 			t.Fatal(err)
 		}
@@ -20,16 +20,16 @@ func TestAnnounce_LockDelay(t *testing.T) {
 }
 
 // A lost announcement is restored within one renewal interval, whatever the cause.
-func TestAnnounce_ComesBack(t *testing.T) {
+func TestAnnounce_IsRestored(t *testing.T) {
 	rows := []struct {
 		name string
-		lose func(b *bench)
+		lose func(b *fixture)
 	}{
-		{"the session is lost", func(b *bench) { b.DropSessions() }},
-		{"the key is deleted", func(b *bench) { b.SetValue(folder+"join/a", nil) }},
-		{"Consul loses its data", func(b *bench) { b.Reset() }},
-		{"a backup is restored", func(b *bench) { b.SetValue(folder+"join/a", nil); b.DropSessions() }},
-		{"Consul is down for a minute", func(b *bench) {
+		{"the session is lost", func(b *fixture) { b.DropSessions() }},
+		{"the key is deleted", func(b *fixture) { b.SetValue(folder+"join/a", nil) }},
+		{"Consul loses its data", func(b *fixture) { b.Reset() }},
+		{"a backup is restored", func(b *fixture) { b.SetValue(folder+"join/a", nil); b.DropSessions() }},
+		{"Consul is down for a minute", func(b *fixture) {
 			b.link.Cut()
 			testkit.Advance(time.Minute)
 			b.link.Heal()
@@ -37,7 +37,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, b *bench) {
+			inBubble(t, func(t *testing.T, b *fixture) {
 				if err := b.store.Announce(b.within(time.Second), "a", []byte("a joins")); err != nil {
 					t.Fatal(err)
 				}
@@ -52,7 +52,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 }
 
 func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Announce(b.within(time.Second), "a", []byte("a joins")); err != nil {
 			t.Fatal(err)
 		}
@@ -72,8 +72,8 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 }
 
 // A failed Announce must not take effect later.
-func TestAnnounce_FailsWhole(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+func TestAnnounce_FailureHasNoEffect(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.Permit("", "session:write", "key:read")
 		if err := b.store.Announce(b.within(time.Second), "a", nil); err == nil {
 			t.Error("Announce without write permission = nil, want an error")
@@ -93,7 +93,7 @@ func TestAnnounce_FailsWhole(t *testing.T) {
 }
 
 func TestAnnounce_WithdrawAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Announce(b.within(time.Second), "a", []byte("a joins")); err != nil {
 			t.Fatal(err)
 		}

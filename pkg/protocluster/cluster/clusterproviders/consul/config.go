@@ -113,10 +113,10 @@ func (c Config) credentials() (token, file string) {
 	return os.Getenv(api.HTTPTokenEnvName), ""
 }
 
-// faults returns the errors in c that can be detected without contacting Consul.
-func (c Config) faults() error {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("consul: "+format, args...)) }
+// validate returns the errors in c that can be detected without contacting Consul.
+func (c Config) validate() error {
+	var errs []error
+	fault := func(format string, args ...any) { errs = append(errs, fmt.Errorf("consul: "+format, args...)) }
 	address := c.address()
 	scheme, rest, url := strings.Cut(address, "://")
 	switch {
@@ -140,5 +140,5 @@ func (c Config) faults() error {
 			fault("reading the token file: %w", err)
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -22,10 +22,10 @@ import (
 func TestCheck(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "missing")
 	rows := []struct {
-		name   string
-		opts   []consul.Option
-		env    map[string]string
-		faults []string
+		name string
+		opts []consul.Option
+		env  map[string]string
+		errs []string
 	}{
 		{"nothing", nil, nil, nil},
 		{"an address", []consul.Option{consul.WithAddress("10.0.0.1:8500")}, nil, nil},
@@ -52,10 +52,10 @@ func TestCheck(t *testing.T) {
 			}
 			provider := consul.New(row.opts...)
 			err := provider.Check(t.Context(), remote.TCP{})
-			if (err == nil) != (row.faults == nil) {
-				t.Errorf("Check = %v, want %q", err, row.faults)
+			if (err == nil) != (row.errs == nil) {
+				t.Errorf("Check = %v, want %q", err, row.errs)
 			}
-			for _, want := range row.faults {
+			for _, want := range row.errs {
 				if err != nil && !strings.Contains(err.Error(), want) {
 					t.Errorf("Check = %v, want it to contain %q", err, want)
 				}
@@ -77,7 +77,7 @@ func TestTokenFile(t *testing.T) {
 		}
 	}
 	write("one\n")
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		reads := func(want bool) {
 			t.Helper()
 			if _, err := b.store.Read(b.within(time.Second)); (err == nil) != want {
@@ -105,7 +105,7 @@ func TestEnvironment(t *testing.T) {
 	t.Setenv("CONSUL_HTTP_TOKEN", "from-env")
 	t.Setenv("CONSUL_NAMESPACE", "team")
 	t.Setenv("CONSUL_PARTITION", "ours")
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		store := open(t, b.node, consul.WithDatacenter("dc7"))
 		defer store.Close(t.Context())
 		b.Permit("from-env", "key:read")

@@ -39,8 +39,8 @@ func (e *PermissionError) Unwrap() error { return e.Err }
 // Is reports whether target is [cluster.ErrDenied].
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
-// errForeign reports a response that cannot have come from Consul.
-var errForeign = errors.New("the response is not from Consul; check the address and any proxy")
+// errUnexpectedResponse reports a response that cannot have come from Consul.
+var errUnexpectedResponse = errors.New("the response is not from Consul; check the address and any proxy")
 
 // A rule is an ACL rule in policy syntax.
 type rule string
@@ -55,24 +55,24 @@ func (s *store) failed(doing string, needs rule, err error) error {
 		return fmt.Errorf("consul: %s at %s: %w", doing, s.address, cluster.ErrConflict)
 	case unanswered:
 		return fmt.Errorf("consul: %s: no answer from %s%s: %w", doing, s.address, hint(err), lost.Err)
-	case !answered && garbled(err):
-		return fmt.Errorf("consul: %s at %s: %w: %w", doing, s.address, errForeign, err)
+	case !answered && isDecodeError(err):
+		return fmt.Errorf("consul: %s at %s: %w: %w", doing, s.address, errUnexpectedResponse, err)
 	case !answered:
 		return fmt.Errorf("consul: %s at %s: %w", doing, s.address, err)
 	case strings.Contains(status.Body, "Missing node registration"):
 		return fmt.Errorf("consul: %s: the agent at %s is not registered in that datacenter; use WithAddress to select "+
-			"an agent in the datacenter, or omit WithDatacenter: %w", doing, s.address, said(status))
+			"an agent in the datacenter, or omit WithDatacenter: %w", doing, s.address, bodyError(status))
 	case status.Code == http.StatusForbidden || denied(status.Body):
-		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: said(status)}
+		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: bodyError(status)}
 	case status.Code == http.StatusRequestEntityTooLarge:
 		return fmt.Errorf("consul: %s: request too large for %s; raise kv_max_value_size and txn_max_req_len in the servers' limits: %w",
-			doing, s.address, said(status))
+			doing, s.address, bodyError(status))
 	}
-	return fmt.Errorf("consul: %s: %s returned status %d: %w", doing, s.address, status.Code, said(status))
+	return fmt.Errorf("consul: %s: %s returned status %d: %w", doing, s.address, status.Code, bodyError(status))
 }
 
-// said returns the response body as an error, truncated to a readable length.
-func said(status api.StatusError) error {
+// bodyError returns the response body as an error, truncated to a readable length.
+func bodyError(status api.StatusError) error {
 	const enough = 500
 	if len(status.Body) > enough {
 		return errors.New(strings.ToValidUTF8(status.Body[:enough], "") + "…")
@@ -89,8 +89,8 @@ func (r rule) orList(refusal string) rule {
 	return r
 }
 
-// garbled reports whether err came from decoding an unexpected response body.
-func garbled(err error) bool {
+// isDecodeError reports whether err came from decoding an unexpected response body.
+func isDecodeError(err error) bool {
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, shape := errors.AsType[*json.UnmarshalTypeError](err)
 	return syntax || shape

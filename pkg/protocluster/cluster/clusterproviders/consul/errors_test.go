@@ -30,7 +30,7 @@ func calls(s cluster.Store) []struct {
 }
 
 func TestPermissionError(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.Permit("")
 		for _, c := range calls(b.store) {
 			err := c.call(b.within(time.Second))
@@ -53,7 +53,7 @@ func TestPermissionError(t *testing.T) {
 
 // A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.Permit("")
 		b.node.IsClient = true
 		store := open(t, b.node, consul.WithAddress("consul:8500"))
@@ -66,7 +66,7 @@ func TestPermissionError_Client(t *testing.T) {
 }
 
 func TestPermissionError_UnknownToken(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.Permit("known", "key:write", "session:write", "service:write")
 		for _, c := range calls(b.store) {
 			err := c.call(b.within(time.Second))
@@ -81,7 +81,7 @@ func TestPermissionError_UnknownToken(t *testing.T) {
 
 // Every call reports the agent's address and the server's error.
 func TestStore_ServerErrors(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		for _, c := range calls(b.store) {
 			b.FailNext(1)
 			err := c.call(b.within(time.Second))
@@ -95,14 +95,14 @@ func TestStore_ServerErrors(t *testing.T) {
 	})
 }
 
-func TestProvider_RunIsForClusters(t *testing.T) {
+func TestProvider_RunRejectsForeignNode(t *testing.T) {
 	err := consul.New().Run(t.Context(), storetest.Node{Name: "shop"})
 	if err == nil || !strings.Contains(err.Error(), "the Node that Run was given") {
 		t.Errorf("Run with a foreign node = %v, want an error explaining which node is required", err)
 	}
 }
 
-func TestPermissionError_EndsAJoin(t *testing.T) {
+func TestPermissionError_MatchesErrDenied(t *testing.T) {
 	if err := error(&consul.PermissionError{Err: errors.New("no")}); !errors.Is(err, cluster.ErrDenied) {
 		t.Errorf("%v does not match cluster.ErrDenied", err)
 	}

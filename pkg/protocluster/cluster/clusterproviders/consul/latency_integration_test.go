@@ -41,7 +41,7 @@ func latency(t *testing.T, agent *consultest.Agent, mode string, members int) {
 		since := watcher.read()
 		noticed, errs := make(chan time.Time, 1), make(chan error, 1)
 		go func() {
-			errs <- watcher.store.Wait(watcher.within(patience), since)
+			errs <- watcher.store.Wait(watcher.within(eventTimeout), since)
 			noticed <- time.Now()
 		}()
 		<-time.After(15 * time.Millisecond) // let the watch start

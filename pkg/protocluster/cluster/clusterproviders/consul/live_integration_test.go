@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience is the timeout for an expected event.
-const patience = 20 * time.Second
+// eventTimeout is the timeout for an expected event.
+const eventTimeout = 20 * time.Second
 
 func TestLive_ViewStore(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{})
@@ -77,7 +77,7 @@ func (l *live) within(d time.Duration) context.Context {
 
 func (l *live) write(data string, version uint64) uint64 {
 	l.Helper()
-	now, err := l.store.Write(l.within(patience), []byte(data), version)
+	now, err := l.store.Write(l.within(eventTimeout), []byte(data), version)
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func (l *live) write(data string, version uint64) uint64 {
 
 func (l *live) read() cluster.Record {
 	l.Helper()
-	r, err := l.store.Read(l.within(patience))
+	r, err := l.store.Read(l.within(eventTimeout))
 	if err != nil {
 		l.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func (l *live) until(what string, is func() bool) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for begin := time.Now(); !is(); <-tick.C {
-		if time.Since(begin) > patience {
+		if time.Since(begin) > eventTimeout {
 			l.Fatalf("timed out waiting for %s; node log:\n%s", what, l.log.String())
 		}
 	}
@@ -107,7 +107,7 @@ func (l *live) until(what string, is func() bool) {
 // Check the session's settings as Consul stored them, not as they were sent.
 func TestLive_Session(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
-	if err := l.store.Announce(l.within(patience), "a", []byte("a joins")); err != nil {
+	if err := l.store.Announce(l.within(eventTimeout), "a", []byte("a joins")); err != nil {
 		t.Fatal(err)
 	}
 	var sessions []struct {
@@ -132,7 +132,7 @@ func TestLive_NewConsul(t *testing.T) {
 		version = l.write("more", version)
 	}
 	for name, err := range map[string]error{
-		"Announce": l.store.Announce(l.within(patience), "a", []byte("a joins")), "Show": l.store.Show(l.within(patience), storetest.Member()),
+		"Announce": l.store.Announce(l.within(eventTimeout), "a", []byte("a joins")), "Show": l.store.Show(l.within(eventTimeout), storetest.Member()),
 	} {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -154,10 +154,10 @@ func TestLive_NewConsul(t *testing.T) {
 	if after.Data != nil || after.Revision >= before.Revision {
 		t.Errorf("Read = %+v, want nothing, and a revision below %d", after, before.Revision)
 	}
-	if _, err := l.store.Write(l.within(patience), []byte("two"), version); !errors.Is(err, cluster.ErrConflict) {
+	if _, err := l.store.Write(l.within(eventTimeout), []byte("two"), version); !errors.Is(err, cluster.ErrConflict) {
 		t.Errorf("Write with the old version = %v, want ErrConflict", err)
 	}
-	if err := l.store.Wait(l.within(patience), before); err != nil {
+	if err := l.store.Wait(l.within(eventTimeout), before); err != nil {
 		t.Errorf("Wait with the old record = %v, want nil", err)
 	}
 	l.until("the announcement", func() bool { return len(l.read().Joiners) == 1 })
@@ -201,7 +201,7 @@ func TestLive_Pause(t *testing.T) {
 		t.Errorf("Read = %+v", r)
 	}
 	l.until("a write", func() bool {
-		_, err := l.store.Write(l.within(patience), []byte("three"), l.read().Version)
+		_, err := l.store.Write(l.within(eventTimeout), []byte("three"), l.read().Version)
 		return err == nil
 	})
 }
@@ -229,7 +229,7 @@ func TestLive_RestoredBackup(t *testing.T) {
 	if string(r.Data) != "one" || r.Version != one {
 		t.Errorf("Read = %+v, want %q of version %d", r, "one", one)
 	}
-	if _, err := l.store.Write(l.within(patience), []byte("three"), two); !errors.Is(err, cluster.ErrConflict) {
+	if _, err := l.store.Write(l.within(eventTimeout), []byte("three"), two); !errors.Is(err, cluster.ErrConflict) {
 		t.Errorf("Write with a version newer than the backup = %v, want ErrConflict", err)
 	}
 	if three := l.write("three", one); three <= two {
@@ -239,7 +239,7 @@ func TestLive_RestoredBackup(t *testing.T) {
 
 func TestLive_Show(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
-	if err := l.store.Show(l.within(patience), storetest.Member()); err != nil {
+	if err := l.store.Show(l.within(eventTimeout), storetest.Member()); err != nil {
 		t.Fatal(err)
 	}
 	shown := func() string { return string(l.agent.Get("agent/service/shop-m-1")) }
@@ -252,7 +252,7 @@ func TestLive_Show(t *testing.T) {
 	l.until("the service to be registered again", func() bool {
 		return strings.Contains(string(l.agent.Get("health/checks/shop-protocluster")), `"Status": "passing"`)
 	})
-	if err := l.store.Close(l.within(patience)); err != nil {
+	if err := l.store.Close(l.within(eventTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	if got := string(l.agent.Get("agent/services")); strings.Contains(got, "shop-m-1") {
@@ -263,7 +263,7 @@ func TestLive_Show(t *testing.T) {
 func TestLive_TooLarge(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
 	l.write(strings.Repeat("x", 380<<10), 0)
-	_, err := l.store.Write(l.within(patience), make([]byte, 600<<10), 0)
+	_, err := l.store.Write(l.within(eventTimeout), make([]byte, 600<<10), 0)
 	if err == nil || !strings.Contains(err.Error(), "too large") || !strings.Contains(err.Error(), "txn_max_req_len") {
 		t.Errorf("Write of 600 KiB = %v, want it to name the limit to raise", err)
 	}

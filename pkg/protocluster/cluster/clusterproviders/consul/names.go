@@ -32,9 +32,9 @@ func refusesName(err error) bool {
 		strings.Contains(status.Body, "invalid key name")
 }
 
-// tolerated returns the longest prefix of key that every Consul version accepts in a
+// safePrefix returns the longest prefix of key that every Consul version accepts in a
 // path.
-func tolerated(key string) string {
+func safePrefix(key string) string {
 	if i := strings.Index(key, ".."); i >= 0 {
 		key = key[:i]
 	}
@@ -43,24 +43,24 @@ func tolerated(key string) string {
 
 // list returns the cluster's keys.
 func (s *store) list(query *api.QueryOptions) (api.KVPairs, *api.QueryMeta, error) {
-	if !s.picky.Load() {
+	if !s.strictNames.Load() {
 		pairs, meta, err := s.KV().List(s.folder, query)
 		if !refusesName(err) {
 			return pairs, meta, err
 		}
-		s.picky.Store(true)
+		s.strictNames.Store(true)
 	}
-	pairs, meta, err := s.KV().List(tolerated(s.folder), query)
+	pairs, meta, err := s.KV().List(safePrefix(s.folder), query)
 	return slices.DeleteFunc(pairs, func(p *api.KVPair) bool { return p != nil && !strings.HasPrefix(p.Key, s.folder) }), meta, err
 }
 
 // get reads a key that is not held by a session. If the key does not exist, it returns
 // nil or a pair with a zero index.
 func (s *store) get(key string, query *api.QueryOptions) (*api.KVPair, error) {
-	if !s.picky.Load() {
+	if !s.strictNames.Load() {
 		pair, meta, err := s.KV().Get(key, query)
 		if err == nil {
-			err = credible(meta)
+			err = checkIndexes(meta)
 		}
 		return pair, err
 	}
@@ -81,7 +81,7 @@ func (s *store) get(key string, query *api.QueryOptions) (*api.KVPair, error) {
 	case len(done.Results) == 2 && done.Results[0] != nil && done.Results[0].KV != nil && done.Results[0].KV.ModifyIndex > 0:
 		return done.Results[0].KV, nil
 	}
-	return nil, errForeign
+	return nil, errUnexpectedResponse
 }
 
 // lock acquires and writes a key. It returns false if another session holds the key.

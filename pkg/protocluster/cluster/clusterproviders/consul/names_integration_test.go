@@ -28,24 +28,24 @@ func refusesNames(t *testing.T, agent *consultest.Agent) *httptest.Server {
 		t.Fatal(err)
 	}
 	odd, through := regexp.MustCompile(`[^a-zA-Z0-9,_./\-?&=]`), httputil.NewSingleHostReverseProxy(target)
-	picky := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	strictNames := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/v1/kv/") && odd.MatchString(r.URL.Path) {
 			http.Error(w, "invalid key name", http.StatusInternalServerError)
 			return
 		}
 		through.ServeHTTP(w, r)
 	}))
-	t.Cleanup(picky.Close)
-	return picky
+	t.Cleanup(strictNames.Close)
+	return strictNames
 }
 
 // Two members of a cluster with an escaped name share data on a real Consul, although one
 // of their agents rejects that name in paths.
 func TestLive_NamesThatConsulRefuses(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{})
-	picky := refusesNames(t, agent)
+	strictNames := refusesNames(t, agent)
 	n := storetest.Node{Name: "my shop", Over: remote.TCP{}, Log: new(storetest.Journal)}
-	one, other := open(t, n, consul.WithAddress(agent.Address)), open(t, n, consul.WithAddress(picky.URL))
+	one, other := open(t, n, consul.WithAddress(agent.Address)), open(t, n, consul.WithAddress(strictNames.URL))
 	defer one.Close(t.Context())
 	defer other.Close(t.Context())
 
@@ -59,7 +59,7 @@ func TestLive_NamesThatConsulRefuses(t *testing.T) {
 	if err := other.Announce(t.Context(), "b", []byte("b")); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(t, n, consul.WithAddress(picky.URL)).Announce(t.Context(), "a", nil); err == nil {
+	if err := open(t, n, consul.WithAddress(strictNames.URL)).Announce(t.Context(), "a", nil); err == nil {
 		t.Error("Announce of an ID that another session holds = nil, want an error")
 	}
 	for name, store := range map[string]cluster.Store{"one": one, "other": other} {
@@ -90,7 +90,7 @@ func TestLive_NamesThatConsulRefuses(t *testing.T) {
 // The suggested ACL rule is also sufficient with an agent that rejects the name.
 func TestLive_RulesForNamesThatConsulRefuses(t *testing.T) {
 	agent := guarded(t, false)
-	picky := refusesNames(t, agent)
+	strictNames := refusesNames(t, agent)
 	n := storetest.Node{Name: "my shop", Over: remote.TCP{}, Log: new(storetest.Journal)}
 	owner := open(t, n, consul.WithAddress(agent.Address), consul.WithToken(root))
 	defer owner.Close(t.Context())
@@ -101,12 +101,12 @@ func TestLive_RulesForNamesThatConsulRefuses(t *testing.T) {
 			}
 		}
 		other := `key_prefix "protocluster/stock/" { policy = "write" }`
-		_, err := open(t, n, consul.WithAddress(picky.URL), consul.WithToken(token(t, agent, other))).Read(t.Context())
+		_, err := open(t, n, consul.WithAddress(strictNames.URL), consul.WithToken(token(t, agent, other))).Read(t.Context())
 		denied, ok := errors.AsType[*consul.PermissionError](err)
 		if !ok {
 			t.Fatalf("Read of %q = %v, want a PermissionError", data, err)
 		}
-		r, err := open(t, n, consul.WithAddress(picky.URL), consul.WithToken(token(t, agent, denied.Rule))).Read(t.Context())
+		r, err := open(t, n, consul.WithAddress(strictNames.URL), consul.WithToken(token(t, agent, denied.Rule))).Read(t.Context())
 		if err != nil || string(r.Data) != data {
 			t.Errorf("Read with %s = %+v, %v, want %q", denied.Rule, r, err, data)
 		}

@@ -25,7 +25,7 @@ func TestStore_NamesThatConsulRefuses(t *testing.T) {
 		"shop": "shop", "my shop": "my%20shop", "shop~eu": "shop~eu", "a/b:c": "a%2Fb:c", "żółw": "%C5%BC%C3%B3%C5%82w", "a..b": "a..b", "..": "%2E%2E",
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, b *bench) {
+			inBubble(t, func(t *testing.T, b *fixture) {
 				b.node.Name = name
 				before := open(t, b.node, consul.WithAddress("consul:8500"))
 				defer before.Close(t.Context())
@@ -78,7 +78,7 @@ func TestStore_NamesThatConsulRefuses(t *testing.T) {
 // A token without permission gets an error, whatever the cluster's name. Its listing is
 // empty, which must not be mistaken for a lost view.
 func TestPermissionError_NamesThatConsulRefuses(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.node.Name = "my shop"
 		b.RefuseNames()
 		store := open(t, b.node, consul.WithAddress("consul:8500"))
@@ -171,8 +171,8 @@ func TestProxy(t *testing.T) {
 
 // Every logged outage is followed by a message that ends it. That message says "again"
 // only if the operation had succeeded before.
-func TestOutage_EndsInTheLog(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+func TestOutage_LogsRecovery(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		log := func(words string, want int) {
 			t.Helper()
 			if got := b.node.Log.Lines(words); got != want {

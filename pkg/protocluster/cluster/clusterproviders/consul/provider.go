@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -51,9 +51,9 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 		return nil, err
 	}
 	name := node.ClusterName()
-	s := &store{agent: agent, turn: upkeep.NewTurn(), log: node.Logger().With("cluster", name, "consul", agent.address)}
-	s.announcing = upkeep.NewOutage(s.log, "consul", "join request")
-	s.showing = upkeep.NewOutage(s.log, "consul", "service registration")
+	s := &store{agent: agent, opMu: keepalive.NewMutex(), log: node.Logger().With("cluster", name, "consul", agent.address)}
+	s.announcing = keepalive.NewOutage(s.log, "consul", "join request")
+	s.showing = keepalive.NewOutage(s.log, "consul", "service registration")
 	s.folder = p.config.prefix() + "/" + segment(name) + "/"
 	s.cluster, s.service = name, p.config.Service
 	s.access = "write"

@@ -13,25 +13,25 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
-// forgetAfter is how long a check may stay critical before the agent deregisters the
+// deregisterAfter is how long a check may stay critical before the agent deregisters the
 // service. It is Consul's minimum.
-const forgetAfter = "1m"
+const deregisterAfter = "1m"
 
 // serviceSuffix follows the cluster's name in the default service name.
 // protoactor-go treats every healthy instance of the service that is named after
 // its cluster as a member, and the instance's tags as the kinds that it hosts.
 const serviceSuffix = "-protocluster"
 
-// An appearance is the service and health check that show a member in Consul's catalog.
-type appearance struct {
+// A registration is the service and health check that show a member in Consul's catalog.
+type registration struct {
 	store      *store
 	service    *api.AgentServiceRegistration
 	output     string // output of the health check
-	registered bool   // as far as is known; owned by the keeper while it runs
-	keeper     *upkeep.Keeper
+	registered bool   // as far as is known; owned by the renewer while it runs
+	renewer    *keepalive.Renewer
 }
 
 // Show implements [cluster.Store]. It starts a goroutine that runs until Close.
@@ -40,9 +40,9 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 		return err
 	}
 	defer s.end()
-	a := s.appearance(m)
+	a := s.registration(m)
 	if old := s.shown; old != nil {
-		old.keeper.Stop()
+		old.renewer.Stop()
 		if old.service.ID != a.service.ID {
 			if err := old.deregister(ctx); err != nil {
 				s.log.Warn("consul: failed to deregister the previous member ID; it will expire on its own", "error", err)
@@ -55,7 +55,7 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 	} else {
 		s.showing.Failed()
 	}
-	a.keeper = upkeep.Keep(ctx, s.showing, a.pass)
+	a.renewer = keepalive.Start(ctx, s.showing, a.pass)
 	s.shown = a
 	return err
 }
@@ -69,7 +69,7 @@ func (s *store) hide(ctx context.Context) error {
 	if s.shown == nil {
 		return nil
 	}
-	s.shown.keeper.Stop()
+	s.shown.renewer.Stop()
 	if err := s.shown.deregister(ctx); err != nil {
 		return err
 	}
@@ -77,8 +77,8 @@ func (s *store) hide(ctx context.Context) error {
 	return nil
 }
 
-func (s *store) appearance(m cluster.Member) *appearance {
-	a := &appearance{store: s, output: fmt.Sprintf("%s, hosts %d kinds", m.Status, len(m.Kinds))}
+func (s *store) registration(m cluster.Member) *registration {
+	a := &registration{store: s, output: fmt.Sprintf("%s, hosts %d kinds", m.Status, len(m.Kinds))}
 	a.service = &api.AgentServiceRegistration{
 		ID:   segment(cmp.Or(s.service, s.cluster)) + "-" + segment(m.ID),
 		Name: cmp.Or(s.service, s.cluster+serviceSuffix),
@@ -87,7 +87,7 @@ func (s *store) appearance(m cluster.Member) *appearance {
 	}
 	a.service.Check = &api.AgentServiceCheck{
 		CheckID: "service:" + a.service.ID, Name: "member heartbeat", TTL: ttl.String(), Status: api.HealthPassing,
-		DeregisterCriticalServiceAfter: forgetAfter,
+		DeregisterCriticalServiceAfter: deregisterAfter,
 	}
 	host, digits, _ := net.SplitHostPort(m.Address)
 	a.service.Address = host
@@ -97,7 +97,7 @@ func (s *store) appearance(m cluster.Member) *appearance {
 
 // pass marks the check as passing, and registers the service if the agent does not have
 // it.
-func (a *appearance) pass(ctx context.Context) error {
+func (a *registration) pass(ctx context.Context) error {
 	if !a.registered {
 		return a.register(ctx)
 	}
@@ -111,7 +111,7 @@ func (a *appearance) pass(ctx context.Context) error {
 
 // register registers the service. If the token may not use the default name, it
 // falls back to the cluster's name, which existing ACL policies grant.
-func (a *appearance) register(ctx context.Context) error {
+func (a *registration) register(ctx context.Context) error {
 	err := a.registerAs(ctx, a.service.Name)
 	if a.store.service == "" && errors.Is(err, cluster.ErrDenied) && a.registerAs(ctx, a.store.cluster) == nil {
 		a.store.log.Info("consul: the token may not register the default service, so the cluster's name is used instead",
@@ -122,7 +122,7 @@ func (a *appearance) register(ctx context.Context) error {
 	return err
 }
 
-func (a *appearance) registerAs(ctx context.Context, name string) error {
+func (a *registration) registerAs(ctx context.Context, name string) error {
 	service := *a.service
 	service.Name = name
 	if name == a.store.cluster {
@@ -136,7 +136,7 @@ func (a *appearance) registerAs(ctx context.Context, name string) error {
 }
 
 // deregister removes the service. It is not an error if the service is already gone.
-func (a *appearance) deregister(ctx context.Context) error {
+func (a *registration) deregister(ctx context.Context) error {
 	err := a.store.Agent().ServiceDeregisterOpts(a.service.ID, new(api.QueryOptions).WithContext(ctx))
 	if unknown(err) {
 		return nil
@@ -144,7 +144,7 @@ func (a *appearance) deregister(ctx context.Context) error {
 	return a.failed("deregister", err)
 }
 
-func (a *appearance) failed(doing string, err error) error {
+func (a *registration) failed(doing string, err error) error {
 	if err == nil {
 		return nil
 	}

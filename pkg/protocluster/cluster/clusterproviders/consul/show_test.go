@@ -12,12 +12,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-var appearance = consultest.Service{
+var registration = consultest.Service{
 	ID: "shop-m-1", Name: "shop-protocluster", Address: "10.0.0.1", Port: 8090, Tags: []string{"cart", "user"},
 	Meta: map[string]string{"member": "m-1", "status": "up"}, Output: "up, hosts 2 kinds", Passing: true,
 }
 
-func (b *bench) shows(want ...consultest.Service) {
+func (b *fixture) shows(want ...consultest.Service) {
 	b.Helper()
 	if got := b.Services(); len(got) != len(want) || len(want) > 0 && !reflect.DeepEqual(got, want) {
 		b.Errorf("services = %+v, want %+v", got, want)
@@ -25,13 +25,13 @@ func (b *bench) shows(want ...consultest.Service) {
 }
 
 func TestShow(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Show(b.within(time.Second), storetest.Member()); err != nil {
 			t.Fatal(err)
 		}
 		for range 60 {
 			testkit.Advance(10 * time.Second)
-			b.shows(appearance)
+			b.shows(registration)
 		}
 		leaving := storetest.Member()
 		leaving.Status = cluster.Leaving
@@ -39,7 +39,7 @@ func TestShow(t *testing.T) {
 			t.Fatal(err)
 		}
 		testkit.Advance(10 * time.Second)
-		changed := appearance
+		changed := registration
 		changed.Meta, changed.Output = map[string]string{"member": "m-1", "status": "leaving"}, "leaving, hosts 2 kinds"
 		b.shows(changed)
 		b.close()
@@ -51,33 +51,33 @@ func TestShow(t *testing.T) {
 
 // A crashed member's service is eventually deregistered.
 func TestShow_Crash(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Show(b.within(time.Second), storetest.Member()); err != nil {
 			t.Fatal(err)
 		}
 		testkit.Advance(6 * time.Second)
 		b.link.Cut()
 		testkit.Advance(16 * time.Second)
-		critical := appearance
+		critical := registration
 		critical.Passing = false
 		b.shows(critical)
 		testkit.Advance(time.Minute)
 		b.shows()
 		b.link.Heal()
 		testkit.Advance(11 * time.Second)
-		b.shows(appearance)
+		b.shows(registration)
 	})
 }
 
-func TestShow_AgentLosesIt(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+func TestShow_ReregistersLostService(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := b.store.Show(b.within(time.Second), storetest.Member()); err != nil {
 			t.Fatal(err)
 		}
 		for range 3 {
 			b.DropServices()
 			testkit.Advance(11 * time.Second)
-			b.shows(appearance)
+			b.shows(registration)
 		}
 		if got := b.node.Log.Lines("failed to renew the service registration"); got != 0 {
 			t.Errorf("%d warnings, want none for an automatic recovery", got)
@@ -91,7 +91,7 @@ func TestShow_AgentLosesIt(t *testing.T) {
 
 // A failed registration is retried with backoff.
 func TestShow_FailsAtFirst(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.Permit("", "key:write")
 		err := b.store.Show(b.within(time.Second), storetest.Member())
 		if err == nil || !strings.Contains(err.Error(), `service "shop-protocluster" { policy = "write" }`) {
@@ -106,12 +106,12 @@ func TestShow_FailsAtFirst(t *testing.T) {
 		}
 		b.Permit("", "key:write", "service:write")
 		testkit.Advance(12 * time.Second)
-		b.shows(appearance)
+		b.shows(registration)
 	})
 }
 
-func TestShow_AnotherSelf(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+func TestShow_NewMemberID(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		for _, id := range []string{"m-0", "m-1"} {
 			m := storetest.Member()
 			m.ID = id
@@ -120,12 +120,12 @@ func TestShow_AnotherSelf(t *testing.T) {
 			}
 		}
 		testkit.Advance(6 * time.Second)
-		b.shows(appearance)
+		b.shows(registration)
 	})
 }
 
 func TestShow_OddNames(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		odd := cluster.Member{ID: "a/b?c#d%2F ü", Address: "nonsense"}
 		if err := b.store.Show(b.within(time.Second), odd); err != nil {
 			t.Fatal(err)

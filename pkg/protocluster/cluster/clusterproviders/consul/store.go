@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
 const (
@@ -37,19 +37,19 @@ const (
 type store struct {
 	*agent
 
-	folder  string // ends in a slash
-	cluster string // the cluster's name
-	service string // Config.Service; empty means the default
-	access  string // the permission that the node needs: "read" or "write"
-	log     *slog.Logger
-	waits   upkeep.Pace
-	picky   atomic.Bool // Consul rejects this cluster's key names in paths
+	folder      string // ends in a slash
+	cluster     string // the cluster's name
+	service     string // Config.Service; empty means the default
+	access      string // the permission that the node needs: "read" or "write"
+	log         *slog.Logger
+	waits       keepalive.Pace
+	strictNames atomic.Bool // Consul rejects this cluster's key names in paths
 
-	announcing, showing *upkeep.Outage // track failures of the periodic renewals
+	announcing, showing *keepalive.Outage // track failures of the periodic renewals
 
-	turn      upkeep.Turn   // serializes changes to announced and shown
-	announced *announcement // guarded by turn
-	shown     *appearance   // guarded by turn
+	opMu      keepalive.Mutex // serializes changes to announced and shown
+	announced *announcement   // guarded by opMu
+	shown     *registration   // guarded by opMu
 }
 
 var _ cluster.Store = (*store)(nil)
@@ -63,7 +63,7 @@ func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	query := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
 	pairs, meta, err := s.list(query)
 	if err == nil {
-		err = credible(meta, pairs...)
+		err = checkIndexes(meta, pairs...)
 	}
 	if err != nil {
 		return cluster.Record{}, s.failed("read "+s.folder, s.keys(), err)
@@ -114,7 +114,7 @@ func (s *store) transact(ctx context.Context, op api.KVTxnOp) (uint64, error) {
 			return result.KV.ModifyIndex, nil
 		}
 	}
-	return 0, errForeign
+	return 0, errUnexpectedResponse
 }
 
 // refusal extracts the cause from the error of a rolled-back transaction. It returns
@@ -126,7 +126,7 @@ func refusal(err error) error {
 	}
 	var done api.TxnResponse
 	if json.Unmarshal([]byte(status.Body), &done) != nil || len(done.Errors) == 0 || done.Errors[0] == nil {
-		return errForeign
+		return errUnexpectedResponse
 	}
 	what := done.Errors[0].What
 	switch {
@@ -159,7 +159,7 @@ func (s *store) blocked(ctx context.Context, index uint64) (now uint64, err erro
 	query := (&api.QueryOptions{WaitIndex: index, WaitTime: waitTime}).WithContext(bounded)
 	_, meta, err := s.list(query)
 	if err == nil {
-		err = credible(meta)
+		err = checkIndexes(meta)
 	}
 	s.waits.End(err)
 	if err != nil {
@@ -177,19 +177,19 @@ func (s *store) Close(ctx context.Context) error {
 
 // begin acquires the lock that serializes Announce, Withdraw and Show.
 func (s *store) begin(ctx context.Context) error {
-	if err := s.turn.Take(ctx); err != nil {
+	if err := s.opMu.Lock(ctx); err != nil {
 		return s.failed("wait for another call", "", err)
 	}
 	return nil
 }
 
-func (s *store) end() { s.turn.Pass() }
+func (s *store) end() { s.opMu.Unlock() }
 
-// credible returns errForeign if a response has a zero index. Consul's indexes start at
+// checkIndexes returns errUnexpectedResponse if a response has a zero index. Consul's indexes start at
 // 1.
-func credible(meta *api.QueryMeta, pairs ...*api.KVPair) error {
+func checkIndexes(meta *api.QueryMeta, pairs ...*api.KVPair) error {
 	if meta.LastIndex == 0 || slices.ContainsFunc(pairs, func(p *api.KVPair) bool { return p == nil || p.ModifyIndex == 0 }) {
-		return errForeign
+		return errUnexpectedResponse
 	}
 	return nil
 }

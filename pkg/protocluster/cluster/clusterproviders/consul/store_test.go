@@ -17,7 +17,7 @@ import (
 
 // Reads must be consistent, or a deposed leader could serve stale data.
 func TestStore_ReadsConsistently(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.joiners()
 		for _, r := range b.Requests("GET") {
 			if !strings.Contains(r, "consistent") {
@@ -28,7 +28,7 @@ func TestStore_ReadsConsistently(t *testing.T) {
 }
 
 func TestStore_WaitBlocksInConsul(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		r, err := b.store.Read(b.within(time.Second))
 		if err != nil {
 			t.Fatal(err)
@@ -50,16 +50,16 @@ func TestStore_WaitBlocksInConsul(t *testing.T) {
 func TestStore_WaitsArePaced(t *testing.T) {
 	rows := []struct {
 		name   string
-		fault  func(b *bench)
+		fault  func(b *fixture)
 		atMost int // requests in ten seconds
 	}{
-		{"errors", func(b *bench) { b.FailNext(1000000) }, 21},
-		{"refusals", func(b *bench) { b.Permit("other") }, 21},
-		{"connection refused", func(b *bench) { b.network.Kill("consul") }, 21},
+		{"errors", func(b *fixture) { b.FailNext(1000000) }, 21},
+		{"refusals", func(b *fixture) { b.Permit("other") }, 21},
+		{"connection refused", func(b *fixture) { b.network.Kill("consul") }, 21},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, b *bench) {
+			inBubble(t, func(t *testing.T, b *fixture) {
 				row.fault(b)
 				ctx := b.within(10 * time.Second)
 				failures, total := 0, time.Now()
@@ -82,7 +82,7 @@ func TestStore_WaitsArePaced(t *testing.T) {
 
 // Consul's index restarts from 1 when it loses its data.
 func TestStore_IndexGoesBack(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		for range 50 {
 			b.SetValue("other", []byte("x"))
 		}
@@ -126,7 +126,7 @@ func TestStore_IndexGoesBack(t *testing.T) {
 }
 
 func TestStore_RestoredBackup(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		one, err := b.store.Write(b.within(time.Second), []byte("one"), 0)
 		if err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestStore_RestoredBackup(t *testing.T) {
 }
 
 func TestStore_PrefixesDoNotMix(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		other := open(t, b.node, consul.WithAddress("consul:8500"), consul.WithPrefix("a/b"))
 		defer other.Close(t.Context())
 		if _, err := other.Write(b.within(time.Second), []byte("theirs"), 0); err != nil {
@@ -164,7 +164,7 @@ func TestStore_PrefixesDoNotMix(t *testing.T) {
 
 // The store ignores unrelated keys under its prefix.
 func TestStore_ForeignKeys(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		for _, key := range []string{"", "view/", "views", "join", "join/", "x/view"} {
 			b.SetValue(folder+key, []byte("foreign"))
 		}
@@ -223,7 +223,7 @@ func TestStore_NotConsul(t *testing.T) {
 }
 
 func TestStore_TooLarge(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		_, err := b.store.Write(b.within(time.Second), make([]byte, 600<<10), 0)
 		if err == nil || errors.Is(err, cluster.ErrConflict) {
 			t.Fatalf("Write of 600 KiB = %v, want an error", err)
@@ -237,7 +237,7 @@ func TestStore_TooLarge(t *testing.T) {
 }
 
 func TestStore_Unreachable(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.network.Kill("consul")
 		_, err := b.store.Read(b.within(time.Second))
 		want := "consul: read protocluster/shop/: no answer from consul:8500 (is Consul listening there? see WithAddress and CONSUL_HTTP_ADDR): "
@@ -255,7 +255,7 @@ func TestStore_Unreachable(t *testing.T) {
 
 // Close stops all goroutines even if Consul is unreachable. The bubble fails on a leak.
 func TestClose_WithoutConsul(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		if err := errors.Join(b.store.Announce(b.within(time.Second), "a", nil), b.store.Show(b.within(time.Second), storetest.Member())); err != nil {
 			t.Fatal(err)
 		}

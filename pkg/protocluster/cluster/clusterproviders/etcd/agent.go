@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -23,9 +23,9 @@ const (
 	// pings that are less than 5 seconds apart.
 	pingAfter   = 10 * time.Second
 	pingTimeout = 5 * time.Second
-	// mostAnswer limits the size of a response. It is well above etcd's 1.5 MiB limit for
+	// maxResponse limits the size of a response. It is well above etcd's 1.5 MiB limit for
 	// one value.
-	mostAnswer = 64 << 20
+	maxResponse = 64 << 20
 )
 
 // An agent is a node's connection to etcd. It implements [grpc.ClientConnInterface]
@@ -37,17 +37,17 @@ type agent struct {
 	lost    atomic.Pointer[error]
 	token   atomic.Pointer[string] // nil until the next login
 
-	turn   upkeep.Turn
-	client *clientv3.Client // guarded by turn; nil until the first request
+	opMu   keepalive.Mutex
+	client *clientv3.Client // guarded by opMu; nil until the first request
 }
 
 // newAgent validates c and returns an agent.
 func newAgent(c Config, network remote.Network) (*agent, error) {
-	_, err := c.encryption()
-	if err := errors.Join(c.faults(), err); err != nil {
+	_, err := c.tlsConfig()
+	if err := errors.Join(c.validate(), err); err != nil {
 		return nil, err
 	}
-	return &agent{config: c, network: network, address: strings.Join(c.redactedEndpoints(), ","), turn: upkeep.NewTurn()}, nil
+	return &agent{config: c, network: network, address: strings.Join(c.redactedEndpoints(), ","), opMu: keepalive.NewMutex()}, nil
 }
 
 // Invoke implements [grpc.ClientConnInterface].
@@ -71,24 +71,24 @@ func (a *agent) NewStream(ctx context.Context, desc *grpc.StreamDesc, method str
 
 // connect returns the connection, creating the client if necessary.
 func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
-	if err := a.turn.Take(ctx); err != nil {
+	if err := a.opMu.Lock(ctx); err != nil {
 		return nil, err
 	}
-	defer a.turn.Pass()
+	defer a.opMu.Unlock()
 	if a.client != nil {
 		return a.client.ActiveConnection(), nil
 	}
-	encryption, err := a.config.encryption()
+	tlsConfig, err := a.config.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: a.config.endpoints(), TLS: encryption, Context: context.WithoutCancel(ctx), Logger: zap.NewNop(),
+		Endpoints: a.config.endpoints(), TLS: tlsConfig, Context: context.WithoutCancel(ctx), Logger: zap.NewNop(),
 		MaxUnaryRetries:   1, // a single attempt; call does the retrying
 		DialKeepAliveTime: pingAfter, DialKeepAliveTimeout: pingTimeout,
 		DialOptions: []grpc.DialOption{
 			grpc.WithContextDialer(a.dial),
-			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(mostAnswer)),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponse)),
 			// Reconnect quickly: members must agree on a view within two seconds of
 			// etcd's return.
 			grpc.WithConnectParams(grpc.ConnectParams{
@@ -119,8 +119,8 @@ func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
 
 // close closes the connections. The next request opens new ones.
 func (a *agent) close() {
-	a.turn <- struct{}{}
-	defer a.turn.Pass()
+	a.opMu <- struct{}{}
+	defer a.opMu.Unlock()
 	if a.client != nil {
 		_ = a.client.Close() // only reports its own cancellation
 		a.client = nil

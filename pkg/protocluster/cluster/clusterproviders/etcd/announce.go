@@ -9,29 +9,29 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
 // ttl is the TTL of a join request's lease.
-const ttl = 4 * upkeep.Beat
+const ttl = 4 * keepalive.Interval
 
 // An announcement is a join request, stored as a key that etcd deletes when its lease
 // expires. That happens ttl after the last renewal, or later if etcd's leader changes.
 type announcement struct {
-	store  *store
-	key    string
-	data   []byte
-	lease  int64 // 0 until granted; owned by the keeper while it runs
-	keeper *upkeep.Keeper
+	store   *store
+	key     string
+	data    []byte
+	lease   int64 // 0 until granted; owned by the renewer while it runs
+	renewer *keepalive.Renewer
 }
 
 // Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
 // Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
-	if err := s.turn.Take(ctx); err != nil {
+	if err := s.opMu.Lock(ctx); err != nil {
 		return s.failed("wait for another call", err)
 	}
-	defer s.turn.Pass()
+	defer s.opMu.Unlock()
 	if err := s.withdraw(ctx); err != nil {
 		return err
 	}
@@ -41,16 +41,16 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 		return err
 	}
 	s.announcing.Works()
-	a.keeper = upkeep.Keep(ctx, s.announcing, a.renew)
+	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
 	return nil
 }
 
 // Withdraw implements [cluster.Store].
 func (s *store) Withdraw(ctx context.Context) error {
-	if err := s.turn.Take(ctx); err != nil {
+	if err := s.opMu.Lock(ctx); err != nil {
 		return s.failed("wait for another call", err)
 	}
-	defer s.turn.Pass()
+	defer s.opMu.Unlock()
 	return s.withdraw(ctx)
 }
 
@@ -60,7 +60,7 @@ func (s *store) withdraw(ctx context.Context) error {
 	if a == nil {
 		return nil
 	}
-	a.keeper.Stop()
+	a.renewer.Stop()
 	if a.lease != 0 {
 		_, err := s.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: a.lease})
 		if err = clientv3.ContextError(ctx, err); err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
@@ -76,7 +76,7 @@ func (s *store) withdraw(ctx context.Context) error {
 func (a *announcement) make(ctx context.Context) error {
 	lease, err := a.store.leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(ttl / time.Second)})
 	if err == nil && lease.GetID() == 0 {
-		err = errForeign
+		err = errUnexpectedResponse
 	}
 	if err != nil {
 		return a.store.failed("create a lease for "+a.key, clientv3.ContextError(ctx, err))

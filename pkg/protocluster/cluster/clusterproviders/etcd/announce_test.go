@@ -12,20 +12,20 @@ import (
 )
 
 // A lost announcement is restored within one renewal interval, whatever the cause.
-func TestAnnounce_ComesBack(t *testing.T) {
-	for name, lose := range map[string]func(b *bench){
-		"the lease is lost":      func(b *bench) { b.dropLeases() },
-		"the key is deleted":     func(b *bench) { b.overwrite(folder+"join/a", nil) },
-		"etcd loses its data":    func(b *bench) { b.reset() },
-		"the key is overwritten": func(b *bench) { b.overwrite(folder+"join/a", []byte("x")) },
-		"etcd is down for a minute": func(b *bench) {
+func TestAnnounce_IsRestored(t *testing.T) {
+	for name, lose := range map[string]func(b *fixture){
+		"the lease is lost":      func(b *fixture) { b.dropLeases() },
+		"the key is deleted":     func(b *fixture) { b.overwrite(folder+"join/a", nil) },
+		"etcd loses its data":    func(b *fixture) { b.reset() },
+		"the key is overwritten": func(b *fixture) { b.overwrite(folder+"join/a", []byte("x")) },
+		"etcd is down for a minute": func(b *fixture) {
 			b.link.Cut()
 			testkit.Advance(time.Minute)
 			b.link.Heal()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, b *bench) {
+			inBubble(t, func(t *testing.T, b *fixture) {
 				require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 				lose(b)
 				testkit.Advance(11 * time.Second) // one timeout plus one interval
@@ -36,7 +36,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 }
 
 func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 		for range 2 {
 			b.link.Cut()
@@ -51,7 +51,7 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 }
 
 func TestAnnounce_WithdrawAgain(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 		b.link.Cut()
 		require.Error(t, b.store.Withdraw(b.within(time.Second)))

@@ -37,7 +37,7 @@ func intercept(check func(ctx context.Context) error) []grpc.ServerOption {
 }
 
 func TestStore_SkipsServerWithoutLeader(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		var rejected atomic.Int64
 		serveAt(t, b.network, "isolated", intercept(func(ctx context.Context) error {
 			if len(metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataRequireLeaderKey)) == 0 {
@@ -63,7 +63,7 @@ func TestStore_SkipsServerWithoutLeader(t *testing.T) {
 
 // After a restore, etcd holds any request whose token was issued after the backup.
 func TestStore_ReplacesTokenAfterRestore(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		var restored atomic.Bool
 		serveAt(t, b.network, "restored", intercept(func(ctx context.Context) error {
 			if len(metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)) == 0 {
@@ -88,7 +88,7 @@ func TestStore_ReplacesTokenAfterRestore(t *testing.T) {
 }
 
 func TestStore_RedactsEndpoints(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.network.Kill("example.com")
 		_, err := b.store.Read(b.within(time.Second))
 		require.ErrorContains(t, err, "http://xxxxx@example.com:2379")

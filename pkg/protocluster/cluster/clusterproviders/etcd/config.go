@@ -106,8 +106,8 @@ func (c Config) user() (name, password string, err error) {
 	return name, password, nil
 }
 
-// encryption returns the TLS configuration, or nil if TLS is not used.
-func (c Config) encryption() (*tls.Config, error) {
+// tlsConfig returns the TLS configuration, or nil if TLS is not used.
+func (c Config) tlsConfig() (*tls.Config, error) {
 	if c.TLS != nil {
 		return c.TLS.Clone(), nil
 	}
@@ -134,10 +134,10 @@ func (c Config) encryption() (*tls.Config, error) {
 	return config, nil
 }
 
-// faults returns the errors in c that can be detected without contacting etcd.
-func (c Config) faults() error {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("etcd: "+format, args...)) }
+// validate returns the errors in c that can be detected without contacting etcd.
+func (c Config) validate() error {
+	var errs []error
+	fault := func(format string, args ...any) { errs = append(errs, fmt.Errorf("etcd: "+format, args...)) }
 	schemes := make(map[string]bool)
 	for _, endpoint := range c.endpoints() {
 		scheme, host := "", endpoint
@@ -161,5 +161,5 @@ func (c Config) faults() error {
 		fault("the prefix %q has an extra slash; write it as %q", c.prefix(), plain)
 	}
 	_, _, err := c.user()
-	return errors.Join(append(faults, err)...)
+	return errors.Join(append(errs, err)...)
 }

@@ -42,8 +42,8 @@ func (e *PermissionError) Unwrap() error { return e.Err }
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
 var (
-	errForeign = errors.New("the response is not from etcd; check the endpoints and any proxy")
-	errSilent  = fmt.Errorf("no answer within %v: %w", answerTimeout, context.DeadlineExceeded)
+	errUnexpectedResponse = errors.New("the response is not from etcd; check the endpoints and any proxy")
+	errNoResponse         = fmt.Errorf("no answer within %v: %w", answerTimeout, context.DeadlineExceeded)
 )
 
 // failed wraps err with the operation, the server's address and a suggested remedy.
@@ -69,7 +69,7 @@ func (s *store) failed(doing string, err error) error {
 	case code == codes.Unavailable && !words:
 		return fmt.Errorf("etcd: %s: no answer from %s: %s", doing, s.address, status.Convert(err).Message())
 	case code == codes.Unimplemented:
-		return fmt.Errorf("etcd: %s at %s: %w: %w", doing, s.address, errForeign, err)
+		return fmt.Errorf("etcd: %s at %s: %w: %w", doing, s.address, errUnexpectedResponse, err)
 	}
 	return fmt.Errorf("etcd: %s at %s: %w", doing, s.address, err)
 }

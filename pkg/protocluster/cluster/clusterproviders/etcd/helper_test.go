@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A bench is a fake etcd at example.com:2379 and a store connected to it.
-type bench struct {
+// A fixture is a fake etcd at example.com:2379 and a store connected to it.
+type fixture struct {
 	*testing.T
 	*fake
 
@@ -40,12 +40,12 @@ type bench struct {
 	store   cluster.Store
 }
 
-// inBubble runs f with a new bench in a synctest bubble, then checks that the store
+// inBubble runs f with a new fixture in a synctest bubble, then checks that the store
 // closes cleanly.
-func inBubble(t *testing.T, f func(t *testing.T, b *bench), opts ...etcd.Option) {
+func inBubble(t *testing.T, f func(t *testing.T, b *fixture), opts ...etcd.Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		b := &bench{T: t, network: testkit.NewNetwork()}
+		b := &fixture{T: t, network: testkit.NewNetwork()}
 		b.fake = serve(t, b.network)
 		b.link = &consultest.Link{Network: b.network.Host("node")}
 		b.node = storetest.Node{Name: "shop", Over: b.link, Log: new(storetest.Journal)}
@@ -56,14 +56,14 @@ func inBubble(t *testing.T, f func(t *testing.T, b *bench), opts ...etcd.Option)
 }
 
 // within returns a context that times out after d.
-func (b *bench) within(d time.Duration) context.Context {
+func (b *fixture) within(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(b.Context(), d)
 	b.Cleanup(cancel)
 	return ctx
 }
 
 // joiners reads the store and returns the join requests.
-func (b *bench) joiners() []string {
+func (b *fixture) joiners() []string {
 	b.Helper()
 	r, err := b.store.Read(b.within(time.Second))
 	require.NoError(b, err)

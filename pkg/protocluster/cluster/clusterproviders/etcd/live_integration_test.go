@@ -25,29 +25,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience is the timeout for an expected event.
-const patience = 20 * time.Second
+// eventTimeout is the timeout for an expected event.
+const eventTimeout = 20 * time.Second
 
-// forgetful is a network that can lose the response to the next write of the view.
-type forgetful struct {
+// lossy is a network that can lose the response to the next write of the view.
+type lossy struct {
 	remote.Network
 
 	losing atomic.Bool
 }
 
-func (f *forgetful) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (f *lossy) Dial(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := f.Network.Dial(ctx, address)
-	return &forgetfulConn{Conn: conn, network: f}, err
+	return &lossyConn{Conn: conn, network: f}, err
 }
 
-type forgetfulConn struct {
+type lossyConn struct {
 	net.Conn
 
-	network *forgetful
+	network *lossy
 	lost    atomic.Bool
 }
 
-func (c *forgetfulConn) Write(p []byte) (int, error) {
+func (c *lossyConn) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte("/view")) && c.network.losing.CompareAndSwap(true, false) {
 		c.lost.Store(true)
 		time.AfterFunc(200*time.Millisecond, func() { _ = c.Close() }) // by then, etcd has applied the write
@@ -55,7 +55,7 @@ func (c *forgetfulConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-func (c *forgetfulConn) Read(p []byte) (int, error) {
+func (c *lossyConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	for c.lost.Load() {
 		if _, err := c.Conn.Read(p); err != nil {
@@ -67,7 +67,7 @@ func (c *forgetfulConn) Read(p []byte) (int, error) {
 
 func control(t testing.TB, servers *etcdtest.Servers, user ...string) *clientv3.Client {
 	t.Helper()
-	config := clientv3.Config{Endpoints: servers.Endpoints, DialTimeout: patience}
+	config := clientv3.Config{Endpoints: servers.Endpoints, DialTimeout: eventTimeout}
 	if len(user) > 0 {
 		config.Username, config.Password = user[0], user[1]
 	}
@@ -84,9 +84,9 @@ func TestLive_ViewStore(t *testing.T) {
 		t.Helper()
 		name := strings.ReplaceAll(t.Name(), "/", ".")
 		key := "protocluster/" + name + "/view"
-		networks := map[int]*forgetful{}
+		networks := map[int]*lossy{}
 		links := storetest.Links(func(node int) remote.Network {
-			networks[node] = &forgetful{Network: remote.TCP{}}
+			networks[node] = &lossy{Network: remote.TCP{}}
 			return networks[node]
 		})
 		return testkit.ViewStoreSetup{
@@ -138,14 +138,14 @@ func (l *live) within(d time.Duration) context.Context {
 
 func (l *live) read() cluster.Record {
 	l.Helper()
-	r, err := l.store.Read(l.within(patience))
+	r, err := l.store.Read(l.within(eventTimeout))
 	require.NoError(l, err)
 	return r
 }
 
 func (l *live) write(data string, version uint64) uint64 {
 	l.Helper()
-	now, err := l.store.Write(l.within(patience), []byte(data), version)
+	now, err := l.store.Write(l.within(eventTimeout), []byte(data), version)
 	require.NoError(l, err)
 	return now
 }
@@ -180,9 +180,9 @@ func TestLive_Servers(t *testing.T) {
 	servers := etcdtest.Start(t, etcdtest.Config{Hosts: []string{"127.43.0.1", "127.43.0.2", "127.43.0.3"}})
 	l := goLive(t, etcd.Config{Endpoints: servers.Endpoints})
 	l.write("one", 0)
-	require.NoError(t, l.store.Announce(l.within(patience), "a", []byte("a joins")))
+	require.NoError(t, l.store.Announce(l.within(eventTimeout), "a", []byte("a joins")))
 
-	leader := servers.Leader(patience)
+	leader := servers.Leader(eventTimeout)
 	require.NotEqual(t, -1, leader, "there is no leader")
 	servers.Kill(leader)
 	version := l.replace("two")
@@ -205,9 +205,9 @@ func TestLive_Servers(t *testing.T) {
 	servers.Wipe()
 	l.soon(func(ctx context.Context) error { return l.store.Wait(ctx, before) })
 	assert.Nil(t, l.read().Data)
-	_, err = l.store.Write(l.within(patience), []byte("three"), version)
+	_, err = l.store.Write(l.within(eventTimeout), []byte("three"), version)
 	require.ErrorIs(t, err, cluster.ErrConflict)
-	assert.Eventually(t, func() bool { return len(l.read().Joiners) == 1 }, patience, 50*time.Millisecond, "the join request should be restored")
+	assert.Eventually(t, func() bool { return len(l.read().Joiners) == 1 }, eventTimeout, 50*time.Millisecond, "the join request should be restored")
 }
 
 // Restoring a backup rolls back the record and its version.
@@ -221,13 +221,13 @@ func TestLive_Backup(t *testing.T) {
 	restore()
 	l.soon(func(ctx context.Context) error { return l.store.Wait(ctx, before) })
 	assert.Equal(t, "one", string(l.read().Data))
-	_, err := l.store.Write(l.within(patience), []byte("three"), two)
+	_, err := l.store.Write(l.within(eventTimeout), []byte("three"), two)
 	require.ErrorIs(t, err, cluster.ErrConflict)
 }
 
 // The permission that the errors suggest is sufficient, and invalid credentials are
 // rejected.
-func TestLive_Rights(t *testing.T) {
+func TestLive_Permissions(t *testing.T) {
 	servers := etcdtest.Start(t, etcdtest.Config{Args: []string{"--bcrypt-cost", "4"}})
 	root := control(t, servers)
 	for _, user := range []string{"root", "shop"} {
@@ -250,7 +250,7 @@ func TestLive_Rights(t *testing.T) {
 		"Announce": func(ctx context.Context) error { return l.store.Announce(ctx, "a", nil) },
 	}
 	for name, call := range calls {
-		denied, ok := errors.AsType[*etcd.PermissionError](call(l.within(patience)))
+		denied, ok := errors.AsType[*etcd.PermissionError](call(l.within(eventTimeout)))
 		require.True(t, ok, name)
 		assert.Equal(t, "role grant-permission ROLE --prefix readwrite protocluster/shop/", denied.Rule, name)
 	}
@@ -258,9 +258,9 @@ func TestLive_Rights(t *testing.T) {
 		clientv3.PermissionType(clientv3.PermReadWrite))
 	require.NoError(t, err)
 	for _, name := range []string{"Read", "Write", "Wait", "Announce"} {
-		require.NoError(t, calls[name](l.within(patience)), name)
+		require.NoError(t, calls[name](l.within(eventTimeout)), name)
 	}
-	require.NoError(t, l.store.Withdraw(l.within(patience)))
+	require.NoError(t, l.store.Withdraw(l.within(eventTimeout)))
 
 	_, err = root.UserChangePassword(t.Context(), "shop", "another")
 	require.NoError(t, err)
@@ -268,7 +268,7 @@ func TestLive_Rights(t *testing.T) {
 		"a wrong password": {Username: "shop", Password: "secret"}, "an unknown user": {Username: "nobody", Password: "secret"}, "nobody": {},
 	} {
 		config.Endpoints = servers.Endpoints
-		_, err := goLive(t, config).store.Read(l.within(patience))
+		_, err := goLive(t, config).store.Read(l.within(eventTimeout))
 		require.ErrorIs(t, err, cluster.ErrDenied, name)
 		assert.NotContains(t, err.Error(), "secret", name)
 	}

@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -59,7 +59,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	s := &store{
 		agent: a, keys: clientv3.NewKVFromKVClient(pb.NewKVClient(a), nil), watches: pb.NewWatchClient(a), leases: pb.NewLeaseClient(a),
 		folder: p.config.prefix() + "/" + segment(node.ClusterName()) + "/", access: "readwrite",
-		announcing: upkeep.NewOutage(log, "etcd", "join request"), turn: upkeep.NewTurn(),
+		announcing: keepalive.NewOutage(log, "etcd", "join request"), opMu: keepalive.NewMutex(),
 	}
 	if node.Client() {
 		s.access = "read"

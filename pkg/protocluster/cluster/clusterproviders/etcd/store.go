@@ -12,7 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
 const (
@@ -34,12 +34,12 @@ type store struct {
 	leases  pb.LeaseClient
 	folder  string // ends in a slash
 	access  string // the permission that the node needs: "read" or "readwrite"
-	pace    upkeep.Pace
+	pace    keepalive.Pace
 
-	announcing *upkeep.Outage
+	announcing *keepalive.Outage
 
-	turn      upkeep.Turn   // serializes changes to announced
-	announced *announcement // guarded by turn
+	opMu      keepalive.Mutex // serializes changes to announced
+	announced *announcement   // guarded by opMu
 }
 
 var _ cluster.Store = (*store)(nil)
@@ -52,7 +52,7 @@ func (s *store) joiner(id string) string { return s.folder + "join/" + segment(i
 func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 	folder, err := s.keys.Get(ctx, s.folder, clientv3.WithPrefix())
 	if err == nil && folder.Header.GetRevision() <= 0 {
-		err = errForeign
+		err = errUnexpectedResponse
 	}
 	if err != nil {
 		return cluster.Record{}, s.failed("read "+s.folder, err)
@@ -80,7 +80,7 @@ func (s *store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 	case !done.Succeeded:
 		err = cluster.ErrConflict
 	case done.Header.GetRevision() <= 0:
-		err = errForeign
+		err = errUnexpectedResponse
 	}
 	if err != nil {
 		return 0, s.failed("write "+s.view(), err)
@@ -128,7 +128,7 @@ func (s *store) watch(ctx context.Context, revision int64) error {
 		case err != nil && ctx.Err() == nil && watching.Err() != nil && begun:
 			return nil // the wait ended without a change
 		case err != nil && ctx.Err() == nil && watching.Err() != nil:
-			return errSilent
+			return errNoResponse
 		case err != nil:
 			return clientv3.ContextError(ctx, err)
 		case r.GetCanceled() && r.GetCompactRevision() == 0:

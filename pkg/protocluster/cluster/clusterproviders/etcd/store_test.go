@@ -16,7 +16,7 @@ import (
 
 // An idle store only renews its watch occasionally.
 func TestStore_WaitsInEtcd(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		begin := time.Now()
@@ -30,8 +30,8 @@ func TestStore_WaitsInEtcd(t *testing.T) {
 
 // After etcd loses its data, its revisions start over. Wait must not block until the old
 // revision is reached.
-func TestStore_EtcdBeginsAnew(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+func TestStore_EtcdLosesData(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		version := uint64(0)
 		for i := range 50 {
 			var err error
@@ -54,7 +54,7 @@ func TestStore_EtcdBeginsAnew(t *testing.T) {
 // The store backs off while etcd is unreachable, and reconnects within two seconds of its
 // return.
 func TestStore_Outage(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		b.network.Kill("example.com")
@@ -80,7 +80,7 @@ func TestStore_Outage(t *testing.T) {
 func TestStore_User(t *testing.T) {
 	path := t.TempDir() + "/password"
 	writeFile(t, path, "one\n")
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.permit("shop", "one", "readwrite")
 		_, err := b.store.Write(b.within(time.Second), []byte("x"), 0)
 		require.NoError(t, err)
@@ -105,7 +105,7 @@ func TestPermissionError(t *testing.T) {
 		if rights == "-" {
 			options = nil
 		}
-		inBubble(t, func(t *testing.T, b *bench) {
+		inBubble(t, func(t *testing.T, b *fixture) {
 			b.permit("shop", "secret", "")
 			for name, call := range map[string]func(ctx context.Context) error{
 				"Read":     func(ctx context.Context) error { _, err := b.store.Read(ctx); return err },
@@ -130,7 +130,7 @@ func TestPermissionError(t *testing.T) {
 
 // A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.permit("shop", "secret", "")
 		b.node.IsClient = true
 		store := open(t, b.node, etcd.WithConfig(etcd.Config{Endpoints: []string{"example.com:2379"}, Username: "shop", Password: "secret"}))

@@ -35,7 +35,7 @@ func TestTLS_AsForEtcdctl(t *testing.T) {
 		store := open(t, storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)},
 			etcd.WithEndpoints("https://example.com:2379"))
 		defer store.Close(t.Context())
-		_, err := store.Read((&bench{T: t}).within(5 * time.Second))
+		_, err := store.Read((&fixture{T: t}).within(5 * time.Second))
 		return err
 	}
 	t.Setenv("ETCDCTL_CERT", dir+"/cert")

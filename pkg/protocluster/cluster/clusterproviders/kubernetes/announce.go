@@ -9,23 +9,23 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
-// silence is how long a join request may go without renewal before it is considered
+// joinTTL is how long a join request may go without renewal before it is considered
 // abandoned.
-const silence = 4 * upkeep.Beat
+const joinTTL = 4 * keepalive.Interval
 
 // An announcement is a join request, stored as a ConfigMap entry that starts with a
 // counter. Its node renews it by incrementing the counter. Kubernetes has no TTLs for
 // entries, so each reader uses its own clock to notice when the counter stops changing,
 // and members then delete the entry.
 type announcement struct {
-	store  *store
-	key    string
-	data   []byte
-	count  uint64
-	keeper *upkeep.Keeper
+	store   *store
+	key     string
+	data    []byte
+	count   uint64
+	renewer *keepalive.Renewer
 }
 
 // A sighting records when an announcement's counter was first seen at its current value.
@@ -37,10 +37,10 @@ type sighting struct {
 // Announce implements [cluster.Store]. It starts a goroutine that runs until Withdraw or
 // Close.
 func (s *store) Announce(ctx context.Context, id string, data []byte) error {
-	if err := s.turn.Take(ctx); err != nil {
+	if err := s.opMu.Lock(ctx); err != nil {
 		return s.failed("wait for another call", err)
 	}
-	defer s.turn.Pass()
+	defer s.opMu.Unlock()
 	if err := s.withdraw(ctx); err != nil {
 		return err
 	}
@@ -50,16 +50,16 @@ func (s *store) Announce(ctx context.Context, id string, data []byte) error {
 		return err
 	}
 	s.announcing.Works()
-	a.keeper = upkeep.Keep(ctx, s.announcing, a.renew)
+	a.renewer = keepalive.Start(ctx, s.announcing, a.renew)
 	return nil
 }
 
 // Withdraw implements [cluster.Store].
 func (s *store) Withdraw(ctx context.Context) error {
-	if err := s.turn.Take(ctx); err != nil {
+	if err := s.opMu.Lock(ctx); err != nil {
 		return s.failed("wait for another call", err)
 	}
-	defer s.turn.Pass()
+	defer s.opMu.Unlock()
 	return s.withdraw(ctx)
 }
 
@@ -68,7 +68,7 @@ func (s *store) withdraw(ctx context.Context) error {
 	if a == nil {
 		return nil
 	}
-	a.keeper.Stop()
+	a.renewer.Stop()
 	if err := s.change(ctx, newChange().remove(a.key)); err != nil && !refused(err, http.StatusNotFound) {
 		return s.failed("withdraw "+a.key+" from "+s.join, err)
 	}
@@ -119,7 +119,7 @@ func (s *store) joiners(join *configMap) [][]byte {
 			sight = sighting{count, now}
 		}
 		seen[key] = sight
-		if now.Sub(sight.since) < silence {
+		if now.Sub(sight.since) < joinTTL {
 			all = append(all, data)
 		}
 	}
@@ -127,13 +127,13 @@ func (s *store) joiners(join *configMap) [][]byte {
 	return all
 }
 
-// lapse returns the time until the next join request expires.
-func (s *store) lapse() time.Duration {
+// untilExpiry returns the time until the next join request expires.
+func (s *store) untilExpiry() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next := time.Hour
 	for _, sight := range s.sightings {
-		if left := silence - time.Since(sight.since); left > 0 {
+		if left := joinTTL - time.Since(sight.since); left > 0 {
 			next = min(next, left)
 		}
 	}
@@ -150,7 +150,7 @@ func (s *store) sweep(ctx context.Context, join *configMap) {
 	gone, found := newChange().from(join.version), false
 	s.mu.Lock()
 	for key, sight := range s.sightings {
-		if time.Since(sight.since) >= silence {
+		if time.Since(sight.since) >= joinTTL {
 			gone.remove(key)
 			found = true
 		}

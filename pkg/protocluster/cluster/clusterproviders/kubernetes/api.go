@@ -30,9 +30,9 @@ const (
 	idleTimeout = 90 * time.Second
 	// answerTimeout is how long the API server may take to send response headers.
 	answerTimeout = 10 * time.Second
-	// mostAnswer limits the size of a response. It is well above the 1 MiB limit of a
+	// maxResponse limits the size of a response. It is well above the 1 MiB limit of a
 	// ConfigMap.
-	mostAnswer = 16 << 20
+	maxResponse = 16 << 20
 	// maxRetryAfter caps the delay that a Retry-After header can impose.
 	maxRetryAfter = 30 * time.Second
 	// throttledRetries is how many times a request is retried after status 429.
@@ -67,11 +67,11 @@ func (m *configMap) keys() []string {
 	return keys
 }
 
-// check parses the resource version. It returns errForeign if the version is invalid.
+// check parses the resource version. It returns errUnexpectedResponse if the version is invalid.
 func (m *configMap) check() error {
 	var err error
 	if m.version, err = strconv.ParseUint(m.Metadata.ResourceVersion, 10, 64); err != nil || m.version == 0 {
-		return errForeign
+		return errUnexpectedResponse
 	}
 	return nil
 }
@@ -229,7 +229,7 @@ func (a *api) send(ctx context.Context, method, address, contentType string, bod
 	words, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<16))
 	if json.Unmarshal(words, refusal) != nil || refusal.Kind != "Status" {
 		words = words[:min(len(words), 200)]
-		return nil, fmt.Errorf("%w: status %d: %s", errForeign, answer.StatusCode, strings.ToValidUTF8(string(words), ""))
+		return nil, fmt.Errorf("%w: status %d: %s", errUnexpectedResponse, answer.StatusCode, strings.ToValidUTF8(string(words), ""))
 	}
 	refusal.Code = answer.StatusCode
 	return nil, refusal
@@ -243,8 +243,8 @@ func (a *api) object(ctx context.Context, method, address, contentType string, b
 	}
 	defer answer.Body.Close()
 	m := new(configMap)
-	if err := json.NewDecoder(io.LimitReader(answer.Body, mostAnswer)).Decode(m); err != nil {
-		return nil, fmt.Errorf("%w: %w", errForeign, err)
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxResponse)).Decode(m); err != nil {
+		return nil, fmt.Errorf("%w: %w", errUnexpectedResponse, err)
 	}
 	return m, m.check()
 }

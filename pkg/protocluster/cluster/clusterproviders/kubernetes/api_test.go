@@ -22,7 +22,7 @@ import (
 )
 
 func TestStore_HonorsRetryAfter(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		var requests atomic.Int64
 		listener, err := b.network.Host("busy").Listen(t.Context(), ":80")
 		require.NoError(t, err)

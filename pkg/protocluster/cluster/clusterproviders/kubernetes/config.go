@@ -59,10 +59,12 @@ func (c Config) inAccount(name string) string {
 
 // complete returns c with its defaults filled in, and all configuration errors.
 func (c Config) complete() (Config, error) {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf("kubernetes: "+format, args...)) }
+	var errs []error
+	fault := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("kubernetes: "+format, args...))
+	}
 	if c.Server == "" {
-		faults = append(faults, c.asPod())
+		errs = append(errs, c.asPod())
 	} else if u, err := url.Parse(c.Server); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		fault("the server %q is not a URL; use the form https://10.0.0.1:6443", redact.URL(c.Server))
 	}
@@ -79,7 +81,7 @@ func (c Config) complete() (Config, error) {
 			fault("reading the token file: %w", err)
 		}
 	}
-	return c, errors.Join(faults...)
+	return c, errors.Join(errs...)
 }
 
 // asPod fills in the in-cluster configuration.

@@ -31,18 +31,18 @@ func TestCheck(t *testing.T) {
 		config kubernetes.Config
 		more   []kubernetes.Option
 		env    map[string]string
-		faults []string
+		errs   []string
 	}{
-		{name: "not running in a pod", faults: []string{"not running in a pod", "KUBERNETES_SERVICE_HOST", "kubectl proxy"}},
+		{name: "not running in a pod", errs: []string{"not running in a pod", "KUBERNETES_SERVICE_HOST", "kubectl proxy"}},
 		{name: "in a pod", env: pod, more: []kubernetes.Option{kubernetes.WithAccount(account)}},
-		{name: "in a pod without an account", env: pod, more: []kubernetes.Option{kubernetes.WithAccount(empty)}, faults: []string{"ca.crt", "token"}},
+		{name: "in a pod without an account", env: pod, more: []kubernetes.Option{kubernetes.WithAccount(empty)}, errs: []string{"ca.crt", "token"}},
 		{name: "a URL", config: kubernetes.Config{Server: "https://10.0.0.1:6443/"}},
-		{name: "not a URL", config: kubernetes.Config{Server: "10.0.0.1:6443"}, faults: []string{`"10.0.0.1:6443" is not a URL; use the form https://`}},
-		{name: "a namespace", config: kubernetes.Config{Server: "http://x", Namespace: "Team A"}, faults: []string{`"Team A" is invalid`}},
-		{name: "no token file", config: kubernetes.Config{Server: "http://x", TokenFile: missing}, faults: []string{missing}},
+		{name: "not a URL", config: kubernetes.Config{Server: "10.0.0.1:6443"}, errs: []string{`"10.0.0.1:6443" is not a URL; use the form https://`}},
+		{name: "a namespace", config: kubernetes.Config{Server: "http://x", Namespace: "Team A"}, errs: []string{`"Team A" is invalid`}},
+		{name: "no token file", config: kubernetes.Config{Server: "http://x", TokenFile: missing}, errs: []string{missing}},
 		{
 			name: "several errors", config: kubernetes.Config{Server: "x", Namespace: "-", TokenFile: missing},
-			faults: []string{"is not a URL", "is invalid", missing},
+			errs: []string{"is not a URL", "is invalid", missing},
 		},
 	}
 	for _, row := range rows {
@@ -54,10 +54,10 @@ func TestCheck(t *testing.T) {
 			err := provider.Check(t.Context(), remote.TCP{})
 			_, opened := provider.OpenStore(storetest.Node{Name: "shop", Over: remote.TCP{}, Log: new(storetest.Journal)})
 			assert.Equal(t, err, opened, "OpenStore and Check must report the same errors")
-			if row.faults == nil {
+			if row.errs == nil {
 				require.NoError(t, err)
 			}
-			for _, want := range row.faults {
+			for _, want := range row.errs {
 				assert.ErrorContains(t, err, want)
 			}
 		})

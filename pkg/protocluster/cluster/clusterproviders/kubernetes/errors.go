@@ -36,8 +36,8 @@ func (e *PermissionError) Unwrap() error { return e.Err }
 // Is reports whether target is [cluster.ErrDenied].
 func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
 
-// errForeign reports a response that cannot have come from an API server.
-var errForeign = errors.New("the response is not from Kubernetes; check the server's URL and any proxy")
+// errUnexpectedResponse reports a response that cannot have come from an API server.
+var errUnexpectedResponse = errors.New("the response is not from Kubernetes; check the server's URL and any proxy")
 
 // A statusError is an error response from the API server.
 type statusError struct {

@@ -29,8 +29,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience is the timeout for an expected event.
-const patience = 20 * time.Second
+// eventTimeout is the timeout for an expected event.
+const eventTimeout = 20 * time.Second
 
 // account creates a service account and returns a configuration that uses it. If rule is
 // not empty, the account gets a role with that rule.
@@ -55,14 +55,14 @@ func account(t testing.TB, server *kubetest.Server, name, rule string) kubernete
 	return config
 }
 
-// forgetful is a proxy for the API server that can lose the response to the next write of
+// lossy is a proxy for the API server that can lose the response to the next write of
 // the view.
-type forgetful struct {
+type lossy struct {
 	proxy  *httputil.ReverseProxy
 	losing atomic.Bool
 }
 
-func (f *forgetful) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *lossy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPatch && strings.HasSuffix(r.URL.Path, "-view") && f.losing.CompareAndSwap(true, false) {
 		f.proxy.ServeHTTP(httptest.NewRecorder(), r)
 		panic(http.ErrAbortHandler) // makes net/http drop the connection
@@ -83,12 +83,12 @@ func TestLive_ViewStore(t *testing.T) {
 		_, name, _ := strings.Cut(strings.ToLower(strings.ReplaceAll(t.Name(), "_", "-")), "/")
 		name = strings.Trim(name, "-,")
 		name = strings.ReplaceAll(name, ",", "")
-		ways := map[int]*forgetful{}
+		ways := map[int]*lossy{}
 		links := storetest.Links(func(int) remote.Network { return remote.TCP{} })
 		return testkit.ViewStoreSetup{
 			Store: func(node int) cluster.ViewStore {
 				if ways[node] == nil {
-					ways[node] = &forgetful{proxy: way}
+					ways[node] = &lossy{proxy: way}
 				}
 				plain := httptest.NewServer(ways[node])
 				t.Cleanup(plain.Close)
@@ -143,15 +143,15 @@ func (l *live) within(d time.Duration) context.Context {
 
 func (l *live) calls() map[string]func() error {
 	return map[string]func() error{
-		"Read":     func() error { _, err := l.store.Read(l.within(patience)); return err },
-		"Write":    func() error { _, err := l.store.Write(l.within(patience), []byte("x"), 0); return err },
-		"Wait":     func() error { return l.store.Wait(l.within(patience), cluster.Record{}) },
-		"Announce": func() error { return l.store.Announce(l.within(patience), "a", nil) },
+		"Read":     func() error { _, err := l.store.Read(l.within(eventTimeout)); return err },
+		"Write":    func() error { _, err := l.store.Write(l.within(eventTimeout), []byte("x"), 0); return err },
+		"Wait":     func() error { return l.store.Wait(l.within(eventTimeout), cluster.Record{}) },
+		"Announce": func() error { return l.store.Announce(l.within(eventTimeout), "a", nil) },
 	}
 }
 
 // The rule that the errors suggest is sufficient, and grants no access to other clusters.
-func TestLive_Rights(t *testing.T) {
+func TestLive_Permissions(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
 	config := account(t, server, "member", "")
 	l, rule := goLive(t, config), ""
@@ -161,18 +161,18 @@ func TestLive_Rights(t *testing.T) {
 		rule = denied.Rule
 	}
 	account(t, server, "member", rule)
-	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, patience, 50*time.Millisecond, "the rule should take effect")
+	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, eventTimeout, 50*time.Millisecond, "the rule should take effect")
 	for _, name := range []string{"Write", "Wait", "Announce", "Read"} {
 		require.NoError(t, l.calls()[name](), name)
 	}
-	require.NoError(t, l.store.Withdraw(l.within(patience)))
+	require.NoError(t, l.store.Withdraw(l.within(eventTimeout)))
 	stranger := open(t, storetest.Node{Name: "stock", Over: remote.TCP{}, Log: new(storetest.Journal)}, kubernetes.WithConfig(config))
-	_, err := stranger.Write(l.within(patience), []byte("x"), 0)
+	_, err := stranger.Write(l.within(eventTimeout), []byte("x"), 0)
 	require.ErrorIs(t, err, cluster.ErrDenied)
 
 	config.TokenFile = t.TempDir() + "/token"
 	require.NoError(t, os.WriteFile(config.TokenFile, []byte("nonsense"), 0o600))
-	_, err = goLive(t, config).store.Read(l.within(patience))
+	_, err = goLive(t, config).store.Read(l.within(eventTimeout))
 	require.ErrorIs(t, err, cluster.ErrDenied)
 	assert.ErrorContains(t, err, "could not authenticate the node; set TokenFile")
 	assert.NotContains(t, err.Error(), "nonsense")
@@ -182,9 +182,9 @@ func TestLive_Rights(t *testing.T) {
 func TestLive_Outage(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
 	l := goLive(t, account(t, server, "member", `{apiGroups: [""], resources: [configmaps], verbs: ["*"]}`))
-	version, err := l.store.Write(l.within(patience), []byte("one"), 0)
+	version, err := l.store.Write(l.within(eventTimeout), []byte("one"), 0)
 	require.NoError(t, err)
-	before, err := l.store.Read(l.within(patience))
+	before, err := l.store.Read(l.within(eventTimeout))
 	require.NoError(t, err)
 	waited := make(chan error, 1)
 	go func() { waited <- l.store.Wait(l.within(time.Minute), before) }()
@@ -194,7 +194,7 @@ func TestLive_Outage(t *testing.T) {
 	_, err = l.store.Read(l.within(time.Second))
 	require.ErrorContains(t, err, "connection refused")
 	server.Restart()
-	r, err := l.store.Read(l.within(patience))
+	r, err := l.store.Read(l.within(eventTimeout))
 	require.NoError(t, err)
 	assert.Equal(t, before, r, "the record should survive a restart")
 
@@ -202,8 +202,8 @@ func TestLive_Outage(t *testing.T) {
 	server.Etcd.Wipe()
 	server.Restart()
 	l = goLive(t, account(t, server, "member", `{apiGroups: [""], resources: [configmaps], verbs: ["*"]}`))
-	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, patience, 50*time.Millisecond)
-	require.NoError(t, l.store.Wait(l.within(patience), before), "Wait should notice the loss of data")
-	_, err = l.store.Write(l.within(patience), []byte("two"), version)
+	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, eventTimeout, 50*time.Millisecond)
+	require.NoError(t, l.store.Wait(l.within(eventTimeout), before), "Wait should notice the loss of data")
+	_, err = l.store.Write(l.within(eventTimeout), []byte("two"), version)
 	require.ErrorIs(t, err, cluster.ErrConflict)
 }

@@ -11,12 +11,12 @@ const (
 	small  = "abcdefghijklmnopqrstuvwxyz0123456789"
 	inKeys = small + "ABCDEFGHIJKLMNOPQRSTUVWXYZ-."
 	// Maximum lengths of a DNS label and of a ConfigMap key.
-	mostLabel, mostKey = 63, 253
+	maxLabel, maxKey = 63, 253
 )
 
 // isLabel reports whether name is a valid DNS label.
 func isLabel(name string) bool {
-	return name != "" && len(name) <= mostLabel && strings.Trim(name, small+"-") == "" && strings.Trim(name, "-") == name
+	return name != "" && len(name) <= maxLabel && strings.Trim(name, small+"-") == "" && strings.Trim(name, "-") == name
 }
 
 // mapNames returns the names of a cluster's ConfigMaps. If the cluster's name is not a
@@ -45,7 +45,7 @@ func key(id string) string {
 			fmt.Fprintf(&b, "_%02X", c)
 		}
 	}
-	if b.Len() == 0 || b.Len() > mostKey {
+	if b.Len() == 0 || b.Len() > maxKey {
 		return "_" + digest(id)
 	}
 	return b.String()

@@ -5,7 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -54,7 +54,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", redact.URL(config.Server))
 	s := &store{
 		api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting),
-		announcing: upkeep.NewOutage(log, "kubernetes", "join request"), turn: upkeep.NewTurn(),
+		announcing: keepalive.NewOutage(log, "kubernetes", "join request"), opMu: keepalive.NewMutex(),
 	}
 	s.view, s.join = mapNames(node.ClusterName())
 	return s, nil

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 )
 
 const (
@@ -26,23 +26,23 @@ type store struct {
 	api        *api
 	view, join string
 	client     bool
-	pace       upkeep.Pace
+	pace       keepalive.Pace
 
 	mu        sync.Mutex
 	sightings map[string]sighting // by join request key; guarded by mu
 
-	announcing *upkeep.Outage
+	announcing *keepalive.Outage
 
-	turn      upkeep.Turn   // serializes changes to announced
-	announced *announcement // guarded by turn
-	renewals  uint64        // final counter of the previous announcement; guarded by turn
+	opMu      keepalive.Mutex // serializes changes to announced
+	announced *announcement   // guarded by opMu
+	renewals  uint64          // final counter of the previous announcement; guarded by opMu
 }
 
 var _ cluster.Store = (*store)(nil)
 
 // Read implements [cluster.Store].
 func (s *store) Read(ctx context.Context) (cluster.Record, error) {
-	now, err := s.look(ctx)
+	now, err := s.snapshot(ctx)
 	if err != nil {
 		return cluster.Record{}, s.failed("read "+s.view+" and "+s.join, err)
 	}
@@ -52,11 +52,11 @@ func (s *store) Read(ctx context.Context) (cluster.Record, error) {
 // A folder is a consistent snapshot of both ConfigMaps.
 type folder struct{ view, join *configMap }
 
-// look returns a snapshot of both ConfigMaps, taken at some instant during the call. It
+// snapshot returns a snapshot of both ConfigMaps, taken at some instant during the call. It
 // reads join, then view, then join again to confirm that join did not change in between.
 // Resource versions are comparable across ConfigMaps, which often makes the last read
 // unnecessary.
-func (s *store) look(ctx context.Context) (folder, error) {
+func (s *store) snapshot(ctx context.Context) (folder, error) {
 	join, err := s.api.get(ctx, s.join)
 	for err == nil {
 		var now folder

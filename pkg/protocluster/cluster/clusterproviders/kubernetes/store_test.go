@@ -17,7 +17,7 @@ import (
 
 // An idle store renews its watches occasionally and makes few other requests.
 func TestStore_WaitsInKubernetes(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		begin := time.Now()
@@ -31,7 +31,7 @@ func TestStore_WaitsInKubernetes(t *testing.T) {
 
 // The store backs off while the API server is unreachable.
 func TestStore_Outage(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		r, err := b.store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		b.network.Kill("api")
@@ -51,7 +51,7 @@ func TestStore_Outage(t *testing.T) {
 
 // The store also backs off if a proxy ends every watch immediately.
 func TestStore_WatchesThatEnd(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		listener, err := b.network.Host("proxy").Listen(t.Context(), ":80")
 		require.NoError(t, err)
 		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +77,7 @@ func TestStore_WatchesThatEnd(t *testing.T) {
 
 // Every denied call names the missing rule.
 func TestPermissionError(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.permit()
 		for name, call := range map[string]func(ctx context.Context) error{
 			"Read":     func(ctx context.Context) error { _, err := b.store.Read(ctx); return err },
@@ -96,7 +96,7 @@ func TestPermissionError(t *testing.T) {
 
 // A client needs only read permission.
 func TestPermissionError_Client(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		b.node.IsClient = true
 		store := open(t, b.node, kubernetes.WithConfig(kubernetes.Config{Server: "http://api"}))
 		b.permit()
@@ -110,17 +110,17 @@ func TestPermissionError_Client(t *testing.T) {
 }
 
 // A lost announcement is restored within one renewal interval, whatever the cause.
-func TestAnnounce_ComesBack(t *testing.T) {
-	for name, lose := range map[string]func(b *bench){
-		"the ConfigMap is deleted": func(b *bench) { b.overwrite(join, nil) },
-		"the API server is down for a minute": func(b *bench) {
+func TestAnnounce_IsRestored(t *testing.T) {
+	for name, lose := range map[string]func(b *fixture){
+		"the ConfigMap is deleted": func(b *fixture) { b.overwrite(join, nil) },
+		"the API server is down for a minute": func(b *fixture) {
 			b.link.Cut()
 			testkit.Advance(time.Minute)
 			b.link.Heal()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, b *bench) {
+			inBubble(t, func(t *testing.T, b *fixture) {
 				require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 				lose(b)
 				testkit.Advance(11 * time.Second) // one timeout plus one interval
@@ -132,7 +132,7 @@ func TestAnnounce_ComesBack(t *testing.T) {
 
 // Members delete the join request of a node that crashed while joining. Clients do not.
 func TestAnnounce_IsDeletedByOthers(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		dead := b.node
 		dead.Over = b.network.Host("dead")
 		store := open(t, dead, kubernetes.WithConfig(kubernetes.Config{Server: "http://api"}))
@@ -160,7 +160,7 @@ func TestAnnounce_IsDeletedByOthers(t *testing.T) {
 }
 
 func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		require.NoError(t, b.store.Announce(b.within(time.Second), "a", []byte("a joins")))
 		for range 2 {
 			b.link.Cut()
@@ -176,7 +176,7 @@ func TestAnnounce_LogsEachOutageOnce(t *testing.T) {
 
 // Invalid cluster names are mapped to valid ConfigMap names without collisions.
 func TestNames(t *testing.T) {
-	inBubble(t, func(t *testing.T, b *bench) {
+	inBubble(t, func(t *testing.T, b *fixture) {
 		for _, name := range []string{"shop-", "Shop", "my shop", "my_shop", "", "ü", strings.Repeat("x", 300), "a.b", "shop-view"} {
 			n := b.node
 			n.Name = name

@@ -20,8 +20,8 @@ const (
 	waitTime = 45 * time.Second
 	// waitSlack allows for network and server delays beyond waitTime.
 	waitSlack = 5 * time.Second
-	// atOnce is the minimum plausible duration of an idle watch.
-	atOnce = time.Second
+	// minWatch is the minimum plausible duration of an idle watch.
+	minWatch = time.Second
 )
 
 var errEnded = errors.New("the API server ended the watch immediately")
@@ -69,15 +69,15 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 			begun++
 		}
 	}
-	now, err := s.look(bounded)
+	now, err := s.snapshot(bounded)
 	if err != nil {
 		return err
 	}
 	s.sweep(bounded, now.join)
 	for ended := 0; ended < 2 && s.record(now).Revision == since; {
-		lapse := time.NewTimer(s.lapse())
-		e, err := next(bounded, events, lapse.C)
-		lapse.Stop()
+		untilExpiry := time.NewTimer(s.untilExpiry())
+		e, err := next(bounded, events, untilExpiry.C)
+		untilExpiry.Stop()
 		if err == nil {
 			err = e.err
 		}
@@ -93,7 +93,7 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 				return err
 			}
 		}
-		if ended > 0 && time.Since(begin) < atOnce {
+		if ended > 0 && time.Since(begin) < minWatch {
 			return errEnded
 		}
 	}
@@ -101,11 +101,11 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 }
 
 // next returns the next event, or a zero event if lapse fires first.
-func next(ctx context.Context, events <-chan event, lapse <-chan time.Time) (event, error) {
+func next(ctx context.Context, events <-chan event, untilExpiry <-chan time.Time) (event, error) {
 	select {
 	case e := <-events:
 		return e, nil
-	case <-lapse:
+	case <-untilExpiry:
 		return event{}, nil
 	case <-ctx.Done():
 		return event{}, ctx.Err()
@@ -117,7 +117,7 @@ func (f *folder) take(e event, view string) error {
 	if e.Type == "ERROR" {
 		refusal := new(statusError)
 		if err := json.Unmarshal(e.Object, refusal); err != nil {
-			return errForeign
+			return errUnexpectedResponse
 		}
 		if refusal.Code == http.StatusGone { // events were missed
 			f.view, f.join = new(configMap), new(configMap)
@@ -127,7 +127,7 @@ func (f *folder) take(e event, view string) error {
 	}
 	m := new(configMap)
 	if json.Unmarshal(e.Object, m) != nil || m.check() != nil {
-		return errForeign
+		return errUnexpectedResponse
 	}
 	of := &f.join
 	if e.name == view {

@@ -56,8 +56,8 @@ func (a *InMemAgent) Restore(memberID string) {
 	a.notify()
 }
 
-// news is a snapshot of a cluster's membership.
-type news struct {
+// snapshot is a snapshot of a cluster's membership.
+type snapshot struct {
 	members []cluster.Member
 	next    time.Time       // when the next entry expires
 	changed <-chan struct{} // closed when the members change
@@ -65,17 +65,17 @@ type news struct {
 
 // exchange registers or refreshes self for ttl and returns the cluster's members. If ttl
 // is 0, it does not register self.
-func (a *InMemAgent) exchange(name string, self cluster.Member, ttl time.Duration) (news, error) {
+func (a *InMemAgent) exchange(name string, self cluster.Member, ttl time.Duration) (snapshot, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.cut[self.ID] {
-		return news{changed: a.changed}, errUnreachable
+		return snapshot{changed: a.changed}, errUnreachable
 	}
 	a.expire(name)
 	if ttl > 0 {
 		a.register(name, self, time.Now().Add(ttl))
 	}
-	n := news{changed: a.changed}
+	n := snapshot{changed: a.changed}
 	for _, e := range a.clusters[name] {
 		n.members = append(n.members, e.member)
 		if n.next.IsZero() || e.expires.Before(n.next) {

@@ -55,19 +55,19 @@ func (p *Provider) observe(ctx context.Context, node cluster.Node) error {
 	defer func() { p.agent.withdraw(name, node.Self().ID) }()
 	for {
 		turned := node.Changed() // call before Self, so that no change is missed
-		news, err := p.agent.exchange(name, node.Self(), ttl)
+		snapshot, err := p.agent.exchange(name, node.Self(), ttl)
 		pause := p.ttl / 3
 		if err == nil {
-			node.Report(news.members)
+			node.Report(snapshot.members)
 		}
-		if !news.next.IsZero() {
-			pause = min(pause, time.Until(news.next))
+		if !snapshot.next.IsZero() {
+			pause = min(pause, time.Until(snapshot.next))
 		}
 		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
 		case <-turned:
-		case <-news.changed:
+		case <-snapshot.changed:
 		case <-timer.C:
 		}
 		timer.Stop()

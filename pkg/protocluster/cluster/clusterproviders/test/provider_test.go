@@ -50,7 +50,7 @@ func TestProvider_CutsOffAMemberUnderItsNextID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		agent := test.NewInMemAgent()
 		provider := test.NewTestProvider(agent)
-		store, err := provider.OpenStore(seated{id: "a"})
+		store, err := provider.OpenStore(namedNode{id: "a"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,11 +71,11 @@ func TestProvider_CutsOffAMemberUnderItsNextID(t *testing.T) {
 	})
 }
 
-// seated is a cluster.Node with only a cluster name and an ID.
-type seated struct {
+// namedNode is a cluster.Node with only a cluster name and an ID.
+type namedNode struct {
 	cluster.Node
 	id string
 }
 
-func (s seated) ClusterName() string  { return "shop" }
-func (s seated) Self() cluster.Member { return cluster.Member{ID: s.id} }
+func (s namedNode) ClusterName() string  { return "shop" }
+func (s namedNode) Self() cluster.Member { return cluster.Member{ID: s.id} }

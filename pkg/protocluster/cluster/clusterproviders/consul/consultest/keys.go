@@ -60,7 +60,7 @@ func (s *Server) Snapshot() (restore func()) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		clear(s.keys)
-		clear(s.graves)
+		clear(s.tombstones)
 		for key, p := range saved {
 			s.keys[key] = &p
 		}
@@ -85,7 +85,7 @@ func (s *Server) write(key string, value []byte) *pair {
 func (s *Server) remove(key string) {
 	if s.keys[key] != nil {
 		delete(s.keys, key)
-		s.graves[key] = s.step()
+		s.tombstones[key] = s.step()
 	}
 }
 
@@ -142,7 +142,7 @@ func (s *Server) find(key string, recurse bool) (found []pair, index uint64) {
 			index = max(index, p.ModifyIndex)
 		}
 	}
-	for k, grave := range s.graves {
+	for k, grave := range s.tombstones {
 		if is(k) {
 			index = max(index, grave)
 		}

@@ -19,18 +19,18 @@ import (
 // synctest bubble that uses it. Its methods are safe for concurrent use and take effect
 // before they return.
 type Server struct {
-	mu       sync.Mutex
-	index    uint64 // index of the last change
-	keys     map[string]*pair
-	graves   map[string]uint64    // index at which each key was deleted
-	delays   map[string]time.Time // end of each key's lock delay
-	sessions map[string]*session
-	services map[string]*service
-	rights   map[string][]string // by token; nil if ACLs are disabled
-	failing  int                 // number of upcoming requests to fail
-	picky    bool                // reject unusual key names
-	requests []string
-	changed  chan struct{} // closed on the next change
+	mu          sync.Mutex
+	index       uint64 // index of the last change
+	keys        map[string]*pair
+	tombstones  map[string]uint64    // index at which each key was deleted
+	delays      map[string]time.Time // end of each key's lock delay
+	sessions    map[string]*session
+	services    map[string]*service
+	rights      map[string][]string // by token; nil if ACLs are disabled
+	failing     int                 // number of upcoming requests to fail
+	strictNames bool                // reject unusual key names
+	requests    []string
+	changed     chan struct{} // closed on the next change
 }
 
 // NewServer returns an empty Server.
@@ -49,7 +49,7 @@ func (s *Server) Reset() {
 		x.expiry.Stop()
 	}
 	s.index = 1
-	s.keys, s.graves, s.delays = map[string]*pair{}, map[string]uint64{}, map[string]time.Time{}
+	s.keys, s.tombstones, s.delays = map[string]*pair{}, map[string]uint64{}, map[string]time.Time{}
 	s.sessions, s.services = map[string]*session{}, map[string]*service{}
 	s.wake()
 }
@@ -66,7 +66,7 @@ func (s *Server) FailNext(requests int) {
 func (s *Server) RefuseNames() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.picky = true
+	s.strictNames = true
 }
 
 // badName matches the parts of a key name that Consul 1.21.5 rejects.
@@ -107,11 +107,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if fails {
 		s.failing--
 	}
-	picky := s.picky
+	strictNames := s.strictNames
 	s.mu.Unlock()
 	path, ok := strings.CutPrefix(r.URL.Path, "/v1/")
 	switch {
-	case picky && strings.HasPrefix(path, "kv/") && badName.MatchString(path):
+	case strictNames && strings.HasPrefix(path, "kv/") && badName.MatchString(path):
 		http.Error(w, `invalid key name, keys should respect the "^[a-zA-Z0-9,_./\\-?&=]+$" format`, http.StatusInternalServerError)
 	case fails:
 		http.Error(w, "rpc error making call: No cluster leader", http.StatusInternalServerError)
@@ -170,8 +170,8 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, path string) {
 		return
 	}
 	if conflict, ok := answer.(conflict); ok {
-		faults := []any{map[string]any{"OpIndex": 0, "What": string(conflict)}}
-		status, answer = http.StatusConflict, map[string]any{"Results": nil, "Errors": faults}
+		errs := []any{map[string]any{"OpIndex": 0, "What": string(conflict)}}
+		status, answer = http.StatusConflict, map[string]any{"Results": nil, "Errors": errs}
 	}
 	reply(w, status, answer)
 }

@@ -73,18 +73,18 @@ func StartServers(t testing.TB, dir string, hosts ...string) *Servers {
 // Restart restarts the servers that were killed and waits until they have a leader.
 func (s *Servers) Restart() {
 	s.t.Helper()
-	var faults []error
+	var errs []error
 	var started []*Agent
 	for _, a := range s.Agents {
 		if a.cmd == nil {
 			started = append(started, a)
-			faults = append(faults, a.launch())
+			errs = append(errs, a.launch())
 		}
 	}
 	for _, a := range started {
-		faults = append(faults, a.await())
+		errs = append(errs, a.await())
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		s.t.Fatalf("Consul servers did not start: %v", err)
 	}
 }

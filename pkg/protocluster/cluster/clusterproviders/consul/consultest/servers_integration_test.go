@@ -9,15 +9,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
-// patience is the timeout for an election.
-const patience = 30 * time.Second
+// eventTimeout is the timeout for an election.
+const eventTimeout = 30 * time.Second
 
 func TestAgent_TryPutGivesUp(t *testing.T) {
-	a := consultest.StartServers(t, t.TempDir(), "127.42.0.4").Leader(patience)
+	a := consultest.StartServers(t, t.TempDir(), "127.42.0.4").Leader(eventTimeout)
 	if a == nil {
 		t.Fatal("there is no leader")
 	}
-	if !a.TryPut("kv/x", []byte("1"), patience) {
+	if !a.TryPut("kv/x", []byte("1"), eventTimeout) {
 		t.Error("TryPut to a running server = false, want true")
 	}
 	a.Pause()
@@ -27,21 +27,21 @@ func TestAgent_TryPutGivesUp(t *testing.T) {
 	a.Resume()
 }
 
-func TestServers_KeepTheirStateOverLossOfTheLeaderAndOfAll(t *testing.T) {
+func TestServers_StateSurvivesRestarts(t *testing.T) {
 	s := consultest.StartServers(t, t.TempDir(), "127.42.0.1", "127.42.0.2", "127.42.0.3")
-	leader := s.Leader(patience)
+	leader := s.Leader(eventTimeout)
 	if leader == nil {
 		t.Fatal("there is no leader")
 	}
 	leader.Put("kv/x", []byte("1"))
 	leader.Kill()
-	next := s.Leader(patience)
+	next := s.Leader(eventTimeout)
 	if next == nil || next == leader {
 		t.Fatalf("leader = %v after killing the leader, want a new one", next)
 	}
 	s.Kill()
 	s.Restart()
-	if s.Leader(patience) == nil {
+	if s.Leader(eventTimeout) == nil {
 		t.Fatal("no leader after restarting all servers")
 	}
 	for _, a := range s.Agents {

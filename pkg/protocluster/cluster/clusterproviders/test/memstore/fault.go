@@ -29,28 +29,28 @@ var (
 // If no node is named, this and the other fault methods apply to all nodes, including
 // future ones.
 func (s *Store) Stall(nodes ...string) {
-	s.afflict(nodes, func(f *fault) { f.stalled = true })
+	s.inject(nodes, func(f *fault) { f.stalled = true })
 }
 
 // FailNext makes the nodes' next calls fail without effect. It does not affect Wait.
 func (s *Store) FailNext(calls int, nodes ...string) {
-	s.afflict(nodes, func(f *fault) { f.failing = calls })
+	s.inject(nodes, func(f *fault) { f.failing = calls })
 }
 
 // LoseNext makes the nodes' next writes take effect but return an error, so that their
 // outcome is unknown to the caller.
 func (s *Store) LoseNext(writes int, nodes ...string) {
-	s.afflict(nodes, func(f *fault) { f.losing = writes })
+	s.inject(nodes, func(f *fault) { f.losing = writes })
 }
 
 // Delay makes each of the nodes' calls take d. A call takes effect halfway through.
 func (s *Store) Delay(d time.Duration, nodes ...string) {
-	s.afflict(nodes, func(f *fault) { f.delay = d })
+	s.inject(nodes, func(f *fault) { f.delay = d })
 }
 
 // Lag delays the nodes' change notifications by d, as a lagging server would.
 func (s *Store) Lag(d time.Duration, nodes ...string) {
-	s.afflict(nodes, func(f *fault) { f.lag = d })
+	s.inject(nodes, func(f *fault) { f.lag = d })
 }
 
 // Crash simulates a crash of the nodes. Their calls fail, and their join requests
@@ -86,7 +86,7 @@ func (s *Store) Heal(nodes ...string) {
 	s.notify()
 }
 
-func (s *Store) afflict(nodes []string, how func(f *fault)) {
+func (s *Store) inject(nodes []string, how func(f *fault)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(nodes) == 0 {
@@ -112,7 +112,7 @@ func (s *Store) fault(name string) *fault {
 func (s *Store) settle() {
 	for _, n := range slices.Clone(s.nodes) {
 		if n.stalled() || n.crashed || n.ended {
-			n.fade()
+			n.scheduleExpiry()
 		} else {
 			n.revive()
 		}

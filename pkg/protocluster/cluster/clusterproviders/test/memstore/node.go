@@ -253,9 +253,9 @@ func (n *node) revive() {
 	}
 }
 
-// fade schedules the join request to expire after one to two TTLs. The delay is derived
+// scheduleExpiry schedules the join request to expire after one to two TTLs. The delay is derived
 // from the ID, so it is deterministic.
-func (n *node) fade() {
+func (n *node) scheduleExpiry() {
 	if n.id == "" || n.expiry != nil {
 		return
 	}

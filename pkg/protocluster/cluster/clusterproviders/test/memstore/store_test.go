@@ -46,25 +46,25 @@ func TestViewStore(t *testing.T) {
 	}
 }
 
-// shopper is a minimal cluster.Node of the cluster "shop".
-type shopper struct{}
+// shopNode is a minimal cluster.Node of the cluster "shop".
+type shopNode struct{}
 
-func (shopper) ClusterName() string      { return "shop" }
-func (shopper) Self() cluster.Member     { return cluster.Member{} }
-func (shopper) Client() bool             { return false }
-func (shopper) Strict() bool             { return true }
-func (shopper) Changed() <-chan struct{} { return nil }
-func (shopper) Report([]cluster.Member)  {}
-func (shopper) Network() remote.Network  { return remote.TCP{} }
-func (shopper) Logger() *slog.Logger     { return slog.New(slog.DiscardHandler) }
+func (shopNode) ClusterName() string      { return "shop" }
+func (shopNode) Self() cluster.Member     { return cluster.Member{} }
+func (shopNode) Client() bool             { return false }
+func (shopNode) Strict() bool             { return true }
+func (shopNode) Changed() <-chan struct{} { return nil }
+func (shopNode) Report([]cluster.Member)  {}
+func (shopNode) Network() remote.Network  { return remote.TCP{} }
+func (shopNode) Logger() *slog.Logger     { return slog.New(slog.DiscardHandler) }
 
 // withStore runs f in a bubble with a Store and the stores of two nodes, a and b.
 func withStore(t *testing.T, f func(t *testing.T, s *memstore.Store, a, b cluster.Store)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := memstore.New()
-		a, errA := s.For("a").OpenStore(shopper{})
-		b, errB := s.For("b").OpenStore(shopper{})
+		a, errA := s.For("a").OpenStore(shopNode{})
+		b, errB := s.For("b").OpenStore(shopNode{})
 		if err := errors.Join(errA, errB); err != nil {
 			t.Fatal(err)
 		}
@@ -186,7 +186,7 @@ func TestViewStore_Crash(t *testing.T) {
 		if n := len(s.Record("shop").Joiners); n != 0 {
 			t.Errorf("%d join requests 32s after the crash, want none", n)
 		}
-		again, err := s.For("a").OpenStore(shopper{})
+		again, err := s.For("a").OpenStore(shopNode{})
 		if err != nil {
 			t.Fatal(err)
 		}

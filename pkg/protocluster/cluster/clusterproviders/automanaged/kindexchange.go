@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	askEvery   = 500 * time.Millisecond // interval between requests for a missing list of kinds
-	maxNote    = 8 * maxKinds           // JSON escapes one byte as at most six
-	maxLibrary = 1 << 20                // total size of the lists sent to a joining node
+	askEvery     = 500 * time.Millisecond // interval between requests for a missing list of kinds
+	maxNoteSize  = 8 * maxKinds           // JSON escapes one byte as at most six
+	maxStateSize = 1 << 20                // total size of the lists sent to a joining node
 )
 
-// A courier transfers lists of kinds that are too long for memberlist's meta, which holds
+// A kindExchange transfers lists of kinds that are too long for memberlist's meta, which holds
 // only their digest. A joining node receives the lists in memberlist's state exchange;
 // after that, nodes request them individually. Requests may be lost, so they are
-// repeated. The courier is memberlist's Delegate, and its carry goroutine sends all
+// repeated. The kindExchange is memberlist's Delegate, and its carry goroutine sends all
 // messages.
-type courier struct {
+type kindExchange struct {
 	roster *roster
-	meta   atomic.Pointer[[]byte] // this node's encoded card
+	meta   atomic.Pointer[[]byte] // this node's encoded metadata
 	notes  chan note
 	asked  map[digest]time.Time // used only by the session's goroutine
 }
@@ -35,13 +35,13 @@ type note struct {
 	Kinds []string `json:"kinds,omitempty"`
 }
 
-func newCourier(r *roster) *courier {
-	return &courier{roster: r, notes: make(chan note, 64), asked: map[digest]time.Time{}}
+func newKindExchange(r *roster) *kindExchange {
+	return &kindExchange{roster: r, notes: make(chan note, 64), asked: map[digest]time.Time{}}
 }
 
 // ask requests the missing lists. It returns the time until the next attempt, or 0 if no
 // list is missing.
-func (c *courier) ask(missing map[digest]memberlist.Node) time.Duration {
+func (c *kindExchange) ask(missing map[digest]memberlist.Node) time.Duration {
 	now := time.Now()
 	for d, owner := range missing {
 		if now.Sub(c.asked[d]) >= askEvery {
@@ -60,7 +60,7 @@ func (c *courier) ask(missing map[digest]memberlist.Node) time.Duration {
 	return askEvery
 }
 
-func (c *courier) post(n note) {
+func (c *kindExchange) post(n note) {
 	select {
 	case c.notes <- n:
 	default: // the requester will retry
@@ -68,7 +68,7 @@ func (c *courier) post(n note) {
 }
 
 // carry sends queued notes until ctx is done.
-func (c *courier) carry(ctx context.Context, list *memberlist.Memberlist) {
+func (c *kindExchange) carry(ctx context.Context, list *memberlist.Memberlist) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -82,12 +82,12 @@ func (c *courier) carry(ctx context.Context, list *memberlist.Memberlist) {
 }
 
 // NodeMeta implements [memberlist.Delegate].
-func (c *courier) NodeMeta(int) []byte { return *c.meta.Load() }
+func (c *kindExchange) NodeMeta(int) []byte { return *c.meta.Load() }
 
 // NotifyMsg implements [memberlist.Delegate]. The note is untrusted input.
-func (c *courier) NotifyMsg(text []byte) {
+func (c *kindExchange) NotifyMsg(text []byte) {
 	var n note
-	if len(text) > maxNote || json.Unmarshal(text, &n) != nil {
+	if len(text) > maxNoteSize || json.Unmarshal(text, &n) != nil {
 		return
 	}
 	if len(n.Kinds) > 0 {
@@ -103,26 +103,26 @@ func (c *courier) NotifyMsg(text []byte) {
 }
 
 // GetBroadcasts implements [memberlist.Delegate].
-func (c *courier) GetBroadcasts(int, int) [][]byte { return nil }
+func (c *kindExchange) GetBroadcasts(int, int) [][]byte { return nil }
 
 // LocalState implements [memberlist.Delegate]. It sends every list to a joining node, so
 // that the node's first view is complete.
-func (c *courier) LocalState(join bool) []byte {
+func (c *kindExchange) LocalState(join bool) []byte {
 	lists := c.roster.lists()
 	if !join || len(lists) == 0 {
 		return nil
 	}
 	text, err := json.Marshal(lists)
-	if err != nil || len(text) > maxLibrary {
+	if err != nil || len(text) > maxStateSize {
 		return nil // the joining node will request them individually
 	}
 	return text
 }
 
 // MergeRemoteState implements [memberlist.Delegate].
-func (c *courier) MergeRemoteState(text []byte, _ bool) {
+func (c *kindExchange) MergeRemoteState(text []byte, _ bool) {
 	var lists [][]string
-	if len(text) > maxLibrary || json.Unmarshal(text, &lists) != nil {
+	if len(text) > maxStateSize || json.Unmarshal(text, &lists) != nil {
 		return
 	}
 	for _, kinds := range lists {

@@ -1,4 +1,4 @@
-package upkeep
+package keepalive
 
 import (
 	"log/slog"
@@ -6,7 +6,7 @@ import (
 )
 
 // An Outage logs one warning when renewals start failing and one message when the
-// failures end. It outlives any single Keeper, so that every warning gets a matching
+// failures end. It outlives any single Renewer, so that every warning gets a matching
 // message. It is safe for concurrent use.
 type Outage struct {
 	log         *slog.Logger

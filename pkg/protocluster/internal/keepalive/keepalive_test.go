@@ -1,4 +1,4 @@
-package upkeep_test
+package keepalive_test
 
 import (
 	"bytes"
@@ -14,24 +14,24 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/upkeep"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // told returns an Outage that logs to text.
-func told() (out *upkeep.Outage, text *bytes.Buffer) {
+func told() (out *keepalive.Outage, text *bytes.Buffer) {
 	text = new(bytes.Buffer)
-	return upkeep.NewOutage(slog.New(slog.NewTextHandler(text, nil)), "store", "join request"), text
+	return keepalive.NewOutage(slog.New(slog.NewTextHandler(text, nil)), "store", "join request"), text
 }
 
-func TestKeep_RepeatsAndTellsOnceOfFailures(t *testing.T) {
+func TestStart_RenewsAndLogsOutageOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		out, text := told()
 		begin := time.Now()
 		var calls atomic.Int32
 		var works atomic.Bool
 		works.Store(true)
-		k := upkeep.Keep(t.Context(), out, func(context.Context) error {
+		k := keepalive.Start(t.Context(), out, func(context.Context) error {
 			calls.Add(1)
 			if !works.Load() {
 				return errors.New("no")
@@ -43,7 +43,7 @@ func TestKeep_RepeatsAndTellsOnceOfFailures(t *testing.T) {
 		works.Store(false)
 		testkit.Advance(time.Minute)
 		works.Store(true)
-		testkit.Advance(upkeep.Beat)
+		testkit.Advance(keepalive.Interval)
 		k.Stop()
 		after := calls.Load()
 		testkit.Advance(time.Minute)
@@ -51,11 +51,11 @@ func TestKeep_RepeatsAndTellsOnceOfFailures(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(text.String(), "store: failed to renew the join request"), text)
 		assert.Equal(t, 1, strings.Count(text.String(), "store: renewed the join request again"), text)
 		assert.Less(t, time.Since(begin), 5*time.Minute)
-		(*upkeep.Keeper)(nil).Stop()
+		(*keepalive.Renewer)(nil).Stop()
 	})
 }
 
-func TestOutage_NobodyIsToldTheEndOfWhatWasNotTold(t *testing.T) {
+func TestOutage_LogsEndOnlyAfterWarning(t *testing.T) {
 	out, text := told()
 	out.Failed()
 	out.Over()
@@ -70,7 +70,7 @@ func TestOutage_NobodyIsToldTheEndOfWhatWasNotTold(t *testing.T) {
 
 func TestPace_WaitsLongerAfterFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p upkeep.Pace
+		var p keepalive.Pace
 		begin := time.Now()
 		for range 100 {
 			require.NoError(t, p.Begin(t.Context()))
@@ -89,19 +89,19 @@ func TestPace_WaitsLongerAfterFailures(t *testing.T) {
 	})
 }
 
-func TestTurn_IsOneAtATime(t *testing.T) {
+func TestMutex_Excludes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		turn := upkeep.NewTurn()
-		require.NoError(t, turn.Take(ended), "an unlocked Turn can be taken with a canceled context")
-		assert.ErrorIs(t, turn.Take(ended), context.Canceled)
+		mu := keepalive.NewMutex()
+		require.NoError(t, mu.Lock(ended), "an unlocked Mutex can be taken with a canceled context")
+		assert.ErrorIs(t, mu.Lock(ended), context.Canceled)
 		go func() {
 			testkit.Advance(time.Second)
-			turn.Pass()
+			mu.Unlock()
 		}()
 		begin := time.Now()
-		require.NoError(t, turn.Take(t.Context()))
+		require.NoError(t, mu.Lock(t.Context()))
 		assert.Equal(t, time.Second, time.Since(begin))
 	})
 }

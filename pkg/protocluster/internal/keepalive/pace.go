@@ -1,4 +1,4 @@
-package upkeep
+package keepalive
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// leastPause is the minimum interval between attempts, in case a store or proxy
+	// minInterval is the minimum interval between attempts, in case a store or proxy
 	// answers blocking requests immediately.
-	leastPause = 10 * time.Millisecond
+	minInterval = 10 * time.Millisecond
 	// Retries back off from firstRetry to lastRetry, with jitter. The limit is low
 	// because members must agree on a view within two seconds of the store's return.
 	firstRetry = 100 * time.Millisecond
@@ -31,7 +31,7 @@ type Pace struct {
 func (p *Pace) Begin(ctx context.Context) error {
 	p.mu.Lock()
 	pause := max(0, time.Until(p.next))
-	p.next = time.Now().Add(pause + leastPause)
+	p.next = time.Now().Add(pause + minInterval)
 	p.mu.Unlock()
 	background.Sleep(ctx, pause)
 	return ctx.Err()

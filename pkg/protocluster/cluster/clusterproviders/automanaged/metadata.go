@@ -24,19 +24,19 @@ const (
 	maxKinds    = 64 << 10 // total length of a node's kind names
 )
 
-// A card is the metadata that a node announces, stored as JSON in memberlist's node meta.
+// metadata is what a node announces about itself, stored as JSON in memberlist's node meta.
 // The memberlist node name is the member's ID.
-type card struct {
+type metadata struct {
 	Version int            `json:"v"`
 	Address string         `json:"a,omitempty"`
 	Status  cluster.Status `json:"s,omitempty"`
 	Client  bool           `json:"c,omitempty"`
 	Started int64          `json:"t"`           // Unix nanoseconds; of two nodes at one address, the later wins
 	Kinds   []string       `json:"k,omitempty"` // omitted if too long for the meta
-	Digest  []byte         `json:"d,omitempty"` // replaces Kinds when omitted; the courier fetches the list
+	Digest  []byte         `json:"d,omitempty"` // replaces Kinds when omitted; the kindExchange fetches the list
 }
 
-const cardVersion = 1
+const metadataVersion = 1
 
 // A digest identifies a list of kinds.
 type digest [sha256.Size]byte
@@ -49,15 +49,15 @@ func digestOf(kinds []string) digest {
 	return digest(h.Sum(nil))
 }
 
-// newCard returns a node's card and its encoding. The encoding fits in the meta
+// newMetadata returns a node's metadata and its encoding. The encoding fits in the meta
 // regardless of the number of kinds.
-func newCard(m cluster.Member, client bool, started int64) (card, []byte, error) {
-	c := card{Version: cardVersion, Status: m.Status, Client: client, Started: started}
+func newMetadata(m cluster.Member, client bool, started int64) (metadata, []byte, error) {
+	c := metadata{Version: metadataVersion, Status: m.Status, Client: client, Started: started}
 	if !client {
 		c.Address, c.Kinds = m.Address, m.Kinds
 	}
 	if err := errors.Join(validID(m.ID), c.validate()); err != nil {
-		return card{}, nil, err
+		return metadata{}, nil, err
 	}
 	meta, err := json.Marshal(c)
 	if err == nil && len(meta) > memberlist.MetaMaxSize {
@@ -71,22 +71,22 @@ func newCard(m cluster.Member, client bool, started int64) (card, []byte, error)
 	return c, meta, err
 }
 
-// readCard decodes and validates the card of any node.
-func readCard(id string, meta []byte) (card, error) {
+// readMetadata decodes and validates the metadata of any node.
+func readMetadata(id string, meta []byte) (metadata, error) {
 	if len(meta) > memberlist.MetaMaxSize {
-		return card{}, fmt.Errorf("metadata is %d bytes long; the limit is %d", len(meta), memberlist.MetaMaxSize)
+		return metadata{}, fmt.Errorf("metadata is %d bytes long; the limit is %d", len(meta), memberlist.MetaMaxSize)
 	}
-	var c card
+	var c metadata
 	if err := json.Unmarshal(meta, &c); err != nil {
-		return card{}, fmt.Errorf("invalid metadata: %w", err)
+		return metadata{}, fmt.Errorf("invalid metadata: %w", err)
 	}
 	return c, errors.Join(validID(id), c.validate())
 }
 
-func (c card) validate() error {
+func (c metadata) validate() error {
 	switch {
-	case c.Version != cardVersion:
-		return fmt.Errorf("metadata has version %d, want %d", c.Version, cardVersion)
+	case c.Version != metadataVersion:
+		return fmt.Errorf("metadata has version %d, want %d", c.Version, metadataVersion)
 	case c.Status > cluster.Leaving:
 		return fmt.Errorf("unknown status %d", c.Status)
 	case c.Client:

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
 )
 
-func TestMetaIsNotBelieved(t *testing.T) {
+func TestMeta_RejectsInvalid(t *testing.T) {
 	for _, tt := range []struct{ name, id, meta string }{
 		{"empty", "a", ``},
 		{"not JSON", "a", "\x00\xff"},
@@ -35,21 +35,21 @@ func TestMetaIsNotBelieved(t *testing.T) {
 		{"long id", strings.Repeat("i", 257), `{"v":1,"a":"h:1","t":1}`},
 		{"newline in id", "a\nb", `{"v":1,"a":"h:1","t":1}`},
 	} {
-		if _, _, err := automanaged.ReadCard(tt.id, []byte(tt.meta)); err == nil {
+		if _, _, err := automanaged.ReadMetadata(tt.id, []byte(tt.meta)); err == nil {
 			t.Errorf("%s: accepted, want an error", tt.name)
 		}
 	}
 }
 
 func FuzzMeta(f *testing.F) {
-	meta, err := automanaged.NewCard(cluster.Member{ID: "a", Address: "10.0.0.1:8090", Kinds: []string{"user", "cart"}})
+	meta, err := automanaged.NewMetadata(cluster.Member{ID: "a", Address: "10.0.0.1:8090", Kinds: []string{"user", "cart"}})
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add("a", meta)
 	f.Add("a", []byte(`{"v":1,"a":"[::1]:1","t":1,"d":"`+strings.Repeat("AAAA", 10)+`AAA="}`))
 	f.Fuzz(func(t *testing.T, id string, meta []byte) {
-		address, kinds, err := automanaged.ReadCard(id, meta)
+		address, kinds, err := automanaged.ReadMetadata(id, meta)
 		if err != nil {
 			return
 		}
