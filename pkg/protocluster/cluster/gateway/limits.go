@@ -49,6 +49,9 @@ func (l Limits) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(cmp.Or(l.MaxCallsPerConn, 256)),
 		grpc.MaxHeaderListSize(cmp.Or(l.MaxHeaderBytes, 16<<10)),
+		// Fixed flow-control windows bound the unread data of each call.
+		grpc.StaticStreamWindowSize(64 << 10),
+		grpc.StaticConnWindowSize(4 << 20),
 		grpc.ConnectionTimeout(a.timeout),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idle, Time: idle}),
 		grpc.InTapHandle(a.tap),
@@ -67,7 +70,8 @@ const overloadTimeout = 100 * time.Millisecond
 type admission struct {
 	max     int64
 	timeout time.Duration
-	calls   atomic.Int64
+	calls   atomic.Int64 // admitted calls
+	excess  atomic.Int64 // calls waiting to be rejected
 }
 
 // A ticket is the admission state of one call.
@@ -81,17 +85,18 @@ type ticketKey struct{}
 // tap runs when the headers of a call arrive.
 func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	t, timeout := &ticket{overloaded: a.calls.Add(1) > a.max}, a.timeout
+	t, timeout, counter := &ticket{overloaded: a.calls.Add(1) > a.max}, a.timeout, &a.calls
 	if t.overloaded {
 		a.calls.Add(-1)
-		timeout = overloadTimeout
+		timeout, counter = overloadTimeout, &a.excess
+		if a.excess.Add(1) > a.max { // a flood: do not let these calls accumulate either
+			timeout = time.Millisecond
+		}
 	}
 	t.timer = time.AfterFunc(timeout, cancel)
 	context.AfterFunc(ctx, func() {
 		t.timer.Stop()
-		if !t.overloaded {
-			a.calls.Add(-1)
-		}
+		counter.Add(-1)
 	})
 	return context.WithValue(ctx, ticketKey{}, t), nil
 }
