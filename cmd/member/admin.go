@@ -14,9 +14,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/admin"
 )
 
-// operate implements "member admin". It reads the same environment variables as the
+// runAdmin implements "member admin". It reads the same environment variables as the
 // member, so it needs no flags when run in a member's container.
-func operate(ctx context.Context, args []string, env func(string) string, out io.Writer) error {
+func runAdmin(ctx context.Context, args []string, env func(string) string, out io.Writer) error {
 	var at, token string
 	var secure tlsConfig
 	flags := flag.NewFlagSet("member admin", flag.ContinueOnError)
@@ -24,46 +24,46 @@ func operate(ctx context.Context, args []string, env func(string) string, out io
 	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster (default: the port of MEMBER_ADDRESS on this machine)")
 	flags.StringVar(&token, "dashboard-token", "", "the members' dashboard `token`; prefer setting MEMBER_DASHBOARD_TOKEN")
 	secure.flags(flags)
-	mine, question := split(flags, args)
-	if err := errors.Join(environ(flags, env), flags.Parse(mine)); err != nil {
+	flagArgs, commandArgs := split(flags, args)
+	if err := errors.Join(environ(flags, env), flags.Parse(flagArgs)); err != nil {
 		return err
 	}
-	address := cmp.Or(at, nearby(env("MEMBER_ADDRESS")))
-	config, err := secure.toward(address)
+	address := cmp.Or(at, localAddress(env("MEMBER_ADDRESS")))
+	config, err := secure.clientConfig(address)
 	if err != nil {
 		return err
 	}
 	var answer bytes.Buffer
-	err = admin.Run(ctx, admin.Config{Address: address, TLS: config, Token: token, Command: "member admin"}, question, &answer)
+	err = admin.Run(ctx, admin.Config{Address: address, TLS: config, Token: token, Command: "member admin"}, commandArgs, &answer)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(&answer, "\nConnection flags:")
 		flags.SetOutput(&answer)
 		flags.PrintDefaults()
 	}
-	say(out, strings.TrimSuffix(spoken(answer.String()), "\n"))
+	printLine(out, strings.TrimSuffix(forOperator(answer.String()), "\n"))
 	return err
 }
 
 // split separates the arguments that belong to flags from the rest. It assumes that every
 // flag takes a value.
-func split(flags *flag.FlagSet, args []string) (mine, others []string) {
+func split(flags *flag.FlagSet, args []string) (flagArgs, others []string) {
 	for i := 0; i < len(args); i++ {
-		name, _, whole := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
+		name, _, hasValue := strings.Cut(strings.TrimLeft(args[i], "-"), "=")
 		if !strings.HasPrefix(args[i], "-") || flags.Lookup(name) == nil {
 			others = append(others, args[i])
 			continue
 		}
-		if mine = append(mine, args[i]); !whole && i+1 < len(args) {
+		if flagArgs = append(flagArgs, args[i]); !hasValue && i+1 < len(args) {
 			i++
-			mine = append(mine, args[i])
+			flagArgs = append(flagArgs, args[i])
 		}
 	}
-	return mine, others
+	return flagArgs, others
 }
 
-// nearby returns the address at which to dial a local member that listens on address, or
+// localAddress returns the address at which to dial a local member that listens on address, or
 // "" if the port is unknown.
-func nearby(address string) string {
+func localAddress(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port == "0" {
 		return ""

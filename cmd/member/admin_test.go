@@ -19,11 +19,11 @@ import (
 
 // An operator queries one member over mutual TLS, using that member's environment, and
 // drains another member.
-func TestOperate_AsksARunningCluster(t *testing.T) {
+func TestAdmin_QueriesAndDrains(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 4)
 	ca.issue("127.0.0.1", time.Hour)
-	begin(t, append(ca.flags(), "-name", "m1", "-address", at[0], "-bind", at[1])...)
-	begin(t, append(ca.flags(), "-name", "m2", "-address", at[2], "-bind", at[3], "-seeds", at[1])...)
+	startMember(t, append(ca.flags(), "-name", "m1", "-address", at[0], "-bind", at[1])...)
+	startMember(t, append(ca.flags(), "-name", "m2", "-address", at[2], "-bind", at[3], "-seeds", at[1])...)
 	env := environment(map[string]string{
 		"MEMBER_ADDRESS":  strings.Replace(at[0], "127.0.0.1", "0.0.0.0", 1),
 		"MEMBER_TLS_CERT": ca.file("cert.pem"), "MEMBER_TLS_KEY": ca.file("key.pem"), "MEMBER_TLS_CA": ca.file("ca.pem"),
@@ -32,7 +32,7 @@ func TestOperate_AsksARunningCluster(t *testing.T) {
 	defer cancel()
 	ask := func(words ...string) (string, error) {
 		var out bytes.Buffer
-		err := operate(ctx, words, env, &out)
+		err := runAdmin(ctx, words, env, &out)
 		return out.String(), err
 	}
 	var all struct {
@@ -66,7 +66,7 @@ func TestOperate_AsksARunningCluster(t *testing.T) {
 	require.ErrorContains(t, err, "does not answer; is a member there, and is its certificate")
 }
 
-func TestOperate_FaultsAreTold(t *testing.T) {
+func TestAdmin_InvalidArguments(t *testing.T) {
 	rows := []struct {
 		words string
 		want  string
@@ -81,12 +81,12 @@ func TestOperate_FaultsAreTold(t *testing.T) {
 	}
 	for _, row := range rows {
 		var out bytes.Buffer
-		err := operate(t.Context(), strings.Fields(row.words), environment(nil), &out)
+		err := runAdmin(t.Context(), strings.Fields(row.words), environment(nil), &out)
 		require.Error(t, err, row.words)
-		assert.Contains(t, spoken(err.Error()), row.want, row.words)
+		assert.Contains(t, forOperator(err.Error()), row.want, row.words)
 	}
 	var out bytes.Buffer
-	require.ErrorIs(t, operate(t.Context(), nil, environment(nil), &out), flag.ErrHelp)
+	require.ErrorIs(t, runAdmin(t.Context(), nil, environment(nil), &out), flag.ErrHelp)
 	for _, want := range []string{"member admin where KIND/IDENTITY", "-json", "-at", "-tls-cert", "-dashboard-token"} {
 		assert.Contains(t, out.String(), want)
 	}
@@ -94,10 +94,10 @@ func TestOperate_FaultsAreTold(t *testing.T) {
 
 // A certificate from the cluster's CA that is valid only for client
 // authentication can query a member, but cannot drain it.
-func TestOperate_DrainNeedsMemberCertificate(t *testing.T) {
+func TestAdmin_DrainNeedsMemberCertificate(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
-	begin(t, append(ca.flags(), "-name", "m1", "-address", at[0], "-bind", at[1])...)
+	startMember(t, append(ca.flags(), "-name", "m1", "-address", at[0], "-bind", at[1])...)
 	cert, key := ca.sign(&x509.Certificate{
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, time.Hour)
@@ -108,21 +108,21 @@ func TestOperate_DrainNeedsMemberCertificate(t *testing.T) {
 	env := environment(map[string]string{
 		"MEMBER_ADDRESS": at[0], "MEMBER_TLS_CERT": ca.file("caller.pem"), "MEMBER_TLS_KEY": ca.file("caller.key"), "MEMBER_TLS_CA": ca.file("ca.pem"),
 	})
-	run := func(args ...string) error { return operate(t.Context(), args, env, io.Discard) }
-	require.Eventually(t, func() bool { return asks(t.Context(), t, at[0], ca.flags()...) == nil }, time.Minute, 50*time.Millisecond)
+	run := func(args ...string) error { return runAdmin(t.Context(), args, env, io.Discard) }
+	require.Eventually(t, func() bool { return probeMember(t.Context(), t, at[0], ca.flags()...) == nil }, time.Minute, 50*time.Millisecond)
 	require.NoError(t, run("drain", "-dry-run", "m1"))
 	require.ErrorContains(t, run("drain", "m1"), "certificate")
-	require.NoError(t, asks(t.Context(), t, at[0], ca.flags()...), "the member must still be ready")
+	require.NoError(t, probeMember(t.Context(), t, at[0], ca.flags()...), "the member must still be ready")
 }
 
-func TestOperate_EscapesControlCharacters(t *testing.T) {
+func TestAdmin_EscapesControlCharacters(t *testing.T) {
 	at := free(t, 2)
-	begin(t, "-address", at[0], "-bind", at[1])
-	serves(t.Context(), t, connect(t, at[0], insecure.NewCredentials()))
+	startMember(t, "-address", at[0], "-bind", at[1])
+	awaitServing(t.Context(), t, connect(t, at[0], insecure.NewCredentials()))
 	for _, format := range []string{"-json=false", "-json"} {
 		var out bytes.Buffer
 		args := []string{"-at", at[0], format, "where", "user/\x1b[2J\u009b\r\nforged"}
-		require.NoError(t, operate(t.Context(), args, environment(nil), &out))
+		require.NoError(t, runAdmin(t.Context(), args, environment(nil), &out))
 		assert.Contains(t, out.String(), `user/\u001b[2J\u009b`)
 		assert.NotContains(t, out.String(), "\r")
 		assert.NotContains(t, out.String(), "\nforged")

@@ -56,15 +56,15 @@ func TestAlerts_Promtool(t *testing.T) {
 // alert rules in /deploy.
 func watch(t *testing.T, address string, members []string) {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	alerts, err := filepath.Abs(rules + "alerts.yml")
 	require.NoError(t, err)
 	config := fmt.Sprintf("global: {scrape_interval: 1s, evaluation_interval: 1s}\nrule_files: [%q]\n"+
 		"scrape_configs:\n  - job_name: bank\n    static_configs: [{targets: [%s]}]\n", alerts, strings.Join(members, ", "))
-	require.NoError(t, os.WriteFile(filepath.Join(folder, "prometheus.yml"), []byte(config), 0o600))
-	prometheus := exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(folder, "prometheus.yml"), //nolint:noctx,gosec // killed in Cleanup
-		"--storage.tsdb.path="+filepath.Join(folder, "data"), "--web.listen-address="+address)
-	log, err := os.Create(filepath.Join(folder, "log"))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
+	prometheus := exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(dir, "prometheus.yml"), //nolint:noctx,gosec // killed in Cleanup
+		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
+	log, err := os.Create(filepath.Join(dir, "log"))
 	require.NoError(t, err)
 	prometheus.Stdout, prometheus.Stderr = log, log
 	require.NoError(t, prometheus.Start())
@@ -114,7 +114,7 @@ func query(ctx context.Context, address, query, label string) map[string]string 
 
 // A real Prometheus server raises alerts when a lease expires, a member dies and Consul
 // goes down, and none before that.
-func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
+func TestAlerts_FireOnFailures(t *testing.T) {
 	tool(t, "prometheus")
 	program := filepath.Join(t.TempDir(), "member")
 	output, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput()
@@ -126,10 +126,10 @@ func TestAlerts_FireWhenSomethingIsWrong(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 
-	var members []*running
+	var members []*process
 	for i := range 3 {
 		m := launch(t, fmt.Sprint("m", i+1), program, "-provider", "consul", "-consul", consul.Address, "-lookup", "partition", "-http", at(i))
-		m.says(ctx, "up")
+		m.awaitLog(ctx, "up")
 		members = append(members, m)
 	}
 	watch(t, at(3), []string{at(0), at(1), at(2)})

@@ -14,7 +14,7 @@ import (
 
 // While the exercises are stubs, the error lists the unfinished ones. With the solutions
 // in place, as in "go tool workshop verify", the member runs.
-func TestRun_Chapter4IsWhatTheLearnerWrote(t *testing.T) {
+func TestRun_Chapter4UsesLearnerCode(t *testing.T) {
 	c, err := parseConfig([]string{"-lookup", "chapter4", "-bind", "127.0.0.1:0", "-cluster", t.Name()}, environment(nil), io.Discard)
 	if err != nil {
 		t.Fatal(err)

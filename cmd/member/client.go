@@ -23,33 +23,33 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := witness.New(c.load)
-	book := ledger.New(w)
-	served, listener, err := serveLab(ctx, c.observe, w, book)
+	records := ledger.New(w)
+	served, listener, err := serveLab(ctx, c.observe, w, records)
 	if err != nil {
 		return err
 	}
 	defer served.Close()
-	if err := patiently(ctx, node.Connect, node.Ready, logger); err != nil {
+	if err := startNode(ctx, node.Connect, node.Ready, logger); err != nil {
 		return err
 	}
 	observe := listener.Addr().String()
 	logger.Info("connected", "cluster", c.cluster, "users", c.load, "observe", observe)
-	var going sync.WaitGroup
-	going.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		for view := range node.Views(ctx) {
 			w.Saw(view.Epoch, memberNames(view))
 		}
 	})
-	going.Go(func() { (&load{node, book, w, newSilence(logger.With("observe", observe))}).run(ctx, c.load) })
-	going.Go(func() {
+	wg.Go(func() { (&load{node, records, w, newOutageLog(logger.With("observe", observe))}).run(ctx, c.load) })
+	wg.Go(func() {
 		if err := served.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("ledger and report server failed", "error", err)
 			cancel()
 		}
 	})
 	<-ctx.Done()
-	going.Go(func() { _ = served.Close() })
-	going.Wait()
+	wg.Go(func() { _ = served.Close() })
+	wg.Wait()
 	if err := node.Close(); err != nil {
 		return err
 	}
@@ -60,13 +60,13 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 // serveLab returns a server and a listener for the ledger, under /ledger/, and the
 // checker's report, at /report. The server has no authentication, so address should be on
 // a private network.
-func serveLab(ctx context.Context, address string, w *witness.Witness, book *ledger.Ledger) (*http.Server, net.Listener, error) {
+func serveLab(ctx context.Context, address string, w *witness.Witness, records *ledger.Ledger) (*http.Server, net.Listener, error) {
 	listener, err := listen(ctx, address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("member: -observe %s: %w; choose another port", address, err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/ledger/", http.StripPrefix("/ledger", book.Handler()))
+	mux.Handle("/ledger/", http.StripPrefix("/ledger", records.Handler()))
 	mux.HandleFunc("GET /healthy", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("GET /report", func(rw http.ResponseWriter, r *http.Request) { serveReport(rw, r, w) })
 	return newHTTPServer(mux), listener, nil

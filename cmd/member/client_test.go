@@ -31,8 +31,8 @@ func free(t *testing.T, n int) []string {
 	return addresses
 }
 
-// begin runs a node until the test ends.
-func begin(t *testing.T, args ...string) {
+// startMember runs a node until the test ends.
+func startMember(t *testing.T, args ...string) {
 	t.Helper()
 	c, err := parseConfig(append([]string{"-cluster", t.Name()}, args...), environment(nil), io.Discard)
 	if err != nil {
@@ -51,14 +51,14 @@ func begin(t *testing.T, args ...string) {
 
 // A load client checks a member's replies and writes, and both nodes answer probes. A
 // second client starts with an empty ledger and resumes from the users' state.
-func TestRun_AClientWitnessesWhatAMemberDoes(t *testing.T) {
+func TestRun_LoadClientChecksMember(t *testing.T) {
 	at := free(t, 4)
 	endpoint, member, observe := at[0], at[1], at[2]
-	begin(t, "-name", "m1", "-address", member, "-bind", endpoint, "-ledger", "http://"+observe+"/ledger")
+	startMember(t, "-name", "m1", "-address", member, "-bind", endpoint, "-ledger", "http://"+observe+"/ledger")
 	for _, client := range []string{"first", "another"} {
 		t.Run(client, func(t *testing.T) {
-			begin(t, "-cluster", "TestRun_AClientWitnessesWhatAMemberDoes", "-load", "20", "-observe", observe, "-bind", at[3], "-seeds", endpoint)
-			r := witnessed(t, observe, func(total witness.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
+			startMember(t, "-cluster", "TestRun_LoadClientChecksMember", "-load", "20", "-observe", observe, "-bind", at[3], "-seeds", endpoint)
+			r := awaitReport(t, observe, func(total witness.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
 			if r.On()["m1"] != 20 || len(r.Breaches) > 0 || len(r.Members) != 1 {
 				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Breaches)
 			}
@@ -75,8 +75,8 @@ func TestRun_AClientWitnessesWhatAMemberDoes(t *testing.T) {
 	}
 }
 
-// witnessed polls a client's report until enough returns true, and returns that report.
-func witnessed(t *testing.T, observe string, enough func(witness.Counts) bool) *witness.Report {
+// awaitReport polls a client's report until enough returns true, and returns that report.
+func awaitReport(t *testing.T, observe string, enough func(witness.Counts) bool) *witness.Report {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -100,16 +100,16 @@ func witnessed(t *testing.T, observe string, enough func(witness.Counts) bool) *
 	return r
 }
 
-func TestProbe_WhoIsNotThereIsNotHealthy(t *testing.T) {
-	nobody := free(t, 1)[0]
-	for _, target := range []string{nobody, "http://" + nobody + "/report"} {
+func TestProbe_FailsForUnreachableTarget(t *testing.T) {
+	unavailable := free(t, 1)[0]
+	for _, target := range []string{unavailable, "http://" + unavailable + "/report"} {
 		if err := probe(t.Context(), target, insecure.NewCredentials(), io.Discard); err == nil || !strings.Contains(err.Error(), "member: probe") {
 			t.Errorf("probe %s = %v, want an error", target, err)
 		}
 	}
 }
 
-func TestConfig_FaultsOfTheLabsFlagsAreTold(t *testing.T) {
+func TestConfig_InvalidLabFlags(t *testing.T) {
 	rows := []struct {
 		args []string
 		want string
@@ -129,7 +129,7 @@ func TestConfig_FaultsOfTheLabsFlagsAreTold(t *testing.T) {
 	}
 }
 
-func TestMemberName_IsThatOfTheHost(t *testing.T) {
+func TestMemberNames(t *testing.T) {
 	view := &cluster.View{Members: []cluster.Member{
 		{Address: "member-1.lab:7000", Status: cluster.Up}, {Address: "10.0.0.1:7000", Status: cluster.Up}, {Address: "member-2.lab:7000", Status: cluster.Leaving},
 	}}

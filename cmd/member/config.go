@@ -25,19 +25,19 @@ import (
 
 // config holds the settings from the command line and the environment.
 type config struct {
-	cluster  string
-	name     string
-	address  string
-	announce string
-	provider providerConfig
-	lookup   string
-	kinds    string
-	ledger   string
-	store    string
-	kept     state.Store // set by openStore
-	logLevel slog.Level
-	drain    time.Duration
-	parent   bool
+	cluster     string
+	name        string
+	address     string
+	advertise   string
+	provider    providerConfig
+	lookup      string
+	kinds       string
+	ledger      string
+	store       string
+	openedStore state.Store // set by openStore
+	logLevel    slog.Level
+	drain       time.Duration
+	parent      bool
 
 	load    int    // number of users to send requests to; 0 means run as a member
 	observe string // address of the load client's HTTP server
@@ -55,10 +55,10 @@ type config struct {
 
 // Values of -lookup.
 const (
-	byHash    = "disthash"
-	bySeal    = "partition"
-	byLearner = "chapter4" // the learner's implementation from the workshop
-	lookups   = byHash + ", " + bySeal + " or " + byLearner
+	lookupDisthash  = "disthash"
+	lookupPartition = "partition"
+	lookupChapter4  = "chapter4" // the learner's implementation from the workshop
+	lookups         = lookupDisthash + ", " + lookupPartition + " or " + lookupChapter4
 )
 
 const usage = `Usage:
@@ -85,28 +85,28 @@ func parseConfig(args []string, env func(string) string, out io.Writer) (*config
 	c := &config{drain: 10 * time.Second}
 	flags := c.flags(out)
 	c.flagSet = flags
-	faults := []error{environ(flags, env)}
+	errs := []error{environ(flags, env)}
 	if err := flags.Parse(args); err != nil {
-		return nil, errors.Join(append(faults, err)...)
+		return nil, errors.Join(append(errs, err)...)
 	}
 	if flags.NArg() > 0 {
-		faults = append(faults, fmt.Errorf("member: unexpected argument %q; all settings are flags (see -help)", flags.Arg(0)))
+		errs = append(errs, fmt.Errorf("member: unexpected argument %q; all settings are flags (see -help)", flags.Arg(0)))
 	}
-	return c, errors.Join(faults...)
+	return c, errors.Join(errs...)
 }
 
 // environ sets each flag whose environment variable is not empty.
 func environ(flags *flag.FlagSet, env func(string) string) error {
-	var faults []error
+	var errs []error
 	flags.VisitAll(func(f *flag.Flag) {
 		name := variableName(f.Name)
 		if v := env(name); v != "" {
 			if err := flags.Set(f.Name, v); err != nil {
-				faults = append(faults, fmt.Errorf("member: environment variable %s=%q: %w", name, v, err))
+				errs = append(errs, fmt.Errorf("member: environment variable %s=%q: %w", name, v, err))
 			}
 		}
 	})
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // flags returns a flag set that fills in c.
@@ -120,10 +120,10 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 	flags.StringVar(&c.cluster, "cluster", "workshop", "cluster `name`; only nodes with the same cluster name join each other")
 	flags.StringVar(&c.name, "name", "", "display `name` of this member (default: its address)")
 	flags.StringVar(&c.address, "address", "127.0.0.1:0", "`host:port` to listen on for other nodes; port 0 picks a free port")
-	flags.StringVar(&c.announce, "advertise", "", "`host:port` at which other nodes reach this member (default: -address)")
+	flags.StringVar(&c.advertise, "advertise", "", "`host:port` at which other nodes reach this member (default: -address)")
 	c.provider.flags(flags)
-	flags.StringVar(&c.lookup, "lookup", byHash, "placement `strategy`: "+lookups+
-		"; partition guarantees a single activation and requires -provider "+stores)
+	flags.StringVar(&c.lookup, "lookup", lookupDisthash, "placement `strategy`: "+lookups+
+		"; partition guarantees a single activation and requires -provider "+storeProviders)
 	flags.StringVar(&c.kinds, "kinds", "user", "comma-separated `kinds` to host; available: "+names(knownKinds("", nil, nil)))
 	flags.StringVar(&c.ledger, "ledger", "", "`URL` of the ledger served by a -load client (default: no ledger)")
 	flags.StringVar(&c.store, "store", "", "`database` for the users' visit counts: a SQLite file shared by members on "+
@@ -149,29 +149,29 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 // clusterConfig converts c to a cluster configuration. The error lists every invalid
 // setting.
 func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
-	var faults []error
+	var errs []error
 	host, port, err := splitAddress(c.address)
 	if err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	provider, err := c.provider.provider(ctx)
 	if err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	lookup, adapt, err := c.identityLookup()
 	if err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	kinds, err := c.hostedKinds()
 	if err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	if c.load < 0 {
-		faults = append(faults, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", c.load))
+		errs = append(errs, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", c.load))
 	}
 	secure, err := c.tls.load()
-	faults = append(faults, err, c.limits.check(), c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load, c.tls.cert != ""))
-	if err := errors.Join(faults...); err != nil {
+	errs = append(errs, err, c.limits.check(), c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load, c.tls.cert != ""))
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	for i, k := range kinds {
@@ -181,7 +181,7 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 	if c.load > 0 {
 		kinds = nil // a client hosts nothing
 	}
-	at := remote.Configure(host, port, remote.WithAdvertised(c.announce), remote.WithTLS(secure))
+	at := remote.Configure(host, port, remote.WithAdvertised(c.advertise), remote.WithTLS(secure))
 	return cluster.Configure(c.cluster, provider, lookup, at, cluster.WithKinds(kinds...),
 		cluster.WithMaxIdentityBytes(c.limits.maxIdentityBytes)), nil
 }
@@ -199,31 +199,31 @@ func splitAddress(address string) (host string, port int, err error) {
 
 // identityLookup returns the selected lookup and a function that adapts kinds to it.
 func (c *config) identityLookup() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
-	asTheyAre := func(k cluster.Kind) cluster.Kind { return k }
+	unchanged := func(k cluster.Kind) cluster.Kind { return k }
 	switch {
-	case c.lookup == byHash:
-		return disthash.New(), asTheyAre, nil
-	case c.lookup == bySeal && c.provider.name == byGossip:
+	case c.lookup == lookupDisthash:
+		return disthash.New(), unchanged, nil
+	case c.lookup == lookupPartition && c.provider.name == providerAutomanaged:
 		return nil, nil, fmt.Errorf("member: -lookup %s requires a view store, which -provider %s does not have; use "+
-			"-provider %s, or -lookup %s", bySeal, byGossip, stores, byHash)
-	case c.lookup == bySeal:
-		return partition.New(), asTheyAre, nil
-	case c.lookup == byLearner:
+			"-provider %s, or -lookup %s", lookupPartition, providerAutomanaged, storeProviders, lookupDisthash)
+	case c.lookup == lookupPartition:
+		return partition.New(), unchanged, nil
+	case c.lookup == lookupChapter4:
 		return chapter4()
 	}
 	return nil, nil, fmt.Errorf("member: unknown -lookup %q; use %s", c.lookup, lookups)
 }
 
 func (c *config) hostedKinds() ([]cluster.Kind, error) {
-	var book *ledger.Client
+	var records *ledger.Client
 	if c.ledger != "" {
 		u, err := url.Parse(c.ledger)
 		if err != nil || u.Scheme != "http" || u.Host == "" {
 			return nil, fmt.Errorf("member: invalid -ledger URL %q; use http://host:port/ledger", c.ledger)
 		}
-		book = ledger.Dial(c.ledger)
+		records = ledger.Dial(c.ledger)
 	}
-	known := knownKinds(c.name, book, c.kept)
+	known := knownKinds(c.name, records, c.openedStore)
 	var kinds []cluster.Kind
 	for _, name := range list(c.kinds) {
 		kind, ok := known[name]

@@ -21,7 +21,7 @@ func environment(values map[string]string) func(string) string {
 	return func(name string) string { return values[name] }
 }
 
-func TestParseConfig_AFlagWinsOverTheEnvironment(t *testing.T) {
+func TestParseConfig_FlagOverridesEnvironment(t *testing.T) {
 	env := environment(map[string]string{"MEMBER_NAME": "from-env", "MEMBER_LOG_LEVEL": "debug", "MEMBER_DRAIN": "3s"})
 	c, err := parseConfig([]string{"-name", "from-flag"}, env, io.Discard)
 	if err != nil {
@@ -35,7 +35,7 @@ func TestParseConfig_AFlagWinsOverTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestParseConfig_HelpNamesEveryFlagAndTheEnvironment(t *testing.T) {
+func TestParseConfig_Help(t *testing.T) {
 	var out bytes.Buffer
 	_, err := parseConfig([]string{"-help"}, environment(nil), &out)
 	if !errors.Is(err, flag.ErrHelp) {
@@ -51,7 +51,7 @@ func TestParseConfig_HelpNamesEveryFlagAndTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestConfig_EveryFaultIsToldAtOnceWithItsFix(t *testing.T) {
+func TestConfig_ReportsAllErrors(t *testing.T) {
 	rows := []struct {
 		name string
 		args []string
@@ -109,7 +109,7 @@ func TestConfig_EveryFaultIsToldAtOnceWithItsFix(t *testing.T) {
 	}
 }
 
-func TestConfig_TheProviderAndTheLookupAreThoseThatTheFlagsSay(t *testing.T) {
+func TestConfig_SelectsProviderAndLookup(t *testing.T) {
 	env := environment(map[string]string{"MEMBER_PROVIDER": "consul", "MEMBER_CONSUL": "127.0.0.1:8501", "MEMBER_CONSUL_PREFIX": "rooms"})
 	c, err := parseConfig([]string{"-lookup", "partition"}, env, io.Discard)
 	if err != nil {
@@ -127,7 +127,7 @@ func TestConfig_TheProviderAndTheLookupAreThoseThatTheFlagsSay(t *testing.T) {
 	}
 }
 
-func TestParseConfig_WrongEnvironmentAndArgumentsAreNamed(t *testing.T) {
+func TestParseConfig_InvalidEnvironmentAndArguments(t *testing.T) {
 	_, err := parseConfig([]string{"start"}, environment(map[string]string{"MEMBER_DRAIN": "soon"}), io.Discard)
 	if err == nil || !strings.Contains(err.Error(), `MEMBER_DRAIN="soon"`) || !strings.Contains(err.Error(), `unexpected argument "start"`) {
 		t.Errorf("error = %v, want one that names MEMBER_DRAIN and the argument", err)
@@ -152,7 +152,7 @@ func (w *upWatcher) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestRun_JoinsServesAndLeavesWhenTold(t *testing.T) {
+func TestRun_JoinsAndLeaves(t *testing.T) {
 	c, err := parseConfig([]string{"-name", "m1", "-bind", "127.0.0.1:0", "-cluster", t.Name()}, environment(nil), io.Discard)
 	if err != nil {
 		t.Fatal(err)
@@ -163,19 +163,19 @@ func TestRun_JoinsServesAndLeavesWhenTold(t *testing.T) {
 	if err := run(ctx, c, log); err != nil {
 		t.Fatal(err)
 	}
-	var story []string
+	var messages []string
 	joined := 0
 	for _, entry := range log.lines {
 		if msg := entry["msg"].(string); msg == "member joined" {
 			joined++ // logged by another goroutine, so it may come before or after "up"
 		} else {
-			story = append(story, msg)
+			messages = append(messages, msg)
 		}
 		if entry["name"] != "m1" || entry["level"] == nil || entry["time"] == nil {
 			t.Errorf("log line %v lacks name, level or time", entry)
 		}
 	}
-	if got := strings.Join(story, ", "); !strings.Contains(got, "up, draining") || !strings.HasSuffix(got, "left") {
+	if got := strings.Join(messages, ", "); !strings.Contains(got, "up, draining") || !strings.HasSuffix(got, "left") {
 		t.Errorf("log messages: %s; want up, draining, …, left", got)
 	}
 	if joined != 1 {
@@ -183,7 +183,7 @@ func TestRun_JoinsServesAndLeavesWhenTold(t *testing.T) {
 	}
 }
 
-func TestRun_FaultsOfTheClusterAreToldAtOnce(t *testing.T) {
+func TestRun_ReportsAllClusterConfigErrors(t *testing.T) {
 	c, err := parseConfig([]string{"-cluster", "", "-address", "127.0.0.1:99999"}, environment(nil), io.Discard)
 	if err != nil {
 		t.Fatal(err)

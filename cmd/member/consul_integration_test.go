@@ -30,7 +30,7 @@ func onConsul(t *testing.T, agent *consultest.Agent) *config {
 
 // With Consul, replies carry a fencing token that stays the same for the life of the
 // activation.
-func TestRun_OnConsulAnAnswerHasAToken(t *testing.T) {
+func TestRun_ConsulRepliesHaveFencingToken(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{})
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
@@ -65,7 +65,7 @@ func TestRun_OnConsulAnAnswerHasAToken(t *testing.T) {
 
 // Without Consul permissions, the member fails immediately with an error that names the
 // missing rule.
-func TestRun_ATokenWithoutRightsIsToldAtOnce(t *testing.T) {
+func TestRun_ConsulPermissionDenied(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{HCL: `acl { enabled = true, default_policy = "deny" }`})
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()

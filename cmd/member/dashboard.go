@@ -61,8 +61,8 @@ func (c *dashboardConfig) reporter(name string, leave func()) *dashboard.Reporte
 	return r
 }
 
-// board is a member's dashboard server.
-type board struct {
+// dashboardServer is a member's dashboard server.
+type dashboardServer struct {
 	page     *dashboard.Page // nil if this member serves no dashboard
 	listener net.Listener
 }
@@ -70,13 +70,13 @@ type board struct {
 // node creates the cluster node, with a reporter and a dashboard if the flags enable
 // them.
 func (c *config) node(ctx context.Context, system *actor.System, config *cluster.Config, reporter *dashboard.Reporter) (
-	*cluster.Cluster, *board, error,
+	*cluster.Cluster, *dashboardServer, error,
 ) {
 	d := &c.dashboard
 	if d.address == "" && !d.reports {
-		return cluster.New(system, config), new(board), nil
+		return cluster.New(system, config), new(dashboardServer), nil
 	}
-	b := new(board)
+	b := new(dashboardServer)
 	node := cluster.New(system, reporter.Watch(config))
 	reporter.Attach(node)
 	if d.address == "" {
@@ -105,7 +105,7 @@ func listenPublished(ctx context.Context, address string) (net.Listener, error) 
 
 // serve starts the dashboard, if there is one. The returned function stops it and waits
 // for it to finish.
-func (b *board) serve(ctx context.Context, logger *slog.Logger) (stop func()) {
+func (b *dashboardServer) serve(ctx context.Context, logger *slog.Logger) (stop func()) {
 	if b.page == nil {
 		return func() {}
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestConfig_TheLivePageIsForThisMachineUnlessThereIsAToken(t *testing.T) {
+func TestConfig_DashboardNeedsLoopbackOrToken(t *testing.T) {
 	const token = "sixteen bytes or more"
 	rows := []struct {
 		name string
@@ -87,7 +87,7 @@ func (v *visitor) visit() {
 	v.got = string(text)
 }
 
-func TestRun_ServesTheLivePageUntilItLeaves(t *testing.T) {
+func TestRun_ServesDashboardUntilShutdown(t *testing.T) {
 	c, err := parseConfig([]string{"-name", "m1", "-bind", "127.0.0.1:0", "-cluster", t.Name(), "-dashboard", "127.0.0.1:0"}, environment(nil), io.Discard)
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestRun_ServesTheLivePageUntilItLeaves(t *testing.T) {
 	}
 }
 
-func TestRun_ALivePageWhosePortIsTakenIsToldAtOnce(t *testing.T) {
+func TestRun_DashboardPortInUse(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

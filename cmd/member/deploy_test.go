@@ -20,37 +20,37 @@ import (
 
 // Alert rules and Grafana panels must refer only to metrics that a member exports. A
 // misspelled name would fail silently.
-func TestDeploy_NamesAreThoseOfMetrics(t *testing.T) {
+func TestDeploy_MetricNamesExist(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
 	defer node.Close()
-	told := make(map[string]bool)
+	exported := make(map[string]bool)
 	for _, name := range monitorNames(node) {
-		told[name] = true
+		exported[name] = true
 	}
 	answer := httptest.NewRecorder()
 	monitor.Handler(node, monitor.Config{TLS: &tls.Config{}}).
 		ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
 	for _, family := range regexp.MustCompile(`(?m)^# TYPE (\S+)`).FindAllStringSubmatch(answer.Body.String(), -1) {
-		told[family[1]] = true
+		exported[family[1]] = true
 	}
-	const folder = "../../deploy/"
+	const dir = "../../deploy/"
 	for _, file := range []string{"prometheus/alerts.yml", "prometheus/alerts_test.yml", "grafana/protocluster.json"} {
-		text, err := os.ReadFile(folder + file)
+		text, err := os.ReadFile(dir + file)
 		require.NoError(t, err)
 		names := regexp.MustCompile(`\b(protocluster|member|process|go)_[a-z_]+`).FindAllString(string(text), -1)
 		require.Greater(t, len(names), 10, file)
 		for _, name := range names {
-			assert.True(t, told[regexp.MustCompile(`_(bucket|count|sum)$`).ReplaceAllString(name, "")], "unknown metric %s in %s", name, file)
+			assert.True(t, exported[regexp.MustCompile(`_(bucket|count|sum)$`).ReplaceAllString(name, "")], "unknown metric %s in %s", name, file)
 		}
 	}
-	text, err := os.ReadFile(folder + "grafana/protocluster.json")
+	text, err := os.ReadFile(dir + "grafana/protocluster.json")
 	require.NoError(t, err)
 	require.True(t, json.Valid(text))
 }
 
 // At shutdown, systemd stops units in reverse order. The member must stop first, because
 // it needs its store to leave.
-func TestDeploy_MemberEndsBeforeItsStore(t *testing.T) {
+func TestDeploy_MemberStopsBeforeItsStore(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/systemd/member.service")
 	require.NoError(t, err)
 	for _, store := range []string{"consul", "etcd", "postgresql"} {

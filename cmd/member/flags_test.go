@@ -30,7 +30,7 @@ func TestFlagReference(t *testing.T) {
 			_, err := parseConfig(args, env, out)
 			return err
 		},
-		"member admin": func(ctx context.Context, out io.Writer) error { return operate(ctx, args, env, out) },
+		"member admin": func(ctx context.Context, out io.Writer) error { return runAdmin(ctx, args, env, out) },
 		"member state": func(ctx context.Context, out io.Writer) error { return showState(ctx, args, env, out, out) },
 	} {
 		var out bytes.Buffer

@@ -93,9 +93,9 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	}()
 	logger.Info("gateway", "address", listener.Addr().String())
 	return func() {
-		const longest = 5 * time.Second // the default request timeout
-		late := time.AfterFunc(longest, server.Stop)
-		defer late.Stop()
+		const gracePeriod = 5 * time.Second // the default request timeout
+		timer := time.AfterFunc(gracePeriod, server.Stop)
+		defer timer.Stop()
 		server.GracefulStop()
 		<-ended
 	}, nil
@@ -122,7 +122,7 @@ func untilLeaving(leaving context.Context) grpc.StreamServerInterceptor {
 		ctx, cancel := context.WithCancel(stream.Context())
 		defer cancel()
 		defer context.AfterFunc(leaving, cancel)()
-		err := next(server, bounded{stream, ctx})
+		err := next(server, contextStream{stream, ctx})
 		if err != nil && leaving.Err() != nil && stream.Context().Err() == nil {
 			return status.Error(codes.Unavailable, "member: this member is leaving the cluster; reconnect to another one")
 		}
@@ -130,11 +130,11 @@ func untilLeaving(leaving context.Context) grpc.StreamServerInterceptor {
 	}
 }
 
-// bounded is a server stream with a replaced context.
-type bounded struct {
+// contextStream is a server stream with a replaced context.
+type contextStream struct {
 	grpc.ServerStream
 
 	ctx context.Context //nolint:containedctx // gRPC streams carry their context
 }
 
-func (b bounded) Context() context.Context { return b.ctx }
+func (b contextStream) Context() context.Context { return b.ctx }

@@ -40,16 +40,16 @@ func visit(ctx context.Context, conn *grpc.ClientConn, user string) (int64, erro
 }
 
 // With TLS, the gateway requires a client certificate.
-func TestRun_AGatewayWithTLS(t *testing.T) {
+func TestRun_GatewayTLS(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
-	begin(t, append(ca.flags(), "-bind", at[0], "-gateway", at[1])...)
+	startMember(t, append(ca.flags(), "-bind", at[0], "-gateway", at[1])...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	secure, err := (&tlsConfig{cert: ca.file("cert.pem"), key: ca.file("key.pem"), authorities: ca.file("ca.pem")}).load()
 	require.NoError(t, err)
 	conn := connect(t, at[1], credentials.NewTLS(secure))
-	serves(ctx, t, conn)
+	awaitServing(ctx, t, conn)
 	for _, user := range []string{"ada", "grace"} {
 		for want := range int64(3) {
 			visits, err := visit(ctx, conn, user)
@@ -64,8 +64,8 @@ func TestRun_AGatewayWithTLS(t *testing.T) {
 	assert.Equal(t, codes.Unavailable, status.Code(err), "without a certificate: %v", err)
 }
 
-// serves waits until the member behind conn is ready, and returns the open health stream.
-func serves(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc.ServerStreamingClient[grpc_health_v1.HealthCheckResponse] {
+// awaitServing waits until the member behind conn is ready, and returns the open health stream.
+func awaitServing(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc.ServerStreamingClient[grpc_health_v1.HealthCheckResponse] {
 	t.Helper()
 	health, err := grpc_health_v1.NewHealthClient(conn).Watch(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.WaitForReady(true))
 	require.NoError(t, err)
@@ -78,12 +78,12 @@ func serves(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc.Serve
 }
 
 // An open stream does not delay a member's shutdown.
-func TestRun_AGatewayEndsWithItsMember(t *testing.T) {
+func TestRun_GatewayEndsStreamsOnShutdown(t *testing.T) {
 	at := free(t, 2)
 	c, err := parseConfig([]string{"-cluster", t.Name(), "-bind", at[0], "-gateway", at[1]}, environment(nil), io.Discard)
 	require.NoError(t, err)
-	leave, told := context.WithCancel(t.Context())
-	defer told()
+	leave, shutdown := context.WithCancel(t.Context())
+	defer shutdown()
 	ended := make(chan error, 1)
 	go func() { ended <- run(leave, c, io.Discard) }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -100,10 +100,10 @@ func TestRun_AGatewayEndsWithItsMember(t *testing.T) {
 		names[service.GetName()] = true
 	}
 	assert.True(t, names["workshop.user.User"], "services: %v", names)
-	health := serves(ctx, t, conn)
+	health := awaitServing(ctx, t, conn)
 	require.NoError(t, stream.CloseSend())
 	begun := time.Now()
-	told()
+	shutdown()
 	for err == nil {
 		_, err = health.Recv()
 	}
@@ -112,13 +112,13 @@ func TestRun_AGatewayEndsWithItsMember(t *testing.T) {
 	assert.Less(t, time.Since(begun), 4*time.Second)
 }
 
-func TestConfig_FaultsOfTheGateway(t *testing.T) {
+func TestConfig_InvalidGatewayFlags(t *testing.T) {
 	for want, args := range map[string][]string{
 		"use host:port":                      {"-gateway", "9000"},
 		"-gateway cannot be used with -load": {"-gateway", "127.0.0.1:0", "-load", "3"},
 		"none of the 0 kinds has a service":  {"-gateway", "127.0.0.1:0", "-kinds", "", "-bind", "127.0.0.1:0"},
 		"-gateway-ca requires":               {"-gateway", "127.0.0.1:0", "-gateway-ca", "ca.pem"},
-		"; choose another port":              {"-gateway", taken(t), "-bind", "127.0.0.1:0"},
+		"; choose another port":              {"-gateway", busyAddress(t), "-bind", "127.0.0.1:0"},
 	} {
 		c, err := parseConfig(append(args, "-cluster", t.Name()), environment(nil), io.Discard)
 		require.NoError(t, err)
@@ -126,8 +126,8 @@ func TestConfig_FaultsOfTheGateway(t *testing.T) {
 	}
 }
 
-// taken returns an address that is in use until the test ends.
-func taken(t *testing.T) string {
+// busyAddress returns an address that is in use until the test ends.
+func busyAddress(t *testing.T) string {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -142,7 +142,7 @@ func TestRun_GatewayCA(t *testing.T) {
 	bundle, err := os.ReadFile(callers.file("ca.pem"))
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(callers.file("ca.pem"), append([]byte("\uFEFF"), bundle...), 0o600))
-	begin(t, append(members.flags(), "-bind", at[0], "-gateway", at[1], "-address", at[2], "-gateway-ca", callers.file("ca.pem"))...)
+	startMember(t, append(members.flags(), "-bind", at[0], "-gateway", at[1], "-address", at[2], "-gateway-ca", callers.file("ca.pem"))...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	dial := func(address string, issuer *authority) *grpc.ClientConn {
@@ -151,12 +151,12 @@ func TestRun_GatewayCA(t *testing.T) {
 		return connect(t, address, credentials.NewTLS(secure))
 	}
 	conn := dial(at[1], callers)
-	serves(ctx, t, conn)
+	awaitServing(ctx, t, conn)
 	_, err = visit(ctx, conn, "ada")
 	require.NoError(t, err)
 	_, err = visit(ctx, dial(at[1], members), "ada")
 	assert.Equal(t, codes.Unavailable, status.Code(err), "member certificate on the gateway: %v", err)
-	serves(ctx, t, dial(at[2], members))
+	awaitServing(ctx, t, dial(at[2], members))
 	_, err = grpc_health_v1.NewHealthClient(dial(at[2], callers)).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 	assert.Equal(t, codes.Unavailable, status.Code(err), "caller certificate on the member port: %v", err)
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// probePatience is the timeout of -probe.
-const probePatience = 3 * time.Second
+// probeTimeout is the timeout of -probe.
+const probeTimeout = 3 * time.Second
 
 // readiness is a gRPC health service that reports whether the member is ready.
 type readiness struct {
@@ -31,25 +31,25 @@ type readiness struct {
 }
 
 // serveHealth returns a health service and the option that adds it to the member's port.
-// The service reports SERVING while the member is ready, between the calls to follow and
+// The service reports SERVING while the member is ready, between the calls to track and
 // Shutdown.
 func serveHealth() (*readiness, remote.Option) {
 	r := &readiness{Server: health.NewServer()}
-	_ = r.look()
+	_ = r.refresh()
 	return r, remote.WithService(&grpc_health_v1.Health_ServiceDesc, r)
 }
 
 // Check reports the member's current readiness.
 func (r *readiness) Check(ctx context.Context, in *grpc_health_v1.HealthCheckRequest) (*grpc_health_v1.HealthCheckResponse, error) {
-	_ = r.look()
+	_ = r.refresh()
 	return r.Server.Check(ctx, in)
 }
 
 var errNotUp = errors.New("member: not up yet")
 
-// look updates the serving status. It returns the reason why the member is not ready, or
+// refresh updates the serving status. It returns the reason why the member is not ready, or
 // nil.
-func (r *readiness) look() error {
+func (r *readiness) refresh() error {
 	why := errNotUp
 	if ready := r.ready.Load(); ready != nil {
 		why = (*ready)()
@@ -62,17 +62,17 @@ func (r *readiness) look() error {
 	return why
 }
 
-// followEvery is how often the serving status is updated for watchers.
-const followEvery = time.Second
+// readinessInterval is how often the serving status is updated for watchers.
+const readinessInterval = time.Second
 
-// follow keeps the serving status in sync with ready until ctx is done. It logs a warning
+// track keeps the serving status in sync with ready until ctx is done. It logs a warning
 // if the member is not ready twice in a row.
-func (r *readiness) follow(ctx context.Context, ready func() error, logger *slog.Logger) {
+func (r *readiness) track(ctx context.Context, ready func() error, logger *slog.Logger) {
 	r.ready.Store(&ready)
-	tick := time.NewTicker(followEvery)
+	tick := time.NewTicker(readinessInterval)
 	defer tick.Stop()
 	for missed := 0; ; { // consecutive failed checks
-		switch why := r.look(); {
+		switch why := r.refresh(); {
 		case why != nil:
 			if missed++; missed == 2 {
 				logger.Warn("not ready", "error", why)
@@ -91,24 +91,24 @@ func (r *readiness) follow(ctx context.Context, ready func() error, logger *slog
 	}
 }
 
-// joinPatience is how long joining may take before a warning is logged.
-const joinPatience = 3 * time.Second
+// slowJoinThreshold is how long joining may take before a warning is logged.
+const slowJoinThreshold = 3 * time.Second
 
-// patiently calls begin, which is Join or Connect, without a timeout. If the call is
+// startNode calls begin, which is Join or Connect, without a timeout. If the call is
 // slow, it logs what the node is waiting for.
-func patiently(ctx context.Context, begin func(context.Context) error, ready func() error, logger *slog.Logger) error {
-	late := time.AfterFunc(joinPatience, func() {
+func startNode(ctx context.Context, begin func(context.Context) error, ready func() error, logger *slog.Logger) error {
+	timer := time.AfterFunc(slowJoinThreshold, func() {
 		if why := ready(); why != nil {
 			logger.Warn("not ready", "error", why)
 		}
 	})
-	defer late.Stop()
+	defer timer.Stop()
 	return begin(ctx)
 }
 
-// ask implements -probe.
-func (c *config) ask(ctx context.Context, out io.Writer) error {
-	config, err := c.tls.toward(c.probe)
+// runProbe implements -probe.
+func (c *config) runProbe(ctx context.Context, out io.Writer) error {
+	config, err := c.tls.clientConfig(c.probe)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (c *config) ask(ctx context.Context, out io.Writer) error {
 // and copies the response to out instead. It provides health checks in container images
 // that contain no other program.
 func probe(ctx context.Context, target string, secure credentials.TransportCredentials, out io.Writer) error {
-	ctx, cancel := context.WithTimeout(ctx, probePatience)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if strings.Contains(target, "://") {
 		return fetch(ctx, target, out)

@@ -16,7 +16,7 @@ import (
 )
 
 // Check reflects the member's readiness immediately, and each change is logged once.
-func TestReadiness_FollowsTheMember(t *testing.T) {
+func TestReadiness_TracksMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, _ := serveHealth()
 		wants := func(want grpc_health_v1.HealthCheckResponse_ServingStatus) {
@@ -38,9 +38,9 @@ func TestReadiness_FollowsTheMember(t *testing.T) {
 			why = err
 		}
 		ctx, cancel := context.WithCancel(t.Context())
-		var following sync.WaitGroup
-		following.Go(func() {
-			h.follow(ctx, func() error { mu.Lock(); defer mu.Unlock(); return why }, slog.New(slog.NewTextHandler(&log, nil)))
+		var wg sync.WaitGroup
+		wg.Go(func() {
+			h.track(ctx, func() error { mu.Lock(); defer mu.Unlock(); return why }, slog.New(slog.NewTextHandler(&log, nil)))
 		})
 		synctest.Wait()
 		wants(grpc_health_v1.HealthCheckResponse_SERVING)
@@ -51,7 +51,7 @@ func TestReadiness_FollowsTheMember(t *testing.T) {
 		wants(grpc_health_v1.HealthCheckResponse_SERVING)
 		<-time.After(10 * time.Second)
 		cancel()
-		following.Wait()
+		wg.Wait()
 		h.Shutdown()
 		wants(grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 		if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, `"removed from the view"`) || !strings.Contains(text, "ready again") {
@@ -60,17 +60,17 @@ func TestReadiness_FollowsTheMember(t *testing.T) {
 	})
 }
 
-// full is a writer that blocks, like a full pipe.
-type full struct{ forever chan struct{} }
+// blockedWriter is a writer that blocks, like a full pipe.
+type blockedWriter struct{ forever chan struct{} }
 
-func (f full) Write(p []byte) (int, error) {
+func (f blockedWriter) Write(p []byte) (int, error) {
 	<-f.forever
 	return len(p), nil
 }
 
 // A blocked log must not stop a member from serving, reloading its certificate or
 // exiting.
-func TestRun_NobodyReadsTheLog(t *testing.T) {
+func TestRun_BlockedLog(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
 	c, err := parseConfig(append(ca.flags(), "-cluster", t.Name(), "-address", at[0], "-bind", at[1], "-log-level", "debug"),
@@ -78,7 +78,7 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := full{make(chan struct{})}
+	out := blockedWriter{make(chan struct{})}
 	defer close(out.forever)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -86,14 +86,14 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 	go func() { ended <- run(ctx, c, out) }()
 	pace := time.NewTicker(50 * time.Millisecond)
 	defer pace.Stop()
-	for asks(ctx, t, at[0], ca.flags()...) != nil && ctx.Err() == nil {
+	for probeMember(ctx, t, at[0], ca.flags()...) != nil && ctx.Err() == nil {
 		<-pace.C
 	}
 	if ctx.Err() != nil {
 		t.Error("the member is not up after a minute")
 	}
 	ca.issue("127.0.0.1", 2*time.Hour)
-	if err := asks(ctx, t, at[0], ca.flags()...); err != nil {
+	if err := probeMember(ctx, t, at[0], ca.flags()...); err != nil {
 		t.Errorf("probe after certificate renewal: %v", err)
 	}
 	cancel()
@@ -106,13 +106,13 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 		t.Error("the member did not exit")
 	}
 	began := time.Now()
-	if say(out, "the end"); time.Since(began) > 10*lastWords {
+	if printLine(out, "the end"); time.Since(began) > 10*writeTimeout {
 		t.Errorf("writing to a blocked output took %v", time.Since(began))
 	}
 }
 
 // Errors must refer to flags rather than to the library's Go options.
-func TestSpoken(t *testing.T) {
+func TestForOperator(t *testing.T) {
 	at := free(t, 2)
 	for _, row := range []struct {
 		args []string
@@ -131,11 +131,11 @@ func TestSpoken(t *testing.T) {
 		if err == nil {
 			t.Fatalf("run %v = nil", row.args)
 		}
-		text := spoken(err.Error())
+		text := forOperator(err.Error())
 		if !strings.Contains(text, row.want) || strings.Contains(text, "With") {
 			t.Errorf("run %v = %q, want it to contain %q and no library option", row.args, text, row.want)
 		}
-		if a := attribute(nil, slog.Any("error", err)); a.Value.String() != text {
+		if a := replaceAttr(nil, slog.Any("error", err)); a.Value.String() != text {
 			t.Errorf("logged error = %q", a.Value)
 		}
 	}

@@ -33,7 +33,7 @@ import (
 const manifests = "../../deploy/kubernetes"
 
 // build returns the manifest that "kubectl apply -k" would send.
-func build(t *testing.T, folder string) []byte {
+func build(t *testing.T, dir string) []byte {
 	t.Helper()
 	program := os.Getenv("KUSTOMIZE_BIN")
 	if program == "" {
@@ -42,9 +42,9 @@ func build(t *testing.T, folder string) []byte {
 	if _, err := os.Stat(program); err != nil && os.Getenv("CI") != "true" {
 		t.Skipf("kustomize not found; run make kustomize, or set KUSTOMIZE_BIN: %v", err)
 	}
-	manifest, err := exec.CommandContext(t.Context(), program, "build", folder).Output()
+	manifest, err := exec.CommandContext(t.Context(), program, "build", dir).Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-		t.Fatalf("kustomize build %s: %s", folder, failed.Stderr)
+		t.Fatalf("kustomize build %s: %s", dir, failed.Stderr)
 	}
 	require.NoError(t, err)
 	return manifest
@@ -137,18 +137,18 @@ func (k *kubelet) end(p *pod) {
 	assert.NoError(k, p.cmd.Wait(), "%s did not exit cleanly", p.name)
 }
 
-// keepAsking sends requests to users until stop is called. The stop function returns the
+// startLoad sends requests to users until stop is called. The stop function returns the
 // number of replies.
-func keepAsking(t *testing.T, node *cluster.Cluster, users int) (stop func() int64) {
+func startLoad(t *testing.T, node *cluster.Cluster, users int) (stop func() int64) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	var answers atomic.Int64
 	for i := range users {
-		asking.Go(func() {
+		wg.Go(func() {
 			for ctx.Err() == nil {
-				within, cancel := context.WithTimeout(t.Context(), time.Minute)
-				_, err := cluster.Request[*userpb.Visited](within, node, cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}, &userpb.Visit{})
+				callCtx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				_, err := cluster.Request[*userpb.Visited](callCtx, node, cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}, &userpb.Visit{})
 				cancel()
 				if assert.NoError(t, err) {
 					answers.Add(1)
@@ -162,7 +162,7 @@ func keepAsking(t *testing.T, node *cluster.Cluster, users int) (stop func() int
 	}
 	return func() int64 {
 		cancel()
-		asking.Wait()
+		wg.Wait()
 		return answers.Load()
 	}
 }
@@ -208,7 +208,7 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	require.NoError(t, client.Connect(t.Context()))
 	defer client.Close()
 
-	stop := keepAsking(t, client, 50)
+	stop := startLoad(t, client, 50)
 	begin := time.Now()
 	for i, old := range pods {
 		pods[i] = k.start(fmt.Sprint("member-", i, "-new"), fmt.Sprint("127.44.0.", 101+i))

@@ -17,33 +17,33 @@ import (
 )
 
 const (
-	loadPause    = time.Second            // mean delay between requests to one user, with ±50% jitter
-	loadAgain    = 100 * time.Millisecond // delay before a retry
-	loadPatience = time.Second            // request timeout
+	loadInterval   = time.Second            // mean delay between requests to one user, with ±50% jitter
+	loadRetryDelay = 100 * time.Millisecond // delay before a retry
+	loadTimeout    = time.Second            // request timeout
 )
 
 // load generates requests and reports their results to the checker. It runs one goroutine
 // per user, which alternates between visiting the user and recording the next number.
 type load struct {
-	node    *cluster.Cluster
-	ledger  *ledger.Ledger
-	witness *witness.Witness
-	silence *silence
+	node      *cluster.Cluster
+	ledger    *ledger.Ledger
+	witness   *witness.Witness
+	outageLog *outageLog
 }
 
 // run sends requests to the users 1 to n until ctx is done, and waits for the requests in
 // flight.
 func (l *load) run(ctx context.Context, n int) {
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range n {
-		asking.Go(func() { l.ask(ctx, fmt.Sprint(i+1)) })
+		wg.Go(func() { l.runUser(ctx, fmt.Sprint(i+1)) })
 	}
-	asking.Wait()
+	wg.Wait()
 }
 
-// ask sends requests to one user, with random delays that spread the load evenly.
-func (l *load) ask(ctx context.Context, user string) {
-	next := time.NewTimer(rand.N(loadPause))
+// runUser sends requests to one user, with random delays that spread the load evenly.
+func (l *load) runUser(ctx context.Context, user string) {
+	next := time.NewTimer(rand.N(loadInterval))
 	defer next.Stop()
 	acknowledged := int64(0)
 	for turn := 0; ; turn++ {
@@ -52,10 +52,10 @@ func (l *load) ask(ctx context.Context, user string) {
 			return
 		case <-next.C:
 		}
-		pause := loadPause/2 + rand.N(loadPause)
+		pause := loadInterval/2 + rand.N(loadInterval)
 		number, err := l.once(ctx, user, acknowledged, turn%2 == 1)
 		if acknowledged = number; err != nil {
-			pause, turn = loadAgain, turn-1 // retry the same request
+			pause, turn = loadRetryDelay, turn-1 // retry the same request
 		}
 		next.Reset(pause)
 	}
@@ -63,26 +63,26 @@ func (l *load) ask(ctx context.Context, user string) {
 
 // once makes one request and returns the highest number acknowledged so far.
 func (l *load) once(ctx context.Context, user string, acknowledged int64, write bool) (int64, error) {
-	within, cancel := context.WithTimeout(ctx, loadPatience)
+	callCtx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	client := userpb.NewUserGrainClient(l.node, user, grain.OfKind("user"))
 	sent := time.Now()
 	var reply *userpb.Visited
 	var err error
 	if write {
-		reply, err = client.Record(within, &userpb.Record{Number: acknowledged + 1})
+		reply, err = client.Record(callCtx, &userpb.Record{Number: acknowledged + 1})
 	} else {
-		reply, err = client.Visit(within, &userpb.Visit{})
+		reply, err = client.Visit(callCtx, &userpb.Visit{})
 	}
 	if ctx.Err() != nil {
 		return acknowledged, ctx.Err()
 	}
 	if err != nil {
 		l.witness.Failed(user, sent, outcome(err))
-		l.silence.failed(user, sent, err)
+		l.outageLog.failed(user, sent, err)
 		return acknowledged, err
 	}
-	l.silence.answered(user)
+	l.outageLog.answered(user)
 	claim := ledger.Claim{
 		User: user, Member: reply.GetMember(), Activation: reply.GetActivation(),
 		Epoch: reply.GetToken().GetEpoch(), Counter: reply.GetToken().GetCounter(),

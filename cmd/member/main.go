@@ -19,14 +19,14 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	finish(command(ctx, os.Args[1:]))
+	exit(command(ctx, os.Args[1:]))
 }
 
 // command runs the subcommand named by the first argument, or else the mode selected by
 // the flags.
 func command(ctx context.Context, args []string) error {
 	if len(args) > 0 && args[0] == "admin" {
-		return operate(ctx, args[1:], os.Getenv, os.Stdout)
+		return runAdmin(ctx, args[1:], os.Getenv, os.Stdout)
 	}
 	if len(args) > 0 && args[0] == "state" {
 		return showState(ctx, args[1:], os.Getenv, os.Stdout, os.Stderr)
@@ -36,23 +36,23 @@ func command(ctx context.Context, args []string) error {
 	case err != nil:
 		return err
 	case c.version:
-		say(os.Stdout, "member "+version())
+		printLine(os.Stdout, "member "+version())
 		return nil
 	case c.probe != "":
-		return c.ask(ctx, os.Stdout)
+		return c.runProbe(ctx, os.Stdout)
 	}
-	if err := c.begetMember(os.Stdout); err != nil {
+	if err := c.runParent(os.Stdout); err != nil {
 		return err
 	}
 	return run(ctx, c, os.Stdout)
 }
 
-// finish prints err and exits with status 1, unless err is nil or flag.ErrHelp.
-func finish(err error) {
+// exit prints err and exits with status 1, unless err is nil or flag.ErrHelp.
+func exit(err error) {
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 	case err != nil:
-		say(os.Stderr, spoken(err.Error()))
+		printLine(os.Stderr, forOperator(err.Error()))
 		os.Exit(1)
 	}
 }
@@ -63,7 +63,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	ctx, leave := context.WithCancel(ctx) // "member admin drain" also triggers a shutdown
 	defer leave()
 	reporter := c.dashboard.reporter(c.name, leave)
-	logger := slog.New(reporter.Log(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: attribute})))
+	logger := slog.New(reporter.Log(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr})))
 	if c.name != "" {
 		logger = logger.With("name", c.name)
 	}
@@ -83,11 +83,11 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	health, withHealth := serveHealth()
 	defer health.Shutdown()
 	config.Remote = config.Remote.With(withHealth)
-	node, board, err := c.node(ctx, system, config, reporter)
+	node, dashboardServer, err := c.node(ctx, system, config, reporter)
 	if err != nil {
 		return err
 	}
-	defer board.serve(ctx, logger)()
+	defer dashboardServer.serve(ctx, logger)()
 	stop, err := c.monitor.serve(ctx, node, config.Remote.TLS, logger)
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	if c.load > 0 {
 		return runClient(ctx, c, logger, node)
 	}
-	if err := patiently(ctx, node.Join, node.Ready, logger); err != nil {
+	if err := startNode(ctx, node.Join, node.Ready, logger); err != nil {
 		return err
 	}
 	c.up(ctx, node, health, logger)
@@ -115,7 +115,7 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
 	me, _ := node.Self()
 	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(), "kinds", c.kinds, "version", version())
-	health.follow(ctx, node.Ready, logger)
+	health.track(ctx, node.Ready, logger)
 	health.Shutdown()
 }
 

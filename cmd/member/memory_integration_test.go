@@ -41,7 +41,7 @@ func TestGateway_MemoryIsBounded(t *testing.T) {
 			defer cancel()
 			dial := func() *grpc.ClientConn { return connect(t, at[1], insecure.NewCredentials()) }
 			conn := dial()
-			serves(ctx, t, conn)
+			awaitServing(ctx, t, conn)
 
 			load(ctx, t, dial)
 

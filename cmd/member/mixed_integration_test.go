@@ -35,22 +35,22 @@ func buildMember(t *testing.T, dir string) string {
 	return program
 }
 
-// running is a member or client process.
-type running struct {
-	t    *testing.T
-	name string
-	cmd  *exec.Cmd
-	said chan map[string]any // parsed log lines
-	done chan struct{}       // closed when the output ends
+// process is a member or client process.
+type process struct {
+	t       *testing.T
+	name    string
+	cmd     *exec.Cmd
+	entries chan map[string]any // parsed log lines
+	done    chan struct{}       // closed when the output ends
 
 	mu  sync.Mutex
 	log []string
 }
 
 // launch starts a process that is killed when the test ends.
-func launch(t *testing.T, name, program string, args ...string) *running {
+func launch(t *testing.T, name, program string, args ...string) *process {
 	t.Helper()
-	r := &running{t: t, name: name, said: make(chan map[string]any, 1000), done: make(chan struct{})}
+	r := &process{t: t, name: name, entries: make(chan map[string]any, 1000), done: make(chan struct{})}
 	r.cmd = exec.Command(program, append([]string{"-name", name}, args...)...) //nolint:noctx,gosec // a binary built by this test, killed in Cleanup
 	out, err := r.cmd.StdoutPipe()
 	require.NoError(t, err)
@@ -70,7 +70,7 @@ func launch(t *testing.T, name, program string, args ...string) *running {
 	return r
 }
 
-func (r *running) read(lines *bufio.Scanner) {
+func (r *process) read(lines *bufio.Scanner) {
 	defer close(r.done)
 	for lines.Scan() {
 		r.mu.Lock()
@@ -79,19 +79,19 @@ func (r *running) read(lines *bufio.Scanner) {
 		var line map[string]any
 		if json.Unmarshal(lines.Bytes(), &line) == nil {
 			select {
-			case r.said <- line:
+			case r.entries <- line:
 			default: // tests wait only for early lines
 			}
 		}
 	}
 }
 
-// says waits for a log line with the given message and returns it.
-func (r *running) says(ctx context.Context, message string) map[string]any {
+// awaitLog waits for a log line with the given message and returns it.
+func (r *process) awaitLog(ctx context.Context, message string) map[string]any {
 	r.t.Helper()
 	for {
 		select {
-		case line := <-r.said:
+		case line := <-r.entries:
 			if line["msg"] == message {
 				return line
 			}
@@ -103,8 +103,8 @@ func (r *running) says(ctx context.Context, message string) map[string]any {
 	}
 }
 
-// leaves sends SIGTERM to the process and waits for it to exit.
-func (r *running) leaves(ctx context.Context) {
+// terminate sends SIGTERM to the process and waits for it to exit.
+func (r *process) terminate(ctx context.Context) {
 	r.t.Helper()
 	require.NoError(r.t, r.cmd.Process.Signal(syscall.SIGTERM))
 	select {
@@ -116,7 +116,7 @@ func (r *running) leaves(ctx context.Context) {
 
 // client is a process running with -load.
 type client struct {
-	*running
+	*process
 
 	url string
 }
@@ -133,9 +133,9 @@ func (c client) report(ctx context.Context) witness.Report {
 	return report
 }
 
-// sees waits until the client gets replies from all users, spread over the given number
+// awaitMembers waits until the client gets replies from all users, spread over the given number
 // of members.
-func (c client) sees(ctx context.Context, members int) {
+func (c client) awaitMembers(ctx context.Context, members int) {
 	c.t.Helper()
 	for {
 		report := c.report(ctx)
@@ -181,7 +181,7 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 	for _, row := range rows {
 		free, err := ports.Free(t.Context(), 4)
 		require.NoError(t, err)
-		for name, meeting := range map[string][]string{
+		for name, clusterFlags := range map[string][]string{
 			"gossip": {"-seeds", fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", free[0], free[1], free[2])},
 			"consul": {"-provider", "consul", "-consul", consul.Address, "-lookup", "partition"},
 		} {
@@ -189,22 +189,22 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 				defer cancel()
 				observe := fmt.Sprint("127.0.0.1:", free[3])
-				meeting := append([]string{"-cluster", row.before}, meeting...)
-				members := make([]*running, 3)
+				clusterFlags := append([]string{"-cluster", row.before}, clusterFlags...)
+				members := make([]*process, 3)
 				place := func(i int, version string) {
-					members[i] = launch(t, fmt.Sprint(version, i), programs[version], append(meeting, "-ledger", "http://"+observe+"/ledger")...)
-					members[i].says(ctx, "up")
+					members[i] = launch(t, fmt.Sprint(version, i), programs[version], append(clusterFlags, "-ledger", "http://"+observe+"/ledger")...)
+					members[i].awaitLog(ctx, "up")
 				}
 				for i := range members {
 					place(i, row.before)
 				}
-				c := client{launch(t, "client", programs[row.before], append(meeting, "-load", "60", "-observe", observe)...), "http://" + observe + "/report"}
-				c.says(ctx, "connected")
-				c.sees(ctx, len(members))
+				c := client{launch(t, "client", programs[row.before], append(clusterFlags, "-load", "60", "-observe", observe)...), "http://" + observe + "/report"}
+				c.awaitLog(ctx, "connected")
+				c.awaitMembers(ctx, len(members))
 				for i := range members {
-					members[i].leaves(ctx)
+					members[i].terminate(ctx)
 					place(i, row.after)
-					c.sees(ctx, len(members))
+					c.awaitMembers(ctx, len(members))
 				}
 				report := c.report(ctx)
 				total := report.Total()

@@ -53,7 +53,7 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	handler := monitor.Handler(node, monitor.Config{Profiles: c.profiles, TLS: secure})
 	server := newHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
-			w = speaking{w}
+			w = operatorWriter{w}
 		}
 		handler.ServeHTTP(w, r)
 	}))
@@ -71,11 +71,11 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	}, nil
 }
 
-// speaking is a ResponseWriter that replaces library option names with flag names.
-type speaking struct{ http.ResponseWriter }
+// operatorWriter is a ResponseWriter that replaces library option names with flag names.
+type operatorWriter struct{ http.ResponseWriter }
 
-func (s speaking) Write(text []byte) (int, error) {
-	if _, err := s.ResponseWriter.Write([]byte(spoken(string(text)))); err != nil {
+func (s operatorWriter) Write(text []byte) (int, error) {
+	if _, err := s.ResponseWriter.Write([]byte(forOperator(string(text)))); err != nil {
 		return 0, err
 	}
 	return len(text), nil

@@ -17,7 +17,7 @@ import (
 func TestRun_ProbesAndMetricsOverHTTP(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 3)
 	ca.issue("127.0.0.1", time.Hour)
-	begin(t, append(ca.flags(), "-address", at[0], "-bind", at[1], "-http", at[2], "-pprof")...)
+	startMember(t, append(ca.flags(), "-address", at[0], "-bind", at[1], "-http", at[2], "-pprof")...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	fetch := func(path string) (string, error) {
@@ -40,7 +40,7 @@ func TestRun_ProbesAndMetricsOverHTTP(t *testing.T) {
 	}
 }
 
-func TestRun_APortForProbesThatIsTaken(t *testing.T) {
+func TestRun_HTTPPortInUse(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestConfig_WithoutChapter4SaysHowToBuildIt(t *testing.T) {
+func TestConfig_Chapter4NotBuiltIn(t *testing.T) {
 	c, err := parseConfig([]string{"-lookup", "chapter4"}, environment(nil), io.Discard)
 	if err != nil {
 		t.Fatal(err)

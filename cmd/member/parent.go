@@ -8,23 +8,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
 )
 
-// begetMember implements -parent. In the parent process, it starts the member as a child
+// runParent implements -parent. In the parent process, it starts the member as a child
 // and never returns. In the child, or without -parent, it returns.
-func (c *config) begetMember(out io.Writer) error {
+func (c *config) runParent(out io.Writer) error {
 	switch {
 	case !c.parent:
 		return nil
 	case c.load > 0:
 		return fmt.Errorf("member: -parent cannot be used with -load %d, which runs a client", c.load)
-	case c.provider.name == byGossip:
+	case c.provider.name == providerAutomanaged:
 		return fmt.Errorf("member: -parent requires a view store, which -provider %s does not have; remove -parent, or "+
-			"use -provider %s", byGossip, stores)
+			"use -provider %s", providerAutomanaged, storeProviders)
 	}
 	secure, err := c.tls.load()
 	if err != nil {
 		return err
 	}
-	logger := slog.New(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: attribute}))
+	logger := slog.New(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr}))
 	if c.name != "" {
 		logger = logger.With("name", c.name)
 	}

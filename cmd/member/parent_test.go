@@ -9,7 +9,7 @@ import (
 )
 
 // The -parent flag is off by default, and is rejected where it would have no effect.
-func TestParent_SaysWhereItIsOfNoUse(t *testing.T) {
+func TestParent_InvalidFlags(t *testing.T) {
 	for _, row := range []struct {
 		args []string
 		want string
@@ -21,7 +21,7 @@ func TestParent_SaysWhereItIsOfNoUse(t *testing.T) {
 	} {
 		c, err := parseConfig(row.args, environment(nil), io.Discard)
 		require.NoError(t, err)
-		err = c.begetMember(io.Discard)
+		err = c.runParent(io.Discard)
 		if row.want == "" {
 			assert.NoError(t, err)
 			continue

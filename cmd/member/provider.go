@@ -16,12 +16,12 @@ import (
 
 // Values of -provider.
 const (
-	byGossip     = "automanaged"
-	byConsul     = "consul"
-	byEtcd       = "etcd"
-	byKubernetes = "kubernetes"
-	stores       = byConsul + ", " + byEtcd + " or " + byKubernetes
-	providers    = byGossip + ", " + stores
+	providerAutomanaged = "automanaged"
+	providerConsul      = "consul"
+	providerEtcd        = "etcd"
+	providerKubernetes  = "kubernetes"
+	storeProviders      = providerConsul + ", " + providerEtcd + " or " + providerKubernetes
+	providers           = providerAutomanaged + ", " + storeProviders
 )
 
 // providerConfig holds the flags of the membership providers.
@@ -38,7 +38,7 @@ type providerConfig struct {
 }
 
 func (c *providerConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.name, "provider", byGossip, "membership `provider`: "+providers)
+	flags.StringVar(&c.name, "provider", providerAutomanaged, "membership `provider`: "+providers)
 	flags.StringVar(&c.bind, "bind", "", "`host:port` to listen on for automanaged gossip (default: the first free "+
 		"local address in -seeds, or else any free port)")
 	flags.StringVar(&c.seeds, "seeds", "", "comma-separated `host:port` list of automanaged gossip endpoints to join through")
@@ -71,45 +71,45 @@ func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error)
 		cluster.Checker
 	}
 	switch c.name {
-	case byGossip:
-		return automanaged.NewWith(automanaged.Config{Bind: c.bind, Seeds: list(c.seeds)}), c.needless()
-	case byConsul:
+	case providerAutomanaged:
+		return automanaged.NewWith(automanaged.Config{Bind: c.bind, Seeds: list(c.seeds)}), c.checkUnusedFlags()
+	case providerConsul:
 		provider = consul.New(consul.WithConfig(consul.Config{Address: c.consul, TokenFile: c.consulTokenFile, Prefix: c.consulPrefix}))
-	case byEtcd:
+	case providerEtcd:
 		provider = etcd.New(etcd.WithConfig(etcd.Config{
 			Endpoints: list(c.etcd), Username: c.etcdUser, PasswordFile: c.etcdPasswordFile, Prefix: c.etcdPrefix,
 		}))
-	case byKubernetes:
+	case providerKubernetes:
 		provider = kubernetes.New(kubernetes.WithConfig(kubernetes.Config{
 			Server: c.kubernetes, TokenFile: c.kubernetesTokenFile, Namespace: c.kubernetesNamespace,
 		}))
 	default:
 		return nil, fmt.Errorf("member: unknown -provider %q; use %s", c.name, providers)
 	}
-	return provider, errors.Join(c.needless(), provider.Check(ctx, remote.TCP{}))
+	return provider, errors.Join(c.checkUnusedFlags(), provider.Check(ctx, remote.TCP{}))
 }
 
-// needless returns an error for each flag that is set but belongs to another provider.
-func (c *providerConfig) needless() error {
-	var faults []error
+// checkUnusedFlags returns an error for each flag that is set but belongs to another provider.
+func (c *providerConfig) checkUnusedFlags() error {
+	var errs []error
 	for _, of := range []struct{ provider, flag, value string }{
-		{byGossip, "bind", c.bind},
-		{byGossip, "seeds", c.seeds},
-		{byConsul, "consul", c.consul},
-		{byConsul, "consul-token-file", c.consulTokenFile},
-		{byConsul, "consul-prefix", c.consulPrefix},
-		{byEtcd, "etcd", c.etcd},
-		{byEtcd, "etcd-user", c.etcdUser},
-		{byEtcd, "etcd-password-file", c.etcdPasswordFile},
-		{byEtcd, "etcd-prefix", c.etcdPrefix},
-		{byKubernetes, "kubernetes", c.kubernetes},
-		{byKubernetes, "kubernetes-token-file", c.kubernetesTokenFile},
-		{byKubernetes, "kubernetes-namespace", c.kubernetesNamespace},
+		{providerAutomanaged, "bind", c.bind},
+		{providerAutomanaged, "seeds", c.seeds},
+		{providerConsul, "consul", c.consul},
+		{providerConsul, "consul-token-file", c.consulTokenFile},
+		{providerConsul, "consul-prefix", c.consulPrefix},
+		{providerEtcd, "etcd", c.etcd},
+		{providerEtcd, "etcd-user", c.etcdUser},
+		{providerEtcd, "etcd-password-file", c.etcdPasswordFile},
+		{providerEtcd, "etcd-prefix", c.etcdPrefix},
+		{providerKubernetes, "kubernetes", c.kubernetes},
+		{providerKubernetes, "kubernetes-token-file", c.kubernetesTokenFile},
+		{providerKubernetes, "kubernetes-namespace", c.kubernetesNamespace},
 	} {
 		if of.provider != c.name && of.value != "" {
-			faults = append(faults, fmt.Errorf("member: -%s does not apply to -provider %s; remove it, or use -provider %s",
+			errs = append(errs, fmt.Errorf("member: -%s does not apply to -provider %s; remove it, or use -provider %s",
 				of.flag, c.name, of.provider))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

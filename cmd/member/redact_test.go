@@ -16,7 +16,7 @@ func TestLogsAreRedacted(t *testing.T) {
 		"host=db password='hunter 2' user=shop":      "host=db password=xxxxx user=shop",
 		"http://127.0.0.1:8080/metrics":              "http://127.0.0.1:8080/metrics",
 	} {
-		assert.Equal(t, want, attribute(nil, slog.String("url", text)).Value.String())
-		assert.Equal(t, want, attribute(nil, slog.Any("error", errors.New(text))).Value.String())
+		assert.Equal(t, want, replaceAttr(nil, slog.String("url", text)).Value.String())
+		assert.Equal(t, want, replaceAttr(nil, slog.Any("error", errors.New(text))).Value.String())
 	}
 }

@@ -40,15 +40,15 @@ type closingStore interface {
 	io.Closer
 }
 
-// A starting member retries an unreachable database for up to storePatience.
+// A starting member retries an unreachable database for up to storeTimeout.
 const (
-	storePatience = 30 * time.Second
-	storePause    = 200 * time.Millisecond // delay between attempts
+	storeTimeout    = 30 * time.Second
+	storeRetryDelay = 200 * time.Millisecond // delay between attempts
 )
 
 // openStore opens the store named by -store, if any. It waits for an unreachable server,
 // which may be starting at the same time as the member.
-func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt func(), err error) {
+func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore func(), err error) {
 	if c.store == "" || c.load > 0 {
 		return func() {}, nil
 	}
@@ -56,33 +56,33 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeIt fu
 		logger.Warn("-store looks like a database address, but a SQLite file of that name exists and is used instead;" +
 			" migrate its data and remove the file")
 	}
-	patient, cancel := context.WithTimeout(ctx, storePatience)
+	waitCtx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	store, err := storeAt(patient, c.store, true)
-	for told := false; err != nil && unreached(err) && patient.Err() == nil; store, err = storeAt(patient, c.store, true) {
-		if !told {
-			logger.Warn("waiting for the store to become reachable", "error", err, "timeout", storePatience.String())
-			told = true
+	store, err := storeAt(waitCtx, c.store, true)
+	for warned := false; err != nil && isUnreachable(err) && waitCtx.Err() == nil; store, err = storeAt(waitCtx, c.store, true) {
+		if !warned {
+			logger.Warn("waiting for the store to become reachable", "error", err, "timeout", storeTimeout.String())
+			warned = true
 		}
 		select {
-		case <-time.After(storePause):
-		case <-patient.Done():
+		case <-time.After(storeRetryDelay):
+		case <-waitCtx.Done():
 			return nil, fmt.Errorf("member: -store: %w", err)
 		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("member: -store: %w", err)
 	}
-	c.kept = store
+	c.openedStore = store
 	return func() { _ = store.Close() }, nil // acknowledged writes are already durable
 }
 
-// unreached reports whether err means that the PostgreSQL server is unreachable or still
+// isUnreachable reports whether err means that the PostgreSQL server is unreachable or still
 // starting.
-func unreached(err error) bool {
+func isUnreachable(err error) bool {
 	const starting = "57P03"
-	if said, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return said.Code == starting
+	if pgErr, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return pgErr.Code == starting
 	}
 	_, unconnected := errors.AsType[*pgconn.ConnectError](err)
 	return unconnected
@@ -170,7 +170,7 @@ func showState(ctx context.Context, args []string, env func(string) string, out,
 }
 
 // describe prints the stored state of id and its most recent events.
-func describe(ctx context.Context, store state.Store, id cluster.Identity, most int, out io.Writer) error {
+func describe(ctx context.Context, store state.Store, id cluster.Identity, limit int, out io.Writer) error {
 	r, err := store.Load(ctx, id, actor.Token{})
 	if err != nil {
 		return fmt.Errorf("member: load state of %s: %w", id, err)
@@ -189,7 +189,7 @@ func describe(ctx context.Context, store state.Store, id cluster.Identity, most 
 		}
 		text.WriteByte('\n')
 	}
-	last, err := store.Journal(ctx, id, r.Version-min(r.Version, uint64(max(most, 0))), most)
+	last, err := store.Journal(ctx, id, r.Version-min(r.Version, uint64(max(limit, 0))), limit)
 	if err != nil {
 		return fmt.Errorf("member: load events of %s: %w", id, err)
 	}

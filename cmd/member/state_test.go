@@ -64,7 +64,7 @@ func TestShowState(t *testing.T) {
 }
 
 // With a store, visit counts survive a restart of the member.
-func TestRun_VisitsAreKept(t *testing.T) {
+func TestRun_VisitsArePersisted(t *testing.T) {
 	path, want := filepath.Join(t.TempDir(), "shop.db"), int64(0)
 	for range 2 {
 		c, err := parseConfig([]string{"-store", path}, environment(nil), io.Discard)
@@ -99,18 +99,18 @@ func TestRun_VisitsAreKept(t *testing.T) {
 }
 
 // A member waits for a database that is still starting, and logs that it is waiting.
-func TestOpenStore_WaitsForAServer(t *testing.T) {
+func TestOpenStore_WaitsForServer(t *testing.T) {
 	free, err := ports.Free(t.Context(), 1)
 	require.NoError(t, err)
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()
-	said := writer(func(line []byte) {
+	logs := writer(func(line []byte) {
 		assert.Contains(t, string(line), "waiting for the store to become reachable")
 		assert.Contains(t, string(line), "connection refused")
 		enough()
 	})
 	c := &config{store: fmt.Sprintf("postgres://user@127.0.0.1:%d/shop?sslmode=disable", free[0])}
-	_, err = c.openStore(ctx, slog.New(slog.NewTextHandler(said, nil)))
+	_, err = c.openStore(ctx, slog.New(slog.NewTextHandler(logs, nil)))
 	require.ErrorContains(t, err, "member: -store: postgres: open shop on 127.0.0.1")
 	require.Error(t, ctx.Err(), "openStore returned without waiting")
 	c.store = "postgres://user@127.0.0.1:none/shop"

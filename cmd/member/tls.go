@@ -34,17 +34,17 @@ func (c *tlsConfig) load() (*tls.Config, error) {
 	if c.cert+c.key+c.authorities+c.serverName == "" {
 		return nil, nil // TLS is disabled
 	}
-	var faults []error
+	var errs []error
 	for _, file := range []struct{ flag, name, what string }{
 		{"-tls-cert", c.cert, "a certificate"}, {"-tls-key", c.key, "a private key"},
 		{"-tls-ca", c.authorities, "trusted CAs"},
 	} {
 		if file.name == "" {
-			faults = append(faults, fmt.Errorf("member: TLS requires %s; add %s", file.what, file.flag))
+			errs = append(errs, fmt.Errorf("member: TLS requires %s; add %s", file.what, file.flag))
 		}
 	}
-	if len(faults) > 0 {
-		return nil, errors.Join(faults...)
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
 	}
 	config, err := certificates.Files{
 		Certificate: c.cert, Key: c.key, Authorities: c.authorities, ServerName: c.serverName, Logger: c.logger,
@@ -55,13 +55,13 @@ func (c *tlsConfig) load() (*tls.Config, error) {
 	return config, nil
 }
 
-// toward returns the TLS configuration for dialing the member at address, or nil if TLS
+// clientConfig returns the TLS configuration for dialing the member at address, or nil if TLS
 // is disabled.
 //
 // A member's certificate names the host by which other nodes reach it, not the loopback
 // address. For a loopback address, which only this machine can serve, toward therefore
 // accepts any certificate issued by a trusted CA.
-func (c *tlsConfig) toward(address string) (*tls.Config, error) {
+func (c *tlsConfig) clientConfig(address string) (*tls.Config, error) {
 	config, err := c.load()
 	if config == nil || err != nil {
 		return nil, err
@@ -69,17 +69,17 @@ func (c *tlsConfig) toward(address string) (*tls.Config, error) {
 	host, _, _ := net.SplitHostPort(address)
 	if ip := net.ParseIP(host); config.ServerName == "" && (host == "localhost" || ip != nil && ip.IsLoopback()) {
 		config.InsecureSkipVerify = true
-		config.VerifyConnection = func(s tls.ConnectionState) error { return vouched(s, config.RootCAs) }
+		config.VerifyConnection = func(s tls.ConnectionState) error { return verifyChain(s, config.RootCAs) }
 	}
 	return config, nil
 }
 
-// vouched verifies the peer's certificate chain without checking the host name.
-func vouched(s tls.ConnectionState, authorities *x509.CertPool) error {
-	between := x509.NewCertPool()
+// verifyChain verifies the peer's certificate chain without checking the host name.
+func verifyChain(s tls.ConnectionState, authorities *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
 	for _, c := range s.PeerCertificates[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: authorities, Intermediates: between})
+	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: authorities, Intermediates: intermediates})
 	return err
 }

@@ -23,15 +23,15 @@ import (
 
 // authority is a test CA that writes its certificates to a temporary directory.
 type authority struct {
-	t      testing.TB
-	folder string
-	cert   *x509.Certificate
-	key    *ecdsa.PrivateKey
+	t    testing.TB
+	dir  string
+	cert *x509.Certificate
+	key  *ecdsa.PrivateKey
 }
 
 func newAuthority(t testing.TB) *authority {
 	t.Helper()
-	a := &authority{t: t, folder: t.TempDir()}
+	a := &authority{t: t, dir: t.TempDir()}
 	a.cert, a.key = a.sign(&x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, time.Hour)
 	a.write("ca.pem", "CERTIFICATE", a.cert.Raw)
 	return a
@@ -59,7 +59,7 @@ func (a *authority) write(name, kind string, raw []byte) {
 	require.NoError(a.t, os.WriteFile(a.file(name), pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: raw}), 0o600))
 }
 
-func (a *authority) file(name string) string { return filepath.Join(a.folder, name) }
+func (a *authority) file(name string) string { return filepath.Join(a.dir, name) }
 
 // issue writes a certificate for host with the given lifetime, and its key.
 func (a *authority) issue(host string, valid time.Duration) {
@@ -80,12 +80,12 @@ func (a *authority) flags() []string {
 	return []string{"-tls-cert", a.file("cert.pem"), "-tls-key", a.file("key.pem"), "-tls-ca", a.file("ca.pem")}
 }
 
-// asks probes a member, as -probe does.
-func asks(ctx context.Context, t *testing.T, target string, flags ...string) error {
+// probeMember probes a member, as -probe does.
+func probeMember(ctx context.Context, t *testing.T, target string, flags ...string) error {
 	t.Helper()
 	c, err := parseConfig(append([]string{"-probe", target}, flags...), environment(nil), io.Discard)
 	require.NoError(t, err)
-	return c.ask(ctx, io.Discard)
+	return c.runProbe(ctx, io.Discard)
 }
 
 // Members and probes authenticate with certificates, and a running member picks up a
@@ -94,28 +94,28 @@ func TestRun_MutualTLS(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 4)
 	ca.issue("members.test", time.Hour)
 	flags := append(ca.flags(), "-tls-server-name", "members.test")
-	begin(t, append(flags, "-name", "m1", "-address", at[0], "-bind", at[1])...)
-	begin(t, append(flags, "-name", "m2", "-address", at[2], "-bind", at[3], "-seeds", at[1])...)
+	startMember(t, append(flags, "-name", "m1", "-address", at[0], "-bind", at[1])...)
+	startMember(t, append(flags, "-name", "m2", "-address", at[2], "-bind", at[3], "-seeds", at[1])...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	pace := time.NewTicker(50 * time.Millisecond)
 	defer pace.Stop()
-	for asks(ctx, t, at[2], flags...) != nil && ctx.Err() == nil {
+	for probeMember(ctx, t, at[2], flags...) != nil && ctx.Err() == nil {
 		<-pace.C
 	}
-	require.NoError(t, asks(ctx, t, at[0], ca.flags()...), "the host name should not be checked on loopback")
-	require.Error(t, asks(ctx, t, at[0]), "without a certificate")
-	stranger := newAuthority(t)
-	stranger.issue("members.test", time.Hour)
-	require.Error(t, asks(ctx, t, at[0], stranger.flags()...), "with a certificate from another CA")
+	require.NoError(t, probeMember(ctx, t, at[0], ca.flags()...), "the host name should not be checked on loopback")
+	require.Error(t, probeMember(ctx, t, at[0]), "without a certificate")
+	otherCA := newAuthority(t)
+	otherCA.issue("members.test", time.Hour)
+	require.Error(t, probeMember(ctx, t, at[0], otherCA.flags()...), "with a certificate from another CA")
 
 	ca.issue("members.test", 30*time.Hour)
-	shown := shownBy(ctx, t, at[0], ca)
-	assert.Greater(t, time.Until(shown.NotAfter), 20*time.Hour, "the member still presents the old certificate")
+	presented := presentedCertificate(ctx, t, at[0], ca)
+	assert.Greater(t, time.Until(presented.NotAfter), 20*time.Hour, "the member still presents the old certificate")
 }
 
-// shownBy returns the certificate that the member at address presents.
-func shownBy(ctx context.Context, t *testing.T, address string, ca *authority) *x509.Certificate {
+// presentedCertificate returns the certificate that the member at address presents.
+func presentedCertificate(ctx context.Context, t *testing.T, address string, ca *authority) *x509.Certificate {
 	t.Helper()
 	config, err := (&tlsConfig{cert: ca.file("cert.pem"), key: ca.file("key.pem"), authorities: ca.file("ca.pem"), serverName: "members.test"}).load()
 	require.NoError(t, err)
@@ -126,7 +126,7 @@ func shownBy(ctx context.Context, t *testing.T, address string, ca *authority) *
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
 }
 
-func TestConfig_FaultsOfCertificatesAreToldAtOnce(t *testing.T) {
+func TestConfig_InvalidTLSAndHTTPFlags(t *testing.T) {
 	ca := newAuthority(t)
 	ca.issue("m1", time.Hour)
 	rows := []struct {

@@ -18,9 +18,9 @@ import (
 // user is a grain that counts visits and records numbers in the ledger. Without a store,
 // the count is lost when the activation stops.
 type user struct {
-	member string
-	ledger *ledger.Client // nil if there is no ledger
-	kept   bool           // whether visits are persisted
+	member     string
+	ledger     *ledger.Client // nil if there is no ledger
+	persistent bool           // whether visits are persisted
 
 	claim    ledger.Claim
 	loaded   bool
@@ -31,12 +31,12 @@ type user struct {
 // visits is a user's persistent state.
 type visits struct{ Visits int64 }
 
-// ledgerPatience is the timeout of a ledger request.
-const ledgerPatience = time.Second
+// ledgerTimeout is the timeout of a ledger request.
+const ledgerTimeout = time.Second
 
-const whichLedger = "start all members with -ledger http://host:port/ledger, where host:port is the client's -observe address"
+const ledgerHint = "start all members with -ledger http://host:port/ledger, where host:port is the client's -observe address"
 
-var errNoLedger = errors.New("member: no ledger is configured; " + whichLedger)
+var errNoLedger = errors.New("member: no ledger is configured; " + ledgerHint)
 
 // OnStart implements [grain.Starter].
 func (u *user) OnStart(ctx grain.Context) error {
@@ -49,20 +49,20 @@ func (u *user) OnStart(ctx grain.Context) error {
 
 // Visit and Record implement [userpb.UserGrain].
 func (u *user) Visit(ctx grain.Context, _ *userpb.Visit) (*userpb.Visited, error) {
-	return u.answer(ctx, u.load(ctx))
+	return u.reply(ctx, u.load(ctx))
 }
 
 func (u *user) Record(ctx grain.Context, request *userpb.Record) (*userpb.Visited, error) {
-	return u.answer(ctx, u.record(ctx, request.GetNumber()))
+	return u.reply(ctx, u.record(ctx, request.GetNumber()))
 }
 
-// answer counts a visit and builds the reply. If err is not nil, it returns err instead.
-func (u *user) answer(ctx grain.Context, err error) (*userpb.Visited, error) {
+// reply counts a visit and builds the reply. If err is not nil, it returns err instead.
+func (u *user) reply(ctx grain.Context, err error) (*userpb.Visited, error) {
 	if err != nil {
 		return nil, err
 	}
 	u.visits++
-	if u.kept {
+	if u.persistent {
 		v := state.Of[visits](ctx)
 		v.Visits++
 		u.visits = v.Visits
@@ -74,7 +74,7 @@ func (u *user) answer(ctx grain.Context, err error) (*userpb.Visited, error) {
 		Visits:     u.visits,
 		Token:      token(ctx.Fence()),
 		Recorded:   u.recorded,
-		Kept:       u.kept,
+		Kept:       u.persistent,
 	}, nil
 }
 
@@ -84,11 +84,11 @@ func (u *user) load(ctx grain.Context) error {
 	if u.loaded || u.ledger == nil {
 		return nil
 	}
-	within, cancel := context.WithTimeout(ctx, ledgerPatience)
+	callCtx, cancel := context.WithTimeout(ctx, ledgerTimeout)
 	defer cancel()
-	recorded, err := u.ledger.Load(within, u.claim)
+	recorded, err := u.ledger.Load(callCtx, u.claim)
 	if err != nil {
-		return u.refused(ctx, fmt.Errorf("member: load from the ledger: %w", err))
+		return u.ledgerError(ctx, fmt.Errorf("member: load from the ledger: %w", err))
 	}
 	u.recorded, u.loaded = recorded, true
 	return nil
@@ -106,24 +106,24 @@ func (u *user) record(ctx grain.Context, number int64) error {
 	if number <= u.recorded {
 		return nil
 	}
-	within, cancel := context.WithTimeout(ctx, ledgerPatience)
+	callCtx, cancel := context.WithTimeout(ctx, ledgerTimeout)
 	defer cancel()
-	if err := u.ledger.Save(within, u.claim, number); err != nil {
+	if err := u.ledger.Save(callCtx, u.claim, number); err != nil {
 		u.loaded = false // the write may have succeeded, so reload
-		return u.refused(ctx, fmt.Errorf("member: record %d: %w", number, err))
+		return u.ledgerError(ctx, fmt.Errorf("member: record %d: %w", number, err))
 	}
 	u.recorded = number
 	return nil
 }
 
-// refused handles a ledger error. It stops the activation if a newer one has replaced it.
+// ledgerError handles a ledger error. It stops the activation if a newer one has replaced it.
 // Any other error means that the ledger was unreachable, and gets a hint added.
-func (u *user) refused(ctx grain.Context, err error) error {
+func (u *user) ledgerError(ctx grain.Context, err error) error {
 	if errors.Is(err, ledger.ErrStale) {
 		ctx.Stop(ctx.Self())
 		return err
 	}
-	return fmt.Errorf("%w; if this persists, %s", err, whichLedger)
+	return fmt.Errorf("%w; if this persists, %s", err, ledgerHint)
 }
 
 // token converts a fencing token to its protobuf form. It returns nil for the zero token.
@@ -140,7 +140,7 @@ func knownKinds(member string, l *ledger.Client, store state.Store) map[string]c
 	if store != nil {
 		opts = append(opts, state.Keep(store, state.Type[visits]{}))
 	}
-	users := userpb.NewUserKind(func() userpb.UserGrain { return &user{member: member, ledger: l, kept: store != nil} }, opts...)
+	users := userpb.NewUserKind(func() userpb.UserGrain { return &user{member: member, ledger: l, persistent: store != nil} }, opts...)
 	users.Name = "user" // the name that released versions use
 	return map[string]cluster.Kind{users.Name: users}
 }

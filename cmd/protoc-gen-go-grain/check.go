@@ -14,21 +14,21 @@ func check(gen *protogen.Plugin) error {
 		for _, e := range f.Enums {
 			taken[e.GoIdent] = fmt.Sprint("enum ", e.Desc.FullName())
 		}
-		take(taken, f.Messages)
+		addMessageNames(taken, f.Messages)
 	}
-	var faults []error
+	var errs []error
 	for _, f := range gen.Files {
 		for _, s := range f.Services {
 			if !f.Generate {
 				continue
 			}
-			faults = append(faults, checkMethods(s)...)
+			errs = append(errs, checkMethods(s)...)
 			this := fmt.Sprint("service ", s.Desc.FullName())
 			for _, name := range []string{s.GoName + "Grain", s.GoName + "GrainClient", "New" + s.GoName + "GrainClient",
 				"New" + s.GoName + "Kind"} {
 				ident := protogen.GoIdent{GoName: name, GoImportPath: f.GoImportPath}
 				if other := taken[ident]; other != "" {
-					faults = append(faults, fmt.Errorf("%s and %s both need the Go name %s; rename one of them, or "+
+					errs = append(errs, fmt.Errorf("%s and %s both need the Go name %s; rename one of them, or "+
 						"give its file a different go_package", other, this, name))
 					break
 				}
@@ -36,31 +36,31 @@ func check(gen *protogen.Plugin) error {
 			}
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-func take(taken map[protogen.GoIdent]string, messages []*protogen.Message) {
+func addMessageNames(taken map[protogen.GoIdent]string, messages []*protogen.Message) {
 	for _, m := range messages {
 		taken[m.GoIdent] = fmt.Sprint("message ", m.Desc.FullName())
 		for _, e := range m.Enums {
 			taken[e.GoIdent] = fmt.Sprint("enum ", e.Desc.FullName())
 		}
-		take(taken, m.Messages)
+		addMessageNames(taken, m.Messages)
 	}
 }
 
-func checkMethods(s *protogen.Service) (faults []error) {
+func checkMethods(s *protogen.Service) (errs []error) {
 	names := map[string]*protogen.Method{}
 	for _, m := range s.Methods {
 		if m.Desc.IsStreamingClient() {
-			faults = append(faults, fmt.Errorf("%s uses client streaming, which grains do not support; use a unary "+
+			errs = append(errs, fmt.Errorf("%s uses client streaming, which grains do not support; use a unary "+
 				"request and call the method once per message", m.Desc.FullName()))
 		}
 		if other := names[m.GoName]; other != nil {
-			faults = append(faults, fmt.Errorf("%s and %s both map to the Go name %s; rename one of them",
+			errs = append(errs, fmt.Errorf("%s and %s both map to the Go name %s; rename one of them",
 				other.Desc.FullName(), m.Desc.FullName(), m.GoName))
 		}
 		names[m.GoName] = m
 	}
-	return faults
+	return errs
 }

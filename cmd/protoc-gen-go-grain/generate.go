@@ -152,21 +152,21 @@ func (w *writer) call(client string, m *protogen.Method) {
 	if m.Desc.IsStreamingServer() {
 		call, returns = "Read", []any{iterPackage.Ident("Seq2"), "[*", m.Output.GoIdent, ", error]"}
 	}
-	again := ""
+	idempotent := ""
 	if options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN {
-		again = ", Idempotent: true"
+		idempotent = ", Idempotent: true"
 	}
 	w.P()
-	said := strings.HasPrefix(string(m.Comments.Leading), " "+m.GoName+" ")
-	if !said {
+	documented := strings.HasPrefix(string(m.Comments.Leading), " "+m.GoName+" ")
+	if !documented {
 		w.P("// ", m.GoName, " calls ", m.Desc.Name(), " on the grain.")
 	}
-	w.comment(m.Comments.Leading, deprecated(options), !said)
+	w.comment(m.Comments.Leading, deprecated(options), !documented)
 	signature := []any{"func (", c, " ", client, ") ", m.GoName, "(", ctx, " ", contextPackage.Ident("Context"), ", ",
 		request, " *", m.Input.GoIdent, ", ", opts, " ...", clusterPackage.Ident("CallOption"), ") "}
 	w.P(append(append(signature, returns...), " {")...)
 	w.P("return ", grainPackage.Ident(call), "[*", m.Output.GoIdent, "](", ctx, ", ", c, ".client, ",
-		grainPackage.Ident("Method"), "{Name: ", quote(m.Desc.Name()), again, "}, ", request, ", ", opts, "...)")
+		grainPackage.Ident("Method"), "{Name: ", quote(m.Desc.Name()), idempotent, "}, ", request, ", ", opts, "...)")
 	w.P("}")
 }
 

@@ -156,7 +156,7 @@ func TestGenerate_PackageNameDiffersFromDirectory(t *testing.T) {
 	assert.Contains(t, response.File[0].GetContent(), "(*v1.Money, error)")
 }
 
-func TestGenerate_SaysWhatIsWrong(t *testing.T) {
+func TestGenerate_Errors(t *testing.T) {
 	for want, change := range map[string]func(f *descriptorpb.FileDescriptorProto){
 		"odd.cart.Cart.add_item uses client streaming, which grains do not support; use a unary request and call the " +
 			"method once per message": func(f *descriptorpb.FileDescriptorProto) {
@@ -171,9 +171,9 @@ func TestGenerate_SaysWhatIsWrong(t *testing.T) {
 			f.Service = append(f.Service, &descriptorpb.ServiceDescriptorProto{Name: new("cart")})
 		},
 		"odd.cart.Cart.add_item and odd.cart.Cart.AddItem both map to the Go name AddItem; rename one of them": func(f *descriptorpb.FileDescriptorProto) {
-			again := proto.CloneOf(f.Service[0].Method[0])
-			again.Name = new("AddItem")
-			f.Service[0].Method = append(f.Service[0].Method, again)
+			duplicate := proto.CloneOf(f.Service[0].Method[0])
+			duplicate.Name = new("AddItem")
+			f.Service[0].Method = append(f.Service[0].Method, duplicate)
 		},
 	} {
 		_, err := generate(one(change))

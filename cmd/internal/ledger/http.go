@@ -18,7 +18,7 @@ type entry struct {
 	Number int64 `json:"number"`
 }
 
-const longest = 4096 // maximum size of a request or response body, in bytes
+const maxBodyBytes = 4096 // maximum size of a request or response body, in bytes
 
 // Handler returns an HTTP handler that serves POST /load and POST /save.
 func (l *Ledger) Handler() http.Handler {
@@ -31,7 +31,7 @@ func (l *Ledger) Handler() http.Handler {
 func serve(do func(e entry) (int64, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var e entry
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, longest)).Decode(&e); err != nil || e.User == "" {
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBodyBytes)).Decode(&e); err != nil || e.User == "" {
 			http.Error(w, "the body must be a JSON object with a user field", http.StatusBadRequest)
 			return
 		}
@@ -63,17 +63,17 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // Load calls [Ledger.Load] on the server.
 func (c *Client) Load(ctx context.Context, claim Claim) (int64, error) {
-	return c.ask(ctx, "/load", entry{Claim: claim})
+	return c.post(ctx, "/load", entry{Claim: claim})
 }
 
 // Save calls [Ledger.Save] on the server. After any error other than [ErrStale], the
 // number may or may not have been saved.
 func (c *Client) Save(ctx context.Context, claim Claim, number int64) error {
-	_, err := c.ask(ctx, "/save", entry{Claim: claim, Number: number})
+	_, err := c.post(ctx, "/save", entry{Claim: claim, Number: number})
 	return err
 }
 
-func (c *Client) ask(ctx context.Context, path string, e entry) (int64, error) {
+func (c *Client) post(ctx context.Context, path string, e entry) (int64, error) {
 	text, err := json.Marshal(e)
 	if err != nil {
 		return 0, fmt.Errorf("ledger: %w", err)
@@ -88,7 +88,7 @@ func (c *Client) ask(ctx context.Context, path string, e entry) (int64, error) {
 		return 0, fmt.Errorf("ledger: %w", err)
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, longest))
+	answer, err := io.ReadAll(io.LimitReader(response.Body, maxBodyBytes))
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("ledger: %w", err)

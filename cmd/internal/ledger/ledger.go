@@ -92,8 +92,8 @@ func (l *Ledger) Save(c Claim, number int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.users[c.User]
-	again := number == a.number && c.Activation == a.writer
-	if c.Compare(a.newest) < 0 || number != a.number+1 && !again {
+	retry := number == a.number && c.Activation == a.writer
+	if c.Compare(a.newest) < 0 || number != a.number+1 && !retry {
 		l.observer.Refused(c, a.newest)
 		return ErrStale
 	}

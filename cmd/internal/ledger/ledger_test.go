@@ -12,14 +12,14 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ledger"
 )
 
-// notes is an Observer that records a ledger's notifications.
-type notes []string
+// recorder is an Observer that records a ledger's notifications.
+type recorder []string
 
-func (n *notes) Began(c ledger.Claim) { *n = append(*n, c.Activation+" began") }
-func (n *notes) Wrote(c, by ledger.Claim) {
+func (n *recorder) Began(c ledger.Claim) { *n = append(*n, c.Activation+" began") }
+func (n *recorder) Wrote(c, by ledger.Claim) {
 	*n = append(*n, fmt.Sprint(c.Activation, " wrote under ", by.Activation))
 }
-func (n *notes) Refused(c, by ledger.Claim) {
+func (n *recorder) Refused(c, by ledger.Claim) {
 	*n = append(*n, fmt.Sprint(c.Activation, " refused for ", by.Activation))
 }
 
@@ -27,24 +27,24 @@ func claim(activation string, epoch uint64) ledger.Claim {
 	return ledger.Claim{User: "123", Member: "m", Activation: activation, Epoch: epoch}
 }
 
-func TestLedger_RefusesWhoWasReplaced(t *testing.T) {
-	var told notes
-	server := httptest.NewServer(ledger.New(&told).Handler())
+func TestLedger_RejectsReplacedActivation(t *testing.T) {
+	var got recorder
+	server := httptest.NewServer(ledger.New(&got).Handler())
 	defer server.Close()
 	c := ledger.Dial(server.URL + "/")
 	defer c.Close()
 	ctx := t.Context()
 	a, b := claim("a", 7), claim("b", 8)
-	load := func(who ledger.Claim, want int64, wantErr error) {
+	load := func(caller ledger.Claim, want int64, wantErr error) {
 		t.Helper()
-		if got, err := c.Load(ctx, who); got != want || !errors.Is(err, wantErr) {
-			t.Errorf("Load(%s) = %d, %v, want %d, %v", who.Activation, got, err, want, wantErr)
+		if got, err := c.Load(ctx, caller); got != want || !errors.Is(err, wantErr) {
+			t.Errorf("Load(%s) = %d, %v, want %d, %v", caller.Activation, got, err, want, wantErr)
 		}
 	}
-	save := func(who ledger.Claim, number int64, want error) {
+	save := func(caller ledger.Claim, number int64, want error) {
 		t.Helper()
-		if err := c.Save(ctx, who, number); !errors.Is(err, want) {
-			t.Errorf("Save(%s, %d) = %v, want %v", who.Activation, number, err, want)
+		if err := c.Save(ctx, caller, number); !errors.Is(err, want) {
+			t.Errorf("Save(%s, %d) = %v, want %v", caller.Activation, number, err, want)
 		}
 	}
 	load(a, 0, nil)
@@ -55,16 +55,16 @@ func TestLedger_RefusesWhoWasReplaced(t *testing.T) {
 	save(a, 2, ledger.ErrStale)
 	load(a, 0, ledger.ErrStale)
 	save(b, 2, nil)
-	want := notes{"a began", "a wrote under a", "a wrote under a", "a refused for a", "b began", "a refused for b", "a refused for b", "b wrote under b"}
-	if !slices.Equal(told, want) {
-		t.Errorf("notifications = %q, want %q", told, want)
+	want := recorder{"a began", "a wrote under a", "a wrote under a", "a refused for a", "b began", "a refused for b", "a refused for b", "b wrote under b"}
+	if !slices.Equal(got, want) {
+		t.Errorf("notifications = %q, want %q", got, want)
 	}
 }
 
 // Without fencing tokens, the ledger detects a stale writer by its number alone.
-func TestLedger_WithoutTokensTheNextNumberDecides(t *testing.T) {
-	var told notes
-	l := ledger.New(&told)
+func TestLedger_WithoutTokensChecksNumber(t *testing.T) {
+	var got recorder
+	l := ledger.New(&got)
 	for _, activation := range []string{"a", "b"} {
 		if _, err := l.Load(claim(activation, 0)); err != nil {
 			t.Fatal(err)
@@ -79,15 +79,15 @@ func TestLedger_WithoutTokensTheNextNumberDecides(t *testing.T) {
 			t.Errorf("Save(%s, %d) = %v, want %v", row.activation, row.number, err, row.want)
 		}
 	}
-	if want := "a wrote under b"; told[2] != want {
-		t.Errorf("notifications = %q, want %q as the third", told, want)
+	if want := "a wrote under b"; got[2] != want {
+		t.Errorf("notifications = %q, want %q as the third", got, want)
 	}
 }
 
 // Activations survive a restart of the ledger's process.
-func TestLedger_GoesOnFromWhatAnActivationKnows(t *testing.T) {
-	var told notes
-	l := ledger.New(&told)
+func TestLedger_Resume(t *testing.T) {
+	var got recorder
+	l := ledger.New(&got)
 	a := claim("a", 7)
 	l.Resume(a, 5)
 	l.Resume(claim("b", 8), 3) // ignored, because the user is already known
@@ -97,13 +97,13 @@ func TestLedger_GoesOnFromWhatAnActivationKnows(t *testing.T) {
 	if _, err := l.Load(claim("c", 6)); !errors.Is(err, ledger.ErrStale) {
 		t.Errorf("Load of an older activation = %v, want %v", err, ledger.ErrStale)
 	}
-	if want := (notes{"a began", "a wrote under a", "c refused for a"}); !slices.Equal(told, want) {
-		t.Errorf("notifications = %q, want %q", told, want)
+	if want := (recorder{"a began", "a wrote under a", "c refused for a"}); !slices.Equal(got, want) {
+		t.Errorf("notifications = %q, want %q", got, want)
 	}
 }
 
 func TestLedger_BadRequests(t *testing.T) {
-	l := ledger.New(new(notes))
+	l := ledger.New(new(recorder))
 	for body, want := range map[string]int{`{`: 400, `{}`: 400, `{"user":"` + strings.Repeat("1", 5000) + `"}`: 400, `{"user":"1"}`: 200} {
 		w := httptest.NewRecorder()
 		l.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/load", strings.NewReader(body)))

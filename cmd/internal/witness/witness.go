@@ -26,42 +26,42 @@ import (
 const Slow = 300 * time.Millisecond
 
 const (
-	memory       = 30 * time.Minute
-	mostBreaches = 10_000
+	retention   = 30 * time.Minute
+	maxBreaches = 10_000
 )
 
 // A Witness records events and checks them for violations.
 type Witness struct {
-	asked int // number of users under load
+	userCount int // number of users under load
 
-	mu       sync.Mutex // guards the fields below
-	users    map[string]*user
-	unheard  int
-	cells    []Cell
-	outages  []Outage
-	breaches []Breach
-	views    []View
+	mu          sync.Mutex // guards the fields below
+	users       map[string]*user
+	unavailable int
+	cells       []Cell
+	outages     []Outage
+	breaches    []Breach
+	views       []View
 }
 
 // user holds what the checker has observed of one user.
 type user struct {
-	home     string
-	recorded int64
-	visits   int64            // last acknowledged visit count, if visits are persisted
-	begun    map[string]begun // activations by ID
-	newest   begun
-	silent   time.Time // start of the current outage; zero if the user is available
+	home      string
+	recorded  int64
+	visits    int64            // last acknowledged visit count, if visits are persisted
+	begun     map[string]begun // activations by ID
+	newest    begun
+	downSince time.Time // start of the current outage; zero if the user is available
 }
 
 // begun records the start of an activation.
 type begun struct {
 	claim ledger.Claim
 	at    time.Time
-	place int // position among the user's activations
+	index int // position among the user's activations
 }
 
 // New returns a checker for the given number of users.
-func New(users int) *Witness { return &Witness{asked: users, users: make(map[string]*user)} }
+func New(users int) *Witness { return &Witness{userCount: users, users: make(map[string]*user)} }
 
 // An Answer is a user's reply.
 type Answer struct {
@@ -89,25 +89,25 @@ func (w *Witness) Answered(sent time.Time, a Answer, wrote bool) {
 		c.Counts.Visited++
 	}
 	u.home = a.Claim.Member
-	w.judge(u, now, sent, a)
+	w.check(u, now, sent, a)
 	u.recorded, u.visits = max(u.recorded, a.Recorded), max(u.visits, a.Visits)
-	if u.silent.IsZero() && now.Sub(sent) > Slow {
-		w.silence(u, now, sent)
+	if u.downSince.IsZero() && now.Sub(sent) > Slow {
+		w.startOutage(u, now, sent)
 	}
-	if !u.silent.IsZero() {
-		w.outages = append(w.outages, Outage{User: a.Claim.User, From: u.silent, To: now})
-		u.silent = time.Time{}
-		w.unheard--
+	if !u.downSince.IsZero() {
+		w.outages = append(w.outages, Outage{User: a.Claim.User, From: u.downSince, To: now})
+		u.downSince = time.Time{}
+		w.unavailable--
 	}
 }
 
-// judge checks a reply for violations.
-func (w *Witness) judge(u *user, now, sent time.Time, a Answer) {
+// check checks a reply for violations.
+func (w *Witness) check(u *user, now, sent time.Time, a Answer) {
 	from, known := u.begun[a.Claim.Activation]
 	switch newest := u.newest; {
 	case !known:
 		w.breach(now, Stale, a.Claim, "reply from an activation that never loaded its state")
-	case from.place < newest.place && newest.at.Before(sent):
+	case from.index < newest.index && newest.at.Before(sent):
 		w.breach(now, Stale, a.Claim, "%s replied to a request sent %v after %s took over%s",
 			a.Claim.Member, sent.Sub(newest.at).Round(time.Millisecond), other(a.Claim, newest.claim), tokens(a.Claim, newest.claim))
 		w.breach(now, Overlap, a.Claim, "%s and %s both replied", a.Claim.Member, other(a.Claim, newest.claim))
@@ -160,16 +160,16 @@ func (w *Witness) Failed(name string, sent time.Time, o Outcome) {
 	case Refused:
 		c.Counts.Failed++
 	}
-	if u.silent.IsZero() {
-		w.silence(u, now, sent)
+	if u.downSince.IsZero() {
+		w.startOutage(u, now, sent)
 	}
 }
 
-func (w *Witness) silence(u *user, now, since time.Time) {
-	u.silent = since
-	w.unheard++
+func (w *Witness) startOutage(u *user, now, since time.Time) {
+	u.downSince = since
+	w.unavailable++
 	c := w.cell(now)
-	c.Unheard = max(c.Unheard, w.unheard)
+	c.Unheard = max(c.Unheard, w.unavailable)
 }
 
 // Saw records a cluster view.
@@ -188,7 +188,7 @@ func (w *Witness) Began(c ledger.Claim) {
 	if _, again := u.begun[c.Activation]; again {
 		return
 	}
-	b := begun{claim: c, at: now, place: u.newest.place + 1}
+	b := begun{claim: c, at: now, index: u.newest.index + 1}
 	u.begun[c.Activation], u.newest = b, b
 	cell := w.cell(now)
 	if cell.Begun == nil {
@@ -208,7 +208,7 @@ func (w *Witness) Wrote(c, _ ledger.Claim) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	u := w.user(c.User)
-	if from, known := u.begun[c.Activation]; known && from.place < u.newest.place {
+	if from, known := u.begun[c.Activation]; known && from.index < u.newest.index {
 		w.breach(now, Overlap, c, "a write by %s was accepted %v after %s took over", c.Member,
 			now.Sub(u.newest.at).Round(time.Millisecond), other(c, u.newest.claim))
 	}
@@ -226,7 +226,7 @@ func (w *Witness) Report(since time.Time) *Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	r := &Report{Since: since, Until: now, Users: w.asked, Unheard: w.unheard, Homes: make(map[string]string)}
+	r := &Report{Since: since, Until: now, Users: w.userCount, Unheard: w.unavailable, Homes: make(map[string]string)}
 	if len(w.views) > 0 {
 		last := w.views[len(w.views)-1]
 		r.Epoch, r.Members = last.Epoch, last.Members
@@ -235,8 +235,8 @@ func (w *Witness) Report(since time.Time) *Report {
 		if u.home != "" {
 			r.Homes[name] = u.home
 		}
-		if !u.silent.IsZero() {
-			r.Outages = append(r.Outages, Outage{User: name, From: u.silent})
+		if !u.downSince.IsZero() {
+			r.Outages = append(r.Outages, Outage{User: name, From: u.downSince})
 		}
 	}
 	for _, c := range w.cells {
@@ -275,13 +275,13 @@ func (w *Witness) user(name string) *user {
 func (w *Witness) cell(now time.Time) *Cell {
 	at := now.Truncate(Tick)
 	if n := len(w.cells); n == 0 || w.cells[n-1].At.Before(at) {
-		w.forget(now.Add(-memory))
-		w.cells = append(w.cells, Cell{At: at, Unheard: w.unheard})
+		w.discardBefore(now.Add(-retention))
+		w.cells = append(w.cells, Cell{At: at, Unheard: w.unavailable})
 	}
 	return &w.cells[len(w.cells)-1]
 }
 
-func (w *Witness) forget(before time.Time) {
+func (w *Witness) discardBefore(before time.Time) {
 	if len(w.cells) == 0 || w.cells[0].At.After(before) {
 		return
 	}
@@ -291,7 +291,7 @@ func (w *Witness) forget(before time.Time) {
 }
 
 func (w *Witness) breach(now time.Time, kind Kind, c ledger.Claim, format string, args ...any) {
-	if len(w.breaches) < mostBreaches {
+	if len(w.breaches) < maxBreaches {
 		w.breaches = append(w.breaches, Breach{At: now, Kind: kind, User: c.User, Member: c.Member, Text: fmt.Sprintf(format, args...)})
 	}
 }

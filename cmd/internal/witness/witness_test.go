@@ -26,7 +26,7 @@ func kinds(r *witness.Report) []witness.Kind {
 	return all
 }
 
-func TestWitness_FindsWhatIsBroken(t *testing.T) {
+func TestWitness_DetectsViolations(t *testing.T) {
 	a, b := activation("a", "m1", 7), activation("b", "m2", 8)
 	rows := []struct {
 		name string
@@ -100,7 +100,7 @@ func TestWitness_FindsWhatIsBroken(t *testing.T) {
 	}
 }
 
-func TestWitness_ABreachSaysWhoAndWhen(t *testing.T) {
+func TestWitness_DescribesViolation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := witness.New(3)
 		a, b := activation("a", "m1", 7), activation("b", "m2", 8)
@@ -115,7 +115,7 @@ func TestWitness_ABreachSaysWhoAndWhen(t *testing.T) {
 	})
 }
 
-func TestWitness_OutagesLastFromTheFirstFailureToTheNextAnswer(t *testing.T) {
+func TestWitness_MeasuresOutages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := witness.New(3)
 		answer := func(user string, sent time.Time) {
@@ -155,7 +155,7 @@ func TestWitness_OutagesLastFromTheFirstFailureToTheNextAnswer(t *testing.T) {
 	})
 }
 
-func TestWitness_KeepsHalfAnHourInCells(t *testing.T) {
+func TestWitness_DiscardsOldCells(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := witness.New(3)
 		w.Saw(3, []string{"m2", "m1"})

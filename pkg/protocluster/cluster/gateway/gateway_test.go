@@ -32,11 +32,11 @@ func TestRegister(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{counterpb.NewCounterKind(nil)}, gateway.WithHeaders("Tenant")))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
+		external := counterpb.NewCounterClient(dial(t, c, server))
 		for i := range 10 { // enough identities to cover both members
 			id := fmt.Sprint(i)
 			for n := range 3 {
-				reply, err := outside.Add(call(t, id), &counterpb.AddRequest{Count: 2})
+				reply, err := external.Add(call(t, id), &counterpb.AddRequest{Count: 2})
 				require.NoError(t, err)
 				assert.Equal(t, int64(2*n+2), reply.GetTotal())
 			}
@@ -44,15 +44,15 @@ func TestRegister(t *testing.T) {
 			require.NoError(t, err)
 			assert.Equal(t, int64(6), reply.GetTotal(), "a member should see the same counter")
 
-			reply, err = outside.Add(call(t, id), &counterpb.AddRequest{Note: "deadline"})
+			reply, err = external.Add(call(t, id), &counterpb.AddRequest{Note: "deadline"})
 			require.NoError(t, err)
 			assert.Equal(t, "10s", reply.GetNote())
-			reply, err = outside.Add(call(t, id, "tenant", "acme", "tenant", "inc", "secret", "x"), &counterpb.AddRequest{Note: "header"})
+			reply, err = external.Add(call(t, id, "tenant", "acme", "tenant", "inc", "secret", "x"), &counterpb.AddRequest{Note: "header"})
 			require.NoError(t, err)
 			assert.Equal(t, "acme,inc|", reply.GetNote(), "only the keys in WithHeaders should be forwarded")
 		}
 		ctx := metadata.AppendToOutgoingContext(t.Context(), "grain-identity-bin", "Zoë")
-		_, err := outside.Add(ctx, &counterpb.AddRequest{Count: 7})
+		_, err := external.Add(ctx, &counterpb.AddRequest{Count: 7})
 		require.NoError(t, err)
 		reply, err := counterpb.NewCounterGrainClient(c.Node(0).Cluster, "Zoë").Total(t.Context(), &counterpb.TotalRequest{})
 		require.NoError(t, err)
@@ -79,10 +79,10 @@ func TestRegister_Status(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer(grpc.MaxRecvMsgSize(20 << 20))
 		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
+		external := counterpb.NewCounterClient(dial(t, c, server))
 		for _, row := range rows {
 			for i := range 10 { // enough identities to cover both members
-				_, err := outside.Add(call(t, fmt.Sprint(row.identity, i)), &counterpb.AddRequest{Note: row.note})
+				_, err := external.Add(call(t, fmt.Sprint(row.identity, i)), &counterpb.AddRequest{Note: row.note})
 				got := status.Convert(err)
 				assert.Equal(t, row.code, got.Code(), "%+v: %v", row, err)
 				if row.code == codes.Internal || row.code == codes.FailedPrecondition || row.text == "" {
@@ -96,14 +96,14 @@ func TestRegister_Status(t *testing.T) {
 		for c.NodeOf(c.Node(0), cluster.Identity{Kind: "counter.Counter", Identity: fmt.Sprint(other)}) == 0 {
 			other++
 		}
-		_, err := outside.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: strings.Repeat("x", 5<<20)})
+		_, err := external.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: strings.Repeat("x", 5<<20)})
 		assert.Equal(t, codes.ResourceExhausted, status.Code(err), "oversized request: %v", err)
-		_, err = outside.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: "long reply"})
+		_, err = external.Add(call(t, fmt.Sprint(other)), &counterpb.AddRequest{Note: "long reply"})
 		assert.Equal(t, codes.Internal, status.Code(err), "oversized reply: %v", err)
 
 		ctx, cancel := context.WithCancel(call(t, fmt.Sprint(other)))
 		time.AfterFunc(time.Second, cancel)
-		_, err = outside.Add(ctx, &counterpb.AddRequest{Note: "hang"})
+		_, err = external.Add(ctx, &counterpb.AddRequest{Note: "hang"})
 		assert.Equal(t, codes.Canceled, status.Code(err))
 	}, testkit.WithKinds(counters()), testkit.WithConfig(func(_ int, config *cluster.Config) *cluster.Config {
 		d := *config
@@ -112,7 +112,7 @@ func TestRegister_Status(t *testing.T) {
 	}))
 }
 
-func TestRegister_OtherMembers(t *testing.T) {
+func TestRegister_UnconnectedNodeAndWrongReply(t *testing.T) {
 	older := cluster.NewKind("counter.Counter", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Sender() != nil {
 			ctx.Respond(&counterpb.AddRequest{})
@@ -122,11 +122,11 @@ func TestRegister_OtherMembers(t *testing.T) {
 		node := c.New()
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, node.Cluster, []cluster.Kind{counters()}))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
-		_, err := outside.Total(call(t, "1"), &counterpb.TotalRequest{})
+		external := counterpb.NewCounterClient(dial(t, c, server))
+		_, err := external.Total(call(t, "1"), &counterpb.TotalRequest{})
 		assert.Equal(t, codes.Unavailable, status.Code(err), "before Connect: %v", err)
 		require.NoError(t, node.Connect(t.Context()))
-		_, err = outside.Total(call(t, "1"), &counterpb.TotalRequest{})
+		_, err = external.Total(call(t, "1"), &counterpb.TotalRequest{})
 		assert.Equal(t, codes.Internal, status.Code(err))
 		assert.ErrorContains(t, err, "replied to /counter.Counter/Total with counter.AddRequest, want counter.Count")
 	}, testkit.WithKinds(older))
@@ -140,8 +140,8 @@ func TestRegister_NoSuchMethod(t *testing.T) {
 		for _, node := range []*testkit.Node{c.Node(0), c.AddClient()} {
 			server := grpc.NewServer()
 			require.NoError(t, gateway.Register(server, node.Cluster, []cluster.Kind{counters()}))
-			outside := counterpb.NewCounterClient(dial(t, c, server))
-			_, err := outside.Total(call(t, "1"), &counterpb.TotalRequest{})
+			external := counterpb.NewCounterClient(dial(t, c, server))
+			_, err := external.Total(call(t, "1"), &counterpb.TotalRequest{})
 			assert.Equal(t, codes.Unimplemented, status.Code(err), "%v", err)
 		}
 	}, testkit.WithKinds(older))
@@ -151,7 +151,7 @@ func TestRegister_Identity(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
+		external := counterpb.NewCounterClient(dial(t, c, server))
 		for _, row := range []struct {
 			metadata []string
 			want     string
@@ -164,10 +164,10 @@ func TestRegister_Identity(t *testing.T) {
 			{[]string{"grain-identity", strings.Repeat("x", 1<<20)}, "exceeds the"},
 		} {
 			ctx := metadata.AppendToOutgoingContext(t.Context(), row.metadata...)
-			_, err := outside.Total(ctx, &counterpb.TotalRequest{})
+			_, err := external.Total(ctx, &counterpb.TotalRequest{})
 			assert.Equal(t, codes.InvalidArgument, status.Code(err))
 			assert.ErrorContains(t, err, row.want)
-			stream, err := outside.Watch(ctx, &counterpb.WatchRequest{})
+			stream, err := external.Watch(ctx, &counterpb.WatchRequest{})
 			require.NoError(t, err)
 			_, err = stream.Recv()
 			assert.Equal(t, codes.InvalidArgument, status.Code(err))
@@ -190,12 +190,12 @@ func TestRegister_Interceptor(t *testing.T) {
 		}
 		server := grpc.NewServer(grpc.UnaryInterceptor(allow))
 		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
-		_, err := outside.Add(call(t, "mine"), &counterpb.AddRequest{Count: 1})
+		external := counterpb.NewCounterClient(dial(t, c, server))
+		_, err := external.Add(call(t, "mine"), &counterpb.AddRequest{Count: 1})
 		require.NoError(t, err)
-		_, err = outside.Add(call(t, "yours"), &counterpb.AddRequest{Count: 1})
+		_, err = external.Add(call(t, "yours"), &counterpb.AddRequest{Count: 1})
 		assert.Equal(t, codes.PermissionDenied, status.Code(err))
-		reply, err := outside.Total(call(t, "yours"), &counterpb.TotalRequest{})
+		reply, err := external.Total(call(t, "yours"), &counterpb.TotalRequest{})
 		require.NoError(t, err)
 		assert.Zero(t, reply.GetTotal())
 	}, testkit.WithKinds(counters()))
@@ -205,9 +205,9 @@ func TestRegister_Streams(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{counters()}))
-		outside := counterpb.NewCounterClient(dial(t, c, server))
+		external := counterpb.NewCounterClient(dial(t, c, server))
 		watch := func(id string) grpc.ServerStreamingClient[counterpb.Count] {
-			stream, err := outside.Watch(call(t, id), &counterpb.WatchRequest{})
+			stream, err := external.Watch(call(t, id), &counterpb.WatchRequest{})
 			require.NoError(t, err)
 			first, err := stream.Recv()
 			require.NoError(t, err)
@@ -215,7 +215,7 @@ func TestRegister_Streams(t *testing.T) {
 			return stream
 		}
 		add := func(id, note string) {
-			_, err := outside.Add(call(t, id), &counterpb.AddRequest{Count: 1, Note: note})
+			_, err := external.Add(call(t, id), &counterpb.AddRequest{Count: 1, Note: note})
 			require.NoError(t, err)
 		}
 
@@ -251,7 +251,7 @@ func TestRegister_Streams(t *testing.T) {
 	}, testkit.WithKinds(counters()))
 }
 
-func TestRegister_Refuses(t *testing.T) {
+func TestRegister_InvalidArguments(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
 	upload := cluster.Kind{Name: "x", Service: grpc_reflection_v1.File_grpc_reflection_v1_reflection_proto.Services().Get(0)}
 	slash := counters()

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// lookAgain is how often Watch polls the node's readiness.
-const lookAgain = time.Second
+// healthPollInterval is how often Watch polls the node's readiness.
+const healthPollInterval = time.Second
 
 // RegisterHealth adds the standard gRPC health service to server, for use by Kubernetes
 // probes and load balancers. The server and each of its services report SERVING while
@@ -71,8 +71,8 @@ func (h *health) Watch(
 		<-stream.Context().Done()
 		return status.FromContextError(stream.Context().Err()).Err()
 	}
-	again := time.NewTicker(lookAgain)
-	defer again.Stop()
+	ticker := time.NewTicker(healthPollInterval)
+	defer ticker.Stop()
 	for last := grpc_health_v1.HealthCheckResponse_UNKNOWN; ; {
 		if now := h.response(); now.GetStatus() != last {
 			if err := stream.Send(now); err != nil {
@@ -81,7 +81,7 @@ func (h *health) Watch(
 			last = now.GetStatus()
 		}
 		select {
-		case <-again.C:
+		case <-ticker.C:
 		case <-stream.Context().Done():
 			return status.FromContextError(stream.Context().Err()).Err()
 		}

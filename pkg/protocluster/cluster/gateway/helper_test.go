@@ -117,9 +117,9 @@ func dial(t *testing.T, c *testkit.Cluster, server *grpc.Server) *grpc.ClientCon
 }
 
 // call returns a context for calling the counter with the given identity.
-func call(t *testing.T, identity string, metadataToo ...string) context.Context {
+func call(t *testing.T, identity string, pairs ...string) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	t.Cleanup(cancel)
-	return metadata.AppendToOutgoingContext(ctx, append(metadataToo, "grain-identity", identity)...)
+	return metadata.AppendToOutgoingContext(ctx, append(pairs, "grain-identity", identity)...)
 }

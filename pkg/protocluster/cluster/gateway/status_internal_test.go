@@ -22,7 +22,7 @@ func (m missing) GRPCStatus() *status.Status { return status.New(codes.NotFound,
 
 // When a grain wraps another grain's error with a status of its own, the caller gets the
 // outer status.
-func TestStatusOf_WhatAnotherSaid(t *testing.T) {
+func TestStatusOf_OuterStatusWins(t *testing.T) {
 	other := fmt.Errorf("calling: %w", &remote.Error{Message: "rpc error: code = Aborted desc = no"})
 	for _, err := range []error{
 		missing{other},

@@ -35,16 +35,16 @@ func BenchmarkCall(b *testing.B) {
 	for len(nodes[0].View().Hosts("quick")) < 2 {
 		<-time.After(time.Millisecond)
 	}
-	for name, here := range map[string]bool{"here": true, "on another node": false} {
-		b.Run(name, func(b *testing.B) { compareCalls(b, nodes[0], here) })
+	for name, local := range map[string]bool{"here": true, "on another node": false} {
+		b.Run(name, func(b *testing.B) { compareCalls(b, nodes[0], local) })
 	}
 }
 
-func compareCalls(b *testing.B, node *cluster.Cluster, here bool) {
+func compareCalls(b *testing.B, node *cluster.Cluster, local bool) {
 	b.Helper()
-	typed, untyped := living(b, node, "quick", here), living(b, node, "plain", here)
+	typed, untyped := activate(b, node, "quick", local), activate(b, node, "plain", local)
 	request, n := &shoppb.AddRequest{Item: "tea", Count: 1}, 3
-	if here {
+	if local {
 		n = 50
 	}
 	ctx := b.Context()
@@ -100,9 +100,9 @@ func requestAll(ctx context.Context, node *cluster.Cluster, ids []cluster.Identi
 	return nil
 }
 
-// living activates and returns 100 identities that are hosted on node if here is true, or
+// activate activates and returns 100 identities that are hosted on node if local is true, or
 // on another node otherwise.
-func living(b *testing.B, node *cluster.Cluster, kind string, here bool) (ids []cluster.Identity) {
+func activate(b *testing.B, node *cluster.Cluster, kind string, local bool) (ids []cluster.Identity) {
 	b.Helper()
 	for i := 0; len(ids) < 100; i++ {
 		id := cluster.Identity{Kind: kind, Identity: fmt.Sprint(i)}
@@ -110,7 +110,7 @@ func living(b *testing.B, node *cluster.Cluster, kind string, here bool) (ids []
 		if err != nil {
 			b.Fatal(err)
 		}
-		if (pid.Address == node.System().Address()) == here {
+		if (pid.Address == node.System().Address()) == local {
 			ids = append(ids, id)
 		}
 	}

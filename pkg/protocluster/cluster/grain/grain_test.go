@@ -129,7 +129,7 @@ func TestUntyped(t *testing.T) {
 	}, testkit.WithKinds(s.kind(), plain))
 }
 
-func TestOnStart_SaysWhyNot(t *testing.T) {
+func TestOnStart_Error(t *testing.T) {
 	s := newShelf()
 	s.failing = errors.New("the shelf is locked")
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -149,7 +149,7 @@ func TestOnStart_SaysWhyNot(t *testing.T) {
 	}, testkit.WithKinds(s.kind()))
 }
 
-func TestOnStop_SaysWhy(t *testing.T) {
+func TestOnStop_Reason(t *testing.T) {
 	s := newShelf()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		add := func(id, item string) error {
@@ -183,21 +183,21 @@ func TestOnStop_SaysWhy(t *testing.T) {
 	}, testkit.WithKinds(s.kind(cluster.WithIdleTimeout(time.Hour))))
 }
 
-// nearly has lifecycle methods with the wrong signatures.
-type nearly struct{ till }
+// wrongHooks has lifecycle methods with the wrong signatures.
+type wrongHooks struct{ till }
 
-func (*nearly) OnStart(context.Context) error { return nil }
-func (*nearly) OnStop()                       {}
+func (*wrongHooks) OnStart(context.Context) error { return nil }
+func (*wrongHooks) OnStop()                       {}
 
-func TestNewKind_SaysWhatIsWrong(t *testing.T) {
+func TestNewKind_Misuse(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		pay := func(kind string) error {
 			_, err := shoppb.NewTillGrainClient(c.Node(0).Cluster, "1", grain.OfKind(kind)).Pay(within(t, time.Minute), &shoppb.AddRequest{})
 			return err
 		}
-		assert.ErrorContains(t, pay("nearly"), "OnStart of *grain_test.nearly has type func(context.Context) error and "+
+		assert.ErrorContains(t, pay("nearly"), "OnStart of *grain_test.wrongHooks has type func(context.Context) error and "+
 			"would never be called; change it to func(grain.Context) error")
-		assert.ErrorContains(t, pay("nearly"), "OnStop of *grain_test.nearly")
+		assert.ErrorContains(t, pay("nearly"), "OnStop of *grain_test.wrongHooks")
 		assert.ErrorContains(t, pay("nil"), "producer returned nil")
 
 		_, err := shoppb.TillGrainClient{}.Pay(within(t, time.Minute), &shoppb.AddRequest{})
@@ -210,7 +210,7 @@ func TestNewKind_SaysWhatIsWrong(t *testing.T) {
 		err = c.New(cluster.WithKinds(twice, twice)).Join(within(t, time.Minute))
 		assert.ErrorContains(t, err, `kind "shop.Cart" is registered twice; remove or rename one`)
 	}, testkit.WithKinds(
-		named("nearly", func() shoppb.TillGrain { return &nearly{} }),
+		named("nearly", func() shoppb.TillGrain { return &wrongHooks{} }),
 		named("nil", func() shoppb.TillGrain { return nil })))
 }
 
@@ -258,7 +258,7 @@ func (s *stuck) Add(ctx grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, 
 }
 
 // The idempotency_level determines whether a call is retried after an unknown outcome.
-func TestCall_AgainIfIdempotent(t *testing.T) {
+func TestCall_RetriesOnlyIfIdempotent(t *testing.T) {
 	var asked chan struct{} // must be created inside the bubble, or waiting on it would stop the clock
 	shelf := newShelf()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -320,21 +320,21 @@ func TestErrLater(t *testing.T) {
 	}, testkit.WithKinds(named("later", func() shoppb.TillGrain { return &later{} })))
 }
 
-// brittle panics outside its methods: in a continuation and in OnMessage.
-type brittle struct{ stops *atomic.Int64 }
+// panickyTill panics outside its methods: in a continuation and in OnMessage.
+type panickyTill struct{ stops *atomic.Int64 }
 
-func (brittle) Pay(ctx grain.Context, _ *shoppb.AddRequest) (*shoppb.AddReply, error) {
+func (panickyTill) Pay(ctx grain.Context, _ *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	ctx.ReenterAfter(ctx.System().NewFuture(time.Second), func(any, error) { panic("test panic") })
 	return nil, grain.ErrLater
 }
 
-func (brittle) OnMessage(ctx grain.Context) {
+func (panickyTill) OnMessage(ctx grain.Context) {
 	if ctx.Message() == "panic" {
 		panic("test panic")
 	}
 }
 
-func (b brittle) OnStop(grain.Context, error) { b.stops.Add(1) }
+func (b panickyTill) OnStop(grain.Context, error) { b.stops.Add(1) }
 
 // OnStop is skipped wherever the panic occurred, because the grain may be inconsistent.
 func TestOnStop_NotAfterAPanic(t *testing.T) {
@@ -357,7 +357,7 @@ func TestOnStop_NotAfterAPanic(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var stops atomic.Int64
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				c.Add(cluster.WithKinds(named("brittle", func() shoppb.TillGrain { return brittle{&stops} })))
+				c.Add(cluster.WithKinds(named("brittle", func() shoppb.TillGrain { return panickyTill{&stops} })))
 				c.AwaitMembers(2)
 				end(t, c)
 				assert.Zero(t, stops.Load(), "number of OnStop calls")
@@ -379,17 +379,17 @@ func TestCall_AllocatesNothing(t *testing.T) {
 	}, testkit.WithSharedMessages(), testkit.WithKinds(quick()...))
 }
 
-// quickly returns a preallocated reply.
-type quickly struct{ reply shoppb.AddReply }
+// fastTill returns a preallocated reply.
+type fastTill struct{ reply shoppb.AddReply }
 
-func (q *quickly) Pay(grain.Context, *shoppb.AddRequest) (*shoppb.AddReply, error) {
+func (q *fastTill) Pay(grain.Context, *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	return &q.reply, nil
 }
 
 // quick returns a typed and an untyped kind that do the same work.
 func quick() []cluster.Kind {
 	return []cluster.Kind{
-		named("quick", func() shoppb.TillGrain { return &quickly{} }),
+		named("quick", func() shoppb.TillGrain { return &fastTill{} }),
 		cluster.NewKind("plain", actor.PropsFromProducer(func() actor.Actor {
 			reply := new(shoppb.AddReply)
 			return actor.ReceiveFunc(func(ctx actor.Context) {
@@ -401,11 +401,11 @@ func quick() []cluster.Kind {
 	}
 }
 
-// frugal accesses request fields directly, which would panic for nil, and can return a
+// nilTill accesses request fields directly, which would panic for nil, and can return a
 // nil reply.
-type frugal struct{}
+type nilTill struct{}
 
-func (frugal) Pay(_ grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
+func (nilTill) Pay(_ grain.Context, r *shoppb.AddRequest) (*shoppb.AddReply, error) {
 	if r.Count > 0 {
 		return &shoppb.AddReply{Count: r.Count}, nil
 	}
@@ -422,5 +422,5 @@ func TestCall_Nil(t *testing.T) {
 			require.NotNil(t, reply)
 			assert.Zero(t, reply.Count)
 		}
-	}, testkit.WithKinds(shoppb.NewTillKind(func() shoppb.TillGrain { return frugal{} })), testkit.WithSharedMessages())
+	}, testkit.WithKinds(shoppb.NewTillKind(func() shoppb.TillGrain { return nilTill{} })), testkit.WithSharedMessages())
 }

@@ -10,27 +10,27 @@ import (
 
 // host is the actor that runs a grain.
 type host[G any] struct {
-	kind    *kind[G]
-	grain   G
-	whole   bool // the grain has started, and no method is running or has panicked
-	streams streams
+	kind       *kind[G]
+	grain      G
+	consistent bool // the grain has started, and no method is running or has panicked
+	streams    streams
 }
 
 // Receive dispatches a message to the grain.
 func (h *host[G]) Receive(ctx actor.Context) {
 	if name := ctx.Method(); name != "" {
 		if handle := h.kind.method(name); handle != nil {
-			h.whole = false
+			h.consistent = false
 			reply, err := handle(h.grain, Context{ctx})
 			if err != nil || ctx.Sender() == nil {
-				h.answer(ctx, reply, err)
+				h.respond(ctx, reply, err)
 				return
 			}
-			h.whole = true
-			ctx.Respond(reply) // inlined from answer, because each copy of a Context is measurable
+			h.consistent = true
+			ctx.Respond(reply) // inlined from respond, because each copy of a Context is measurable
 			return
 		}
-		h.refuse(ctx, fmt.Errorf("%w: %s has no method %q; the caller may have a newer version of the service than member %s",
+		h.reject(ctx, fmt.Errorf("%w: %s has no method %q; the caller may have a newer version of the service than member %s",
 			ErrNoMethod, Context{ctx}.Identity(), name, ctx.Self().Address))
 		return
 	}
@@ -46,27 +46,27 @@ func (h *host[G]) message(ctx actor.Context) {
 		h.stop(ctx)
 	case *actor.Restarting:
 		h.streams.end(grainpb.End_FAILED)
-		h.other(ctx)
+		h.deliver(ctx)
 	case *actor.Stopped:
-		h.streams.end(endOf(Context{ctx})) // a killed grain skips stop, so its streams are still open
-		h.other(ctx)
+		h.streams.end(stopReason(Context{ctx})) // a killed grain skips stop, so its streams are still open
+		h.deliver(ctx)
 	case *actor.Terminated, *actor.ReceiveTimeout:
-		h.other(ctx)
+		h.deliver(ctx)
 	default:
 		if name, ok := h.kind.byRequest[reflect.TypeOf(m)]; name != "" {
-			h.whole = false
+			h.consistent = false
 			reply, err := h.kind.method(name)(h.grain, Context{ctx})
-			h.answer(ctx, reply, err)
-		} else if ok || !h.other(ctx) {
-			h.refuse(ctx, fmt.Errorf("%w: %s does not have exactly one method that takes %T; call it with the generated client",
+			h.respond(ctx, reply, err)
+		} else if ok || !h.deliver(ctx) {
+			h.reject(ctx, fmt.Errorf("%w: %s does not have exactly one method that takes %T; call it with the generated client",
 				ErrNoMethod, Context{ctx}.Identity(), m))
 		}
 	}
 }
 
-// answer sends a method's result to the caller, unless the method will reply later.
-func (h *host[G]) answer(ctx actor.Context, reply any, err error) {
-	h.whole = true
+// respond sends a method's result to the caller, unless the method will reply later.
+func (h *host[G]) respond(ctx actor.Context, reply any, err error) {
+	h.consistent = true
 	switch {
 	case err == nil && ctx.Sender() != nil:
 		ctx.Respond(reply)
@@ -87,12 +87,12 @@ func (h *host[G]) start(ctx actor.Context) {
 		ctx.Stop(ctx.Self())
 		return
 	}
-	h.whole = true
+	h.consistent = true
 }
 
 func (h *host[G]) stop(ctx actor.Context) {
-	why := endOf(Context{ctx})
-	if !h.whole {
+	why := stopReason(Context{ctx})
+	if !h.consistent {
 		why = grainpb.End_FAILED
 	}
 	if stopper, ok := any(h.grain).(Stopper); ok && why != grainpb.End_FAILED {
@@ -101,9 +101,9 @@ func (h *host[G]) stop(ctx actor.Context) {
 	h.streams.end(why)
 }
 
-// other passes a message to the grain's OnMessage method. It reports false if there is no
+// deliver passes a message to the grain's OnMessage method. It reports false if there is no
 // such method.
-func (h *host[G]) other(ctx actor.Context) bool {
+func (h *host[G]) deliver(ctx actor.Context) bool {
 	receiver, ok := any(h.grain).(Receiver)
 	if ok {
 		receiver.OnMessage(Context{ctx})
@@ -122,8 +122,8 @@ func (h *host[G]) HoldOutput() { h.streams.hold() }
 // discards it otherwise.
 func (h *host[G]) ReleaseOutput(saved bool) { h.streams.release(saved) }
 
-// refuse responds with why, or publishes a dead letter if the message has no sender.
-func (h *host[G]) refuse(ctx actor.Context, why error) {
+// reject responds with why, or publishes a dead letter if the message has no sender.
+func (h *host[G]) reject(ctx actor.Context, why error) {
 	if ctx.Sender() != nil {
 		ctx.Respond(why)
 		return

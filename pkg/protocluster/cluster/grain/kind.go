@@ -31,11 +31,11 @@ func Unary[G any, Q, R proto.Message](method func(grain G, ctx Context, request 
 		if !ok {
 			return nil, wrongRequest(ctx, reflect.TypeFor[Q]())
 		}
-		reply, err := method(grain, ctx, whole(q))
+		reply, err := method(grain, ctx, orEmpty(q))
 		if err != nil {
 			return nil, err
 		}
-		return whole(reply), nil
+		return orEmpty(reply), nil
 	}}
 }
 
@@ -52,7 +52,7 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 			return nil, err
 		}
 		defer o.streams.opened(o)
-		if err := method(grain, ctx, whole(q), &Stream[R]{o}); err != nil {
+		if err := method(grain, ctx, orEmpty(q), &Stream[R]{o}); err != nil {
 			o.end(err)
 			if !o.hasOutput() { // otherwise the reader gets the messages first, then err
 				return nil, err
@@ -62,9 +62,9 @@ func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, requ
 	}}
 }
 
-// whole returns m, or an empty message if m is nil. This makes local calls behave like
+// orEmpty returns m, or an empty message if m is nil. This makes local calls behave like
 // remote ones, where nil is decoded as an empty message.
-func whole[M proto.Message](m M) M {
+func orEmpty[M proto.Message](m M) M {
 	var none M
 	if any(m) != any(none) || any(m) == nil { // faster than calling ProtoReflect().IsValid
 		return m // includes a nil interface, which has no type to instantiate
@@ -113,7 +113,7 @@ type kind[G any] struct {
 	byRequest map[reflect.Type]string // maps request types to method names; "" if ambiguous
 
 	checked sync.Once
-	fault   error
+	err     error
 }
 
 // named is a method's name and handler.
@@ -137,11 +137,11 @@ func (k *kind[G]) method(name string) handle[G] {
 // grain.
 func (k *kind[G]) check(ctx Context, grain G) error {
 	k.checked.Do(func() {
-		if k.fault = k.checkType(grain); k.fault == nil {
+		if k.err = k.checkType(grain); k.err == nil {
 			warnOfLegacyHooks(ctx, reflect.ValueOf(any(grain)))
 		}
 	})
-	return k.fault
+	return k.err
 }
 
 // warnOfLegacyHooks logs a warning for each protoactor-go lifecycle method that
@@ -170,15 +170,15 @@ func (k *kind[G]) checkType(grain G) error {
 	_, stops := any(grain).(Stopper)
 	_, receives := any(grain).(Receiver)
 	return errors.Join( // constant names let the linker remove unused methods
-		misfit(starts, v, "OnStart", v.MethodByName("OnStart"), reflect.TypeFor[func(Context) error]()),
-		misfit(stops, v, "OnStop", v.MethodByName("OnStop"), reflect.TypeFor[func(Context, error)]()),
-		misfit(receives, v, "OnMessage", v.MethodByName("OnMessage"), reflect.TypeFor[func(Context)]()),
+		checkSignature(starts, v, "OnStart", v.MethodByName("OnStart"), reflect.TypeFor[func(Context) error]()),
+		checkSignature(stops, v, "OnStop", v.MethodByName("OnStop"), reflect.TypeFor[func(Context, error)]()),
+		checkSignature(receives, v, "OnMessage", v.MethodByName("OnMessage"), reflect.TypeFor[func(Context)]()),
 	)
 }
 
-// misfit returns an error if method exists but has neither the wanted signature nor that
+// checkSignature returns an error if method exists but has neither the wanted signature nor that
 // of a service method.
-func misfit(fits bool, grain reflect.Value, name string, method reflect.Value, want reflect.Type) error {
+func checkSignature(fits bool, grain reflect.Value, name string, method reflect.Value, want reflect.Type) error {
 	if fits || !method.IsValid() {
 		return nil
 	}

@@ -31,13 +31,13 @@ type outlet struct {
 	reader  *actor.PID
 	streams *streams
 	unpin   func()        // lets the grain go idle again
-	over    chan struct{} // closed when last is set
+	done    chan struct{} // closed when last is set
 
 	mu      sync.Mutex
-	kept    []any           // messages not yet delivered
-	held    int             // number of messages at the end of kept that are held
+	queue   []any           // messages not yet delivered
+	held    int             // number of messages at the end of queue that are held
 	extra   int             // temporary buffer capacity for a released batch
-	asked   []actor.Context // pending requests from the reader
+	pending []actor.Context // pending requests from the reader
 	last    any             // final reply, an *End or an error; nil while the stream is open
 	holding bool            // new output is held
 	endHeld bool            // last is held
@@ -51,7 +51,7 @@ func (o *outlet) Receive(ctx actor.Context) {
 		ctx.Watch(o.reader)
 	case *grainpb.Next:
 		o.mu.Lock()
-		o.asked = append(o.asked, ctx)
+		o.pending = append(o.pending, ctx)
 		o.flushAndUnlock()
 	case *actor.Terminated:
 		why := grainpb.End_COMPLETE
@@ -74,7 +74,7 @@ func (o *outlet) Receive(ctx actor.Context) {
 func (o *outlet) abandon(why grainpb.End_Why, unreachable bool) {
 	o.mu.Lock()
 	if unreachable {
-		o.asked = o.asked[:min(1, len(o.asked))]
+		o.pending = o.pending[:min(1, len(o.pending))]
 	}
 	o.discard(why)
 	o.holding = false
@@ -91,11 +91,11 @@ func (o *outlet) send(m any) error {
 		}
 		return ErrStreamEnded
 	}
-	if len(o.kept)-o.held >= streamBuffer+o.extra || o.held == maxBatch {
+	if len(o.queue)-o.held >= streamBuffer+o.extra || o.held == maxBatch {
 		o.setLast(&grainpb.End{Why: grainpb.End_BEHIND})
 		return ErrBehind
 	}
-	o.kept = append(o.kept, m)
+	o.queue = append(o.queue, m)
 	if o.holding {
 		o.held++
 	}
@@ -114,7 +114,7 @@ func (o *outlet) end(last any) {
 func (o *outlet) hasOutput() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return len(o.kept) > 0
+	return len(o.queue) > 0
 }
 
 func (o *outlet) hold() {
@@ -142,7 +142,7 @@ func (o *outlet) discard(why grainpb.End_Why) {
 	}
 	end := &grainpb.End{Why: why}
 	o.setLast(end)
-	o.kept = o.kept[:len(o.kept)-o.held]
+	o.queue = o.queue[:len(o.queue)-o.held]
 	o.last, o.held, o.endHeld = end, 0, false
 }
 
@@ -150,7 +150,7 @@ func (o *outlet) discard(why grainpb.End_Why) {
 func (o *outlet) setLast(last any) {
 	if o.last == nil {
 		o.last, o.endHeld = last, o.holding
-		close(o.over)
+		close(o.done)
 	}
 }
 
@@ -158,22 +158,22 @@ func (o *outlet) setLast(last any) {
 // before it sends the replies. Each request has its own future, so concurrent
 // flushes cannot reorder messages.
 func (o *outlet) flushAndUnlock() {
-	n := min(len(o.asked), len(o.kept)-o.held)
-	messages, last := o.kept[:n], o.last
-	o.kept, o.extra = o.kept[n:], max(o.extra-n, 0)
+	n := min(len(o.pending), len(o.queue)-o.held)
+	messages, last := o.queue[:n], o.last
+	o.queue, o.extra = o.queue[n:], max(o.extra-n, 0)
 	ended := last != nil && !o.endHeld
-	if ended && len(o.kept) == 0 {
-		n = len(o.asked)
+	if ended && len(o.queue) == 0 {
+		n = len(o.pending)
 	}
-	requests := o.asked[:n]
-	o.asked = o.asked[n:]
-	if o.room != nil && len(o.kept) < streamBuffer {
+	requests := o.pending[:n]
+	o.pending = o.pending[n:]
+	if o.room != nil && len(o.queue) < streamBuffer {
 		close(o.room)
 		o.room = nil
 	}
 	o.mu.Unlock()
 	if ended {
-		o.streams.forget(o)
+		o.streams.remove(o)
 	}
 	for i, ctx := range requests {
 		if i < len(messages) {
@@ -194,7 +194,7 @@ func (o *outlet) wait(ctx context.Context) error {
 		}
 		// A handler must not wait for the reader to consume held messages,
 		// because they are released only when the handler returns.
-		if len(o.kept) < streamBuffer || o.holding && o.system.Caller() == o.grain {
+		if len(o.queue) < streamBuffer || o.holding && o.system.Caller() == o.grain {
 			o.mu.Unlock()
 			return nil
 		}
@@ -205,7 +205,7 @@ func (o *outlet) wait(ctx context.Context) error {
 		o.mu.Unlock()
 		select {
 		case <-room:
-		case <-o.over:
+		case <-o.done:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -38,7 +38,7 @@ func (e *InterruptedError) Error() string {
 // Unwrap returns e.Err.
 func (e *InterruptedError) Unwrap() error { return e.Err }
 
-var errEndedItself = errors.New("grain: the grain stopped")
+var errStopped = errors.New("grain: the grain stopped")
 
 // Read returns an iterator over the messages of a streaming method. It is called by
 // generated code. The method is called when the loop starts, and the stream is closed
@@ -79,9 +79,9 @@ type reader struct {
 
 	method   Method
 	system   *actor.System
-	here     *actor.PID // an actor that stops when the reader does; the outlet watches it
+	proxy    *actor.PID // an actor that stops when the reader does; the outlet watches it
 	stream   *actor.PID
-	asked    []*actor.Future // pending requests for messages, in order
+	pending  []*actor.Future // pending requests for messages, in order
 	received int
 	last     proto.Message
 }
@@ -92,30 +92,30 @@ func (c Client) read(ctx context.Context, m Method, request any, opts []cluster.
 		return nil, errNoCluster
 	}
 	system := c.node.System()
-	here := system.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
-	if here == nil {
+	proxy := system.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
+	if proxy == nil {
 		return nil, cluster.ErrClosed
 	}
 	opts = append([]cluster.CallOption{}, opts...)
-	opts = append(opts, cluster.WithHeader(readerHeader, here.Address+" "+here.ID))
+	opts = append(opts, cluster.WithHeader(readerHeader, proxy.Address+" "+proxy.ID))
 	reply, err := c.callWith(ctx, m, request, opts)
 	stream, ok := reply.(*actor.PID)
 	if err == nil && !ok {
 		err = c.wrongReply(m, reply, reflect.TypeFor[*actor.PID]())
 	}
 	if err != nil {
-		system.Stop(here)
+		system.Stop(proxy)
 		return nil, err
 	}
-	return &reader{Client: c, method: m, system: system, here: here, stream: stream}, nil
+	return &reader{Client: c, method: m, system: system, proxy: proxy, stream: stream}, nil
 }
 
 // next returns the next message, or nil and no error at the end of the stream.
 func (r *reader) next(ctx context.Context) (any, error) {
-	for len(r.asked) < window {
-		r.asked = append(r.asked, r.system.RequestFuture(r.stream, &grainpb.Next{}, 0))
+	for len(r.pending) < window {
+		r.pending = append(r.pending, r.system.RequestFuture(r.stream, &grainpb.Next{}, 0))
 	}
-	f := r.asked[0]
+	f := r.pending[0]
 	reply, err := f.Wait(ctx)
 	switch {
 	case !f.Completed():
@@ -126,7 +126,7 @@ func (r *reader) next(ctx context.Context) (any, error) {
 		}
 		return nil, r.interrupted(err)
 	}
-	r.asked = r.asked[1:]
+	r.pending = r.pending[1:]
 	end, ended := reply.(*grainpb.End)
 	switch {
 	case !ended:
@@ -136,7 +136,7 @@ func (r *reader) next(ctx context.Context) (any, error) {
 	}
 	why := reasons[end.GetWhy()]
 	if why == nil {
-		why = errEndedItself
+		why = errStopped
 	}
 	return nil, r.interrupted(why)
 }
@@ -147,4 +147,4 @@ func (r *reader) interrupted(why error) error {
 
 // close stops the reader's actor. The outlet then replies to the pending requests and
 // stops.
-func (r *reader) close() { r.system.Stop(r.here) }
+func (r *reader) close() { r.system.Stop(r.proxy) }

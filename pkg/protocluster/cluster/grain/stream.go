@@ -76,7 +76,7 @@ func (s *Stream[T]) Close(err error) {
 }
 
 // Done returns a channel that is closed when no more messages can be sent.
-func (s *Stream[T]) Done() <-chan struct{} { return s.over }
+func (s *Stream[T]) Done() <-chan struct{} { return s.done }
 
 // streams is the set of a grain's open streams.
 type streams struct {
@@ -99,7 +99,7 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	}
 	o := &outlet{
 		system: ctx.System(), grain: ctx.Self(), reader: actor.NewPID(address, id), streams: s,
-		unpin: sync.OnceFunc(ctx.activation().KeepActive()), over: make(chan struct{}), holding: true,
+		unpin: sync.OnceFunc(ctx.activation().KeepActive()), done: make(chan struct{}), holding: true,
 	}
 	s.mu.Lock()
 	if s.all == nil {
@@ -108,7 +108,7 @@ func (s *streams) open(ctx Context) (*outlet, error) {
 	s.all[o] = struct{}{}
 	s.mu.Unlock()
 	if o.pid = ctx.System().Spawn(actor.PropsFromProducer(func() actor.Actor { return o })); o.pid == nil {
-		s.forget(o)
+		s.remove(o)
 		return nil, actor.ErrStopped
 	}
 	return o, nil
@@ -154,8 +154,8 @@ func (s *streams) list() []*outlet {
 	return slices.Collect(maps.Keys(s.all))
 }
 
-// forget removes o from the set. It may be called more than once.
-func (s *streams) forget(o *outlet) {
+// remove removes o from the set. It may be called more than once.
+func (s *streams) remove(o *outlet) {
 	s.mu.Lock()
 	delete(s.all, o)
 	s.mu.Unlock()

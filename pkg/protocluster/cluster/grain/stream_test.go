@@ -46,7 +46,7 @@ func TestStream(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-func TestStream_TellsTheGrainsError(t *testing.T) {
+func TestStream_ReturnsGrainError(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 6 {
 			carts := shoppb.NewCartGrainClient(c.Node(0).Cluster, fmt.Sprint(i))
@@ -68,7 +68,7 @@ func TestStream_TellsTheGrainsError(t *testing.T) {
 }
 
 // A reader can resume after an interruption without missing a message.
-func TestStream_GoesOnElsewhere(t *testing.T) {
+func TestStream_ResumesAfterMove(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		const carts, changes = 20, 30
@@ -123,7 +123,7 @@ func TestStream_GoesOnElsewhere(t *testing.T) {
 	}, testkit.WithKinds(newShelf().kind()))
 }
 
-func TestStream_TellsOfACrash(t *testing.T) {
+func TestStream_InterruptedByCrash(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		interrupted := 0
@@ -153,7 +153,7 @@ func TestStream_TellsOfACrash(t *testing.T) {
 
 // When a member is removed from the view, its streams end with ErrMoved rather than a
 // panic error.
-func TestStream_TellsOfAnEviction(t *testing.T) {
+func TestStream_InterruptedByRemoval(t *testing.T) {
 	s := newShelf()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		id := "0"
@@ -179,7 +179,7 @@ func TestStream_TellsOfAnEviction(t *testing.T) {
 // After a partition, one member may consider the other dead while the other has noticed
 // nothing. The reader must then receive either the later messages or an error, and must
 // not hang.
-func TestStream_OutlastsACut(t *testing.T) {
+func TestStream_DoesNotHangAfterPartition(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(time.Second) // stagger the members' heartbeat checks
 		c.Add()
@@ -241,7 +241,7 @@ func TestStream_SlowReader(t *testing.T) {
 }
 
 // Many concurrent readers receive every message, and leak nothing when they stop.
-func TestStream_Thousand(t *testing.T) {
+func TestStream_ManyReaders(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		const readers, changes = 1000, 5

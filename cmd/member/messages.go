@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// spoken prepares a message from the library for an operator. It masks secrets, and
+// forOperator prepares a message from the library for an operator. It masks secrets, and
 // replaces the names of Go options with the flags that set them.
-func spoken(text string) string {
+func forOperator(text string) string {
 	return strings.NewReplacer(
 		"by WithToken, WithTokenFile,", "by -consul-token-file,",
 		"WithTokenFile", "-consul-token-file",
@@ -30,40 +30,40 @@ func spoken(text string) string {
 		"set Bind", "set -bind",
 		"set Advertise to", "set -bind to",
 		"neither Bind nor", "neither -bind nor",
-		"partition.New()", "-lookup "+bySeal,
-		"disthash.New()", "-lookup "+byHash,
-		"consul.New()", "-provider "+byConsul,
+		"partition.New()", "-lookup "+lookupPartition,
+		"disthash.New()", "-lookup "+lookupDisthash,
+		"consul.New()", "-provider "+providerConsul,
 		"set Config.Address to host:port of any node",
 		"add -at host:port of any member, or set MEMBER_ADDRESS as the member of this machine has it",
 		"not joined; call Join or Connect first", "it has not begun to join yet",
 	).Replace(redact(text))
 }
 
-// attribute is a ReplaceAttr function that applies spoken to errors and masks secrets in
+// replaceAttr is a ReplaceAttr function that applies forOperator to errors and masks secrets in
 // strings.
-func attribute(_ []string, a slog.Attr) slog.Attr {
+func replaceAttr(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
-		a.Value = slog.StringValue(spoken(err.Error()))
+		a.Value = slog.StringValue(forOperator(err.Error()))
 	} else if a.Value.Kind() == slog.KindString {
 		a.Value = slog.StringValue(redact(a.Value.String()))
 	}
 	return a
 }
 
-// lastWords is how long the program waits for a blocked output before it exits.
-const lastWords = time.Second
+// writeTimeout is how long the program waits for a blocked output before it exits.
+const writeTimeout = time.Second
 
-// say writes a line to out, giving up after lastWords.
-func say(out io.Writer, text string) {
-	said := make(chan struct{})
+// printLine writes a line to out, giving up after writeTimeout.
+func printLine(out io.Writer, text string) {
+	done := make(chan struct{})
 	go func() {
-		defer close(said)
+		defer close(done)
 		_, _ = io.WriteString(out, text+"\n") // there is nowhere to report a failure
 	}()
-	late := time.NewTimer(lastWords)
-	defer late.Stop()
+	timer := time.NewTimer(writeTimeout)
+	defer timer.Stop()
 	select {
-	case <-said:
-	case <-late.C:
+	case <-done:
+	case <-timer.C:
 	}
 }

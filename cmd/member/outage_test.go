@@ -19,7 +19,7 @@ import (
 )
 
 // A client whose requests all fail logs the reason once, within seconds.
-func TestLoad_SaysWhyUsersAreSilent(t *testing.T) {
+func TestLoad_LogsWhyUsersAreUnavailable(t *testing.T) {
 	rows := []struct {
 		name  string
 		kinds []cluster.Kind
@@ -31,15 +31,15 @@ func TestLoad_SaysWhyUsersAreSilent(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				var said bytes.Buffer
-				logger := slog.New(slog.NewTextHandler(&said, &slog.HandlerOptions{ReplaceAttr: attribute}))
+				var logs bytes.Buffer
+				logger := slog.New(slog.NewTextHandler(&logs, &slog.HandlerOptions{ReplaceAttr: replaceAttr}))
 				w := witness.New(3)
-				l := &load{node: c.AddClient().Cluster, ledger: ledger.New(w), witness: w, silence: newSilence(logger)}
+				l := &load{node: c.AddClient().Cluster, ledger: ledger.New(w), witness: w, outageLog: newOutageLog(logger)}
 				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
 				defer cancel()
 				l.run(ctx, 3)
-				assert.Contains(t, said.String(), row.want)
-				assert.Equal(t, 1, strings.Count(said.String(), "\n"), "number of lines in:\n%s", said.String())
+				assert.Contains(t, logs.String(), row.want)
+				assert.Equal(t, 1, strings.Count(logs.String(), "\n"), "number of lines in:\n%s", logs.String())
 				assert.Empty(t, w.Report(time.Time{}).Breaches)
 			}, testkit.WithKinds(row.kinds...))
 		})
@@ -48,46 +48,46 @@ func TestLoad_SaysWhyUsersAreSilent(t *testing.T) {
 
 // An outage shorter than a failover is not logged. A longer one is logged when it starts
 // and when it ends.
-func TestSilence_EndsWithAWord(t *testing.T) {
+func TestOutageLog_LogsStartAndEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var said bytes.Buffer
-		s := newSilence(slog.New(slog.NewTextHandler(&said, nil)))
+		var logs bytes.Buffer
+		s := newOutageLog(slog.New(slog.NewTextHandler(&logs, nil)))
 		fail := func(user string) { s.failed(user, time.Now(), errors.New("gone")) }
 		for range 3 {
 			fail("1")
 			testkit.Advance(time.Second)
 			s.answered("1")
 		}
-		assert.Empty(t, said.String())
+		assert.Empty(t, logs.String())
 		for range 5 {
 			fail("1")
 			fail("2")
 			testkit.Advance(time.Second)
 		}
 		s.answered("1")
-		assert.Equal(t, 1, strings.Count(said.String(), "unavailable=2 user=1 error=gone"), said.String())
-		assert.NotContains(t, said.String(), "again")
+		assert.Equal(t, 1, strings.Count(logs.String(), "unavailable=2 user=1 error=gone"), logs.String())
+		assert.NotContains(t, logs.String(), "again")
 		s.answered("2")
-		assert.Contains(t, said.String(), "all users are available again")
+		assert.Contains(t, logs.String(), "all users are available again")
 	})
 }
 
 // A node that is slow to join logs the reason.
-func TestPatiently_SaysWhatItWaitsFor(t *testing.T) {
+func TestStartNode_LogsSlowStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var said bytes.Buffer
+		var logs bytes.Buffer
 		after := func(d time.Duration) func(context.Context) error {
 			return func(context.Context) error {
 				testkit.Advance(d)
 				return nil
 			}
 		}
-		nobody := func() error { return errors.New("no member is up") }
-		logger := slog.New(slog.NewTextHandler(&said, nil))
-		assert.NoError(t, patiently(t.Context(), after(time.Second), nobody, logger))
+		unavailable := func() error { return errors.New("no member is up") }
+		logger := slog.New(slog.NewTextHandler(&logs, nil))
+		assert.NoError(t, startNode(t.Context(), after(time.Second), unavailable, logger))
 		testkit.Advance(time.Minute)
-		assert.Empty(t, said.String())
-		assert.NoError(t, patiently(t.Context(), after(time.Minute), nobody, logger))
-		assert.Equal(t, 1, strings.Count(said.String(), "no member is up"), said.String())
+		assert.Empty(t, logs.String())
+		assert.NoError(t, startNode(t.Context(), after(time.Minute), unavailable, logger))
+		assert.Equal(t, 1, strings.Count(logs.String(), "no member is up"), logs.String())
 	})
 }

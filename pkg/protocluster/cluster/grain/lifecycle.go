@@ -65,9 +65,9 @@ var reasons = map[grainpb.End_Why]error{
 	grainpb.End_FAILED:  errFailed,
 }
 
-// endOf returns the reason why the grain is stopping, given the context of its
+// stopReason returns the reason why the grain is stopping, given the context of its
 // *actor.Stopping or *actor.Stopped message.
-func endOf(ctx Context) grainpb.End_Why {
+func stopReason(ctx Context) grainpb.End_Why {
 	if failed, _ := ctx.Value(grains.Failed{}).(bool); failed {
 		return grainpb.End_FAILED
 	}
