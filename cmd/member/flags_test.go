@@ -69,6 +69,9 @@ func flagTable(help string) string {
 		} else if strings.Contains(usage, "0 means") {
 			value = "`0`"
 		}
+		if rest, ok := strings.CutPrefix(usage, "host:port"); ok {
+			usage = "address" + rest
+		}
 		table += fmt.Sprintf("| `%s%s` | %s | %s. |\n", name, argument, value, strings.ToUpper(usage[:1])+usage[1:])
 	}
 	return table

@@ -50,7 +50,7 @@ func (c *providerConfig) flags(flags *flag.FlagSet) {
 		"key `prefix` for all clusters in Consul's key-value store (default: "+consul.DefaultPrefix+")")
 	flags.StringVar(&c.etcd, "etcd", "", "comma-separated `host:port` list or URLs of the etcd servers (default: "+
 		"ETCDCTL_ENDPOINTS, or else 127.0.0.1:2379)")
-	flags.StringVar(&c.etcdUser, "etcd-user", "", "etcd user `name` (default: ETCDCTL_USER)")
+	flags.StringVar(&c.etcdUser, "etcd-user", "", "user `name` for etcd (default: ETCDCTL_USER)")
 	flags.StringVar(&c.etcdPasswordFile, "etcd-password-file", "",
 		"`file` containing the etcd password, reread when etcd rejects it (default: ETCDCTL_PASSWORD)")
 	flags.StringVar(&c.etcdPrefix, "etcd-prefix", "",
