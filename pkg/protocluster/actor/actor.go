@@ -2,63 +2,67 @@ package actor
 
 import "time"
 
-// Actor is state that only its own messages touch. Receive is called for one
-// message at a time and may block; a panic in it is a failure of this actor
-// that its supervisor decides about.
+// An Actor is state that is accessed only by handling messages. Receive is called for one
+// message at a time and may block. A panic in Receive is a failure of the actor, which
+// its supervisor handles.
 type Actor interface {
 	Receive(ctx Context)
 }
 
-// ReceiveFunc is an Actor made of one function.
+// ReceiveFunc is an adapter that allows an ordinary function to be used as an [Actor].
 type ReceiveFunc func(ctx Context)
 
-// Receive calls f.
+// Receive calls f(ctx).
 func (f ReceiveFunc) Receive(ctx Context) { f(ctx) }
 
-// The messages of an actor's life, in the order in which it sees them.
+// Lifecycle messages. An actor receives them as pointers, such as *Started.
 type (
-	// Started is an actor's first message, and the first after a restart.
+	// Started is the first message that an actor receives, and the first after each
+	// restart.
 	Started struct{}
-	// Restarting is the last message to the instance that a restart replaces.
+	// Restarting is the last message that an instance receives before a restart replaces
+	// it.
 	Restarting struct{}
-	// Stopping comes when the stop begins: children still run. It is where
-	// state is saved, and does not come when System.Kill ends the actor.
+	// Stopping is sent when the actor begins to stop, while its children are still
+	// running. Save state here. It is not sent if [System.Kill] stops the actor.
 	Stopping struct{}
-	// Stopped comes last, however the actor ends: children have ended, and
-	// nothing follows. It is where the actor gives back what it holds.
+	// Stopped is always the last message, and is sent after the actor's children have
+	// stopped. Release resources here.
 	Stopped struct{}
-	// ReceiveTimeout says that no message came for the time that was set.
+	// ReceiveTimeout is sent when no message has arrived for the duration set by
+	// [Context.SetReceiveTimeout].
 	ReceiveTimeout struct{}
-	// PoisonPill sent as a message stops the actor once it has handled what was
-	// queued before, and what it goes on with after a Future. What its children
-	// then have queued is lost, unless it has WithPoisonedChildren.
+	// PoisonPill stops the actor after it has handled the messages queued ahead of the
+	// pill and run its pending continuations. Messages queued for the actor's children
+	// are lost unless it uses [WithPoisonedChildren].
 	PoisonPill struct{}
 )
 
-// Terminated tells a watcher, and the parent, that an actor has ended. A stopping
-// actor gets none. A restarted actor gets none for its old children.
+// Terminated notifies an actor's parent and watchers that the actor has stopped. It is
+// not delivered to an actor that is itself stopping, and a restarted actor does not
+// receive it for the children of its previous instance.
 type Terminated struct {
 	Who    *PID
-	Reason error // nil if it stopped; else why nothing more is known of it
+	Reason error // nil after a normal stop; otherwise the failure, or why the actor is unreachable
 }
 
-// NotInfluenceReceiveTimeout marks messages that do not keep an actor awake:
-// they leave its receive timeout running.
+// NotInfluenceReceiveTimeout is implemented by messages that do not reset an actor's
+// receive timeout.
 type NotInfluenceReceiveTimeout interface{ NotInfluenceReceiveTimeout() }
 
-// Envelope is a message on its way. To an actor on the same node it is not copied.
+// An Envelope is a message together with its sender and metadata. It is not copied when
+// it is delivered to an actor on the same node.
 type Envelope struct {
 	Message any
-	Sender  *PID  // nil if nobody expects a reply
-	Meta    *Meta // nil if there is nothing to tell
+	Sender  *PID  // nil if no reply is expected
+	Meta    *Meta // nil if there is no metadata
 }
 
-// Meta is what travels with a message beside its content. It must not be
-// modified once the message was sent.
+// Meta is the metadata of a message. It must not be modified after the message is sent.
 type Meta struct {
-	Deadline time.Time         // when the sender stops waiting; zero: never
-	Header   map[string]string // keys that begin with protocluster- are the library's
-	Method   string            // of the receiver that is called, if the message does not say that alone
+	Deadline time.Time         // when the sender stops waiting; zero means no deadline
+	Header   map[string]string // keys that start with "protocluster-" are reserved
+	Method   string            // the method to call, if the message type does not determine it
 
-	answered uint32 //nolint:modernize // atomic, not 0 once a request from another node was; an atomic.Uint32 could not be copied
+	answered uint32 //nolint:modernize // nonzero once a remote request is answered; accessed atomically, but Meta must be copyable
 }

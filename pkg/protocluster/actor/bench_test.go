@@ -10,10 +10,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// tick is a message that costs nothing to make.
+// tick is a message that requires no allocation.
 type tick struct{}
 
-// counter calls done after its n-th tick, and answers each tick that asks.
+// counter calls done after a given number of ticks, and replies to ticks that have a
+// sender.
 type counter struct {
 	left int
 	done func()
@@ -31,7 +32,7 @@ func (c *counter) Receive(ctx actor.Context) {
 	}
 }
 
-// benchSystem is a system that ends with the benchmark.
+// benchSystem returns a system that shuts down when the benchmark ends.
 func benchSystem(b *testing.B) *actor.System {
 	b.Helper()
 	s := actor.NewSystem()
@@ -44,14 +45,14 @@ func benchSystem(b *testing.B) *actor.System {
 	return s
 }
 
-// BenchmarkTell sends from a number of goroutines to a number of actors and
-// waits until all is handled. As many of each are pairs; else each sender sends
-// to all actors in turn.
+// BenchmarkTell sends messages from several goroutines to several actors and waits until
+// all are handled. With equal counts, each sender has its own actor; otherwise, each
+// sender cycles through all actors.
 func BenchmarkTell(b *testing.B) {
 	for _, row := range []struct{ senders, actors int }{{1, 1}, {8, 8}, {8, 1}, {1, 1000}} {
 		b.Run(fmt.Sprintf("%dto%d", row.senders, row.actors), func(b *testing.B) {
 			s := benchSystem(b)
-			each := b.N/(row.senders*row.actors) + 1 // from each sender to each actor
+			each := b.N/(row.senders*row.actors) + 1 // messages per sender and actor
 			var handled, sent sync.WaitGroup
 			pids := make([]*actor.PID, row.actors)
 			handled.Add(row.actors)
@@ -79,15 +80,13 @@ func BenchmarkTell(b *testing.B) {
 	}
 }
 
-// BenchmarkAsk asks from a number of goroutines, each waiting for its reply
-// before it asks again.
+// BenchmarkAsk makes sequential requests from several goroutines.
 func BenchmarkAsk(b *testing.B) { benchmarkAsk(b) }
 
-// BenchmarkAskGuarded is BenchmarkAsk of actors with a guard: the difference is
-// the guard's price.
+// BenchmarkAskGuarded is BenchmarkAsk with a guard. The difference is the guard's cost.
 func BenchmarkAskGuarded(b *testing.B) { benchmarkAsk(b, actor.WithGuard(new(validity))) }
 
-// validity is what a lease costs at least.
+// validity is the cheapest possible lease.
 type validity struct{ lapsed atomic.Bool }
 
 func (v *validity) Admit(*actor.PID) bool { return !v.lapsed.Load() }
@@ -119,7 +118,7 @@ func benchmarkAsk(b *testing.B, opts ...actor.PropsOption) {
 	}
 }
 
-// BenchmarkPingPong has two actors send one message to and fro.
+// BenchmarkPingPong bounces one message between two actors.
 func BenchmarkPingPong(b *testing.B) {
 	s := benchSystem(b)
 	done := make(chan struct{})
@@ -151,8 +150,8 @@ func BenchmarkSpawn(b *testing.B) {
 	}
 }
 
-// BenchmarkSpawnGuarded spawns as package cluster does: each has Props with a
-// token of its own.
+// BenchmarkSpawnGuarded spawns actors as package cluster does, each with its own Props
+// and fencing token.
 func BenchmarkSpawnGuarded(b *testing.B) {
 	s := benchSystem(b)
 	props := actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(validity)))
@@ -162,8 +161,7 @@ func BenchmarkSpawnGuarded(b *testing.B) {
 	}
 }
 
-// BenchmarkSuspend suspends and resumes an actor that nobody has asked for a
-// context.
+// BenchmarkSuspend suspends and resumes an actor that has never created a context.
 func BenchmarkSuspend(b *testing.B) {
 	s := benchSystem(b)
 	pid := s.Spawn(actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(validity))))

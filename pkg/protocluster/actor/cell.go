@@ -15,105 +15,104 @@ import (
 )
 
 const (
-	// turnBudget bounds the messages that an actor handles before others get
-	// their turn.
+	// turnBudget is the maximum number of messages that an actor handles before it yields
+	// its worker.
 	turnBudget = 300
-	// defaultMailboxLimit bounds the memory of a mailbox that nobody limits: to
-	// 32 MB of what waits.
+	// defaultMailboxLimit applies when no limit is set. It keeps a mailbox's queue under
+	// 32 MB.
 	defaultMailboxLimit = 1 << 20
-	// Buffers for more than lean messages are given back when the actor is
-	// idle after linger; regrowing them for each burst would cost more.
+	// Buffers that hold more than lean messages are freed if the actor is idle after
+	// linger. Freeing them immediately would mean growing them again for every burst.
 	lean   = 8
 	linger = 10 * time.Second
 )
 
-// phase is where a cell stands in its life.
+// phase is a cell's lifecycle state.
 type phase uint8
 
 const (
-	unborn     phase = iota // spawned, *Started not yet handled
-	running                 // handles messages
-	finishing               // handles its continuations alone, and then stops
-	failing                 // waits for its supervisor's directive
-	restarting              // waits for its children to end before a new instance starts
-	stopping                // waits for its children to end before it ends itself
+	unborn     phase = iota // spawned, but *Started has not been handled
+	running                 // handling messages
+	finishing               // running only continuations before it stops
+	failing                 // waiting for the supervisor's directive
+	restarting              // waiting for its children to stop before it restarts
+	stopping                // waiting for its children to stop before it stops
 	ended
 )
 
-// cell runs one actor. An actor that has nothing to do is this struct, the
-// user's value and its name in the registry: no goroutine, no buffers.
+// A cell runs one actor. An idle actor consists of its cell, the user's value and a
+// registry entry; it has no goroutine and no buffers.
 //
-// Only the turn that a worker gives it touches the paragraph "turn"; there is
-// never more than one. What senders write for each message, what they only read
-// and what a turn writes for each are on cache lines of their own.
+// A worker runs a cell in turns, one at a time. Fields that senders write, fields that
+// senders only read, and fields that a turn writes are on separate cache lines.
 type cell struct {
 	user    mpsc.Queue[any, attached]
-	waiting atomic.Int32  // what waits in user and run, kept only with a mailbox limit
+	waiting atomic.Int32  // number of messages in user and run; maintained only with a mailbox limit
 	work    atomic.Uint32 // idle, busy or over
-	limit   int32         // of the mailbox; 0: the default
+	limit   int32         // mailbox limit; 0 means the default
 
 	pid    PID
 	system *System
-	props  *Props // an actor's own, if it is virtual: what each message needs of them is here
+	props  *Props // each virtual actor has its own, so per-message fields are copied into the cell
 
 	dispatch.Job
 	sys     mpsc.List[SystemMessage]
 	parent  *cell    // nil for a root actor
-	guard   Guard    // nil: none
-	guarded *guarded // around this, with a guard
+	guard   Guard    // nil if unguarded
+	guarded *guarded // the enclosing struct, if there is a guard
 
-	// turn
-	alerts   atomic.Int32 // what waits in sys, and 1 until the actor has started; anybody adds to it
+	// Unless noted otherwise, only the current turn accesses the remaining fields.
+	alerts   atomic.Int32 // number of messages in sys, plus 1 until started; any goroutine may add
 	phase    phase
-	trimming bool              // a trim will come
-	held     bool              // the guard said no, and nobody has called Resume since
-	wraps    bool              // there is middleware for what it sends
-	life     lifetime.Lifetime // whose Suspend, Stop and Kill anybody may call
+	trimming bool              // a trim is scheduled
+	held     bool              // the guard refused, and Resume has not been called since
+	wraps    bool              // the actor has sender middleware
+	life     lifetime.Lifetime // any goroutine may call Suspend, Stop and Kill
 	actor    Actor
-	receive  ReceiveFunc // nil: actor.Receive, without middleware
-	run      messages    // taken from user
-	telling  any         // what is being handled, if it is no message of run: a lifecycle message, or a timer's
+	receive  ReceiveFunc // if nil, actor.Receive is called directly
+	run      messages    // messages taken from user
+	telling  any         // the lifecycle or timer message being handled, if any
 	extras   *extras
-	pending  atomic.Int32            // continuations to come, as in extras; anybody reads it
-	awaits   atomic.Pointer[awaited] // who waits for its start or end; nil: no handler, or nobody asked
+	pending  atomic.Int32            // len(extras.pending); any goroutine may read
+	awaits   atomic.Pointer[awaited] // handlers waiting for this actor to start or stop; may be nil
 
-	incarnation uint64 // tells its instances apart: how many failures the system had seen when it began
+	incarnation uint64 // identifies the instance: the system's failure count when it started
 }
 
-// messages are some that wait, in order.
+// messages is an ordered batch of queued messages.
 type messages = mpsc.Run[any, attached]
 
-// attached is what comes with a message.
+// attached is the part of an envelope that accompanies the message.
 type attached struct {
 	sender *PID
 	meta   *Meta
 }
 
-// What a cell's work is.
+// Values of cell.work.
 const (
 	idle uint32 = iota
-	busy        // in the run queue, or having its turn
-	over        // takes no more messages
+	busy        // in the run queue or running
+	over        // no longer accepting messages
 )
 
-// extras are what most actors never need.
+// extras holds the state that most actors never need.
 type extras struct {
 	children  map[*cell]struct{}
 	watchers  map[pidKey]*PID
 	watching  map[pidKey]*PID
 	behaviors []ReceiveFunc
 	stash     messages
-	behind    messages        // came behind the PoisonPill of an actor that is finishing
-	pending   []*continuation // to come
-	timers    timers.Owner    // whose set is the Scheduler's
+	behind    messages        // queued after the PoisonPill of a finishing actor
+	pending   []*continuation // continuations that have not run yet
+	timers    timers.Owner    // the actor's timers in the Scheduler
 	timer     *receiveTimer
-	failures  map[*cell][]past // of its children; of a root actor itself
+	failures  map[*cell][]past // recent failures of its children, and its own if it is a root actor
 	lastUsed  time.Time
-	reason    error // why it stops, if it failed; extras are there by then
-	failed    bool  // it had, when it was told to stop: its state may be half changed
+	reason    error // the failure that is stopping the actor, if any
+	failed    bool  // it had failed when told to stop, so its state may be inconsistent
 }
 
-// ensureExtras returns them, and makes them first if need be.
+// ensureExtras returns c.extras, allocating it if necessary.
 func (c *cell) ensureExtras() *extras {
 	if c.extras == nil {
 		c.extras = new(extras)
@@ -121,8 +120,8 @@ func (c *cell) ensureExtras() *extras {
 	return c.extras
 }
 
-// post queues a message, or says why it cannot. What the actor needs in order
-// to go on or to end is not subject to the mailbox limit.
+// post queues a message. Messages that the actor needs in order to make progress or stop
+// are exempt from the mailbox limit.
 func (c *cell) post(e Envelope) error {
 	free, room := private(e.Message), defaultMailboxLimit
 	if free || c.limit > 0 {
@@ -142,7 +141,7 @@ func (c *cell) post(e Envelope) error {
 	return nil
 }
 
-// private reports whether message concerns only the actor that it was sent to.
+// private reports whether message is meaningful only to the actor it was sent to.
 func private(message any) bool {
 	switch message.(type) {
 	case *PoisonPill, *continuation, *Terminated:
@@ -151,7 +150,8 @@ func private(message any) bool {
 	return false
 }
 
-// postSystem queues m ahead of all messages; false if the actor has ended.
+// postSystem queues m ahead of all user messages. It returns false if the actor has
+// stopped.
 func (c *cell) postSystem(m SystemMessage) bool {
 	if !c.sys.Push(m) {
 		return false
@@ -164,15 +164,15 @@ func (c *cell) postSystem(m SystemMessage) bool {
 	return true
 }
 
-// wake asks for a turn unless one is already due.
+// wake schedules a turn unless one is already scheduled or running.
 func (c *cell) wake() {
 	if c.work.Load() == idle && c.work.CompareAndSwap(idle, busy) {
 		c.system.workers.Push(&c.Job)
 	}
 }
 
-// TakeTurn handles what waits, as far as the budget goes. A panic ends it early; so
-// does a handler that ends its goroutine, when only what is deferred still runs.
+// TakeTurn handles up to turnBudget queued messages. A handler that panics or calls
+// runtime.Goexit ends the turn early, so the cleanup is deferred.
 func (c *cell) TakeTurn() {
 	finished := false
 	defer func() {
@@ -199,19 +199,19 @@ func (c *cell) TakeTurn() {
 	finished = true
 }
 
-// pause ends a turn, and asks for another if something is left.
+// pause ends the current turn and schedules another if work remains.
 func (c *cell) pause() {
 	if c.phase == ended {
-		return // its work is over
+		return // work stays in its final state
 	}
 	runnable, left := (c.phase == running || c.phase == finishing) && !c.held, !c.run.Empty()
-	c.work.Store(idle) // from here on another turn may begin
+	c.work.Store(idle) // another turn may start from here on
 	if c.alerts.Load() != 0 || runnable && (left || !c.user.Empty()) {
 		c.wake()
 	}
 }
 
-// fetch takes what has gathered; false if there is nothing.
+// fetch moves the queued messages into c.run and reports whether there are any.
 func (c *cell) fetch() bool {
 	roomy := c.run.Roomy(lean)
 	c.user.Swap(&c.run)
@@ -222,13 +222,14 @@ func (c *cell) fetch() bool {
 	return !c.run.Empty()
 }
 
-// trim gives back the buffers if nothing waits; else the next fetch sees to it.
+// trim frees the buffers if the mailbox is empty. Otherwise, the next fetch schedules
+// another trim.
 func (c *cell) trim() {
 	c.trimming = false
 	c.user.Trim(&c.run)
 }
 
-// deliver hands one message to the actor, and forgets it.
+// deliver passes the next message to the actor and then releases it.
 func (c *cell) deliver() {
 	message, with := c.run.Next()
 	switch m := message.(type) {
@@ -255,9 +256,9 @@ func (c *cell) deliver() {
 	c.run.Done()
 }
 
-// lapsed reports whether the message is a request whose asker has given up, or has
-// by its deadline if it is on another node: nobody would hear of the reply, and an
-// actor that is behind would never catch up.
+// lapsed reports whether the message is a request whose caller has stopped waiting. For a
+// remote caller, that means its deadline has passed. Such requests are skipped, because
+// an overloaded actor would otherwise never catch up.
 func (a attached) lapsed() bool {
 	if f := a.sender.future; f != nil {
 		return f.state.Load()&lapsed != 0
@@ -265,7 +266,8 @@ func (a attached) lapsed() bool {
 	return a.meta != nil && !a.meta.Deadline.IsZero() && time.Until(a.meta.Deadline) <= 0 && a.sender.IsFuture()
 }
 
-// invoke is no method, as the value of one would be made anew for each message.
+// invoke calls the actor's handler. It is a function because a method value would be
+// allocated for every message.
 func invoke(ctx Context) {
 	if c := ctx.cell; c.receive != nil {
 		c.receive(ctx)
@@ -274,7 +276,7 @@ func invoke(ctx Context) {
 	}
 }
 
-// tell hands a lifecycle message to the actor, or after a Kill the last alone.
+// tell passes a lifecycle message to the actor. After Kill, it passes only *Stopped.
 func (c *cell) tell(message any) {
 	if _, last := message.(*Stopped); c.life.Killed() && !last {
 		return
@@ -289,13 +291,13 @@ func (c *cell) tell(message any) {
 	c.telling = nil
 }
 
-// hook is tell for messages whose handler must not stop what is under way: a
-// panic in it is logged and forgotten.
+// hook is like tell, but logs a panic and continues, so that a handler cannot interrupt a
+// stop or restart.
 func (c *cell) hook(message any) {
 	defer func() {
 		if v := recover(); v != nil {
 			c.telling = nil
-			c.system.logger.Error("actor: hook panicked", "pid", c.pid.String(),
+			c.system.logger.Error("actor: lifecycle handler panicked", "pid", c.pid.String(),
 				"message", fmt.Sprintf("%T", message), "panic", v, "stack", string(debug.Stack()))
 		}
 	}()
@@ -304,11 +306,11 @@ func (c *cell) hook(message any) {
 	}
 }
 
-// failed turns a panic of the handler into a failure of this actor. A handler
-// may also have ended its goroutine, as testing.T.FailNow does.
+// failed turns a handler's panic into a failure of the actor. v is nil if the handler
+// called runtime.Goexit, as testing.T.FailNow does.
 func (c *cell) failed(v any) {
 	if v == nil {
-		v = errors.New("the handler ended its goroutine (runtime.Goexit, perhaps by FailNow)")
+		v = errors.New("handler called runtime.Goexit, possibly through FailNow")
 	}
 	reason := &PanicError{Value: v, Stack: string(debug.Stack())}
 	message, with := c.telling, attached{}
@@ -325,13 +327,13 @@ func (c *cell) failed(v any) {
 	c.fail(reason)
 }
 
-// fail suspends the actor until its supervisor has decided. One that handles its last
-// continuations stops instead. So does one with an AfterStop whose producer has failed:
-// whoever set that decides what comes next. One that waits already may fail again, as its
-// children escalate.
+// fail suspends the actor until its supervisor issues a directive. In two cases it stops
+// the actor instead: if the actor is running its last continuations, and if its producer
+// failed and it has an AfterStop hook, which then decides what happens next. A suspended
+// actor can fail again when a child escalates.
 func (c *cell) fail(reason error) {
 	if c.phase >= restarting {
-		return // a hook ended its goroutine; what is under way goes on
+		return // a lifecycle handler called Goexit; continue the stop or restart
 	}
 	ends := c.phase == finishing || c.actor == nil && c.props.afterStop != nil
 	c.phase = failing
@@ -344,5 +346,5 @@ func (c *cell) fail(reason error) {
 		c.system.guardian.decide(nil, c, f)
 		return
 	}
-	c.parent.postSystem(inTurn(func() { c.parent.childFailed(c, f) })) // it outlives its children
+	c.parent.postSystem(inTurn(func() { c.parent.childFailed(c, f) })) // a parent outlives its children
 }

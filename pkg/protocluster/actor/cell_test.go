@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Per sender in order, one at a time, none lost and none twice, while stops and
-// watches of others go on.
+// Messages are handled one at a time, exactly once and in each sender's order, while
+// other actors are stopped and watched.
 func TestMailbox_KeepsTheOrderOfEachSender(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const senders, receivers, each = 6, 4, 1000
@@ -27,7 +27,7 @@ func TestMailbox_KeepsTheOrderOfEachSender(t *testing.T) {
 			next := make([]int, senders+receivers)
 			pids[i] = s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 				if inside.Add(1) != 1 {
-					t.Error("two messages are handled at once")
+					t.Error("two messages were handled concurrently")
 				}
 				defer inside.Add(-1)
 				it, ok := ctx.Message().(item)
@@ -35,14 +35,14 @@ func TestMailbox_KeepsTheOrderOfEachSender(t *testing.T) {
 					return
 				}
 				if it.n != next[it.from] {
-					t.Errorf("message %d of sender %d came, want %d", it.n, it.from, next[it.from])
+					t.Errorf("got message %d from sender %d, want %d", it.n, it.from, next[it.from])
 				}
 				next[it.from]++
 				handled.Add(1)
-				if it.from == 0 { // actors send as well
+				if it.from == 0 { // actors send too
 					ctx.Send(pids[(i+1)%receivers], item{senders + i, it.n})
 				}
-				if it.n%100 == 0 { // and give their places away
+				if it.n%100 == 0 { // and yield their workers
 					_, _ = ctx.RequestFuture(ctx.Self(), "no reply", time.Millisecond).Wait(ctx)
 				}
 			}))
@@ -110,14 +110,13 @@ func TestMailbox_LimitIsExact(t *testing.T) {
 		}
 		fill("after a stash")
 		child := spawn(t, s, pid, "child", actor.PropsFromFunc(silent))
-		s.Send(pid, do(func(ctx actor.Context) { ctx.Stop(child); panic("so that Terminated waits") }))
+		s.Send(pid, do(func(ctx actor.Context) { ctx.Stop(child); panic("delay Terminated") }))
 		testkit.Advance(time.Minute)
 		fill("after a restart")
 	}, actor.WithGuardian(actor.Strategy{Backoff: time.Second}))
 }
 
-// A mailbox that nobody limits has an end as well, and room for what the actor
-// needs beyond it.
+// The default mailbox is bounded too, but still accepts control messages when it is full.
 func TestMailbox_DefaultLimit(t *testing.T) {
 	const limit = 1 << 20
 	bubble(t, func(t *testing.T, s *actor.System) {
@@ -155,7 +154,7 @@ func TestMailbox_DefaultLimit(t *testing.T) {
 	})
 }
 
-// On a single processor it is the sender that lets its receiver have a turn.
+// On a single processor, the sender must yield for the receiver to run.
 func TestMailbox_ASenderDoesNotRunFarAhead(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const messages, most = 200_000, 10_000
@@ -206,15 +205,15 @@ func TestMailbox_LimitHoldsUnderLoad(t *testing.T) {
 		wg.Wait()
 		synctest.Wait()
 		if handled.Load() != accepted.Load() {
-			t.Errorf("%d messages were handled of %d accepted", handled.Load(), accepted.Load())
+			t.Errorf("handled %d of %d accepted messages", handled.Load(), accepted.Load())
 		}
 		if most.Load() > limit+1 { // one may be in the handler
-			t.Errorf("%d messages waited, want at most %d", most.Load(), limit+1)
+			t.Errorf("%d messages were queued, want at most %d", most.Load(), limit+1)
 		}
 	}, actor.WithWorkers(2))
 }
 
-// heap is the memory in use, after a collection.
+// heap returns the live heap size after a garbage collection.
 func heap() int {
 	runtime.GC()
 	var m runtime.MemStats
@@ -254,7 +253,7 @@ func TestActor_IdleCostsLittleAndNoGoroutine(t *testing.T) {
 	})
 }
 
-// What a burst made a mailbox grow to is given back, however large.
+// A mailbox releases the memory of a burst, whatever its size.
 func TestActor_GivesTheMemoryOfABurstBack(t *testing.T) {
 	for _, burst := range []int{1_000, 100_000} {
 		t.Run(fmt.Sprint(burst), func(t *testing.T) {
@@ -280,7 +279,7 @@ func TestActor_GivesTheMemoryOfABurstBack(t *testing.T) {
 				close(gate)
 				testkit.Advance(time.Minute)
 				if kept := heap() - before; kept > 300_000 {
-					t.Errorf("%d bytes are kept after the burst, want next to none", kept)
+					t.Errorf("%d bytes are retained after the burst, want almost none", kept)
 				}
 			})
 		})

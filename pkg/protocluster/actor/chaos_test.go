@@ -14,10 +14,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// mob is a set of actors that do anything to one another.
+// mob is a set of actors that perform random operations on one another.
 type mob struct {
 	strategies []actor.Strategy
-	lease      lease // of every other
+	lease      lease // guards every second actor
 
 	mu   sync.Mutex
 	pids []*actor.PID
@@ -29,7 +29,7 @@ func (m *mob) any() *actor.PID {
 	return m.pids[rand.IntN(len(m.pids))]
 }
 
-// join adds who spawn starts.
+// join adds the actor that spawn starts.
 func (m *mob) join(spawn func(*actor.Props) *actor.PID) {
 	strategy := m.strategies[rand.IntN(len(m.strategies))]
 	props := actor.PropsFromFunc(m.receive, actor.WithMailboxLimit(50), actor.WithSupervisor(strategy))
@@ -93,7 +93,7 @@ func (m *mob) act(ctx actor.Context, what int) {
 	}
 }
 
-// stumble mostly does nothing.
+// stumble occasionally misbehaves.
 func (m *mob) stumble(ctx actor.Context, odds int) {
 	switch rand.IntN(odds) {
 	case 0:
@@ -113,7 +113,7 @@ func (m *mob) stumble(ctx actor.Context, odds int) {
 	}
 }
 
-// flap loses the lease for a while.
+// flap revokes the lease and later restores it.
 func (m *mob) flap(s *actor.System) {
 	each := func(what func(*actor.PID)) {
 		m.mu.Lock()
@@ -130,7 +130,7 @@ func (m *mob) flap(s *actor.System) {
 	each(s.Resume)
 }
 
-// Whatever actors do, they end when the system does, and nothing is left.
+// Shutdown stops all actors and leaks nothing, whatever they are doing.
 func TestSystem_EndsWhateverItsActorsDo(t *testing.T) {
 	for round := range 10 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {

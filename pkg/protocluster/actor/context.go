@@ -8,31 +8,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// Context is what a handler knows of the message it handles and can do with it.
-// It is a value: kept or handed to another goroutine it goes on meaning the
-// same message. Message, Sender, Self, System, Send, Request, RequestFuture,
-// Respond, Forward and the methods of context.Context may be called from
-// anywhere at any time; all others only by the handler itself.
+// A Context gives a handler access to the current message and to its actor. It is a
+// value: a Context that is saved or passed to another goroutine continues to refer to the
+// same message.
 //
-// As a context.Context it is done when the actor is told to stop (a PoisonPill
-// waits its turn first), when System.Suspend is called, or when the sender's
-// deadline passes; WhileAwaited is for senders that give up earlier. Stopping and
-// Stopped have a context that is never done.
+// Message, Sender, Self, System, Logger, Send, Request, RequestFuture, Respond, Forward
+// and the [context.Context] methods may be called from any goroutine at any time. All
+// other methods may be called only by the handler.
+//
+// As a [context.Context], a Context is done when the actor is told to stop (for a
+// [PoisonPill], when the pill is handled), when [System.Suspend] is called, or when the
+// sender's deadline passes. To detect that the sender canceled earlier, use
+// [WhileAwaited]. The Contexts of [Stopping] and [Stopped] are never done.
 type Context struct {
 	cell    *cell
 	message any
 	sender  *PID
 	meta    *Meta
-	number  uint64 // of the message, in the cell's lifetime
+	number  uint64 // the message's sequence number in this cell
 }
 
 var _ context.Context = Context{}
 
-// Message is what the actor was sent. It shares memory with the sender if that is
-// on the same node: do not modify it.
+// Message returns the message being handled. Do not modify it: if the sender is on the
+// same node, it shares the message's memory.
 //
-// Message and Sender are not inlined. Inlining copies Context with wide loads right
-// after narrow stores, which stalls the processor.
+// Message and Sender are not inlined, because inlining copies the Context with wide loads
+// right after narrow stores, which stalls the processor.
 //
 //go:noinline
 func (c Context) Message() any {
@@ -42,18 +44,18 @@ func (c Context) Message() any {
 	return c.message
 }
 
-// Sender is where a reply goes, or nil.
+// Sender returns the PID that replies are sent to, or nil if there is none.
 //
 //go:noinline
 func (c Context) Sender() *PID { return c.sender }
 
-// Self is the actor's PID.
+// Self returns the actor's PID.
 func (c Context) Self() *PID { return &c.cell.pid }
 
-// System is where the actor lives.
+// System returns the actor's system.
 func (c Context) System() *System { return c.cell.system }
 
-// Header returns what the sender put under key, or "".
+// Header returns the value of the message header key, or "" if it is not set.
 func (c Context) Header(key string) string {
 	if c.meta == nil {
 		return ""
@@ -61,8 +63,8 @@ func (c Context) Header(key string) string {
 	return c.meta.Header[key]
 }
 
-// Method is which of the actor's methods the sender calls, or "" if the message says
-// that alone.
+// Method returns the name of the method that the sender is calling, or "" if the message
+// type determines it.
 func (c Context) Method() string {
 	if c.meta == nil {
 		return ""
@@ -70,10 +72,11 @@ func (c Context) Method() string {
 	return c.meta.Method
 }
 
-// Envelope is the message with all that came with it.
+// Envelope returns the message with its sender and metadata.
 func (c Context) Envelope() Envelope { return Envelope{c.Message(), c.sender, c.meta} }
 
-// WithMessage returns c with another message, for middleware.
+// WithMessage returns a copy of c with the message replaced. It is intended for
+// middleware.
 func (c Context) WithMessage(message any) Context {
 	if v, ok := c.message.(*valued); ok {
 		message = &valued{v.values, message}
@@ -82,20 +85,22 @@ func (c Context) WithMessage(message any) Context {
 	return c
 }
 
-// Send sends message to an actor; nobody can reply to it. An actor on the same node
-// gets the message itself, no copy: do not modify it after any of Send, Request,
-// RequestFuture and Respond.
+// Send sends a one-way message to an actor. An actor on the same node receives the
+// message itself rather than a copy, so do not modify a message after passing it to Send,
+// Request, RequestFuture or Respond.
 func (c Context) Send(to *PID, message any) { c.send(to, Envelope{Message: message}) }
 
-// Request sends message to an actor, whose reply comes as a message to Self. Do not
-// modify message after that.
+// Request sends message to an actor with [Context.Self] as the sender, so that the reply
+// arrives as an ordinary message. Do not modify message afterward.
 func (c Context) Request(to *PID, message any) {
 	c.send(to, Envelope{Message: message, Sender: c.Self()})
 }
 
-// RequestFuture sends message to an actor and returns its reply to come; 0 as
-// time-out means none. Do not modify message after that. ReenterAfter goes on with
-// the reply; a handler that waits for it keeps all other messages waiting.
+// RequestFuture sends message to an actor and returns a future for the reply. A timeout
+// of zero means no timeout. Do not modify message afterward.
+//
+// A handler that waits for the future blocks all of its actor's other messages. Use
+// [Context.ReenterAfter] to continue without blocking.
 func (c Context) RequestFuture(to *PID, message any, timeout time.Duration) *Future {
 	f := c.cell.system.NewFuture(timeout)
 	f.asker.Store(c.asker(to))
@@ -103,9 +108,9 @@ func (c Context) RequestFuture(to *PID, message any, timeout time.Duration) *Fut
 	return f
 }
 
-// Respond sends message to the sender. An error makes the sender's wait fail
-// with it. Without a sender the message is a dead letter. Do not modify message
-// after that: a sender on the same node gets no copy.
+// Respond sends message to the sender. If message is an error, the sender's request fails
+// with it. If there is no sender, the message becomes a [DeadLetter]. Do not modify
+// message afterward.
 func (c Context) Respond(message any) {
 	if c.sender == nil && c.cell.props.unasked != nil && c.cell.props.unasked(c, message) {
 		return
@@ -113,7 +118,7 @@ func (c Context) Respond(message any) {
 	c.send(c.sender, Envelope{Message: message})
 }
 
-// Forward sends the message on as if its sender had sent it there.
+// Forward sends the current message to another actor, keeping its sender and metadata.
 func (c Context) Forward(to *PID) { c.send(to, c.Envelope()) }
 
 func (c Context) send(to *PID, e Envelope) {
@@ -132,13 +137,13 @@ func sendFrom(from Context, to *PID, e Envelope) {
 	if m := from.meta; m != nil && m.Header != nil && to == from.sender {
 		atomic.StoreUint32(&m.answered, 1)
 	}
-	_ = from.cell.system.SendEnvelope(to, e) // what is refused becomes a dead letter or fails the future
+	_ = from.cell.system.SendEnvelope(to, e) // an error becomes a dead letter or fails the future
 }
 
-// Actor is the instance that handles the message.
+// Actor returns the instance that is handling the message.
 func (c Context) Actor() Actor { return c.cell.actor }
 
-// Parent is the PID of the actor that spawned this one, nil for a root actor.
+// Parent returns the PID of the actor's parent, or nil for a root actor.
 func (c Context) Parent() *PID {
 	if c.cell.parent == nil {
 		return nil
@@ -146,7 +151,7 @@ func (c Context) Parent() *PID {
 	return &c.cell.parent.pid
 }
 
-// Children lists the actors that this one spawned and that have not ended.
+// Children returns the PIDs of the actor's children that have not stopped.
 func (c Context) Children() []*PID {
 	if c.cell.extras == nil {
 		return nil
@@ -158,16 +163,17 @@ func (c Context) Children() []*PID {
 	return pids
 }
 
-// Spawn starts a child under a name of its own, or returns nil if the actor has
-// stopped. Any other reason is logged.
+// Spawn starts a child with a generated name. It returns nil if the actor has stopped. On
+// any other error, it logs the error and returns nil.
 func (c Context) Spawn(p *Props) *PID {
 	pid, err := c.SpawnNamed(p, "")
 	c.cell.system.notSpawned(err)
 	return pid
 }
 
-// SpawnNamed starts a child called name, unique among the children; "" picks a
-// name. It fails with ErrNameTaken or ErrStopped.
+// SpawnNamed starts a child with the given name, which must be unique among the actor's
+// children. If name is empty, one is generated. The error wraps [ErrNameTaken] if the
+// name is in use, or [ErrStopped] if the actor has stopped.
 func (c Context) SpawnNamed(p *Props, name string) (*PID, error) {
 	return chain(c.cell.props.spawners, spawnFrom)(c, p, name)
 }
@@ -199,14 +205,15 @@ func spawnFrom(from Context, p *Props, name string) (*PID, error) {
 	return &child.pid, nil
 }
 
-// Stop ends an actor after the message that it is handling.
+// Stop tells an actor to stop after its current message.
 func (c Context) Stop(pid *PID) { c.cell.system.Stop(pid) }
 
-// Poison ends an actor after the messages that it has been sent.
+// Poison tells an actor to stop after it has handled the messages already sent to it.
 func (c Context) Poison(pid *PID) { c.Send(pid, &PoisonPill{}) }
 
-// Watch has *Terminated sent to Self when the actor ends, at once if there is
-// none, and when its node cannot be reached any more. Children are watched anyway.
+// Watch arranges for this actor to receive [*Terminated] when the actor at pid stops or
+// its node becomes unreachable. If that actor does not exist, the message is sent
+// immediately. An actor always watches its children.
 func (c Context) Watch(pid *PID) {
 	extras := c.cell.ensureExtras()
 	if extras.watching == nil {
@@ -216,7 +223,8 @@ func (c Context) Watch(pid *PID) {
 	c.cell.system.sendSystem(pid, &Watch{Watcher: c.Self()})
 }
 
-// Unwatch takes a Watch back; no *Terminated of that actor comes after it.
+// Unwatch cancels a [Context.Watch]. The watch delivers no [*Terminated] after Unwatch
+// returns.
 func (c Context) Unwatch(pid *PID) {
 	if c.cell.extras != nil {
 		delete(c.cell.extras.watching, c.cell.system.key(pid))
@@ -224,31 +232,32 @@ func (c Context) Unwatch(pid *PID) {
 	c.cell.system.sendSystem(pid, &Unwatch{Watcher: c.Self()})
 }
 
-// SetReceiveTimeout has *ReceiveTimeout sent to Self whenever no message came
-// for d after the last was handled; 0 means never.
+// SetReceiveTimeout arranges for the actor to receive [*ReceiveTimeout] every time it has
+// been idle for d. Zero disables the timeout.
 func (c Context) SetReceiveTimeout(d time.Duration) { c.cell.setReceiveTimeout(d) }
 
-// CancelReceiveTimeout takes SetReceiveTimeout back.
+// CancelReceiveTimeout disables the receive timeout.
 func (c Context) CancelReceiveTimeout() { c.cell.cancelReceiveTimeout() }
 
-// Become has receive handle the messages from now on, until a restart.
+// Become makes receive the actor's message handler until the actor restarts.
 func (c Context) Become(receive ReceiveFunc) { c.cell.become([]ReceiveFunc{receive}) }
 
-// BecomeStacked is Become until Unbecome.
+// BecomeStacked is like [Context.Become], but keeps the current handler so that
+// [Context.Unbecome] can restore it.
 func (c Context) BecomeStacked(receive ReceiveFunc) {
 	c.cell.become(append(c.cell.ensureExtras().behaviors, receive))
 }
 
-// Unbecome goes back to what handled messages before the last Become.
+// Unbecome removes the most recent handler set by Become or BecomeStacked.
 func (c Context) Unbecome() {
 	if b := c.cell.ensureExtras().behaviors; len(b) > 0 {
 		c.cell.become(b[:len(b)-1])
 	}
 }
 
-// Stash keeps the message for later, unless that says that the actor stops or restarts.
-// The mailbox's limit does not count what is kept, and the actor's end makes dead
-// letters of it.
+// Stash sets the current message aside until [Context.UnstashAll] is called. It ignores
+// [Restarting], [Stopping] and [Stopped]. Stashed messages do not count toward the
+// mailbox limit, and become dead letters if the actor stops.
 func (c Context) Stash() {
 	switch c.Message().(type) {
 	case *Restarting, *Stopping, *Stopped:
@@ -257,12 +266,12 @@ func (c Context) Stash() {
 	c.cell.ensureExtras().stash.Add(c.Message(), attached{c.sender, c.meta})
 }
 
-// UnstashAll has the stashed messages handled next, in the order in which they
-// were stashed. A restart does the same.
+// UnstashAll moves the stashed messages to the front of the mailbox, in the order in
+// which they were stashed. A restart does the same.
 func (c Context) UnstashAll() { c.cell.unstash() }
 
-// HandleNext has the actor handle those messages before all that wait for it. A full mailbox
-// refuses them.
+// HandleNext puts es at the front of the mailbox. Messages that exceed the mailbox limit
+// are rejected.
 func (c Context) HandleNext(es []Envelope) {
 	var first messages
 	for _, e := range es {
@@ -275,7 +284,7 @@ func (c Context) HandleNext(es []Envelope) {
 	c.cell.putBack(first)
 }
 
-// Deadline is when the sender stops waiting.
+// Deadline returns the time at which the sender stops waiting, if there is one.
 func (c Context) Deadline() (time.Time, bool) {
 	if c.meta == nil || c.meta.Deadline.IsZero() {
 		return time.Time{}, false
@@ -283,14 +292,16 @@ func (c Context) Deadline() (time.Time, bool) {
 	return c.meta.Deadline, true
 }
 
-// Done is closed when the actor is to stop, at System.Suspend, or when the
-// deadline passes.
+// Done returns a channel that is closed when the actor is told to stop, when
+// [System.Suspend] is called, or when the deadline passes.
 func (c Context) Done() <-chan struct{} { return c.scope().Done() }
 
-// Err says why Done is closed: context.Canceled or DeadlineExceeded.
+// Err returns [context.Canceled] or [context.DeadlineExceeded] once Done is closed, and
+// nil before then.
 func (c Context) Err() error { return c.scope().Err() }
 
-// Value returns what WithValue put into the actor's Props under key, or nil.
+// Value returns the value associated with key by [WithValue] or [Context.WithValues], or
+// nil.
 func (c Context) Value(key any) any {
 	switch key {
 	case cellKey{}:
@@ -314,20 +325,20 @@ func (c Context) Value(key any) any {
 		return nil
 	}
 	deadline, _ := c.Deadline()
-	return c.cell.life.Value(c.number, deadline, key) // package context finds its own there
+	return c.cell.life.Value(c.number, deadline, key) // package context looks up its own keys here
 }
 
-// scope returns what ends when the actor is told to stop or is suspended, or at
-// the deadline.
+// scope returns the context that implements Done and Err.
 func (c Context) scope() context.Context {
 	if c.endless() {
-		return context.Background() //nolint:forbidigo // it has no end
+		return context.Background() //nolint:forbidigo // this context is never done
 	}
 	deadline, _ := c.Deadline()
 	return c.cell.life.Context(c.number, deadline)
 }
 
-// endless tells Stopping and Stopped, which are handled after the end.
+// endless reports whether the message is *Stopping or *Stopped. Both are handled after
+// the actor's lifetime has ended.
 func (c Context) endless() bool {
 	switch c.message.(type) {
 	case *Stopping, *Stopped:

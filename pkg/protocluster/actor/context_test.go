@@ -85,7 +85,7 @@ func TestContext_Stash(t *testing.T) {
 		sends[any](s, pid, "b", "c", unstash, "d", unstash, "e")
 		j.check(t, "it: Started, it: a, it: b, it: c, it: d, it: e")
 		if f.Completed() {
-			t.Error("the asker of a stashed message was told something")
+			t.Error("the request of a stashed message completed")
 		}
 
 		open = false
@@ -113,7 +113,7 @@ func TestContext_HandleNext(t *testing.T) {
 	})
 }
 
-// An actor that stashes whatever it cannot handle yet keeps no word of its own end.
+// An actor that stashes every unknown message must not stash its lifecycle messages.
 func TestContext_StashByDefault(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -135,7 +135,7 @@ func TestContext_StashByDefault(t *testing.T) {
 	})
 }
 
-// Stashing in the middle of unstashing keeps the order.
+// Stashing while unstashing preserves the order.
 func TestContext_StashAgain(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var got []int

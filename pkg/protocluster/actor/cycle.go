@@ -12,46 +12,48 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// While a handler waits for a reply, its actor handles nothing else. If whoever
-// is to reply comes to wait for that actor, both stand still until their time is
-// up, and all who ask them. So a request tells who waits for its reply, and a
-// handler looks there for the actor that it is about to wait for.
+// This file detects deadlocks. While a handler waits for a reply, its actor handles no
+// other messages. If the actor that should reply is in turn waiting for the first one,
+// both block until they time out, and so do their callers. Each request therefore records
+// the chain of handlers that are waiting for it, and a handler searches that chain for
+// the actor it is about to wait for.
 
 const (
-	callersMost  = 16      // that are looked at, one after another
-	callersBytes = 2 << 10 // of them that go to another node
+	callersMost  = 16      // maximum length of a chain
+	callersBytes = 2 << 10 // maximum size of the chains sent to another node
 )
 
-// CycleError says that a handler would have waited for its own actor, directly or by
-// way of others. It Is ErrNotDelivered, unless the request was sent to another node
-// before the handler began to wait.
+// A CycleError reports a deadlock: a handler would have waited for its own actor,
+// directly or through other actors. It matches [ErrNotDelivered], or [ErrUnknownOutcome]
+// if the request was sent to another node before the handler began to wait.
 //
-// It is found where handlers wait by System.Ask, or by what is made of it, with their
-// own Context, and within one node also for Context.RequestFuture. Two actors that ask
-// each other at the same moment, each for another caller, are not found.
+// Cycles are detected when handlers pass their own [Context] to [System.Ask] or to
+// functions built on it. Within one node, they are also detected for
+// [Context.RequestFuture]. A deadlock between two actors that call each other at the same
+// time, on behalf of different callers, is not detected.
 type CycleError struct {
-	Actors []string // each waits for the next; the last is the first
+	Actors []string // each waits for the next; the last is the same as the first
 	sent   bool
 }
 
 func (e *CycleError) Error() string {
-	return fmt.Sprintf("actor: %s: each would wait for the next, and none could answer; let one of them use Send, respond"+
-		" before it asks, or go on with ReenterAfter instead of waiting", strings.Join(e.Actors, " → "))
+	return fmt.Sprintf("actor: deadlock: request cycle %s; to break the cycle, use Send, respond before making the "+
+		"request, or use ReenterAfter instead of blocking", strings.Join(e.Actors, " → "))
 }
 
-// Is tells what became of the request.
+// Is reports whether target describes the outcome of the request.
 func (e *CycleError) Is(target error) bool {
 	return target == ErrNotDelivered && !e.sent || target == ErrUnknownOutcome && e.sent
 }
 
-// asker is a handler that has asked.
+// asker is a handler that has made a request.
 type asker struct {
 	cell    *cell
-	to      *PID // whom it has asked
-	sender  *PID // of the message that it handles, as is meta
+	to      *PID // the target of the request
+	sender  *PID // sender and meta belong to the message being handled
 	meta    *Meta
-	hook    uint64 // the number of that message if it is *Started or *Stopping, else 0
-	blocked func() // to be called when it waits for the reply, or nil; guarded by the future's mu
+	hook    uint64 // the message's number if it is *Started or *Stopping, otherwise 0
+	blocked func() // if non-nil, called when the handler blocks; guarded by the future's mu
 }
 
 type askerKey struct{}
@@ -65,16 +67,16 @@ func (c Context) asker(to *PID) *asker {
 	return a
 }
 
-// awaited is the start or the end of an actor that others wait for.
+// awaited tracks the callers that are waiting for an actor to start or stop.
 type awaited struct {
-	hook uint64 // the number of *Started or *Stopping
+	hook uint64 // the number of the *Started or *Stopping message
 
 	mu    sync.Mutex
-	by    []Envelope // what stands for their wait
-	asked []*Future  // for which the handler has waited
+	by    []Envelope // the waiting requests
+	asked []*Future  // futures that the lifecycle handler has waited for
 }
 
-// awaited is that of the hook of that number.
+// awaited returns the record for the lifecycle message with the given number.
 func (c *cell) awaited(hook uint64) *awaited {
 	for {
 		w := c.awaits.Load()
@@ -82,7 +84,7 @@ func (c *cell) awaited(hook uint64) *awaited {
 		case w != nil && w.hook == hook:
 			return w
 		case w != nil && w.hook > hook:
-			return &awaited{hook: hook} // that is over, and matters to nobody
+			return &awaited{hook: hook} // already handled, so the record is discarded
 		}
 		if c.awaits.CompareAndSwap(w, &awaited{hook: hook}) {
 			return c.awaits.Load()
@@ -90,13 +92,16 @@ func (c *cell) awaited(hook uint64) *awaited {
 	}
 }
 
-// OnBehalf notes that whoever waits for the reply to e waits for c's handler too: if
-// that asks one of them, it gets a CycleError. It is for *Started and *Stopping, for
-// which others wait without having sent them, and returns c. It may be called at any
-// time while that is handled, by anybody.
+// OnBehalf records that the callers waiting for a reply to e are also waiting for c's
+// handler, and returns c. If the handler sends a request to one of them, it gets a
+// [CycleError].
+//
+// OnBehalf is intended for [Started] and [Stopping], which callers wait for without
+// having sent them. It may be called from any goroutine while that message is being
+// handled.
 func (c Context) OnBehalf(e Envelope) Context {
 	if f := FutureOf(e.Sender); (f == nil || f.asker.Load() == nil) && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
-		return c // no handler does
+		return c // no handler is waiting for e
 	}
 	w := c.cell.awaited(c.number)
 	w.mu.Lock()
@@ -110,7 +115,7 @@ func (c Context) OnBehalf(e Envelope) Context {
 	return c
 }
 
-// over reports whether nobody waits for the reply to e any more.
+// over reports whether the caller has stopped waiting for a reply to e.
 func (e Envelope) over() bool {
 	if f := FutureOf(e.Sender); f != nil {
 		return f.Completed()
@@ -118,7 +123,8 @@ func (e Envelope) over() bool {
 	return e.Meta != nil && !e.Meta.Deadline.IsZero() && time.Until(e.Meta.Deadline) <= 0
 }
 
-// those returns who waits. If f is not nil, it is looked at again when there are more.
+// those returns the waiting requests. If f is not nil, it is checked for a cycle again
+// whenever a request is added.
 func (w *awaited) those(f *Future) []Envelope {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,11 +134,10 @@ func (w *awaited) those(f *Future) []Envelope {
 	return slices.DeleteFunc(slices.Clone(w.by), Envelope.over)
 }
 
-// blocks reports whether a handler waits for f and does nothing else.
+// blocks reports whether a handler is blocked on f.
 func (f *Future) blocks() bool { return f.state.Load()&blocking != 0 }
 
-// block notes that a waits for f from now on, and does nothing else. If that would be
-// in vain, f fails.
+// block records that a is now blocked on f, and fails f if that completes a cycle.
 func (f *Future) block(a *asker) {
 	f.mu.Lock()
 	f.state.Or(blocking)
@@ -145,8 +150,8 @@ func (f *Future) block(a *asker) {
 	f.look()
 }
 
-// look fails f if whoever was asked waits for its asker. Where somebody on the way
-// there does not wait yet, it looks again when that one does.
+// look fails f if the target of its request is waiting for the requester. If a handler in
+// the chain has not blocked yet, the check is repeated when it does.
 func (f *Future) look() {
 	a := f.asker.Load()
 	if a == nil || a.to == nil {
@@ -158,7 +163,8 @@ func (f *Future) look() {
 	}
 }
 
-// blocksOr is blocks, and has then called if that becomes true later.
+// blocksOr is like blocks, but if no handler is blocked on f yet, it arranges for then to
+// be called when one is.
 func (f *Future) blocksOr(then func()) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -176,8 +182,8 @@ func (f *Future) blocksOr(then func()) bool {
 	return false
 }
 
-// drop fails f, whose asker would wait for to in a cycle. The request is not handled
-// any more, unless it is on another node.
+// drop fails f with a CycleError. A local request is then skipped; one that was sent to
+// another node may still run.
 func (f *Future) drop(to *PID, way []*PID) {
 	e := &CycleError{sent: f.state.Load()&sent != 0 && cellOf(to) == nil}
 	for _, pid := range slices.Backward(way) {
@@ -190,9 +196,10 @@ func (f *Future) drop(to *PID, way []*PID) {
 	})
 }
 
-// way returns who waits for f, as far as that many, each of whom the next waits for, if
-// to is among them: it is the last. What is found depends on who waits by now, so asked
-// is looked at again when there are more.
+// way follows the chain of handlers blocked on f, up to the given length. If it reaches
+// to, it returns the chain with to as the last element; otherwise it returns nil. The
+// result depends on which handlers have blocked so far, so asked is checked again when
+// more of them do.
 func (f *Future) way(to *PID, asked *Future, most int) []*PID {
 	a := f.asker.Load()
 	if most == 0 || a == nil || !f.blocksOr(asked.look) {
@@ -209,7 +216,7 @@ func (f *Future) way(to *PID, asked *Future, most int) []*PID {
 	return append([]*PID{self}, way...)
 }
 
-// way is that of those who wait for what a does.
+// way is like Future.way for the callers that are waiting for a.
 func (a *asker) way(to *PID, asked *Future, most int) []*PID {
 	if a.hook == 0 {
 		return a.cell.system.way(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, most)
@@ -222,7 +229,7 @@ func (a *asker) way(to *PID, asked *Future, most int) []*PID {
 	return nil
 }
 
-// way is that of those who wait for the reply to e.
+// way is like Future.way for the callers that are waiting for a reply to e.
 func (s *System) way(e Envelope, to *PID, asked *Future, most int) []*PID {
 	if f := FutureOf(e.Sender); f != nil && f.asker.Load() != nil {
 		return f.way(to, asked, most)
@@ -243,8 +250,8 @@ func (s *System) way(e Envelope, to *PID, asked *Future, most int) []*PID {
 	return nil
 }
 
-// callers are the chains of those who wait, as a message has told of them that is not
-// answered yet.
+// callers returns the chains of waiting handlers in the message's header, or nil if the
+// message has been answered.
 func (m *Meta) callers() []string {
 	if m == nil || m.Header[grains.Callers] == "" || atomic.LoadUint32(&m.answered) != 0 {
 		return nil
@@ -252,7 +259,8 @@ func (m *Meta) callers() []string {
 	return strings.Split(m.Header[grains.Callers], "\n\n")
 }
 
-// telling is e for another node, with those who wait for the reply.
+// telling returns e with a header that lists the handlers waiting for its reply, for
+// delivery to another node.
 func (s *System) telling(e Envelope) Envelope {
 	f := FutureOf(e.Sender)
 	if f == nil || f.asker.Load() == nil {
@@ -271,8 +279,9 @@ func (s *System) telling(e Envelope) Envelope {
 	return e
 }
 
-// callers are the chains of those who wait for f, as a header has them: a line for each,
-// of whom the next waits for, and an empty line between two chains.
+// callers encodes the chains of handlers waiting for f as a header value. Each handler is
+// on its own line, followed by the handler that waits for it. Blank lines separate
+// chains.
 func (f *Future) callers() string {
 	text := strings.Join(f.chains(callersMost), "\n\n")
 	if len(text) > callersBytes {
@@ -302,7 +311,7 @@ func (f *Future) chains(most int) []string {
 	return chains
 }
 
-// chains are those of who waits for what a does.
+// chains returns the chains of handlers that are waiting for a.
 func (a *asker) chains(most int) (chains []string) {
 	waits := []Envelope{{Sender: a.sender, Meta: a.meta}}
 	if a.hook != 0 {
@@ -322,7 +331,8 @@ func (a *asker) chains(most int) (chains []string) {
 	return chains
 }
 
-// waiting is what grains.Waiting asks for: who waits while c's handler does.
+// waiting returns the value for the grains.Waiting key: the handlers that are blocked
+// whenever c's handler is.
 func (c Context) waiting() string {
 	if !c.cell.InTurn() {
 		return ""
@@ -333,8 +343,8 @@ func (c Context) waiting() string {
 	return f.callers()
 }
 
-// known is the actor's own PID if it lives here, and else pid. One that is still
-// to be activated is known by its later name.
+// known returns the canonical PID of a local actor, and otherwise pid. An actor that has
+// yet to be activated is identified by the name it will have.
 func (s *System) known(pid *PID) *PID {
 	if c := s.local(pid); c != nil {
 		return &c.pid
@@ -345,7 +355,7 @@ func (s *System) known(pid *PID) *PID {
 	return pid
 }
 
-// same compares what known has returned.
+// same reports whether two results of System.known identify the same actor.
 func same(p, q *PID) bool {
 	if cellOf(p) != nil || cellOf(q) != nil {
 		return cellOf(p) == cellOf(q)
@@ -353,7 +363,8 @@ func same(p, q *PID) bool {
 	return p.Equal(q)
 }
 
-// text is how users know an actor: a virtual one by its identity.
+// text returns an actor's name for error messages. A virtual actor is named by its
+// identity.
 func text(pid *PID) string {
 	const most = 100
 	s := pid.String()

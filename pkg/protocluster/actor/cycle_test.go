@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A wait is one of the ways in which a handler asks and waits.
+// A wait is one way for a handler to make a blocking request.
 type wait struct {
 	name string
 	ask  func(ctx actor.Context, to *actor.PID, message any) (any, error)
@@ -22,7 +22,7 @@ type wait struct {
 
 var waits = []wait{
 	{"Ask", func(ctx actor.Context, to *actor.PID, m any) (any, error) { return ctx.System().Ask(ctx, to, m) }},
-	{"Ask with a context of its own", func(ctx actor.Context, to *actor.PID, m any) (any, error) {
+	{"Ask with a derived context", func(ctx actor.Context, to *actor.PID, m any) (any, error) {
 		within, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		return ctx.System().Ask(within, to, m)
@@ -37,7 +37,8 @@ var waits = []wait{
 	}},
 }
 
-// relay has a puppet ask the first of those actors to ask the next, and so on.
+// relay returns a message that makes a puppet call the first actor, which calls the next,
+// and so on.
 func relay(w wait, through ...*actor.PID) do {
 	return func(ctx actor.Context) {
 		if len(through) == 0 {
@@ -72,8 +73,8 @@ func TestCycle_FailsAtOnceByName(t *testing.T) {
 					_, err := s.Ask(t.Context(), cart, relay(w, row.through...))
 					var cycle *actor.CycleError
 					require.ErrorAs(t, err, &cycle)
-					assert.Contains(t, err.Error(), "actor: "+row.want+": each would wait for the next")
-					assert.NotErrorIs(t, err, actor.ErrNotDelivered, "the first actor has answered")
+					assert.Contains(t, err.Error(), "actor: deadlock: request cycle "+row.want+"; to break the cycle")
+					assert.NotErrorIs(t, err, actor.ErrNotDelivered, "the first actor replied")
 					assert.ErrorIs(t, cycle, actor.ErrNotDelivered)
 					assert.Less(t, time.Since(began), time.Minute)
 				}
@@ -87,7 +88,7 @@ func TestCycle_FailsAtOnceByName(t *testing.T) {
 	}
 }
 
-// What was asked in a cycle is not handled when the actor is free again.
+// A request that would have deadlocked is not handled later.
 func TestCycle_IsNotExecuted(t *testing.T) {
 	for _, w := range waits {
 		bubble(t, func(t *testing.T, s *actor.System) {
@@ -96,7 +97,7 @@ func TestCycle_IsNotExecuted(t *testing.T) {
 			j.take()
 			_, err := s.Ask(t.Context(), a, do(func(ctx actor.Context) {
 				_, err := w.ask(ctx, b, do(func(ctx actor.Context) {
-					_, err := w.ask(ctx, a, "in vain")
+					_, err := w.ask(ctx, a, "skipped")
 					ctx.Respond(err)
 				}))
 				ctx.Respond(err)
@@ -107,17 +108,17 @@ func TestCycle_IsNotExecuted(t *testing.T) {
 	}
 }
 
-// Who goes on without waiting may be asked back.
+// A caller that does not block may be called back.
 func TestCycle_ThatBlocksNobodyIsLegal(t *testing.T) {
 	ask := waits[0].ask
 	rows := []struct {
 		name  string
-		first func(ctx actor.Context, to *actor.PID, message any) // asks, and responds
+		first func(ctx actor.Context, to *actor.PID, message any) // makes a request and responds
 	}{
 		{"ReenterAfter", func(ctx actor.Context, to *actor.PID, m any) {
 			ctx.ReenterAfter(ctx.RequestFuture(to, m, time.Minute), func(v any, err error) { ctx.Respond(v) })
 		}},
-		{"ReenterAfter, and then it takes its time", func(ctx actor.Context, to *actor.PID, m any) {
+		{"ReenterAfter, then a slow handler", func(ctx actor.Context, to *actor.PID, m any) {
 			ctx.ReenterAfter(ctx.RequestFuture(to, m, time.Minute), func(v any, err error) { ctx.Respond(v) })
 			pass(time.Second)
 		}},
@@ -135,7 +136,7 @@ func TestCycle_ThatBlocksNobodyIsLegal(t *testing.T) {
 			}()
 			pass(time.Second)
 		}},
-		{"it has given up", func(ctx actor.Context, to *actor.PID, m any) {
+		{"the caller has timed out", func(ctx actor.Context, to *actor.PID, m any) {
 			_, err := ctx.System().AskUntil(ctx, time.Now().Add(time.Second), to, do(func(ctx actor.Context) {
 				pass(2 * time.Second)
 				m.(do)(ctx)
@@ -167,7 +168,7 @@ func TestCycle_ThatBlocksNobodyIsLegal(t *testing.T) {
 	}
 }
 
-// An actor that has answered may ask whoever asked it.
+// An actor that has replied may call its caller.
 func TestCycle_AnswerFirst(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -189,8 +190,7 @@ func TestCycle_AnswerFirst(t *testing.T) {
 	})
 }
 
-// Many actors ask each other without a plan: nobody waits for long, and all are free
-// in the end.
+// With arbitrary call chains, no request blocks for long and all actors end up idle.
 func TestCycle_AnyPlan(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -198,7 +198,7 @@ func TestCycle_AnyPlan(t *testing.T) {
 		for i := range pids {
 			pids[i] = s.Spawn(j.puppet(""))
 		}
-		for i := range 200 { // one chain at a time: two may block each other without a cycle of callers
+		for i := range 200 { // one at a time, since concurrent chains can deadlock undetected
 			w, through := waits[i%len(waits)], []*actor.PID{}
 			for n := i; n > 0; n /= 3 {
 				through = append(through, pids[(i+n)%len(pids)])
@@ -219,7 +219,7 @@ func TestCycle_AnyPlan(t *testing.T) {
 	})
 }
 
-// Whoever has an actor started waits for its *Started.
+// A caller that triggers an activation waits for its *Started handler.
 func TestCycle_OnBehalf(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		first := spawn(t, s, nil, "first", new(journal).puppet("first"))

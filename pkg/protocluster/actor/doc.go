@@ -1,47 +1,52 @@
-// Package actor runs actors in one process: state that only messages touch.
+// Package actor runs actors within a process. An actor owns its state and interacts with
+// the rest of the program only through messages.
 //
-// # Promises
+// Create a [System], describe an actor with [Props], and start it with [System.Spawn].
+// Send messages to the resulting [PID] with [System.Send], or make requests with [Ask].
 //
-//   - An actor handles one message at a time. Messages from one sender to one
-//     actor are handled in the order sent; system messages (stop, watch,
-//     terminated) go first.
-//   - A message is handled at most once. What cannot be delivered fails the
-//     asker's Future, or else is published as a *DeadLetter. A request is not
-//     handled once its asker has given up, or its deadline has passed.
-//   - A message to an actor of the same system is not copied: neither who has sent
-//     it nor who gets it may modify it.
-//   - Sending never blocks, though a sender far ahead of its receiver lets other
-//     goroutines run first. Beyond WithMailboxLimit, a million messages unless
-//     set, a sender gets ErrMailboxFull.
-//   - A panic in a handler is that actor's failure. Its supervisor resumes,
-//     restarts or stops it, or escalates; asking callers get a *PanicError.
-//   - An actor ends after all its children. Watchers are told once. Its timers
-//     end with it; a PoisonPill waits for what it goes on with after a Future.
+// # Guarantees
 //
-// Not promised: that a message sent is handled (its actor may stop first), any
-// order between different senders, or a bound on how long a handler may take.
+//   - An actor handles one message at a time. Messages from one sender to one actor are
+//     handled in the order in which they were sent. System messages (stop, watch and
+//     terminated) are handled first.
+//   - A message is handled at most once. An undeliverable message fails the caller's
+//     request or is published as a [DeadLetter]. A request is skipped if its caller has
+//     canceled it or its deadline has passed.
+//   - Messages within a system are not copied. Neither the sender nor the receiver may
+//     modify them.
+//   - Sending never blocks, although a sender that is far ahead of its receiver yields to
+//     other goroutines. When a mailbox is full, sending fails with [ErrMailboxFull]. The
+//     default limit is about a million messages; see [WithMailboxLimit].
+//   - A panic in a handler affects only that actor. Its supervisor resumes, restarts or
+//     stops it, or escalates the failure; see [Strategy]. A waiting caller gets a
+//     [PanicError].
+//   - An actor stops after all of its children, and each watcher is notified once. Its
+//     timers stop with it. A [PoisonPill] waits for pending continuations.
+//
+// There is no guarantee that a message is handled, because the actor may stop first.
+// Messages from different senders are not ordered, and handlers have no time limit.
 //
 // # Errors
 //
-// A failed request is ErrNotDelivered (definitely not executed: ErrNoActor,
-// ErrStopped, ErrMailboxFull), ErrUnknownOutcome (a time-out after sending), a
-// *PanicError, or the error that the actor replied with. A *CycleError says that
-// handlers would have waited for each other; it names them.
+// A failed request returns one of the following:
+//
+//   - An error that matches [ErrNotDelivered]: the request was not executed, and is safe
+//     to retry. If the error also matches [ErrPermanent], retrying will not help.
+//   - An error that matches [ErrUnknownOutcome]: the request may have been executed, for
+//     example because it timed out after it was sent.
+//   - A [ReplyError] that wraps the actor's own error or a [PanicError].
+//
+// A [CycleError] reports a deadlock and names the actors involved.
 //
 // # Goroutines
 //
-// A System starts workers as they are needed, 2×GOMAXPROCS that compute plus
-// one for each handler that blocks; Shutdown ends them and waits. Timers
-// (receive timeouts, restarts with backoff, the Scheduler, futures) run on the
-// runtime's own.
+// A System starts workers on demand: up to twice GOMAXPROCS, plus one for each blocked
+// handler. [System.Shutdown] stops them and waits for them. Receive timeouts, restart
+// backoff, futures and the [Scheduler] use runtime timers.
 //
-// # Reading order
+// # Source layout
 //
-// The Example in example_test.go, then actor.go and context.go, which are what
-// a user sees; cell.go, lifecycle.go and supervision.go are the life of one
-// actor. reenter.go, reenter_func.go and cycle.go are about actors that wait for
-// others, giveup.go about those who no longer do; guard.go and fence.go are for
-// actors that only one node may run. Package internal/dispatch gives them turns,
-// internal/names finds them by name, internal/lifetime makes their contexts,
-// internal/holdback keeps replies, internal/timers sends later and bounds waits.
+// Start with actor.go and context.go. The lifecycle is in cell.go, lifecycle.go and
+// supervision.go, reentrancy in reenter.go, deadlock detection in cycle.go, and support
+// for single activations in guard.go and fence.go.
 package actor

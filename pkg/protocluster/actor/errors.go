@@ -9,38 +9,39 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/lifetime"
 )
 
-// What became of a message that failed falls into two classes, which errors.Is
-// tells apart: it was definitely not executed, or nobody knows.
+// Errors that describe the outcome of a message. Test for them with [errors.Is].
 var (
-	// ErrNotDelivered says that the message was definitely not executed:
-	// sending it again is safe.
+	// ErrNotDelivered reports that the message was definitely not executed, so it is safe
+	// to send again.
 	ErrNotDelivered = errors.New("actor: not delivered")
-	// ErrUnknownOutcome says that the message may have been executed.
+	// ErrUnknownOutcome reports that the message may or may not have been executed.
 	ErrUnknownOutcome = errors.New("actor: outcome unknown: the message may or may not have been executed")
 
-	// ErrNoActor: no actor has the PID's id. Is ErrNotDelivered.
+	// ErrNoActor reports that no actor has the PID's ID. It wraps [ErrNotDelivered].
 	ErrNoActor = fmt.Errorf("%w: no such actor", ErrNotDelivered)
-	// ErrStopped: the actor or its system has stopped. Is ErrNotDelivered.
+	// ErrStopped reports that the actor or its system has stopped. It wraps
+	// [ErrNotDelivered].
 	ErrStopped = fmt.Errorf("%w: stopped", ErrNotDelivered)
-	// ErrMailboxFull: the mailbox has reached its limit. Is ErrNotDelivered.
+	// ErrMailboxFull reports that the mailbox has reached its limit. It wraps
+	// [ErrNotDelivered].
 	ErrMailboxFull = fmt.Errorf("%w: mailbox full", ErrNotDelivered)
 	// ErrPermanent reports that the message was not executed and that sending it again
 	// would fail in the same way, for example because it is too large or cannot be
 	// encoded. It wraps [ErrNotDelivered], so check for it first when deciding whether to
 	// retry.
 	ErrPermanent = fmt.Errorf("%w: permanent failure", ErrNotDelivered)
-	// ErrSuspended is the cause, by context.Cause, of a Context that
-	// System.Suspend ended. Is context.Canceled.
+	// ErrSuspended is the [context.Cause] of a [Context] canceled by [System.Suspend]. It
+	// wraps [context.Canceled].
 	ErrSuspended = lifetime.ErrSuspended
-	// ErrNameTaken: another actor of the system has that name.
+	// ErrNameTaken reports that another actor in the system already has the name.
 	ErrNameTaken = errors.New("actor: name taken")
 )
 
-// RejectedError refuses a message for now: it was not executed. As a reply it
-// fails the asker just as a refusal before delivery does.
+// A RejectedError reports that a message was rejected without being executed. When an
+// actor replies with one, the caller's request fails as if it had never been delivered.
 type RejectedError struct {
 	Reason     error
-	RetryAfter time.Duration // 0: whenever the sender likes
+	RetryAfter time.Duration // how long to wait before retrying; zero means no minimum
 }
 
 func (e *RejectedError) Error() string {
@@ -50,47 +51,47 @@ func (e *RejectedError) Error() string {
 	return fmt.Sprintf("%v; retry after %v", e.Reason, e.RetryAfter)
 }
 
-// Unwrap returns the reason, which is an ErrNotDelivered.
+// Unwrap returns e.Reason, which should match [ErrNotDelivered].
 func (e *RejectedError) Unwrap() error { return e.Reason }
 
-// PanicError is the failure of an actor whose handler panicked. Whoever waits
-// for the reply to the message that it handled gets it as the error.
+// A PanicError reports that a handler panicked. It is passed to the actor's supervisor,
+// and to the caller if the message was a request.
 type PanicError struct {
-	Value any    // what panic was called with
-	Stack string // of the handler's goroutine
+	Value any    // the value passed to panic
+	Stack string // the stack trace of the handler's goroutine
 }
 
 func (e *PanicError) Error() string { return fmt.Sprintf("actor: handler panicked: %v", e.Value) }
 
-// Unwrap returns the panic's value if that is an error.
+// Unwrap returns the panic value if it is an error, and nil otherwise.
 func (e *PanicError) Unwrap() error {
 	err, _ := e.Value.(error)
 	return err
 }
 
-// ReplyError is the reply of an actor that answered with an error: the message
-// was executed. It matches what the error matches, except ErrNotDelivered and
-// ErrUnknownOutcome, which would be about a message that the actor itself had
-// sent.
+// A ReplyError wraps an error that an actor replied with, which means that the request
+// was executed. It matches everything that Err matches except [ErrNotDelivered],
+// [ErrPermanent] and [ErrUnknownOutcome], because those would describe a message that the
+// actor itself sent.
 type ReplyError struct{ Err error }
 
 func (e *ReplyError) Error() string { return e.Err.Error() }
 
-// Is reports whether the actor's error is target.
+// Is reports whether the actor's error matches target.
 func (e *ReplyError) Is(target error) bool {
 	return target != ErrNotDelivered && target != ErrUnknownOutcome && target != ErrPermanent && errors.Is(e.Err, target)
 }
 
-// As finds target in the actor's error.
+// As finds the first error in the actor's error tree that matches target.
 func (e *ReplyError) As(target any) bool { return errors.As(e.Err, target) }
 
-// TimeoutError ends an ask whose reply did not come in time. It is a
-// context.DeadlineExceeded, and ErrUnknownOutcome or ErrNotDelivered by
-// whether the message had left.
+// A TimeoutError reports that a reply did not arrive in time. It matches
+// [context.DeadlineExceeded]. It also matches [ErrUnknownOutcome] if the request had been
+// sent, and [ErrNotDelivered] if it had not.
 type TimeoutError struct {
-	After time.Duration // 0 if a context's deadline ended the wait
+	After time.Duration // the timeout, or zero if a context's deadline passed
 	Class error         // ErrUnknownOutcome or ErrNotDelivered
-	Cause error         // why the message had not left, if that is known
+	Cause error         // why the request had not been sent, if known
 }
 
 func (e *TimeoutError) Error() string {
@@ -104,7 +105,7 @@ func (e *TimeoutError) Error() string {
 	return text
 }
 
-// Unwrap returns both classes of the error, and the cause.
+// Unwrap returns e.Class, [context.DeadlineExceeded] and, if it is set, e.Cause.
 func (e *TimeoutError) Unwrap() []error {
 	errs := []error{e.Class, context.DeadlineExceeded}
 	if e.Cause != nil {

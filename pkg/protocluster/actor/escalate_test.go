@@ -30,9 +30,9 @@ func TestEscalate_TwoLevelsThenResume(t *testing.T) {
 	})
 }
 
-// Children that fail together are one failure of a supervisor that escalates.
+// Children that fail together count as one failure of an escalating supervisor.
 func TestEscalate_FromManyChildrenAtOnce(t *testing.T) {
-	const many = 11 // one more than a supervisor may be restarted
+	const many = 11 // one more than the restart limit
 	escalate := actor.WithSupervisor(actor.Strategy{Decide: always(actor.DirectiveEscalate)})
 	for _, name := range []string{"while the supervisor is busy", "while it waits for its restart"} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestEscalate_FromManyChildrenAtOnce(t *testing.T) {
 					s.Send(parent, do(func(actor.Context) { pass(time.Second) }))
 				}
 				for _, child := range children {
-					s.Send(child, fail("the database is away"))
+					s.Send(child, fail("database unavailable"))
 					testkit.Advance(time.Millisecond)
 				}
 				testkit.Advance(time.Minute)
@@ -63,7 +63,8 @@ func TestEscalate_FromManyChildrenAtOnce(t *testing.T) {
 	}
 }
 
-// One that escalates a trifle may have a child that fails for worse before it goes on.
+// While a supervisor waits for a decision on a minor failure, another child may fail more
+// seriously.
 func TestEscalate_EachFailureIsDecidedAbout(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -77,7 +78,7 @@ func TestEscalate_EachFailureIsDecidedAbout(t *testing.T) {
 		a, b := spawn(t, s, parent, "a", j.puppet("a")), spawn(t, s, parent, "b", j.puppet("b"))
 		j.take()
 		s.Send(parent, do(func(actor.Context) { pass(time.Second) }))
-		s.Send(a, fail("a trifle"))
+		s.Send(a, fail("minor"))
 		synctest.Wait()
 		s.Send(b, fail("worse"))
 		testkit.Advance(time.Minute)
@@ -109,7 +110,7 @@ func TestEscalate_ToAParentThatRestartsOrStops(t *testing.T) {
 	}
 }
 
-// A child may fail while its parent's restart already stops it.
+// A child may fail while its parent's restart is stopping it.
 func TestEscalate_FromAChildThatIsBeingStopped(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal

@@ -7,8 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/dispatch"
 )
 
-// DeadLetter is the event of a message that reached nobody. What a subscriber sends
-// while it is told of one has none: that could go on without end.
+// A DeadLetter is the event published for a message that could not be delivered. To
+// prevent infinite loops, messages that a subscriber sends while handling a DeadLetter do
+// not produce dead letters.
 type DeadLetter struct {
 	To      *PID
 	Message any
@@ -16,17 +17,17 @@ type DeadLetter struct {
 	Reason  error
 }
 
-// EventStream hands events to whoever subscribed. The zero value is ready for
-// use, by any number of goroutines.
+// An EventStream delivers events to subscribers. It is safe for concurrent use, and the
+// zero value is ready to use.
 type EventStream struct {
 	mu       sync.Mutex
-	handlers []*func(event any) // replaced whole, so that Publish needs no copy
-	letters  []uintptr          // goroutines that tell of a dead letter
+	handlers []*func(event any) // copied on write, so that Publish need not copy
+	letters  []uintptr          // goroutines that are publishing a dead letter
 }
 
-// Subscribe has handler called with each event from now on, on the publisher's
-// goroutine: it must be quick and must not block. The returned function ends
-// that; one call that is under way may still finish after it.
+// Subscribe registers handler to be called with every future event. The handler runs on
+// the publisher's goroutine, so it must return quickly and must not block. A call that is
+// already in progress may finish after unsubscribe returns.
 func (s *EventStream) Subscribe(handler func(event any)) (unsubscribe func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,8 +39,7 @@ func (s *EventStream) Subscribe(handler func(event any)) (unsubscribe func()) {
 	}
 }
 
-// Publish calls every subscriber's handler with event, in the order in which
-// they subscribed.
+// Publish calls each subscriber's handler with event, in the order of subscription.
 func (s *EventStream) Publish(event any) {
 	if _, lost := event.(*DeadLetter); lost {
 		me := dispatch.Self()
@@ -56,7 +56,8 @@ func (s *EventStream) Publish(event any) {
 	}
 }
 
-// beginLetter notes that a goroutine tells of a dead letter; false if it does already.
+// beginLetter records that a goroutine is publishing a dead letter. It returns false if
+// the goroutine is already publishing one.
 func (s *EventStream) beginLetter(me uintptr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

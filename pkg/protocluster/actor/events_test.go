@@ -44,7 +44,7 @@ func TestEventStream_AHandlerMaySubscribeAndPublish(t *testing.T) {
 	}
 }
 
-// A listener that has ended, or is full, would else be told for ever that it was not told.
+// Otherwise, a subscriber that forwards to a stopped or full actor would loop forever.
 func TestDeadLetter_OfASubscriberIsNotPublished(t *testing.T) {
 	system := newSystem(t)
 	full := system.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
@@ -53,7 +53,7 @@ func TestDeadLetter_OfASubscriberIsNotPublished(t *testing.T) {
 	}
 	told, others := 0, 0
 	system.Events().Subscribe(func(event any) {
-		if told++; told < 100 { // a real one has no such limit
+		if told++; told < 100 { // keeps a failing test from looping forever
 			system.Send(full, event)
 		}
 	})
@@ -61,7 +61,7 @@ func TestDeadLetter_OfASubscriberIsNotPublished(t *testing.T) {
 	for want := 1; want <= 2; want++ {
 		system.Send(actor.NewPID("", "nobody"), "lost")
 		if told != want || others != want {
-			t.Errorf("after %d dead letters one subscriber was told %d times and the other %d", want, told, others)
+			t.Errorf("after %d dead letters, the subscribers got %d and %d events", want, told, others)
 		}
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Hello asks a greeter to greet.
+// Hello is a request for a greeting.
 type Hello struct{ Name string }
 
-// greeter counts whom it has greeted; no lock is needed for that.
+// greeter counts its greetings. It needs no lock.
 type greeter struct{ greeted int }
 
 func (g *greeter) Receive(ctx actor.Context) {
@@ -51,11 +51,11 @@ func Example() {
 	// goodbye
 }
 
-// errCorrupt is a failure after which the worker's state is not to be trusted.
+// errCorrupt means that the worker's state can no longer be trusted.
 var errCorrupt = errors.New("corrupt state")
 
-// A supervisor decides by the failure: a worker whose state is corrupt starts
-// afresh, any other goes on as it is.
+// This supervisor restarts a worker whose state is corrupt, and resumes it after any
+// other failure.
 func ExampleStrategy() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -80,7 +80,7 @@ func ExampleStrategy() {
 			ctx.Forward(ctx.Children()[0])
 		}
 	}, actor.WithSupervisor(actor.Strategy{
-		MaxRestarts: 3, // in a minute; a fourth failure stops the worker
+		MaxRestarts: 3, // per minute; a fourth failure stops the worker
 		Within:      time.Minute,
 		Decide: func(reason error) actor.Directive {
 			if errors.Is(reason, errCorrupt) {

@@ -37,7 +37,7 @@ func TestContext_Fence(t *testing.T) {
 		props := new(journal).puppet("it")
 		for _, want := range []actor.Token{{}, {Epoch: 12, Counter: 3}} {
 			pid := s.Spawn(props.With(actor.WithFence(want)))
-			s.Send(pid, fail("so that it restarts"))
+			s.Send(pid, fail("force a restart"))
 			got, err := within[actor.Token](t, s, pid, func(ctx actor.Context) any { return ctx.Fence() })
 			if got != want || err != nil {
 				t.Errorf("Fence() = %v, %v, want %v", got, err, want)
@@ -46,25 +46,24 @@ func TestContext_Fence(t *testing.T) {
 	})
 }
 
-// vault is storage that refuses what a newer activation would not want.
+// vault is a store that rejects writes with stale fencing tokens.
 type vault struct {
 	mu    sync.Mutex
 	value string
-	newer actor.Token // of the newest that has written
+	newer actor.Token // the newest token seen
 }
 
 func (v *vault) write(value string, fence actor.Token) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if fence.Compare(v.newer) < 0 {
-		return fmt.Errorf("vault: write under %v refused, %v has written since", fence, v.newer)
+		return fmt.Errorf("vault: rejected write with stale token %v; the newest is %v", fence, v.newer)
 	}
 	v.value, v.newer = value, fence
 	return nil
 }
 
-// An activation that was replaced and has not noticed cannot undo what its
-// successor has written.
+// An activation that has been replaced cannot overwrite its successor's data.
 func ExampleContext_Fence() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -89,5 +88,5 @@ func ExampleContext_Fence() {
 	// Output:
 	// saved 10 euros <nil>
 	// saved 20 euros <nil>
-	// <nil> vault: write under 7.31 refused, 8.1 has written since
+	// <nil> vault: rejected write with stale token 7.31; the newest is 8.1
 }

@@ -9,35 +9,35 @@ import (
 	"time"
 )
 
-// Future is a reply to come. It is complete once, with a value or an error, and
-// any number of goroutines may wait for that.
+// A Future is a pending reply. It completes exactly once, with a value or an error. Any
+// number of goroutines may wait for it.
 type Future struct {
 	pid    PID
 	system *System
-	meta   Meta                  // what the request carries
-	state  atomic.Uint32         // of the bits below; value stays once complete is set
-	asker  atomic.Pointer[asker] // nil: no handler, or complete
+	meta   Meta                  // the request's metadata
+	state  atomic.Uint32         // the bits below; value is immutable once complete is set
+	asker  atomic.Pointer[asker] // nil if no handler made the request, or after completion
 
 	mu    sync.Mutex
-	value any                        // the error, if it failed; before that the Route of a request to another node
-	done  chan struct{}              // made for the first that asks for it
-	waker chan struct{}              // of the first that awaits f: gets one value
-	id    string                     // under which other nodes know it, once they do
-	then  func(value any, err error) // nil: nothing
+	value any                        // the result or error; before completion, the Route of a remote request
+	done  chan struct{}              // created on first use
+	waker chan struct{}              // receives one value, for the first waiter
+	id    string                     // the ID that other nodes use; empty until published
+	then  func(value any, err error) // completion callback; may be nil
 }
 
-// What the state of a future says.
+// Bits of Future.state.
 const (
 	sent = 1 << iota // the request may have reached its actor
-	late             // it is not to be sent any more
+	late             // the request must no longer be sent
 	complete
 	failed
-	lapsed   // nobody waits any more: the request is not to be handled
-	blocking // a handler waits
+	lapsed   // the caller has stopped waiting, so the request must be skipped
+	blocking // a handler is blocked on the future
 )
 
-// NewFuture returns a future that nobody has asked for yet: whoever gets its
-// PID can complete it. It fails after timeout; 0 means never.
+// NewFuture returns a future that is not tied to a request. Sending a message to its PID
+// completes it. It fails after timeout; zero means no timeout.
 func (s *System) NewFuture(timeout time.Duration) *Future {
 	f := &Future{system: s}
 	f.pid.Address, f.pid.future = s.Address(), f
@@ -49,14 +49,14 @@ func (s *System) NewFuture(timeout time.Duration) *Future {
 	return f
 }
 
-// Route is the way of a request that has not been sent yet.
+// A Route is the path to another node on which a request is waiting to be sent.
 type Route interface {
-	// Explain says what keeps the request from being sent, or nil.
+	// Explain returns the reason that the request has not been sent, or nil.
 	Explain() error
 }
 
-// SetRoute has a time-out before the request was sent explained by r.
-// Transports call it.
+// SetRoute sets the route that supplies [TimeoutError.Cause] if the request times out
+// before it is sent. It is intended for [Transport] implementations.
 func (f *Future) SetRoute(r Route) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -65,8 +65,8 @@ func (f *Future) SetRoute(r Route) {
 	}
 }
 
-// expire ends the wait with an error that says what became of the request; why
-// is what the waiting context says. The request is not sent after that.
+// expire fails f with an error that describes the request's outcome, and prevents the
+// request from being sent later. why is the error of the caller's context.
 func (f *Future) expire(after time.Duration, why error) {
 	f.mu.Lock()
 	var route Route
@@ -93,7 +93,7 @@ func (f *Future) expire(after time.Duration, why error) {
 	}
 }
 
-// envelope is message with f as its sender.
+// envelope wraps message with f as its sender.
 func (f *Future) envelope(message any) Envelope {
 	e := Envelope{Message: message, Sender: &f.pid}
 	if !f.meta.Deadline.IsZero() || f.meta.Method != "" || f.meta.Header != nil {
@@ -102,17 +102,17 @@ func (f *Future) envelope(message any) Envelope {
 	return e
 }
 
-// PID is where the reply is to be sent.
+// PID returns the address to which the reply should be sent.
 func (f *Future) PID() *PID { return &f.pid }
 
-// MarkSent notes that the request is about to leave: if no reply comes, its
-// outcome is unknown. False means that nobody waits any more; the request must
-// then be dropped, for the wait may have ended with ErrNotDelivered. No future, nil,
-// waits for ever.
+// MarkSent records that the request is about to be sent, so that its outcome is unknown
+// if no reply arrives. If MarkSent returns false, the request must be dropped, because
+// the caller may already have received [ErrNotDelivered]. On a nil Future, MarkSent
+// returns true.
 func (f *Future) MarkSent() bool { return f == nil || f.state.Or(sent)&late == 0 }
 
-// Complete ends the wait with value; false if it had ended before. An error is
-// the actor's own, a *ReplyError, unless it is a *RejectedError.
+// Complete completes f with value. It returns false if f was already complete. If value
+// is an error other than a [*RejectedError], f fails with a [*ReplyError] that wraps it.
 func (f *Future) Complete(value any) bool {
 	switch err := value.(type) {
 	case *RejectedError:
@@ -126,10 +126,11 @@ func (f *Future) Complete(value any) bool {
 	return f.end(value, nil)
 }
 
-// Fail ends the wait with err; false if it had ended before.
+// Fail completes f with err. It returns false if f was already complete.
 func (f *Future) Fail(err error) bool { return f.end(nil, func() error { return err }) }
 
-// end completes f with value, or with what err returns under the lock.
+// end completes f with value or, if err is not nil, with the result of calling err under
+// the lock.
 func (f *Future) end(value any, err func() error) bool {
 	f.mu.Lock()
 	if f.Completed() {
@@ -144,7 +145,7 @@ func (f *Future) end(value any, err func() error) bool {
 	}
 	f.state.Or(done)
 	if f.asker.Load() != nil {
-		f.asker.Store(nil) // it knows of the request before, and that one of the next
+		f.asker.Store(nil) // break the chain so that earlier requests can be collected
 	}
 	if f.done != nil {
 		close(f.done)
@@ -164,7 +165,7 @@ func (f *Future) end(value any, err func() error) bool {
 	return true
 }
 
-// outcome is what f, which is complete, yields.
+// outcome returns the result of f, which must be complete.
 func (f *Future) outcome() (any, error) {
 	if f.state.Load()&failed != 0 {
 		err, _ := f.value.(error)
@@ -173,7 +174,7 @@ func (f *Future) outcome() (any, error) {
 	return f.value, nil
 }
 
-// publish makes f findable by id.
+// publish registers f under an ID and returns the ID.
 func (f *Future) publish() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -184,7 +185,7 @@ func (f *Future) publish() string {
 	return f.id
 }
 
-// Done is closed when the future is complete.
+// Done returns a channel that is closed when f completes.
 func (f *Future) Done() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -197,17 +198,18 @@ func (f *Future) Done() <-chan struct{} {
 	return f.done
 }
 
-// Completed reports whether there is nothing more to wait for.
+// Completed reports whether f is complete.
 func (f *Future) Completed() bool { return f.state.Load()&complete != 0 }
 
-// Result waits for the reply, or for the time-out that f was made with.
+// Result waits until f completes or its own timeout expires, and returns the result.
 func (f *Future) Result() (any, error) {
-	return f.Wait(context.Background()) //nolint:forbidigo // the future has a time-out of its own
+	return f.Wait(context.Background()) //nolint:forbidigo // the future has its own timeout
 }
 
-// Wait waits for the reply until ctx ends, which ends this wait and not the
-// future: the error is then ErrUnknownOutcome. In a handler, pass the handler's
-// Context, or one made from it: its worker then serves other actors meanwhile.
+// Wait waits until f completes and returns the result. If ctx is done first, Wait returns
+// an error that matches [ErrUnknownOutcome], and f remains pending. A handler should pass
+// its [Context] or one derived from it, which lets other actors use its worker in the
+// meantime.
 func (f *Future) Wait(ctx context.Context) (any, error) {
 	_ = f.waitUntil(ctx, time.Time{})
 	if !f.Completed() {
@@ -216,8 +218,8 @@ func (f *Future) Wait(ctx context.Context) (any, error) {
 	return f.outcome()
 }
 
-// waitUntil returns nil when f is complete, or why it waits no more: ctx has ended, or
-// the time has come, unless that is zero.
+// waitUntil waits for f to complete. It returns an error if ctx is done or the given time
+// passes first. A zero time means no limit.
 func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
 	done, own := f.enlist()
 	if done == nil {
@@ -231,7 +233,7 @@ func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
 		defer f.state.And(^uint32(blocking))
 	}
 	if err := f.system.alarms.Wait(ctx, done, until); err != nil {
-		return err // a waker may get its value yet, and is not used again
+		return err // the waker may still receive its value, so it is not reused
 	}
 	if own {
 		f.system.wakers.Put(done)
@@ -239,12 +241,13 @@ func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
 	return nil
 }
 
-// enlist returns a channel that yields once f is complete, or nil if it is complete
-// already. If own is true, the caller alone uses the channel, and puts it back into
-// System.wakers: most futures have one waiter, which need not make a channel.
+// enlist returns a channel that becomes ready when f completes, or nil if f is already
+// complete. If own is true, the caller has exclusive use of the channel and should return
+// it to System.wakers. Most futures have one waiter, so pooling avoids allocating a
+// channel.
 func (f *Future) enlist() (done chan struct{}, own bool) {
 	if f.Completed() {
-		return nil, false // mostly, where the actor is in this process
+		return nil, false // the common case for a local actor
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -260,7 +263,7 @@ func (f *Future) enlist() (done chan struct{}, own bool) {
 	return f.done, false
 }
 
-// PipeTo sends what f yields, value or error, to the actors.
+// PipeTo sends f's value or error to each of pids when f completes.
 func (f *Future) PipeTo(pids ...*PID) {
 	f.onDone(func(value any, err error) {
 		if err != nil {
@@ -272,8 +275,8 @@ func (f *Future) PipeTo(pids ...*PID) {
 	})
 }
 
-// onDone has fn called when f is complete, at once if it is, on whichever
-// goroutine completes it.
+// onDone arranges for fn to be called on the goroutine that completes f. If f is already
+// complete, onDone calls fn immediately.
 func (f *Future) onDone(fn func(value any, err error)) {
 	f.mu.Lock()
 	if earlier := f.then; !f.Completed() {

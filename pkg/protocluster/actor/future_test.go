@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// echo answers every string and int with itself.
+// echo replies to each string or int with the same value.
 func echo(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case string, int:
@@ -36,7 +36,7 @@ func TestFuture_AnyNumberMayWait(t *testing.T) {
 				case 0:
 					<-f.Done()
 				case 1:
-					pass(time.Duration(i) * time.Second) // some come late
+					pass(time.Duration(i) * time.Second) // some waiters arrive late
 				}
 				if v, err := f.Result(); v != "yes" || err != nil {
 					t.Errorf("Result = %v, %v, want yes", v, err)
@@ -45,7 +45,7 @@ func TestFuture_AnyNumberMayWait(t *testing.T) {
 		}
 		testkit.Advance(7 * time.Second)
 		if f.Completed() || !f.Complete("yes") || !f.Completed() {
-			t.Error("the future was not completed by Complete alone")
+			t.Error("the future must be completed by Complete, and not before")
 		}
 		if f.Complete("no") || f.Fail(errors.New("no")) {
 			t.Error("a future was completed twice")
@@ -65,26 +65,26 @@ func TestFuture_TimesOutByClass(t *testing.T) {
 		rows := []struct {
 			name      string
 			err       func() error
-			delivered bool // maybe
+			delivered bool // the outcome is unknown
 			deadline  bool
 			text      string
 		}{
 			{"never sent", func() error { return result(s.NewFuture(time.Second)) }, false, true, "actor: not delivered: no reply within 1s"},
 			{"sent", func() error { return result(s.RequestFuture(deaf, "hello", time.Second)) }, true, true, "actor: outcome unknown: the message may or may not have been executed: no reply within 1s"},
-			{"too late already", func() error { return result(s.NewFuture(-time.Second)) }, false, true, "actor: not delivered: no reply within -1s"},
+			{"already expired", func() error { return result(s.NewFuture(-time.Second)) }, false, true, "actor: not delivered: no reply within -1s"},
 			{"Ask's deadline", func() error { return ask(context.WithTimeout(t.Context(), time.Second)) }, true, true, "actor: outcome unknown: the message may or may not have been executed: no reply before the deadline"},
-			{"Ask cancelled", func() error {
+			{"Ask canceled", func() error {
 				ctx, cancel := context.WithCancel(t.Context())
 				time.AfterFunc(time.Second, cancel)
 				return ask(ctx, cancel)
 			}, true, false, "actor: outcome unknown: the message may or may not have been executed: context canceled"},
 			{"Ask after the deadline", func() error { return ask(context.WithTimeout(t.Context(), -time.Second)) }, false, true, "actor: not delivered: no reply before the deadline"},
-			{"Ask after the cancel", func() error {
+			{"Ask after cancellation", func() error {
 				ctx, cancel := context.WithCancel(t.Context())
 				cancel()
 				return ask(ctx, cancel)
 			}, false, false, "actor: not delivered: context canceled"},
-			{"a wait given up", func() error {
+			{"Wait times out", func() error {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				defer cancel()
 				_, err := s.NewFuture(0).Wait(ctx)
@@ -117,7 +117,7 @@ func result(f *actor.Future) error {
 	return err
 }
 
-// road explains itself.
+// road is a Route with a fixed explanation.
 type road struct{ err error }
 
 func (r road) Explain() error { return r.err }
@@ -135,12 +135,12 @@ func TestFuture_ATimeOutSaysWhatKeptTheRequest(t *testing.T) {
 		sent.SetRoute(road{closed})
 		sent.MarkSent()
 		if err := result(sent); errors.Is(err, closed) {
-			t.Errorf("Result = %v, want nothing of a road that was taken", err)
+			t.Errorf("Result = %v, want no route error once the request was sent", err)
 		}
 	})
 }
 
-// Either the request may leave, or its asker may be told that it never will.
+// Either the request is sent or the caller gets ErrNotDelivered, but never both.
 func TestFuture_MarkSentIsAtomicWithTheEnd(t *testing.T) {
 	s := newSystem(t)
 	for range 300 {
@@ -173,7 +173,7 @@ func TestFuture_ALateReplyIsADeadLetter(t *testing.T) {
 	})
 }
 
-// A message whose asker has given up before it was queued is not handled.
+// A request is not handled if its caller stopped waiting before it was queued.
 func TestFuture_NobodyWaits_NothingIsSent(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -205,10 +205,10 @@ func TestFuture_ErrorReplies(t *testing.T) {
 		}
 		err := reply(nested)
 		if errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, actor.ErrMailboxFull) || !errors.Is(err, nested) {
-			t.Errorf("an executed request whose own request failed: %v is ErrNotDelivered, or not what it is", err)
+			t.Errorf("error reply %v must match the nested error but not ErrNotDelivered", err)
 		}
 		if _, ok := errors.AsType[*actor.ReplyError](err); !ok {
-			t.Errorf("%T is no *ReplyError", err)
+			t.Errorf("%T is not a *ReplyError", err)
 		}
 		if err := reply(busy); !errors.Is(err, actor.ErrNotDelivered) || err.Error() != "actor: not delivered: mailbox full; retry after 1s" {
 			t.Errorf("a rejection: %v, want %v", err, busy)
@@ -235,17 +235,17 @@ func TestAsk_NamesAReplyOfAnotherType(t *testing.T) {
 func TestAskUntil(t *testing.T) {
 	rows := []struct {
 		name       string
-		ctx, until time.Duration // from now on; 0: never
+		ctx, until time.Duration // relative to now; 0 means none
 		want       time.Duration
 		class      error
 	}{
-		{"only the time", 0, time.Second, time.Second, actor.ErrUnknownOutcome},
-		{"the time first", time.Minute, time.Second, time.Second, actor.ErrUnknownOutcome},
-		{"both at once", time.Second, time.Second, time.Second, actor.ErrUnknownOutcome},
+		{"only until", 0, time.Second, time.Second, actor.ErrUnknownOutcome},
+		{"until first", time.Minute, time.Second, time.Second, actor.ErrUnknownOutcome},
+		{"both together", time.Second, time.Second, time.Second, actor.ErrUnknownOutcome},
 		{"ctx first", time.Second, time.Minute, time.Second, actor.ErrUnknownOutcome},
 		{"only ctx", time.Second, 0, time.Second, actor.ErrUnknownOutcome},
-		{"the time is over", time.Minute, -time.Second, 0, actor.ErrNotDelivered},
-		{"ctx is over", -time.Second, time.Minute, 0, actor.ErrNotDelivered},
+		{"until has passed", time.Minute, -time.Second, 0, actor.ErrNotDelivered},
+		{"ctx is done", -time.Second, time.Minute, 0, actor.ErrNotDelivered},
 	}
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(echo))
@@ -272,7 +272,7 @@ func TestAskUntil(t *testing.T) {
 				t.Errorf("%s: the handler's deadline is %v after the request, want %v", row.name, got, want)
 			}
 			if reply, err := s.AskUntil(t.Context(), time.Now().Add(time.Second), pid, row.name); reply != row.name || err != nil {
-				t.Errorf("%s: then AskUntil = %v, %v", row.name, reply, err)
+				t.Errorf("%s: next AskUntil = %v, %v", row.name, reply, err)
 			}
 		}
 	})
@@ -390,7 +390,7 @@ func TestReenterAfter_OnlyInTheSameLife(t *testing.T) {
 			}))
 			synctest.Wait()
 			end(pid)
-			early.Complete(nil) // queued behind the end
+			early.Complete(nil) // queued behind the stop
 			close(gate)
 			synctest.Wait()
 			late.Complete(nil)

@@ -9,18 +9,20 @@ import (
 	"time"
 )
 
-// mostQuits bounds what a system remembers of askers on other nodes that have given up.
+// mostQuits is the number of canceled remote requests that a system remembers per
+// generation.
 const mostQuits = 1024
 
-var errGivenUp = fmt.Errorf("actor: who asked has given up: %w", context.Canceled)
+var errGivenUp = fmt.Errorf("actor: request canceled by the caller: %w", context.Canceled)
 
-// WhileAwaited returns ctx, which is a handler's Context or made from one, so that it also
-// ends when who asked gives up, on whichever node that is: when the context that it waits
-// with is cancelled, as that of an HTTP request is once the browser has gone. Call cancel
-// when the work is done.
+// WhileAwaited returns a context derived from ctx that is also canceled when the caller
+// cancels its request, on whichever node the caller runs. For example, an HTTP handler's
+// request is canceled when the browser disconnects. ctx must be a handler's [Context] or
+// derived from one. Call cancel when the work is done.
 //
-// A handler's Context goes on then, so that nobody leaves a change half made by hanging up.
-// Who dies or is cut off gives up nothing: then the deadline ends both.
+// The handler's own Context is not canceled in that case, so that a caller cannot leave a
+// change half done by disconnecting. A caller that crashes or is partitioned does not
+// cancel either context; only the deadline does.
 func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.CancelFunc) {
 	awaited, end := context.WithCancelCause(ctx)
 	c, ok := FromContext(ctx)
@@ -35,12 +37,14 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 	}
 }
 
-// GaveUp is how a Transport tells that asker, a future of another node, waits no more.
+// GaveUp reports that asker, a future on another node, has stopped waiting for its reply.
+// It is intended for [Transport] implementations.
 func (s *System) GaveUp(asker *PID) { s.quits.tell(asker) }
 
-// StandIn returns a future that passes what it yields on to asker, whose request goes from here
-// to a third node. It fails after timeout, of which an asker that is no future hears nothing,
-// and gives up when asker does. Transports call it.
+// StandIn returns a future that relays its result to asker, whose request this node is
+// forwarding to a third node. The future fails after timeout, and is canceled if asker
+// cancels. A timeout is relayed only if asker is itself a future. StandIn is intended for
+// [Transport] implementations.
 func (s *System) StandIn(asker *PID, timeout time.Duration) *Future {
 	f := s.NewFuture(timeout)
 	l := &listener{func(why error) { f.expire(0, why) }}
@@ -48,8 +52,9 @@ func (s *System) StandIn(asker *PID, timeout time.Duration) *Future {
 	f.onDone(func(value any, err error) {
 		s.quits.forget(asker, l)
 		switch {
-		case errors.Is(err, errGivenUp): // nobody waits for that
-		case errors.Is(err, ErrUnknownOutcome) && !asker.IsFuture(): // nor for an actor's reply that does not come
+		case errors.Is(err, errGivenUp): // the caller is no longer waiting
+		// an actor does not expect to be told about a missing reply
+		case errors.Is(err, ErrUnknownOutcome) && !asker.IsFuture():
 		case err != nil:
 			s.Send(asker, err)
 		default:
@@ -59,12 +64,12 @@ func (s *System) StandIn(asker *PID, timeout time.Duration) *Future {
 	return f
 }
 
-// quits are the askers that have given up, and who wants to know of one. The zero value is
-// ready.
+// quits tracks canceled requests and the listeners to notify about them. The zero value
+// is ready to use.
 type quits struct {
 	mu             sync.Mutex
 	listeners      map[pidKey][]*listener
-	recent, before map[pidKey]bool // on other nodes: what they have asked may be yet to come
+	recent, before map[pidKey]bool // remote cancellations, which may overtake their requests
 }
 
 type listener struct{ end context.CancelCauseFunc }
@@ -109,8 +114,8 @@ func (q *quits) tell(asker *PID) {
 	}
 }
 
-// giveUp tells those who work on the request of f that nobody waits any more, and not
-// because its deadline has passed, which they know.
+// giveUp notifies the handler of f's request that the caller has canceled. It does
+// nothing if the deadline passed, because the handler knows the deadline.
 func (f *Future) giveUp(why error, route Route, id string) {
 	if errors.Is(why, context.DeadlineExceeded) || f.state.Load()&sent == 0 {
 		return

@@ -16,19 +16,19 @@ func TestWhileAwaited_LeavesNothingBehind(t *testing.T) {
 		second, cancelSecond := WhileAwaited(first)
 		cancelSecond()
 		if first.Err() != nil || second.Err() == nil {
-			t.Errorf("after the end of the second: %v and %v", first.Err(), second.Err())
+			t.Errorf("after canceling the second context, errors = %v and %v", first.Err(), second.Err())
 		}
 		cancel()
 		ctx.Respond(len(s.quits.listeners))
 	}))
 	if left, err := s.Ask(t.Context(), pid, "work"); left != 0 || err != nil {
-		t.Errorf("%v askers are listened to after the work, %v; want none", left, err)
+		t.Errorf("%v listeners remain after the work (%v), want none", left, err)
 	}
 	for i := range 10 * mostQuits {
 		s.GaveUp(NewPID("a:1", fmt.Sprint(futurePrefix, i)))
 	}
 	if n := len(s.quits.recent) + len(s.quits.before); n > 2*mostQuits {
-		t.Errorf("%d askers that gave up are remembered, want at most %d", n, 2*mostQuits)
+		t.Errorf("%d canceled requests are remembered, want at most %d", n, 2*mostQuits)
 	}
 	if err := s.Shutdown(t.Context()); err != nil {
 		t.Error(err)
@@ -43,6 +43,6 @@ func TestWhileAwaited_OutsideOfHandlers(t *testing.T) {
 		t.Error(ctx.Err())
 	}
 	if end(); ctx.Err() == nil {
-		t.Error("it goes on after the context that it was made from")
+		t.Error("the context outlived its parent")
 	}
 }

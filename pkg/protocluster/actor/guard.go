@@ -6,54 +6,58 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
 )
 
-// Guard says whether an actor may go on: whether its node has the right to.
+// A Guard decides whether an actor may continue to run, typically by checking that its
+// node holds a lease.
 //
-// It is asked for a message of the mailbox (a PoisonPill too), *Terminated and
-// *ReceiveTimeout right before they are handled. If it says no, the actor handles
-// nothing more, but starts, restarts and stops, until System.Resume; then the
-// guard is asked again. Change the guard's answer before the call of Resume, and
-// before that of System.Suspend.
+// Admit is called right before the actor handles a mailbox message (including a
+// [PoisonPill]), [Terminated] or [ReceiveTimeout]. If it returns false, the actor handles
+// no more messages until [System.Resume] is called and Admit returns true. The actor can
+// still start, restart and stop in the meantime. Update the guard's state before calling
+// Resume or [System.Suspend].
 //
-// A guarded actor's replies are kept until the handler has returned, and leave
-// if the guard then says yes; else after a Resume when it does, in order and
-// before anything more is handled. A reply is what the actor's Context sends to
-// the message's sender, and the *PanicError that a waiting one gets. What a
-// goroutine replies after the handler has returned leaves at once if the guard
-// says yes, and may then overtake what the handler replied; else it is kept as
-// well. An actor that is to finish, by System.Finish or a PoisonPill, does not end
-// before they have left. One that is stopped asks once more and drops what is not to
-// leave: who waits for that gets an ErrUnknownOutcome.
-// What goes to others than the sender, or by System.Send, leaves at once.
+// A guarded actor's replies are held until the handler returns, and are sent only if
+// Admit then returns true. Otherwise, they are sent after a successful Resume, in order
+// and before the next message is handled. A reply is any message that the actor's
+// [Context] sends to the current sender, or the [PanicError] for a waiting caller.
+// Messages to other actors and messages sent with [System.Send] are never held.
 //
-// Admit is called by any number of goroutines, twice for a request: it must not
-// block, panic, or take long. Children have the guard that their own Props say.
+// If another goroutine replies after the handler has returned, its reply is held if Admit
+// returns false. Otherwise, it is sent immediately and may overtake the handler's
+// replies.
+//
+// After [System.Finish] or a PoisonPill, the actor waits for its held replies to be sent
+// before it stops. After a stop, it calls Admit once more and drops the replies if the
+// result is false. Their callers get [ErrUnknownOutcome].
+//
+// Admit is called concurrently, twice per request. It must be fast and must not block or
+// panic. Children do not inherit their parent's guard.
 type Guard interface {
 	Admit(self *PID) bool
 }
 
-// WithGuard has the actor handle messages and reply only while g admits it.
+// WithGuard makes the actor handle messages and send replies only while g admits it.
 func WithGuard(g Guard) PropsOption { return func(p *Props) { p.guard = g } }
 
-// Resume has an actor of this system that its guard held back ask it again.
+// Resume makes a local actor that was blocked by its [Guard] consult the guard again.
 func (s *System) Resume(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.postSystem(inTurn(c.readmit))
 	}
 }
 
-// Suspend ends the Contexts of the messages that an actor of this system has
-// handled or is handling, with ErrSuspended as the cause; not those of later
-// ones. It does not keep it from going on: that is the guard's.
+// Suspend cancels the Contexts of a local actor's current and past messages, with
+// [ErrSuspended] as the cause. Later messages are not affected. Suspend does not keep the
+// actor from handling messages; use a [Guard] for that.
 func (s *System) Suspend(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.life.Suspend()
 	}
 }
 
-// Kill is Stop for an actor of this system that has lost the right to save its
-// state or to reply: it gets *Stopped without *Stopping, and replies that were
-// kept are dropped. Once Kill has returned, the actor begins no other message
-// than *Stopped. Its children are killed as well.
+// Kill stops a local actor that is no longer allowed to save its state or reply. The
+// actor receives [Stopped] but not [Stopping], and its held replies are dropped. After
+// Kill returns, the actor starts handling no message other than Stopped. Its children are
+// killed too.
 func (s *System) Kill(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.kill()
@@ -65,9 +69,9 @@ func (c *cell) kill() {
 	c.postSystem(&Stop{})
 }
 
-// admitted begins what the actor handles next, unless its guard or a Kill holds
-// that back. Contexts are renewed before the guard is asked, so that a Suspend
-// after its yes is one of this message.
+// admitted prepares for the next message and reports whether the actor may handle it. The
+// context is renewed before the guard is consulted, so that a Suspend that follows the
+// guard's approval cancels this message's context.
 func (c *cell) admitted() bool {
 	if c.held || c.life.Killed() {
 		return false
@@ -79,23 +83,23 @@ func (c *cell) admitted() bool {
 	return !c.held
 }
 
-// readmit ends what the guard's last no began, unless it says no again.
+// readmit unblocks the actor unless the guard still refuses.
 func (c *cell) readmit() {
 	c.held = c.guarded != nil && !c.guarded.replies.Release(c.guarded)
 }
 
-// keepsReplies reports whether the guard keeps replies from leaving: a Resume will come.
+// keepsReplies reports whether the guard is holding replies until the next Resume.
 func (c *cell) keepsReplies() bool { return c.held && c.guarded != nil && c.guarded.replies.Waits() }
 
-// returned has the replies leave to a message of sender's whose handler has returned.
+// returned releases the replies to sender after its handler has returned.
 func (c *cell) returned(sender *PID) {
 	if g := c.guarded; g != nil && sender != nil && !g.replies.End(g, c.life.Number()) {
 		c.held = true
 	}
 }
 
-// guarded is the cell of a guarded actor, with the replies that it has not sent yet.
-// They are in one piece because each message touches both.
+// guarded is the cell of a guarded actor together with its unsent replies. They share an
+// allocation because every message touches both.
 type guarded struct {
 	cell
 
@@ -113,10 +117,11 @@ func (g *guarded) Admit() bool { return !g.life.Killed() && g.guard.Admit(&g.pid
 // Send implements holdback.Keeper.
 func (g *guarded) Send(v reply) { _ = g.system.SendEnvelope(v.to, v.Envelope) }
 
-// Drop implements holdback.Keeper: it is no reply to say that none will come.
+// Drop implements holdback.Keeper. It tells a waiting caller that no reply will arrive,
+// which needs no approval from the guard.
 func (g *guarded) Drop(v reply) {
 	if v.to.IsFuture() {
-		why := fmt.Errorf("%w: %v ended before its node might let the reply leave", ErrUnknownOutcome, &g.pid)
-		_ = g.system.send(v.to, Envelope{Message: &RejectedError{Reason: why}}) // if that fails, nobody waits any more
+		why := fmt.Errorf("%w: %v stopped before its node was allowed to send the reply", ErrUnknownOutcome, &g.pid)
+		_ = g.system.send(v.to, Envelope{Message: &RejectedError{Reason: why}}) // an error means that the caller is gone
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// lease is a Guard that says yes until it lapses.
+// lease is a Guard that admits until it expires.
 type lease struct {
 	lapsed atomic.Bool
 	asked  atomic.Int32
@@ -24,7 +24,7 @@ func (l *lease) Admit(*actor.PID) bool {
 	return !l.lapsed.Load()
 }
 
-// lapse does to an actor what a node that lost its right does.
+// lapse expires the lease and suspends the actor, as a node would.
 func (l *lease) lapse(s *actor.System, pid *actor.PID) {
 	l.lapsed.Store(true)
 	s.Suspend(pid)
@@ -35,7 +35,7 @@ func (l *lease) regain(s *actor.System, pid *actor.PID) {
 	s.Resume(pid)
 }
 
-// guarded runs f in a bubble with a puppet, "it", under a lease.
+// guarded runs f in a bubble with a puppet named "it" that is guarded by a lease.
 func guarded(t *testing.T, f func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID), opts ...actor.PropsOption) {
 	t.Helper()
 	bubble(t, func(t *testing.T, s *actor.System) {
@@ -46,7 +46,7 @@ func guarded(t *testing.T, f func(t *testing.T, s *actor.System, j *journal, l *
 	})
 }
 
-// noteReply notes what comes of f.
+// noteReply records the result of f.
 func (j *journal) noteReply(name string, f *actor.Future) {
 	go func() {
 		reply, err := f.Result()
@@ -57,7 +57,7 @@ func (j *journal) noteReply(name string, f *actor.Future) {
 	}()
 }
 
-// answer is a do that responds.
+// answer returns a do that responds with v.
 func answer(v any) do { return func(ctx actor.Context) { ctx.Respond(v) } }
 
 func TestGuard_HoldsMessagesBack(t *testing.T) {
@@ -69,11 +69,11 @@ func TestGuard_HoldsMessagesBack(t *testing.T) {
 		asked := l.asked.Load()
 		s.Poison(pid)
 		j.check(t, "")
-		l.lapsed.Store(false) // which nobody has told it
+		l.lapsed.Store(false) // without a call to Resume
 		s.Send(pid, "e")
 		j.check(t, "")
 		if n := l.asked.Load() - asked; n > 1 {
-			t.Errorf("it asked %d times more than once while it is held back", n-1)
+			t.Errorf("the guard was consulted %d extra times while the actor was blocked", n-1)
 		}
 		l.lapsed.Store(true)
 		s.Resume(pid)
@@ -86,7 +86,7 @@ func TestGuard_HoldsMessagesBack(t *testing.T) {
 func TestGuard_IsAskedOnlyForWhatTheActorHandles(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		if n := l.asked.Load(); n != 0 {
-			t.Errorf("it asked %d times to start, want 0", n)
+			t.Errorf("the guard was consulted %d times at start, want 0", n)
 		}
 		steps := []struct {
 			name string
@@ -99,7 +99,7 @@ func TestGuard_IsAskedOnlyForWhatTheActorHandles(t *testing.T) {
 			{"a failure and a restart", func() { s.Send(pid, fail("oops")) }, 1},
 			{"a watch", func() { s.Send(s.Spawn(j.puppet("other")), do(func(ctx actor.Context) { ctx.Watch(pid) })) }, 0},
 			{"a suspension", func() { s.Suspend(pid) }, 0},
-			{"a Resume of one that is not held back", func() { s.Resume(pid) }, 0},
+			{"a Resume of an unblocked actor", func() { s.Resume(pid) }, 0},
 			{"a Stop", func() { s.Stop(pid) }, 0},
 		}
 		for _, step := range steps {
@@ -107,7 +107,7 @@ func TestGuard_IsAskedOnlyForWhatTheActorHandles(t *testing.T) {
 			step.do()
 			synctest.Wait()
 			if n := l.asked.Load() - before; n != step.want {
-				t.Errorf("it asked %d times for %s, want %d", n, step.name, step.want)
+				t.Errorf("the guard was consulted %d times for %s, want %d", n, step.name, step.want)
 			}
 		}
 	})
@@ -118,7 +118,7 @@ func TestGuard_HoldsBackWhatElseAnActorIsTold(t *testing.T) {
 		child := spawn(t, s, pid, "child", actor.PropsFromFunc(silent))
 		f := s.NewFuture(0)
 		s.Send(pid, do(func(ctx actor.Context) {
-			ctx.ReenterAfter(f, func(any, error) { j.add("it: goes on") })
+			ctx.ReenterAfter(f, func(any, error) { j.add("it: continued") })
 			ctx.SetReceiveTimeout(time.Second)
 		}))
 		synctest.Wait()
@@ -130,7 +130,7 @@ func TestGuard_HoldsBackWhatElseAnActorIsTold(t *testing.T) {
 		f.Complete(nil)
 		j.check(t, "")
 		l.regain(s, pid)
-		j.check(t, "it: Terminated child, it: goes on")
+		j.check(t, "it: Terminated child, it: continued")
 		testkit.Advance(time.Second)
 		j.check(t, "it: ReceiveTimeout")
 	})
@@ -154,8 +154,8 @@ func TestGuard_StopEndsOneThatIsHeldBack(t *testing.T) {
 		j.check(t, "child: Stopping, child: Stopped")
 		s.Stop(pid)
 		j.check(t, "it: Stopping, it: Stopped")
-		if fmt.Sprint(left) != "[a b]" || reason != nil { // not that its child has ended
-			t.Errorf("AfterStop got %v for reason %v, want [a b] for none", left, reason)
+		if fmt.Sprint(left) != "[a b]" || reason != nil { // excluding the child's Terminated
+			t.Errorf("AfterStop got %v with reason %v, want [a b] with nil", left, reason)
 		}
 	}, after)
 }
@@ -186,14 +186,14 @@ func TestGuard_OfNoneThatIsThere(t *testing.T) {
 			s.Kill(who)
 		}
 		j.check(t, "it: Started")
-		s.Kill(pid) // by that name lives another, as for Stop
+		s.Kill(pid) // like Stop, this reaches the new actor with that name
 		j.check(t, "it: Stopped")
 		s.Kill(again)
 		j.check(t, "")
 	})
 }
 
-// referee is a lease that counts its answers.
+// referee is a lease that counts its decisions.
 type referee struct {
 	lease
 	yes, no atomic.Int32
@@ -209,8 +209,8 @@ func (r *referee) Admit(self *actor.PID) bool {
 	return ok
 }
 
-// However leases come and go while messages do, each message is handled once,
-// after a yes; who handles one when the lease lapses learns of it; each reply
+// While the lease expires and renews at random, each message is handled once and only
+// when admitted, a running handler's context is canceled on expiry, and each reply
 // arrives once.
 func TestGuard_LosesNothing(t *testing.T) {
 	const askers, each = 4, 300
@@ -223,13 +223,13 @@ func TestGuard_LosesNothing(t *testing.T) {
 				return
 			}
 			if handled.Add(1) > r.yes.Load() {
-				t.Error("a message was handled without a yes")
+				t.Error("a message was handled without being admitted")
 			}
 			if r.lapsed.Load() {
 				select {
 				case <-ctx.Done():
-				case <-time.After(100 * time.Nanosecond): // passes when nobody has anything to do
-					t.Error("a handler was under way when the lease lapsed, and its context is not done")
+				case <-time.After(100 * time.Nanosecond): // fires only when all goroutines are blocked
+					t.Error("the lease expired during a handler, but its context is not done")
 				}
 			}
 			switch n % 4 {
@@ -279,10 +279,10 @@ func TestGuard_LosesNothing(t *testing.T) {
 		close(done)
 		flapping.Wait()
 		if h, n := handled.Load(), replies.Load(); h != askers*each || n != askers*each {
-			t.Errorf("of %d messages %d were handled; %d got their reply, %d another's", askers*each, h, n, wrong.Load())
+			t.Errorf("of %d messages, %d were handled, %d got their reply and %d got the wrong one", askers*each, h, n, wrong.Load())
 		}
 		if r.no.Load() == 0 {
-			t.Error("the guard never said no: this has tested nothing")
+			t.Error("the guard never refused, so the test is vacuous")
 		}
 	}, actor.WithWorkers(3))
 }
@@ -299,6 +299,6 @@ func TestGuard_AllocatesNothing(t *testing.T) {
 		})
 	}
 	if with, without := allocs(actor.WithGuard(new(lease))), allocs(); with > without {
-		t.Errorf("an ask of a guarded actor allocates %v times, want %v", with, without)
+		t.Errorf("a request to a guarded actor allocates %v times, want %v", with, without)
 	}
 }

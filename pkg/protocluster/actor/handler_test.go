@@ -13,10 +13,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// contexts are what a handler may pass to a call that ends its own actor.
+// contexts lists the contexts that a handler might pass to a call that stops its own
+// actor.
 var contexts = map[string]func(ctx actor.Context) context.Context{
-	"its own context":    func(ctx actor.Context) context.Context { return ctx },
-	"one without an end": func(actor.Context) context.Context { return context.Background() },
+	"its own context":      func(ctx actor.Context) context.Context { return ctx },
+	"a background context": func(actor.Context) context.Context { return context.Background() },
 }
 
 func TestShutdown_ByAHandler(t *testing.T) {
@@ -27,7 +28,7 @@ func TestShutdown_ByAHandler(t *testing.T) {
 				parent := spawn(t, s, nil, "parent", j.puppet("parent"))
 				child := spawn(t, s, parent, "child", j.puppet("child"))
 				other := spawn(t, s, nil, "other", j.puppet("other"))
-				var both sync.WaitGroup // get there before either shuts the system down
+				var both sync.WaitGroup // both handlers start before either calls Shutdown
 				both.Add(2)
 				meet := func() {
 					both.Done()
@@ -46,15 +47,15 @@ func TestShutdown_ByAHandler(t *testing.T) {
 				testkit.Advance(time.Minute)
 				assert.Equal(t, "child: Started, child: Stopped, child: Stopping, child: has returned, other: Started, other: Stopped, "+
 					"other: Stopping, parent: Started, parent: Stopped, parent: Stopping", sorted(j.take()))
-				assert.Zero(t, workers(), "they end by themselves")
+				assert.Zero(t, workers(), "the workers must exit on their own")
 				assert.NoError(t, s.Shutdown(t.Context()))
 			})
 		})
 	}
 }
 
-// An actor's last message is handled by its handler, too, and so is a dead letter of its
-// by who is told of it meanwhile.
+// The last lifecycle messages, and dead-letter subscribers that run during the stop, also
+// count as the actor's handler.
 func TestShutdown_ByTheLastHandler(t *testing.T) {
 	for _, when := range []string{"Stopping", "Stopped", "DeadLetter"} {
 		t.Run(when, func(t *testing.T) {
@@ -89,8 +90,8 @@ func TestShutdown_ByTheLastHandler(t *testing.T) {
 	}
 }
 
-// The context of a handler ends when its actor is told to stop. All others still may
-// save what they have.
+// A handler's context is canceled when its actor is told to stop, but the other actors
+// must still have time to save their state.
 func TestShutdown_WithTheContextOfAHandler(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// newSystem returns a system that ends with the test and does not log.
+// newSystem returns a system that discards logs and shuts down when the test ends.
 func newSystem(t testing.TB, opts ...actor.SystemOption) *actor.System {
 	t.Helper()
 	s := actor.NewSystem(append([]actor.SystemOption{actor.WithLogger(slog.New(slog.DiscardHandler))}, opts...)...)
@@ -26,19 +26,19 @@ func newSystem(t testing.TB, opts ...actor.SystemOption) *actor.System {
 	return s
 }
 
-// bubble runs f in a bubble with a system of its own.
+// bubble runs f in a synctest bubble with a new system.
 func bubble(t *testing.T, f func(t *testing.T, s *actor.System), opts ...actor.SystemOption) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { f(t, newSystem(t, opts...)) })
 }
 
-// do is a message that has a puppet run it.
+// do is a message that a puppet runs as its handler.
 type do func(ctx actor.Context)
 
-// fail is a do that panics with v.
+// fail returns a do that panics with v.
 func fail(v any) do { return func(actor.Context) { panic(v) } }
 
-// journal notes what happens, by whichever goroutine.
+// journal records events. It is safe for concurrent use.
 type journal struct {
 	mu    sync.Mutex
 	lines []string
@@ -50,8 +50,7 @@ func (j *journal) add(format string, args ...any) {
 	j.lines = append(j.lines, fmt.Sprintf(format, args...))
 }
 
-// take waits until nothing happens any more and returns what was noted since
-// the last time.
+// take waits until the bubble is idle and returns the events since the last call.
 func (j *journal) take() []string {
 	synctest.Wait()
 	j.mu.Lock()
@@ -61,7 +60,7 @@ func (j *journal) take() []string {
 	return lines
 }
 
-// check compares what was noted with want, given as one text.
+// check compares the new events with want, a comma-separated list.
 func (j *journal) check(t testing.TB, want string) {
 	t.Helper()
 	if got := strings.Join(j.take(), ", "); got != want {
@@ -69,8 +68,8 @@ func (j *journal) check(t testing.TB, want string) {
 	}
 }
 
-// puppet returns the Props of an actor that notes its messages under name, and
-// runs each do.
+// puppet returns the Props of an actor that records its messages under name and runs each
+// do.
 func (j *journal) puppet(name string, opts ...actor.PropsOption) *actor.Props {
 	return actor.PropsFromFunc(func(ctx actor.Context) { j.act(name, ctx) }, opts...)
 }
@@ -89,7 +88,7 @@ func (j *journal) act(name string, ctx actor.Context) {
 	}
 }
 
-// spawn starts an actor under a name, as a child if parent is not nil.
+// spawn starts a named actor, as a child of parent if that is not nil.
 func spawn(t testing.TB, s *actor.System, parent *actor.PID, name string, p *actor.Props) *actor.PID {
 	t.Helper()
 	if parent == nil {
@@ -112,7 +111,7 @@ func spawn(t testing.TB, s *actor.System, parent *actor.PID, name string, p *act
 	return pid
 }
 
-// within has a puppet run f and returns what f does.
+// within runs f in a puppet's handler and returns the result.
 func within[R any](t testing.TB, s *actor.System, pid *actor.PID, f func(ctx actor.Context) any) (R, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -120,7 +119,7 @@ func within[R any](t testing.TB, s *actor.System, pid *actor.PID, f func(ctx act
 	return actor.Ask[R](ctx, s, pid, do(func(ctx actor.Context) { ctx.Respond(f(ctx)) }))
 }
 
-// deadLetters notes the system's dead letters.
+// deadLetters records the system's dead letters.
 func (j *journal) deadLetters(s *actor.System) {
 	s.Events().Subscribe(func(event any) {
 		if d, ok := event.(*actor.DeadLetter); ok {
@@ -129,18 +128,18 @@ func (j *journal) deadLetters(s *actor.System) {
 	})
 }
 
-// sends puts messages into a mailbox in order.
+// sends sends messages in order.
 func sends[M any](s *actor.System, to *actor.PID, messages ...M) {
 	for _, m := range messages {
 		s.Send(to, m)
 	}
 }
 
-// sorted is lines in an order of their own, for what happens side by side.
+// sorted joins lines in sorted order, for events that happen concurrently.
 func sorted(lines []string) string {
 	slices.Sort(lines)
 	return strings.Join(lines, ", ")
 }
 
-// pass lets d pass for the goroutine that calls it; many may at a time.
+// pass blocks the calling goroutine for d. It may be called concurrently.
 func pass(d time.Duration) { <-time.After(d) }

@@ -32,7 +32,7 @@ func TestKill_SavesNothing(t *testing.T) {
 		}), time.Minute)
 		sends(s, pid, "a", "b")
 		synctest.Wait()
-		s.Kill(pid) // although the lease is good
+		s.Kill(pid) // even though the lease is valid
 		who := pid.ID
 		j.check(t, "done: context canceled, grandchild: Stopped, child: Stopped, it: Stopped, watcher: Terminated "+who)
 		if _, err := f.Result(); !errors.Is(err, actor.ErrUnknownOutcome) {
@@ -65,29 +65,29 @@ func TestKill_DropsKeptReplies(t *testing.T) {
 	})
 }
 
-// Once Kill has returned nothing begins but Stopped, whatever the actor was about.
+// After Kill returns, the actor handles only Stopped, whatever state it was in.
 func TestKill_OfActorsInAnyState(t *testing.T) {
 	rows := []struct {
 		name  string
 		begin do
 	}{
-		{"that is idle", func(actor.Context) {}},
-		{"that restarts", fail("oops")},
-		{"that stops", func(ctx actor.Context) { ctx.Stop(ctx.Self()) }},
-		{"whose child has just ended", func(ctx actor.Context) {
+		{"idle", func(actor.Context) {}},
+		{"restarting", fail("oops")},
+		{"stopping", func(ctx actor.Context) { ctx.Stop(ctx.Self()) }},
+		{"child just stopped", func(ctx actor.Context) {
 			ctx.Stop(ctx.Spawn(actor.PropsFromFunc(silent)))
 			<-ctx.Done()
 		}},
-		{"whose receive timeout is due", func(ctx actor.Context) {
+		{"receive timeout due", func(ctx actor.Context) {
 			ctx.SetReceiveTimeout(time.Millisecond)
 			<-ctx.Done()
 			pass(time.Second)
 		}},
-		{"that has a PoisonPill", func(ctx actor.Context) {
+		{"PoisonPill queued", func(ctx actor.Context) {
 			ctx.Poison(ctx.Self())
 			<-ctx.Done()
 		}},
-		{"that has stashed", func(ctx actor.Context) {
+		{"messages stashed", func(ctx actor.Context) {
 			ctx.Stash()
 			<-ctx.Done()
 			ctx.UnstashAll()
@@ -98,7 +98,7 @@ func TestKill_OfActorsInAnyState(t *testing.T) {
 			bubble(t, func(t *testing.T, s *actor.System) {
 				j := new(journal)
 				pid := s.Spawn(j.puppet("it"))
-				// The end waits for the child, which waits for the clock.
+				// The stop waits for the child, which is sleeping.
 				s.Send(spawn(t, s, pid, "child", j.puppet("child")), do(func(actor.Context) { pass(time.Minute) }))
 				synctest.Wait()
 				s.Send(pid, row.begin)
@@ -125,7 +125,7 @@ func TestKill_WhileARestartIsDelayed(t *testing.T) {
 	}, actor.WithGuardian(actor.Strategy{Backoff: time.Second}))
 }
 
-// A restart that was ordered before a Kill does not happen.
+// Kill cancels a pending restart.
 func TestKill_OfOneThatIsToRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -147,7 +147,7 @@ func TestKill_BeforeTheStart(t *testing.T) {
 		j := new(journal)
 		j.deadLetters(s)
 		gate := make(chan struct{})
-		busy := s.Spawn(actor.PropsFromFunc(func(actor.Context) { <-gate })) // has the only worker
+		busy := s.Spawn(actor.PropsFromFunc(func(actor.Context) { <-gate })) // occupies the only worker
 		synctest.Wait()
 		pid := s.Spawn(j.puppet("it"))
 		s.Send(pid, "m")
@@ -158,7 +158,7 @@ func TestKill_BeforeTheStart(t *testing.T) {
 	}, actor.WithWorkers(1))
 }
 
-// A child that is spawned while its parent dies does as well.
+// A child spawned while its parent is being killed is killed too.
 func TestKill_OfAParentThatSpawns(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -171,5 +171,5 @@ func TestKill_OfAParentThatSpawns(t *testing.T) {
 		}))
 		s.Stop(pid)
 		j.check(t, "spawned: true, <nil>")
-	}, actor.WithWorkers(1)) // or the child may have started by then
+	}, actor.WithWorkers(1)) // otherwise the child might already have started
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A hundred ask an actor at once that takes a second for each, and wait for three: after
-// that it is free for the next.
+// A hundred callers with a 3-second timeout call an actor that takes 1 second per
+// request. Once they have timed out, the actor is free again.
 func TestAsk_WhatNobodyWaitsForIsNotHandled(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var handled atomic.Int32
@@ -56,17 +56,17 @@ func TestLapse(t *testing.T) {
 			meta    *actor.Meta
 			handled bool
 		}{
-			{"nobody ever waited", func() *actor.PID { return nil }, until(0), true},
+			{"no sender", func() *actor.PID { return nil }, until(0), true},
 			{"from an actor", func() *actor.PID { return actor.NewPID("far:1", "x") }, until(0), true},
 			{"from another node, in time", func() *actor.PID { return far }, until(time.Hour), true},
-			{"from another node, without an end", func() *actor.PID { return far }, nil, true},
+			{"from another node, without a deadline", func() *actor.PID { return far }, nil, true},
 			{"from another node, too late", func() *actor.PID { return far }, until(0), false},
-			{"another has answered", func() *actor.PID {
+			{"already completed", func() *actor.PID {
 				f := s.NewFuture(time.Minute)
 				time.AfterFunc(time.Second, func() { f.Complete("x") })
 				return f.PID()
 			}, nil, true},
-			{"the time is up", func() *actor.PID { return s.NewFuture(time.Second).PID() }, nil, false},
+			{"timed out", func() *actor.PID { return s.NewFuture(time.Second).PID() }, nil, false},
 		} {
 			s.Send(pid, do(func(actor.Context) { pass(time.Minute) }))
 			_ = s.SendEnvelope(pid, actor.Envelope{Message: "m", Sender: row.sender(), Meta: row.meta})

@@ -1,6 +1,6 @@
 package actor
 
-// handleSystem handles what comes first: the actor's birth, then one system
+// handleSystem starts the actor if it has not started, and otherwise handles one system
 // message.
 func (c *cell) handleSystem() {
 	c.alerts.Add(-1)
@@ -8,7 +8,7 @@ func (c *cell) handleSystem() {
 		c.create()
 		return
 	}
-	m, _ := c.sys.Pop() // alerts says that it is there
+	m, _ := c.sys.Pop() // alerts guarantees that there is one
 	switch m := m.(type) {
 	case *Stop:
 		c.beginStop(nil)
@@ -25,12 +25,12 @@ func (c *cell) handleSystem() {
 	}
 }
 
-// create makes the actor's instance and starts it. A panic on the way is a
-// failure like any other.
+// create calls the producer and starts the new instance. A panic is treated like any
+// other failure.
 func (c *cell) create() {
 	c.phase = running
 	if c.life.Killed() {
-		return // its Stop comes next
+		return // the Stop message follows
 	}
 	c.actor, c.receive = nil, nil
 	c.incarnation = c.system.failures.Load()
@@ -46,8 +46,8 @@ func (c *cell) create() {
 	c.tell(&Started{})
 }
 
-// innermost is the last handler: what became of the actor, or itself. It is no
-// method, as the value of one would be in a place of its own for each actor.
+// innermost calls the actor's current behavior, or its Receive method. It is a function
+// because a method value would be allocated for every actor.
 func innermost(ctx Context) {
 	c := ctx.cell
 	if c.extras != nil && len(c.extras.behaviors) > 0 {
@@ -57,7 +57,7 @@ func innermost(ctx Context) {
 	c.actor.Receive(ctx)
 }
 
-// become replaces the stack of behaviors; messages then go through innermost.
+// become replaces the behavior stack and routes messages through innermost.
 func (c *cell) become(behaviors []ReceiveFunc) {
 	c.ensureExtras().behaviors = behaviors
 	if len(c.props.receivers) == 0 {
@@ -65,8 +65,8 @@ func (c *cell) become(behaviors []ReceiveFunc) {
 	}
 }
 
-// resume goes on after a failure; children whose failures were escalated wait
-// for the same word. Without an instance there is nothing to go on with.
+// resume continues after a failure, and resumes any children that escalated. If the
+// producer failed, there is no instance to resume, so the actor stops.
 func (c *cell) resume(reason error) {
 	switch {
 	case c.phase != failing:
@@ -83,15 +83,15 @@ func (c *cell) resume(reason error) {
 	}
 }
 
-// beginRestart answers the failure of that number, of this actor or of a sibling. An
-// instance that began after it stays.
+// beginRestart restarts the actor in response to the failure with the given number, which
+// may be a sibling's. An instance that started after that failure is not restarted.
 func (c *cell) beginRestart(number uint64) {
 	if c.phase != running && c.phase != failing || c.incarnation >= number {
 		return
 	}
 	c.phase = restarting
 	c.life.Next()
-	defer c.settle() // deferred, because a handler may end its goroutine
+	defer c.settle() // deferred because a handler may call runtime.Goexit
 	defer c.stopChildren()
 	c.hook(&Restarting{})
 }
@@ -99,7 +99,7 @@ func (c *cell) beginRestart(number uint64) {
 func (c *cell) beginStop(reason error) {
 	if c.phase >= stopping {
 		if c.phase == stopping && c.life.Killed() {
-			c.stopChildren() // a Kill came after the Stop
+			c.stopChildren() // Kill was called after Stop
 		}
 		return
 	}
@@ -129,7 +129,7 @@ func (c *cell) stopChild(child *cell) {
 	child.postSystem(&Stop{})
 }
 
-// settle goes on with a restart or a stop once no child is left.
+// settle completes a restart or stop once all children have stopped.
 func (c *cell) settle() {
 	switch {
 	case c.extras != nil && len(c.extras.children) > 0:
@@ -149,8 +149,8 @@ func (c *cell) settle() {
 	}
 }
 
-// end is the actor's last act. From the closing of its queues on, whoever
-// sends to it finds out; what came before is handed on.
+// end releases the actor's resources and closes its queues. Later sends fail, and
+// messages that were already queued are treated as undelivered.
 func (c *cell) end() {
 	defer c.system.ended()
 	defer c.tellWatchers()
@@ -175,7 +175,7 @@ func (c *cell) end() {
 	c.handOn(rest)
 }
 
-// unhandled adds a message to rest, unless it concerns the actor alone.
+// unhandled appends message to rest unless it is meaningful only to this actor.
 func unhandled(rest []Envelope, message any, with attached) []Envelope {
 	if _, own := message.(*tick); own || private(message) {
 		return rest
@@ -183,7 +183,8 @@ func unhandled(rest []Envelope, message any, with attached) []Envelope {
 	return append(rest, Envelope{message, with.sender, with.meta})
 }
 
-// handOn says where the messages go that the actor did not handle.
+// handOn passes unhandled messages to the AfterStop hook, or rejects them if there is
+// none.
 func (c *cell) handOn(rest []Envelope) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -199,8 +200,9 @@ func (c *cell) handOn(rest []Envelope) {
 	}
 }
 
-// tellWatchers tells of the end, also those whose Watch has just come. The
-// parent needs no Watch, and hears first, so that one of its own adds nothing.
+// tellWatchers sends *Terminated to the parent and to all watchers, including those whose
+// Watch is still queued. The parent is notified first, so that its own Watch does not
+// produce a duplicate.
 func (c *cell) tellWatchers() {
 	terminated := &Terminated{Who: &c.pid, Reason: c.extras.reason}
 	if p := c.parent; p != nil {
@@ -222,7 +224,7 @@ func (c *cell) tellWatchers() {
 
 func (c *cell) addWatcher(w *PID) {
 	if c.parent != nil && w == &c.parent.pid {
-		return // it is told anyway
+		return // the parent is always notified
 	}
 	extras := c.ensureExtras()
 	if extras.watchers == nil {
@@ -231,7 +233,7 @@ func (c *cell) addWatcher(w *PID) {
 	extras.watchers[w.key()] = w
 }
 
-// terminated takes note of the end of an actor that this one watched.
+// terminated handles the termination of a watched actor.
 func (c *cell) terminated(m *Terminated) {
 	if c.extras == nil {
 		return
@@ -241,8 +243,8 @@ func (c *cell) terminated(m *Terminated) {
 	}
 }
 
-// unwatch forgets the watch that m ends, if there is one, and returns m with the PID that
-// was watched.
+// unwatch removes the watch that m ends, if any, and returns m with the PID that was
+// passed to Watch.
 func (c *cell) unwatch(m *Terminated) (_ *Terminated, watched bool) {
 	key := c.system.key(m.Who)
 	who, watched := c.extras.watching[key]
@@ -253,8 +255,8 @@ func (c *cell) unwatch(m *Terminated) (_ *Terminated, watched bool) {
 	return m, watched
 }
 
-// childEnded takes note of the end of a child. Of those that a restart stops
-// the next instance hears nothing, having spawned none.
+// childEnded handles the termination of a child. The next instance is not told about
+// children that a restart stopped, because it did not spawn them.
 func (c *cell) childEnded(child *cell, m *Terminated) {
 	defer c.settle()
 	delete(c.extras.children, child)
@@ -265,7 +267,8 @@ func (c *cell) childEnded(child *cell, m *Terminated) {
 	}
 }
 
-// tellTerminated tells the user once the actor may run, unless it stops.
+// tellTerminated delivers m now, or queues it until the actor can run. A stopping actor
+// does not receive it.
 func (c *cell) tellTerminated(m *Terminated) {
 	switch {
 	case (c.phase == running || c.phase == finishing) && c.admitted():
@@ -277,7 +280,7 @@ func (c *cell) tellTerminated(m *Terminated) {
 	}
 }
 
-// unstash has the stashed messages handled next.
+// unstash moves the stashed messages to the front of the mailbox.
 func (c *cell) unstash() {
 	if c.extras != nil && !c.extras.stash.Empty() {
 		c.putBack(c.extras.stash)
@@ -285,7 +288,7 @@ func (c *cell) unstash() {
 	}
 }
 
-// putBack puts messages before all that wait.
+// putBack inserts messages at the front of the mailbox.
 func (c *cell) putBack(first messages) {
 	c.waiting.Add(int32(first.Len()))
 	c.run.PutBack(first)

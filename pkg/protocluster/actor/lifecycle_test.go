@@ -97,7 +97,7 @@ func TestWithPoisonedChildren(t *testing.T) {
 		s.Send(top, "behind")
 		began := time.Now()
 		if err := s.PoisonAndWait(t.Context(), top); err != nil || time.Since(began) != time.Minute {
-			t.Errorf("the end took %v, %v", time.Since(began), err)
+			t.Errorf("stopping took %v, %v", time.Since(began), err)
 		}
 		j.check(t, "dead behind: actor: not delivered: stopped, late: Started, late: Stopping, late: Stopped, child: a, "+
 			"child: Restarting, child: Started, child: b, child: Stopping, child: Stopped, top: Stopping, top: Stopped")
@@ -161,17 +161,17 @@ func TestLifecycle_AWatchThatMeetsTheEndAddsNothing(t *testing.T) {
 		synctest.Wait()
 		for id, n := range told {
 			if n != 1 {
-				t.Errorf("the end of %s was told %d times, want once", id, n)
+				t.Errorf("got Terminated for %s %d times, want once", id, n)
 			}
 		}
 		if len(told) != children {
-			t.Errorf("%d ends were told, want %d", len(told), children)
+			t.Errorf("got %d Terminated messages, want %d", len(told), children)
 		}
 	}, actor.WithWorkers(4))
 }
 
-// A parent may spawn the name again as soon as it is free, which is before it
-// hears of the end.
+// A parent may reuse a child's name as soon as it is free, which is before it receives
+// Terminated.
 func TestLifecycle_ANameIsUsedAgainAtOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -256,7 +256,7 @@ func TestLifecycle_AHookThatFailsStopsNothing(t *testing.T) {
 					spawn(t, s, pid, "child", j.puppet("child"))
 					j.take()
 					if _, ok := hook.(*actor.Restarting); ok {
-						s.Send(pid, fail("so that it restarts"))
+						s.Send(pid, fail("force a restart"))
 						if got := strings.Join(j.take(), ", "); !strings.HasPrefix(got, "it: Restarting, child: Stopping, child: Stopped, it: Started") {
 							t.Errorf("journal of the restart = %s", got)
 						}
@@ -317,7 +317,7 @@ func TestLifecycle_TreesEndBottomUp(t *testing.T) {
 					id := ctx.Self().ID
 					for i := range depth {
 						if !ended[fmt.Sprintf("%s/%d", id, i)] {
-							t.Errorf("%s ended before its child %d", id, i)
+							t.Errorf("%s stopped before its child %d", id, i)
 						}
 					}
 					ended[id] = true
@@ -326,7 +326,7 @@ func TestLifecycle_TreesEndBottomUp(t *testing.T) {
 		}
 		roots := []*actor.PID{s.Spawn(tree(5)), s.Spawn(tree(4))}
 		synctest.Wait()
-		for range 20 { // some parts first
+		for range 20 { // stop some subtrees first
 			s.Stop(actor.NewPID("", fmt.Sprintf("%s/%d/%d", roots[0].ID, rand.IntN(5), rand.IntN(4))))
 		}
 		for _, pid := range roots {
@@ -335,7 +335,7 @@ func TestLifecycle_TreesEndBottomUp(t *testing.T) {
 			}
 		}
 		if want := 326 + 65; len(ended) != want { // e·5! and e·4! nodes
-			t.Errorf("%d actors have ended, want %d", len(ended), want)
+			t.Errorf("%d actors stopped, want %d", len(ended), want)
 		}
 	}, actor.WithWorkers(8))
 }
@@ -374,7 +374,7 @@ func TestAfterStop_GetsWhatWasNotHandled(t *testing.T) {
 	})
 }
 
-// Progress is whatever came after *Started.
+// Any message after *Started counts as progress.
 func TestAfterStop_SaysWhetherTheActorGotOn(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		for _, row := range []struct {
@@ -398,8 +398,8 @@ func TestAfterStop_SaysWhetherTheActorGotOn(t *testing.T) {
 	})
 }
 
-// The hook is around all middleware, is told of what is no message of the mailbox,
-// and decides whether the actor is.
+// The lifecycle hook runs outside all middleware, sees only lifecycle messages, and
+// decides whether the actor sees them.
 func TestLifecycle_IsAroundTheMiddleware(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -451,8 +451,8 @@ func TestAfterStop_SaysWhyAndMayFail(t *testing.T) {
 	}, actor.WithGuardian(actor.Strategy{Decide: func(error) actor.Directive { return actor.DirectiveStop }}))
 }
 
-// What comes for an actor that waits for its children is refused at once: a child may be
-// the one who asks, and what waits would have no bound.
+// An actor that is waiting for its children rejects messages immediately. The caller may
+// be one of the children, and the backlog would be unbounded.
 func TestWithPoisonedChildren_ChildAsksParent(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
@@ -466,7 +466,7 @@ func TestWithPoisonedChildren_ChildAsksParent(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		if ended := s.PoisonAndWait(ctx, top); ended != nil || !errors.Is(err, actor.ErrStopped) {
-			t.Errorf("the child was told %v, want %v; %v", err, actor.ErrStopped, ended)
+			t.Errorf("the child got %v, want %v; %v", err, actor.ErrStopped, ended)
 		}
 	})
 }

@@ -28,7 +28,7 @@ func TestContext_CarriesTheAskersDeadline(t *testing.T) {
 		}
 		s.Send(pid, do(func(ctx actor.Context) {
 			if got, ok := ctx.Deadline(); ok {
-				t.Errorf("Deadline() = %v without an asker, want none", got)
+				t.Errorf("Deadline() = %v without a sender, want none", got)
 			}
 			if ctx.Err() != nil {
 				t.Errorf("Err() = %v, want nil", ctx.Err())
@@ -56,9 +56,9 @@ func TestContext_OutlivesTheHandler(t *testing.T) {
 		s.RequestFuture(pid, keep("second"), 2*time.Second)
 		s.Send(pid, keep("third"))
 		testkit.Advance(500 * time.Millisecond)
-		s.Send(pid, "the actor goes on meanwhile")
+		s.Send(pid, "still running")
 		testkit.Advance(500 * time.Millisecond)
-		j.check(t, "it: the actor goes on meanwhile, first: context deadline exceeded at 1s")
+		j.check(t, "it: still running, first: context deadline exceeded at 1s")
 		s.Poison(pid)
 		if got, want := sorted(j.take()), "it: Stopped, it: Stopping, second: context canceled at 1s, third: context canceled at 1s"; got != want {
 			t.Errorf("journal:\ngot  %s\nwant %s", got, want)
@@ -94,7 +94,7 @@ func TestContext_IsNotDoneByAPoisonPillThatWaits(t *testing.T) {
 		s.Send(pid, do(func(ctx actor.Context) {
 			select {
 			case <-ctx.Done():
-				t.Error("the context is done before its turn")
+				t.Error("the context was canceled before the PoisonPill was handled")
 			case <-time.After(time.Minute):
 			}
 		}))
@@ -104,7 +104,7 @@ func TestContext_IsNotDoneByAPoisonPillThatWaits(t *testing.T) {
 	})
 }
 
-// Who cleans up in Stopping needs a context that is not done.
+// Cleanup in Stopping needs a context that is not done.
 func TestContext_OfTheLastMessagesIsNeverDone(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var kept []actor.Context
@@ -113,7 +113,7 @@ func TestContext_OfTheLastMessagesIsNeverDone(t *testing.T) {
 			case do:
 				m(ctx)
 			case *actor.Stopping, *actor.Stopped:
-				ctx.Stop(ctx.Self()) // neither that nor any other stop matters now
+				ctx.Stop(ctx.Self()) // further stops have no effect
 				ctx.System().Stop(ctx.Self())
 				if ctx.Err() != nil {
 					t.Errorf("Err() in %T = %v, want nil", m, ctx.Err())
@@ -123,7 +123,7 @@ func TestContext_OfTheLastMessagesIsNeverDone(t *testing.T) {
 		}))
 		s.Send(pid, do(func(ctx actor.Context) {
 			ctx.Stop(ctx.Self())
-			if !errors.Is(ctx.Err(), context.Canceled) { // asked for the first time after the stop
+			if !errors.Is(ctx.Err(), context.Canceled) { // first use after the stop
 				t.Errorf("Err() after Stop = %v, want %v", ctx.Err(), context.Canceled)
 			}
 		}))
@@ -182,8 +182,8 @@ func TestProps_CopiesHaveTheirOwnValues(t *testing.T) {
 	})
 }
 
-// Package context starts a goroutine for each child of a context that it does
-// not understand.
+// Package context starts a goroutine for each child of a context type that it does not
+// recognize.
 func TestContext_IsUnderstoodByPackageContext(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(echo))

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// A producer ten times as fast as its actor learns of it, and costs no more
-// memory than the mailbox's limit allows.
+// A producer that is ten times faster than its actor gets errors, and memory stays within
+// the mailbox limit.
 func TestOverload_MailboxLimitBoundsTheHeap(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const limit, size, messages, slack = 100, 16 << 10, 5_000, 8 << 20
@@ -41,7 +41,7 @@ func TestOverload_MailboxLimitBoundsTheHeap(t *testing.T) {
 		}
 		<-time.After(2 * limit * 10 * time.Millisecond)
 		if handled != messages-refused || refused < messages/2 {
-			t.Errorf("%d of %d messages were handled and %d refused, want each of them either, and most refused", handled, messages, refused)
+			t.Errorf("%d of %d messages were handled and %d rejected; want all accounted for, and most rejected", handled, messages, refused)
 		}
 	})
 }

@@ -5,29 +5,30 @@ import (
 	"sync/atomic"
 )
 
-// localAddress is what PIDs carry until a Transport gives the system another.
+// localAddress is the address in PIDs until a Transport is attached.
 const localAddress = "local"
 
-// futurePrefix begins the ids under which other nodes know futures.
+// futurePrefix is the prefix of the IDs under which futures are published.
 const futurePrefix = "$future-"
 
-// PID is the address of an actor or of a Future: a node and a name there. It
-// may be kept, copied field by field, compared with Equal and sent in messages;
-// it stays valid when the actor restarts.
+// A PID is the address of an actor or a [Future]: a node and an ID on that node. A PID
+// remains valid when its actor restarts. It may be stored, copied field by field, and
+// sent in messages. Compare PIDs with [PID.Equal].
 //
-// Of a PID within a message, another node gets Address and ID as they are here. That
-// leads nowhere if the actor was spawned before its system had an address, or if it is
-// the PID of a Future, which has no ID. Send NewPID(s.Address(), s.Publish(pid)) then,
-// s being the system of both. The sender of a message needs nothing of that.
+// A PID inside a message reaches another node with its Address and ID unchanged. Such a
+// PID is unusable there if the actor was spawned before its system had an address, or if
+// it belongs to a Future, which has no ID until it is published. In those cases, send
+// NewPID(s.Address(), s.Publish(pid)), where s is the PID's system. The sender of a
+// message is converted automatically.
 type PID struct {
-	Address string // of the node, host:port; "" and "local" mean this system
-	ID      string // unique in the node
+	Address string // the node's host:port; "" and "local" mean this system
+	ID      string // unique on the node
 
-	cell   atomic.Pointer[cell] // the actor found last; may have ended
-	future *Future              `remote:"-"` // set for good if this is a future's PID
+	cell   atomic.Pointer[cell] // the most recently resolved actor, which may have stopped
+	future *Future              `remote:"-"` // non-nil for a future's PID; never changes
 }
 
-// NewPID returns the PID of the actor called id at address.
+// NewPID returns the PID of the actor with the given ID at address.
 func NewPID(address, id string) *PID { return &PID{Address: address, ID: id} }
 
 func (p *PID) String() string {
@@ -40,7 +41,7 @@ func (p *PID) String() string {
 	return p.Address + "/" + p.ID
 }
 
-// Equal reports whether p and other address the same actor.
+// Equal reports whether p and other refer to the same actor.
 func (p *PID) Equal(other *PID) bool {
 	if p == other || p == nil || other == nil {
 		return p == other
@@ -48,7 +49,7 @@ func (p *PID) Equal(other *PID) bool {
 	return p.future == other.future && p.ID == other.ID && p.Address == other.Address
 }
 
-// pidKey is what two PIDs that are Equal have in common.
+// pidKey is a comparable form of a PID. Equal PIDs have equal keys.
 type pidKey struct {
 	address, id string
 	future      *Future
@@ -61,7 +62,7 @@ func (p *PID) key() pidKey {
 	return pidKey{p.Address, p.ID, p.future}
 }
 
-// key is that of pid, whichever of its addresses s has there.
+// key returns the key of pid, treating all of s's own addresses as equal.
 func (s *System) key(pid *PID) pidKey {
 	key := pid.key()
 	if c := cellOf(pid); c != nil && c.system == s || s.outside.Load().local(key.address) {
@@ -70,13 +71,13 @@ func (s *System) key(pid *PID) pidKey {
 	return key
 }
 
-// IsFuture reports whether p addresses a future, here or on another node: a
-// sender that waits for a reply, and for nothing else.
+// IsFuture reports whether p refers to a local or remote future, which accepts a single
+// reply.
 func (p *PID) IsFuture() bool {
 	return p != nil && (p.future != nil || strings.HasPrefix(p.ID, futurePrefix))
 }
 
-// FutureOf returns the future of this process that pid addresses, or nil.
+// FutureOf returns the future in this process that pid refers to, or nil.
 func FutureOf(pid *PID) *Future {
 	if pid == nil {
 		return nil

@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// Props says how to make and run the actors of one sort. It holds no state of
-// an actor and does not change: options given to With yield a copy.
+// Props describes how to create and run an actor. It is immutable and holds no actor
+// state, so one value can be used for many actors. [Props.With] returns a modified copy.
 type Props struct {
-	*common // nil: none is set
+	*common // nil in the zero Props
 
 	guard Guard
 	value value
 	fence Token
 }
 
-// common is what many Props share, so that each virtual actor can have some of its own. It
-// is not modified once a Props has it: see own.
+// common holds the settings that many Props share, which makes it cheap for each virtual
+// actor to have its own Props. It is copied on write; see Props.own.
 type common struct {
 	mailboxLimit   int
 	senders        []func(next SendFunc) SendFunc
 	producer       func() Actor
-	supervisor     *Strategy // of its children; nil: restart each, ten times in ten seconds at most
+	supervisor     *Strategy // for the children; nil means the zero Strategy
 	receiveTimeout time.Duration
 	receivers      []func(next ReceiveFunc) ReceiveFunc
 	spawners       []func(next SpawnFunc) SpawnFunc
@@ -30,17 +30,17 @@ type common struct {
 	afterStop      AfterStop
 	unasked        func(ctx Context, reply any) (taken bool)
 	reentry        func(ctx Context, then Continuation) Continuation
-	poisonsAll     bool // a PoisonPill goes to the children too
-	incomplete     bool // there was a nil option
+	poisonsAll     bool // a PoisonPill is passed on to the children
+	incomplete     bool // one of the options was nil
 }
 
-// value is one that contexts carry, after those that were set before.
+// value is a node in a linked list of context values.
 type value struct {
 	key, val any
-	before   *value // nil: none
+	before   *value // the previously added value, or nil
 }
 
-// get returns the value of key that was set first, or nil.
+// get returns the earliest value that was set for key, or nil.
 func (v *value) get(key any) (val any) {
 	for ; v != nil; v = v.before {
 		if v.key == key {
@@ -50,23 +50,25 @@ func (v *value) get(key any) (val any) {
 	return val
 }
 
-// SendFunc sends e to an actor; from is the sending actor's context.
+// A SendFunc sends e to an actor on behalf of the actor whose context is from.
 type SendFunc func(from Context, to *PID, e Envelope)
 
-// SpawnFunc starts a child of the actor whose context from is; an empty name
-// asks for a unique one.
+// A SpawnFunc starts a child of the actor whose context is from. If name is empty, a
+// unique one is generated.
 type SpawnFunc func(from Context, p *Props, name string) (*PID, error)
 
-// PropsOption sets one property.
+// A PropsOption configures [Props].
 type PropsOption func(*Props)
 
-// PropsFromProducer returns the Props of actors that produce makes: one for
-// each spawn and each restart.
+// PropsFromProducer returns Props for actors created by produce. It is called once for
+// each spawn and each restart, on a worker goroutine and possibly after Spawn has
+// returned.
 func PropsFromProducer(produce func() Actor, opts ...PropsOption) *Props {
 	return (&Props{common: &common{producer: produce}}).With(opts...)
 }
 
-// PropsFromFunc returns the Props of actors without state of their own.
+// PropsFromFunc returns Props for actors that handle messages with receive and have no
+// state of their own.
 func PropsFromFunc(receive func(ctx Context), opts ...PropsOption) *Props {
 	if receive == nil {
 		return PropsFromProducer(nil, opts...)
@@ -74,10 +76,10 @@ func PropsFromFunc(receive func(ctx Context), opts ...PropsOption) *Props {
 	return PropsFromProducer(func() Actor { return ReceiveFunc(receive) }, opts...)
 }
 
-// With returns a copy of p that has opts applied.
+// With returns a copy of p with opts applied.
 func (p *Props) With(opts ...PropsOption) *Props { return p.Into(new(Props), opts...) }
 
-// Into makes q, which nobody uses yet, such a copy, and returns it.
+// Into copies p to q, applies opts and returns q. q must not be in use.
 func (p *Props) Into(q *Props, opts ...PropsOption) *Props {
 	*q = *p
 	for _, opt := range opts {
@@ -90,7 +92,7 @@ func (p *Props) Into(q *Props, opts ...PropsOption) *Props {
 	return q
 }
 
-// own returns a copy of what p has in common with others, which is p's from now on.
+// own gives p a private copy of its shared settings and returns the copy.
 func (p *Props) own() *common {
 	own := new(common)
 	if p.common != nil {
@@ -101,61 +103,64 @@ func (p *Props) own() *common {
 	return own
 }
 
-// Validate reports what is wrong with p, or nil. Spawn does too.
+// Validate returns an error if p cannot be used to spawn an actor. Spawning performs the
+// same check.
 func (p *Props) Validate() error {
 	switch {
 	case p == nil:
-		return errors.New("no Props; make them with PropsFromProducer or PropsFromFunc")
+		return errors.New("nil Props; create them with PropsFromProducer or PropsFromFunc")
 	case p.common == nil || p.producer == nil:
-		return errors.New("Props without a function; give PropsFromProducer one that makes the actor," +
-			" or PropsFromFunc one that handles messages")
+		return errors.New("Props have no function; pass a non-nil function to PropsFromProducer or PropsFromFunc")
 	case p.incomplete:
-		return errors.New("Props with a nil option; leave it out")
+		return errors.New("Props have a nil option; remove it")
 	}
 	return nil
 }
 
-// WithSupervisor sets what happens to children that fail.
+// WithSupervisor sets the strategy for handling failures of the actor's children. The
+// default is the zero [Strategy].
 func WithSupervisor(s Strategy) PropsOption { return func(p *Props) { p.own().supervisor = &s } }
 
-// WithMailboxLimit bounds the messages that may wait for the actor; a sender
-// beyond it gets ErrMailboxFull. 0, the default, means 1<<20 beside a few
-// hundred that the actor may have taken at once; math.MaxInt is no bound.
+// WithMailboxLimit sets the maximum number of queued messages. Sending to a full mailbox
+// fails with [ErrMailboxFull]. The default, 0, means 1<<20, not counting a few hundred
+// messages that the actor may have dequeued as a batch. Use [math.MaxInt] for no limit.
 func WithMailboxLimit(n int) PropsOption { return func(p *Props) { p.own().mailboxLimit = n } }
 
-// WithPoisonedChildren has a PoisonPill for the actor wait for its children, which get
-// one each and so handle what they were sent. Else they are stopped. The actor
-// refuses what comes after that, and gets no *Terminated of them.
+// WithPoisonedChildren makes a [PoisonPill] propagate to the actor's children, so that
+// they handle their queued messages before they stop. By default, they stop after their
+// current message. While the actor waits for them, it rejects new messages and does not
+// receive their [Terminated] messages.
 func WithPoisonedChildren() PropsOption { return func(p *Props) { p.own().poisonsAll = true } }
 
-// WithReceiveTimeout has the actor start with this receive timeout.
+// WithReceiveTimeout sets the actor's initial receive timeout. See
+// [Context.SetReceiveTimeout].
 func WithReceiveTimeout(d time.Duration) PropsOption {
 	return func(p *Props) { p.own().receiveTimeout = d }
 }
 
-// WithReceiverMiddleware wraps the handling of every message, lifecycle
-// messages included; the first wraps all others.
+// WithReceiverMiddleware adds middleware around the handling of every message, including
+// lifecycle messages. The first middleware is the outermost.
 func WithReceiverMiddleware(m ...func(next ReceiveFunc) ReceiveFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.receivers = append(own.receivers, m...) }
 }
 
-// WithSenderMiddleware wraps every message that the actor sends.
+// WithSenderMiddleware adds middleware around every message that the actor sends.
 func WithSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = append(own.senders, m...) }
 }
 
-// WithOuterSenderMiddleware is WithSenderMiddleware that also wraps what was given before.
+// WithOuterSenderMiddleware is like [WithSenderMiddleware], but places m outside any
+// middleware added earlier.
 func WithOuterSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = slices.Concat(m, own.senders) }
 }
 
-// WithSpawnMiddleware wraps every spawn of a child by the actor.
+// WithSpawnMiddleware adds middleware around the spawning of the actor's children.
 func WithSpawnMiddleware(m ...func(next SpawnFunc) SpawnFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.spawners = append(own.spawners, m...) }
 }
 
-// WithValue makes the actor's contexts carry a value, as context.WithValue
-// does.
+// WithValue adds a value to the actor's Contexts, like [context.WithValue].
 func WithValue(key, val any) PropsOption {
 	return func(p *Props) {
 		v := value{key: key, val: val}
@@ -167,33 +172,33 @@ func WithValue(key, val any) PropsOption {
 	}
 }
 
-// WithLifecycle has f handle what is no message of the mailbox: *Started,
-// *Terminated, *ReceiveTimeout, *Restarting, *Stopping and *Stopped. It wraps all
-// middleware; next is what would have handled them.
+// WithLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
+// [Restarting], [Stopping] and [Stopped]. f runs outside all middleware, and calls next
+// to pass the message on.
 func WithLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption {
 	return func(p *Props) { p.own().lifecycle = f }
 }
 
-// AfterStop is told of an actor's end: the failure that its supervisor stopped
-// it for, or nil, whether there was progress after *Started, if only a PoisonPill or
-// a message that its guard then held back, and the messages that waited behind the
-// stop, in order.
+// An AfterStop function is called when an actor has stopped. reason is the failure for
+// which its supervisor stopped it, or nil. progress reports whether the actor reached any
+// message after [Started], even a [PoisonPill] or a message that its guard blocked.
+// undelivered holds the messages that were still queued, in order.
 type AfterStop func(self *PID, reason error, progress bool, undelivered []Envelope)
 
-// WithAfterStop has f called once when the actor has ended and its name is
-// free again, before its watchers are told. The undelivered messages become
-// dead letters only where no such f is set. It must not block.
+// WithAfterStop arranges for f to be called once, after the actor has stopped and its
+// name has been released but before its watchers are notified. f takes over the
+// undelivered messages, which would otherwise become dead letters. It must not block.
 func WithAfterStop(f AfterStop) PropsOption {
 	return func(p *Props) { p.own().afterStop = f }
 }
 
-// WithUnasked has f told of what the actor responds to a message that nobody waits
-// for, on the goroutine that responds; unless f takes it, it is a dead letter.
+// WithUnasked makes [Context.Respond] call f when the message has no sender. f runs on
+// the responding goroutine. If it returns false, the reply becomes a dead letter.
 func WithUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
 	return func(p *Props) { p.own().unasked = f }
 }
 
-// chain wraps last in middleware, of which the first is outermost.
+// chain wraps last in middleware, with the first element outermost.
 func chain[F any](middleware []func(next F) F, last F) F {
 	for _, m := range slices.Backward(middleware) {
 		last = m(last)

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// received is receiver middleware that notes what passes, and marks it.
+// received returns receiver middleware that records and tags each message.
 func (j *journal) received(name string) func(actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
 		return func(ctx actor.Context) {
@@ -122,14 +122,14 @@ func TestProps_Validate(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		props *actor.Props
-		want  string // "": nothing is wrong
+		want  string // empty if the Props are valid
 	}{
-		{"nil", nil, "no Props; make them with"},
-		{"empty", new(actor.Props), "PropsFromProducer one that makes the actor"},
-		{"empty but for an option", new(actor.Props).With(actor.WithMailboxLimit(1)), "PropsFromProducer one that makes the actor"},
-		{"no producer", actor.PropsFromProducer(nil), "PropsFromProducer one that makes the actor"},
-		{"no handler", actor.PropsFromFunc(nil), "PropsFromFunc one that handles messages"},
-		{"no option", actor.PropsFromFunc(handler, nil), "nil option; leave it out"},
+		{"nil", nil, "nil Props; create them with"},
+		{"empty", new(actor.Props), "pass a non-nil function to PropsFromProducer"},
+		{"only an option", new(actor.Props).With(actor.WithMailboxLimit(1)), "pass a non-nil function to PropsFromProducer"},
+		{"no producer", actor.PropsFromProducer(nil), "pass a non-nil function to PropsFromProducer"},
+		{"no handler", actor.PropsFromFunc(nil), "pass a non-nil function to PropsFromProducer or PropsFromFunc"},
+		{"nil option", actor.PropsFromFunc(handler, nil), "nil option; remove it"},
 		{"good", actor.PropsFromFunc(handler), ""},
 	} {
 		_, err := newSystem(t).SpawnNamed(row.props, "x")
@@ -156,6 +156,6 @@ func TestWithUnasked(t *testing.T) {
 		}
 		_, err := s.Ask(t.Context(), pid, do(func(ctx actor.Context) { ctx.Respond("asked") }))
 		assert.NoError(t, err)
-		j.check(t, "it: Started, unasked taken, unasked left, dead left: actor: send string to nobody: actor: not delivered: no such actor")
+		j.check(t, "it: Started, unasked taken, unasked left, dead left: actor: send string to a nil PID: actor: not delivered: no such actor")
 	})
 }

@@ -6,41 +6,42 @@ import (
 	"time"
 )
 
-// This file has Proto.Actor's names for what the package calls otherwise. They
-// are supported for good.
+// This file provides Proto.Actor's names for parts of the API. They will remain
+// supported.
 
-// ActorSystem is System.
+// ActorSystem is Proto.Actor's name for [System].
 type ActorSystem = System
 
-// RootContext is System, which sends and spawns itself.
+// RootContext is an alias for [System], which sends messages and spawns actors directly.
 type RootContext = System
 
-// SupervisorStrategy is Strategy.
+// SupervisorStrategy is Proto.Actor's name for [Strategy].
 type SupervisorStrategy = Strategy
 
-// DeadLetterEvent is DeadLetter.
+// DeadLetterEvent is Proto.Actor's name for [DeadLetter].
 type DeadLetterEvent = DeadLetter
 
-// NewActorSystem is NewSystem.
+// NewActorSystem is Proto.Actor's name for [NewSystem].
 func NewActorSystem(opts ...SystemOption) *System { return NewSystem(opts...) }
 
-// NewOneForOneStrategy is a Strategy that treats each child by itself. Zeros mean what
-// they mean in a Strategy: 10 restarts, and 10 s. In protoactor-go, no retries stop a child
-// at its first failure, and 0 as within is for ever.
+// NewOneForOneStrategy returns a [Strategy] that applies a directive only to the child
+// that failed. Zero arguments select the defaults of 10 restarts within 10 seconds. This
+// differs from protoactor-go, where zero retries stop a child at its first failure and a
+// zero window is unlimited.
 func NewOneForOneStrategy(maxRestarts int, within time.Duration, decide func(reason error) Directive) Strategy {
 	return Strategy{MaxRestarts: maxRestarts, Within: within, Decide: decide}
 }
 
-// NewAllForOneStrategy is a Strategy that treats all children alike. Zeros mean what they
-// mean to NewOneForOneStrategy.
+// NewAllForOneStrategy is like [NewOneForOneStrategy], but applies the directive to all
+// children.
 func NewAllForOneStrategy(maxRestarts int, within time.Duration, decide func(reason error) Directive) Strategy {
 	return Strategy{AllForOne: true, MaxRestarts: maxRestarts, Within: within, Decide: decide}
 }
 
-// ActorSystem is System.
+// ActorSystem is Proto.Actor's name for [Context.System].
 func (c Context) ActorSystem() *System { return c.cell.system }
 
-// EventStream is Events.
+// EventStream is Proto.Actor's name for [System.Events].
 func (s *System) EventStream() *EventStream { return &s.events }
 
 // Producer is the type of the function that [PropsFromProducer] takes.

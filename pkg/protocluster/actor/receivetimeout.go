@@ -2,7 +2,7 @@ package actor
 
 import "time"
 
-// receiveTimer is one setting of an actor's receive timeout.
+// receiveTimer is the timer for one call to SetReceiveTimeout.
 type receiveTimer struct {
 	after time.Duration
 	timer *time.Timer
@@ -26,9 +26,9 @@ func (c *cell) cancelReceiveTimeout() {
 	}
 }
 
-// checkIdle tells the actor of its receive timeout if nothing has come for that
-// long and nothing waits; the timeout stays in force. Looking at the clock per
-// message and setting the timer only here costs far less than to reset it each time.
+// checkIdle sends *ReceiveTimeout if the actor has been idle long enough and its mailbox
+// is empty, and then rearms the timer. Reading the clock for each message and resetting
+// the timer only here is much cheaper than resetting it for each message.
 func (c *cell) checkIdle(t *receiveTimer) {
 	if c.extras == nil || c.extras.timer != t {
 		return

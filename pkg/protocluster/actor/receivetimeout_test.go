@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// quiet does not keep an actor awake.
+// quiet is a message that does not reset the receive timeout.
 type quiet struct{}
 
 func (quiet) NotInfluenceReceiveTimeout() {}
@@ -27,7 +27,7 @@ func TestReceiveTimeout_FiresWhenIdle(t *testing.T) {
 		}, actor.WithReceiveTimeout(10*time.Second)))
 		testkit.Advance(21 * time.Second) // at 21 s
 		j.check(t, "idle at 10s, idle at 20s")
-		s.Send(pid, "a message puts it off")
+		s.Send(pid, "resets the timeout")
 		testkit.Advance(9 * time.Second) // at 30 s
 		s.Send(pid, quiet{})
 		j.check(t, "")

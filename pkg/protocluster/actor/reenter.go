@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// finishWithin bounds how long an actor that was told to end by a PoisonPill
-// waits for its continuations: a future may never be complete.
+// finishWithin limits how long a poisoned actor waits for its continuations, since a
+// future may never complete.
 const finishWithin = 30 * time.Second
 
-// Continuation is what ReenterAfter has called with what a Future yields.
+// A Continuation is a function that [Context.ReenterAfter] calls with the result of a
+// [Future].
 type Continuation = func(value any, err error)
 
-// WithReentry has f wrap what ReenterAfter is to call: middleware for what goes on after a
-// Future, which is no message to WithReceiverMiddleware. F is called by ReenterAfter, with
-// the Context of that; what was set before wraps what f returns.
+// WithReentry adds middleware for continuations, which [WithReceiverMiddleware] does not
+// see. [Context.ReenterAfter] calls f with its own Context and registers the continuation
+// that f returns. Middleware added earlier is outermost.
 func WithReentry(f func(ctx Context, then Continuation) Continuation) PropsOption {
 	return func(p *Props) {
 		own := p.own()
@@ -26,23 +27,25 @@ func WithReentry(f func(ctx Context, then Continuation) Continuation) PropsOptio
 	}
 }
 
-// continuation is the message that ReenterAfter sends, once its future is complete.
+// continuation is the message that ReenterAfter queues when its future completes.
 type continuation struct {
 	then        Continuation
 	value       any
 	err         error
-	sender      *PID   // of the message whose Context then knows: it may wait for a reply
-	number      uint64 // of that message
-	incarnation uint64 // whose state then knows
-	place       int    // in extras.pending
+	sender      *PID   // the original message's sender, which may be waiting for a reply
+	number      uint64 // belongs to that message
+	incarnation uint64 // the instance that registered the continuation
+	place       int    // index in extras.pending
 }
 
-// ReenterAfter has then called with what f yields, as a message of this actor:
-// the handler goes on without blocking its worker. Reenter does that with a function.
-// Until then the actor has work: a PoisonPill waits for it, 30 s at most, and a virtual
-// actor is not idle. If the actor stops or restarts before, then is not called, and
-// whoever waits for a reply from it gets an ErrUnknownOutcome. If the actor was suspended
-// meanwhile, c is done as a context, though it can still respond.
+// ReenterAfter arranges for then to be called with the result of f. The continuation runs
+// like a message handler, so it may access the actor's state, and the actor handles other
+// messages until f completes. To wait for a function instead of a future, use [Reenter].
+//
+// A pending continuation counts as work: it keeps a virtual actor from becoming idle, and
+// a [PoisonPill] waits up to 30 seconds for it. If the actor stops or restarts first,
+// then is not called, and a waiting caller gets [ErrUnknownOutcome]. If the actor was
+// suspended in the meantime, c is canceled but can still respond.
 func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	if wrap := c.cell.props.reentry; wrap != nil {
 		then = wrap(c, then)
@@ -55,14 +58,14 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	})
 }
 
-// Busy reports whether an actor of this system has something to do: it handles
-// a message, some wait, or it goes on after a Future. It does not block.
+// Busy reports whether a local actor is handling a message, has queued messages, or has
+// pending continuations. It does not block.
 func (s *System) Busy(pid *PID) bool {
 	c := s.local(pid)
 	return c != nil && (c.work.Load() == busy || c.pending.Load() > 0)
 }
 
-// expect notes that k will come.
+// expect registers k as pending.
 func (c *cell) expect(k *continuation) {
 	extras := c.ensureExtras()
 	k.place = len(extras.pending)
@@ -70,7 +73,7 @@ func (c *cell) expect(k *continuation) {
 	c.pending.Store(int32(len(extras.pending)))
 }
 
-// reenter calls what has come, unless that was for an instance before.
+// reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {
 	if c.guarded != nil {
 		c.guarded.replies.Reopen(k.number)
@@ -87,23 +90,25 @@ func (c *cell) reenter(k *continuation) {
 	k.then(k.value, k.err)
 }
 
-// abandon tells whoever waits for a reply from a continuation that none will come.
+// abandon drops the pending continuations and fails the requests that are waiting for
+// them.
 func (c *cell) abandon() {
 	if c.extras == nil || len(c.extras.pending) == 0 {
 		return
 	}
 	for _, k := range c.extras.pending {
 		if k.sender.IsFuture() {
-			why := fmt.Errorf("%w: %v ended or restarted before it had replied", ErrUnknownOutcome, &c.pid)
-			_ = c.system.send(k.sender, Envelope{Message: &RejectedError{Reason: why}}) // if that fails, nobody waits any more
+			why := fmt.Errorf("%w: %v stopped or restarted before it replied", ErrUnknownOutcome, &c.pid)
+			// an error means that the caller is gone
+			_ = c.system.send(k.sender, Envelope{Message: &RejectedError{Reason: why}})
 		}
 	}
 	c.extras.pending = nil
 	c.pending.Store(0)
 }
 
-// poisoned ends the actor, once it has no continuations to come, no replies that may not
-// leave yet, nor children that finish as well.
+// poisoned stops the actor once it has no pending continuations, held replies or poisoned
+// children.
 func (c *cell) poisoned() {
 	if c.props.poisonsAll && c.extras != nil {
 		for child := range c.extras.children {
@@ -119,10 +124,10 @@ func (c *cell) poisoned() {
 	c.hurry()
 }
 
-// Finish ends an actor of this system after the message that it is handling, and what it
-// goes on with after a Future, for which it has 30 s at most. Until then no Context of it is
-// done, as after Stop. What else waits is left behind. WithPoisonedChildren counts as for a
-// PoisonPill.
+// Finish stops a local actor after its current message and its pending continuations,
+// waiting up to 30 seconds for the latter. Unlike [System.Stop], it does not cancel the
+// actor's Contexts in the meantime. Other queued messages are not handled.
+// [WithPoisonedChildren] applies as it does to a [PoisonPill].
 func (s *System) Finish(pid *PID) {
 	c := s.local(pid)
 	if c == nil {
@@ -130,7 +135,7 @@ func (s *System) Finish(pid *PID) {
 	}
 	c.postSystem(inTurn(func() {
 		switch c.phase {
-		case finishing: // it is about to
+		case finishing: // already stopping soon
 		case running:
 			c.poisoned()
 		default:
@@ -139,7 +144,8 @@ func (s *System) Finish(pid *PID) {
 	}))
 }
 
-// poison is what a PoisonPill for its parent is to a child. One that is ending takes none.
+// poison passes a parent's PoisonPill on to c. A child that has already stopped ignores
+// it.
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
 func (c *cell) unfinished() bool {
@@ -150,7 +156,8 @@ func (c *cell) awaitsChildren() bool {
 	return c.props.poisonsAll && c.extras != nil && len(c.extras.children) > 0
 }
 
-// hurry bounds the wait for continuations and the guard; that for children has no bound, as they work.
+// hurry limits the wait for continuations and for the guard. The wait for children is
+// unlimited, because they are making progress.
 func (c *cell) hurry() {
 	time.AfterFunc(finishWithin, func() {
 		c.postSystem(inTurn(func() {
@@ -163,9 +170,9 @@ func (c *cell) hurry() {
 	})
 }
 
-// finish handles the continuations among what has come, and keeps all else for whoever
-// gets what the actor leaves behind. One that waits for its children refuses it at once
-// if that is nobody: a child may be who asks.
+// finish runs the queued continuations and sets other messages aside as undelivered. An
+// actor that is waiting for its children and has no AfterStop hook rejects those messages
+// immediately, because a child may be blocked on one of them.
 func (c *cell) finish() {
 	for c.phase == finishing && c.unfinished() {
 		if c.run.Empty() && !c.fetch() || !c.admitted() {

@@ -6,13 +6,14 @@ import (
 	"runtime/debug"
 )
 
-// Reenter calls f in a goroutine of its own, and then with what f has returned, as
-// ReenterAfter does: the actor handles other messages meanwhile. It is for all that waits
-// and is no Future, such as a query of a database, or a call by a generated client.
+// Reenter calls f in a new goroutine and passes the result to then, which runs as a
+// continuation; see [Context.ReenterAfter]. The actor handles other messages in the
+// meantime. Use Reenter for blocking calls such as database queries and generated
+// clients.
 //
-// f gets the handler's Context, so its calls belong to the same trace and have the sender's
-// deadline. It has to return when that is done, and must not touch the actor's state, as
-// then may. If it panics, then gets a *PanicError.
+// f receives the handler's Context, so its calls share the request's trace and deadline.
+// f must return when that context is done, and must not access the actor's state; then
+// may. If f panics, then receives a [*PanicError].
 func Reenter[R any](c Context, f func(ctx context.Context) (R, error), then func(value R, err error)) {
 	done := c.System().NewFuture(0)
 	go func() {
@@ -25,17 +26,17 @@ func Reenter[R any](c Context, f func(ctx context.Context) (R, error), then func
 		}()
 		o.value, o.err = f(c)
 	}()
-	c.ReenterAfter(done, func(v any, _ error) { // which never fails
+	c.ReenterAfter(done, func(v any, _ error) { // done never fails
 		o, _ := v.(outcome[R])
 		then(o.value, o.err)
 	})
 }
 
-// outcome is what a function has returned. Its error is not the future's, which would
-// be taken for that of another actor.
+// outcome holds a function's results. The error is wrapped in a value so that the future
+// does not treat it as another actor's reply.
 type outcome[R any] struct {
 	value R
 	err   error
 }
 
-var errNothing = errors.New("actor: the function ended its goroutine (runtime.Goexit, perhaps by FailNow)")
+var errNothing = errors.New("actor: function called runtime.Goexit, possibly through FailNow")

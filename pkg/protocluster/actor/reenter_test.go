@@ -14,13 +14,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// after has a puppet answer once d has passed, without blocking.
+// after returns a do that replies after d without blocking.
 func after(j *journal, d time.Duration) do {
 	return func(ctx actor.Context) {
 		f := ctx.System().NewFuture(0)
 		time.AfterFunc(d, func() { f.Complete("late") })
 		ctx.ReenterAfter(f, func(v any, _ error) {
-			j.add("goes on")
+			j.add("continued")
 			ctx.Respond(v)
 		})
 	}
@@ -48,9 +48,9 @@ func TestReenterAfter_APoisonPillWaits(t *testing.T) {
 			assert.True(t, s.Busy(pid))
 			testkit.Advance(2 * time.Second)
 			sends(s, pid, "late")
-			j.check(t, "goes on")
+			j.check(t, "continued")
 			testkit.Advance(time.Hour)
-			j.check(t, "goes on, it: Stopping, it: Stopped, left behind, left and this, left late")
+			j.check(t, "continued, it: Stopping, it: Stopped, left behind, left and this, left late")
 			v, err := slow.Result()
 			assert.NoError(t, err)
 			assert.Equal(t, "late", v)
@@ -59,7 +59,8 @@ func TestReenterAfter_APoisonPillWaits(t *testing.T) {
 	}
 }
 
-// Finish is for those whose next activation has to wait: only what has begun goes on.
+// Finish completes only the work that has started, because the next activation is
+// waiting.
 func TestFinish(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -79,11 +80,11 @@ func TestFinish(t *testing.T) {
 		testkit.Advance(2 * time.Second)
 		j.check(t, "it: Started, done: <nil>")
 		testkit.Advance(4 * time.Second)
-		j.check(t, "goes on, it: Stopping, it: Stopped, left behind")
+		j.check(t, "continued, it: Stopping, it: Stopped, left behind")
 		v, err := slow.Result()
 		assert.NoError(t, err)
 		assert.Equal(t, "late", v)
-		s.Finish(pid) // has ended: nothing happens
+		s.Finish(pid) // no effect on a stopped actor
 
 		idle := s.Spawn(j.puppet("idle"))
 		testkit.Advance(0)
@@ -93,7 +94,7 @@ func TestFinish(t *testing.T) {
 	})
 }
 
-// Children that would finish before a PoisonPill ends their parent do so before Finish does.
+// Finish waits for poisoned children, as a PoisonPill does.
 func TestFinish_Children(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -119,7 +120,7 @@ func TestReenterAfter_APoisonPillDoesNotWaitForEver(t *testing.T) {
 	})
 }
 
-// Whoever waits for a reply that will not come is told at once.
+// A caller is notified immediately when its reply will never be sent.
 func TestReenterAfter_IsCutShort(t *testing.T) {
 	for name, cut := range map[string]func(s *actor.System, pid *actor.PID){
 		"stop":    func(s *actor.System, pid *actor.PID) { s.Stop(pid) },
@@ -141,7 +142,7 @@ func TestReenterAfter_IsCutShort(t *testing.T) {
 				j := new(journal)
 				pid := s.Spawn(j.puppet("it"))
 				f := s.RequestFuture(pid, after(j, time.Hour), 0)
-				s.Send(pid, after(j, time.Hour)) // nobody waits for this one
+				s.Send(pid, after(j, time.Hour)) // this one has no caller
 				synctest.Wait()
 				assert.True(t, s.Busy(pid))
 				cut(s, pid)
@@ -150,7 +151,7 @@ func TestReenterAfter_IsCutShort(t *testing.T) {
 				assert.True(t, f.Completed())
 				_, err := f.Result()
 				assert.ErrorIs(t, err, actor.ErrUnknownOutcome)
-				assert.ErrorContains(t, err, "ended or restarted before it had replied")
+				assert.ErrorContains(t, err, "stopped or restarted before it replied")
 				j.take()
 				testkit.Advance(time.Hour)
 				j.check(t, "")
@@ -163,17 +164,17 @@ func TestBusy(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(new(journal).puppet("it"))
 		synctest.Wait()
-		assert.False(t, s.Busy(pid), "it has nothing to do")
+		assert.False(t, s.Busy(pid), "the actor is idle")
 		s.Send(pid, do(func(actor.Context) { pass(time.Second) }))
 		synctest.Wait()
-		assert.True(t, s.Busy(pid), "its handler waits")
+		assert.True(t, s.Busy(pid), "the handler is blocked")
 		assert.False(t, s.Busy(actor.NewPID("", "nobody")))
 		testkit.Advance(time.Second)
 		assert.False(t, s.Busy(pid))
 	})
 }
 
-// What waits beside the actor keeps no other message waiting, and comes back as one.
+// The function does not block other messages, and its result runs as a continuation.
 func TestReenter(t *testing.T) {
 	oops := errors.New("oops")
 	rows := []struct {
@@ -217,7 +218,7 @@ func TestReenter(t *testing.T) {
 	}
 }
 
-// What was set first is outermost, as with other middleware.
+// As with other middleware, the first one added is outermost.
 func TestWithReentry(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
@@ -232,6 +233,6 @@ func TestWithReentry(t *testing.T) {
 		}
 		s.Send(s.Spawn(j.puppet("it", wrap("first"), wrap("second"))), after(j, time.Second))
 		testkit.Advance(2 * time.Second)
-		j.check(t, "it: Started, first begins, second begins, goes on, second ends, first ends")
+		j.check(t, "it: Started, first begins, second begins, continued, second ends, first ends")
 	})
 }

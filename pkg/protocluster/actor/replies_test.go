@@ -30,7 +30,7 @@ func TestGuard_RepliesLeaveAfterTheHandler(t *testing.T) {
 		gate <- struct{}{}
 		s.Send(pid, "next")
 		j.check(t, "")
-		s.Resume(pid) // in vain
+		s.Resume(pid) // the guard still refuses
 		j.check(t, "")
 		l.regain(s, pid)
 		if got, want := sorted(j.take()), "asker got reply, it: next"; got != want {
@@ -39,7 +39,7 @@ func TestGuard_RepliesLeaveAfterTheHandler(t *testing.T) {
 	})
 }
 
-// What an actor replies to another, in order, and before it handles more.
+// Held replies are sent in order, before the actor handles more messages.
 func TestGuard_KeptRepliesStayInOrder(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		asker := s.Spawn(j.puppet("asker"))
@@ -66,7 +66,7 @@ func TestGuard_KeepsTheNewsOfAPanic(t *testing.T) {
 		}), 0)
 		synctest.Wait()
 		if f.Completed() {
-			t.Error("the news has left though the lease has lapsed")
+			t.Error("the panic was reported although the lease has expired")
 		}
 		l.regain(s, pid)
 		if _, ok := errors.AsType[*actor.PanicError](result(f)); !ok {
@@ -79,8 +79,8 @@ func TestGuard_KeepsTheNewsOfAPanic(t *testing.T) {
 	})
 }
 
-// A reply given when the handler has returned leaves at once, though another
-// message is under way, or else after the Resume.
+// A reply made after the handler has returned is sent immediately, even during another
+// message, or after Resume if the lease has expired.
 func TestGuard_LateReplies(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		var late []actor.Context
@@ -104,7 +104,7 @@ func TestGuard_LateReplies(t *testing.T) {
 		late[2].Respond(errors.New("third"))
 		synctest.Wait()
 		if second.Completed() || third.Completed() {
-			t.Error("a reply has left though the lease has lapsed")
+			t.Error("a reply was sent although the lease has expired")
 		}
 		l.regain(s, pid)
 		if v, err := second.Result(); v != "second" || err != nil {
@@ -116,7 +116,7 @@ func TestGuard_LateReplies(t *testing.T) {
 	})
 }
 
-// What a continuation replies leaves when that has returned.
+// A continuation's reply is sent when the continuation returns.
 func TestGuard_RepliesOfAContinuation(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		f := s.NewFuture(0)
@@ -130,7 +130,7 @@ func TestGuard_RepliesOfAContinuation(t *testing.T) {
 		f.Complete(nil)
 		synctest.Wait()
 		if reply.Completed() {
-			t.Error("the reply has left though the lease lapsed in the continuation")
+			t.Error("the reply was sent although the lease expired during the continuation")
 		}
 		l.regain(s, pid)
 		if v, err := reply.Result(); v != "reply" || err != nil {
@@ -139,7 +139,8 @@ func TestGuard_RepliesOfAContinuation(t *testing.T) {
 	})
 }
 
-// An actor that ends keeps no reply that may leave, and lets none that may not.
+// A stopping actor sends its held replies if the guard admits them, and drops them
+// otherwise.
 func TestGuard_RepliesOfOneThatHasStopped(t *testing.T) {
 	for _, lapsed := range []bool{false, true} {
 		guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
@@ -165,19 +166,19 @@ func TestGuard_RepliesOfOneThatHasStopped(t *testing.T) {
 			s.Resume(pid)
 			synctest.Wait()
 			if v, err := early.Result(); v != "early" || err != nil {
-				t.Errorf("Result = %v, %v, want what was replied before", v, err)
+				t.Errorf("Result = %v, %v, want the earlier reply", v, err)
 			}
 			for name, f := range map[string]*actor.Future{"lost": lost, "late": late} {
 				v, err := f.Result()
 				if lapsed && !errors.Is(err, actor.ErrUnknownOutcome) || !lapsed && v != name {
-					t.Errorf("lapsed %v: Result = %v, %v of %s", lapsed, v, err, name)
+					t.Errorf("expired %v: Result = %v, %v for %s", lapsed, v, err, name)
 				}
 			}
 		})
 	}
 }
 
-// An actor that is to finish does not end between a reply and the lease that lets it leave.
+// A finishing actor waits for the lease that lets it send its held replies.
 func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		for _, v := range []string{"a", "b"} {
@@ -191,7 +192,7 @@ func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
 			s.Resume(pid) // too early
 			j.check(t, "")
 			if f.Completed() {
-				t.Error("the reply has left without a lease")
+				t.Error("the reply was sent without a lease")
 			}
 			l.regain(s, pid)
 			if reply, err := f.Result(); reply != v || err != nil {
@@ -204,7 +205,7 @@ func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
 	})
 }
 
-// Whoever waits for a reply that will never leave is told at once.
+// A caller is notified immediately when its reply is dropped.
 func TestGuard_TellsOfRepliesThatAreDropped(t *testing.T) {
 	for name, end := range map[string]func(*actor.System, *actor.PID){"Stop": (*actor.System).Stop, "Kill": (*actor.System).Kill} {
 		guarded(t, func(t *testing.T, s *actor.System, _ *journal, l *lease, pid *actor.PID) {
@@ -216,7 +217,7 @@ func TestGuard_TellsOfRepliesThatAreDropped(t *testing.T) {
 			end(s, pid)
 			synctest.Wait()
 			if !f.Completed() {
-				t.Errorf("after %s who asked still waits", name)
+				t.Errorf("the caller is still waiting after %s", name)
 			}
 			if v, err := f.Result(); !errors.Is(err, actor.ErrUnknownOutcome) {
 				t.Errorf("after %s Result = %v, %v, want %v", name, v, err, actor.ErrUnknownOutcome)
@@ -229,6 +230,6 @@ func TestGuard_ReplyWithoutASenderIsADeadLetter(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		j.deadLetters(s)
 		s.Send(pid, answer("nobody's"))
-		j.check(t, "dead nobody's: actor: send string to nobody: actor: not delivered: no such actor")
+		j.check(t, "dead nobody's: actor: send string to a nil PID: actor: not delivered: no such actor")
 	})
 }

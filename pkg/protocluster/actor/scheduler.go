@@ -6,30 +6,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// Scheduler sends messages later. It ends with its system, and what is due
-// after that is not sent.
+// A Scheduler sends messages after a delay. It stops with its system.
 //
-// What a handler has sent repeatedly, or to its own actor, ends with that actor:
-// when it stops, is evicted or moves to another member, and also when it restarts.
-// So *Started is the place to begin it, each time anew. All else is sent in any
-// case: once to another actor, and what was begun outside of handlers.
+// A timer started by a handler belongs to that actor if it repeats or if it targets the
+// actor itself. Such a timer is canceled when the actor stops, restarts, is deactivated
+// or moves to another member, so start it when handling [Started]. Other timers,
+// including all those started outside a handler, are independent of any actor.
 //
-// A message sent later keeps a virtual actor awake as any other does, and
-// activates one that is not there.
+// Like any other message, a scheduled message keeps a virtual actor active, and activates
+// it if necessary.
 type Scheduler struct {
 	system *System
 	timers timers.Set
 }
 
-// SendOnce sends message to an actor after delay. Calling cancel prevents that
-// if it is not too late.
+// SendOnce sends message to an actor after delay. Calling cancel before then prevents it.
 func (s *Scheduler) SendOnce(delay time.Duration, to *PID, message any) (cancel func()) {
 	return s.start(delay, 0, to, message)
 }
 
-// SendRepeatedly sends message to an actor after initial and then every
-// interval, which must be positive, until cancel is called. Called by a handler it
-// also ends with that handler's actor.
+// SendRepeatedly sends message to an actor after initial, and then at every interval
+// until cancel is called. The interval must be positive. If a handler calls
+// SendRepeatedly, the timer also stops with the handler's actor.
 func (s *Scheduler) SendRepeatedly(initial, interval time.Duration, to *PID, message any) (cancel func()) {
 	return s.start(initial, max(interval, time.Nanosecond), to, message)
 }
@@ -37,7 +35,7 @@ func (s *Scheduler) SendRepeatedly(initial, interval time.Duration, to *PID, mes
 func (s *Scheduler) start(delay, interval time.Duration, to *PID, message any) (cancel func()) {
 	caller := s.system.caller()
 	if caller != nil && caller.phase == ended {
-		caller = nil // it has no time left, and so no timers
+		caller = nil // a stopped actor cannot own timers
 	}
 	switch {
 	case caller != nil && caller == s.system.local(to):
@@ -49,21 +47,21 @@ func (s *Scheduler) start(delay, interval time.Duration, to *PID, message any) (
 	return s.timers.Start(nil, delay, interval, func() { s.system.Send(to, message) })
 }
 
-// tick is a message that an actor has sent to itself by a timer. If it still waits when
-// the actor ends or restarts, nobody gets it.
+// tick is a message from an actor's own timer. It is dropped if the actor stops or
+// restarts while it is queued.
 type tick struct {
 	message     any
 	incarnation uint64
 }
 
-// tick sends t, on a timer's goroutine.
+// tick queues t. It runs on the timer's goroutine.
 func (c *cell) tick(t *tick) {
-	if err := c.post(Envelope{Message: t}); err != nil && err != ErrStopped { //nolint:errorlint // as post returns it
+	if err := c.post(Envelope{Message: t}); err != nil && err != ErrStopped { //nolint:errorlint // post returns ErrStopped unwrapped
 		c.system.Refuse(&c.pid, Envelope{Message: t.message}, err)
 	}
 }
 
-// ticked hands t to the actor.
+// ticked passes t's message to the actor.
 func (c *cell) ticked(t *tick) {
 	if t.incarnation == c.incarnation {
 		c.telling = t.message

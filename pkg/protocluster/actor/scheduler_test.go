@@ -40,8 +40,8 @@ func TestScheduler(t *testing.T) {
 	})
 }
 
-// What an actor sends to itself, or repeatedly, ends with it. What it sends once to
-// another is on its way.
+// Repeating timers and timers for the actor itself stop with the actor. A one-shot timer
+// for another actor still fires.
 func TestScheduler_TimersOfAnActor(t *testing.T) {
 	for name, end := range map[string]func(s *actor.System, pid *actor.PID){
 		"restart": func(s *actor.System, pid *actor.PID) { s.Send(pid, fail("as asked")) },
@@ -79,7 +79,7 @@ func TestScheduler_TimersOfAnActor(t *testing.T) {
 	}
 }
 
-// A tick that waits when the actor ends is not left to the next one of its name.
+// A queued tick is not passed on to the next actor with the same name.
 func TestScheduler_ATickDiesWithItsActor(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal

@@ -9,43 +9,45 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// Send sends message to an actor. It does not block; what nobody takes becomes
-// a DeadLetter event. An actor of this system gets the message itself, no copy: do
-// not modify it after any of Send, TrySend, Ask and RequestFuture.
+// Send sends a one-way message to an actor without blocking. A message that cannot be
+// delivered is published as a [DeadLetter]. A local actor receives the message itself
+// rather than a copy, so do not modify a message after passing it to Send, TrySend, Ask
+// or RequestFuture.
 func (s *System) Send(to *PID, message any) {
 	_ = s.SendEnvelope(to, Envelope{Message: message})
 }
 
-// TrySend is Send that returns what is known at once, instead of a DeadLetter:
-// ErrNoActor, ErrStopped, ErrMailboxFull, or why the message cannot cross to
-// another node.
+// TrySend is like [System.Send], but returns immediate failures instead of publishing a
+// [DeadLetter]. They include [ErrNoActor], [ErrStopped], [ErrMailboxFull] and errors
+// encoding the message for another node.
 func (s *System) TrySend(to *PID, message any) error {
 	return s.send(to, Envelope{Message: message})
 }
 
-// TrySendEnvelope is TrySend with what goes with a message.
+// TrySendEnvelope is like [System.TrySend], but takes an [Envelope].
 func (s *System) TrySendEnvelope(to *PID, e Envelope) error { return s.send(to, e) }
 
-// Ask sends message to an actor and waits for its reply until ctx ends. A reply
-// that is an error is returned as the error. Without a reply the error says by
-// errors.Is whether the message was ErrNotDelivered or has ErrUnknownOutcome.
-// Do not modify message after that. What ctx has not waited for is not handled.
+// Ask sends message to an actor and waits for the reply until ctx is done. If the actor
+// replies with an error, Ask returns it in a [*ReplyError]. If there is no reply, the
+// error matches [ErrNotDelivered] or [ErrUnknownOutcome]. A request that is still queued
+// when ctx is done is skipped. Do not modify message afterward.
 //
-// In a handler, pass the handler's Context as ctx or one made from it. Its actor
-// handles nothing else meanwhile; if it would wait for itself, directly or by way of
-// others that wait as well, the error is a *CycleError at once.
+// A handler should pass its [Context] or one derived from it. Its actor handles no other
+// messages while it waits. If the request would deadlock, Ask returns a [*CycleError]
+// immediately.
 func (s *System) Ask(ctx context.Context, to *PID, message any) (any, error) {
 	return s.AskUntil(ctx, time.Time{}, to, message)
 }
 
-// AskUntil is Ask that also ends when the time has come, unless that is zero. It
-// costs less than a context that does.
+// AskUntil is like [System.Ask] with a deadline. The zero time means none. It is cheaper
+// than deriving a context with a deadline.
 func (s *System) AskUntil(ctx context.Context, until time.Time, to *PID, message any) (any, error) {
 	return s.AskWith(ctx, until, to, message, nil)
 }
 
-// AskWith is AskUntil with the Header and the Method of meta, unless that is nil. It does
-// not keep meta; the header must not be modified after that.
+// AskWith is like [System.AskUntil], but also sends the Header and Method of meta, which
+// may be nil. AskWith does not retain meta, but the header must not be modified
+// afterward.
 func (s *System) AskWith(ctx context.Context, until time.Time, to *PID, message any, meta *Meta) (any, error) {
 	f := s.NewFuture(0)
 	if meta != nil {
@@ -59,19 +61,20 @@ func (s *System) AskWith(ctx context.Context, until time.Time, to *PID, message 
 		f.block(a)
 	}
 	if over == nil && s.SendEnvelope(to, f.envelope(message)) == nil && cellOf(to) != nil { // an error fails the future
-		s.workers.GiveWay(f.Completed) // an actor here mostly replies meanwhile, and nobody has to be woken
+		s.workers.GiveWay(f.Completed) // a local actor usually replies now, which avoids a wakeup
 	}
 	if why := f.waitUntil(ctx, until); why != nil {
-		f.expire(0, why) // unless the reply has just come
+		f.expire(0, why) // no effect if the reply has just arrived
 	}
 	return f.outcome()
 }
 
-// GiveWay lets actors run until done reports true, or for a moment. It is for whoever would
-// wait for what they do: mostly they have done it by then, and nobody has to be woken.
+// GiveWay yields to running actors briefly, or until done returns true. Calling it before
+// waiting for an actor often avoids the cost of blocking and waking up.
 func (s *System) GiveWay(done func() bool) { s.workers.GiveWay(done) }
 
-// Ask is System.Ask for replies of one type.
+// Ask is like [System.Ask], but returns the reply as type R. A reply of another type is
+// an error.
 func Ask[R any](ctx context.Context, s *System, to *PID, message any) (R, error) {
 	reply, err := s.Ask(ctx, to, message)
 	r, ok := reply.(R)
@@ -81,22 +84,22 @@ func Ask[R any](ctx context.Context, s *System, to *PID, message any) (R, error)
 	return r, err
 }
 
-// RequestFuture sends message to an actor and returns its reply to come; 0 as
-// time-out means none. Do not modify message after that.
+// RequestFuture sends message to an actor and returns a future for the reply. A timeout
+// of zero means no timeout. Do not modify message afterward.
 func (s *System) RequestFuture(to *PID, message any, timeout time.Duration) *Future {
 	f := s.NewFuture(timeout)
 	_ = s.SendEnvelope(to, f.envelope(message)) // an error fails the future
 	return f
 }
 
-// SendEnvelope sends e to an actor. What is refused at once is returned as the
-// error, fails the sender if that is a future, and else becomes a DeadLetter.
+// SendEnvelope sends e to an actor. If the message is rejected immediately, SendEnvelope
+// returns the error and also reports it as [System.Refuse] does.
 func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if c := cellOf(to); c != nil && c.system == s && c.limit == 0 && FutureOf(e.Sender).MarkSent() &&
 		c.user.Push(e.Message, attached{e.Sender, e.Meta}, defaultMailboxLimit) == nil {
 		c.wake()
-		// So most messages go, which saves the two calls that send makes. It is for the others,
-		// and says why one cannot be sent.
+		// This fast path saves most messages two calls. The slow path below handles the
+		// other cases and reports errors.
 		return nil
 	}
 	err := s.send(to, e)
@@ -108,7 +111,7 @@ func (s *System) SendEnvelope(to *PID, e Envelope) error {
 
 func (s *System) send(to *PID, e Envelope) error {
 	if to == nil {
-		return fmt.Errorf("actor: send %T to nobody: %w", e.Message, ErrNoActor)
+		return fmt.Errorf("actor: send %T to a nil PID: %w", e.Message, ErrNoActor)
 	}
 	if c := to.cell.Load(); c != nil && c.system == s {
 		if err := c.accept(e); err == nil || !errors.Is(err, ErrStopped) {
@@ -123,18 +126,18 @@ func (s *System) send(to *PID, e Envelope) error {
 	}
 	if o := s.outside.Load(); !o.local(to.Address) {
 		if o.transport == nil {
-			return fmt.Errorf("actor: %v is on another node and this system has no remote: %w", to, ErrNotDelivered)
+			return fmt.Errorf("actor: %v is on another node, but this system has no remote: %w", to, ErrNotDelivered)
 		}
 		return o.transport.Deliver(to, s.telling(e))
 	}
 	pid := s.registry.Get(to.ID)
 	if c := cellOf(pid); c != nil && to != pid {
-		to.cell.Store(c) // the next message finds it without a look-up
+		to.cell.Store(c) // spare the next message the lookup
 	}
 	return s.deliver(pid, to.ID, e)
 }
 
-// deliver hands e to what the registry knows under id.
+// deliver passes e to pid, the registry's entry for id, which may be nil.
 func (s *System) deliver(pid *PID, id string, e Envelope) error {
 	err := ErrNoActor
 	switch c := cellOf(pid); {
@@ -151,7 +154,7 @@ func (s *System) deliver(pid *PID, id string, e Envelope) error {
 	return err
 }
 
-// local finds the actor of this system that has that PID, or nil.
+// local returns the cell of the local actor with the given PID, or nil.
 func (s *System) local(pid *PID) *cell {
 	if c := cellOf(pid); pid == nil || c != nil && c.system == s && c.work.Load() != over {
 		return c
@@ -173,38 +176,39 @@ func (o *outside) local(address string) bool {
 	return address == o.address || address == localAddress || address == ""
 }
 
-// accept posts e unless its asker has given up.
+// accept queues e unless its caller has stopped waiting.
 func (c *cell) accept(e Envelope) error {
 	if !FutureOf(e.Sender).MarkSent() {
-		return fmt.Errorf("%w: the asker waits no more", ErrNotDelivered)
+		return fmt.Errorf("%w: the caller is no longer waiting", ErrNotDelivered)
 	}
 	return c.post(e)
 }
 
-// Refuse tells whoever should know that to did not get e, and why: an asker, on
-// whichever node, or else the subscribers of DeadLetter. It is for those who
-// took a message and cannot hand it on; err is an ErrNotDelivered.
+// Refuse reports that e could not be delivered to an actor. If e is a request, it fails
+// with err, on whichever node the caller runs. Otherwise, Refuse publishes a
+// [DeadLetter]. It is intended for code that accepted a message and cannot pass it on.
+// err should match [ErrNotDelivered].
 func (s *System) Refuse(to *PID, e Envelope, err error) {
 	switch f := FutureOf(e.Sender); {
 	case f != nil:
 		f.Fail(err)
 	case e.Sender.IsFuture():
-		_ = s.send(e.Sender, Envelope{Message: &RejectedError{Reason: err}}) // if that fails, nobody waits any more
-	case !private(e.Message): // a PoisonPill for nobody has had its way
+		_ = s.send(e.Sender, Envelope{Message: &RejectedError{Reason: err}}) // an error means that the caller is gone
+	case !private(e.Message): // a PoisonPill for a missing actor is not a failure
 		s.events.Publish(&DeadLetter{To: to, Message: e.Message, Sender: e.Sender, Reason: err})
 	}
 }
 
-// Receive is how a Transport hands over a message for an actor or future of
-// this node. It does not block; ErrNoActor, ErrStopped and ErrMailboxFull say
-// that nobody took it.
+// Receive delivers a message from a [Transport] to the local actor or future with the
+// given ID. It does not block. It fails with [ErrNoActor], [ErrStopped] or
+// [ErrMailboxFull].
 func (s *System) Receive(id string, e Envelope) error {
 	return s.deliver(s.registry.Get(id), id, e)
 }
 
-// ReceiveRun is Receive for messages to one actor, whose senders are on other
-// nodes: true if it has taken all of them, in order; false if none of them, as
-// when its mailbox has a limit, which counts each: then Receive is to be called.
+// ReceiveRun is like [System.Receive] for a sequence of remote messages to one actor. It
+// queues either all of them, in order, or none, and reports which. It always returns
+// false for a mailbox with an explicit limit. After false, call Receive for each message.
 func (s *System) ReceiveRun(id string, run []Envelope) bool {
 	c := cellOf(s.registry.Get(id))
 	at := func(i int) (any, attached) { return run[i].Message, attached{run[i].Sender, run[i].Meta} }
@@ -215,13 +219,13 @@ func (s *System) ReceiveRun(id string, run []Envelope) bool {
 	return true
 }
 
-// ReceiveSystem is Receive for system messages.
+// ReceiveSystem is like [System.Receive] for system messages.
 func (s *System) ReceiveSystem(id string, m SystemMessage) {
 	s.deliverSystem(s.registry.Get(id), NewPID(s.Address(), id), m)
 }
 
-// Publish returns the id under which other nodes can send to pid. A future
-// gets its id here, and has none, "", once it is complete.
+// Publish returns the ID that other nodes can use to send to pid. It assigns an ID to a
+// future on first use, and returns "" for a future that completed without one.
 func (s *System) Publish(pid *PID) string {
 	if pid.future != nil {
 		return pid.future.publish()
@@ -229,7 +233,7 @@ func (s *System) Publish(pid *PID) string {
 	return pid.ID
 }
 
-// sendSystem sends m to an actor, or to a future a *Terminated.
+// sendSystem sends m to an actor. A future accepts only *Terminated.
 func (s *System) sendSystem(to *PID, m SystemMessage) {
 	switch c, f, o := cellOf(to), FutureOf(to), s.outside.Load(); {
 	case c != nil && c.system == s && c.postSystem(m):
@@ -255,7 +259,7 @@ func (s *System) deliverSystem(pid, to *PID, m SystemMessage) {
 	s.answerFor(to, m)
 }
 
-// answerFor tells a watcher of an actor that does not exist that it has ended.
+// answerFor replies to a Watch of a nonexistent actor with *Terminated.
 func (s *System) answerFor(to *PID, m SystemMessage) {
 	if w, ok := m.(*Watch); ok {
 		s.sendSystem(w.Watcher, &Terminated{Who: to, Reason: ErrNoActor})

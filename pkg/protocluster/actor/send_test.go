@@ -83,7 +83,7 @@ func TestRespond_WithoutASender(t *testing.T) {
 		var j journal
 		j.deadLetters(s)
 		s.Send(s.Spawn(actor.PropsFromFunc(echo)), "hello")
-		j.check(t, "dead hello: actor: send string to nobody: actor: not delivered: no such actor")
+		j.check(t, "dead hello: actor: send string to a nil PID: actor: not delivered: no such actor")
 	})
 }
 
@@ -137,8 +137,8 @@ func TestSend_ThePIDOfADeadActorFindsItsSuccessor(t *testing.T) {
 	})
 }
 
-// All that is sent while an actor ends and its successor is spawned is handled
-// once, by the one or the other.
+// Messages sent while an actor is being replaced are handled exactly once, by the old
+// actor or the new one.
 func TestHandleMissing_NothingIsLostOrDoubledInTheGap(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const senders, each = 8, 400
@@ -152,7 +152,7 @@ func TestHandleMissing_NothingIsLostOrDoubledInTheGap(t *testing.T) {
 				handled = append(handled, it)
 			}
 		}
-		var park []actor.Envelope // while no actor runs, or others are parked
+		var park []actor.Envelope // while no actor is running, or earlier messages are parked
 		var parking bool
 		s.HandleMissing("grain/", func(id string, e actor.Envelope) bool {
 			mu.Lock()
@@ -162,7 +162,7 @@ func TestHandleMissing_NothingIsLostOrDoubledInTheGap(t *testing.T) {
 				return true
 			}
 			mu.Unlock()
-			return s.Receive(id, e) == nil // the successor has come meanwhile
+			return s.Receive(id, e) == nil // the successor has started in the meantime
 		})
 		var props *actor.Props
 		lives := 0
@@ -211,15 +211,15 @@ func TestHandleMissing_NothingIsLostOrDoubledInTheGap(t *testing.T) {
 		for from := range senders {
 			for n := range each {
 				if got := seen[item{from, n}]; got != 1 {
-					t.Errorf("message %d of %d was handled %d times, want once", n, from, got)
+					t.Errorf("message %d from sender %d was handled %d times, want once", n, from, got)
 				}
 			}
 		}
-		t.Logf("%d lives", lives)
+		t.Logf("%d activations", lives)
 	}, actor.WithWorkers(4))
 }
 
-// wire is a Transport that notes what it gets.
+// wire is a Transport that records what it is given.
 type wire struct {
 	journal
 	refuse error
@@ -281,7 +281,7 @@ func TestReceive_FromTheWire(t *testing.T) {
 		s.ReceiveSystem("nobody", &actor.Watch{Watcher: actor.NewPID("there:1", "watcher")})
 		s.ReceiveSystem("it", &actor.Watch{Watcher: actor.NewPID("there:1", "watcher")})
 		w.check(t, "*actor.Terminated to there:1/watcher")
-		// An asker on another node learns that its message was taken in vain.
+		// A remote caller is told that its queued message was not handled.
 		gate := make(chan struct{})
 		s.Send(it, do(func(actor.Context) { <-gate }))
 		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: asker}); err != nil {
@@ -311,12 +311,12 @@ func TestReceiveRun_AllOrNothing(t *testing.T) {
 		}
 		synctest.Wait()
 		if n := len(got); n != 4 || got[1] != 1 || got[2] != 2 || got[3] != 3 {
-			t.Errorf("the actor got %v, want what starts it, then 1, 2 and 3", got)
+			t.Errorf("the actor got %v, want Started and then 1, 2 and 3", got)
 		}
 		s.Stop(it)
 		synctest.Wait()
 		if s.ReceiveRun("it", run) {
-			t.Error("an actor that has ended took a run")
+			t.Error("a stopped actor accepted a run")
 		}
 	})
 }
@@ -333,7 +333,7 @@ func TestWatch_Local(t *testing.T) {
 
 		sends(s, pid, watch(other), watch(actor.NewPID("local", "other")), stop)
 		j.check(t, "it: Terminated other")
-		s.Send(pid, watch(other)) // it is dead
+		s.Send(pid, watch(other)) // already stopped
 		j.check(t, "it: Terminated other")
 		s.Send(pid, watch(actor.NewPID("10.0.0.1:80", "far"))) // without a remote
 		j.check(t, "it: Terminated far")
@@ -345,7 +345,7 @@ func TestWatch_Local(t *testing.T) {
 		sends(s, pid, watch(other), unwatch(other), stop)
 		j.check(t, "")
 		other = spawn(t, s, nil, "other", actor.PropsFromFunc(echo))
-		gate := make(chan struct{}) // Unwatch when Terminated is on its way
+		gate := make(chan struct{}) // Unwatch while Terminated is in flight
 		s.Send(pid, do(func(ctx actor.Context) { ctx.Watch(other); ctx.Stop(other); <-gate; ctx.Unwatch(other) }))
 		synctest.Wait()
 		close(gate)
@@ -379,12 +379,12 @@ func TestWatch_SaysWhy(t *testing.T) {
 		}
 		s.Send(watcher, do(func(ctx actor.Context) { ctx.Watch(actor.NewPID("", "x")) }))
 		if err := <-reasons; !errors.Is(err, actor.ErrNoActor) {
-			t.Errorf("Reason for nobody = %v, want %v", err, actor.ErrNoActor)
+			t.Errorf("Reason for a missing actor = %v, want %v", err, actor.ErrNoActor)
 		}
 	}, actor.WithGuardian(actor.Strategy{Decide: always(actor.DirectiveStop)}))
 }
 
-// However watches and ends interleave, each watcher hears of each end once.
+// However watches and stops interleave, each watcher is notified once per actor.
 func TestWatch_Races(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const watchers, watched = 8, 50
@@ -417,7 +417,7 @@ func TestWatch_Races(t *testing.T) {
 		for w, ids := range told {
 			slices.Sort(ids)
 			if n := len(slices.Compact(slices.Clone(ids))); n != watched || n != len(ids) {
-				t.Errorf("watcher %d was told of %d ends of %d actors, want %d of each", w, len(ids), n, watched)
+				t.Errorf("watcher %d saw %d actors stop in %d messages, want %d of each", w, len(ids), n, watched)
 			}
 		}
 	}, actor.WithWorkers(4))
@@ -434,7 +434,7 @@ func TestStopAndWait(t *testing.T) {
 		sends(s, pid, "a", "b")
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		err := s.PoisonAndWait(ctx, pid) // the pill finds room
+		err := s.PoisonAndWait(ctx, pid) // the pill is exempt from the limit
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("PoisonAndWait = %v, want %v", err, context.DeadlineExceeded)
 		}

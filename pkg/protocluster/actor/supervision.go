@@ -9,40 +9,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 )
 
-// Directive is a supervisor's answer to the failure of a child.
+// A Directive is a supervisor's response to the failure of a child.
 type Directive uint8
 
 const (
-	// DirectiveRestart replaces the instance; its mailbox and PID stay.
+	// DirectiveRestart replaces the child with a new instance that keeps the PID and
+	// mailbox.
 	DirectiveRestart Directive = iota
-	// DirectiveResume goes on with the next message, state as it is; if there
-	// is none because the producer failed, it is DirectiveStop.
+	// DirectiveResume continues with the next message and keeps the child's state. If the
+	// producer itself failed, it acts as DirectiveStop.
 	DirectiveResume
-	// DirectiveStop ends the child.
+	// DirectiveStop stops the child.
 	DirectiveStop
-	// DirectiveEscalate makes the failure the supervisor's own.
+	// DirectiveEscalate makes the supervisor fail with the child's error.
 	DirectiveEscalate
 )
 
-// Strategy says what a supervisor does when a child fails. The zero value
-// restarts the child alone, at most ten times in ten seconds.
+// A Strategy determines how a supervisor handles the failure of a child. The zero value
+// restarts only that child, at most 10 times in 10 seconds.
 type Strategy struct {
-	// AllForOne applies the directive to all children, not only to the one
-	// that failed.
+	// AllForOne applies the directive to all children instead of only the one that
+	// failed.
 	AllForOne bool
-	// Decide chooses by the failure, a *PanicError. Nil: restart. If Decide
-	// panics itself, the failure is escalated.
+	// Decide chooses the directive for a failure, which is a [*PanicError]. If Decide is
+	// nil, the child is restarted. If Decide panics, the failure is escalated.
 	Decide func(reason error) Directive
-	// MaxRestarts in Within are allowed to a child; one more stops it. 0
-	// means 10, a negative number no limit. What several children escalate
-	// before their supervisor is restarted counts as one failure.
+	// MaxRestarts is the number of times a child may restart during Within before it is
+	// stopped instead. Zero means 10, and a negative number means no limit. Failures that
+	// several children escalate before their supervisor restarts count as one.
 	MaxRestarts int
-	// Within is the window in which restarts count; 0 means 10 s.
+	// Within is the sliding window in which restarts are counted. Zero means 10 seconds.
 	Within time.Duration
-	// Backoff delays the n-th restart in the window by Backoff·2ⁿ⁻¹, give
-	// or take a tenth, MaxBackoff at most. 0 means no delay.
+	// Backoff is the delay before the first restart in the window. It doubles with each
+	// further restart, up to MaxBackoff, and has 10% jitter. Zero means no delay.
 	Backoff time.Duration
-	// MaxBackoff bounds the delay; 0 means 30 s.
+	// MaxBackoff limits the delay before jitter is added. Zero means 30 seconds.
 	MaxBackoff time.Duration
 }
 
@@ -53,28 +54,29 @@ func (c *cell) strategy() *Strategy {
 	return &Strategy{}
 }
 
-// failure is one that a supervisor decides about.
+// failure is an actor failure that awaits a directive.
 type failure struct {
 	reason      error
-	incarnation uint64 // of the actor that has failed
-	number      uint64 // among all of the system
+	incarnation uint64 // the instance that failed
+	number      uint64 // system-wide sequence number
 }
 
-// past is a failure that counts towards MaxRestarts.
+// past is an earlier failure that counts toward MaxRestarts.
 type past struct {
 	at          time.Time
 	incarnation uint64
 }
 
-// childFailed decides about a child. One that c is about to end is left to that.
+// childFailed applies the strategy to a child, unless c is about to stop the child
+// anyway.
 func (c *cell) childFailed(child *cell, f failure) {
 	if c.phase == running || c.phase == finishing || c.phase == failing {
 		c.strategy().decide(c, child, f)
 	}
 }
 
-// decide applies the strategy to a failure of child. It runs on parent's turn,
-// or, for a root actor (parent nil), on child's.
+// decide applies the strategy to a failure of child. It runs in the parent's turn or, for
+// a root actor, whose parent is nil, in the child's.
 func (s *Strategy) decide(parent, child *cell, f failure) {
 	directive, delay := s.directive(child, f.reason), time.Duration(0)
 	if directive == DirectiveEscalate {
@@ -82,7 +84,7 @@ func (s *Strategy) decide(parent, child *cell, f failure) {
 			parent.fail(f.reason)
 			return
 		}
-		directive = DirectiveStop // nobody is above the guardian
+		directive = DirectiveStop // the guardian has no supervisor
 	}
 	if directive == DirectiveRestart {
 		limit, within := cmp.Or(s.MaxRestarts, 10), cmp.Or(s.Within, 10*time.Second)
@@ -103,7 +105,7 @@ func (s *Strategy) decide(parent, child *cell, f failure) {
 	}
 }
 
-// directive asks Decide, whose panic makes the failure the supervisor's own.
+// directive calls Decide, and escalates if it panics.
 func (s *Strategy) directive(child *cell, reason error) (d Directive) {
 	if s.Decide == nil {
 		return DirectiveRestart
@@ -117,8 +119,9 @@ func (s *Strategy) directive(child *cell, reason error) (d Directive) {
 	return s.Decide(reason)
 }
 
-// countFailure returns how many incarnations of child have failed within the window,
-// this one included. Its supervisor keeps the count, or itself if it has none.
+// countFailure records a failure and returns how many instances of child have failed
+// within the window. The history is stored in the parent, or in child if it is a root
+// actor.
 func countFailure(parent, child *cell, incarnation uint64, window time.Duration) int {
 	book := child
 	if parent != nil {
@@ -136,7 +139,7 @@ func countFailure(parent, child *cell, incarnation uint64, window time.Duration)
 	return len(all)
 }
 
-// delay is how long the n-th restart in the window waits.
+// delay returns the backoff before the nth restart in the window.
 func (s *Strategy) delay(n int) time.Duration {
 	d := backoff.Delay(n, s.Backoff, cmp.Or(s.MaxBackoff, 30*time.Second))
 	return d - d/10 + rand.N(d/5+1)

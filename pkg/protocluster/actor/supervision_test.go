@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// always decides d.
+// always returns a Decide function that always returns d.
 func always(d actor.Directive) func(error) actor.Directive {
 	return func(error) actor.Directive { return d }
 }
@@ -44,7 +44,8 @@ func TestStrategy_Directives(t *testing.T) {
 			"a: Stopped, a: Stopping, b: Stopped, b: Stopping, dead next: actor: not delivered: stopped, parent: Restarting, parent: Started",
 		},
 		{
-			"a Decide that panics", actor.Strategy{Decide: func(error) actor.Directive { panic("no idea") }}, // is an escalation
+			// counts as an escalation
+			"a Decide that panics", actor.Strategy{Decide: func(error) actor.Directive { panic("no idea") }},
 			"a: Stopped, a: Stopping, b: Stopped, b: Stopping, dead next: actor: not delivered: stopped, parent: Restarting, parent: Started",
 		},
 	}
@@ -106,7 +107,7 @@ func TestStrategy_DecidesByTheFailure(t *testing.T) {
 		}})))
 		child := spawn(t, s, parent, "child", j.puppet("child"))
 		j.take()
-		sends[any](s, child, fail("a trifle"), "a", fail(worst))
+		sends[any](s, child, fail("minor"), "a", fail(worst))
 		j.check(t, "child: a, child: Stopping, child: Stopped, parent: Terminated child")
 	})
 }
@@ -152,7 +153,7 @@ func TestStrategy_LimitsRestartsInItsWindow(t *testing.T) {
 					t.Errorf("%d restarts, want %d", restarts, want)
 				}
 				if _, ok := errors.AsType[*actor.PanicError](<-ended); !ok {
-					t.Error("the parent was not told the reason")
+					t.Error("the parent did not receive the reason")
 				}
 			})
 		})
@@ -171,7 +172,7 @@ func TestStrategy_BacksOff(t *testing.T) {
 			}
 		}))
 		testkit.Advance(3 * time.Minute)
-		if len(gaps) != 7 { // and then it was stopped
+		if len(gaps) != 7 { // after which it was stopped
 			t.Fatalf("%d starts, want 7", len(gaps))
 		}
 		for i, want := range []time.Duration{0, 1, 2, 4, 8, 10, 10} {
@@ -195,7 +196,7 @@ func TestStrategy_ASuspendedActorHandlesNothingButItsStop(t *testing.T) {
 	}, actor.WithGuardian(actor.Strategy{Backoff: time.Second}))
 }
 
-// Children of AllForOne that fail together are restarted once.
+// Under AllForOne, children that fail together are restarted once.
 func TestStrategy_AllForOneRestartsOnce(t *testing.T) {
 	for _, backoff := range []time.Duration{0, time.Second} {
 		t.Run(backoff.String(), func(t *testing.T) {
@@ -206,7 +207,7 @@ func TestStrategy_AllForOneRestartsOnce(t *testing.T) {
 				for _, name := range []string{"a", "b", "c"} {
 					children = append(children, spawn(t, s, parent, name, j.puppet(name)))
 				}
-				for range 2 { // what fails after that is restarted again
+				for range 2 { // later failures cause another restart
 					j.take()
 					s.Send(parent, do(func(actor.Context) { pass(time.Second) }))
 					for _, child := range children[:2] {
@@ -228,7 +229,7 @@ func TestFailure_InStartedOrInTheProducer(t *testing.T) {
 			t.Run(fmt.Sprintf("%s %d", place, d), func(t *testing.T) {
 				bubble(t, func(t *testing.T, s *actor.System) {
 					failures := 0
-					left := 3 // then it works
+					left := 3 // failures before it succeeds
 					try := func(at string) {
 						if at == place && left > 0 {
 							left--
@@ -290,7 +291,7 @@ func TestFailure_AProducerThatAlwaysFailsIsGivenUp(t *testing.T) {
 		s.Send(watcher, do(func(ctx actor.Context) { ctx.Watch(pid) }))
 		j.check(t, "watcher: Started, watcher: Terminated it")
 		if produced != 11 {
-			t.Errorf("%d instances were tried, want 11", produced)
+			t.Errorf("%d instances were created, want 11", produced)
 		}
 		if err := s.TrySend(pid, "a"); !errors.Is(err, actor.ErrNoActor) {
 			t.Errorf("TrySend = %v, want %v", err, actor.ErrNoActor)
@@ -333,7 +334,8 @@ func TestFailure_IsToldToTheAskerAndToNobodyElse(t *testing.T) {
 	})
 }
 
-// What is told of a failure is told of the message that failed, whatever failed before.
+// A failure is attributed to the message that caused it, even after a lifecycle handler
+// has failed.
 func TestFailure_AfterOneOfAHook(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -347,7 +349,7 @@ func TestFailure_AfterOneOfAHook(t *testing.T) {
 		for range 2 {
 			_, err := within[any](t, s, pid, func(actor.Context) any { panic("of the message") })
 			if p, ok := errors.AsType[*actor.PanicError](err); !ok || p.Value != "of the message" {
-				t.Errorf("the asker is told %v, want the panic of the message", err)
+				t.Errorf("the caller got %v, want the panic from its own message", err)
 			}
 		}
 	})
@@ -359,8 +361,8 @@ func completed(s *actor.System) *actor.Future {
 	return f
 }
 
-// Whatever fails, nobody is left suspended, nothing is lost but the messages
-// that failed, and everything ends.
+// Under random failures, no actor stays suspended, only the failing messages are lost,
+// and all actors stop.
 func TestFailure_UnderLoad(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const children, each = 10, 300

@@ -53,7 +53,7 @@ func TestSuspend_EndsTheContextOfWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-// A handler that asks for its context after the Suspend finds it done.
+// A context that is first used after Suspend is already done.
 func TestSuspend_ComesBeforeTheQuestion(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		s.Send(pid, do(func(ctx actor.Context) {
@@ -76,7 +76,7 @@ func TestSuspend_ComesBeforeTheQuestion(t *testing.T) {
 	})
 }
 
-// ticking is a Guard whose yes is followed by a Suspend before the actor knows.
+// ticking is a Guard that calls Suspend right after it admits a message.
 type ticking struct{ s *actor.System }
 
 func (g ticking) Admit(self *actor.PID) bool {
@@ -98,7 +98,7 @@ func TestSuspend_ComesRightAfterTheYes(t *testing.T) {
 	})
 }
 
-// A restart under a lapsed lease may load what it needs.
+// An actor that restarts with an expired lease can still load its state.
 func TestSuspend_LeavesStartedAlone(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var l lease

@@ -19,26 +19,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// System is a set of actors that run on one pool of workers. Its methods may be
-// called concurrently.
+// A System is a set of actors that share a pool of workers. It is safe for concurrent
+// use.
 type System struct {
-	// Root is the system itself, under the name by which users of
-	// Proto.Actor know it.
+	// Root is the system itself. It exists for compatibility with Proto.Actor.
 	Root *System
 
 	id        string
-	renamed   atomic.Pointer[string] // nil unless the ID is another by now
+	renamed   atomic.Pointer[string] // the ID set by Rename, or nil
 	logger    *slog.Logger
 	events    EventStream
 	overflow  overflowLog
 	guardian  *Strategy
-	failures  atomic.Uint64 // of its actors, counted
+	failures  atomic.Uint64 // total number of actor failures
 	workers   *dispatch.Pool
 	registry  *names.Registry[*PID]
 	scheduler Scheduler
-	wakers    sync.Pool // of chan struct{} with room for one: see Future.enlist
+	wakers    sync.Pool // channels with a buffer of one; see Future.enlist
 	alarms    timers.Alarms
-	serial    atomic.Uint64 // of the last name made up
+	serial    atomic.Uint64 // counter for generated names
 	outside   atomic.Pointer[outside]
 
 	missing names.Takers[Envelope]
@@ -46,20 +45,20 @@ type System struct {
 
 	mu       sync.Mutex
 	stopping bool
-	alone    bool // a handler has called Shutdown, which goes on without it
-	live     int  // actors that have not ended
+	alone    bool // a handler called Shutdown, so no caller waits to close the workers
+	live     int  // number of actors that have not stopped
 
-	gone   chan struct{} // closed when stopping and no actor lives, or nobody waits for that
+	gone   chan struct{} // closed when shutdown has stopped all actors or timed out
 	finish func()        // closes gone
 }
 
-// outside is how a system reaches other nodes and is known there.
+// outside holds the system's address and its transport to other nodes.
 type outside struct {
 	address   string
-	transport Transport // nil: not at all
+	transport Transport // nil until Attach is called
 }
 
-// SystemOption sets one property of a System.
+// A SystemOption configures a [System].
 type SystemOption func(*systemConfig)
 
 type systemConfig struct {
@@ -68,20 +67,20 @@ type systemConfig struct {
 	guardian Strategy
 }
 
-// WithLogger sets where failures are logged; slog.Default by default. A logger that
-// stands still holds nobody up: after 100 ms a thousand lines are kept, and those beyond
-// counted.
+// WithLogger sets the system's logger. The default is [slog.Default]. A blocked logger
+// does not block the system: once a write takes 100 ms, up to 1,000 records are buffered
+// and further records are counted and dropped.
 func WithLogger(l *slog.Logger) SystemOption { return func(c *systemConfig) { c.logger = l } }
 
-// WithWorkers bounds the actors that compute at the same time; 0, the default,
-// means twice GOMAXPROCS. A handler that blocks does not count.
+// WithWorkers limits the number of actors that run at the same time, not counting blocked
+// handlers. The default, 0, means twice GOMAXPROCS.
 func WithWorkers(n int) SystemOption { return func(c *systemConfig) { c.workers = n } }
 
-// WithGuardian sets what happens to root actors that fail; AllForOne has no
-// meaning there.
+// WithGuardian sets the strategy for handling failures of root actors. The default is the
+// zero [Strategy]. AllForOne is ignored.
 func WithGuardian(s Strategy) SystemOption { return func(c *systemConfig) { c.guardian = s } }
 
-// NewSystem returns a system without actors. End it with Shutdown.
+// NewSystem returns an empty system. Call [System.Shutdown] to stop it.
 func NewSystem(opts ...SystemOption) *System {
 	config := systemConfig{}
 	for _, opt := range opts {
@@ -104,8 +103,8 @@ func NewSystem(opts ...SystemOption) *System {
 	return s
 }
 
-// ID is random and new for each system: it tells a node from the one that had
-// its address before. It changes only with Rename.
+// ID returns the system's random ID, which distinguishes a node from earlier nodes at the
+// same address. It changes only when [System.Rename] is called.
 func (s *System) ID() string {
 	if id := s.renamed.Load(); id != nil {
 		return *id
@@ -113,50 +112,51 @@ func (s *System) ID() string {
 	return s.id
 }
 
-// Rename gives the system another ID. The cluster does so with a node that was voted
-// out and is back as another member, so that it finds itself by its ID.
+// Rename changes the system's ID. Package cluster calls it when a removed node rejoins as
+// a new member, so that the system ID matches the member ID.
 func (s *System) Rename(id string) { s.renamed.Store(&id) }
 
-// Address is the node's, host:port, or "local" before Attach.
+// Address returns the node's host:port, or "local" until [System.Attach] is called.
 func (s *System) Address() string { return s.outside.Load().address }
 
-// Logger is where the system logs.
+// Logger returns the system's logger.
 func (s *System) Logger() *slog.Logger { return s.logger }
 
-// Events is where dead letters and what else happens are published.
+// Events returns the stream on which dead letters and other events are published.
 func (s *System) Events() *EventStream { return &s.events }
 
-// Scheduler sends messages later.
+// Scheduler returns the system's scheduler.
 func (s *System) Scheduler() *Scheduler { return &s.scheduler }
 
-// Attach gives the system an address and the transport to all others. PIDs made
-// from now on carry it.
+// Attach sets the system's address and its transport to other nodes. PIDs created
+// afterward have that address.
 func (s *System) Attach(address string, t Transport) {
 	s.outside.Store(&outside{address, t})
 }
 
-// nextID makes up a name that no other incarnation of this node has used.
+// nextID generates a name that no other incarnation of this node has used.
 func (s *System) nextID(prefix string) string {
 	return prefix + s.id[:6] + strconv.FormatUint(s.serial.Add(1), 36)
 }
 
-// Spawn starts a root actor under a name of its own, or returns nil if the
-// system has been shut down. Any other reason is logged.
+// Spawn starts a root actor with a generated name. It returns nil if the system has been
+// shut down. On any other error, it logs the error and returns nil.
 func (s *System) Spawn(p *Props) *PID {
 	pid, err := s.SpawnNamed(p, "")
 	s.notSpawned(err)
 	return pid
 }
 
-// notSpawned logs why Spawn returns nil, unless its caller can expect that.
+// notSpawned logs a Spawn error unless it is ErrStopped, which callers can expect.
 func (s *System) notSpawned(err error) {
 	if err != nil && !errors.Is(err, ErrStopped) {
-		s.logger.Error("actor: Spawn returns nil", "cause", err)
+		s.logger.Error("actor: Spawn failed and returned nil", "cause", err)
 	}
 }
 
-// SpawnNamed starts a root actor called name; "" picks a name. It fails with
-// ErrNameTaken or ErrStopped, and does not wait for the actor's *Started.
+// SpawnNamed starts a root actor with the given name. If name is empty, one is generated.
+// It does not wait for the actor to handle [Started]. The error wraps [ErrNameTaken] if
+// the name is in use, or [ErrStopped] if the system has been shut down.
 func (s *System) SpawnNamed(p *Props, name string) (*PID, error) {
 	if name == "" {
 		name = s.nextID("$")
@@ -167,7 +167,7 @@ func (s *System) SpawnNamed(p *Props, name string) (*PID, error) {
 	}
 	c.wake()
 	s.mu.Lock()
-	late := s.stopping // Shutdown may not have seen it
+	late := s.stopping // Shutdown may have missed the new actor
 	s.mu.Unlock()
 	if late {
 		c.postSystem(&Stop{})
@@ -175,7 +175,7 @@ func (s *System) SpawnNamed(p *Props, name string) (*PID, error) {
 	return &c.pid, nil
 }
 
-// spawn registers a cell, which begins to live with its first wake.
+// spawn creates and registers a cell. The actor starts when the cell is first woken.
 func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	if err := p.Validate(); err != nil {
 		return nil, fmt.Errorf("actor: spawn %q: %w", id, err)
@@ -206,7 +206,7 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	return c, nil
 }
 
-// ended takes note that an actor is gone.
+// ended records that an actor has stopped.
 func (s *System) ended() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -218,8 +218,9 @@ func (s *System) ended() {
 	}
 }
 
-// Caller returns the actor of this system whose handler calls it, or nil. A
-// goroutine that the handler has started is not the handler.
+// Caller returns the PID of the actor whose handler is running on the calling goroutine,
+// or nil if there is none in this system. It returns nil on goroutines that a handler
+// started.
 func (s *System) Caller() *PID {
 	if c := s.caller(); c != nil {
 		return &c.pid
@@ -236,31 +237,31 @@ func (s *System) caller() *cell {
 	return nil
 }
 
-// Stop ends an actor after the message that it is handling; what waits behind
-// that becomes dead letters.
+// Stop tells an actor to stop after its current message. Queued messages become dead
+// letters.
 func (s *System) Stop(pid *PID) { s.sendSystem(pid, &Stop{}) }
 
-// Poison ends an actor after the messages that it has been sent.
+// Poison tells an actor to stop after it has handled the messages already sent to it.
 func (s *System) Poison(pid *PID) { s.Send(pid, &PoisonPill{}) }
 
-// StopAndWait is Stop, and waits until the actor has ended or ctx does. An
-// actor that does not exist has ended. One whose node cannot be reached may still
-// run: then the error says why nothing more is known of it.
+// StopAndWait calls [System.Stop] and waits until the actor has stopped or ctx is done.
+// It returns nil if the actor does not exist. It returns an error if the actor's node is
+// unreachable, because the actor may still be running.
 //
-// A handler cannot wait for the end of its own actor, nor of that one's parents: then
-// StopAndWait returns nil at once, and the actor ends after the handler has returned.
+// A handler cannot wait for its own actor or one of its ancestors. In that case,
+// StopAndWait returns nil immediately, and the actor stops after the handler returns.
 func (s *System) StopAndWait(ctx context.Context, pid *PID) error {
 	return s.endAndWait(ctx, pid, s.Stop)
 }
 
-// PoisonAndWait is Poison, and waits as StopAndWait does.
+// PoisonAndWait is like [System.StopAndWait], but calls [System.Poison].
 func (s *System) PoisonAndWait(ctx context.Context, pid *PID) error {
 	return s.endAndWait(ctx, pid, s.Poison)
 }
 
 func (s *System) endAndWait(ctx context.Context, pid *PID, end func(*PID)) error {
 	for c := s.caller(); c != nil; c = c.parent {
-		if c == s.local(pid) || c == cellOf(pid) { // which has ended but for its last words
+		if c == s.local(pid) || c == cellOf(pid) { // cellOf finds an actor that is handling *Stopped
 			end(pid)
 			return nil
 		}
@@ -271,7 +272,7 @@ func (s *System) endAndWait(ctx context.Context, pid *PID, end func(*PID)) error
 	v, err := f.Wait(ctx)
 	if err != nil {
 		s.sendSystem(pid, &Unwatch{Watcher: f.PID()})
-		f.Fail(ErrStopped) // frees its id
+		f.Fail(ErrStopped) // releases the future's ID
 	} else if t, ok := v.(*Terminated); ok && !t.ended() {
 		err = t.Reason
 	}
@@ -281,20 +282,23 @@ func (s *System) endAndWait(ctx context.Context, pid *PID, end func(*PID)) error
 	return nil
 }
 
-// ended reports whether the actor has ended for sure: its node may only be out of reach.
+// ended reports whether the actor has definitely stopped, as opposed to being
+// unreachable.
 func (t *Terminated) ended() bool {
 	_, failed := errors.AsType[*PanicError](t.Reason)
 	return t.Reason == nil || failed || errors.Is(t.Reason, ErrNoActor) || errors.Is(t.Reason, ErrStopped)
 }
 
-// Shutdown stops every actor, waits until they have ended and then for the
-// workers. Messages that wait are lost; to have them handled, call PoisonAndWait
-// for one actor after the other before, those that send first. If ctx ends first,
-// it returns an error that names some actors whose handlers still run: they may
-// stop after it, and no other gets a turn. Shutdown may be called more than once.
+// Shutdown stops all actors and waits for them and for the workers. Queued messages are
+// not handled. To drain them, first call [System.PoisonAndWait] for each actor, senders
+// before receivers.
 //
-// A handler cannot wait for its own end. Called by one, Shutdown returns nil at once,
-// and the system ends after that handler has returned; another call waits for it.
+// If ctx is done first, Shutdown returns an error that names some of the actors whose
+// handlers are still running. Those actors may stop later, but no other actor runs again.
+// Shutdown may be called more than once.
+//
+// If a handler calls Shutdown, it returns nil immediately, and the system stops after the
+// handler returns. A second call from outside a handler waits for that.
 func (s *System) Shutdown(ctx context.Context) error {
 	called := s.caller() != nil
 	s.mu.Lock()
@@ -322,11 +326,11 @@ func (s *System) Shutdown(ctx context.Context) error {
 	if err != nil {
 		err = fmt.Errorf("%w; the handlers of %v have not returned", err, s.atWork())
 	}
-	s.finish() // what has not ended by now never does
+	s.finish() // give up on the remaining actors
 	return errors.Join(err, waitFor(ctx, s.workers.Close(), "workers"))
 }
 
-// atWork returns some actors that have a turn, three at most.
+// atWork returns up to three actors that are running or scheduled to run.
 func (s *System) atWork() (some []*PID) {
 	for pid := range s.registry.All() {
 		if c := cellOf(pid); c != nil && c.work.Load() == busy && len(some) < 3 {
@@ -336,8 +340,8 @@ func (s *System) atWork() (some []*PID) {
 	return some
 }
 
-// outlast returns a context for the wait for all actors, made from that of one, which
-// ends with it: it has the same deadline, or that which is given to a farewell.
+// outlast detaches ctx from the actor it belongs to, which Shutdown is about to stop. The
+// result expires at ctx's deadline or after a grace period, whichever is earlier.
 func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
 	const farewell = 5 * time.Second
 	end := time.Now().Add(farewell)
@@ -347,7 +351,7 @@ func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(ctx), end)
 }
 
-// waitFor waits for done until ctx ends.
+// waitFor waits until done is closed or ctx is done.
 func waitFor(ctx context.Context, done <-chan struct{}, who string) error {
 	select {
 	case <-done:
@@ -355,16 +359,16 @@ func waitFor(ctx context.Context, done <-chan struct{}, who string) error {
 	case <-ctx.Done():
 	}
 	select {
-	case <-done: // both had happened
+	case <-done: // prefer success if both are ready
 		return nil
 	default:
-		return fmt.Errorf("actor: shutdown: %s still run: %w", who, context.Cause(ctx))
+		return fmt.Errorf("actor: shutdown: %s are still running: %w", who, context.Cause(ctx))
 	}
 }
 
-// HandleMissing has take called with each message for an id of this node that
-// begins with prefix and that no actor has; true means that take took it. take
-// must not block. A nil take ends what was set for that prefix.
+// HandleMissing registers take to be called for messages to nonexistent local actors
+// whose IDs start with prefix. take returns true if it accepted the message, and must not
+// block. A nil take removes the handler for prefix.
 func (s *System) HandleMissing(prefix string, take func(id string, e Envelope) bool) {
 	s.missing.Add(prefix, take)
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What a cell takes is most of what an idle actor costs.
+// The cell accounts for most of an idle actor's memory.
 func TestSpawn_AllocatesOneCell(t *testing.T) {
 	s := NewSystem()
 	names := make([]string, 0, 5000)
@@ -15,7 +15,7 @@ func TestSpawn_AllocatesOneCell(t *testing.T) {
 	for what, opts := range map[string][]PropsOption{"an actor": nil, "a guarded actor": {WithGuard(new(incapable))}} {
 		props := PropsFromFunc(func(Context) {}, opts...)
 		if n := testing.AllocsPerRun(1000, func() {
-			if _, err := s.spawn(props, nil, names[0]); err != nil { // nothing wakes it, so that it allocates nothing
+			if _, err := s.spawn(props, nil, names[0]); err != nil { // never woken, so nothing else allocates
 				t.Fatal(err)
 			}
 			names = names[1:]

@@ -61,7 +61,7 @@ func TestSpawn_SaysWhyItReturnsNil(t *testing.T) {
 		s.Spawn(actor.PropsFromFunc(echo))
 	}, actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	if got := log.String(); strings.Count(got, "PropsFromProducer") != 2 || strings.Count(got, "\n") != 2 {
-		t.Errorf("the log says %s, want two lines about Props", got)
+		t.Errorf("log = %s, want two lines about Props", got)
 	}
 }
 
@@ -128,11 +128,11 @@ func TestShutdown_IsBounded(t *testing.T) {
 		defer cancel()
 		start := time.Now()
 		err := s.Shutdown(ctx)
-		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "actors still run") || !strings.Contains(err.Error(), "workers still run") {
-			t.Errorf("Shutdown = %v, want what still runs", err)
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "actors are still running") || !strings.Contains(err.Error(), "workers are still running") {
+			t.Errorf("Shutdown = %v, want it to name what is still running", err)
 		}
 		if want := fmt.Sprintf("; the handlers of [%v] have not returned", stuck); !strings.Contains(err.Error(), want) {
-			t.Errorf("Shutdown = %v, want it to say %q", err, want)
+			t.Errorf("Shutdown = %v, want it to contain %q", err, want)
 		}
 		if took := time.Since(start); took != time.Second {
 			t.Errorf("Shutdown took %v, want 1s", took)
@@ -182,7 +182,7 @@ func TestShutdown_WhileAllSpawn(t *testing.T) {
 	})
 }
 
-// A bubble does not end before its goroutines.
+// A bubble fails if any of its goroutines leak.
 func TestShutdown_LeavesNothingBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for range 1000 {

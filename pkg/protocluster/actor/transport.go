@@ -1,31 +1,31 @@
 package actor
 
-// Transport carries messages to the actors of other nodes. A system has at
-// most one, given to Attach. Its methods are called concurrently and must not
-// block on the network.
+// A Transport delivers messages to actors on other nodes. A system has at most one, which
+// is set by [System.Attach]. Its methods are called concurrently and must not block on
+// the network.
 type Transport interface {
-	// Deliver takes e for an actor whose address is not this system's. An
-	// error says that it was refused at once and nothing was sent.
+	// Deliver queues e for an actor on another node. An error means that the message was
+	// rejected and nothing was sent.
 	Deliver(to *PID, e Envelope) error
-	// DeliverSystem takes a Watch, Unwatch or Stop for an actor of another
-	// node, or a Terminated for a watcher there.
+	// DeliverSystem queues a Watch, Unwatch or Stop for an actor on another node, or a
+	// Terminated for a watcher on another node.
 	DeliverSystem(to *PID, m SystemMessage)
 }
 
-// SystemMessage is one of *Watch, *Unwatch, *Stop and *Terminated: what actors
-// handle ahead of every queued message.
+// A SystemMessage is handled ahead of all queued messages. It is one of [*Watch],
+// [*Unwatch], [*Stop] and [*Terminated].
 type SystemMessage interface{ systemMessage() }
 
 type (
-	// Watch asks an actor to tell Watcher when it ends.
+	// Watch asks an actor to notify Watcher when it stops.
 	Watch struct{ Watcher *PID }
-	// Unwatch takes a Watch back.
+	// Unwatch cancels a Watch.
 	Unwatch struct{ Watcher *PID }
-	// Stop ends an actor after the message that it is handling.
+	// Stop tells an actor to stop after its current message.
 	Stop struct{}
 )
 
-// inTurn is what one actor of a system has another do.
+// inTurn is a system message that runs a function in the receiving actor's turn.
 type inTurn func()
 
 func (*Watch) systemMessage()      {}

@@ -2,24 +2,23 @@ package actor
 
 import "context"
 
-// valued is the message of a Context that has values of its own. They are not in Context,
-// which every message would pay for.
+// valued wraps the message of a Context that has its own values. A field in Context would
+// make every message pay for the feature.
 type valued struct {
-	values  context.Context //nolint:containedctx // it is the values of one
+	values  context.Context //nolint:containedctx // used only for its values
 	message any
 }
 
 type contextKey struct{}
 
-// WithValues returns c, for middleware, with the values of ctx, which was made from c by
-// context.WithValue and its like. When c is done is not changed by it.
+// WithValues returns a copy of c that has the values of ctx, which must be derived from
+// c. Cancellation and the deadline are unchanged. It is intended for middleware.
 func (c Context) WithValues(ctx context.Context) Context {
 	c.message = &valued{ctx, c.Message()}
 	return c
 }
 
-// FromContext returns the Context of the handler that ctx was made from; false if that
-// is none of a handler.
+// FromContext returns the handler's [Context] from which ctx is derived, if there is one.
 func FromContext(ctx context.Context) (Context, bool) {
 	c, ok := ctx.Value(contextKey{}).(Context)
 	return c, ok

@@ -8,10 +8,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// The end is told of the PID that is watched, in whichever way it names this system.
+// Terminated carries the PID that was watched, whichever form of the local address it
+// uses.
 func TestWatch_HoweverItIsWritten(t *testing.T) {
 	const here = "here:1"
-	for _, when := range []string{"before", "after"} { // the system got its address
+	for _, when := range []string{"before", "after"} { // relative to Attach
 		for _, address := range []string{"", "local", here} {
 			t.Run(when+" "+address, func(t *testing.T) {
 				bubble(t, func(t *testing.T, s *actor.System) {
@@ -35,7 +36,7 @@ func TestWatch_HoweverItIsWritten(t *testing.T) {
 					s.Stop(pid)
 					synctest.Wait()
 					if want := []string{watched.String()}; !slices.Equal(told, want) {
-						t.Errorf("told of the end of %q, want %q", told, want)
+						t.Errorf("got Terminated for %q, want %q", told, want)
 					}
 					pid = spawn(t, s, nil, "other", actor.PropsFromFunc(echo))
 					sends(s, watcher, do(func(ctx actor.Context) { ctx.Watch(pid) }), do(func(ctx actor.Context) { ctx.Unwatch(watched) }))
@@ -43,7 +44,7 @@ func TestWatch_HoweverItIsWritten(t *testing.T) {
 					s.Stop(pid)
 					synctest.Wait()
 					if len(told) > 1 {
-						t.Errorf("told of the end of %q, which is not watched any more", told[1:])
+						t.Errorf("got Terminated for %q after Unwatch", told[1:])
 					}
 				})
 			})

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// gauge counts who is inside at the same time.
+// gauge tracks the number of concurrent handlers.
 type gauge struct{ now, most atomic.Int32 }
 
 func (g *gauge) enter() {
@@ -37,15 +37,15 @@ func (g *gauge) compute() {
 	}
 }
 
-// workers counts the workers of all systems in the caller's bubble; runtime.NumGoroutine is
-// not exact.
+// workers counts the workers in the caller's bubble. runtime.NumGoroutine is too
+// imprecise.
 func workers() int { return inside("dispatch.(*Pool).hire") }
 
-// inside counts the goroutines of the caller's bubble that are in that function. Those of
-// tests before it may still be ending.
+// inside counts the goroutines in the caller's bubble whose stacks include function.
+// Goroutines from earlier tests may still be exiting.
 func inside(function string) (n int) {
 	all := make([]byte, 1<<20)
-	all = all[:runtime.Stack(all, true)] // its own first
+	all = all[:runtime.Stack(all, true)] // the calling goroutine comes first
 	_, bubble, _ := strings.Cut(strings.SplitN(string(all), "\n", 2)[0], "synctest bubble ")
 	for stack := range strings.SplitSeq(string(all), "\n\n") {
 		if strings.Contains(stack, "synctest bubble "+bubble) && strings.Contains(stack, function) {
@@ -67,13 +67,12 @@ func TestDispatcher_BoundsWhoComputes(t *testing.T) {
 		}
 		synctest.Wait()
 		if most := g.most.Load(); most > 3 {
-			t.Errorf("%d handlers computed at once, want at most 3", most)
+			t.Errorf("%d handlers ran concurrently, want at most 3", most)
 		}
 	}, actor.WithWorkers(3))
 }
 
-// A chain of actors each of which asks the next needs as many places as it is
-// long, and gets them without any time passing.
+// A chain of blocking requests needs one worker per actor, and gets them without delay.
 func TestDispatcher_AHandlerThatAsksGivesItsPlaceAway(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const length = 100
@@ -100,7 +99,7 @@ func TestDispatcher_AHandlerThatAsksGivesItsPlaceAway(t *testing.T) {
 			t.Errorf("Ask = %d, %v, want %d", got, err, length)
 		}
 		if took := time.Since(start); took > 0 {
-			t.Errorf("it took %v, want no time at all", took)
+			t.Errorf("took %v, want 0", took)
 		}
 	}, actor.WithWorkers(1))
 }
@@ -126,20 +125,19 @@ func TestDispatcher_ReplacesHandlersThatBlock(t *testing.T) {
 		if v, err := f.Result(); err != nil {
 			t.Errorf("Result = %v, %v, want the reply", v, err)
 		}
-		testkit.Advance(blocked * 50 * time.Millisecond) // it may have had its turn before some of them
+		testkit.Advance(blocked * 50 * time.Millisecond) // the request may have run before some of the handlers
 		if n := workers() - before; n < blocked {
-			t.Errorf("%d workers more, want one for each of %d blocked handlers", n, blocked)
+			t.Errorf("%d additional workers, want one for each of %d blocked handlers", n, blocked)
 		}
 		close(gate)
 		synctest.Wait()
 		if n := workers() - before; n > 1 {
-			t.Errorf("%d workers more after all, want 1 at most", n)
+			t.Errorf("%d additional workers remain, want at most 1", n)
 		}
 	}, actor.WithWorkers(1))
 }
 
-// The excess ends as well when handlers give their places away by themselves
-// and all come back at once.
+// Extra workers also exit when handlers yield voluntarily and all resume at once.
 func TestDispatcher_ExcessWorkersEnd(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var g gauge
@@ -158,7 +156,7 @@ func TestDispatcher_ExcessWorkersEnd(t *testing.T) {
 		f.Complete(nil)
 		synctest.Wait()
 		if n := workers() - before; n > 2 {
-			t.Errorf("%d workers in the end, want at most 2", n)
+			t.Errorf("%d workers remain, want at most 2", n)
 		}
 		g.most.Store(0)
 		for range 10 {
@@ -166,12 +164,12 @@ func TestDispatcher_ExcessWorkersEnd(t *testing.T) {
 		}
 		synctest.Wait()
 		if most := g.most.Load(); most > 2 {
-			t.Errorf("%d handlers computed at once afterwards, want at most 2", most)
+			t.Errorf("%d handlers ran concurrently afterward, want at most 2", most)
 		}
 	}, actor.WithWorkers(2))
 }
 
-// A goroutine that a handler leaves behind waits on nobody's place.
+// A goroutine that outlives its handler does not affect the worker limit when it waits.
 func TestDispatcher_AGoroutineThatOutlivesItsTurnHoldsNoPlace(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var g gauge
@@ -180,7 +178,7 @@ func TestDispatcher_AGoroutineThatOutlivesItsTurnHoldsNoPlace(t *testing.T) {
 		for range 10 {
 			s.Send(s.Spawn(j.puppet("it")), do(func(ctx actor.Context) {
 				go func() { _, _ = f.Wait(ctx) }()
-				pass(time.Microsecond) // so that it waits before the turn ends
+				pass(time.Microsecond) // let the goroutine block before the turn ends
 			}))
 			synctest.Wait()
 		}
@@ -190,7 +188,7 @@ func TestDispatcher_AGoroutineThatOutlivesItsTurnHoldsNoPlace(t *testing.T) {
 		}
 		synctest.Wait()
 		if most := g.most.Load(); most > 1 {
-			t.Errorf("%d handlers computed at once, want 1", most)
+			t.Errorf("%d handlers ran concurrently, want 1", most)
 		}
 		f.Complete(nil)
 	}, actor.WithWorkers(1))
@@ -203,7 +201,7 @@ func TestDispatcher_AHandlerMayEndItsGoroutine(t *testing.T) {
 		for range 10 {
 			s.Send(pid, do(func(ctx actor.Context) {
 				f := ctx.RequestFuture(ctx.Self(), "to be left", time.Millisecond)
-				defer func() { _, _ = f.Wait(ctx) }() // blocks, and gives its place away, on its way out
+				defer func() { _, _ = f.Wait(ctx) }() // blocks and yields its worker while exiting
 				runtime.Goexit()
 			}))
 			testkit.Advance(time.Second)
@@ -214,7 +212,7 @@ func TestDispatcher_AHandlerMayEndItsGoroutine(t *testing.T) {
 	}, actor.WithWorkers(1), actor.WithGuardian(actor.Strategy{MaxRestarts: -1}))
 }
 
-// Fairness: an actor that never runs dry does not keep others waiting.
+// An actor whose mailbox is never empty does not starve the others.
 func TestDispatcher_TakesTurns(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		stop := false
@@ -225,7 +223,7 @@ func TestDispatcher_TakesTurns(t *testing.T) {
 		}))
 		other := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			if m, ok := ctx.Message().(string); ok {
-				stop = true // one worker: no race
+				stop = true // no race, since there is one worker
 				ctx.Respond(m)
 			}
 		}))
@@ -248,7 +246,7 @@ func TestDispatcher_GivesTurnsUnderLoad(t *testing.T) {
 					return
 				}
 				handled.Add(1)
-				if n%10 == 0 { // wait for another now and then
+				if n%10 == 0 { // block occasionally
 					_, _ = ctx.RequestFuture(ctx.Self(), "no reply", time.Millisecond).Wait(ctx)
 				}
 			}))

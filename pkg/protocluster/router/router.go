@@ -1,10 +1,11 @@
-// Package router spreads messages over a set of actors, the routees: one of
-// them by turn, by chance or by the message's hash, or all of them.
+// Package router distributes messages over a set of actors, called routees. It supports
+// round-robin, random, consistent-hash and broadcast routing. A pool ([NewPool]) spawns
+// its own routees, and a group ([NewGroup]) uses existing ones.
 //
-// A router is an actor, so it can be spawned, watched and stopped like any
-// other, and it keeps the order of what one sender sends to one routee. A
-// message that it cannot route fails who asked, or becomes a dead letter, and so
-// does one that its routee does not take: TrySend tells only whether the router did.
+// A router is an ordinary actor that can be spawned, watched and stopped. It preserves
+// the order of messages from one sender to one routee. If a message cannot be routed or
+// its routee rejects it, the request fails or the message becomes a dead letter.
+// [actor.System.TrySend] reports only whether the router itself accepted the message.
 package router
 
 import (
@@ -16,28 +17,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Routing picks the routees that get a message. It belongs to one router, whose
-// handler alone calls it, with at least one routee.
+// A Routing selects the routees that receive a message. Each router has its own Routing
+// and calls it only from its handler, with at least one routee.
 type Routing func(routees []*actor.PID, message any) []*actor.PID
 
-// The messages that a router handles itself.
+// Messages that a router handles itself.
 type (
-	// AddRoutee adds PID to the routees; it may be there more than once.
+	// AddRoutee adds PID to the routees, even if it is already one of them.
 	AddRoutee struct{ PID *actor.PID }
-	// RemoveRoutee removes PID from the routees, and does not stop it.
+	// RemoveRoutee removes PID from the routees without stopping it.
 	RemoveRoutee struct{ PID *actor.PID }
-	// GetRoutees is answered with *Routees.
+	// GetRoutees requests the list of routees. The reply is a [*Routees].
 	GetRoutees struct{}
-	// Routees lists a router's routees.
+	// Routees is the reply to [GetRoutees].
 	Routees struct{ PIDs []*actor.PID }
-	// Broadcast goes to every routee, whatever the routing.
+	// Broadcast sends Message to every routee, regardless of the routing.
 	Broadcast struct{ Message any }
 )
 
-// Hasher is what consistent hashing routes by; other messages are refused.
+// Hasher is implemented by messages that [ConsistentHash] can route. Other messages are
+// rejected.
 type Hasher interface{ Hash() string }
 
-// RoundRobin gives each routee its turn.
+// RoundRobin returns a Routing that selects each routee in turn.
 func RoundRobin() Routing {
 	next := 0
 	return func(routees []*actor.PID, _ any) []*actor.PID {
@@ -47,7 +49,7 @@ func RoundRobin() Routing {
 	}
 }
 
-// Random picks a routee by chance.
+// Random returns a Routing that selects a routee at random.
 func Random() Routing {
 	return func(routees []*actor.PID, _ any) []*actor.PID {
 		i := rand.IntN(len(routees))
@@ -55,14 +57,14 @@ func Random() Routing {
 	}
 }
 
-// ToAll sends every message to every routee.
+// ToAll returns a Routing that selects every routee.
 func ToAll() Routing {
 	return func(routees []*actor.PID, _ any) []*actor.PID { return routees }
 }
 
-// ConsistentHash sends messages of the same Hash to the same routee; few hashes
-// move when a routee comes or goes. Rendezvous hashing; Thaler & Ravishankar,
-// IEEE/ACM ToN 1998.
+// ConsistentHash returns a Routing that sends messages with the same [Hasher] key to the
+// same routee. Few keys move when a routee is added or removed. It uses rendezvous
+// hashing (Thaler and Ravishankar, IEEE/ACM ToN, 1998).
 func ConsistentHash() Routing {
 	return func(routees []*actor.PID, message any) []*actor.PID {
 		h, ok := message.(Hasher)
@@ -87,36 +89,35 @@ func score(routee *actor.PID, key string) uint64 {
 			x = (x ^ uint64(s[i])) * 1099511628211
 		}
 	}
-	// FNV's high bits hardly mix: finish as MurmurHash3 does.
+	// FNV mixes its high bits poorly, so apply the MurmurHash3 finalizer.
 	x = (x ^ x>>33) * 0xff51afd7ed558ccd
 	x = (x ^ x>>33) * 0xc4ceb9fe1a85ec53
 	return x ^ x>>33
 }
 
-// NewPool returns the Props of a router that spawns size routees and replaces
-// none that ends. routing is called once for each router. A PoisonPill lets the
-// routees handle what they were sent; a Stop does not.
+// NewPool returns the Props for a router that spawns size routees. It does not replace
+// routees that stop. routing is called once per router. Poisoning the router lets the
+// routees handle their queued messages; stopping it does not.
 func NewPool(size int, routing func() Routing, routee *actor.Props, opts ...actor.PropsOption) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor {
 		return &router{routing: routing(), size: size, props: routee}
 	}, opts...).With(actor.WithPoisonedChildren())
 }
 
-// NewGroup returns the Props of a router for routees that exist already; it
-// watches them and forgets those that end. It also forgets those of a node that
-// cannot be reached for a while, by default 5 s: when that is back, add them again with
-// AddRoutee.
+// NewGroup returns the Props for a router over existing actors. The router watches them
+// and removes any that stop or whose node stays unreachable, by default for 5 seconds.
+// When the node recovers, add them again with [AddRoutee].
 func NewGroup(routing func() Routing, routees []*actor.PID, opts ...actor.PropsOption) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor {
 		return &router{routing: routing(), routees: slices.Clone(routees)}
 	}, opts...)
 }
 
-// router forwards what it gets to routees.
+// router is the actor that forwards messages to routees.
 type router struct {
 	routing Routing
 	size    int
-	props   *actor.Props // of a pool's routees
+	props   *actor.Props // for a pool's routees
 	routees []*actor.PID
 }
 
@@ -153,7 +154,7 @@ func (r *router) Receive(ctx actor.Context) {
 	}
 }
 
-// route forwards a message, or says why it cannot.
+// route forwards the current message, or rejects it if no routee is selected.
 func (r *router) route(ctx actor.Context, routing Routing) {
 	to, err := r.pick(ctx, routing)
 	if err != nil {
@@ -164,8 +165,9 @@ func (r *router) route(ctx actor.Context, routing Routing) {
 	}
 }
 
-// pick returns who gets a message. A panic is the message's fault, as its Hash is called:
-// a restart would stop the routees of a pool, and lose what they have waiting.
+// pick returns the routees for the current message. It recovers from a panic, which
+// usually comes from the message's Hash method, because a restart would stop a pool's
+// routees and lose their queued messages.
 func (r *router) pick(ctx actor.Context, routing Routing) (to []*actor.PID, err error) {
 	if len(r.routees) == 0 {
 		return nil, fmt.Errorf("router: there are no routees: %w", actor.ErrNoActor)
@@ -179,7 +181,7 @@ func (r *router) pick(ctx actor.Context, routing Routing) (to []*actor.PID, err 
 		}
 	}()
 	if to = routing(r.routees, message); len(to) == 0 {
-		err = fmt.Errorf("router: no routee is picked for %T; consistent hashing needs a method Hash() string: %w",
+		err = fmt.Errorf("router: no routee selected for %T; consistent hashing requires a method Hash() string: %w",
 			message, actor.ErrNoActor)
 	}
 	return to, err

@@ -22,7 +22,7 @@ type key string
 
 func (k key) Hash() string { return string(k) }
 
-// office has routees that note what each gets.
+// office is a system whose routees record their messages.
 type office struct {
 	*actor.System
 
@@ -30,7 +30,7 @@ type office struct {
 	got map[string][]any // by routee
 }
 
-// bubble runs f in a bubble with an office of its own.
+// bubble runs f in a synctest bubble with a new office.
 func bubble(t *testing.T, f func(t *testing.T, o *office)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -58,7 +58,7 @@ func (o *office) clerk() *actor.Props {
 	})
 }
 
-// clerks starts n actors named from a.
+// clerks starts n actors named a, b and so on.
 func (o *office) clerks(t testing.TB, n int) []*actor.PID {
 	t.Helper()
 	var pids []*actor.PID
@@ -72,7 +72,7 @@ func (o *office) clerks(t testing.TB, n int) []*actor.PID {
 	return pids
 }
 
-// taken returns what each routee got since the last time, sorted by routee.
+// taken returns the messages received since the last call, sorted by routee.
 func (o *office) taken() string {
 	synctest.Wait()
 	o.mu.Lock()
@@ -155,7 +155,7 @@ func TestConsistentHash(t *testing.T) {
 		}
 		first := where()
 		if !maps.Equal(first, where()) {
-			t.Error("the same keys went to other routees")
+			t.Error("the same keys went to different routees")
 		}
 		share := map[string]int{}
 		for _, id := range first {
@@ -169,12 +169,12 @@ func TestConsistentHash(t *testing.T) {
 		o.Send(pid, &router.RemoveRoutee{PID: actor.NewPID("local", "c")})
 		for k, id := range where() {
 			if was := first[k]; id != was && was != "c" || id == "c" {
-				t.Errorf("%s moved from %s to %s, though only c went", k, was, id)
+				t.Errorf("%s moved from %s to %s, but only c was removed", k, was, id)
 			}
 		}
 		o.Send(pid, &router.AddRoutee{PID: actor.NewPID("local", "c")})
 		if !maps.Equal(first, where()) {
-			t.Error("the keys of c did not come back with it")
+			t.Error("c did not get its keys back when it was added again")
 		}
 		if _, err := o.Ask(t.Context(), pid, "no key"); !errors.Is(err, actor.ErrNotDelivered) {
 			t.Errorf("Ask without a hash = %v, want %v", err, actor.ErrNotDelivered)
@@ -242,7 +242,7 @@ func TestPool_APoisonPillWaitsForTheRoutees(t *testing.T) {
 	})
 }
 
-// badKey is a message whose own fault would cost all that a pool's routees have waiting.
+// badKey is a message whose Hash panics. That must not lose the routees' queued messages.
 type badKey struct{}
 
 func (badKey) Hash() string { panic("oops") }
@@ -258,7 +258,7 @@ func TestRouter_SaysWhyItCannotRoute(t *testing.T) {
 			message any
 			want    string
 		}{
-			{hash, "x", "router: no routee is picked for string; consistent hashing needs a method Hash() string"},
+			{hash, "x", "router: no routee selected for string; consistent hashing requires a method Hash() string"},
 			{hash, badKey{}, "router: routing router_test.badKey panicked: oops"},
 			{o.Spawn(router.NewRoundRobinGroup()), 1, "router: there are no routees"},
 			{o.Spawn(router.NewBroadcastGroup()), 1, "router: there are no routees"},
@@ -276,7 +276,7 @@ func TestRouter_SaysWhyItCannotRoute(t *testing.T) {
 			}
 		}
 		if after := o.routees(t, hash); !after[0].Equal(before[0]) {
-			t.Errorf("the pool has the routee %v, and had %v", after[0], before[0])
+			t.Errorf("the pool's routee is %v, want the original %v", after[0], before[0])
 		}
 	})
 }
@@ -322,13 +322,13 @@ func TestPools(t *testing.T) {
 				o.Stop(routees[0])
 				synctest.Wait()
 				if n := len(o.routees(t, pid)); n != 3 {
-					t.Errorf("%d routees after one has ended, want 3", n)
+					t.Errorf("%d routees after one stopped, want 3", n)
 				}
 				if err := o.StopAndWait(t.Context(), pid); err != nil {
 					t.Error(err)
 				}
 				if err := o.TrySend(routees[1], "x"); !errors.Is(err, actor.ErrNoActor) {
-					t.Errorf("TrySend to a routee of a pool that has ended = %v, want %v", err, actor.ErrNoActor)
+					t.Errorf("TrySend to a routee of a stopped pool = %v, want %v", err, actor.ErrNoActor)
 				}
 			})
 		})
@@ -347,23 +347,22 @@ func TestRouter_HasNoStateOfOthers(t *testing.T) {
 	})
 }
 
-// item is the n-th message of a sender, and routed by the sender.
+// item is a sender's nth message. It is routed by sender.
 type item struct{ from, n int }
 
 func (m item) Hash() string { return fmt.Sprint(m.from) }
 
-// A router keeps the order of each sender, and passes on nothing of its own
-// life.
+// A router preserves each sender's order and does not forward its own lifecycle messages.
 func TestRouter_ForwardsInOrder(t *testing.T) {
 	bubble(t, func(t *testing.T, o *office) {
 		const senders, each = 4, 300
-		var next [senders]int // each is one routee's
+		var next [senders]int // each element is used by only one routee
 		clerk := actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
 			case *actor.Started, *actor.Stopping, *actor.Stopped:
 			case item:
 				if m.n != next[m.from] {
-					t.Errorf("message %d of sender %d came, want %d", m.n, m.from, next[m.from])
+					t.Errorf("got message %d from sender %d, want %d", m.n, m.from, next[m.from])
 				}
 				next[m.from]++
 			default:
