@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// numbered is a message whose first four bytes are number; of 32 bytes when it is
-// encoded, if size is 30.
+// numbered returns a message whose first four bytes hold number. A size of 30 encodes to
+// 32 bytes.
 func numbered(number, size int) *wrapperspb.BytesValue {
 	m := wrapperspb.Bytes(make([]byte, size))
 	binary.LittleEndian.PutUint32(m.Value, uint32(number))
@@ -26,8 +26,8 @@ func numbered(number, size int) *wrapperspb.BytesValue {
 
 func number(m *wrapperspb.BytesValue) uint32 { return binary.LittleEndian.Uint32(m.Value) }
 
-// BenchmarkAsk asks an actor in another process, and beside it a stream of gRPC
-// that carries a message at a time (from one caller), or a batch.
+// BenchmarkAsk measures requests to an actor in another process. The baselines are raw
+// gRPC streams, unbatched (with one caller) and batched.
 func BenchmarkAsk(bench *testing.B) {
 	for _, callers := range []int{1, 64, 512} {
 		if callers == 1 {
@@ -39,7 +39,7 @@ func BenchmarkAsk(bench *testing.B) {
 	}
 }
 
-// calls has so many callers call, b.N times in all.
+// calls makes b.N calls in total from the given number of goroutines.
 func calls(b *testing.B, callers int, call func(caller int) error) {
 	b.Helper()
 	took := make([][]time.Duration, callers)
@@ -69,7 +69,7 @@ func calls(b *testing.B, callers int, call func(caller int) error) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "/s")
 }
 
-// local is a node that has asked its peer something.
+// local returns a node that is already connected to its peer.
 func local(b *testing.B) (*node, *peer) {
 	b.Helper()
 	n, p := start(b, remote.Configure("127.0.0.1", 0, remote.WithQueueBytes(128<<20))), startPeer(b)
@@ -118,7 +118,7 @@ func benchmarkBatchedAsk(b *testing.B, callers int) {
 	})
 }
 
-// open has the reader and writer of s run while f does.
+// open runs the reader and writer of s for the duration of f.
 func (s *rawBatches) open(b *testing.B, f func()) {
 	b.Helper()
 	done := make(chan struct{})
@@ -135,9 +135,8 @@ func (s *rawBatches) open(b *testing.B, f func()) {
 	work.Wait()
 }
 
-// BenchmarkTell sends from one goroutine to one actor in another process, and
-// beside it over a batched stream of gRPC, until the last message was handled.
-// At most 32 runs of messages are under way.
+// BenchmarkTell measures one-way messages from one goroutine to an actor in another
+// process, against a batched gRPC stream. At most 32 runs of messages are in flight.
 func BenchmarkTell(bench *testing.B) {
 	for _, size := range []int{30, 254, 4092} {
 		bench.Run(fmt.Sprintf("batched/%dB", size+2), func(bench *testing.B) { benchmarkBatchedTell(bench, size) })
@@ -145,8 +144,8 @@ func BenchmarkTell(bench *testing.B) {
 	}
 }
 
-// sends calls send for b.N messages, to the next run, and takes credit for runs
-// that were handled from had.
+// sends calls send for b.N messages, rounded up to a whole run, and calls had to wait for
+// acknowledgments.
 func sends(b *testing.B, size int, send func(*wrapperspb.BytesValue) error, had func() error) {
 	b.Helper()
 	total, ahead := (b.N+run-1)/run*run, 0
@@ -199,7 +198,7 @@ func benchmarkBatchedTell(b *testing.B, size int) {
 	b.Helper()
 	n, p := local(b)
 	s := openRaw(b, n, p, "Count")
-	const most = 64 << 10 // bytes of a batch
+	const most = 64 << 10 // batch size in bytes
 	var batch []byte
 	flush := func() error {
 		defer func() { batch = batch[:0] }()

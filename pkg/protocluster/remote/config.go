@@ -14,66 +14,72 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
 )
 
-// Config says how a node talks to others. Zero fields mean the defaults. It
-// holds nothing of a node, so one value may serve several.
+// Config configures how a node communicates with other nodes. Zero fields select the
+// defaults. A Config holds no per-node state, so several nodes can share one.
 type Config struct {
-	// Host and Port are where the node listens; port 0 picks a free one.
+	// Host and Port form the address to listen on. Port 0 picks a free port.
 	Host string
 	Port int
-	// Client makes a node that does not listen: it is reached over the
-	// connections that it opens itself.
+	// Client makes the node a client, which does not listen. Other nodes reach it over
+	// the connections that it opens.
 	Client bool
-	// Advertised is the address, host:port, at which other nodes reach
-	// this one; "" means where it listens.
+	// Advertised is the host:port at which other nodes reach this one. If it is empty,
+	// the listening address is used.
 	Advertised string
-	// Network is where connections come from; nil means TCP.
+	// Network provides connections. If it is nil, [TCP] is used.
 	Network Network
-	// TLS, if not nil, serves both directions of every connection. Both ends
-	// show a certificate that RootCAs (or ClientCAs, if set) vouch for;
-	// that of a node which listens is for the host of its address, or for
-	// ServerName if that is set. GetCertificate may renew it, and is asked
-	// for both directions unless there is a GetClientCertificate. Package
-	// certificates has all that from files.
+	// TLS, if not nil, enables mutual TLS for inbound and outbound connections. Servers
+	// are verified against RootCAs, and clients against ClientCAs or, if that is nil,
+	// RootCAs.
+	//
+	// The certificate of a listening node must be valid for both server and client
+	// authentication, and for the host in its address or for ServerName, if that is set.
+	// GetCertificate can supply renewed certificates, and is used in both directions
+	// unless GetClientCertificate is set. Package certificates builds such a
+	// configuration from files.
 	TLS *tls.Config
-	// Cluster is a name that two nodes must have in common.
+	// Cluster is the cluster's name. Nodes with different names reject each other.
 	Cluster string
-	// Kinds are what other nodes may Spawn here, by name.
+	// Kinds holds the actors that other nodes may start with [Remote.Spawn], by name.
 	Kinds map[string]*actor.Props
-	// Types holds one value of each message type that is not a protobuf
-	// message.
+	// Types holds a value of each message type that is not a protobuf message. See
+	// [WithTypes].
 	Types []any
-	// Services are other gRPC services on the node's port.
+	// Services lists additional gRPC services to serve on the node's port.
 	Services []Service
-	// Lanes is how many ordered streams a link has, at most 16; 0 means 4.
+	// Lanes is the number of ordered streams to each node, at most 16. Zero means 4.
 	Lanes int
-	// MaxMessageBytes bounds one message, at least 64 KiB; 0 means 4 MiB.
+	// MaxMessageBytes limits the size of a message. It must be at least 64 KiB. Zero
+	// means 4 MiB.
 	MaxMessageBytes int
-	// QueueBytes bounds what waits for one node; 0 means 16 MiB.
+	// QueueBytes limits the total size of the messages queued for one node. Zero means 16
+	// MiB.
 	QueueBytes int
-	// Heartbeat is how often a node is told that this one lives; 0 means as often
-	// as its DeadAfter takes: every 2 s if that is 5 s.
+	// Heartbeat is the interval between heartbeats. Zero derives it from each peer's
+	// DeadAfter, which gives 2 seconds for the default of 5.
 	Heartbeat time.Duration
-	// DeadAfter is how long a node may be silent or unreachable before it
-	// is given up, and how long opening a connection may take; 0 means 5 s.
+	// DeadAfter is how long a node may be silent or unreachable before it is considered
+	// dead. It is also the connection timeout. Zero means 5 seconds.
 	DeadAfter time.Duration
-	// DialFilter, if not nil, is asked before an address is dialled, unless
-	// its node is connected to this one; an error refuses the message. It
-	// is called concurrently and must not block.
+	// DialFilter, if not nil, is called before dialing a node that is not already
+	// connected to this one. If it returns an error, the message is rejected. It is
+	// called concurrently and must not block.
 	DialFilter func(address string) error
 	// IsMember reports whether the node at address belongs to the cluster. A node that
 	// does not has only a client's permissions. If IsMember is nil, every node that
 	// listens is a member. It is called concurrently and must not block. Package cluster
 	// sets it to consult the current view.
 	IsMember func(address string) bool
-	// ClientsMayStop lets clients stop and poison actors of this node.
+	// ClientsMayStop allows clients and other non-members to stop and poison this node's
+	// actors.
 	ClientsMayStop bool
 }
 
-// Option sets the field of a Config of the same name.
+// An Option sets a field of a [Config].
 type Option func(*Config)
 
-// Configure returns the Config of a node that listens at host and port; port 0
-// picks a free one.
+// Configure returns the Config for a node that listens on host and port. Port 0 picks a
+// free port.
 func Configure(host string, port int, opts ...Option) *Config {
 	return (&Config{Host: host, Port: port, Network: TCP{}}).With(opts...)
 }
@@ -88,58 +94,67 @@ func (c *Config) With(opts ...Option) *Config {
 	return &d
 }
 
-// WithoutListener makes the node a client.
+// WithoutListener makes the node a client. See [Config.Client].
 func WithoutListener() Option { return func(c *Config) { c.Client = true } }
 
-// WithAdvertised sets the address, host:port, at which others reach the node; "" means
-// where it listens.
+// WithAdvertised sets the host:port at which other nodes reach this one. The default is
+// the listening address.
 func WithAdvertised(address string) Option { return func(c *Config) { c.Advertised = address } }
 
-// WithNetwork sets where connections come from; nil means TCP.
+// WithNetwork sets the network that provides connections. The default is [TCP].
 func WithNetwork(n Network) Option { return func(c *Config) { c.Network = n } }
 
-// WithTLS has both ends of every connection prove who they are, as Config.TLS says; nil
-// means that nobody does, and nothing is encrypted. Package certificates makes one of files.
+// WithTLS enables mutual TLS; see [Config.TLS]. By default, connections are neither
+// authenticated nor encrypted.
 func WithTLS(t *tls.Config) Option { return func(c *Config) { c.TLS = t } }
 
-// WithClusterName sets the name that two nodes must have in common; "" is one as well.
+// WithClusterName sets the cluster's name. Nodes connect only if their names are equal,
+// even if one of them is empty.
 func WithClusterName(name string) Option { return func(c *Config) { c.Cluster = name } }
 
-// WithKinds sets what others may spawn here; nil means nothing.
+// WithKinds sets the actors that other nodes may start with [Remote.Spawn]. By default,
+// there are none.
 func WithKinds(kinds map[string]*actor.Props) Option { return func(c *Config) { c.Kinds = kinds } }
 
-// WithTypes adds the types of values: Order{} for messages that are Order
-// values, &Order{} for pointers.
+// WithTypes registers the types of values as message types. Pass Order{} to send Order
+// values and &Order{} to send pointers. Both nodes must register a type. Protobuf
+// messages need no registration.
 //
-// A message is the same on another node as on its own: what is in fields of type any
-// keeps its type, and fields that are unexported or tagged json:"-" go along. What is
-// in such an any, or another interface, is of Go's own types, of one that WithTypes got,
-// or of one that is a field of these; another is refused when it is sent, with an error
-// that names the field. Hidden fields stay behind, all of a struct's, if one of them
-// holds a channel or function, or the struct has a lock; the log says so when the node
-// is made, or else once for each type that is sent. One that is meant to stay has the
-// tag remote:"-". A type with MarshalBinary or MarshalJSON, and their reverse, decides
-// for itself; so does one that embeds such a type, as time.Time is: give that field a
-// name, or the others are lost. Megabytes cross far faster by MarshalBinary, or in a
-// protobuf message, than in a field of type []byte.
+// A message normally arrives exactly as it was sent. Interface fields keep their dynamic
+// types, and hidden fields (unexported or tagged json:"-") are included. These exceptions
+// apply:
 //
-// An error type that is added is found by errors.AsType in the error of an actor on
-// another node, also where it is wrapped. An error of errors.New or fmt.Errorf needs
-// no adding: errors.Is finds it there by its text. Add the variable itself, such as
-// ErrSoldOut, where another one says the same: then it is not mistaken for that. A status
-// of gRPC, and a protobuf message that is an error, need no adding either.
+//   - An interface field must hold a built-in type, a registered type, or the type of a
+//     registered type's field. Otherwise, sending fails with an error that names the
+//     field.
+//   - If a struct contains a lock, or one of its hidden fields holds a channel or
+//     function, all of its hidden fields are dropped. This is logged once per type. Tag a
+//     field remote:"-" to keep it local on purpose.
+//   - A type that implements binary or JSON marshaling controls its own encoding. That
+//     includes a struct that embeds such a type, such as [time.Time]. Give the embedded
+//     field a name, or the other fields are lost.
+//
+// For megabytes of data, MarshalBinary or a protobuf message is much faster than a []byte
+// field.
+//
+// Registering an error type lets [errors.AsType] find it in an error reply from another
+// node, even if it is wrapped. Errors from [errors.New] and [fmt.Errorf] need no
+// registration, because [errors.Is] matches them by their text. Register a sentinel such
+// as ErrSoldOut if another error has the same text. gRPC statuses and protobuf messages
+// that implement error need no registration either.
 func WithTypes(values ...any) Option {
 	return func(c *Config) { c.Types = append(c.Types, values...) }
 }
 
-// WithMaxMessageBytes bounds the size of one message, at least 64 KiB; 0 means 4 MiB.
+// WithMaxMessageBytes limits the size of a message to n bytes, which must be at least 64
+// KiB. The default is 4 MiB.
 func WithMaxMessageBytes(n int) Option { return func(c *Config) { c.MaxMessageBytes = n } }
 
-// WithQueueBytes bounds the size of all messages that wait for one node; 0 means 16 MiB.
-// What does not fit is refused with actor.ErrMailboxFull.
+// WithQueueBytes limits the total size of the messages queued for one node. Further
+// messages are rejected with [actor.ErrMailboxFull]. The default is 16 MiB.
 func WithQueueBytes(n int) Option { return func(c *Config) { c.QueueBytes = n } }
 
-// WithDialFilter sets who decides which addresses are dialled; nil allows all.
+// WithDialFilter sets [Config.DialFilter]. By default, any address may be dialed.
 func WithDialFilter(f func(address string) error) Option {
 	return func(c *Config) { c.DialFilter = f }
 }
@@ -149,7 +164,7 @@ func WithMembership(isMember func(address string) bool) Option {
 	return func(c *Config) { c.IsMember = isMember }
 }
 
-// complete is c with its defaults filled in.
+// complete returns a copy of c with the defaults filled in.
 func (c *Config) complete() *Config {
 	d := c.With()
 	if d.Network == nil {
@@ -170,8 +185,7 @@ func fill[T comparable](field *T, value T) {
 	}
 }
 
-// Validate reports everything that is wrong with c, each fault with its fix,
-// or nil.
+// Validate returns an error that lists every problem with c and how to fix it, or nil.
 func (c *Config) Validate() error {
 	d := c.complete()
 	_, types := NewTypes(d.Types...)
@@ -183,40 +197,40 @@ func (c *Config) Validate() error {
 	}
 	if !d.Client {
 		check(d.Host != "" && !strings.HasPrefix(d.Host, link.ClientPrefix),
-			`no host to listen on, or one like a client's; use "127.0.0.1" or a name of this machine, or WithoutListener`)
+			`the host is empty or starts with "client-"; use "127.0.0.1", a name of this machine, or WithoutListener`)
 		check(d.TLS == nil || len(d.TLS.Certificates) > 0 || d.TLS.GetCertificate != nil,
-			"TLS without a certificate to show; set Certificates in WithTLS")
-		check(d.Port >= 0 && d.Port <= 65535, "port %d is not a port; use 1 to 65535, or 0 for any free one", d.Port)
+			"TLS is enabled without a certificate; set Certificates in WithTLS")
+		check(d.Port >= 0 && d.Port <= 65535, "invalid port %d; use 1 to 65535, or 0 for any free port", d.Port)
 		ip := net.ParseIP(d.Host)
 		check(ip == nil || !ip.IsUnspecified() || d.Advertised != "",
-			"host %s is no address that other nodes can dial; add WithAdvertised(\"host:port\")", d.Host)
+			"other nodes cannot dial host %s; add WithAdvertised(\"host:port\")", d.Host)
 	}
-	check(d.TLS == nil || d.TLS.RootCAs != nil, "TLS without authorities to trust; set RootCAs in WithTLS")
+	check(d.TLS == nil || d.TLS.RootCAs != nil, "TLS is enabled without trusted CAs; set RootCAs in WithTLS")
 	if d.Advertised != "" {
 		check(dialable(d.Advertised),
-			"advertised address %q is not host:port as other nodes can dial it, such as \"10.0.0.1:8090\"", d.Advertised)
+			"advertised address %q is not a dialable host:port, such as \"10.0.0.1:8090\"", d.Advertised)
 	}
 	for name, props := range d.Kinds {
 		check(name != "" && props != nil, "kind %q needs a name and props; add them in WithKinds", name)
 	}
 	faults = append(faults, link.CheckServices(d.Services))
-	check(d.Lanes >= 1 && d.Lanes <= link.MaxLanes, "%d lanes; use 1 to %d", d.Lanes, link.MaxLanes)
+	check(d.Lanes >= 1 && d.Lanes <= link.MaxLanes, "invalid lane count %d; use 1 to %d", d.Lanes, link.MaxLanes)
 	check(d.MaxMessageBytes >= link.MinMessageBytes && d.MaxMessageBytes <= link.MaxMessageBytes,
-		"messages of at most %d bytes; use %d to %d", d.MaxMessageBytes, link.MinMessageBytes, link.MaxMessageBytes)
+		"invalid message size limit %d; use %d to %d", d.MaxMessageBytes, link.MinMessageBytes, link.MaxMessageBytes)
 	check(d.QueueBytes >= d.MaxMessageBytes,
-		"a queue of %d bytes does not hold one message of %d; raise WithQueueBytes", d.QueueBytes, d.MaxMessageBytes)
+		"a queue of %d bytes cannot hold a message of %d bytes; raise WithQueueBytes", d.QueueBytes, d.MaxMessageBytes)
 	check(d.Heartbeat > 0 && d.DeadAfter >= 2*d.Heartbeat,
-		"dead after %v with a heartbeat every %v; use at least twice the heartbeat", d.DeadAfter, d.Heartbeat)
+		"DeadAfter (%v) must be at least twice Heartbeat (%v), which must be positive", d.DeadAfter, d.Heartbeat)
 	return errors.Join(faults...)
 }
 
-// dialable reports whether address is one machine's, with a port.
+// dialable reports whether address has a specific host and a valid port.
 func dialable(address string) bool {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil || host == "" || service == "" {
 		return false
 	}
-	port, err := net.LookupPort("tcp", service) //nolint:noctx // it reads a table, and asks nobody
+	port, err := net.LookupPort("tcp", service) //nolint:noctx // a local table lookup
 	ip := net.ParseIP(host)
 	return err == nil && port > 0 && (ip == nil || !ip.IsUnspecified())
 }

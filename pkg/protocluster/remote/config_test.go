@@ -17,31 +17,31 @@ func TestValidate(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		config *remote.Config
-		want   []string // what the error says; none if the config is good
+		want   []string // substrings of the error; empty if the config is valid
 	}{
 		{"default", remote.Configure("127.0.0.1", 0), nil},
 		{"zero client", &remote.Config{Client: true}, nil},
 		{"advertised", remote.Configure("0.0.0.0", 80, remote.WithAdvertised("shop.example:80")), nil},
-		{"no host", remote.Configure("", 0), []string{"no host", "WithoutListener"}},
+		{"the host is empty", remote.Configure("", 0), []string{"the host is empty", "WithoutListener"}},
 		{"any host", remote.Configure("0.0.0.0", 0), []string{"WithAdvertised"}},
 		{"port", remote.Configure("x", 65536), []string{"port 65536", "1 to 65535"}},
-		{"advertised nonsense", remote.Configure("x", 1, remote.WithAdvertised("y")), []string{`"y" is not host:port`}},
-		{"advertised nowhere", remote.Configure("0.0.0.0", 1, remote.WithAdvertised("0.0.0.0:1")), []string{`"0.0.0.0:1" is not host:port`}},
-		{"advertised nowhere, IPv6", remote.Configure("::", 1, remote.WithAdvertised("[::]:1")), []string{`"[::]:1" is not host:port`}},
-		{"advertised port", remote.Configure("x", 1, remote.WithAdvertised("x:80900")), []string{`"x:80900" is not host:port`}},
-		{"advertised service", remote.Configure("x", 1, remote.WithAdvertised("x:no-service")), []string{`"x:no-service" is not host:port`}},
+		{"advertised without a port", remote.Configure("x", 1, remote.WithAdvertised("y")), []string{`"y" is not a dialable host:port`}},
+		{"advertised unspecified", remote.Configure("0.0.0.0", 1, remote.WithAdvertised("0.0.0.0:1")), []string{`"0.0.0.0:1" is not a dialable host:port`}},
+		{"advertised unspecified, IPv6", remote.Configure("::", 1, remote.WithAdvertised("[::]:1")), []string{`"[::]:1" is not a dialable host:port`}},
+		{"advertised port", remote.Configure("x", 1, remote.WithAdvertised("x:80900")), []string{`"x:80900" is not a dialable host:port`}},
+		{"advertised service", remote.Configure("x", 1, remote.WithAdvertised("x:no-service")), []string{`"x:no-service" is not a dialable host:port`}},
 		{"advertised name", remote.Configure("x", 1, remote.WithAdvertised("x:https")), nil},
 		{"kind without props", remote.Configure("x", 1, remote.WithKinds(map[string]*actor.Props{"k": nil})), []string{`kind "k"`}},
 		{"types", remote.Configure("x", 1, remote.WithTypes(nil)), []string{"got nil"}},
 		{"TLS", remote.Configure("x", 1, remote.WithTLS(&tls.Config{})), []string{"set Certificates", "set RootCAs"}},
 		{"service", remote.Configure("x", 1, remote.WithService(&parrotDesc, polly(nil))), nil},
-		{"service of nothing", remote.Configure("x", 1, remote.WithService(nil, 1)), []string{"without description", "WithService"}},
+		{"nil service", remote.Configure("x", 1, remote.WithService(nil, 1)), []string{"no description", "WithService"}},
 		{"service of another type", remote.Configure("x", 1, remote.WithService(&parrotDesc, 1)), []string{"int does not implement remote_test.parrot"}},
 		{"service twice", remote.Configure("x", 1, remote.WithService(&parrotDesc, polly(nil)), remote.WithService(&parrotDesc, polly(nil))),
-			[]string{"two services of the name test.Parrot"}},
+			[]string{"two services are named test.Parrot"}},
 		{"everything", remote.Configure("", -1, remote.WithMaxMessageBytes(1), remote.WithQueueBytes(-1),
 			func(c *remote.Config) { c.Lanes, c.Heartbeat, c.DeadAfter = 17, 2*time.Second, time.Second }),
-			[]string{"no host", "port -1", "17 lanes", "at most 1 bytes", "WithQueueBytes", "dead after 1s"}},
+			[]string{"the host is empty", "port -1", "lane count 17", "message size limit 1;", "WithQueueBytes", "DeadAfter (1s)"}},
 	} {
 		err := row.config.Validate()
 		if row.want == nil && err != nil {
@@ -49,7 +49,7 @@ func TestValidate(t *testing.T) {
 		}
 		for _, text := range row.want {
 			if err == nil || !strings.Contains(err.Error(), text) {
-				t.Errorf("%s: got %v, want it to say %q", row.name, err, text)
+				t.Errorf("%s: got %v, want it to contain %q", row.name, err, text)
 			}
 		}
 	}
@@ -66,17 +66,17 @@ func TestWithCopies(t *testing.T) {
 	}
 }
 
-// One Config serves two nodes, and a Start that failed may be repeated.
+// Two nodes can share a Config, and a failed Start can be retried.
 func TestStartReportsEveryFault(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		config := remote.Configure("a", 4000, remote.WithNetwork(n.Host("a")))
 		first, second := start(t, config), prepare(t, config)
 		if err := second.Start(t.Context()); !errors.Is(err, syscall.EADDRINUSE) {
-			t.Errorf("got %v, want the address in use", err)
+			t.Errorf("got %v, want an address-in-use error", err)
 		}
 		bad := prepare(t, config.With(func(c *remote.Config) { c.Lanes = 99 }))
-		if err := bad.Start(t.Context()); !errors.Is(err, syscall.EADDRINUSE) || !strings.Contains(err.Error(), "99 lanes") {
-			t.Errorf("got %v, want both faults", err)
+		if err := bad.Start(t.Context()); !errors.Is(err, syscall.EADDRINUSE) || !strings.Contains(err.Error(), "lane count 99") {
+			t.Errorf("got %v, want both errors", err)
 		}
 		other := remote.New(first.system, config.With(func(c *remote.Config) { c.Port = 0 }))
 		if err := other.Start(t.Context()); !errors.Is(err, actor.ErrNameTaken) || first.Address() != "a:4000" {
@@ -90,7 +90,7 @@ func TestStartReportsEveryFault(t *testing.T) {
 		}
 		again := remote.New(first.system, config.With(func(c *remote.Config) { c.Port = 0 }))
 		if err := again.Start(t.Context()); err != nil {
-			t.Errorf("another Remote for a system whose first has stopped: %v", err)
+			t.Errorf("Start after the system's first Remote has stopped: %v", err)
 		}
 		if err := again.Stop(t.Context()); err != nil {
 			t.Error(err)

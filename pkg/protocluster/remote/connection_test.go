@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// sink starts an actor that notes the numbers it gets, by sender.
+// sink starts an actor that records the numbers it receives, by sender.
 func sink(t *testing.T, n *node, name string) map[string][]int {
 	got := map[string][]int{}
 	n.spawn(t, name, func(ctx actor.Context) {
@@ -27,8 +27,8 @@ func sink(t *testing.T, n *node, name string) map[string][]int {
 	return got
 }
 
-// Whatever happens to connections, an actor gets the messages of another in the
-// order in which they were sent, none twice.
+// Messages between two actors arrive in order and at most once, whatever happens to the
+// connections.
 func TestOrderAcrossReconnects(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -56,12 +56,12 @@ func TestOrderAcrossReconnects(t *testing.T) {
 		for _, byTarget := range got {
 			for sender, list := range byTarget {
 				if !slices.IsSorted(list) || len(slices.Compact(list)) != len(list) {
-					t.Errorf("from %s: %v, want growing numbers", sender, list)
+					t.Errorf("from %s: %v, want increasing numbers", sender, list)
 				}
 				lost += count - len(list)
 			}
 		}
-		// What was under way at a reset is lost: one message of each pair.
+		// Each reset loses the messages in flight, one per sender and target.
 		if most := 4 * senders * targets; lost > most {
 			t.Errorf("%d messages lost, want at most %d", lost, most)
 		}
@@ -71,7 +71,7 @@ func TestOrderAcrossReconnects(t *testing.T) {
 	})
 }
 
-// large takes a second to decode, if it is the first.
+// large is a message whose first value takes a second to decode.
 type large byte
 
 func (l large) MarshalBinary() ([]byte, error) { return []byte{byte(l)}, nil }
@@ -83,8 +83,8 @@ func (l *large) UnmarshalBinary(b []byte) error {
 	return nil
 }
 
-// What has arrived before a connection breaks is handed over before what comes over the
-// next, on either end, however long that takes.
+// On both sides, messages from a broken connection are delivered before those from the
+// next one, however long that takes.
 func TestOrderAcrossReconnects_OfLargeMessages(t *testing.T) {
 	for name, opts := range map[string][]remote.Option{"a node": nil, "a client": {remote.WithoutListener()}} {
 		t.Run("to "+name, func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestOrderAcrossReconnects_OfLargeMessages(t *testing.T) {
 					testkit.Advance(100 * time.Millisecond)
 					if l == 1 {
 						n.Reset("a", "b")
-						testkit.Advance(100 * time.Millisecond) // what is sent before they are connected again gets lost
+						testkit.Advance(100 * time.Millisecond) // messages sent before the reconnect are lost
 					}
 				}
 				testkit.Advance(5 * time.Second)
@@ -117,7 +117,7 @@ func TestOrderAcrossReconnects_OfLargeMessages(t *testing.T) {
 	}
 }
 
-// Messages for a node that cannot be reached yet wait for it.
+// Messages are queued until their node becomes reachable.
 func TestUnsentMessagesWait(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), prepare(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
@@ -149,10 +149,10 @@ func TestAskOfAnUnreachableNode(t *testing.T) {
 		expired bool
 		text    []string
 	}{
-		{"deadline, nothing listens", nil, 2 * time.Second, 2 * time.Second, true, []string{"b:4000", "is dialled", "attempt", "connection refused"}},
-		{"deadline, no answer", func(n *testkit.Network) { n.Partition("a", "b") }, 2 * time.Second, 2 * time.Second, true, []string{"b:4000 is dialled, attempt 1"}},
+		{"deadline, nothing listens", nil, 2 * time.Second, 2 * time.Second, true, []string{"b:4000", "dialed", "attempt", "connection refused"}},
+		{"deadline, no answer", func(n *testkit.Network) { n.Partition("a", "b") }, 2 * time.Second, 2 * time.Second, true, []string{"b:4000 is being dialed, attempt 1"}},
 		{"given up, nothing listens", nil, time.Minute, 6 * time.Second, false, []string{"gave up on b:4000 after", "connection refused"}},
-		{"given up, no answer", func(n *testkit.Network) { n.Partition("a", "b") }, time.Minute, 6 * time.Second, false, []string{"gave up on b:4000 after 1 attempts", "no answer from b:4000 within 5s"}},
+		{"given up, no answer", func(n *testkit.Network) { n.Partition("a", "b") }, time.Minute, 6 * time.Second, false, []string{"gave up on b:4000 after 1 attempts", "no response from b:4000 within 5s"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -169,7 +169,7 @@ func TestAskOfAnUnreachableNode(t *testing.T) {
 				}
 				for _, text := range row.text {
 					if !strings.Contains(fmt.Sprint(err), text) {
-						t.Errorf("got %v, want it to say %q", err, text)
+						t.Errorf("got %v, want it to contain %q", err, text)
 					}
 				}
 				if took := time.Since(begin); took > row.took {
@@ -180,9 +180,10 @@ func TestAskOfAnUnreachableNode(t *testing.T) {
 				}
 				synctest.Wait()
 				if d := <-a.letters; d.Message != "a tell" || !errors.Is(d.Reason, remote.ErrUnreachable) {
-					t.Errorf("got dead letter %v because of %v, want the tell", d.Message, d.Reason)
+					t.Errorf("got dead letter %v because of %v, want the one-way message", d.Message, d.Reason)
 				}
-				// For a moment the address is refused at once, so that nobody waits in vain again.
+				// For a short time, further messages fail immediately instead of waiting
+				// again.
 				if err := a.system.TrySend(to, 1); !errors.Is(err, remote.ErrUnreachable) {
 					t.Errorf("got %v, want ErrUnreachable", err)
 				}
@@ -191,7 +192,7 @@ func TestAskOfAnUnreachableNode(t *testing.T) {
 	}
 }
 
-// A request that ended with ErrNotDelivered is not executed later.
+// A request that failed with ErrNotDelivered is never executed later.
 func TestExpiredRequestIsNotSent(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), prepare(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
@@ -207,7 +208,7 @@ func TestExpiredRequestIsNotSent(t *testing.T) {
 		}
 		testkit.Advance(3 * time.Second)
 		if len(got) != 2 || got[1] != "tell" {
-			t.Errorf("got %v, want Started and the tell", got)
+			t.Errorf("got %v, want Started and the one-way message", got)
 		}
 	})
 }
@@ -239,7 +240,7 @@ func TestOutcomeIsUnknownWhenTheConnectionBreaks(t *testing.T) {
 					t.Errorf("got %v, want ErrUnknownOutcome naming %s", err, b.Address())
 				}
 				if took := time.Since(begin); took > 7*time.Second || name == "reset" && took > 0 {
-					t.Errorf("known after %v", took)
+					t.Errorf("failure detected after %v", took)
 				}
 				n.Resume("b")
 				n.HealAll()
@@ -273,7 +274,7 @@ func TestQueueIsBounded(t *testing.T) {
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if refused < 40_000 {
-			t.Errorf("%d of 50000 refused, want all that exceed 4 MiB", refused)
+			t.Errorf("%d of 50000 rejected, want all beyond 4 MiB", refused)
 		}
 		if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 16<<20 {
 			t.Errorf("the heap grew by %d bytes", grown)
@@ -281,8 +282,8 @@ func TestQueueIsBounded(t *testing.T) {
 	})
 }
 
-// A node that restarts at its address is another one: what was watched on the
-// one before has ended, and messages go to the new one.
+// A node that restarts at the same address is a new node. Watches of the old one end, and
+// messages go to the new one.
 func TestRestartedNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a"))
@@ -303,7 +304,7 @@ func TestRestartedNode(t *testing.T) {
 		again.echo(t, "x")
 		begin := time.Now()
 		if err := <-told; !errors.Is(err, actor.ErrStopped) || time.Since(begin) > time.Second {
-			t.Errorf("told %v after %v, want ErrStopped within a second", err, time.Since(begin))
+			t.Errorf("got Terminated with %v after %v, want ErrStopped within a second", err, time.Since(begin))
 		}
 		if got, err := a.ask(t, b.at("x"), 1, time.Second); got != 1 || err != nil {
 			t.Errorf("the new node answered %v, %v, want 1", got, err)
@@ -323,7 +324,7 @@ func TestDisconnectIsForGood(t *testing.T) {
 		testkit.Advance(time.Second)
 		a.Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
 		if err := <-failed; !errors.Is(err, actor.ErrUnknownOutcome) {
-			t.Errorf("the request under way got %v, want ErrUnknownOutcome", err)
+			t.Errorf("the request in flight got %v, want ErrUnknownOutcome", err)
 		}
 		for _, ask := range []func() (any, error){
 			func() (any, error) { return a.ask(t, b.at("silent"), 1, time.Minute) },
@@ -331,8 +332,8 @@ func TestDisconnectIsForGood(t *testing.T) {
 		} {
 			begin := time.Now()
 			_, err := ask()
-			if !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), "was given up: evicted") || time.Since(begin) > time.Second {
-				t.Errorf("got %v after %v, want ErrNotDelivered with the reason at once", err, time.Since(begin))
+			if !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), ": disconnected from b:40000: evicted") || time.Since(begin) > time.Second {
+				t.Errorf("got %v after %v, want an immediate ErrNotDelivered with the reason", err, time.Since(begin))
 			}
 		}
 	})
@@ -346,7 +347,7 @@ func TestDialFilter(t *testing.T) {
 		if err := b.system.TrySend(a.at("x"), 1); !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), "not a member") {
 			t.Errorf("got %v, want the filter's reason", err)
 		}
-		// A reply to a node that is connected goes out all the same.
+		// The filter does not block replies to a connected node.
 		if got, err := a.ask(t, b.at("echo"), 1, time.Second); got != 1 || err != nil {
 			t.Errorf("got %v, %v, want 1", got, err)
 		}
@@ -366,9 +367,9 @@ func TestClient(t *testing.T) {
 			t.Fatalf("got %v, %v, want 1", got, err)
 		}
 		if got, err := a.ask(t, c.at("echo"), 2, time.Second); got != 2 || err != nil {
-			t.Errorf("the node asked the client and got %v, %v, want 2", got, err)
+			t.Errorf("request to the client = %v, %v, want 2", got, err)
 		}
-		// It may not stop what lives on a node.
+		// A client may not stop a node's actors.
 		c.system.Stop(a.at("echo"))
 		c.system.Poison(a.at("echo"))
 		for range 2 {
@@ -376,7 +377,7 @@ func TestClient(t *testing.T) {
 				t.Errorf("got %v, want ErrForbidden", d.Reason)
 			}
 		}
-		// While the client is away, what is for it waits.
+		// Messages for a disconnected client are queued.
 		n.Reset("a", "c")
 		testkit.Advance(time.Millisecond)
 		if got, err := a.ask(t, c.at("echo"), 3, time.Second); got != 3 || err != nil {
@@ -395,7 +396,7 @@ func TestClient(t *testing.T) {
 		n.Crash("c")
 		testkit.Advance(12 * time.Second)
 		if len(ended) != 1 || !errors.Is(ended[0], remote.ErrUnreachable) {
-			t.Errorf("told %v of the client's end, want ErrUnreachable", ended)
+			t.Errorf("got Terminated with %v for the client, want ErrUnreachable", ended)
 		}
 		if err := a.system.TrySend(c.at("echo"), 1); !errors.Is(err, remote.ErrUnreachable) {
 			t.Errorf("a message for a client that is gone gets %v, want ErrUnreachable", err)
@@ -403,7 +404,7 @@ func TestClient(t *testing.T) {
 	})
 }
 
-// Nodes that nobody can reach cost dials, but few.
+// Dials to an unreachable node back off.
 func TestBackoff(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a"))

@@ -7,10 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const localAddress = "local" // what PIDs have that were made before Start
+const localAddress = "local" // the address in PIDs created before Start
 
-// Deliver queues a message for an actor of another node. It implements
-// actor.Transport.
+// Deliver queues a message for an actor on another node. It implements [actor.Transport].
 func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 	reply := to.IsFuture()
 	l, err := r.endpoint.Link(to.Address, reply)
@@ -21,7 +20,7 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 	if e.Sender != nil {
 		sender := r.own(e.Sender, e.Meta)
 		if p.Sender = r.system.Publish(sender); p.Sender == "" {
-			return wire.Fault(actor.ErrNotDelivered, "nobody waits for the reply any more")
+			return wire.Fault(actor.ErrNotDelivered, "the caller is no longer waiting for the reply")
 		}
 		if p.Future = actor.FutureOf(sender); p.Future != nil {
 			p.Future.SetRoute(l)
@@ -33,8 +32,8 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 	return err
 }
 
-// own returns sender, or if it belongs to a third node a future that passes
-// the reply on to it: no node speaks for the actors of another.
+// own returns sender if it is local. Otherwise, it returns a future that relays the reply
+// to sender, because a node may act only for its own actors.
 func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
 	if a := sender.Address; a == "" || a == localAddress || a == r.Address() {
 		return sender
@@ -46,15 +45,15 @@ func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
 	return r.system.StandIn(sender, wait).PID()
 }
 
-// apologize tells who waits for a reply why it does not come.
+// apologize tells a waiting caller why its reply could not be sent.
 func (r *Remote) apologize(to *actor.PID, reply any, why error) {
 	if l, err := r.endpoint.Link(to.Address, true); err == nil {
-		_ = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.Instead(reply, why)) // or nothing gets there
+		_ = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.Instead(reply, why)) // best effort
 	}
 }
 
-// Undelivered publishes that a message for an actor of another node was refused
-// later, or came back.
+// Undelivered publishes a dead letter for a message that was rejected after it was
+// queued, or that the peer returned.
 func (r inbound) Undelivered(address string, m wire.Message, reason error) {
 	letter := &actor.DeadLetter{To: actor.NewPID(address, m.To), Message: m.Message, Reason: reason}
 	if letter.To.IsFuture() && wire.Unfit(reason) {

@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// What is sent to an actor, and to the name by which it is called if it may not be
-// there, arrives in the order of sending, over any number of streams.
+// Messages to an actor's ID and to its activating alias arrive in order, with any number
+// of lanes.
 func TestDirect_KeepsOrderWithTheActor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "10.0.0.1")), start(t, on(n, "10.0.0.2"))

@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// refusal is a message of protobuf that is an error, as one whose package adds the method
-// Error to what is generated.
+// refusal is a protobuf message that implements error, like a generated type with a
+// handwritten Error method.
 type refusal struct{ protoreflect.Message }
 
 func (r refusal) ProtoReflect() protoreflect.Message   { return r }
@@ -32,7 +32,7 @@ type refusalType struct{ protoreflect.MessageType }
 func (t refusalType) New() protoreflect.Message  { return refusal{t.MessageType.New()} }
 func (t refusalType) Zero() protoreflect.Message { return refusal{t.MessageType.Zero()} }
 
-// refusals is the type of refusal, which a process knows from the first call on.
+// refusals registers the message type of refusal on first use.
 var refusals = sync.OnceValues(func() (typ refusalType, err error) {
 	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
 		Name: new("refusal.proto"), Package: new("remotetest"), Syntax: new("proto3"),
@@ -56,7 +56,7 @@ func newRefusal(t *testing.T, why string) refusal {
 	return r
 }
 
-// errors.AsType finds a message of protobuf on the other node, also where it is wrapped.
+// errors.AsType finds a protobuf error from another node, even if it is wrapped.
 func TestErrorsOfActors_Protobuf(t *testing.T) {
 	r := newRefusal(t, "too late")
 	bubble(t, func(t *testing.T, n *testkit.Network) {

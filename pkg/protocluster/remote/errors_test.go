@@ -30,8 +30,8 @@ var (
 	errStatus   = status.Error(codes.NotFound, "no such cart")
 )
 
-// errors.Is and errors.AsType find an actor's own error on the other node as on its
-// own.
+// errors.Is and errors.AsType give the same results for an actor's error on another node
+// as on its own.
 func TestErrorsOfActors(t *testing.T) {
 	types := remote.WithTypes(&shortage{}, errShop, errOwnType)
 	errs := map[string]error{
@@ -71,5 +71,5 @@ func TestErrorsOfOneText(t *testing.T) {
 	_, err := remote.NewTypes(errShop, errShop, errSoldOut, &shortage{}, &shortage{})
 	require.NoError(t, err)
 	_, err = remote.NewTypes(errShop, errCustomer)
-	require.ErrorContains(t, err, `say "not found"; give one of them another text`)
+	require.ErrorContains(t, err, `with the text "not found"; change one of them`)
 }

@@ -12,8 +12,8 @@ import (
 
 type Greet struct{ Name string }
 
-// Two nodes, here in one process: an actor on the second greets whoever asks
-// from the first.
+// This example runs two nodes in one process. The first spawns a greeter on the second
+// and sends it a request.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()

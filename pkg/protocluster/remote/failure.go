@@ -2,36 +2,36 @@ package remote
 
 import "github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 
-// Why a message did not reach its actor. Each Is actor.ErrNotDelivered.
+// Errors that explain why a message did not reach its actor. All of them match
+// [actor.ErrNotDelivered], and all but ErrUnreachable match [actor.ErrPermanent].
 var (
-	// ErrUnknownType: the receiving node cannot decode the message's type,
-	// or the sending one cannot encode it.
+	// ErrUnknownType reports that the sending or receiving node does not know the
+	// message's type.
 	ErrUnknownType = wire.ErrUnknownType
-	// ErrTooLarge: the message exceeds what a node of the two takes.
+	// ErrTooLarge reports that the message exceeds the size limit of either node.
 	ErrTooLarge = wire.ErrTooLarge
-	// ErrMalformed: the message cannot be encoded or decoded.
+	// ErrMalformed reports that the message could not be encoded or decoded.
 	ErrMalformed = wire.ErrMalformed
-	// ErrForbidden: the receiving node does not let this one do that.
+	// ErrForbidden reports that the receiving node does not allow the operation.
 	ErrForbidden = wire.ErrForbidden
-	// ErrUnreachable: there is no connection to the node.
+	// ErrUnreachable reports that there is no connection to the node.
 	ErrUnreachable = wire.ErrUnreachable
 )
 
-// ErrReplyLost says that the message was executed and its reply cannot cross to who
-// asked: its type is unknown, it is too large, or it cannot be encoded. The error
-// says how to mend that; asking again would execute the message again, and end
-// likewise. It comes as an *actor.ReplyError and is no actor.ErrNotDelivered.
+// ErrReplyLost reports that a request was executed, but its reply could not be delivered
+// because it has an unknown type, is too large, or could not be encoded. A retry would
+// execute the request again and fail in the same way. The error is wrapped in an
+// [*actor.ReplyError] and does not match [actor.ErrNotDelivered].
 var ErrReplyLost = wire.ErrReplyLost
 
 type (
-	// Error is why a message came to nothing at one of the two nodes, or a
-	// reply that was an error at the other:
+	// An Error is a delivery failure on either node, or an error reply from another node.
+	// It has these fields:
 	//
-	//	Class   error  // a sentinel of this package or of actor; nil for any other error
-	//	Message string // its text
+	//	Class   error  // a sentinel of this package or of package actor, or nil
+	//	Message string // the error text
 	Error = wire.Error
-	// Bounced is the Message of the dead letter for a message that another
-	// node sent back: of the message itself only the name of its type is left,
-	// in the field Type.
+	// Bounced is the Message of a dead letter for a message that another node returned.
+	// Its only field, Type, is the name of the message's type.
 	Bounced = wire.Bounced
 )

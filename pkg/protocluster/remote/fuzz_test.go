@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// FuzzReceive hands on whatever can be read as a batch: each message arrives,
-// was withdrawn or bounces.
+// FuzzReceive delivers arbitrary batches. Each message must arrive, be withdrawn or
+// bounce.
 func FuzzReceive(f *testing.F) {
 	system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
 	f.Cleanup(func() { _ = system.Shutdown(f.Context()) })

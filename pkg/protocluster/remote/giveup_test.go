@@ -11,18 +11,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Handlers hear that who asked has given up if they want to, wherever that is.
+// WhileAwaited observes a caller's cancellation, on whichever node the caller runs.
 func TestGiveUp(t *testing.T) {
 	for _, row := range []struct {
 		name  string
-		asker string // the node that asks b
-		queue int    // how many messages are handled before, the first for a second
+		asker string // the calling node
+		queue int    // messages ahead of the request; the first takes a second
 		after time.Duration
 	}{
 		{"the same node", "b", 0, 100 * time.Millisecond},
 		{"another node", "a", 0, 100 * time.Millisecond},
 		{"another node, before its request is handled", "a", 1, time.Second},
-		{"another node, and a third passes the request on", "a", 0, 100 * time.Millisecond},
+		{"another node, forwarded by a third", "a", 0, 100 * time.Millisecond},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -57,16 +57,16 @@ func TestGiveUp(t *testing.T) {
 					to = third.at("y")
 				}
 				if _, err := nodes[row.asker].system.Ask(ctx, to, "work"); !errors.Is(err, context.Canceled) {
-					t.Errorf("who gave up got %v", err)
+					t.Errorf("the canceling caller got %v", err)
 				}
 				testkit.Advance(900 * time.Millisecond)
 				close(free)
 				testkit.Advance(time.Second)
 				if ended < row.after || ended > row.after+50*time.Millisecond || !errors.Is(why, context.Canceled) {
-					t.Errorf("the handler heard of it after %v, as %v; want it after %v, as context.Canceled", ended, why, row.after)
+					t.Errorf("the handler's context was done after %v with %v; want %v and context.Canceled", ended, why, row.after)
 				}
 				if own != nil {
-					t.Errorf("its own Context ended as well: %v", own)
+					t.Errorf("the handler's own Context was canceled too: %v", own)
 				}
 			})
 		})

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// counted is a network that counts what goes out over the connections dialled.
+// counted is a network that counts the writes on dialed connections.
 type counted struct {
 	remote.Network
 	writes atomic.Int64
@@ -36,18 +36,18 @@ func (c countedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// A node hears from another as often as it needs to, or as the other was told to.
+// Heartbeats follow the peer's timeout unless an interval is configured.
 func TestHeartbeats(t *testing.T) {
 	for _, test := range []struct {
 		name                       string
 		every, aDeadAfter, patient time.Duration
-		want                       int64 // heartbeats in a minute
+		want                       int64 // heartbeats per minute
 	}{
 		{"by default", 0, 0, 0, 30},
-		{"to a patient node", 0, 0, 20 * time.Second, 6},
-		{"to an impatient one", 0, 0, 2 * time.Second, 60},
-		{"from an impatient one", 0, 2 * time.Second, 0, 30},
-		{"as often as configured", 500 * time.Millisecond, 0, 20 * time.Second, 120},
+		{"receiver has a long timeout", 0, 0, 20 * time.Second, 6},
+		{"receiver has a short timeout", 0, 0, 2 * time.Second, 60},
+		{"sender has a short timeout", 0, 2 * time.Second, 0, 30},
+		{"configured interval", 500 * time.Millisecond, 0, 20 * time.Second, 120},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -67,13 +67,13 @@ func TestHeartbeats(t *testing.T) {
 				before = network.writes.Load()
 				_, err = a.ask(t, b.at("echo"), 2, time.Second)
 				assert.NoError(t, err)
-				assert.Equal(t, before+1, network.writes.Load(), "the connection of before carries the request")
+				assert.Equal(t, before+1, network.writes.Load(), "the request must use the existing connection")
 			})
 		})
 	}
 }
 
-// A node that was quiet for a while has as long to come back as any other.
+// An idle node gets the full timeout to reconnect.
 func TestQuietNodeComesBack(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		at := func() *remote.Config { return remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))) }
@@ -81,7 +81,7 @@ func TestQuietNodeComesBack(t *testing.T) {
 		b.echo(t, "echo")
 		_, err := a.ask(t, b.at("echo"), 1, time.Second)
 		assert.NoError(t, err)
-		for i := range 5 { // at different times after a heartbeat
+		for i := range 5 { // at various offsets from a heartbeat
 			testkit.Advance(10*time.Second + time.Duration(i)*400*time.Millisecond)
 			n.Kill("b")
 			testkit.Advance(100 * time.Millisecond)
@@ -95,7 +95,7 @@ func TestQuietNodeComesBack(t *testing.T) {
 	})
 }
 
-// Large messages that take long on their way do not stand for heartbeats.
+// Slow, large messages do not replace heartbeats.
 func TestHeartbeatsBesideLargeMessages(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -120,7 +120,8 @@ func TestHeartbeatsBesideLargeMessages(t *testing.T) {
 	})
 }
 
-// Who was connected and falls silent is given up for that, not after attempts.
+// The error for a connected node that falls silent mentions the silence, not dial
+// attempts.
 func TestSilentNodeIsGivenUp(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -136,7 +137,8 @@ func TestSilentNodeIsGivenUp(t *testing.T) {
 	})
 }
 
-// After a pause of the whole machine a node is heard at once, and gives others time for that.
+// After a pause of the whole machine, a node sends a heartbeat immediately and gives its
+// peers time to do the same.
 func TestHeartbeatAfterAPause(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		network := &counted{Network: n.Host("a")}
@@ -150,9 +152,9 @@ func TestHeartbeatAfterAPause(t *testing.T) {
 		_, err = client.ask(t, a.at("echo"), 1, time.Second)
 		assert.NoError(t, err)
 		var paused atomic.Int64
-		a.system.Events().Subscribe(func(any) { // what beats says so, and waits
+		a.system.Events().Subscribe(func(any) { // blocks the heartbeat goroutine, which publishes the event
 			n.Partition("a", "b")
-			<-time.After(6990 * time.Millisecond) // the next beat is due soon after
+			<-time.After(6990 * time.Millisecond) // the next heartbeat is due soon afterward
 			paused.Store(network.writes.Load())
 		})
 		n.Kill("c")

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// node is one node of a test.
+// node is a test node.
 type node struct {
 	*remote.Remote
 	system  *actor.System
@@ -32,7 +32,7 @@ func start(t testing.TB, config *remote.Config) *node {
 	return n
 }
 
-// prepare makes a node that has not been started.
+// prepare returns a node that has not been started.
 func prepare(t testing.TB, config *remote.Config) *node {
 	t.Helper()
 	return prepareWith(t, config, slog.DiscardHandler)
@@ -75,7 +75,7 @@ func (n *node) end(t testing.TB) {
 	}
 }
 
-// spawn starts an actor with that name and handler.
+// spawn starts an actor with the given name and handler.
 func (n *node) spawn(t testing.TB, name string, f func(actor.Context)) *actor.PID {
 	t.Helper()
 	pid, err := n.system.SpawnNamed(actor.PropsFromFunc(f), name)
@@ -85,7 +85,7 @@ func (n *node) spawn(t testing.TB, name string, f func(actor.Context)) *actor.PI
 	return pid
 }
 
-// echo starts an actor that answers with what it gets.
+// echo starts an actor that replies with each message it receives.
 func (n *node) echo(t testing.TB, name string) *actor.PID {
 	t.Helper()
 	return n.spawn(t, name, func(ctx actor.Context) {
@@ -95,7 +95,7 @@ func (n *node) echo(t testing.TB, name string) *actor.PID {
 	})
 }
 
-// ask asks with the time that a test gives a reply.
+// ask makes a request with a timeout.
 func (n *node) ask(t testing.TB, to *actor.PID, message any, timeout time.Duration) (any, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
@@ -103,10 +103,10 @@ func (n *node) ask(t testing.TB, to *actor.PID, message any, timeout time.Durati
 	return n.system.Ask(ctx, to, message)
 }
 
-// at is the PID of an actor of n as other nodes write it.
+// at returns the PID that other nodes use for an actor on n.
 func (n *node) at(id string) *actor.PID { return actor.NewPID(n.Address(), id) }
 
-// bubble runs f on a network in a bubble, whose links take a millisecond.
+// bubble runs f in a synctest bubble with a simulated network that has 1 ms of latency.
 func bubble(t *testing.T, f func(t *testing.T, n *testkit.Network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -116,13 +116,13 @@ func bubble(t *testing.T, f func(t *testing.T, n *testkit.Network)) {
 	})
 }
 
-// on is the configuration of a node on a host of n.
+// on returns the configuration of a node on the given host of n.
 func on(n *testkit.Network, host string, opts ...remote.Option) *remote.Config {
 	return remote.Configure(host, 0, append(opts, remote.WithNetwork(n.Host(host)))...)
 }
 
-// replies starts an actor on b that replies with what all has under the message, and
-// returns what a gets for it.
+// replies starts an actor on b that replies with all[message], and returns a function
+// that calls it from a.
 func replies(t *testing.T, a, b *node, all map[string]any) func(what string) (any, error) {
 	t.Helper()
 	b.spawn(t, "replies", func(ctx actor.Context) {
@@ -134,7 +134,7 @@ func replies(t *testing.T, a, b *node, all map[string]any) func(what string) (an
 	return func(what string) (any, error) {
 		began := time.Now()
 		reply, err := a.ask(t, b.at("replies"), what, 5*time.Second)
-		assert.Less(t, time.Since(began), 100*time.Millisecond, "%s: the asker waits in vain", what)
+		assert.Less(t, time.Since(began), 100*time.Millisecond, "%s: the caller waited too long", what)
 		return reply, err
 	}
 }

@@ -23,10 +23,10 @@ import (
 type catalogueRow struct {
 	name   string
 	act    func(i *intruder) remotepb.Remote_ConnectClient
-	reason string                // that is counted
-	code   codes.Code            // with which the stream ends; OK if it goes on
-	text   string                // of the status
-	bounce remotepb.Failure_Code // that comes back on the control stream, if the stream goes on
+	reason string                // the key in Rejected
+	code   codes.Code            // the stream's status code; OK if it stays open
+	text   string                // a substring of the status message
+	bounce remotepb.Failure_Code // the expected bounce, if the stream stays open
 }
 
 var catalogue = []catalogueRow{
@@ -42,7 +42,7 @@ var catalogue = []catalogueRow{
 	}, reason: "wrong version", code: codes.FailedPrecondition, text: "version 1"},
 	{name: "newer version", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Version = 3 }))
-	}, reason: "wrong version", code: codes.FailedPrecondition, text: "this node version 2"},
+	}, reason: "wrong version", code: codes.FailedPrecondition, text: "this node uses version 2"},
 	{name: "wrong cluster", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Cluster = "other" }))
 	}, reason: "wrong cluster", code: codes.FailedPrecondition, text: `"other"`},
@@ -60,11 +60,11 @@ var catalogue = []catalogueRow{
 	}, reason: "foreign address", code: codes.PermissionDenied, text: "claims to be this node"},
 	{name: "no lanes", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Lanes = 0 }))
-	}, reason: "malformed hello", code: codes.InvalidArgument, text: "0 lanes"},
+	}, reason: "malformed hello", code: codes.InvalidArgument, text: "lane count (0)"},
 	{name: "too many lanes", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Lanes = 1 << 31 }))
-	}, reason: "malformed hello", code: codes.InvalidArgument, text: "2147483648 lanes"},
-	{name: "takes no messages", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	}, reason: "malformed hello", code: codes.InvalidArgument, text: "lane count (2147483648)"},
+	{name: "message limit too small", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.MaxMessageBytes = 0 }))
 	}, reason: "malformed hello", code: codes.InvalidArgument},
 	{name: "unknown session", act: func(i *intruder) remotepb.Remote_ConnectClient {
@@ -89,7 +89,7 @@ var catalogue = []catalogueRow{
 	{name: "signals on a lane", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Signals: []byte{}})
 	}, reason: "wrong frame", code: codes.InvalidArgument},
-	{name: "batch of noise", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "garbage batch", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: []byte("\xff\xff\xff noise")})
 	}, reason: "malformed batch", code: codes.InvalidArgument},
 	{name: "a million tiny messages", act: func(i *intruder) remotepb.Remote_ConnectClient {
@@ -117,7 +117,7 @@ var catalogue = []catalogueRow{
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
 	{name: "columns of unequal length", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Sender = nil }))
-	}, reason: "malformed batch", code: codes.InvalidArgument, text: "want the same"},
+	}, reason: "malformed batch", code: codes.InvalidArgument, text: "columns have different lengths"},
 	{name: "a message of 4 GiB", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Size[0] = 1<<32 - 1 }))
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "4294967295 bytes"},
@@ -157,7 +157,7 @@ var catalogue = []catalogueRow{
 		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "" }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
 	{name: "target on another node", act: func(i *intruder) remotepb.Remote_ConnectClient {
-		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "10.0.0.9:1/x" })) // it is only ever a local id
+		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "10.0.0.9:1/x" })) // always treated as a local ID
 	}, reason: "no actor", bounce: remotepb.Failure_NO_ACTOR},
 	{name: "reply to a request never made", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "$future-x1" }))
@@ -184,7 +184,7 @@ var catalogue = []catalogueRow{
 		_ = i.control.Send(&remotepb.Frame{Batch: encode(i.t, one(nil))})
 		return i.control
 	}, reason: "wrong frame", code: codes.InvalidArgument},
-	{name: "signals of noise", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "garbage signals", act: func(i *intruder) remotepb.Remote_ConnectClient {
 		i.greet("")
 		_ = i.control.Send(&remotepb.Frame{Signals: []byte("\xffnoise")})
 		return i.control
@@ -217,9 +217,8 @@ var catalogue = []catalogueRow{
 	}, reason: "too many watches"},
 }
 
-// Whatever a peer sends, the node goes on serving others, counts what was wrong
-// and says so: by a status, if the peer broke the protocol, and else by a
-// bounce.
+// After invalid input, the node keeps serving other peers and counts the problem. It
+// responds with a status for a protocol violation, and with a bounce otherwise.
 func TestBadInput(t *testing.T) {
 	for _, row := range catalogue {
 		t.Run(row.name, func(t *testing.T) {
@@ -237,7 +236,7 @@ func TestBadInput(t *testing.T) {
 				if row.code != codes.OK {
 					err := drain(st)
 					if status.Code(err) != row.code || !strings.Contains(err.Error(), row.text) {
-						t.Errorf("the stream ended with %v, want %v saying %q", err, row.code, row.text)
+						t.Errorf("the stream ended with %v, want %v containing %q", err, row.code, row.text)
 					}
 				} else {
 					testkit.Advance(100 * time.Millisecond)
@@ -249,15 +248,15 @@ func TestBadInput(t *testing.T) {
 					i.bounced(row.bounce)
 				}
 				if got := n.Dials(testkit.Route{From: "b", To: "10.0.0.9"}); got != 0 {
-					t.Errorf("the node dialled an address that was only announced")
+					t.Errorf("the node dialed an address that was only announced")
 				}
-				if row.code == codes.OK { // the session goes on
+				if row.code == codes.OK { // the session must survive
 					if st := i.join(1); st.Send(&remotepb.Frame{Batch: encode(t, one(nil))}) != nil {
-						t.Error("the session has ended, want it to go on")
+						t.Error("the session ended, want it to stay open")
 					}
 					testkit.Advance(100 * time.Millisecond)
 					if err := i.control.Send(&remotepb.Frame{}); err != nil {
-						t.Errorf("the session has ended with %v, want it to go on", err)
+						t.Errorf("the session ended with %v, want it to stay open", err)
 					}
 				}
 				check()
@@ -277,7 +276,7 @@ func drain(st remotepb.Remote_ConnectClient) error {
 	}
 }
 
-// bounced expects one message to come back.
+// bounced expects a bounce for one message.
 func (i *intruder) bounced(want remotepb.Failure_Code) {
 	i.t.Helper()
 	f, err := i.control.Recv()
@@ -293,8 +292,8 @@ func (i *intruder) bounced(want remotepb.Failure_Code) {
 	}
 }
 
-// A peer that reads nothing costs what the queue may hold and no more, and the
-// node reads on.
+// A peer that never reads uses no more memory than the queue limit, and the node keeps
+// reading from it.
 func TestPeerThatDoesNotRead(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b", remote.WithMaxMessageBytes(64<<10), remote.WithQueueBytes(64<<10)))
@@ -314,7 +313,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 			if err := st.Send(&remotepb.Frame{Batch: raw}); err != nil {
 				t.Fatal(err)
 			}
-			if err := i.control.Send(&remotepb.Frame{}); err != nil { // it claims to live
+			if err := i.control.Send(&remotepb.Frame{}); err != nil { // a heartbeat
 				t.Fatal(err)
 			}
 		}
@@ -330,7 +329,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 	})
 }
 
-// A peer that opens more streams than a session needs waits for the first ones.
+// Streams beyond what a session needs wait for earlier ones to end.
 func TestManyStreams(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))
@@ -350,12 +349,12 @@ func TestManyStreams(t *testing.T) {
 		}
 		testkit.Advance(10 * time.Second)
 		if got := b.Rejected()["no greeting"]; got != opened {
-			t.Errorf("%d streams ended for want of a greeting, want %d", got, opened)
+			t.Errorf("%d streams ended for lack of a first frame, want %d", got, opened)
 		}
 	})
 }
 
-// A peer that goes away without a word is forgotten, and what it watched.
+// A peer that disappears silently is removed, along with its watches.
 func TestHalfOpen(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))

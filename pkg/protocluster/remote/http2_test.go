@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// wire is a connection on which a test speaks HTTP/2 by hand.
+// wire is a connection for sending raw HTTP/2 frames.
 type wire struct {
 	net.Conn
 	*http2.Framer
@@ -45,7 +45,7 @@ func (w *wire) greet(t testing.TB) {
 	}
 }
 
-// open begins stream id with the headers of a call, and more.
+// open starts stream id with the headers of a call and any additional ones.
 func (w *wire) open(t testing.TB, id uint32, more ...string) {
 	t.Helper()
 	var block bytes.Buffer
@@ -66,12 +66,12 @@ func (w *wire) open(t testing.TB, id uint32, more ...string) {
 	}
 }
 
-// message is gRPC's framing of content, whose length may be a lie.
+// message returns content with gRPC framing. The declared length may be wrong.
 func message(compressed byte, length uint32, content string) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{compressed}, length), content...)
 }
 
-// ending reads until stream id or the connection ends and says how.
+// ending reads until stream id or the connection ends, and describes how it ended.
 func (w *wire) ending(id uint32) string {
 	_ = w.SetReadDeadline(time.Now().Add(10 * time.Minute))
 	for {
@@ -98,7 +98,7 @@ func (w *wire) ending(id uint32) string {
 	}
 }
 
-// What is wrong below the protocol never gets far, and costs no other peer.
+// Invalid HTTP/2 is rejected early and does not affect other peers.
 func TestBadHTTP(t *testing.T) {
 	streams := uint32(20_000)
 	if testing.Short() {
@@ -107,7 +107,7 @@ func TestBadHTTP(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		act    func(t *testing.T, w *wire)
-		want   []string // one of them is how it ends
+		want   []string // acceptable endings
 		within time.Duration
 	}{
 		{"silence", func(*testing.T, *wire) {}, []string{"EOF", "reset"}, 6 * time.Second},
@@ -133,7 +133,7 @@ func TestBadHTTP(t *testing.T) {
 		{"unknown method", func(t *testing.T, w *wire) { w.greet(t); w.open(t, 1, ":path", "/x") }, []string{"reset PROTOCOL_ERROR", "goaway", "EOF"}, time.Second},
 		{"rapid reset", func(t *testing.T, w *wire) {
 			w.greet(t)
-			go func() { // it answers, and nobody may block
+			go func() { // drain the responses so that the server does not block
 				_, _ = io.Copy(io.Discard, w.Conn)
 			}()
 			for id := uint32(1); id < streams; id += 2 {
@@ -165,7 +165,7 @@ func TestBadHTTP(t *testing.T) {
 	}
 }
 
-// A listener of another protocol is no reason to wait for ever.
+// Dialing a listener that speaks another protocol does not hang.
 func TestDialledNodeIsNoNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		l, err := n.Host("web").Listen(t.Context(), ":80")

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// intruder speaks the protocol by hand.
+// intruder is a peer that sends handcrafted frames.
 type intruder struct {
 	t       testing.TB
 	client  remotepb.RemoteClient
@@ -22,7 +22,7 @@ type intruder struct {
 	session string
 }
 
-// intrude connects to address from a host of its own.
+// intrude connects to address from a separate host.
 func intrude(t testing.TB, n *testkit.Network, address string) *intruder {
 	t.Helper()
 	host := n.Host("intruder")
@@ -73,7 +73,7 @@ func (i *intruder) join(lane uint32) remotepb.Remote_ConnectClient {
 	return i.open(&remotepb.Frame{Join: &remotepb.Join{Session: i.session, Lane: lane}})
 }
 
-// batch sends a batch on a lane and returns it.
+// batch sends a batch on a lane and returns the lane's stream.
 func (i *intruder) batch(b *remotepb.Batch) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	return i.frame(&remotepb.Frame{Batch: encode(i.t, b)})
@@ -89,7 +89,7 @@ func (i *intruder) frame(f *remotepb.Frame) remotepb.Remote_ConnectClient {
 	return st
 }
 
-// signal sends signals on the control stream and returns it.
+// signal sends signals on the control stream and returns the stream.
 func (i *intruder) signal(signals ...*remotepb.Signal) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	if i.control == nil {
@@ -110,7 +110,7 @@ func encode(t testing.TB, m proto.Message) []byte {
 	return raw
 }
 
-// one is a good batch of one message, after change.
+// one returns a valid single-message batch, modified by change.
 func one(change func(*remotepb.Batch)) *remotepb.Batch {
 	b := &remotepb.Batch{
 		Types: []string{"string"}, Targets: []string{"echo"}, Senders: []string{"me"},
@@ -122,7 +122,7 @@ func one(change func(*remotepb.Batch)) *remotepb.Batch {
 	return b
 }
 
-// flood is an encoded field repeated n times.
+// flood returns an encoded field repeated n times.
 func flood(number protowire.Number, content []byte, n int) []byte {
 	field := protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), content)
 	var raw []byte

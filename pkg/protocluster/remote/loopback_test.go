@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// The same over real sockets: order, replies, and a stop that leaves nothing.
+// Ordering, replies and shutdown also work over real sockets.
 func TestLoopback(t *testing.T) {
 	a, b := start(t, remote.Configure("127.0.0.1", 0)), start(t, remote.Configure("localhost", 0))
 	const count = 20_000
@@ -45,7 +45,7 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-// Over real sockets, too, the reason of a refusal reaches whoever asked.
+// The reason for a TLS rejection reaches the caller over real sockets too.
 func TestMutualTLSOnLoopback(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds of real time")
@@ -75,8 +75,8 @@ func TestMutualTLSOnLoopback(t *testing.T) {
 	}
 }
 
-// TestBetweenProcesses asks and watches an actor in another process, which is
-// this test again, and then kills it.
+// TestBetweenProcesses calls and watches an actor in a child process, which runs this
+// same test, and then kills the process.
 func TestBetweenProcesses(t *testing.T) {
 	if os.Getenv(peerEnv) != "" {
 		servePeer(t)
@@ -111,14 +111,14 @@ func TestBetweenProcesses(t *testing.T) {
 	select {
 	case err := <-told:
 		if !errors.Is(err, remote.ErrUnreachable) {
-			t.Errorf("told %v, want ErrUnreachable", err)
+			t.Errorf("got Terminated with %v, want ErrUnreachable", err)
 		}
 	case <-ctx.Done():
-		t.Error("not told of the end of an actor whose process was killed")
+		t.Error("no Terminated for an actor whose process was killed")
 	}
 }
 
-// Who speaks TLS to a node that speaks plain text is told of over real sockets, too.
+// A TLS handshake on a plaintext port is logged over real sockets too.
 func TestTLSMeetsPlainTextOnLoopback(t *testing.T) {
 	b, said := logged(t, remote.Configure("127.0.0.1", 0))
 	conn, err := remote.TCP{}.Dial(t.Context(), b.Address())
@@ -129,8 +129,8 @@ func TestTLSMeetsPlainTextOnLoopback(t *testing.T) {
 	if _, err := conn.Write([]byte("\x16\x03\x01 is how a handshake begins")); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = io.Copy(io.Discard, conn) // until b hangs up
-	if lines := said.lines("level=WARN", "peer=127.0.0.1", "it speaks TLS"); len(lines) != 1 {
-		t.Errorf("%d lines say so, want one:\n%s", len(lines), said.text.String())
+	_, _ = io.Copy(io.Discard, conn) // until b closes the connection
+	if lines := said.lines("level=WARN", "peer=127.0.0.1", "the peer uses TLS"); len(lines) != 1 {
+		t.Errorf("got %d matching log lines, want 1:\n%s", len(lines), said.text.String())
 	}
 }

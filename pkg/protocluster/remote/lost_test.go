@@ -25,7 +25,7 @@ type (
 	order  struct{ Extra any }
 )
 
-// Who asked is told at once that the reply cannot cross, and how to mend that.
+// When a reply cannot be sent, the caller promptly gets an error that explains the fix.
 func TestReplyThatCannotCross(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		types := remote.WithTypes(&wanted{}, bill{}, order{})
@@ -37,7 +37,7 @@ func TestReplyThatCannotCross(t *testing.T) {
 			"unknown to a": secret{},
 		})
 		for what, fix := range map[string]string{
-			"unregistered": "a pointer", "pointer": "send that, or add &remote_test.bill{}", "value": "send that, or add remote_test.wanted{}", "field": "field Extra of remote_test.order",
+			"unregistered": "a pointer", "pointer": "send a value, or register &remote_test.bill{}", "value": "send a pointer, or register remote_test.wanted{}", "field": "field Extra of remote_test.order",
 			"nil": "send a message", "text": "UTF-8", "large": "WithMaxMessageBytes", "too large for a": "WithMaxMessageBytes",
 			"unknown to a": "remote.WithTypes",
 		} {
@@ -52,7 +52,7 @@ func TestReplyThatCannotCross(t *testing.T) {
 	})
 }
 
-// An error is told even if its text is longer than any message.
+// An error reply is delivered even if its text exceeds the message limit.
 func TestErrorWithALongText(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		long := strings.Repeat("long ", 1<<21)
@@ -78,7 +78,7 @@ func TestErrorWithALongText(t *testing.T) {
 	})
 }
 
-// A node's log says at its start which fields will not cross.
+// A node logs unsendable fields at startup.
 func TestWarnsOfFieldsThatCannotCross(t *testing.T) {
 	type job struct {
 		Name string
@@ -96,7 +96,7 @@ func TestWarnsOfFieldsThatCannotCross(t *testing.T) {
 	})
 }
 
-// The host's log says what cannot cross, once for each type.
+// The sending node logs each unsendable type once.
 func TestWarnsOfTypesThatCannotCross(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		var log bytes.Buffer

@@ -5,26 +5,26 @@ import (
 	"net"
 )
 
-// Network is where a node's connections come from: TCP by default, a
-// simulated network in tests. Addresses are host:port. Both methods may be
-// called concurrently.
+// A Network provides a node's connections. The default is [TCP], and tests can use a
+// simulated network. Addresses have the form host:port. Implementations must be safe for
+// concurrent use.
 type Network interface {
-	// Listen accepts connections at address; port 0 picks a free one, which
-	// the listener's Addr tells.
+	// Listen listens on address. Port 0 picks a free port, which the listener's Addr
+	// method reports.
 	Listen(ctx context.Context, address string) (net.Listener, error)
-	// Dial connects to address or fails when ctx ends.
+	// Dial connects to address. It fails if ctx is done first.
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
-// TCP is the Network of the operating system.
+// TCP is the [Network] that uses the operating system's TCP stack.
 type TCP struct{}
 
-// Listen is net.Listen for TCP.
+// Listen listens on a TCP address.
 func (TCP) Listen(ctx context.Context, address string) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", address)
 }
 
-// Dial is net.Dial for TCP.
+// Dial connects to a TCP address.
 func (TCP) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }

@@ -14,24 +14,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Of an overload: messages of so many bytes, and what the heap may grow beside
-// what is meant to wait.
+// The message size in the overload tests, and the heap growth allowed beyond the queued
+// messages.
 const (
 	overloadBytes = 16 << 10
 	overloadSlack = 24 << 20
 )
 
-// heap is what the process holds once its garbage is gone.
+// heap returns the live heap size after garbage collection.
 func heap() uint64 {
 	runtime.GC()
-	runtime.GC() // what lay in a sync.Pool
+	runtime.GC() // a second cycle empties sync.Pools
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
 
-// overload sends messages one by one, pause apart, and returns how many were
-// refused at once. It fails if the heap grows by more than waiting bytes.
+// overload sends messages at the given interval and returns how many were rejected
+// immediately. It fails the test if the heap grows by more than waiting bytes plus slack.
 func overload(t *testing.T, a *node, to *actor.PID, messages int, pause time.Duration, waiting int64) (refused int) {
 	t.Helper()
 	before, most := heap(), uint64(0)
@@ -49,13 +49,13 @@ func overload(t *testing.T, a *node, to *actor.PID, messages int, pause time.Dur
 	}
 	most = max(most, heap())
 	if grown := int64(most) - int64(before); grown > waiting+overloadSlack {
-		t.Errorf("the heap grew by %d bytes, want at most %d of waiting messages and %d for the rest", grown, waiting, overloadSlack)
+		t.Errorf("the heap grew by %d bytes, want at most %d for queued messages plus %d", grown, waiting, overloadSlack)
 	}
 	return refused
 }
 
-// A sender ten times as fast as the actor on the other node: what finds its
-// mailbox full comes back.
+// When a sender is ten times faster than a remote actor, the messages that overflow the
+// mailbox bounce.
 func TestOverload_SlowActor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		const limit = 100
@@ -87,13 +87,13 @@ func TestOverload_SlowActor(t *testing.T) {
 			}
 		}
 		if handled+refused+back != messages || back < messages/2 {
-			t.Errorf("of %d messages %d were handled, %d refused and %d came back; want each of them once, and most back", messages, handled, refused, back)
+			t.Errorf("of %d messages, %d were handled, %d rejected and %d bounced; want all accounted for, and most bounced", messages, handled, refused, back)
 		}
 	})
 }
 
-// A node that takes nothing any more: what would wait for it beyond the queue's
-// bytes is refused, and what waited arrives once it goes on.
+// When a node stops reading, messages beyond the queue limit are rejected, and the queued
+// ones arrive once it resumes.
 func TestOverload_SlowNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		const queue, messages = 4 << 20, 6_000
@@ -110,15 +110,15 @@ func TestOverload_SlowNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Pause("b")
-		refused := overload(t, a, b.at("sink"), messages, time.Microsecond, 2*queue) // and what the connection holds
+		refused := overload(t, a, b.at("sink"), messages, time.Microsecond, 2*queue) // plus the connection's buffers
 		if _, err := a.ask(t, b.at("echo"), wrapperspb.Bytes(make([]byte, overloadBytes)), time.Minute); !errors.Is(err, actor.ErrMailboxFull) {
-			t.Errorf("Ask of a node that takes nothing = %v, want %v", err, actor.ErrMailboxFull)
+			t.Errorf("Ask to a stalled node = %v, want %v", err, actor.ErrMailboxFull)
 		}
 		n.Resume("b")
 		<-time.After(time.Minute)
 		synctest.Wait()
 		if handled+refused != messages || refused < messages/2 {
-			t.Errorf("of %d messages %d were handled and %d refused; want each of them once, and most refused", messages, handled, refused)
+			t.Errorf("of %d messages, %d were handled and %d rejected; want all accounted for, and most rejected", messages, handled, refused)
 		}
 	})
 }

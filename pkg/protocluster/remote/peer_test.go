@@ -17,21 +17,21 @@ import (
 
 const (
 	peerEnv = "REMOTE_TEST_PEER"
-	run     = 1000 // messages that are counted at once
+	run     = 1000 // messages per acknowledgment
 )
 
-// peer is a node in another process: a test that serves as one, in this very
-// program. It has the actors echo and sink, and the streams of rawDesc.
+// peer is a node in a child process that runs this test binary. It serves the actors echo
+// and sink and the streams of rawDesc.
 type peer struct {
 	address string
 	process *os.Process
 }
 
-// at is the PID of an actor of p.
+// at returns the PID of an actor on p.
 func (p *peer) at(id string) *actor.PID { return actor.NewPID(p.address, id) }
 
-// startPeer starts a peer, which ends with the test at the latest. The test that
-// serves as peers is TestBetweenProcesses.
+// startPeer starts a peer that exits no later than the test. The child process runs
+// TestBetweenProcesses.
 func startPeer(t testing.TB) *peer {
 	t.Helper()
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestBetweenProcesses$")
@@ -56,7 +56,7 @@ func startPeer(t testing.TB) *peer {
 	return &peer{address, child.Process}
 }
 
-// servePeer is a peer until the process that started it closes its standard input.
+// servePeer runs a peer until its standard input is closed.
 func servePeer(t *testing.T) {
 	t.Helper()
 	n := start(t, remote.Configure("127.0.0.1", 0, remote.WithService(&rawDesc, rawServer{})))
@@ -66,8 +66,8 @@ func servePeer(t *testing.T) {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// sink starts an actor that tells the sender of each run of messages that it had
-// them, in order: the first four bytes of each are its number, from 0.
+// sink starts an actor that acknowledges each run of in-order messages. The first four
+// bytes of a message hold its sequence number, starting at 0.
 func (n *node) sink(t testing.TB, name string) {
 	t.Helper()
 	next := map[string]uint32{}

@@ -11,7 +11,8 @@ import (
 
 type invitation struct{ ReplyTo *actor.PID }
 
-// A PID within a message leads back to its node if it is written as the doc of PID says.
+// A PID inside a message works on another node if it is converted as the PID
+// documentation describes.
 func TestPIDWithinAMessage(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := prepare(t, on(n, "a", remote.WithTypes(&invitation{}))), start(t, on(n, "b", remote.WithTypes(&invitation{})))

@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-// rawDesc is what this package is measured against: streams of gRPC that carry
-// the same messages, and nothing else.
+// rawDesc describes the benchmark baseline: plain gRPC streams that carry the same
+// messages.
 var rawDesc = grpc.ServiceDesc{
 	ServiceName: "test.Raw",
 	HandlerType: (*any)(nil),
@@ -29,7 +29,7 @@ var rawDesc = grpc.ServiceDesc{
 
 type rawServer struct{}
 
-// rawHandler is a handler that answers each frame with what f makes of it.
+// rawHandler returns a handler that replies to each frame with the result of f.
 func rawHandler(f func([]byte) ([]byte, error)) grpc.StreamHandler {
 	return func(_ any, s grpc.ServerStream) error {
 		for {
@@ -66,7 +66,7 @@ func openRaw(t testing.TB, from *node, p *peer, name string) grpc.ClientStream {
 	return s
 }
 
-// appendEntry appends one message of a batch: whose it is, its length, itself.
+// appendEntry appends a message to a batch, preceded by its caller ID and length.
 func appendEntry(batch []byte, id uint32, m proto.Message) []byte {
 	at := len(batch)
 	batch, _ = proto.MarshalOptions{}.MarshalAppend(append(batch, make([]byte, 8)...), m)
@@ -93,7 +93,7 @@ func echoAll(batch []byte) (echo []byte, err error) {
 	return echo, err
 }
 
-// count answers once for each run of messages that came in order.
+// count acknowledges each run of in-order messages.
 func count(_ any, s grpc.ServerStream) error {
 	next := uint32(0)
 	for {
@@ -120,8 +120,8 @@ func count(_ any, s grpc.ServerStream) error {
 	}
 }
 
-// rawBatches is a stream over which many callers send at once: what comes while
-// one batch is being sent goes into the next.
+// rawBatches is a stream shared by many callers. Messages that arrive while a batch is
+// being sent go into the next batch.
 type rawBatches struct {
 	stream grpc.ClientStream
 	wake   chan struct{}
@@ -147,7 +147,7 @@ func (s *rawBatches) push(caller uint32, m proto.Message) {
 // write sends until done is closed.
 func (s *rawBatches) write(done <-chan struct{}) error {
 	for {
-		runtime.Gosched() // as link does
+		runtime.Gosched() // as package link does
 		s.mu.Lock()
 		batch := s.pending
 		s.pending = nil
@@ -166,7 +166,7 @@ func (s *rawBatches) write(done <-chan struct{}) error {
 	}
 }
 
-// read hands out replies until the stream ends.
+// read dispatches replies until the stream ends.
 func (s *rawBatches) read() error {
 	for {
 		var f remotepb.Frame

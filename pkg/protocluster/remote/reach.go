@@ -5,9 +5,9 @@ import (
 	"log/slog"
 )
 
-// Unreached says why most of the nodes that this one deals with cannot dial it at its
-// address, as far as they have said; nil if they can. It Is ErrUnreachable. Look is
-// closed when it is time to ask again.
+// Unreached returns an error that matches [ErrUnreachable] if most of this node's peers
+// report that they cannot dial it, and nil otherwise. The channel is closed when the
+// result may have changed.
 func (r *Remote) Unreached() (look <-chan struct{}, why error) {
 	u, look := r.endpoint.Unreached()
 	if u != nil {
@@ -16,21 +16,21 @@ func (r *Remote) Unreached() (look <-chan struct{}, why error) {
 	return look, why
 }
 
-// Connected reports whether this node has a connection to the one at address that it has
-// dialled. What that sends to a client comes over it.
+// Connected reports whether this node has an outbound connection to address. For a
+// client, that connection also carries the other node's messages.
 func (r *Remote) Connected(address string) bool { return r.endpoint.Connected(address) }
 
-// Settle returns once nothing waits any more for a connection to the node at address, or ctx
-// ends. It begins none.
+// Settle waits until a pending connection to address is established or abandoned, or
+// until ctx is done. It does not start a connection.
 func (r *Remote) Settle(ctx context.Context, address string) { r.endpoint.Settle(ctx, address) }
 
-// Redirect refuses, with ErrUnreachable, what waits for the node at address, unless
-// that is connected.
+// Redirect rejects the messages queued for address with [ErrUnreachable], unless that
+// node is connected.
 func (r *Remote) Redirect(address string, reason error) { r.endpoint.Redirect(address, reason) }
 
-// Prove has the node at address dial this one, and returns true once it has, or what
-// prevents that. A node of an older version does not answer: that is false and no error,
-// after two seconds. It ends with ctx.
+// Prove asks the node at address to dial this one. It returns true if that succeeds, and
+// an error if it fails or ctx is done first. Older nodes ignore the request, in which
+// case Prove returns false and a nil error after 2 seconds.
 func (r *Remote) Prove(ctx context.Context, address string) (bool, error) {
 	return r.endpoint.Prove(ctx, address)
 }

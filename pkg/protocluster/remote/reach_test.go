@@ -20,7 +20,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// journal keeps what a node logs.
+// journal records a node's log.
 type journal struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -32,7 +32,7 @@ func (j *journal) Write(p []byte) (int, error) {
 	return j.text.Write(p)
 }
 
-// lines are those that have all of the texts in them.
+// lines returns the lines that contain all of texts.
 func (j *journal) lines(texts ...string) (lines []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -48,7 +48,7 @@ func (j *journal) lines(texts ...string) (lines []string) {
 	return lines
 }
 
-// logged starts a node and returns it with what it logs.
+// logged starts a node and returns it with its log.
 func logged(t testing.TB, config *remote.Config) (*node, *journal) {
 	t.Helper()
 	j := new(journal)
@@ -61,15 +61,15 @@ func logged(t testing.TB, config *remote.Config) (*node, *journal) {
 	return n, j
 }
 
-// exhausted is the network of a process that has no file descriptors left.
+// exhausted is the network of a process that is out of file descriptors.
 type exhausted struct{ remote.Network }
 
 func (exhausted) Dial(context.Context, string) (net.Conn, error) {
 	return nil, os.NewSyscallError("socket", syscall.EMFILE)
 }
 
-// Why a node is not reached is told within five seconds, once, by both nodes as far as
-// they can know it.
+// The cause of a connection failure is logged once, within five seconds, by each node
+// that can detect it.
 func TestReach_TheCauseIsTold(t *testing.T) {
 	shows := func(host string, valid time.Duration) func(*authority) *tls.Config {
 		return func(ca *authority) *tls.Config { return ca.tls(host, valid) }
@@ -81,26 +81,26 @@ func TestReach_TheCauseIsTold(t *testing.T) {
 	}
 	for _, row := range []struct {
 		name         string
-		a, b         func(ca *authority) *tls.Config // what they show, and whom they trust
+		a, b         func(ca *authority) *tls.Config // their TLS configurations
 		prepare      func(n *testkit.Network)
 		network      func(remote.Network) remote.Network
-		asker, asked string // what a and b say
+		asker, asked string // what a and b must log
 	}{
-		{name: "refused", prepare: func(n *testkit.Network) { n.Kill("b") }, asker: "connection refused: nothing listens there"},
-		{name: "no answer", prepare: func(n *testkit.Network) { n.Crash("b") }, asker: "does a firewall drop what goes there"},
+		{name: "refused", prepare: func(n *testkit.Network) { n.Kill("b") }, asker: "connection refused: nothing is listening there"},
+		{name: "no answer", prepare: func(n *testkit.Network) { n.Crash("b") }, asker: "check the address and any firewall"},
 		{name: "no descriptors", network: func(n remote.Network) remote.Network { return exhausted{n} }, asker: "too many open files: this process"},
 		{name: "expired", a: shows("a", time.Hour), b: shows("b", -time.Hour),
 			asker: "certificate has expired or is not yet valid", asked: "remote error: tls: "},
-		{name: "the dialling one expired", a: shows("a", -time.Hour), b: shows("b", time.Hour),
-			asker: "it refuses this node's certificate, which has expired", asked: "certificate has expired"},
-		{name: "another host's", a: shows("a", time.Hour), b: shows("c", time.Hour),
-			asker: "its certificate is for another host", asked: "remote error: tls: "},
+		{name: "dialer's certificate expired", a: shows("a", -time.Hour), b: shows("b", time.Hour),
+			asker: "the peer rejected this node's certificate because it has expired", asked: "certificate has expired"},
+		{name: "wrong host", a: shows("a", time.Hour), b: shows("c", time.Hour),
+			asker: "certificate does not match the host", asked: "remote error: tls: "},
 		{name: "another authority", a: trustsNobody, b: shows("b", time.Hour),
-			asker: "no authority that this node trusts", asked: "remote error: tls: "},
+			asker: "not signed by a CA that this node trusts", asked: "remote error: tls: "},
 		{name: "plain text meets TLS", b: shows("b", time.Hour),
 			asker: "does it expect TLS", asked: "first record does not look like a TLS handshake"},
 		{name: "TLS meets plain text", a: shows("a", time.Hour),
-			asker: "it speaks plain text, and this node TLS", asked: "it speaks TLS, and this node plain text"},
+			asker: "the peer uses plaintext, but this node uses TLS", asked: "the peer uses TLS, but this node uses plaintext"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -128,18 +128,18 @@ func TestReach_TheCauseIsTold(t *testing.T) {
 				check := func(who string, j *journal, peer, says string) {
 					t.Helper()
 					if lines := j.lines("level=WARN", "peer="+peer, says); says != "" && len(lines) != 1 {
-						t.Errorf("%s has %d lines that say %q, want one:\n%s", who, len(lines), says, j.text.String())
+						t.Errorf("%s logged %d lines containing %q, want 1:\n%s", who, len(lines), says, j.text.String())
 					}
 				}
-				check("who dials", ours, "b:4000", row.asker)
-				check("who is dialled", theirs, "a", row.asked)
+				check("the dialer", ours, "b:4000", row.asker)
+				check("the listener", theirs, "a", row.asked)
 			})
 		})
 	}
 }
 
-// Who cannot be dialled hears of it from whom it has dialled, and is reached all the
-// same: in order, with watches and requests.
+// An undialable node is told so by a node that it has dialed. Messages, watches and
+// requests still reach it, in order.
 func TestReach_OverTheOthersConnection(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, ours := logged(t, remote.Configure("a", 4000, remote.WithNetwork(n.Host("a"))))
@@ -149,7 +149,7 @@ func TestReach_OverTheOthersConnection(t *testing.T) {
 		at := func(id string) *actor.PID { return actor.NewPID("b:4001", id) }
 		b.system.Send(a.at("x"), 1)
 		testkit.Advance(time.Millisecond)
-		for i := range 1000 { // some before it is known that b cannot be dialled, some after
+		for i := range 1000 { // spans the discovery that b is undialable
 			if err := a.system.SendEnvelope(at("sink"), actor.Envelope{Message: i, Sender: a.at("s")}); err != nil {
 				t.Fatal(err)
 			}
@@ -174,32 +174,32 @@ func TestReach_OverTheOthersConnection(t *testing.T) {
 		b.system.Stop(b.at("echo"))
 		testkit.Advance(time.Second)
 		if len(ended) != 1 {
-			t.Error("the watcher is not told of the end")
+			t.Error("the watcher got no Terminated")
 		}
 		if _, err := a.ask(t, at("nobody"), 1, time.Minute); err == nil || !errors.Is(err, actor.ErrNoActor) {
-			t.Errorf("a message that bounces ends with %v", err)
+			t.Errorf("a bounced message failed with %v", err)
 		}
 		if lines := ours.lines("level=WARN", "peer=b:4001", "connection refused"); len(lines) != 1 {
-			t.Errorf("who dials says %q", lines)
+			t.Errorf("the dialer logged %q", lines)
 		}
 		if lines := theirs.lines("level=WARN", "peer=a:4000", "address=b:4001", "connection refused"); len(lines) != 1 {
-			t.Errorf("who is dialled says %q", lines)
+			t.Errorf("the undialable node logged %q", lines)
 		}
-		want := "1 of 1 nodes cannot dial this one at b:4001; a:4000 says: "
+		want := "1 of 1 nodes cannot dial this node at b:4001; a:4000 reports: "
 		if _, why := b.Unreached(); why == nil || !strings.Contains(why.Error(), want) {
-			t.Errorf("b knows %v, want %s", why, want)
+			t.Errorf("Unreached on b = %v, want %s", why, want)
 		}
 		if _, err := b.Prove(t.Context(), a.Address()); err == nil || !strings.Contains(err.Error(), "connection refused") {
-			t.Errorf("Prove of who cannot be dialled = %v", err)
+			t.Errorf("Prove on the undialable node = %v", err)
 		}
 		if proven, err := a.Prove(t.Context(), "b:4000"); !proven || err != nil {
-			t.Errorf("Prove of who can be dialled = %v, %v", proven, err)
+			t.Errorf("Prove on the dialable node = %v, %v", proven, err)
 		}
 	})
 }
 
-// A cut that lasts a moment ends no watch over who cannot be dialled, and costs no message
-// that had not left: the other connects again.
+// A brief disconnect of an undialable node ends no watches and loses no unsent messages,
+// because that node reconnects.
 func TestReach_TheOthersConnectionBreaks(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, remote.Configure("a", 4000, remote.WithNetwork(n.Host("a"))))
@@ -207,7 +207,7 @@ func TestReach_TheOthersConnectionBreaks(t *testing.T) {
 		got := sink(t, b, "sink")
 		b.echo(t, "echo")
 		at := func(id string) *actor.PID { return actor.NewPID("b:4001", id) }
-		b.spawn(t, "caller", func(ctx actor.Context) { // b always has something to say to a
+		b.spawn(t, "caller", func(ctx actor.Context) { // keeps b sending to a
 			ctx.Send(a.at("x"), 1)
 			ctx.SetReceiveTimeout(100 * time.Millisecond)
 		})
@@ -236,24 +236,24 @@ func TestReach_TheOthersConnectionBreaks(t *testing.T) {
 			t.Errorf("%d messages arrived, %v, want 100 in order", len(list), list)
 		}
 		if len(ended) > 0 {
-			t.Fatalf("the watcher is told of an end: %v", <-ended)
+			t.Fatalf("the watcher got an unexpected Terminated: %v", <-ended)
 		}
 		b.system.Stop(b.at("echo"))
 		testkit.Advance(time.Second)
 		if len(ended) != 1 {
-			t.Error("the watcher is not told of the end")
+			t.Error("the watcher got no Terminated")
 		}
 	})
 }
 
-// Who cannot be dialled is not waited for once it is gone: those who watch there are told.
+// Once an undialable node is gone, watchers of its actors are notified promptly.
 func TestReach_TheOtherIsGone(t *testing.T) {
 	for name, row := range map[string]struct {
 		end  func(t *testing.T, n *testkit.Network, a, b *node)
 		told time.Duration // at most
 	}{
-		"given up": {func(_ *testing.T, _ *testkit.Network, a, _ *node) {
-			a.Disconnect("b:4001", "", errors.New("it was voted out"))
+		"disconnected": {func(_ *testing.T, _ *testkit.Network, a, _ *node) {
+			a.Disconnect("b:4001", "", errors.New("removed from the cluster"))
 		}, 100 * time.Millisecond},
 		"silent": {func(_ *testing.T, n *testkit.Network, _, _ *node) { n.Partition("a", "b") }, 7 * time.Second},
 		"restarted": {func(t *testing.T, n *testkit.Network, _, _ *node) {
@@ -280,11 +280,11 @@ func TestReach_TheOtherIsGone(t *testing.T) {
 						told <- struct{}{}
 					}
 				})
-				testkit.Advance(3 * time.Second) // until it is known that b cannot be dialled
+				testkit.Advance(3 * time.Second) // until b is known to be undialable
 				row.end(t, n, a, b)
 				testkit.Advance(row.told)
 				if len(told) != 1 {
-					t.Errorf("the watcher was told %d times within %v, want once", len(told), row.told)
+					t.Errorf("the watcher was notified %d times within %v, want once", len(told), row.told)
 				}
 			})
 		})
@@ -300,7 +300,7 @@ func isSequence(list []int) bool {
 	return true
 }
 
-// A node that is slow to connect to is not dialled a second time to find out about that.
+// A slow connection attempt does not trigger a second dial.
 func TestReach_SlowIsDialledOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -317,8 +317,8 @@ func TestReach_SlowIsDialledOnce(t *testing.T) {
 	})
 }
 
-// Who hears that others cannot dial a node tries as well if he is connected to it, for then
-// he can tell it. If everybody tried, all would dial each other when a network is slow.
+// Only nodes that are connected to a suspect probe it, since only they can report back to
+// it. Otherwise, a slow network would make all nodes dial each other.
 func TestReach_StrangersDoNotTry(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, friend, stranger := start(t, on(n, "a")), start(t, on(n, "friend")), start(t, on(n, "stranger"))
@@ -333,12 +333,12 @@ func TestReach_StrangersDoNotTry(t *testing.T) {
 		a.system.Send(actor.NewPID("b:4001", "x"), 1)
 		testkit.Advance(5 * time.Second)
 		for _, who := range []string{"a:4000", "friend:4000"} {
-			if len(theirs.lines("another node cannot reach this one", "peer="+who)) != 1 {
-				t.Errorf("%s has not said that it cannot dial", who)
+			if len(theirs.lines("peer cannot reach this node", "peer="+who)) != 1 {
+				t.Errorf("%s did not log that it cannot dial", who)
 			}
 		}
 		if dials := n.Dials(testkit.Route{From: "stranger", To: "b"}); dials != 0 {
-			t.Errorf("who has nothing to do with the node has dialled it %d times", dials)
+			t.Errorf("an unconnected node dialed the suspect %d times", dials)
 		}
 	})
 }

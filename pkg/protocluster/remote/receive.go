@@ -9,12 +9,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// inbound is a Remote as other nodes reach it, over its links. It implements
-// link.Node.
+// inbound implements link.Node for a Remote.
 type inbound struct{ *Remote }
 
-// Receive hands each message of a batch to its actor. A message that comes to
-// nothing is returned, with the reason, and the others are not disturbed.
+// Receive delivers each message in a batch to its actor. It returns a bounce for each
+// undeliverable message and continues with the rest.
 func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotepb.Signal) {
 	for batch.Next() {
 		if batch.HandRun(r.system) {
@@ -33,7 +32,8 @@ func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotep
 	return bounces
 }
 
-// unread tells who waits here for m, if it is a reply, that it cannot be read.
+// unread handles a message that could not be decoded. If it is a reply, the waiting
+// caller gets ErrReplyLost.
 func (r inbound) unread(m wire.Message, err error) error {
 	lost := wire.Instead(nil, err)
 	if !actor.NewPID("", m.To).IsFuture() || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
@@ -45,7 +45,7 @@ func (r inbound) unread(m wire.Message, err error) error {
 func (r inbound) hand(from link.Peer, m wire.Message) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = wire.Fault(ErrMalformed, "handing over a message panicked: %v", v)
+			err = wire.Fault(ErrMalformed, "panic while delivering a message: %v", v)
 		}
 	}()
 	stop, isStop := m.Message.(*actor.Stop)
@@ -62,15 +62,16 @@ func (r inbound) hand(from link.Peer, m wire.Message) (err error) {
 	return r.system.Receive(m.To, m.Envelope)
 }
 
-// MayStop returns nil if the node at address may stop actors of this one, and else an
-// ErrForbidden: see Config.ClientsMayStop. It is for actors that pass on what ends others.
+// MayStop returns nil if the node at address may stop this node's actors, and otherwise
+// an error that matches [ErrForbidden]. See [Config.IsMember] and
+// [Config.ClientsMayStop]. It is intended for actors that relay stop messages.
 func (r *Remote) MayStop(address string) error {
 	c := r.config
 	switch {
 	case c.ClientsMayStop, address == r.Address(), address == localAddress, address == "":
 		return nil
 	case strings.HasPrefix(address, link.ClientPrefix):
-		return wire.Fault(ErrForbidden, "clients may not stop actors of %s; Config.ClientsMayStop would let them", r.Address())
+		return wire.Fault(ErrForbidden, "clients may not stop actors on %s; set Config.ClientsMayStop there to allow it", r.Address())
 	case c.IsMember != nil && !c.IsMember(address):
 		return wire.Fault(ErrForbidden, "%s is not a cluster member and may not stop actors on %s; "+
 			"join the cluster, or set Config.ClientsMayStop there", address, r.Address())
@@ -78,5 +79,5 @@ func (r *Remote) MayStop(address string) error {
 	return nil
 }
 
-// GaveUp tells the handlers that want to know that an asker at address waits no more.
+// GaveUp notifies interested handlers that a caller at address has stopped waiting.
 func (r inbound) GaveUp(address, asker string) { r.system.GaveUp(actor.NewPID(address, asker)) }

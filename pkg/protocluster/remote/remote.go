@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// phase is where a Remote stands; it never goes back.
+// phase is a Remote's lifecycle state. It only moves forward.
 type phase uint8
 
 const (
@@ -23,27 +23,26 @@ const (
 	stopped
 )
 
-// Remote is what a node has of the network: it carries messages to and from the
-// actors of other nodes. Its methods may be called concurrently and, but for
-// Start, Stop and Spawn, do not block.
+// A Remote connects an [actor.System] to other nodes. It is safe for concurrent use.
+// Methods that do not take a context do not block.
 type Remote struct {
 	system   *actor.System
 	config   *Config
 	types    *Types
-	endpoint *link.Endpoint // of every connection
+	endpoint *link.Endpoint
 	spawner  *actor.PID
-	gone     chan struct{} // closed when Stop is over
-	warnings *warnings     // of messages that cannot cross
+	gone     chan struct{} // closed when Stop finishes
+	warnings *warnings
 
 	mu    sync.Mutex
 	phase phase
 }
 
-// New returns a Remote for system, which Start connects.
+// New returns a Remote for system. Call [Remote.Start] to start it.
 func New(system *actor.System, config *Config) *Remote {
 	sparing := config.Heartbeat == 0
 	config = config.complete()
-	types, _ := NewTypes(config.Types...) // Start reports the faults
+	types, _ := NewTypes(config.Types...) // Start reports the error
 	wire.TellLosses(types, func(text string) { system.Logger().Warn(text) })
 	wire.Foretell(types)
 	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}),
@@ -62,15 +61,15 @@ func New(system *actor.System, config *Config) *Remote {
 	return r
 }
 
-// Start listens, unless the node is a client, and gives the system its address.
-// It returns every fault of the configuration at once, and may be called again
-// after that. ctx bounds the start and nothing after it.
+// Start starts listening, unless the node is a client, and attaches the Remote to its
+// system. It reports all configuration errors together, and may be called again after an
+// error. ctx applies only to Start itself.
 func (r *Remote) Start(ctx context.Context) error {
 	faults := r.config.Validate()
 	address, listener, err := r.listen(ctx)
 	r.mu.Lock()
 	if r.phase != fresh {
-		err = errors.New("remote: started before; make a new Remote for each start")
+		err = errors.New("remote: already started; create a new Remote for each start")
 	}
 	if err = errors.Join(faults, err); err == nil {
 		err = r.claim()
@@ -90,7 +89,8 @@ func (r *Remote) Start(ctx context.Context) error {
 	if listener != nil {
 		r.endpoint.Serve(listener)
 		if tcp, ok := listener.Addr().(*net.TCPAddr); ok && r.config.TLS == nil && !tcp.IP.IsLoopback() {
-			r.system.Logger().Warn("remote: listening without TLS: whoever reaches this node can send to its actors", "address", address)
+			r.system.Logger().Warn("remote: listening without TLS; anyone who can reach this node can send messages to "+
+				"its actors", "address", address)
 		}
 	}
 	return nil
@@ -104,7 +104,7 @@ func (r *Remote) listen(ctx context.Context) (address string, l net.Listener, er
 	}
 	l, err = c.Network.Listen(ctx, net.JoinHostPort(c.Host, strconv.Itoa(c.Port)))
 	if err != nil {
-		return "", nil, fmt.Errorf("remote: %w; is the port in use, or the host another machine's?", err)
+		return "", nil, fmt.Errorf("remote: %w; check that the port is free and that the host is this machine", err)
 	}
 	if c.Advertised != "" {
 		return c.Advertised, l, nil
@@ -113,27 +113,28 @@ func (r *Remote) listen(ctx context.Context) (address string, l net.Listener, er
 	return net.JoinHostPort(c.Host, port), l, err
 }
 
-// Address is where other nodes reach this one; a client's is "client-" and its
-// system's ID.
+// Address returns the address at which other nodes reach this one. A client's address is
+// "client-" followed by its system's ID.
 func (r *Remote) Address() string { return r.system.Address() }
 
-// Types is how this node encodes messages.
+// Types returns the node's message codec.
 func (r *Remote) Types() *Types { return r.types }
 
-// Rejected counts what other nodes sent and this one refused, by reason.
+// Rejected returns the number of times this node has rejected input from other nodes, by
+// reason.
 func (r *Remote) Rejected() map[string]int { return r.endpoint.Rejected() }
 
-// Disconnect gives up the node that had systemID at address: its link is
-// closed, requests under way fail with ErrUnknownOutcome, watchers of its
-// actors get *Terminated with reason, and it is not connected to again. An
-// empty systemID means whichever node is there, and holds nothing against it.
+// Disconnect closes the connections to the node with the given address and system ID, and
+// refuses to connect to it again. Requests in flight fail with [actor.ErrUnknownOutcome],
+// and watchers of its actors receive [actor.Terminated] with reason. If systemID is
+// empty, Disconnect applies to whichever node is at address, and that node may reconnect.
 func (r *Remote) Disconnect(address, systemID string, reason error) {
 	r.endpoint.Disconnect(address, systemID, reason)
 }
 
-// Stop refuses new messages, sends what waits for nodes that are connected,
-// says goodbye and closes every connection. It ends when that is done, when
-// ctx ends or after DeadAfter, and may be called more than once.
+// Stop rejects new messages, flushes the messages queued for connected nodes, notifies
+// those nodes, and closes all connections. It stops flushing when ctx is done or after
+// [Config.DeadAfter]. Stop may be called more than once.
 func (r *Remote) Stop(ctx context.Context) error {
 	r.mu.Lock()
 	before := r.phase
@@ -156,8 +157,8 @@ func (r *Remote) Stop(ctx context.Context) error {
 	return errors.Join(err, r.close())
 }
 
-// close closes every connection, and returns when all that served them has ended, or
-// after DeadAfter: a service's handler may hang, or be the one that stops this node.
+// close closes all connections and waits for their goroutines. It gives up after
+// DeadAfter, because a service handler may be stuck or may itself have called Stop.
 func (r *Remote) close() error {
 	closed := make(chan struct{})
 	go func() {
@@ -170,6 +171,6 @@ func (r *Remote) close() error {
 	case <-closed:
 		return nil
 	case <-late.C:
-		return errors.New("remote: stopped while a service's handler still runs; have it end when its context does")
+		return errors.New("remote: stopped while a service handler is still running; handlers must return when their context is canceled")
 	}
 }

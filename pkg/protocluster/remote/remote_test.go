@@ -57,7 +57,7 @@ func TestMetaTravels(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// What remains is counted from when the message left.
+		// The remaining time is measured when the message is sent.
 		if got, want := <-got, (seen{"42", 3 * time.Second}); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}
@@ -79,7 +79,7 @@ func TestRepliesThatAreErrors(t *testing.T) {
 		{"sentinel", func(ctx actor.Context) { ctx.Respond(fmt.Errorf("no luck: %w", actor.ErrNameTaken)) }, func(err error) bool {
 			return errors.Is(err, actor.ErrNameTaken)
 		}, "no luck: actor: name taken"},
-		{"executed, its own request was not", func(ctx actor.Context) { ctx.Respond(actor.ErrNoActor) }, func(err error) bool {
+		{"executed, but its nested request was not", func(ctx actor.Context) { ctx.Respond(actor.ErrNoActor) }, func(err error) bool {
 			return !errors.Is(err, actor.ErrNotDelivered)
 		}, actor.ErrNoActor.Error()},
 		{"rejected", func(ctx actor.Context) {
@@ -131,7 +131,7 @@ func TestRefusedAtTheSender(t *testing.T) {
 			{"pointer type", b.at("echo"), &unregistered{}, remote.ErrUnknownType, "remote.WithTypes(&remote_test.unregistered{})"},
 			{"nil", b.at("echo"), nil, remote.ErrUnknownType, "nil cannot be sent"},
 			{"size", b.at("echo"), make([]byte, 5<<20), remote.ErrTooLarge, "a message of 52429"},
-			{"long id", b.at(strings.Repeat("x", 5<<20)), 1, remote.ErrTooLarge, "shorten its ids and headers"},
+			{"long ID", b.at(strings.Repeat("x", 5<<20)), 1, remote.ErrTooLarge, "shorten its IDs and headers"},
 			{"no encoding", b.at("echo"), gate{}, remote.ErrMalformed, "the gate is shut"},
 			{"invalid text", b.at("echo"), wrapperspb.String("\xff"), remote.ErrMalformed, "invalid UTF-8"},
 			{"invalid id", b.at("\xff"), 1, remote.ErrMalformed, "valid UTF-8"},
@@ -143,7 +143,7 @@ func TestRefusedAtTheSender(t *testing.T) {
 				t.Errorf("%s: got %v, want %v naming %q", row.name, err, row.class, row.text)
 			}
 			if time.Since(begin) != 0 {
-				t.Errorf("%s: refused after %v, want at once", row.name, time.Since(begin))
+				t.Errorf("%s: rejected after %v, want immediately", row.name, time.Since(begin))
 			}
 			if err := a.system.TrySend(row.to, row.message); !errors.Is(err, row.class) {
 				t.Errorf("%s: TrySend = %v, want %v", row.name, err, row.class)
@@ -152,8 +152,7 @@ func TestRefusedAtTheSender(t *testing.T) {
 	})
 }
 
-// A message that the other node does not take comes back to its sender, and the
-// stream goes on.
+// A message that the receiver rejects bounces to its sender, and the stream stays open.
 func TestBounce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a", remote.WithTypes(unregistered{})))
@@ -180,8 +179,8 @@ func TestBounce(t *testing.T) {
 			{"mailbox full", "full", 1, actor.ErrMailboxFull, "mailbox full", "mailbox full"},
 			{"unknown type", "echo", unregistered{1}, remote.ErrUnknownType, "remote_test.unregistered", "unknown type"},
 			{"too deep", "echo", nested(101), remote.ErrMalformed, "recursion", "malformed"},
-			{"too large there", "echo", make([]byte, 100_000), remote.ErrTooLarge, "raise WithMaxMessageBytes there", ""},
-			{"no id", "", 1, remote.ErrMalformed, "names nothing", "malformed"},
+			{"too large for the receiver", "echo", make([]byte, 100_000), remote.ErrTooLarge, "raise WithMaxMessageBytes there", ""},
+			{"no id", "", 1, remote.ErrMalformed, "message has an invalid type", "malformed"},
 		} {
 			begin, before := time.Now(), b.Rejected()[row.reason]
 			_, err := a.ask(t, b.at(row.to), row.message, time.Minute)
@@ -189,7 +188,7 @@ func TestBounce(t *testing.T) {
 				t.Errorf("%s: got %v, want %v naming %q", row.name, err, row.class, row.text)
 			}
 			if took := time.Since(begin); took > 20*time.Millisecond {
-				t.Errorf("%s: bounced after %v, want at once", row.name, took)
+				t.Errorf("%s: bounced after %v, want immediately", row.name, took)
 			}
 			if got := b.Rejected()[row.reason]; row.reason != "" && got != before+1 {
 				t.Errorf("%s: counted %d, want %d", row.name, got-before, 1)
@@ -202,19 +201,19 @@ func TestBounce(t *testing.T) {
 					t.Errorf("%s: got dead letter to %v because of %v, want %v", row.name, d.To, d.Reason, row.class)
 				}
 			default:
-				t.Errorf("%s: a tell that bounced made no dead letter", row.name)
+				t.Errorf("%s: a bounced one-way message produced no dead letter", row.name)
 			}
 			if got, err := a.ask(t, b.at("echo"), "still here", time.Second); err != nil {
 				t.Errorf("%s: afterwards got %v, %v, want an echo", row.name, got, err)
 			}
 		}
 		if got := n.Dials(testkit.Route{From: "a", To: "b"}); got != 1 {
-			t.Errorf("%d connections, want 1: bad messages end none", got)
+			t.Errorf("%d connections, want 1; bad messages must not close it", got)
 		}
 	})
 }
 
-// nested is a message of that many messages in each other.
+// nested returns a message with the given nesting depth.
 func nested(depth int) *structpb.Value {
 	v := structpb.NewBoolValue(true)
 	for range depth / 2 {
@@ -258,7 +257,7 @@ func TestStopAndPoison(t *testing.T) {
 	})
 }
 
-// An actor that cannot be reached has perhaps not ended.
+// An unreachable actor may still be running.
 func TestStopOfAnActorThatMayGoOn(t *testing.T) {
 	evicted := errors.New("evicted")
 	for _, end := range []func(s *actor.System, ctx context.Context, pid *actor.PID) error{
@@ -296,12 +295,12 @@ func TestForwardAcrossThreeNodes(t *testing.T) {
 			t.Errorf("got %v, %v, want hi", got, err)
 		}
 		if got := n.Dials(testkit.Route{From: "c", To: "a"}); got != 0 {
-			t.Errorf("c dialled a %d times, want 0: the address was in a message only", got)
+			t.Errorf("c dialed a %d times, want 0, since the address appeared only in a message", got)
 		}
 	})
 }
 
-// An actor whose request was forwarded hears of the reply, and nothing if there is none.
+// An actor whose request was forwarded receives the reply, or nothing if there is none.
 func TestForwardedRequestOfAnActor(t *testing.T) {
 	for name, reply := range map[string]any{"silence": nil, "a reply": "fine", "an error": errors.New("out of stock")} {
 		t.Run(name, func(t *testing.T) {
@@ -328,7 +327,7 @@ func TestForwardedRequestOfAnActor(t *testing.T) {
 				})
 				testkit.Advance(2 * time.Minute)
 				if want := fmt.Sprint(reply); reply == nil && len(got) > 0 || reply != nil && (len(got) != 1 || got[0] != want) {
-					t.Errorf("the asker got %q, want the reply %v alone", got, reply)
+					t.Errorf("the caller got %q, want only the reply %v", got, reply)
 				}
 			})
 		})
@@ -351,8 +350,8 @@ func TestSpawn(t *testing.T) {
 			{remote.Instance{Address: b.Address(), Kind: "hello", Name: "x/y"}, nil, ""},
 			{remote.Instance{Address: b.Address(), Kind: "hello"}, nil, ""},
 			{remote.Instance{Address: b.Address(), Kind: "hello", Name: "x/y"}, actor.ErrNameTaken, `"x/y"`},
-			{remote.Instance{Address: b.Address(), Kind: "secret"}, remote.ErrForbidden, `it has ["hello"], add it there with WithKinds`},
-			{remote.Instance{Address: a.Address(), Kind: "hello"}, remote.ErrForbidden, "it has []"},
+			{remote.Instance{Address: b.Address(), Kind: "secret"}, remote.ErrForbidden, `which offers ["hello"]; add it there with WithKinds`},
+			{remote.Instance{Address: a.Address(), Kind: "hello"}, remote.ErrForbidden, "which offers []"},
 		} {
 			pid, err := a.Spawn(t.Context(), row.at)
 			if !errors.Is(err, row.want) || err != nil && !strings.Contains(err.Error(), row.text) {
@@ -399,7 +398,7 @@ func TestStartStop(t *testing.T) {
 	})
 }
 
-// What a node was given before Stop arrives, if its peer is connected.
+// Messages sent before Stop are delivered if the peer is connected.
 func TestStopSendsWhatWaits(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -414,7 +413,8 @@ func TestStopSendsWhatWaits(t *testing.T) {
 			})
 		}
 		a.echo(t, "echo")
-		if _, err := client.ask(t, a.at("echo"), "hello", time.Second); err != nil { // or a could not send to it
+		// a can reach the client only once it has connected
+		if _, err := client.ask(t, a.at("echo"), "hello", time.Second); err != nil {
 			t.Fatal(err)
 		}
 		for i := range count {
@@ -431,7 +431,7 @@ func TestStopSendsWhatWaits(t *testing.T) {
 	})
 }
 
-// A peer that takes nothing any more does not keep Stop from ending.
+// A peer that has stopped reading does not block Stop.
 func TestStopEnds(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -447,7 +447,7 @@ func TestStopEnds(t *testing.T) {
 		defer cancel()
 		begin := time.Now()
 		if err := a.Stop(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v, want the end of ctx", err)
+			t.Errorf("got %v, want the context's error", err)
 		}
 		// gRPC waits five seconds for a writer that is stuck.
 		if took := time.Since(begin); took > 10*time.Second {

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Replies of all sizes come back, whichever lane they take.
+// Replies of all sizes arrive, whichever lane they use.
 func TestRepliesOfAllSizes(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -35,12 +35,12 @@ func TestRepliesOfAllSizes(t *testing.T) {
 	})
 }
 
-// mute is a network on which nobody can be dialled.
+// mute is a network on which every dial fails.
 type mute struct{ remote.Network }
 
 func (mute) Dial(context.Context, string) (net.Conn, error) { return nil, errors.New("muted") }
 
-// A reply goes back over the connection of its request.
+// A reply uses the connection that carried its request.
 func TestRepliesNeedNoConnectionOfTheirOwn(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b", remote.WithNetwork(mute{n.Host("b")})))
@@ -55,7 +55,7 @@ func TestRepliesNeedNoConnectionOfTheirOwn(t *testing.T) {
 	})
 }
 
-// A node that leaves has sent its replies before it says goodbye.
+// A leaving node sends its replies before Goodbye.
 func TestRepliesOfALeavingNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -85,8 +85,8 @@ func TestRepliesOfALeavingNode(t *testing.T) {
 	})
 }
 
-// A lane that is opened as the node leaves ends as the others do, so that what they carry
-// arrives.
+// A lane opened while the node is leaving ends gracefully, so that messages on the other
+// lanes still arrive.
 func TestLaneOfALeavingNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))
@@ -100,7 +100,7 @@ func TestLaneOfALeavingNode(t *testing.T) {
 		lanes = append(lanes, i.join(1))
 		for number, lane := range lanes {
 			if f, err := lane.Recv(); err != nil || !f.Goodbye {
-				t.Errorf("lane %d ends with %v, %v, want a goodbye", number, f, err)
+				t.Errorf("lane %d ended with %v, %v, want Goodbye", number, f, err)
 			}
 		}
 		if err := i.control.CloseSend(); err != nil {
@@ -112,8 +112,8 @@ func TestLaneOfALeavingNode(t *testing.T) {
 	})
 }
 
-// Without the connection, the asker does not know the outcome, and the reply is
-// a dead letter.
+// If the connection ends, the caller gets an unknown outcome and the reply becomes a dead
+// letter.
 func TestReplyAfterTheConnectionEnded(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -139,7 +139,7 @@ func TestReplyAfterTheConnectionEnded(t *testing.T) {
 				t.Errorf("dead letter %+v, want the answer and ErrUnreachable", letter)
 			}
 		default:
-			t.Error("the answer is no dead letter")
+			t.Error("the reply did not become a dead letter")
 		}
 	})
 }

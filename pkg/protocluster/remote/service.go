@@ -10,29 +10,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
 )
 
-// Service is another gRPC service on a node's port:
+// A Service is an additional gRPC service on a node's port. It has these fields:
 //
-//	Desc *grpc.ServiceDesc // as generated code has it
-//	Impl any               // what implements it
+//	Desc *grpc.ServiceDesc // from the generated code
+//	Impl any               // the implementation
 //
-// Its handlers are called by whoever reaches the node: with TLS, whoever shows a
-// certificate; clients of the cluster too. gRPC does not recover their panics; its
-// messages are protobuf. A message may be as large as Config.MaxMessageBytes says, and a
-// connection carries 1,000 calls at a time: one more waits for the end of another. Stop
-// ends the handlers' contexts and waits for them, for DeadAfter at most, so a handler may
-// stop its own node.
+// Anyone who can connect to the node can call the service. With TLS, that is any holder
+// of a trusted certificate, including cluster clients. Messages must be protobuf messages
+// within [Config.MaxMessageBytes]. Panics in handlers are not recovered.
+//
+// A connection carries about 1,000 concurrent calls, and further calls wait. Headers are
+// limited to 16 KiB. After 12 times [Config.DeadAfter], an idle connection is closed, and
+// a unary or server-streaming call whose request has not arrived is canceled.
+//
+// [Remote.Stop] cancels the handlers' contexts and waits for them for at most DeadAfter,
+// so a handler may stop its own node.
 type Service = link.Service
 
-// WithService adds a gRPC service to the node's port. A node without a listener
-// has no use for it.
+// WithService adds a gRPC service to the node's port; see [Service]. It has no effect on
+// a client.
 func WithService(desc *grpc.ServiceDesc, impl any) Option {
 	return func(c *Config) { c.Services = append(c.Services, Service{Desc: desc, Impl: impl}) }
 }
 
-// Dial returns a connection of its own to the node at address, for the services
-// that it has beside this package's, from the node's Network and with its TLS. It
-// does not wait, and DialFilter is not asked: the connection is made by the first
-// call over it, which fails if that fails. Whoever dials closes it; Stop does not.
+// Dial returns a dedicated connection for calling the additional services of the node at
+// address. It uses this node's network and TLS configuration, and bypasses
+// [Config.DialFilter]. Dial does not block: the first call establishes the connection,
+// and fails if it cannot. The caller must close the connection; [Remote.Stop] does not.
 func (r *Remote) Dial(address string) (*grpc.ClientConn, error) {
 	conn, err := r.endpoint.Dial(address)
 	if err != nil {
@@ -41,21 +45,25 @@ func (r *Remote) Dial(address string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// Explain says in a line why a call over a connection of Dial failed that did not come
-// about, and what to look at.
+// Explain returns a one-line description of a connection error from a call made through
+// [Remote.Dial], with a hint about what to check.
 func Explain(err error) string { return link.Explain(err) }
 
-// Verify reports, as an error, that whoever made a call to one of the node's
-// services is not the node at address: with TLS, that its certificate is not for
-// that host. Without TLS it knows no better. ctx is the one that the service's
-// handler got.
+// Verify returns an error unless the caller of a [Service] handler presented a member
+// certificate for the host in address. ctx is the handler's context. Without TLS, every
+// caller passes.
+//
+// A member certificate is one that this node would accept when dialing that host, so a
+// certificate that is valid only for client authentication fails. The exception is a node
+// that itself uses separate client and server certificates or sets InsecureSkipVerify.
+// Such a node checks only the name, and [New] logs a warning.
 func (r *Remote) Verify(ctx context.Context, address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err == nil {
 		err = r.endpoint.Verify(ctx, host)
 	}
 	if err != nil {
-		return fmt.Errorf("remote: the caller is not known to be the node at %q: %w", address, err)
+		return fmt.Errorf("remote: cannot verify that the caller is the node at %q: %w", address, err)
 	}
 	return nil
 }

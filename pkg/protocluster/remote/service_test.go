@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// parrot is a service with one stream that says what it hears, with a prefix.
+// parrot is a service with one stream that echoes its input with a prefix.
 type parrot interface {
 	Prefix(ctx context.Context) string
 }
@@ -47,7 +47,7 @@ var parrotDesc = grpc.ServiceDesc{
 	}},
 }
 
-// talk says hello to the parrot at address, over a connection of its own.
+// talk sends "hello" to the parrot at address over a dedicated connection.
 func talk(t testing.TB, from *node, address string) (string, error) {
 	t.Helper()
 	conn, err := from.Dial(address)
@@ -74,16 +74,16 @@ func TestService(t *testing.T) {
 		b := start(t, on(n, "b", remote.WithService(&parrotDesc, polly(func(context.Context) string { return "b: " }))))
 		a := start(t, on(n, "a", remote.WithDialFilter(func(string) error { return errors.New("not yours") })))
 		if got, err := talk(t, a, b.Address()); got != "b: hello" || err != nil {
-			t.Errorf("the service said %q, %v, want %q", got, err, "b: hello")
+			t.Errorf("the service returned %q, %v, want %q", got, err, "b: hello")
 		}
 		if got := n.Dials(testkit.Route{From: "a", To: "b"}); got != 1 {
-			t.Errorf("%d connections, want one of its own", got)
+			t.Errorf("%d connections, want 1", got)
 		}
 		if got, err := talk(t, b, a.Address()); err == nil || !strings.Contains(err.Error(), "unknown service") {
-			t.Errorf("a node without the service said %q, %v", got, err)
+			t.Errorf("a node without the service returned %q, %v", got, err)
 		}
 		if got, err := talk(t, a, "nobody:1"); err == nil {
-			t.Errorf("nobody said %q", got)
+			t.Errorf("a nonexistent node returned %q", got)
 		}
 	})
 }
@@ -95,16 +95,16 @@ func TestService_SeveralNodes(t *testing.T) {
 		two := start(t, shared.With(remote.WithService(&parrotDesc, polly(func(context.Context) string { return "two: " }))))
 		for want, node := range map[string]*node{"one: hello": one, "two: hello": two} {
 			if got, err := talk(t, one, node.Address()); got != want || err != nil {
-				t.Errorf("the service said %q, %v, want %q", got, err, want)
+				t.Errorf("the service returned %q, %v, want %q", got, err, want)
 			}
 		}
 		if len(shared.Services) != 0 {
-			t.Errorf("the shared configuration has got %d services", len(shared.Services))
+			t.Errorf("the shared configuration has %d services, want 0", len(shared.Services))
 		}
 	})
 }
 
-// Stop ends the calls and waits for their handlers.
+// Stop cancels calls and waits for their handlers.
 func TestService_Stop(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		ended := false
@@ -122,15 +122,15 @@ func TestService_Stop(t *testing.T) {
 		synctest.Wait()
 		testkit.Advance(100 * time.Millisecond)
 		if err := b.Stop(t.Context()); err != nil || !ended {
-			t.Errorf("Stop = %v, and the handler has ended: %t", err, ended)
+			t.Errorf("Stop = %v; handler returned = %t", err, ended)
 		}
 		if err := <-said; err == nil {
-			t.Error("the call of a handler that was cut short succeeded")
+			t.Error("a canceled call succeeded")
 		}
 	})
 }
 
-// A handler that hangs, or that stops its own node, does not keep Stop for ever.
+// A handler that hangs or stops its own node does not block Stop forever.
 func TestService_StopsItsNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		var b *node
@@ -140,14 +140,14 @@ func TestService_StopsItsNode(t *testing.T) {
 			return ""
 		}))))
 		_, _ = talk(t, start(t, on(n, "a")), b.Address())
-		if err := <-stopped; err == nil || !strings.Contains(err.Error(), "handler still runs") {
-			t.Errorf("Stop = %v, want it to say that the handler runs", err)
+		if err := <-stopped; err == nil || !strings.Contains(err.Error(), "handler is still running") {
+			t.Errorf("Stop = %v, want an error about the running handler", err)
 		}
 		testkit.Advance(time.Second)
 	})
 }
 
-// One connection carries many calls at a time, with messages as large as the nodes take.
+// One connection carries many concurrent calls, with messages up to the size limit.
 func TestService_Room(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		large := remote.WithMaxMessageBytes(10 << 20)
@@ -183,12 +183,12 @@ func TestVerify(t *testing.T) {
 	rows := []struct {
 		name, address string
 		secure        bool
-		want          string // in the error
+		want          string // a substring of the error
 	}{
 		{"the node's address", "a:1", true, ""},
 		{"another node's address", "c:1", true, "not c"},
 		{"no address", "a", true, "missing port"},
-		{"anybody, without TLS", "c:1", false, ""},
+		{"any caller, without TLS", "c:1", false, ""},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -208,14 +208,14 @@ func TestVerify(t *testing.T) {
 				b = start(t, ofB)
 				got, err := talk(t, start(t, ofA), b.Address())
 				if err != nil || row.want == "" && got != "yes: hello" || !strings.Contains(got, row.want) {
-					t.Errorf("the service said %q, %v, want %q", got, err, row.want)
+					t.Errorf("the service returned %q, %v, want %q", got, err, row.want)
 				}
 			})
 		})
 	}
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		if err := start(t, on(n, "b")).Verify(t.Context(), "a:1"); err == nil {
-			t.Error("Verify believes in a ctx that belongs to no call")
+			t.Error("Verify accepted a context that does not belong to a call")
 		}
 	})
 }

@@ -12,19 +12,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// spawnerName is the id of the actor that spawns for other nodes.
+// spawnerName is the reserved ID of the actor that handles Spawn requests.
 const spawnerName = "remote"
 
-// Instance names an actor to be spawned on a node.
+// An Instance describes an actor to spawn on a node.
 type Instance struct {
-	Address string // of the node
-	Kind    string // one of those that the node has in Config.Kinds
-	Name    string // of the actor; "" has the node pick one
+	Address string // the node's address
+	Kind    string // a key of that node's Config.Kinds
+	Name    string // the actor's name; if empty, the node generates one
 }
 
-// Spawn starts an actor on another node, or on this one, and returns its PID
-// once the node has it. It fails with ErrForbidden if the node has no such kind
-// for others, with actor.ErrNameTaken, or as any request does.
+// Spawn starts an actor on another node, or on this one, and returns its PID. In addition
+// to the usual request errors, it fails with [ErrForbidden] if the node does not offer
+// the kind, and with [actor.ErrNameTaken] if the name is in use.
 func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 	to, request := actor.NewPID(i.Address, spawnerName), &remotepb.SpawnRequest{Kind: i.Kind, Name: i.Name}
 	reply, err := actor.Ask[*remotepb.SpawnReply](ctx, r.system, to, request)
@@ -34,8 +34,8 @@ func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 	return actor.NewPID(i.Address, reply.Id), nil
 }
 
-// claim starts the actor that answers Spawn, of which a system has one: a second
-// Remote would take the first one's address away.
+// claim starts the spawner. Its fixed name also keeps a second Remote from taking over
+// the system's address.
 func (r *Remote) claim() (err error) {
 	r.spawner, err = r.system.SpawnNamed(r.spawnerProps(), spawnerName)
 	if errors.Is(err, actor.ErrNameTaken) {
@@ -45,7 +45,7 @@ func (r *Remote) claim() (err error) {
 	return err
 }
 
-// spawnerProps is the actor that answers Spawn.
+// spawnerProps returns the Props of the actor that handles Spawn requests.
 func (r *Remote) spawnerProps() *actor.Props {
 	return actor.PropsFromFunc(func(ctx actor.Context) {
 		request, ok := ctx.Message().(*remotepb.SpawnRequest)
@@ -55,7 +55,7 @@ func (r *Remote) spawnerProps() *actor.Props {
 		}
 		props := r.config.Kinds[request.Kind]
 		if props == nil {
-			ctx.Respond(wire.Fault(ErrForbidden, "kind %.100q may not be spawned at %s; it has %q, add it there with WithKinds",
+			ctx.Respond(wire.Fault(ErrForbidden, "kind %.100q may not be spawned on %s, which offers %q; add it there with WithKinds",
 				request.Kind, r.Address(), slices.Sorted(maps.Keys(r.config.Kinds))))
 			return
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// authority signs certificates.
+// authority is a test CA.
 type authority struct {
 	t    testing.TB
 	cert *x509.Certificate
@@ -60,7 +60,8 @@ func (a *authority) sign(template *x509.Certificate, valid time.Duration) (*x509
 	return cert, key
 }
 
-// tls is what a node on host shows, valid for that long, and whom it trusts.
+// tls returns the configuration of a node on host, with a certificate that is valid for
+// the given duration.
 func (a *authority) tls(host string, valid time.Duration) *tls.Config {
 	template := &x509.Certificate{DNSNames: []string{host}, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
@@ -71,13 +72,13 @@ func (a *authority) tls(host string, valid time.Duration) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}, RootCAs: a.pool}
 }
 
-// A peer that cannot prove who it is gets nowhere, and its user reads why.
+// A peer that cannot authenticate is rejected, and its caller gets the reason.
 func TestMutualTLS(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		tls  func(ca, other *authority) *tls.Config
-		want []string // one of them is what the asker is told; none if it gets through
-		at   string   // host that the peer listens on; "" for a client
+		want []string // acceptable errors; empty if the request succeeds
+		at   string   // the host that the peer listens on; empty for a client
 	}{
 		{"member", func(ca, _ *authority) *tls.Config { return ca.tls("a", time.Hour) }, nil, "a"},
 		{"client", func(ca, _ *authority) *tls.Config { return ca.tls("laptop", time.Hour) }, nil, ""},
@@ -97,7 +98,7 @@ func TestMutualTLS(t *testing.T) {
 			return c
 		}, []string{"certificate signed by unknown authority"}, ""},
 		{"certificate of another node", func(ca, _ *authority) *tls.Config { return ca.tls("b", time.Hour) },
-			[]string{"certificate is not for its address a:40000"}, "a"},
+			[]string{"certificate is not valid for its address a:40000"}, "a"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -122,14 +123,14 @@ func TestMutualTLS(t *testing.T) {
 					told = told || err != nil && strings.Contains(err.Error(), text)
 				}
 				if !told || !errors.Is(err, actor.ErrNotDelivered) {
-					t.Errorf("got %v, want ErrNotDelivered saying %q", err, row.want)
+					t.Errorf("got %v, want ErrNotDelivered containing %q", err, row.want)
 				}
 			})
 		})
 	}
 }
 
-// So does who waited until the node gave up.
+// A caller that waits until the link gives up also gets the reason.
 func TestTLS_WhoGaveUpSaysWhy(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b", remote.WithTLS(newAuthority(t).tls("b", time.Hour))))
@@ -153,7 +154,7 @@ func TestServerName(t *testing.T) {
 	})
 }
 
-// Who renews the certificate that a node shows need not say it twice.
+// GetCertificate alone serves both directions.
 func TestTLS_OneGetCertificateIsEnough(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		ca := newAuthority(t)
@@ -170,7 +171,8 @@ func TestTLS_OneGetCertificateIsEnough(t *testing.T) {
 	})
 }
 
-// Who picks a certificate by the name that is asked for may have none for a node that dials.
+// A GetCertificate that selects by server name may have no certificate for outbound
+// connections.
 func TestTLS_GetCertificateWithoutOne(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		ca := newAuthority(t)

@@ -9,10 +9,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const maxWarned = 1000 // types that are warned of
+const maxWarned = 1000 // maximum number of distinct warnings
 
-// warnings log that a message cannot cross, once for each type: it is a mistake in the
-// program, and mostly nobody looks at dead letters.
+// warnings logs each type of unsendable message once. Such a message is a programming
+// error, and few programs watch dead letters.
 type warnings struct {
 	system *actor.System
 	end    func()
@@ -35,7 +35,7 @@ func (w *warnings) hear(event any) {
 		typ = b.Type
 	}
 	if w.first(typ) {
-		w.system.Logger().Warn("remote: a message cannot cross to another node", "type", typ, "to", letter.To, "cause", letter.Reason)
+		w.system.Logger().Warn("remote: cannot send a message to another node", "type", typ, "to", letter.To, "cause", letter.Reason)
 	}
 }
 

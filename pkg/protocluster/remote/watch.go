@@ -8,12 +8,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const maxWatchIDs = 64 << 10 // bytes of the ids of a watch
+const maxWatchIDs = 64 << 10 // combined length of a watch's IDs, in bytes
 
-// DeliverSystem sends what is no message: a Stop in its turn, and watches. The
-// endpoint remembers a watch for as long as the link lives, tells the peer again
-// after each new connection, and when the link is given up or the peer was
-// restarted reports the actor terminated. It implements actor.Transport.
+// DeliverSystem sends a system message to another node. It implements [actor.Transport].
+// A Stop is ordered with the actor's other messages. A watch is resent after each
+// reconnect, and ends with [actor.Terminated] if the node restarts or is considered dead.
 func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 	switch m := m.(type) {
 	case *actor.Stop:
@@ -34,7 +33,7 @@ func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 
 func (r *Remote) watch(address string, w link.Watch) error {
 	if !utf8.ValidString(w.Watched+w.Watcher) || len(w.Watched)+len(w.Watcher) > maxWatchIDs {
-		return wire.Fault(ErrMalformed, "ids of watched actors must be valid UTF-8 of at most %d bytes", maxWatchIDs)
+		return wire.Fault(ErrMalformed, "the IDs in a watch must be valid UTF-8 and at most %d bytes long", maxWatchIDs)
 	}
 	l, err := r.endpoint.Link(address, false)
 	if err != nil {
@@ -43,17 +42,17 @@ func (r *Remote) watch(address string, w link.Watch) error {
 	return l.Watch(w)
 }
 
-// Watched has an actor at address told of the end of one here.
+// Watched registers an actor at address as a watcher of a local actor.
 func (r inbound) Watched(address string, w link.Watch) {
 	r.system.ReceiveSystem(w.Watched, &actor.Watch{Watcher: actor.NewPID(address, w.Watcher)})
 }
 
-// Unwatched takes that back.
+// Unwatched removes a watch registered by Watched.
 func (r inbound) Unwatched(address string, w link.Watch) {
 	r.system.ReceiveSystem(w.Watched, &actor.Unwatch{Watcher: actor.NewPID(address, w.Watcher)})
 }
 
-// Terminated tells an actor here that one at address, which it watches, is gone.
+// Terminated notifies a local watcher that an actor at address is gone.
 func (r inbound) Terminated(address string, w link.Watch, reason error) {
 	r.system.ReceiveSystem(w.Watcher, &actor.Terminated{Who: actor.NewPID(address, w.Watched), Reason: reason})
 }

@@ -17,7 +17,7 @@ func TestWatch(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		event func(a, b *node, n *testkit.Network)
-		want  error         // the reason
+		want  error         // Terminated.Reason
 		after time.Duration // at most
 		times int
 	}{
@@ -62,14 +62,14 @@ func TestWatch(t *testing.T) {
 				row.event(a, b, n)
 				testkit.Advance(row.after)
 				if len(got) != row.times {
-					t.Fatalf("told %d times within %v, want %d", len(got), row.after, row.times)
+					t.Fatalf("notified %d times within %v, want %d", len(got), row.after, row.times)
 				}
 				if row.times > 0 && (got[0].Who.ID != "x" || got[0].Who.Address != b.Address() || !errors.Is(got[0].Reason, row.want)) {
 					t.Errorf("got %v because of %v, want x because of %v", got[0].Who, got[0].Reason, row.want)
 				}
 				testkit.Advance(time.Minute)
 				if len(got) != row.times {
-					t.Errorf("told %d times in the end, want %d", len(got), row.times)
+					t.Errorf("notified %d times in total, want %d", len(got), row.times)
 				}
 			})
 		})
@@ -95,7 +95,7 @@ func TestWatchOfAnActorThatIsNot(t *testing.T) {
 				}
 			})
 			if err := <-got; !errors.Is(err, want) {
-				t.Errorf("%v: told %v, want %v", to, err, want)
+				t.Errorf("%v: reason = %v, want %v", to, err, want)
 			}
 		}
 	})
@@ -119,15 +119,15 @@ func TestUnwatch(t *testing.T) {
 		testkit.Advance(time.Second)
 		a.system.Send(w, "enough")
 		testkit.Advance(time.Second)
-		n.Reset("a", "b") // the next session must not begin the watch again
+		n.Reset("a", "b") // the next session must not restore the watch
 		testkit.Advance(time.Second)
 		b.system.Stop(b.at("x"))
 		testkit.Advance(time.Second)
 		if told {
-			t.Error("told of the end of an actor that is not watched any more")
+			t.Error("got Terminated after Unwatch")
 		}
 		if got := a.Rejected(); len(got) != 0 {
-			t.Errorf("refused %v, want nothing", got)
+			t.Errorf("Rejected() = %v, want none", got)
 		}
 	})
 }

@@ -17,11 +17,11 @@ import (
 const (
 	maxHeaderBytes = 16 << 10
 	maxSessions    = 10_000
-	maxName        = 512  // bytes of a node's id and address
-	serviceStreams = 1000 // calls of other services at a time, over one connection
+	maxName        = 512  // combined length of a node's ID and address, in bytes
+	serviceStreams = 1000 // concurrent calls to additional services, per connection
 )
 
-// service is the gRPC service to which other nodes connect.
+// service is the gRPC service that other nodes connect to.
 type service struct {
 	remotepb.UnimplementedRemoteServer
 	*Endpoint
@@ -49,7 +49,7 @@ func (e *Endpoint) newServer() *grpc.Server {
 	return server
 }
 
-// Connect serves one stream that another node opened.
+// Connect serves a stream opened by another node.
 func (e service) Connect(st remotepb.Remote_ConnectServer) (err error) {
 	defer e.survive(&err)
 	f, err := e.first(st)
@@ -64,14 +64,15 @@ func (e service) Connect(st remotepb.Remote_ConnectServer) (err error) {
 	return e.violation("no greeting", codes.InvalidArgument, "the first frame must be Hello or Join")
 }
 
-// first waits for a stream's first frame, but not for ever. It does while the node leaves,
-// too: a lane that ended with an error would take its session along, and what that carries.
+// first waits up to DeadAfter for a stream's first frame. It keeps waiting while the node
+// is leaving, because failing a lane would end its session and lose the messages in
+// flight.
 func (e service) first(st stream) (*remotepb.Frame, error) {
 	var f *remotepb.Frame
 	var err error
 	came, late := make(chan struct{}), time.NewTimer(e.config.DeadAfter)
 	defer late.Stop()
-	e.work.Go(func() { f, err = st.Recv(); close(came) }) // ends with the stream
+	e.work.Go(func() { f, err = st.Recv(); close(came) }) // returns when the stream ends
 	select {
 	case <-came:
 		return f, err
@@ -98,7 +99,7 @@ func (e service) hello(st remotepb.Remote_ConnectServer, h *remotepb.Hello) erro
 	s.serveControl(st)
 	<-s.done
 	if s.link != nil {
-		_, _ = s.link.down(s.err) // the peer dials again, or not
+		_, _ = s.link.down(s.err) // reconnecting is up to the peer
 	}
 	s.end()
 	return s.err
@@ -119,7 +120,7 @@ func (e service) join(st stream, j *remotepb.Join) error {
 	}
 	s.mu.Unlock()
 	if !ok {
-		s.fail(e.violation("wrong lane", codes.InvalidArgument, "lane %d is taken or was not announced", j.Lane))
+		s.fail(e.violation("wrong lane", codes.InvalidArgument, "lane %d is already in use or was not announced", j.Lane))
 		return s.err
 	}
 	s.serveLane(st, int(j.Lane))
@@ -127,7 +128,7 @@ func (e service) join(st stream, j *remotepb.Join) error {
 	return s.err
 }
 
-// identify checks what a peer says of itself.
+// identify validates a peer's Hello.
 func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error) {
 	p := Peer{Address: h.Address, System: h.System, Client: h.Address == "", limit: int(min(h.MaxMessageBytes, MaxMessageBytes)),
 		patience: time.Duration(h.Patience)}
@@ -135,13 +136,14 @@ func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error
 	switch {
 	case h.Version != version:
 		return p, e.violation("wrong version", codes.FailedPrecondition,
-			"the peer speaks version %d of the protocol, this node version %d; update the older", h.Version, version)
+			"the peer uses protocol version %d, but this node uses version %d; upgrade the older node", h.Version, version)
 	case h.Cluster != e.config.Cluster:
 		return p, e.violation("wrong cluster", codes.FailedPrecondition,
-			"the peer belongs to cluster %.100q, this node to %q", h.Cluster, e.config.Cluster)
+			"the peer belongs to cluster %.100q, but this node belongs to %q", h.Cluster, e.config.Cluster)
 	case h.System == "", len(h.System)+len(h.Address) > maxName, h.MaxMessageBytes < MinMessageBytes, h.Lanes < 1, h.Lanes > MaxLanes:
 		return p, e.violation("malformed hello", codes.InvalidArgument,
-			"no id, or one too long, or %d lanes, or messages of at most %d bytes", h.Lanes, h.MaxMessageBytes)
+			"invalid Hello: missing or overlong ID, invalid lane "+
+				"count (%d) or invalid message size limit (%d)", h.Lanes, h.MaxMessageBytes)
 	case (h.Address == e.node.Address()) != (h.System == e.config.System):
 		return p, e.violation("foreign address", codes.PermissionDenied, "the peer claims to be this node, %s", e.node.Address())
 	case p.Client:
@@ -152,14 +154,14 @@ func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error
 	if !p.Client {
 		if err := e.Verify(ctx, host); err != nil {
 			return p, e.violation("foreign address", codes.PermissionDenied,
-				"the peer's certificate is not for its address %s: %v", p.Address, err)
+				"the peer's certificate is not valid for its address %s: %v", p.Address, err)
 		}
 	}
 	return p, e.alive(p.System)
 }
 
-// admit registers a session that a peer opened. An older one of the same peer
-// ends first: the peer has given it up, or would not open another.
+// admit registers a session that a peer opened. It first ends any older session from the
+// same peer, which the peer must have abandoned.
 func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 	for {
 		old, err := e.register(s, lanes)
@@ -171,7 +173,7 @@ func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 		case old == nil:
 			return nil
 		}
-		old.fail(e.violation("superseded", codes.Aborted, "%s has connected again", s.Address))
+		old.fail(e.violation("superseded", codes.Aborted, "%s has reconnected", s.Address))
 		select {
 		case <-old.ended:
 		case <-ctx.Done():
@@ -180,7 +182,8 @@ func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 	}
 }
 
-// register registers s unless it returns an older session of the same peer.
+// register registers s, unless there is an older session from the same peer, which it
+// returns instead.
 func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -192,11 +195,11 @@ func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	case known.accepted != nil:
 		return known.accepted, nil
 	case e.accepted >= maxSessions:
-		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are connected to %s already", maxSessions, e.node.Address())
+		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, e.node.Address())
 	case s.Client && (l == nil || l.over()):
 		l = newLink(e, s.Address, true, lanes)
 	case !s.Client && l != nil:
-		poke(l.kick) // it can be dialled now
+		poke(l.kick) // the peer is up, so dial it now
 	}
 	if s.Client {
 		s.link = l
@@ -209,14 +212,14 @@ func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	return nil, nil
 }
 
-// survive turns a panic into the end of one stream.
+// survive recovers from a panic and turns it into an error that ends one stream.
 func (e *Endpoint) survive(err *error) {
 	if v := recover(); v != nil {
-		*err = e.violation("panic", codes.Internal, "a frame made its handler panic: %v", v)
+		*err = e.violation("panic", codes.Internal, "panic while handling a frame: %v", v)
 	}
 }
 
-// violation counts what a peer did wrong and returns the status that tells it.
+// violation counts a protocol violation and returns the status to send to the peer.
 func (e *Endpoint) violation(reason string, code codes.Code, format string, args ...any) error {
 	e.Reject(reason)
 	return status.Errorf(code, "remote: "+format, args...)

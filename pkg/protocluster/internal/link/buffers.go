@@ -8,19 +8,19 @@ import (
 
 const (
 	smallBuffer = 4 << 10
-	largeBuffer = 80 << 10 // for any frame but those of one large message
-	hugeStep    = 64 << 10 // of the capacities beyond
+	largeBuffer = 80 << 10 // fits any frame except that of a single large message
+	hugeStep    = 64 << 10 // larger capacities are multiples of this
 )
 
-// buffers lends bytes for frames. gRPC's own pools overwrite a megabyte with
-// zeros to lend what one full batch needs. It implements mem.BufferPool.
+// buffers is a mem.BufferPool for frames. gRPC's own pools would zero a megabyte to
+// provide a buffer for one full batch.
 type buffers struct {
 	small, large sync.Pool
-	huge         sync.Pool // of any capacity beyond largeBuffer
+	huge         sync.Pool // capacities above largeBuffer
 }
 
-// Get returns n bytes, which may hold anything. They have the capacity that gRPC
-// asks of what it gives back.
+// Get returns a buffer of length n with arbitrary contents. Its capacity is large enough
+// for gRPC to return it to the pool.
 func (b *buffers) Get(n int) *[]byte {
 	pool, size := b.poolOf(n)
 	if buf, ok := pool.Get().(*[]byte); ok && cap(*buf) >= n {
@@ -31,7 +31,7 @@ func (b *buffers) Get(n int) *[]byte {
 	return &buf
 }
 
-// Put takes back what Get has lent, or other bytes of more than largeBuffer.
+// Put releases a buffer that came from Get or is larger than largeBuffer.
 func (b *buffers) Put(buf *[]byte) {
 	if pool, size := b.poolOf(cap(*buf)); size == cap(*buf) || pool == &b.huge {
 		pool.Put(buf)

@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// cause is why a node cannot be reached, and what to look at.
+// cause describes why a node is unreachable and what to check.
 type cause struct {
 	text  string
-	hint  string // the same for the same kind of fault
+	hint  string // identical for all failures of one kind
 	blame blame
 }
 
-// blame says whose fault that is.
+// blame identifies which side is responsible for a failure.
 type blame uint8
 
 const (
 	unclear blame = iota
-	refused       // the other node refuses what this one shows
-	local         // this process cannot connect to anybody
+	refused       // the peer rejects this node's certificate
+	local         // this process cannot open any connection
 )
 
 func (c cause) String() string {
@@ -28,37 +28,37 @@ func (c cause) String() string {
 	return c.text + ": " + c.hint
 }
 
-// hints are what an operator should know of what the system, crypto/tls or gRPC say,
-// the special before the general.
+// hints maps errors from the operating system, crypto/tls and gRPC to advice for
+// operators. More specific entries come first.
 //
-//nolint:gochecknoglobals // a table that never changes
+//nolint:gochecknoglobals // read-only table
 var hints = []struct {
 	says, hint string
 	blame      blame
 }{
-	{"too many open files", "this process has too many files open; raise its limit (ulimit -n)", local},
-	{"remote error: tls: expired certificate", "it refuses this node's certificate, which has expired", refused},
-	{"remote error: tls: certificate required", "it wants a certificate, and this node shows none", refused},
-	{"remote error: tls", "it refuses this node's certificate", refused},
-	{"certificate has expired", "renew its certificate, or set the clocks right", unclear},
-	{"first record does not look like a TLS handshake", "it speaks plain text, and this node TLS", unclear},
-	{"certificate is valid for", "its certificate is for another host than its address has", unclear},
-	{"certificate is not valid for", "its certificate is for another host than its address has", unclear},
-	{"any IP SANs", "its certificate is for another host than its address has", unclear},
-	{"unknown authority", "no authority that this node trusts has signed its certificate", unclear},
-	{"server preface", "it hangs up at once; does it expect TLS, or is it another program?", unclear},
-	{"connection refused", "nothing listens there; is the node running, and is that its address?", unclear},
-	{"no such host", "its name cannot be resolved", unclear},
-	{"no route to host", "is that its address?", unclear},
-	{"network is unreachable", "is that its address?", unclear},
-	{"deadline exceeded", "no answer; does a firewall drop what goes there, or is that not its address?", unclear},
-	{"i/o timeout", "no answer; does a firewall drop what goes there, or is that not its address?", unclear},
+	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", local},
+	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", refused},
+	{"remote error: tls: certificate required", "the peer requires a certificate, but this node presented none", refused},
+	{"remote error: tls", "the peer rejected this node's certificate", refused},
+	{"certificate has expired", "renew the peer's certificate, or correct the clocks", unclear},
+	{"first record does not look like a TLS handshake", "the peer uses plaintext, but this node uses TLS", unclear},
+	{"certificate is valid for", "the peer's certificate does not match the host in its address", unclear},
+	{"certificate is not valid for", "the peer's certificate does not match the host in its address", unclear},
+	{"any IP SANs", "the peer's certificate does not match the host in its address", unclear},
+	{"unknown authority", "the peer's certificate is not signed by a CA that this node trusts", unclear},
+	{"server preface", "the peer closed the connection immediately; does it expect TLS, or is it another program?", unclear},
+	{"connection refused", "nothing is listening there; check that the node is running and that the address is correct", unclear},
+	{"no such host", "the host name cannot be resolved", unclear},
+	{"no route to host", "check that the address is correct", unclear},
+	{"network is unreachable", "check that the address is correct", unclear},
+	{"deadline exceeded", "no response; check the address and any firewall in between", unclear},
+	{"i/o timeout", "no response; check the address and any firewall in between", unclear},
 }
 
-// Explain says why a call over a new connection failed, and what to look at.
+// Explain describes why a call on a new connection failed and what to check.
 func Explain(err error) string { return explain(err).String() }
 
-// explain is why a call over a new connection failed.
+// explain classifies the error of a call on a new connection.
 func explain(err error) cause {
 	c := cause{text: bare(reason(err))}
 	for _, h := range hints {
@@ -70,7 +70,7 @@ func explain(err error) cause {
 	return c
 }
 
-// bare is the error of a connection without what gRPC puts around it.
+// bare strips gRPC's wrapping from a connection error message.
 func bare(text string) string {
 	if _, quoted, ok := strings.Cut(text, `connection error: desc = `); ok {
 		if inner, err := strconv.QuotedPrefix(quoted); err == nil {

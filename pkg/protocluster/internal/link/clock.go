@@ -2,12 +2,11 @@ package link
 
 import "time"
 
-// clock is how long there has been an Endpoint. Nobody can set it, as they can the
-// time of day: a step of that would make who has just spoken silent, or the other way
-// round.
+// clock measures the time since an Endpoint was created. It is monotonic, because a step
+// in the wall clock would make live peers appear silent, or the reverse.
 type clock struct {
 	began time.Time
-	now   func() time.Time // nil: time.Now
+	now   func() time.Time // nil means time.Now
 }
 
 func (c *clock) read() time.Duration {

@@ -12,16 +12,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// set is the same instant by a clock that somebody has set so many seconds ahead, or
-// back. There is no other way to such a time than the first word of it, which has the
-// seconds of the time of day above 30 bits of nanoseconds.
+// set returns t with its wall clock stepped by the given number of seconds and its
+// monotonic reading unchanged. No API does this, so set edits the first word of t, which
+// holds the wall-clock seconds above 30 bits of nanoseconds.
 func set(t time.Time, seconds int64) time.Time {
 	*(*uint64)(unsafe.Pointer(&t)) += uint64(seconds << 30)
 	return t
 }
 
 func TestClock_TheTimeOfDayIsSet(t *testing.T) {
-	base := time.Now() // a bubble's times have nothing but the time of day
+	base := time.Now() // times in a bubble have no monotonic reading
 	for _, step := range []int64{30, -30, 3600} {
 		synctest.Test(t, func(t *testing.T) {
 			var ahead atomic.Int64
@@ -40,12 +40,12 @@ func TestClock_TheTimeOfDayIsSet(t *testing.T) {
 			ahead.Store(step)
 			<-time.After(3 * time.Second)
 			if s.over() || l.over() {
-				t.Errorf("after a step of %d s who spoke 3 s ago is given up: %v, %v", step, s.over(), l.over())
+				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.over(), l.over())
 			}
 			<-time.After(4 * time.Second)
 			synctest.Wait()
 			if !errors.Is(s.err, wire.ErrUnreachable) || !l.over() {
-				t.Errorf("after a step of %d s who has been silent for 7 s is not given up: %v, %v", step, s.err, l.over())
+				t.Errorf("after a clock step of %d s, a peer silent for 7 s was not dropped: %v, %v", step, s.err, l.over())
 			}
 		})
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// codec is gRPC's for protobuf, but that a batch is written into the bytes that
-// gRPC sends, and read from those that it received: the same frames, without two
-// copies of each at either end.
+// codec is gRPC's protobuf codec, except that it writes batches directly into gRPC's send
+// buffers and reads them from its receive buffers. The frames are the same, but each side
+// avoids two copies.
 type codec struct {
 	encoding.CodecV2
 	buffers *buffers
@@ -19,7 +19,7 @@ type codec struct {
 
 func newCodec(b *buffers) codec { return codec{encoding.GetCodecV2(proto.Name), b} }
 
-// Marshal takes an *outbound, or any message of protobuf.
+// Marshal encodes an *outbound or any protobuf message.
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	if o, ok := v.(*outbound); ok {
 		frame := mem.BufferSlice{mem.NewBuffer(o.frame, o.pool)}
@@ -31,20 +31,20 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	return c.CodecV2.Marshal(v)
 }
 
-// outbound is a frame that is encoded already, and who gets its bytes back.
+// outbound is an encoded frame and the pool that its buffers return to.
 type outbound struct {
 	frame   *[]byte
-	payload *[]byte // the end of the frame, if it is not in frame
+	payload *[]byte // the rest of the frame, if it is in a separate buffer
 	pool    mem.BufferPool
 }
 
-// inbound is a frame that came.
+// inbound is a received frame.
 type inbound struct {
 	remotepb.Frame
-	bytes mem.Buffer // of which Batch is a part; nil if it has bytes of its own
+	bytes mem.Buffer // the buffer that Batch points into, or nil if Batch was copied
 }
 
-// release gives the bytes back for which Batch was good.
+// release frees the buffer behind Batch.
 func (f *inbound) release() {
 	if f.bytes != nil {
 		f.bytes.Free()
@@ -52,7 +52,7 @@ func (f *inbound) release() {
 	}
 }
 
-// Unmarshal takes an *inbound that was released, or any message of protobuf.
+// Unmarshal decodes into a released *inbound or any protobuf message.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	f, ok := v.(*inbound)
 	if !ok {

@@ -7,8 +7,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// detour has all that is for the node at address take the session that it has opened,
-// as long as that lasts, for it cannot be dialled. A link that is connected stays.
+// detour routes all traffic for an undialable node over the session that the node opened,
+// for as long as that session lasts. It does nothing if the outbound link is connected.
 func (e *Endpoint) detour(address string, why cause) {
 	w := e.known(address)
 	s, l := w.accepted, w.link
@@ -19,7 +19,7 @@ func (e *Endpoint) detour(address string, why cause) {
 		if up, _ := l.peer(); up != nil {
 			return
 		}
-		l.moveTo(s.replies, wire.Fault(wire.ErrUnreachable, "%s cannot be dialled: %s", address, why))
+		l.moveTo(s.replies, wire.Fault(wire.ErrUnreachable, "cannot dial %s: %s", address, why))
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -28,12 +28,13 @@ func (e *Endpoint) detour(address string, why cause) {
 	}
 }
 
-// wait has what took s, as its node cannot be dialled, wait for the next session that the
-// node opens: for DeadAfter, as for any node. It is called when s has failed.
+// wait is called when s has failed. If s was carrying all traffic to an undialable node,
+// wait keeps the queued messages until the node opens another session, for up to
+// DeadAfter.
 func (e *Endpoint) wait(s *session) {
 	w := e.known(s.Address)
 	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) || e.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
-		return // there is nothing to wait for
+		return // no new session is expected
 	}
 	l := w.link
 	dialled := l != nil && !l.over()
@@ -44,7 +45,7 @@ func (e *Endpoint) wait(s *session) {
 	s.replies.mu.Lock()
 	s.replies.session = nil
 	s.replies.mu.Unlock()
-	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection that %s has opened ended: %s", s.Address, reason(s.err)))
+	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection opened by %s ended: %s", s.Address, reason(s.err)))
 	e.mu.Lock()
 	open := e.open
 	if open {
@@ -59,16 +60,16 @@ func (e *Endpoint) wait(s *session) {
 	}
 }
 
-// moveTo closes a link that is not connected, and has what waits and what is watched
-// there go on to another. What comes meanwhile is refused with reason, lest it arrive
-// before what has waited.
+// moveTo closes a disconnected link and transfers its queued messages and watches to
+// other. Messages sent during the transfer are rejected with reason, so that they cannot
+// overtake the queued ones.
 func (l *Link) moveTo(other *Link, reason error) {
 	l.mu.Lock()
 	if l.state == closed || l.session != nil {
 		l.mu.Unlock()
 		return
 	}
-	if len(l.lanes) != len(other.lanes) { // an actor's messages would change places
+	if len(l.lanes) != len(other.lanes) { // a different lane count would reorder an actor's messages
 		l.mu.Unlock()
 		l.close(reason, 0)
 		return
@@ -77,7 +78,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 	l.state, l.watches, l.err, l.retry = closed, nil, reason, 0
 	l.mu.Unlock()
 	_, now := other.peer()
-	restarted := before != "" && now != "" && before != now // and what was watched there is gone
+	restarted := before != "" && now != "" && before != now // if so, the watched actors are gone
 	close(l.gone)
 	for i, lane := range l.lanes {
 		other.lanes[i].append(lane.close(reason))
@@ -93,7 +94,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 	}
 }
 
-// append queues batches that have waited elsewhere.
+// append queues batches transferred from another lane.
 func (l *lane) append(batches []*wire.Batch) {
 	l.mu.Lock()
 	err := l.closed

@@ -16,20 +16,21 @@ import (
 )
 
 const (
-	version      = 2 // of the protocol in remote.proto
+	version      = 2 // the version of the protocol in remote.proto
 	streamWindow = 1 << 20
 	connWindow   = 4 << 20
-	leanBuffer   = 4 << 10 // of a connection that carries little; by default it is 32 KiB, to write and to read
+	leanBuffer   = 4 << 10 // read and write buffer size for low-traffic connections; gRPC's default is 32 KiB
 )
 
-// Dial returns a connection to address that nothing else uses, for small messages.
-// Its first call makes it, and fails if that fails.
+// Dial returns a dedicated connection to address, tuned for small messages. The first
+// call establishes the connection, and fails if it cannot.
 func (e *Endpoint) Dial(address string) (*grpc.ClientConn, error) {
 	return e.dial(address, grpc.WithReadBufferSize(leanBuffer), grpc.WithWriteBufferSize(leanBuffer),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(e.config.MaxMessageBytes+wire.BatchBytes)))
 }
 
-// dial returns such a connection, and has address looked into if none comes about.
+// dial returns a new connection that triggers a probe of address if it cannot be
+// established.
 func (e *Endpoint) dial(address string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
 	secure := wary{clientTLS(e.config.TLS), func() { e.scout.raise(address, false) }}
 	return e.client(address, e.attentive, secure, opts...)
@@ -46,12 +47,12 @@ func (e *Endpoint) client(address string, dial func(context.Context, string) (ne
 		grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(), grpc.WithIdleTimeout(0), grpc.WithNoProxy())...)
 }
 
-// connect dials the link's address and serves a session until it ends. The
-// error says why it ended, or did not begin.
+// connect dials the link's address and serves a session until it ends. It returns the
+// reason that the session ended or could not be established.
 func (l *Link) connect(ctx context.Context) error {
 	c := l.e.config
 	conn, err := l.e.dial(l.address, grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(c.MaxMessageBytes+wire.BatchBytes),
-		grpc.ForceCodecV2(newCodec(&l.e.buffers)), grpc.MaxRetryRPCBufferSize(0))) // nothing is kept for a second attempt
+		grpc.ForceCodecV2(newCodec(&l.e.buffers)), grpc.MaxRetryRPCBufferSize(0))) // buffer nothing for retries
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func (l *Link) connect(ctx context.Context) error {
 	s, streams, err := l.greet(ctx, remotepb.NewRemoteClient(conn))
 	slow.Stop()
 	if !late.Stop() {
-		return status.Errorf(codes.DeadlineExceeded, "no answer from %s within %v", l.address, c.DeadAfter)
+		return status.Errorf(codes.DeadlineExceeded, "no response from %s within %v", l.address, c.DeadAfter)
 	}
 	if err != nil && !refusal.Lasting(err) {
 		l.e.scout.raise(l.address, false)
@@ -85,7 +86,7 @@ func (l *Link) connect(ctx context.Context) error {
 	return s.err
 }
 
-// greet opens the streams of a session, the control stream first.
+// greet opens a session's streams, starting with the control stream.
 func (l *Link) greet(ctx context.Context, client remotepb.RemoteClient) (*session, []stream, error) {
 	e := l.e
 	hello := &remotepb.Hello{Version: version, Cluster: e.config.Cluster, System: e.config.System, Address: e.node.Address(),
@@ -98,13 +99,13 @@ func (l *Link) greet(ctx context.Context, client remotepb.RemoteClient) (*sessio
 	if err != nil {
 		return nil, nil, err
 	}
-	_ = control.Send(&remotepb.Frame{Hello: hello}) // Recv knows why it failed
+	_ = control.Send(&remotepb.Frame{Hello: hello}) // Recv reports any error
 	f, err := control.Recv()
 	if err != nil {
 		return nil, nil, err
 	}
 	if f.Welcome == nil {
-		return nil, nil, status.Errorf(codes.FailedPrecondition, "%s answers Hello with something else than Welcome", l.address)
+		return nil, nil, status.Errorf(codes.FailedPrecondition, "%s did not answer Hello with Welcome", l.address)
 	}
 	p := Peer{Address: l.address, System: f.Welcome.System, limit: int(min(f.Welcome.MaxMessageBytes, MaxMessageBytes)),
 		patience: time.Duration(f.Welcome.Patience)}
@@ -114,7 +115,8 @@ func (l *Link) greet(ctx context.Context, client remotepb.RemoteClient) (*sessio
 		if err != nil {
 			return nil, nil, err
 		}
-		_ = st.Send(&remotepb.Frame{Join: &remotepb.Join{Session: f.Welcome.Session, Lane: uint32(i)}}) // its reader knows
+		// the lane's reader reports any error
+		_ = st.Send(&remotepb.Frame{Join: &remotepb.Join{Session: f.Welcome.Session, Lane: uint32(i)}})
 		streams = append(streams, st)
 	}
 	return newSession(e, p, l, len(streams)), streams, e.alive(p.System)

@@ -1,32 +1,32 @@
-// Package link gets batches of messages, and signals about actors, from one
-// node to another and back over gRPC. It is what package remote stands on: what
-// a message means, and which actors there are, is behind the interface [Node].
+// Package link carries message batches and control signals between nodes over gRPC. It is
+// the transport beneath package remote, which interprets the messages by implementing
+// [Node].
 //
-// An [Endpoint] is a node's end of everything. It has a [Link] for each address
-// that is sent to, a state machine that outlives connections: it dials, waits
-// and dials again, holds what waits meanwhile in ordered lanes, and remembers
-// what is watched there. A session is one connection, a control stream and its
-// data lanes; it knows which requests were written, whose outcome is unknown if
-// it ends. Two nodes that listen have two sessions, one for what each begins;
-// replies go back over the session of the request. A client, which nobody can
-// dial, has one for both; so has a node that turns out to be one, as long as the
-// session lasts that it has opened.
+// An [Endpoint] manages all of a node's connections. It has a [Link] for each destination
+// address. A Link is a state machine that outlives connections: it dials with backoff,
+// queues messages in ordered lanes, and remembers which remote actors are watched.
 //
-// Whom this node cannot dial it finds out by trying, even if a connection is there:
-// others will need a new one. It tells its operator why, the node itself, which may
-// have to act on it ([Endpoint.Unreached]), and the others, who try as well.
+// A session is one connection, made up of a control stream and data lanes. It tracks the
+// requests written to it, whose outcome becomes unknown if it ends. Two listening nodes
+// have two sessions, one opened by each, and a reply returns over the session that
+// carried its request. A client cannot be dialed, so its one session serves both
+// directions. The same applies to a listening node that turns out to be undialable, for
+// as long as its session lasts.
 //
-// A peer's frames are bounded before they are decoded, and speak only for the
-// peer's own actors; what it does wrong ends one stream, with a status that
-// says why, and is counted. Nothing blocks but Leave and Close. The errors are
-// those that package remote documents.
+// An Endpoint probes a suspect address by dialing it, even if a connection exists,
+// because other nodes will need new connections. It logs a failure and reports it to the
+// unreachable node (see [Endpoint.Unreached]) and to the other nodes, which then probe
+// too.
 //
-// Open starts one goroutine that beats, Serve one that listens; each link is
-// one, each stream one or two, each address in doubt one. Close returns when all have
-// ended.
+// Frames are size-checked before they are decoded, and a peer can act only for its own
+// actors. A protocol violation is counted and ends one stream with a descriptive status.
+// Package remote documents the errors.
 //
-// Start with endpoint.go; then link.go, the states; dial.go and accept.go, how a
-// session begins on either side; session.go; lane.go, outlet.go and outbox.go, what
-// leaves it, codec.go, as what bytes; signals.go, what comes in on its control stream.
-// Then scout.go, who can be dialled and who says so; detour.go, what follows from that.
+// Open starts a heartbeat goroutine and Serve a listener goroutine. Each link and each
+// probe has one goroutine, and each stream has one or two. Close waits for all of them.
+//
+// Start reading at endpoint.go and link.go. Sessions are established in dial.go and
+// accept.go, and run in session.go. Outbound data passes through lane.go, outlet.go,
+// outbox.go and codec.go, and signals.go handles the control stream. Reachability is in
+// prober.go and detour.go.
 package link

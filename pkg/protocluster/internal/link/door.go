@@ -8,9 +8,9 @@ import (
 	"google.golang.org/grpc/credentials"
 )
 
-const tlsHandshake = 22 // the type of the record with which TLS begins
+const tlsHandshake = 22 // the type of the first record on a TLS connection
 
-// door is where others connect. It tells the operator when nobody can.
+// door is a listener that logs errors from Accept.
 type door struct {
 	net.Listener
 	e *Endpoint
@@ -19,20 +19,20 @@ type door struct {
 func (d door) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
 	if err != nil && !errors.Is(err, net.ErrClosed) {
-		d.e.warn("no connection can be taken in", "", explain(err))
+		d.e.warn("cannot accept connections", "", explain(err))
 	}
 	return conn, err
 }
 
-// turnedAway tells the operator of a node whose certificate was not accepted, or that
-// did not accept this one's. Whoever only looks whether the port is open is none.
+// turnedAway logs a handshake in which either side rejected the other's certificate. It
+// ignores connections that only check whether the port is open.
 func (e *Endpoint) turnedAway(conn net.Conn, err error) {
 	if why := explain(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
-		e.warn("a node that has dialled this one gets no connection", hostOf(conn.RemoteAddr()), why)
+		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
 	}
 }
 
-// hostOf is an address without its port, which says nothing of a node that dials.
+// hostOf returns the host of a. The port of an incoming connection is ephemeral.
 func hostOf(a net.Addr) string {
 	host, _, err := net.SplitHostPort(a.String())
 	if err != nil {
@@ -41,7 +41,7 @@ func hostOf(a net.Addr) string {
 	return host
 }
 
-// plain is credentials without TLS. They notice who begins with a TLS handshake.
+// plain is insecure credentials that detect peers attempting a TLS handshake.
 type plain struct {
 	credentials.TransportCredentials
 	e *Endpoint
@@ -55,19 +55,20 @@ func (p plain) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, e
 	return p.TransportCredentials.ServerHandshake(&opening{Conn: conn, e: p.e})
 }
 
-// greeted takes note of the first byte of a connection without TLS.
+// greeted logs a warning if the first byte of a plaintext connection starts a TLS
+// handshake.
 func (e *Endpoint) greeted(conn net.Conn, first byte) {
 	if first == tlsHandshake {
-		e.warn("a node that has dialled this one gets no connection", hostOf(conn.RemoteAddr()),
-			cause{text: "it speaks TLS, and this node plain text"})
+		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()),
+			cause{text: "the peer uses TLS, but this node uses plaintext"})
 	}
 }
 
-// opening is a connection whose first byte is looked at.
+// opening is a connection that inspects the first byte it reads.
 type opening struct {
 	net.Conn
 	e    *Endpoint
-	seen bool // by its one reader
+	seen bool // accessed only by the single reader
 }
 
 func (o *opening) Read(p []byte) (int, error) {

@@ -22,11 +22,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// ClientPrefix begins the addresses of nodes that do not listen.
+// ClientPrefix is the prefix of the addresses of nodes that do not listen.
 const ClientPrefix = "client-"
 
-// What a Config keeps to: a link has at most MaxLanes, and the largest message
-// that a node takes is at least MinMessageBytes and at most MaxMessageBytes.
+// Limits on the values in a [Config]. MinMessageBytes and MaxMessageBytes are the bounds
+// for Config.MaxMessageBytes.
 const (
 	MaxLanes        = 16
 	MinMessageBytes = wire.BatchBytes
@@ -35,33 +35,32 @@ const (
 
 const maxDead = 1024
 
-// Node is what an Endpoint knows of the actors here: it moves messages for
-// them. Its methods are called concurrently and must not block.
+// Node is an [Endpoint]'s interface to the local actors. Its methods are called
+// concurrently and must not block.
 type Node interface {
-	// Address is where other nodes reach this one.
+	// Address returns the address at which other nodes reach this one.
 	Address() string
-	// Logger is told what an operator has to know.
+	// Logger returns the logger for operational warnings.
 	Logger() *slog.Logger
-	// Receive hands the messages of a batch to their actors, and returns what
-	// from is to be told of those that came to nothing.
+	// Receive delivers the messages in a batch, and returns a bounce signal for each one
+	// that could not be delivered.
 	Receive(from Peer, batch *wire.Reader) (bounces []*remotepb.Signal)
-	// Undelivered tells of a message for an actor at address that was
-	// refused or came back.
+	// Undelivered reports a message for an actor at address that was rejected or bounced.
 	Undelivered(address string, m wire.Message, reason error)
-	// Watched has an actor at address told of the end of one here.
+	// Watched registers an actor at address as a watcher of a local actor.
 	Watched(address string, w Watch)
-	// Unwatched takes that back.
+	// Unwatched removes a watch registered by Watched.
 	Unwatched(address string, w Watch)
-	// Terminated tells an actor here that one at address, which it watches,
-	// is gone.
+	// Terminated notifies a local watcher that an actor at address is gone.
 	Terminated(address string, w Watch, reason error)
-	// GaveUp tells that an asker at address waits no more.
+	// GaveUp reports that a caller at address has stopped waiting for its reply.
 	GaveUp(address, asker string)
 }
 
-// Config is what an Endpoint takes of remote.Config, complete and valid.
+// Config is the part of remote.Config that an [Endpoint] needs. It must be valid and have
+// its defaults filled in.
 type Config struct {
-	System          string // the node's id, new at each start
+	System          string // the node's ID, which changes at every start
 	Cluster         string
 	Client          bool
 	Types           *wire.Types
@@ -73,41 +72,40 @@ type Config struct {
 	MaxMessageBytes int
 	QueueBytes      int
 	Heartbeat       time.Duration
-	Sparing         bool // of heartbeats that the peer can do without
+	Sparing         bool // skip heartbeats that the peer's timeout does not require
 	DeadAfter       time.Duration
 
 	ClientCertificates bool // see AcceptsClientCertificates
 }
 
-// Peer is the node at the other end of a connection.
+// A Peer is the node at the other end of a connection.
 type Peer struct {
-	Address  string        // that its actors' PIDs have here
-	System   string        // its id, new at each start
-	Client   bool          // it does not listen
-	limit    int           // of bytes that it takes in one message
-	patience time.Duration // with silence; 0 if it is not known
+	Address  string        // the address in the PIDs of its actors
+	System   string        // its ID, which changes at every start
+	Client   bool          // whether it is a client
+	limit    int           // the largest message it accepts, in bytes
+	patience time.Duration // how long it tolerates silence; 0 if unknown
 }
 
-// Watch is an actor's watch over another, by their ids.
+// A Watch holds the IDs of a watching actor and a watched actor.
 type Watch struct{ Watcher, Watched string }
 
-// Endpoint is a node's end of all its connections. Its methods may be called
-// concurrently; only Leave and Close block.
+// An Endpoint manages all of a node's connections. It is safe for concurrent use.
 type Endpoint struct {
 	clock
 	node    Node
 	config  Config
 	seed    maphash.Seed
 	buffers buffers
-	batches sync.Pool           // of *wire.Batch, empty
-	parcels sync.Pool           // of *[]byte, to encode messages into
+	batches sync.Pool           // empty *wire.Batch values
+	parcels sync.Pool           // *[]byte buffers for encoding messages
 	lend    func(n int) *[]byte // buffers.Get
-	recent  *recent             // of ways
+	recent  *recent             // lock-free cache of address lookups
 	scout   *scout
 	notices notices
 
 	leaving chan struct{}  // closed when Leave begins
-	work    sync.WaitGroup // every goroutine
+	work    sync.WaitGroup // tracks every goroutine
 	server  *grpc.Server
 	run     func(*Link) // starts a link
 	cancel  context.CancelFunc
@@ -115,13 +113,13 @@ type Endpoint struct {
 	mu       sync.RWMutex
 	open     bool
 	ways     map[string]way      // by address
-	accepted int                 // ways that have a session
-	sessions map[string]*session // all, by their secrets
-	dead     map[string]error    // systems that are gone for good, and why
+	accepted int                 // number of inbound sessions
+	sessions map[string]*session // all sessions, by secret
+	dead     map[string]error    // systems that are permanently gone, with the reason
 	rejected map[string]int
 }
 
-// New returns an Endpoint that refuses everything until it is opened.
+// New returns an Endpoint that rejects everything until it is opened.
 func New(node Node, config Config) *Endpoint {
 	e := &Endpoint{
 		clock: clock{began: time.Now()}, node: node, config: config, seed: maphash.MakeSeed(), leaving: make(chan struct{}),
@@ -135,8 +133,8 @@ func New(node Node, config Config) *Endpoint {
 	return e
 }
 
-// Open lets links be made. It is called once, and ends with Leave and Close,
-// not with ctx.
+// Open enables the endpoint. It must be called once. Canceling ctx has no effect; call
+// Leave and Close to stop the endpoint.
 func (e *Endpoint) Open(ctx context.Context) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -147,14 +145,14 @@ func (e *Endpoint) Open(ctx context.Context) {
 	e.work.Go(func() { e.beat(ctx) })
 }
 
-// Serve lets peers connect to l, after Open.
+// Serve starts accepting connections on l. It must be called after Open.
 func (e *Endpoint) Serve(l net.Listener) {
-	e.work.Go(func() { _ = e.server.Serve(door{l, e}) }) // until Close
+	e.work.Go(func() { _ = e.server.Serve(door{l, e}) }) // returns at Close
 }
 
-// Link returns the link to address, and makes it if a message may go there. A
-// reply to a node that has connected to this one goes back over that: on one
-// connection it spares the network an acknowledgement.
+// Link returns the link to address, creating it if the address may be dialed. A reply to
+// a node that has connected to this one uses that connection, which saves a TCP
+// acknowledgment.
 func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 	w := e.known(address)
 	l := w.outward(reply)
@@ -165,7 +163,7 @@ func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 		return nil, wire.Fault(wire.ErrUnreachable, "%s is a client that is not connected to this node", address)
 	case w.accepted == nil && e.config.DialFilter != nil:
 		if err := e.config.DialFilter(address); err != nil {
-			return nil, wire.Fault(wire.ErrUnreachable, "%s may not be dialled: %v", address, err)
+			return nil, wire.Fault(wire.ErrUnreachable, "dialing %s is not allowed: %v", address, err)
 		}
 	}
 	e.mu.Lock()
@@ -182,7 +180,7 @@ func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 	return l, nil
 }
 
-// known is what this node has with the one at address.
+// known returns this node's connections to address.
 func (e *Endpoint) known(address string) way { return e.recent.find(address, e.lookUp) }
 
 func (e *Endpoint) lookUp(address string) way {
@@ -191,7 +189,7 @@ func (e *Endpoint) lookUp(address string) way {
 	return e.ways[address]
 }
 
-// change changes what this node has with the one at address. Callers hold e.mu.
+// change updates this node's connections to address. The caller must hold e.mu.
 func (e *Endpoint) change(address string, change func(w *way)) {
 	w := e.ways[address]
 	change(&w)
@@ -201,7 +199,7 @@ func (e *Endpoint) change(address string, change func(w *way)) {
 	e.recent.changed()
 }
 
-// Unwatch takes back a watch over an actor at address.
+// Unwatch cancels a watch of an actor at address.
 func (e *Endpoint) Unwatch(address string, w Watch) {
 	known := e.known(address)
 	if l := known.outward(false); l != nil && l.unwatch(w) {
@@ -211,7 +209,7 @@ func (e *Endpoint) Unwatch(address string, w Watch) {
 	}
 }
 
-// Terminate tells an actor at address of the end of one here, if it watches it.
+// Terminate notifies an actor at address that a local actor it watches has stopped.
 func (e *Endpoint) Terminate(address string, w Watch, reason error) {
 	known := e.known(address)
 	s := known.accepted
@@ -223,22 +221,21 @@ func (e *Endpoint) Terminate(address string, w Watch, reason error) {
 	}
 }
 
-// Disconnect gives up the node that had system at address, as
-// remote.Disconnect says.
+// Disconnect implements remote.Remote.Disconnect.
 func (e *Endpoint) Disconnect(address, system string, reason error) {
-	reason = fmt.Errorf("%w: %s was given up: %w", wire.ErrUnreachable, address, reason)
+	reason = fmt.Errorf("%w: disconnected from %s: %w", wire.ErrUnreachable, address, reason)
 	e.mu.Lock()
 	if system != "" {
 		for id := range e.dead {
 			if len(e.dead) < maxDead {
 				break
 			}
-			delete(e.dead, id) // whichever: it is long gone
+			delete(e.dead, id) // evict an arbitrary entry; it is probably long gone
 		}
 		e.dead[system] = reason
 	}
 	w := e.ways[address]
-	if w.both && system == "" { // nothing is to wait for it
+	if w.both && system == "" { // do not wait for a new session
 		e.change(address, func(w *way) { w.both = false })
 	}
 	e.mu.Unlock()
@@ -252,7 +249,7 @@ func (e *Endpoint) Disconnect(address, system string, reason error) {
 	}
 }
 
-// alive reports, as an error, that a system is gone for good.
+// alive returns an error if system is permanently gone.
 func (e *Endpoint) alive(system string) error {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -262,14 +259,14 @@ func (e *Endpoint) alive(system string) error {
 	return nil
 }
 
-// Reject counts what was refused.
+// Reject counts a rejection.
 func (e *Endpoint) Reject(reason string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.rejected[reason]++
 }
 
-// Rejected is what was refused, by reason.
+// Rejected returns the number of rejections by reason.
 func (e *Endpoint) Rejected() map[string]int {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -304,11 +301,10 @@ func (e *Endpoint) everything() ([]*session, []*Link) {
 	return slices.Collect(maps.Values(e.sessions)), links
 }
 
-// beat keeps sessions alive and ends those whose peers are silent; it forgets
-// links that are of no use any more.
+// beat sends heartbeats, ends the sessions of silent peers, and removes unused links.
 func (e *Endpoint) beat(ctx context.Context) {
 	ticker, last := time.NewTicker(e.config.Heartbeat), e.read()
-	woke := last // from the last pause
+	woke := last // when this process last resumed from a pause
 	defer ticker.Stop()
 	for {
 		select {
@@ -317,7 +313,7 @@ func (e *Endpoint) beat(ctx context.Context) {
 			return
 		}
 		now := e.read()
-		late := now-last > 2*e.config.Heartbeat // this process slept, and so may the others have
+		late := now-last > 2*e.config.Heartbeat // this process was paused, and its peers may have been too
 		if last = now; late {
 			woke = now
 		}
@@ -348,20 +344,20 @@ func (e *Endpoint) stopping() error {
 	return wire.Fault(actor.ErrStopped, "%s is stopping", e.node.Address())
 }
 
-// Leave refuses new messages, sends what waits for nodes that are connected and
-// says goodbye. It ends when that is done, when ctx ends or after DeadAfter.
+// Leave rejects new messages, flushes the messages queued for connected nodes, and sends
+// Goodbye. It returns when that is done, when ctx is done, or after DeadAfter.
 func (e *Endpoint) Leave(ctx context.Context) error {
 	e.mu.Lock()
 	e.open = false
 	e.mu.Unlock()
 	close(e.leaving)
 	sessions, links := e.everything()
-	var ends []<-chan struct{} // of what peers end when they have read the goodbye
+	var ends []<-chan struct{} // closed once the peers have read the Goodbye
 	for _, s := range sessions {
 		ends = append(ends, s.ended)
 	}
 	for _, l := range links {
-		if !l.passive { // and some still connect
+		if !l.passive { // includes links that are still connecting
 			ends = append(ends, l.gone)
 		}
 	}
@@ -371,14 +367,14 @@ func (e *Endpoint) Leave(ctx context.Context) error {
 		select {
 		case <-end:
 		case <-ctx.Done():
-			return fmt.Errorf("remote: stopped before everything was sent: %w", context.Cause(ctx))
+			return fmt.Errorf("remote: stopped before all messages were sent: %w", context.Cause(ctx))
 		}
 	}
 	return nil
 }
 
-// Close closes every connection, after Leave, and returns when every goroutine
-// has ended.
+// Close closes all connections and waits for all goroutines. It must be called after
+// Leave.
 func (e *Endpoint) Close() {
 	sessions, links := e.everything()
 	for _, s := range sessions {

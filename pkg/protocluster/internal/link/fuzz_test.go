@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// nobody is a Node without actors: every message bounces.
+// nobody is a Node without actors, so every message bounces.
 type nobody struct{}
 
 func (nobody) Address() string { return "127.0.0.1:1" }
@@ -25,7 +25,7 @@ func (nobody) Unwatched(string, Watch)                 {}
 func (nobody) GaveUp(string, string)                   {}
 func (nobody) Terminated(string, Watch, error)         {}
 
-// fuzzed is a session with a client whose frames are made up. Nothing is sent.
+// fuzzed returns a client session for handling fabricated frames. It sends nothing.
 func fuzzed() *session {
 	e := New(nobody{}, Config{System: "me", QueueBytes: 16 << 20})
 	return newSession(e, Peer{Address: "client-x", System: "x", Client: true, limit: 1 << 20}, nil, 1)
@@ -44,8 +44,8 @@ func FuzzSignals(f *testing.F) {
 	})
 }
 
-// FuzzLane feeds bytes to a data lane: a batch is refused whole, or each of its
-// messages is handed on.
+// FuzzLane feeds bytes to a data lane. Either the whole batch is rejected or each message
+// is delivered.
 func FuzzLane(f *testing.F) {
 	s := fuzzed()
 	handle, again := s.laneReader(), wire.NewReader(nil, "client-x")

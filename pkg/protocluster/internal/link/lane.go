@@ -10,26 +10,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// lane is the ordered way to those actors of a node whose ids share a hash.
-// Its queue outlives the sessions of its link.
+// A lane is an ordered queue for the actors on one node whose IDs hash to it. The queue
+// survives reconnects.
 type lane struct {
 	link *Link
-	wake chan struct{} // the queue is no longer empty
-	turn chan struct{} // held by the one writer
+	wake chan struct{} // signals that the queue is no longer empty
+	turn chan struct{} // semaphore held by the current writer
 
 	mu     sync.Mutex
-	queue  []*wire.Batch // all but the last are full
-	outlet *outlet       // of the present session, while that has a writer
+	queue  []*wire.Batch // all batches but the last are full
+	outlet *outlet       // the current session's outlet, or nil
 	closed error
 }
 
-// push queues p; it does not block. While messages come one at a time it sends p as
-// well, so that no writer has to be woken, here and for the reply.
+// push queues p without blocking. When messages arrive one at a time, push also sends p,
+// which avoids waking a writer goroutine on either side.
 func (l *lane) push(p *wire.Parcel) error {
 	limit, size := int64(l.link.e.config.QueueBytes), int64(p.Size())
 	if l.link.queued.Add(size) > limit {
 		l.link.queued.Add(-size)
-		return wire.Fault(actor.ErrMailboxFull, "%d bytes wait for %s already; send less, or raise WithQueueBytes", limit, l.link.address)
+		return wire.Fault(actor.ErrMailboxFull, "the %d-byte send queue for %s is full; send less, or raise "+
+			"WithQueueBytes", limit, l.link.address)
 	}
 	l.mu.Lock()
 	idle, err := len(l.queue) == 0, l.closed
@@ -39,7 +40,7 @@ func (l *lane) push(p *wire.Parcel) error {
 		}
 		l.queue[len(l.queue)-1].Add(p)
 	}
-	var o *outlet // which sends at once
+	var o *outlet // non-nil if this goroutine sends
 	if err == nil && idle && l.outlet.atRest() {
 		o = l.outlet
 	}
@@ -53,7 +54,7 @@ func (l *lane) push(p *wire.Parcel) error {
 	return err
 }
 
-// pop takes the batch that is next, or nil.
+// pop removes and returns the next batch, or nil.
 func (l *lane) pop() (b *wire.Batch, more bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -65,7 +66,8 @@ func (l *lane) pop() (b *wire.Batch, more bool) {
 	return b, len(l.queue) > 0
 }
 
-// close refuses all further messages with reason and returns those that wait.
+// close makes the lane reject further messages with reason, and returns the queued
+// batches.
 func (l *lane) close(reason error) []*wire.Batch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -80,11 +82,11 @@ func (l *lane) setOutlet(o *outlet) {
 	l.outlet = o
 }
 
-// write sends what waits until the session ends, or until the node leaves and
-// nothing waits.
+// write sends queued batches until the session ends, or until the node is leaving and the
+// queue is empty.
 func (l *lane) write(s *session, st stream) error {
 	select {
-	case l.turn <- struct{}{}: // the writer of the session before has ended
+	case l.turn <- struct{}{}: // the previous session's writer has exited
 		defer func() { <-l.turn }()
 	case <-s.done:
 		return nil
@@ -94,7 +96,7 @@ func (l *lane) write(s *session, st stream) error {
 	defer o.close()
 	leaving, last := s.e.leaving, false
 	for !s.over() {
-		runtime.Gosched() // others that are about to send make the batch larger
+		runtime.Gosched() // let other senders add to the batch
 		o.sending.Lock()
 		if sent, _, err := o.send(); err != nil {
 			return err

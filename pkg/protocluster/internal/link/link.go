@@ -26,36 +26,36 @@ const (
 	smallReply = 4 << 10 // bytes
 )
 
-// state is where a link stands. It begins connecting, or idle if the peer is a
-// client, and ends closed; nothing leads back from there.
+// state is a link's connection state. A link starts as connecting, or as idle if the peer
+// is a client. The closed state is final.
 type state uint8
 
 const (
-	idle       state = iota // waits for the client to connect
-	connecting              // dials
+	idle       state = iota // waiting for the client to connect
+	connecting              // dialing
 	up                      // has a session
-	resting                 // waits before it dials again
-	closed                  // given up; messages are refused until the link is forgotten
+	resting                 // backing off before the next dial
+	closed                  // rejects messages until the link is removed
 )
 
-// Link holds what is to be sent to one address, and gets it there.
+// A Link queues and sends the messages for one address.
 type Link struct {
 	e       *Endpoint
 	address string
-	passive bool // the peer is a client: it dials, this node waits
+	passive bool // the peer is a client, so this node never dials
 	lanes   []*lane
-	queued  atomic.Int64  // bytes in all lanes
-	kick    chan struct{} // dial now
-	gone    chan struct{} // closed with the link
+	queued  atomic.Int64  // total bytes in all lanes
+	kick    chan struct{} // cuts the backoff short
+	gone    chan struct{} // closed when the link closes
 
 	mu      sync.Mutex
 	state   state
-	session *session      // while up
+	session *session      // non-nil while up
 	system  string        // the peer's id when the link was last up
-	attempt int           // to connect since it was up for a while
-	heard   time.Duration // when, from the peer; at first when the link was made
-	retry   time.Duration // when it no longer rests; if closed, when the link may be forgotten
-	err     error         // why it is not up
+	attempt int           // connection attempts since the link was last stable
+	heard   time.Duration // when the peer was last heard from; initially the creation time
+	retry   time.Duration // when the backoff ends or, if closed, when the link may be removed
+	err     error         // why the link is not up
 	watches map[Watch]bool
 }
 
@@ -68,17 +68,17 @@ func newLink(e *Endpoint, address string, passive bool, lanes int) *Link {
 	return l
 }
 
-// newReplies returns what holds replies to the requests that came over s, until
-// they go back the same way. It has no state but up, and ends with s.
+// newReplies returns a link that sends replies back over s. It is always up, and closes
+// when s ends.
 func newReplies(s *session, lanes int) *Link {
 	l := newLink(s.e, s.Address, true, lanes)
 	l.state, l.session, l.system = up, s, s.System
 	return l
 }
 
-// Push packs message into p and queues it; it does not block. One lane is one
-// order, so all that is sent to an actor takes the same. Replies have no order,
-// and small ones make fewer and larger batches on one lane.
+// Push encodes message into p and queues it without blocking. All messages to an actor
+// use the same lane, which preserves their order. Replies are unordered, so small ones
+// share lane 0 to form larger batches.
 func (l *Link) Push(p *wire.Parcel, message any) error {
 	e := l.e
 	buf := e.parcels.Get().(*[]byte)
@@ -98,14 +98,14 @@ func (l *Link) Push(p *wire.Parcel, message any) error {
 	return err
 }
 
-// run connects, and connects again, until the link is closed.
+// run connects and reconnects until the link is closed.
 func (l *Link) run(ctx context.Context) {
 	for l.dialling() {
 		err := l.connect(ctx)
 		wait, final := l.down(err)
 		if final != nil {
 			if refusal.Lasting(err) {
-				l.e.warn("a node refuses this one", l.address, cause{text: reason(err)})
+				l.e.warn("peer rejected this node", l.address, cause{text: reason(err)})
 			}
 			l.close(final, maxBackoff)
 			return
@@ -122,7 +122,7 @@ func (l *Link) run(ctx context.Context) {
 	}
 }
 
-// dialling begins an attempt, unless the link is closed.
+// dialling starts a connection attempt. It returns false if the link is closed.
 func (l *Link) dialling() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -133,9 +133,8 @@ func (l *Link) dialling() bool {
 	return true
 }
 
-// up makes s the link's session, unless the link is closed. The peer is told
-// again what actors here watch, but if it is another incarnation by now, what
-// they watched is gone.
+// up makes s the link's session, unless the link is closed. It resends the link's watches
+// or, if the peer has restarted, reports the watched actors as terminated.
 func (l *Link) up(s *session) error {
 	l.mu.Lock()
 	if l.state == closed {
@@ -158,8 +157,8 @@ func (l *Link) up(s *session) error {
 	return nil
 }
 
-// down takes note that a session ended, or did not come about, and says when to
-// dial again, or why to give up.
+// down records that a session ended or could not be established. It returns the backoff
+// before the next attempt, or the reason to give up.
 func (l *Link) down(err error) (wait time.Duration, final error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -168,7 +167,7 @@ func (l *Link) down(err error) (wait time.Duration, final error) {
 	}
 	if s := l.session; s != nil {
 		began, heard, now := l.heard, time.Duration(s.heard.Load()), l.e.read()
-		if now-heard <= l.e.config.DeadAfter/2 { // it was there until now, and had nothing to say
+		if now-heard <= l.e.config.DeadAfter/2 { // the peer was alive but idle
 			heard = now
 		}
 		if heard-began > maxBackoff {
@@ -176,11 +175,11 @@ func (l *Link) down(err error) (wait time.Duration, final error) {
 		}
 		l.session, l.heard = nil, heard
 	} else if refusal.Lasting(err) {
-		return 0, wire.Fault(wire.ErrUnreachable, "%s refuses this node: %s", l.address, explain(err))
+		return 0, wire.Fault(wire.ErrUnreachable, "%s rejected this node: %s", l.address, explain(err))
 	}
 	left := l.e.config.DeadAfter - (l.e.read() - l.heard)
 	if left <= 0 && !l.passive {
-		after := "" // a long silence
+		after := "" // no attempts were made if the peer fell silent
 		if l.attempt > 0 {
 			after = fmt.Sprintf(" after %d attempts", l.attempt)
 		}
@@ -193,11 +192,11 @@ func (l *Link) down(err error) (wait time.Duration, final error) {
 	return wait, nil
 }
 
-// reason is err without what gRPC puts before it.
+// reason returns err's message without gRPC's prefix.
 func reason(err error) string { return status.Convert(err).Message() }
 
-// close ends the link for good: what waits is refused, what is watched is lost.
-// New messages to the address are refused for as long as hold.
+// close closes the link permanently, rejecting its queued messages and terminating its
+// watches. New messages to the address are rejected for the duration hold.
 func (l *Link) close(err error, hold time.Duration) {
 	l.mu.Lock()
 	if l.state == closed {
@@ -221,15 +220,15 @@ func (l *Link) close(err error, hold time.Duration) {
 	}
 }
 
-// tidy closes a link whose client has been gone for too long, and reports
-// whether the link may be forgotten.
+// tidy closes a link whose client has been disconnected for too long, and reports whether
+// the link may be removed.
 func (l *Link) tidy() bool {
 	now := l.e.read()
 	l.mu.Lock()
 	state, silent, held := l.state, now-l.heard > l.e.config.DeadAfter, now < l.retry
 	l.mu.Unlock()
 	if state == idle && silent {
-		l.close(wire.Fault(wire.ErrUnreachable, "client %s has not come back within %v", l.address, l.e.config.DeadAfter), 0)
+		l.close(wire.Fault(wire.ErrUnreachable, "client %s did not reconnect within %v", l.address, l.e.config.DeadAfter), 0)
 		return true
 	}
 	return state == closed && !held
@@ -245,21 +244,23 @@ func (l *Link) over() bool {
 	}
 }
 
-// peer is the link's session, if any, and the id of the node that it last led to.
+// peer returns the link's session, if any, and the ID of the node it was last connected
+// to.
 func (l *Link) peer() (*session, string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.session, l.system
 }
 
-// refuse tells the senders of the messages in b why they were not sent.
+// refuse reports err to the senders of the messages in b.
 func (l *Link) refuse(b *wire.Batch, err error) {
 	for _, m := range b.Refuse(l.e.config.Types, err) {
 		l.e.node.Undelivered(l.address, m, err)
 	}
 }
 
-// Watch notes that an actor here watches one of the peer's, and tells it.
+// Watch records that a local actor watches one of the peer's actors, and notifies the
+// peer.
 func (l *Link) Watch(w Watch) error {
 	l.mu.Lock()
 	s, err, over := l.session, l.err, l.state == closed
@@ -276,7 +277,7 @@ func (l *Link) Watch(w Watch) error {
 	return nil
 }
 
-// unwatch takes a watch back; false if there was none.
+// unwatch removes a watch and reports whether it existed.
 func (l *Link) unwatch(w Watch) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -285,27 +286,27 @@ func (l *Link) unwatch(w Watch) bool {
 	return watched
 }
 
-// GiveUp tells the peer, if it is connected, that an asker here waits no more.
+// GiveUp notifies the peer, if it is connected, that a local caller has stopped waiting.
 func (l *Link) GiveUp(asker string) {
 	if s, _ := l.peer(); s != nil {
 		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: asker})
 	}
 }
 
-// Explain says what keeps messages from being sent. It implements actor.Route.
+// Explain returns the reason that messages are not being sent. It implements actor.Route.
 func (l *Link) Explain() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	doing := ""
 	switch l.state {
 	case idle:
-		doing = "waits for the client to connect again"
+		doing = "is a client that has not reconnected"
 	case connecting:
-		doing = fmt.Sprintf("is dialled, attempt %d", l.attempt)
+		doing = fmt.Sprintf("is being dialed, attempt %d", l.attempt)
 	case up:
-		doing = fmt.Sprintf("is connected but slow: %d bytes wait to be sent", l.queued.Load())
+		doing = fmt.Sprintf("is connected but slow: %d bytes are queued", l.queued.Load())
 	case resting:
-		doing = fmt.Sprintf("is dialled again in %v, attempt %d", (l.retry - l.e.read()).Round(time.Millisecond), l.attempt+1)
+		doing = fmt.Sprintf("will be dialed again in %v, attempt %d", (l.retry - l.e.read()).Round(time.Millisecond), l.attempt+1)
 	case closed:
 		return l.err
 	}

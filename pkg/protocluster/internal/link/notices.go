@@ -7,19 +7,19 @@ import (
 )
 
 const (
-	noticeAgain = time.Minute // after which the same is told again
+	noticeAgain = time.Minute // minimum interval between identical warnings
 	maxNotices  = 1024
 )
 
-// notices keeps what goes on from being told again and again.
+// notices suppresses repeated warnings.
 type notices struct {
 	mu   sync.Mutex
-	told map[notice]time.Duration // when
+	told map[notice]time.Duration // when each was last logged
 }
 
 type notice struct{ text, peer, kind string }
 
-// fresh reports whether n is to be told at now.
+// fresh reports whether n should be logged at time now.
 func (t *notices) fresh(n notice, now time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -34,14 +34,13 @@ func (t *notices) fresh(n notice, now time.Duration) bool {
 		t.told = make(map[notice]time.Duration)
 	}
 	if len(t.told) >= maxNotices {
-		return false // who makes so many up shall not fill a disk
+		return false // keep a peer from filling the disk with distinct warnings
 	}
 	t.told[n] = now
 	return true
 }
 
-// warn tells the operator of trouble with peer, at most once a minute as long as it is
-// of one kind.
+// warn logs a problem with peer, at most once a minute for each kind of problem.
 func (e *Endpoint) warn(text, peer string, why cause, more ...any) {
 	kind := why.hint
 	if kind == "" {

@@ -11,13 +11,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const maxText = 1 << 10 // bytes of the reason in a signal
+const maxText = 1 << 10 // maximum length of a signal's error text, in bytes
 
-// outbox is what waits for the control stream of one session.
+// outbox queues the signals for a session's control stream.
 type outbox struct {
-	limit int           // of bytes
+	limit int           // in bytes
 	beat  atomic.Bool   // a heartbeat is due
-	wake  chan struct{} // something is due
+	wake  chan struct{} // wakes the writer
 
 	mu      sync.Mutex
 	signals []*remotepb.Signal
@@ -28,7 +28,7 @@ func sizeOf(s *remotepb.Signal) int {
 	return wire.Overhead + len(s.To) + len(s.From) + len(s.Type) + len(s.Address) + len(s.Failure.GetText())
 }
 
-// push queues s; false if too much waits.
+// push queues s. It returns false if the outbox is full.
 func (o *outbox) push(s *remotepb.Signal) bool {
 	if f := s.Failure; f != nil && len(f.Text) > maxText {
 		f.Text = strings.ToValidUTF8(f.Text[:maxText], "") + "…"
@@ -44,7 +44,7 @@ func (o *outbox) push(s *remotepb.Signal) bool {
 	return ok
 }
 
-// take returns the signals for one frame.
+// take removes and returns the signals for one frame.
 func (o *outbox) take() []*remotepb.Signal {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -67,7 +67,7 @@ func (o *outbox) write(s *session, st stream) error {
 		if signals := o.take(); len(signals) > 0 || o.beat.Swap(false) {
 			f := new(remotepb.Frame)
 			if len(signals) > 0 {
-				f.Signals, _ = proto.Marshal(&remotepb.Signals{Signals: signals}) // its strings are valid
+				f.Signals, _ = proto.Marshal(&remotepb.Signals{Signals: signals}) // the strings are valid UTF-8
 			}
 			if err := st.Send(f); err != nil {
 				return err

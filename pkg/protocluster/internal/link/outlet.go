@@ -7,26 +7,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// loneFrames is how many frames in a row have one message before the next is taken
-// for such a one. If one were enough, messages of many callers, who send at the same
-// time, would leave in smaller batches.
+// loneFrames is the number of consecutive single-message frames after which senders write
+// directly. A lower threshold would shrink the batches of concurrent senders.
 const loneFrames = 16
 
-// outlet is where the batches of a lane leave, on one session. It is the
-// mem.BufferPool of their frames, so gRPC tells it of each that was written.
+// An outlet writes a lane's batches to one session. It is also the mem.BufferPool for its
+// frames, which is how it learns that gRPC has written them.
 type outlet struct {
 	*session
 	stream
 	lane *lane
 
-	flying  atomic.Int32 // pieces of frames that gRPC has yet to write
-	sending sync.Mutex   // held by the one who sends
-	singles int          // so many frames in a row had one message; guarded by sending
+	flying  atomic.Int32 // buffers that gRPC has not written yet
+	sending sync.Mutex   // held by the goroutine that is sending
+	singles int          // consecutive single-message frames; guarded by sending
 }
 
-// atRest reports whether whoever calls it is to send, and then has to. Nobody else
-// does; messages leave one at a time; and all that left was written, so gRPC has room
-// for another and does not have its sender wait.
+// atRest reports whether the caller should send directly. If so, it has locked o.sending
+// and the caller must call sendNow. Direct sending requires that no other goroutine is
+// sending, that messages arrive one at a time, and that gRPC has written all earlier
+// frames, so that it will not block.
 func (o *outlet) atRest() bool {
 	if o == nil || o.flying.Load() > 0 || !o.sending.TryLock() {
 		return false
@@ -38,7 +38,7 @@ func (o *outlet) atRest() bool {
 	return true
 }
 
-// sendNow sends what waits, after atRest.
+// sendNow sends the next batch. It must be called after atRest returns true.
 func (o *outlet) sendNow() {
 	_, more, err := o.send()
 	if err != nil {
@@ -49,8 +49,8 @@ func (o *outlet) sendNow() {
 	}
 }
 
-// send sends the batch that is next, if there is one, and reports whether there are
-// more. It is called with o.sending held, and gives it back.
+// send sends the next batch, if any, and reports whether more are queued. The caller must
+// hold o.sending, which send unlocks.
 func (o *outlet) send() (sent, more bool, err error) {
 	defer o.sending.Unlock()
 	b, more := o.lane.pop()
@@ -64,18 +64,19 @@ func (o *outlet) send() (sent, more bool, err error) {
 	return true, more, err
 }
 
-// close returns when nobody sends any more here, and nobody will.
+// close detaches o from its lane and waits for any send in progress.
 func (o *outlet) close() {
 	o.lane.setOutlet(nil)
 	o.sending.Lock()
 	defer o.sending.Unlock()
 }
 
-// write has gRPC write b.
+// write passes b to gRPC.
 func (o *outlet) write(b *wire.Batch) error {
 	e := o.e
 	if b.Size() > max(o.limit, wire.BatchBytes) {
-		o.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "%d bytes are more than the %d that %s takes; raise WithMaxMessageBytes there",
+		o.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise "+
+			"WithMaxMessageBytes there",
 			b.Size(), o.limit, o.Address))
 		return nil
 	}

@@ -13,16 +13,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// wired is a stream that takes frames, and writes them when it is told to.
+// wired is a stream that accepts frames and writes them on request.
 type wired struct {
 	stream
 	codec codec
-	holds chan struct{} // whoever sends waits for it, if it is there
+	holds chan struct{} // if not nil, senders block on it
 	err   error
 
 	mu           sync.Mutex
-	taken        []mem.BufferSlice // frames, not written yet
-	sent, atOnce int               // frames in all, and those of who pushed them
+	taken        []mem.BufferSlice // frames not yet written
+	sent, atOnce int               // all frames, and those sent directly by push
 }
 
 func (w *wired) SendMsg(m any) error {
@@ -42,24 +42,23 @@ func (w *wired) SendMsg(m any) error {
 	return nil
 }
 
-// count returns how many frames have left, and how many of them with who pushed
-// their messages.
+// count returns the number of frames sent in total, and directly by push.
 func (w *wired) count() (sent, atOnce int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.sent, w.atOnce
 }
 
-// left checks how many frames have left in the end, after those of one.
+// left checks the number of frames sent in addition to those from one.
 func (w *wired) left(t *testing.T, want int) {
 	t.Helper()
 	synctest.Wait()
 	if sent, _ := w.count(); sent != loneFrames+want {
-		t.Errorf("%d frames have left, want %d", sent, loneFrames+want)
+		t.Errorf("%d frames were sent, want %d", sent, loneFrames+want)
 	}
 }
 
-// written has all that was taken written.
+// written marks all accepted frames as written.
 func (w *wired) written() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -69,7 +68,7 @@ func (w *wired) written() {
 	w.taken = nil
 }
 
-// onLane runs f with a lane that has a writer, in a bubble.
+// onLane runs f in a bubble with a lane whose writer is running.
 func onLane(t *testing.T, f func(t *testing.T, l *lane, w *wired)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -91,7 +90,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *wired)) {
 	})
 }
 
-// push queues a message, and reports whether it has sent it.
+// push queues a message and reports whether it was sent directly.
 func (w *wired) push(t *testing.T, l *lane, message any) (atOnce bool) {
 	t.Helper()
 	_, before := w.count()
@@ -102,7 +101,7 @@ func (w *wired) push(t *testing.T, l *lane, message any) (atOnce bool) {
 	return after > before
 }
 
-// one pushes messages one at a time until the next is taken for such a one.
+// one pushes single messages until the lane switches to direct sending.
 func (w *wired) one(t *testing.T, l *lane) {
 	t.Helper()
 	for range loneFrames {
@@ -119,19 +118,20 @@ func TestOutlet_SendsAtOnceWhatComesAlone(t *testing.T) {
 		w.one(t, l)
 		for i, row := range []struct {
 			bytes  int
-			before func() // it is pushed
+			before func() // runs before the push
 			want   bool
 		}{
 			{1, w.written, true},
-			{1, func() {}, false}, // the one before is not written yet
+			{1, func() {}, false}, // the previous frame is not written yet
 			{1, func() { synctest.Wait(); w.written() }, true},
 			{smallBuffer + 1, w.written, true},
-			{1, func() { w.taken[0][:1].Free(); w.taken[0] = w.taken[0][1:] }, false}, // of the one before only the head is
+			// only the head of the previous frame is written
+			{1, func() { w.taken[0][:1].Free(); w.taken[0] = w.taken[0][1:] }, false},
 			{1, func() { synctest.Wait(); w.written() }, true},
 		} {
 			row.before()
 			if got := w.push(t, l, strings.Repeat("x", row.bytes)); got != row.want {
-				t.Errorf("message %d: its sender sends it: %v, want %v", i, got, row.want)
+				t.Errorf("message %d: sent directly = %v, want %v", i, got, row.want)
 			}
 		}
 		w.left(t, 6)
@@ -141,15 +141,15 @@ func TestOutlet_SendsAtOnceWhatComesAlone(t *testing.T) {
 func TestOutlet_LeavesToTheWriterWhatComesTogether(t *testing.T) {
 	onLane(t, func(t *testing.T, l *lane, w *wired) {
 		w.one(t, l)
-		w.push(t, l, "alone") // and not written before the next two
+		w.push(t, l, "alone") // stays unwritten during the next two
 		for i := range 2 {
 			if w.push(t, l, i) {
-				t.Errorf("message %d left at once, though others are on their way", i)
+				t.Errorf("message %d was sent directly while others were in flight", i)
 			}
 		}
 		synctest.Wait()
 		w.written()
-		l.outlet.sending.Lock() // so that the writer takes the next two as one frame
+		l.outlet.sending.Lock() // makes the writer batch the next two
 		w.push(t, l, "together")
 		w.push(t, l, "together")
 		l.outlet.sending.Unlock()
@@ -157,22 +157,22 @@ func TestOutlet_LeavesToTheWriterWhatComesTogether(t *testing.T) {
 		w.written()
 		w.one(t, l)
 		if !w.push(t, l, "alone") {
-			t.Error("after as many frames of one as before, the next does not leave at once")
+			t.Error("direct sending did not resume after enough single-message frames")
 		}
 	})
 }
 
-// What is pushed while somebody sends leaves after that, even if it fills a batch
-// and the next.
+// Messages pushed during a direct send are sent afterward, even if they span several
+// batches.
 func TestOutlet_ForgetsNothingMeanwhile(t *testing.T) {
 	onLane(t, func(t *testing.T, l *lane, w *wired) {
 		w.one(t, l)
 		if !l.outlet.atRest() {
-			t.Fatal("it does not leave at once")
+			t.Fatal("the lane is not in direct-send mode")
 		}
 		first := new(wire.Batch)
 		l.mu.Lock()
-		l.queue = append(l.queue, first) // of the one who is about to send
+		l.queue = append(l.queue, first) // the direct sender's batch
 		l.mu.Unlock()
 		for range wire.BatchCount + 1 {
 			w.push(t, l, "more")
@@ -180,7 +180,7 @@ func TestOutlet_ForgetsNothingMeanwhile(t *testing.T) {
 		l.outlet.sendNow()
 		w.left(t, 2)
 		if len(l.queue) > 0 {
-			t.Errorf("%d batches wait", len(l.queue))
+			t.Errorf("%d batches are still queued", len(l.queue))
 		}
 	})
 }
@@ -192,7 +192,7 @@ func TestOutlet_ItsSenderWaitsForNobody(t *testing.T) {
 		go w.push(t, l, "slow")
 		synctest.Wait()
 		for i := range 3 {
-			w.push(t, l, i) // a deadlock if it waited for the slow one
+			w.push(t, l, i) // deadlocks if push waits for the blocked sender
 		}
 		close(w.holds)
 		w.left(t, 2)
@@ -204,13 +204,13 @@ func TestOutlet_AFailureEndsTheSession(t *testing.T) {
 		w.one(t, l)
 		w.err = errors.New("the network is gone")
 		o := l.outlet
-		w.push(t, l, "in vain")
+		w.push(t, l, "skipped")
 		if !errors.Is(o.err, w.err) {
-			t.Errorf("the session has ended with %v, want %v", o.err, w.err)
+			t.Errorf("the session ended with %v, want %v", o.err, w.err)
 		}
 		synctest.Wait()
 		if l.outlet != nil || w.push(t, l, "for the next session") || len(l.queue) != 1 {
-			t.Errorf("after its end the lane has the outlet %v and keeps %d batches, want none and one", l.outlet, len(l.queue))
+			t.Errorf("after the session ended, the lane has outlet %v and %d batches, want nil and 1", l.outlet, len(l.queue))
 		}
 	})
 }

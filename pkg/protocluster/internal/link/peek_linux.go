@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// peek waits for the first byte that comes over conn, and leaves it there; false if it
-// cannot be had like this.
+// peek waits for the first byte on conn and returns it without consuming it. ok is false
+// if conn does not support that.
 func peek(conn net.Conn) (first byte, ok bool) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {

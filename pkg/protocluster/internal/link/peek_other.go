@@ -4,5 +4,5 @@ package link
 
 import "net"
 
-// peek has no use where gRPC keeps a buffer for each connection anyway.
+// peek is unnecessary on platforms where gRPC keeps a buffer for each connection anyway.
 func peek(net.Conn) (first byte, ok bool) { return 0, false }

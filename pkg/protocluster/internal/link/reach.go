@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// Unreached says that other nodes cannot dial this one at its address.
+// Unreached is the error reported when other nodes cannot dial this node's address.
 type Unreached struct {
 	Address string
-	Nodes   int    // that cannot
-	Others  int    // that this node deals with, they included
-	Node    string // one of those that cannot
-	Cause   string // why
+	Nodes   int    // number of nodes that cannot dial it
+	Others  int    // number of peers, including those in Nodes
+	Node    string // one of the nodes that cannot dial it
+	Cause   string // that node's error
 }
 
 func (u *Unreached) add(node, why string) {
@@ -32,14 +32,15 @@ func (u *Unreached) add(node, why string) {
 }
 
 func (u *Unreached) Error() string {
-	return fmt.Sprintf("remote: %d of %d nodes cannot dial this one at %s; %s says: %s", u.Nodes, u.Others, u.Address, u.Node, u.Cause)
+	return fmt.Sprintf("remote: %d of %d nodes cannot dial "+
+		"this node at %s; %s reports: %s", u.Nodes, u.Others, u.Address, u.Node, u.Cause)
 }
 
-// Unwrap makes it an ErrUnreachable.
+// Unwrap returns ErrUnreachable.
 func (u *Unreached) Unwrap() error { return wire.ErrUnreachable }
 
-// Unreached says why most of the nodes that this one deals with cannot dial it; nil if
-// they can, as far as they have said. Look is closed when it is time to ask again.
+// Unreached returns a non-nil result if most of this node's peers report that they cannot
+// dial it. The channel is closed when the result may have changed.
 func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 	nodes := make(map[string]bool)
 	sessions, _ := e.everything()
@@ -51,7 +52,7 @@ func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 	return e.scout.verdict(nodes)
 }
 
-// Connected reports whether this node has dialled the one at address, and is connected.
+// Connected reports whether this node has an outbound connection to address.
 func (e *Endpoint) Connected(address string) bool {
 	l := e.known(address).link
 	if l == nil {
@@ -61,26 +62,26 @@ func (e *Endpoint) Connected(address string) bool {
 	return s != nil
 }
 
-// Settle returns once nothing waits any more for a connection to the node at address, or ctx
-// ends. It begins none.
+// Settle waits until a pending connection to address is established or abandoned, or
+// until ctx is done. It does not start a connection.
 func (e *Endpoint) Settle(ctx context.Context, address string) {
 	if l := e.known(address).link; l != nil {
-		_, _ = l.awaitSession(ctx) // else who waits is told why
+		_, _ = l.awaitSession(ctx) // on failure, the senders get the error
 	}
 }
 
-// Redirect refuses what waits for the node at address, unless that is connected: its
-// senders know better where to send it by now.
+// Redirect rejects the messages queued for address, unless it is connected, so that their
+// senders can route them elsewhere.
 func (e *Endpoint) Redirect(address string, reason error) {
 	if l := e.known(address).link; l != nil {
 		if s, _ := l.peer(); s == nil {
-			l.close(wire.Fault(wire.ErrUnreachable, "%s cannot be dialled: %v", address, reason), 0)
+			l.close(wire.Fault(wire.ErrUnreachable, "cannot dial %s: %v", address, reason), 0)
 		}
 	}
 }
 
-// Prove has the node at address dial this one, and returns true once it has. A node
-// that knows no such question does not answer: false and no error.
+// Prove asks the node at address to dial this one, and returns true once it has. An older
+// node ignores the request, in which case Prove returns false and a nil error.
 func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	l, err := e.Link(address, false)
 	if err != nil {
@@ -91,7 +92,8 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 		return false, err
 	}
 	asked := e.read()
-	patience, again := time.NewTimer(2*tryFor), time.NewTicker(firstPause) // it may not know yet that this node exists
+	// repeat, since the peer may not know this node yet
+	patience, again := time.NewTimer(2*tryFor), time.NewTicker(firstPause)
 	defer patience.Stop()
 	defer again.Stop()
 	for ask := true; ; {
@@ -112,9 +114,9 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 		case <-again.C:
 			ask = true
 		case <-patience.C:
-			if w.at >= 0 { // it knows the question, and is still trying
+			if w.at >= 0 { // the peer supports the request and is still trying
 				return false, &Unreached{
-					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.against, "it has not got through yet"),
+					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.against, "it has not connected yet"),
 				}
 			}
 			return false, nil
@@ -124,7 +126,7 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	}
 }
 
-// word is what the node at address has said last of this one.
+// word returns the latest report about this node from the node at address.
 func (s *scout) word(address string) (word, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -135,7 +137,7 @@ func (s *scout) word(address string) (word, <-chan struct{}) {
 	return w, s.stir
 }
 
-// awaitSession waits for the link's session.
+// awaitSession waits until the link has a session.
 func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		if s, _ := l.peer(); s != nil {
@@ -152,8 +154,8 @@ func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	}
 }
 
-// try dials address anew and says why that fails. Whoever answers that there is no such
-// call has been reached.
+// try opens a new connection to address and returns any error. It calls a nonexistent
+// method, so an Unimplemented response counts as success.
 func (e *Endpoint) try(ctx context.Context, address string) error {
 	conn, err := e.client(address, e.config.Dial, clientTLS(e.config.TLS))
 	if err != nil {
@@ -169,8 +171,8 @@ func (e *Endpoint) try(ctx context.Context, address string) error {
 	return err
 }
 
-// pending says how the attempt to dial address ends that is under way, if there is one, as a
-// try does: many nodes that are slow at a time would be slower yet if all dialled twice.
+// pending waits for the result of a dial to address that is already in progress, if there
+// is one. Reusing that result avoids adding load when many nodes are slow at once.
 func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err error) {
 	l := e.known(address).link
 	if l == nil {
@@ -204,7 +206,7 @@ func (e *Endpoint) permits(address string) bool {
 	return e.config.DialFilter == nil || e.config.DialFilter(address) == nil
 }
 
-// over is a session with the node at address, whoever has opened it; nil without one.
+// over returns a session with the node at address, in either direction, or nil.
 func (e *Endpoint) over(address string) *session {
 	w := e.known(address)
 	if w.accepted != nil || w.link == nil {
@@ -214,7 +216,7 @@ func (e *Endpoint) over(address string) *session {
 	return s
 }
 
-// attentive raises a doubt when a connection does not come about soon.
+// attentive dials address, and triggers a probe if dialing fails or is slow.
 func (e *Endpoint) attentive(ctx context.Context, address string) (net.Conn, error) {
 	slow := time.AfterFunc(hesitation, func() { e.scout.raise(address, false) })
 	defer slow.Stop()
@@ -225,7 +227,7 @@ func (e *Endpoint) attentive(ctx context.Context, address string) (net.Conn, err
 	return conn, err
 }
 
-// wary is credentials that raise a doubt when a handshake fails.
+// wary is credentials that trigger a probe when a handshake fails.
 type wary struct {
 	credentials.TransportCredentials
 	raise func()

@@ -15,46 +15,48 @@ import (
 )
 
 const (
-	hesitation = 300 * time.Millisecond // a connection that takes longer to come about is looked into
-	tryFor     = time.Second            // after which no answer is one
-	firstPause = 250 * time.Millisecond // between two tries
+	hesitation = 300 * time.Millisecond // a slower connection attempt triggers a probe
+	tryFor     = time.Second            // timeout for one probe attempt
+	firstPause = 250 * time.Millisecond // initial backoff between attempts
 	lastPause  = 2 * time.Second
-	concern    = 10 * time.Second // how long others' doubts, and their complaints, count
+	concern    = 10 * time.Second // how long reports from other nodes remain valid
 	insistence = 1500 * time.Millisecond
 	maxDoubts  = 1024
 )
 
-// scout finds out whom this node cannot dial, and whether others can dial this one. A
-// connection that is there says nothing of that: a certificate may have run out since,
-// or a firewall have closed. So an address in doubt is dialled anew, again and again
-// until that works or nobody is interested any more. Its node is told, if it has
-// connected to this one, and so are the others. They try as well if they are connected
-// to it: if everybody did, a slow network would have to carry that, too.
+// scout determines which nodes this node cannot dial, and whether others can dial it. An
+// existing connection proves neither, because a certificate may have expired or a
+// firewall may have changed since it was opened.
+//
+// A suspect address is therefore dialed repeatedly, until an attempt succeeds or the
+// result no longer matters. A failure is reported to the suspect node, if it has
+// connected to this one, and to the other nodes. Only nodes that are connected to the
+// suspect probe it in turn, which limits the load on a slow network.
 type scout struct {
 	e *Endpoint
 
 	mu     sync.Mutex
-	look   func(d *doubt)    // starts a goroutine; nil before Open
+	look   func(d *doubt)    // starts a probe goroutine; nil before Open
 	doubts map[string]*doubt // by address
-	words  map[string]word   // that other nodes have given, by their addresses
-	stir   chan struct{}     // closed when any of this changes, and replaced
+	words  map[string]word   // reports from other nodes, by their addresses
+	stir   chan struct{}     // closed and replaced on every change
 }
 
-// doubt is an address that it is not certain whether this node can dial.
+// doubt is an address that this node may be unable to dial.
 type doubt struct {
 	address string
-	raised  time.Duration // when somebody had it last
-	cause   cause         // why it is right; zero as long as that is not known
-	asked   bool          // by the node itself, which waits for an answer
+	raised  time.Duration // when it was last suspected
+	cause   cause         // why dialing fails; zero until confirmed
+	asked   bool          // the node itself requested the probe and is waiting for the result
 }
 
-// word is what another node has said of this one.
+// word is another node's report on whether it can dial this node.
 type word struct {
 	at      time.Duration
-	against string // why it cannot dial this node; "" if it can
+	against string // its dial error, or "" if it succeeded
 }
 
-// open has look start what resolves a doubt; nil ends that.
+// open sets the function that starts a probe. A nil function disables probing.
 func (s *scout) open(look func(d *doubt)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,13 +67,13 @@ func newScout(e *Endpoint) *scout {
 	return &scout{e: e, doubts: make(map[string]*doubt), words: make(map[string]word), stir: make(chan struct{})}
 }
 
-// changed wakes who waits for a change. s.mu is held.
+// changed wakes the goroutines that are waiting for a change. The caller must hold s.mu.
 func (s *scout) changed() {
 	close(s.stir)
 	s.stir = make(chan struct{})
 }
 
-// raise has an address looked into.
+// raise marks address as suspect and starts probing it.
 func (s *scout) raise(address string, asked bool) {
 	if strings.HasPrefix(address, ClientPrefix) || address == s.e.node.Address() {
 		return
@@ -89,8 +91,8 @@ func (s *scout) raise(address string, asked bool) {
 	}
 }
 
-// resolve dials an address until it is certain that this node can, or until nobody
-// wants to know.
+// resolve dials a suspect address until an attempt succeeds or the result no longer
+// matters.
 func (s *scout) resolve(ctx context.Context, d *doubt) {
 	for attempt := 1; ; attempt++ {
 		known, err := false, error(nil)
@@ -116,8 +118,8 @@ func (s *scout) resolve(ctx context.Context, d *doubt) {
 	}
 }
 
-// interests reports whether it still matters if d is right: this node has something
-// to send there, or has others who asked.
+// interests reports whether d is still worth probing, because this node has messages for
+// the address or another node asked recently.
 func (s *scout) interests(d *doubt) bool {
 	s.mu.Lock()
 	since := s.e.read() - d.raised
@@ -128,8 +130,8 @@ func (s *scout) interests(d *doubt) bool {
 	return since < concern && s.e.permits(d.address)
 }
 
-// drop ends a doubt. If it was wrong, the node that asked hears of it, and so does one
-// that was told otherwise.
+// drop stops probing d. If the address turned out to be reachable, drop notifies its
+// node, provided that the node asked or was previously told otherwise.
 func (s *scout) drop(d *doubt, wrong bool) {
 	s.mu.Lock()
 	delete(s.doubts, d.address)
@@ -141,15 +143,15 @@ func (s *scout) drop(d *doubt, wrong bool) {
 		return
 	}
 	if told {
-		s.e.node.Logger().Info("remote: a node can be reached again", "peer", d.address)
+		s.e.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
 	}
 	if to := s.e.over(d.address); to != nil && (told || asked) {
 		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: d.address})
 	}
 }
 
-// confirm takes note that a doubt is right, and tells all who should know: the
-// operators of both nodes, and at first the other nodes, who then try themselves.
+// confirm records that d is unreachable, logs it, and notifies the node itself. The first
+// time, it also notifies the other nodes so that they probe too.
 func (s *scout) confirm(d *doubt, why cause) {
 	s.mu.Lock()
 	first := d.cause.text == ""
@@ -158,7 +160,7 @@ func (s *scout) confirm(d *doubt, why cause) {
 		s.changed()
 	}
 	s.mu.Unlock()
-	s.e.warn("a node cannot be reached", d.address, why)
+	s.e.warn("peer is unreachable", d.address, why)
 	s.e.detour(d.address, why)
 	if why.blame == local {
 		return
@@ -178,12 +180,12 @@ func (s *scout) confirm(d *doubt, why cause) {
 	}
 }
 
-// hear takes in what another node says of who reaches whom.
+// hear handles a reachability report from another node.
 func (s *scout) hear(from Peer, m *remotepb.Signal) {
 	own := s.e.node.Address()
 	switch {
 	case from.Client && m.Address == own:
-		return // a client may be anywhere
+		return // a client may be on any network
 	case m.Address != own:
 		asked := m.Address == from.Address
 		if s.doubted(m.Address) || s.e.permits(m.Address) && (asked || s.e.over(m.Address) != nil) {
@@ -196,11 +198,11 @@ func (s *scout) hear(from Peer, m *remotepb.Signal) {
 	}
 	why := m.Failure.GetText()
 	if why == "" {
-		why = "it does not say why"
+		why = "no reason given"
 	}
 	s.note(from.Address, why)
-	s.raise(from.Address, false) // who reaches nobody has no say
-	s.e.warn("another node cannot reach this one", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
+	s.raise(from.Address, false) // ignore the report if the reporter is unreachable itself
+	s.e.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
 func (s *scout) doubted(address string) bool {
@@ -216,8 +218,8 @@ func (s *scout) note(from, against string) {
 	s.changed()
 }
 
-// age forgets what was said long ago. While there is anything to go by, whoever goes
-// by it looks again.
+// age discards old reports, and wakes the waiters as long as any reports or suspects
+// remain.
 func (s *scout) age(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -228,8 +230,9 @@ func (s *scout) age(now time.Duration) {
 	s.changed()
 }
 
-// verdict is why most nodes that this one deals with cannot dial it, or nil. Who can
-// not be dialled itself does not count, unless it refuses what this node shows.
+// verdict returns a non-nil result if most peers cannot dial this node. Reports from
+// peers that are themselves unreachable are ignored, unless those peers reject this
+// node's certificate.
 func (s *scout) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

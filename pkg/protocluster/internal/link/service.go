@@ -10,14 +10,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-// Service is another gRPC service that a node offers on its port.
+// A Service is an additional gRPC service on a node's port.
 type Service struct {
-	Desc *grpc.ServiceDesc // as generated code has it
-	Impl any               // of Desc.HandlerType
+	Desc *grpc.ServiceDesc // from the generated code
+	Impl any               // implements Desc.HandlerType
 }
 
-// CheckServices says all that is wrong with services. A gRPC server would end the
-// program.
+// CheckServices returns all problems with services. Registering an invalid service with
+// gRPC would exit the program.
 func CheckServices(services []Service) error {
 	var faults []error
 	fault := func(wrong bool, format string, args ...any) {
@@ -28,15 +28,15 @@ func CheckServices(services []Service) error {
 	names := map[string]bool{remotepb.Remote_ServiceDesc.ServiceName: true}
 	for _, s := range services {
 		if s.Desc == nil || s.Impl == nil {
-			fault(true, "a service without description or implementation; see WithService")
+			fault(true, "a service has no description or no implementation; see WithService")
 			continue
 		}
-		fault(names[s.Desc.ServiceName], "two services of the name %s on one port", s.Desc.ServiceName)
+		fault(names[s.Desc.ServiceName], "two services are named %s", s.Desc.ServiceName)
 		names[s.Desc.ServiceName] = true
 		if want := reflect.TypeOf(s.Desc.HandlerType); want != nil && want.Kind() == reflect.Pointer {
 			want = want.Elem()
 			fault(want.Kind() == reflect.Interface && !reflect.TypeOf(s.Impl).Implements(want),
-				"%T does not implement %v, for the service %s", s.Impl, want, s.Desc.ServiceName)
+				"%T does not implement %v, which service %s requires", s.Impl, want, s.Desc.ServiceName)
 		}
 	}
 	return errors.Join(faults...)

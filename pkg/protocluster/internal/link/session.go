@@ -22,29 +22,29 @@ type stream interface {
 	RecvMsg(any) error
 }
 
-// session is the streams of one connection: one for control, some for data. A
-// node that listens is dialled for what is sent to it, but for replies, so two
-// such nodes have two sessions; a client's one session serves both directions.
+// A session is the control stream and data lanes of one connection. A listening node is
+// dialed for everything except replies, so two listening nodes have two sessions. A
+// client's single session serves both directions.
 type session struct {
 	Peer
 	e       *Endpoint
-	secret  string // that the peer quotes to open a data lane
-	link    *Link  // holds what waits for the peer; nil if the peer is dialled for that
-	replies *Link  // of this session alone, for the peer's requests; nil if link is not
+	secret  string // presented by the peer to open a data lane
+	link    *Link  // queues messages for the peer; nil if they use another session
+	replies *Link  // queues replies to this session's requests; set only if link is nil
 	control outbox
-	heard   atomic.Int64   // when the last frame came, by the Endpoint's clock
-	quiet   int            // ticks since the last heartbeat; only beat uses it
-	talking atomic.Int64   // streams on which the peer has not said goodbye
-	done    chan struct{}  // closed when the session has failed
-	ended   chan struct{}  // closed when nothing here depends on it any more
-	lanes   sync.WaitGroup // readers of data lanes; none begins after the session has failed
+	heard   atomic.Int64   // when the last frame arrived, on the Endpoint's clock
+	quiet   int            // ticks since the last heartbeat; used only by beat
+	talking atomic.Int64   // streams on which the peer has not sent Goodbye
+	done    chan struct{}  // closed when the session fails
+	ended   chan struct{}  // closed when cleanup is complete
+	lanes   sync.WaitGroup // data lane readers; none starts after the session fails
 
 	mu      sync.Mutex
-	err     error                    // why it failed
+	err     error                    // why the session failed
 	joined  [MaxLanes]bool           // lanes that the peer opened
-	asks    map[string]*actor.Future // written requests, by their senders' ids
-	sweepAt int                      // size at which asks is rid of those that are complete
-	watches map[Watch]bool           // of actors here by actors there
+	asks    map[string]*actor.Future // requests in flight, by sender ID
+	sweepAt int                      // size at which completed requests are pruned
+	watches map[Watch]bool           // the peer's watches of local actors
 }
 
 func newSession(e *Endpoint, p Peer, l *Link, talking int) *session {
@@ -68,14 +68,14 @@ func (s *session) over() bool {
 	}
 }
 
-// hear takes note that the peer has said something, and silence is how long it has not.
+// hear records that a frame has arrived. silence returns the time since the last one.
 func (s *session) hear() { s.heard.Store(int64(s.e.read())) }
 
 func (s *session) silence() time.Duration { return s.e.read() - time.Duration(s.heard.Load()) }
 
-// due reports, at each tick, whether the peer has to be told that this node lives: if
-// with the next tick half of its patience would be over. What else is sent does not count,
-// as a large message may take longer than that to arrive.
+// due reports whether a heartbeat should be sent on this tick, which is the case if half
+// of the peer's timeout would pass before the next one. Other traffic does not count,
+// because a large message may take longer than that to arrive.
 func (s *session) due() bool {
 	s.quiet++
 	if s.e.config.Sparing && 2*time.Duration(s.quiet+1)*s.e.config.Heartbeat <= s.patience {
@@ -85,8 +85,8 @@ func (s *session) due() bool {
 	return true
 }
 
-// serveControl and serveLane start the reader and the writer of a stream. They end with
-// the session, and the session with them.
+// serveControl and serveLane start a stream's reader and writer. They exit when the
+// session ends, and an error in either ends the session.
 func (s *session) serveControl(st stream) {
 	s.serve(func() error { return s.read(st, s.readControl) }, func() error { return s.control.write(s, st) })
 }
@@ -144,7 +144,7 @@ func (s *session) read(st stream, handle func(*inbound) error) (err error) {
 	}
 }
 
-// outbound is what leaves on the session's lanes.
+// outbound returns the link whose messages this session's lanes carry.
 func (s *session) outbound() *Link {
 	if s.link != nil {
 		return s.link
@@ -152,12 +152,12 @@ func (s *session) outbound() *Link {
 	return s.replies
 }
 
-// laneReader returns the handler of a data lane's frames.
+// laneReader returns the handler for a data lane's frames.
 func (s *session) laneReader() func(*inbound) error {
 	batch := wire.NewReader(s.e.config.Types, s.Address)
 	return func(f *inbound) error {
 		if f.Batch == nil {
-			return s.e.violation("wrong frame", codes.InvalidArgument, "a data lane carries batches only")
+			return s.e.violation("wrong frame", codes.InvalidArgument, "a data lane carries only batches")
 		}
 		if err := batch.Read(f.Batch); err != nil {
 			return s.e.violation("malformed batch", codes.InvalidArgument, "malformed batch: %v", err)
@@ -171,7 +171,7 @@ func (s *session) laneReader() func(*inbound) error {
 	}
 }
 
-// fail ends the session, unless it has ended already.
+// fail ends the session with err, unless it has already ended.
 func (s *session) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,9 +181,9 @@ func (s *session) fail(err error) {
 	}
 }
 
-// end clears up after the session has failed: requests without a reply have an
-// unknown outcome, and the peer's actors watch nothing here any more. It returns when
-// all that has arrived was handed over, as what comes over the next session is later.
+// end cleans up a failed session. It fails unanswered requests with an unknown outcome
+// and removes the peer's watches. It waits until all received messages have been
+// delivered, so that messages on the next session cannot overtake them.
 func (s *session) end() {
 	s.mu.Lock()
 	asks, watches := s.asks, s.watches
@@ -205,14 +205,13 @@ func (s *session) end() {
 	close(s.ended)
 }
 
-// broken is what becomes of a request that was sent over a session which has
-// failed.
+// broken returns the error for a request that was sent over a failed session.
 func (s *session) broken() error {
 	<-s.done
 	return wire.Fault(actor.ErrUnknownOutcome, "the connection to %s ended after the request was sent: %s", s.Address, reason(s.err))
 }
 
-// track remembers the futures of a batch that is about to be written.
+// track records the futures in a batch that is about to be written.
 func (s *session) track(b *wire.Batch) {
 	if len(b.Asks) == 0 {
 		return
@@ -240,7 +239,7 @@ func (s *session) track(b *wire.Batch) {
 	}
 }
 
-// asked takes the future, if it is still known, whose request came back.
+// asked removes and returns the future of a bounced request, or nil.
 func (s *session) asked(id string) *actor.Future {
 	s.mu.Lock()
 	defer s.mu.Unlock()

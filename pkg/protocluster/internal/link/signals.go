@@ -10,27 +10,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const maxWatches = 10_000 // by the actors of one client
+const maxWatches = 10_000 // per client
 
-// signal queues what must not get lost: if too much waits, the session ends,
-// and the next one begins with what is true then.
+// signal queues a signal that must not be lost. If the outbox is full, it ends the
+// session, and the next session resynchronizes the state.
 func (s *session) signal(kind remotepb.Signal_Kind, to, from string, err error) {
 	if !s.control.push(&remotepb.Signal{Kind: kind, To: to, From: from, Failure: wire.PackFailure(err)}) {
-		s.fail(wire.Fault(wire.ErrUnreachable, "%s does not read what it is told", s.Address))
+		s.fail(wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address))
 	}
 }
 
-// Bounce is what the peer is told of its message m, which came to nothing.
+// Bounce returns the signal that tells the peer that its message m was not delivered.
 func (e *Endpoint) Bounce(m wire.Message, err error) *remotepb.Signal {
 	f := wire.PackFailure(err)
 	e.Reject(strings.ToLower(strings.ReplaceAll(f.Code.String(), "_", " ")))
 	return &remotepb.Signal{Kind: remotepb.Signal_BOUNCE, To: m.From, From: m.To, Type: m.Type, Failure: f}
 }
 
-// readControl handles a frame of the control stream.
+// readControl handles a frame on the control stream.
 func (s *session) readControl(f *inbound) error {
 	if f.Hello != nil || f.Join != nil || f.Batch != nil {
-		return s.e.violation("wrong frame", codes.InvalidArgument, "the control stream carries signals only")
+		return s.e.violation("wrong frame", codes.InvalidArgument, "the control stream carries only signals")
 	}
 	signals, err := wire.ReadSignals(f.Signals)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *session) readControl(f *inbound) error {
 	return nil
 }
 
-// watch has an actor of the peer told of the end of one here.
+// watch registers one of the peer's actors as a watcher of a local actor.
 func (s *session) watch(w Watch) {
 	s.mu.Lock()
 	full := s.Client && len(s.watches) >= maxWatches
@@ -70,13 +70,13 @@ func (s *session) watch(w Watch) {
 	if full {
 		s.e.Reject("too many watches")
 		s.signal(remotepb.Signal_TERMINATED, w.Watcher, w.Watched,
-			wire.Fault(wire.ErrForbidden, "a client may watch %d actors", maxWatches))
+			wire.Fault(wire.ErrForbidden, "a client may watch at most %d actors", maxWatches))
 		return
 	}
 	s.e.node.Watched(s.Address, w)
 }
 
-// unwatch takes a watch of the peer back; false if there was none.
+// unwatch removes one of the peer's watches and reports whether it existed.
 func (s *session) unwatch(w Watch) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,18 +85,17 @@ func (s *session) unwatch(w Watch) bool {
 	return watched
 }
 
-// terminated tells an actor here that one of the peer, which it watches, has
-// ended.
+// terminated notifies a local watcher that one of the peer's actors has stopped.
 func (s *session) terminated(signal *remotepb.Signal) {
 	w := Watch{Watcher: signal.To, Watched: signal.From}
 	if l := s.outbound(); l == nil || !l.unwatch(w) {
-		s.e.Reject("terminated without watch") // or it was taken back meanwhile
+		s.e.Reject("terminated without watch") // or the watch was just canceled
 		return
 	}
 	s.e.node.Terminated(s.Address, w, wire.UnpackFailure(signal.Failure))
 }
 
-// bounced handles what became of a message that was sent over this session.
+// bounced handles a message that the peer could not deliver.
 func (s *session) bounced(signal *remotepb.Signal) {
 	err := wire.UnpackFailure(signal.Failure)
 	if err == nil {
@@ -106,7 +105,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	switch f := s.asked(signal.To); {
 	case f != nil:
 		f.Fail(err)
-	case s.link == nil && !to.IsFuture() && !s.e.known(s.Address).both: // only replies went there
+	case s.link == nil && !to.IsFuture() && !s.e.known(s.Address).both: // this session carried only replies
 		s.e.Reject("bounce of nothing")
 	default:
 		m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type}

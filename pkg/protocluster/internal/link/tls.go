@@ -11,7 +11,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
-// serverTLS is what a node that listens demands: a certificate of every peer.
+// serverTLS returns the listener's credentials. With TLS, every peer must present a
+// certificate.
 func (e *Endpoint) serverTLS() credentials.TransportCredentials {
 	c := e.config.TLS
 	if c == nil {
@@ -25,8 +26,8 @@ func (e *Endpoint) serverTLS() credentials.TransportCredentials {
 	return patient{credentials.NewTLS(c), e}
 }
 
-// patient lets a peer that is refused read why. If its connection were closed
-// at once, what it has sent meanwhile would reset it, and the alert be lost.
+// patient is credentials that let a rejected peer read the TLS alert. Closing the
+// connection immediately, with unread data, would reset it and lose the alert.
 type patient struct {
 	credentials.TransportCredentials
 	e *Endpoint
@@ -45,8 +46,8 @@ func (p patient) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo,
 	return nil, nil, errors.Join(err, conn.Close())
 }
 
-// unclosed is a connection that its user does not close, and closing one that
-// closes another with itself.
+// unclosed is a connection that ignores Close. closing is a connection that also closes
+// the underlying one.
 type (
 	unclosed struct{ net.Conn }
 	closing  struct {
@@ -68,8 +69,8 @@ func clientTLS(c *tls.Config) credentials.TransportCredentials {
 	if show := c.GetCertificate; show != nil && len(c.Certificates) == 0 && c.GetClientCertificate == nil {
 		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			cert, err := show(&tls.ClientHelloInfo{})
-			if err == nil && cert == nil { // for which package tls is not prepared
-				err = errors.New("GetCertificate has none to show without a server's name; set GetClientCertificate too")
+			if err == nil && cert == nil { // crypto/tls does not handle a nil certificate
+				err = errors.New("GetCertificate returned no certificate for an empty server name; set GetClientCertificate too")
 			}
 			return cert, err
 		}

@@ -5,15 +5,15 @@ import (
 	"sync/atomic"
 )
 
-// way holds the connections to one address: the session that the other node has opened,
-// the link that this one has dialled, or both.
+// way holds the connections to one address: the inbound session, the outbound link, or
+// both.
 type way struct {
 	accepted *session
 	link     *Link
-	both     bool // everything takes accepted, not only replies: the other cannot be dialled
+	both     bool // the peer is undialable, so all messages use accepted, not only replies
 }
 
-// outward is the link over which messages go there, nil if one has to be made.
+// outward returns the link to send a message on, or nil if one must be created.
 func (w *way) outward(reply bool) *Link {
 	if (reply || w.both) && w.accepted != nil && w.accepted.replies != nil {
 		return w.accepted.replies
@@ -21,15 +21,15 @@ func (w *way) outward(reply bool) *Link {
 	return w.link
 }
 
-// recent has ways that were asked for lately, and finds them without a lock: also those
-// who only read under one write to it, and so wait for each other. Make it with newRecent. Its methods may be called concurrently.
+// recent is a lock-free cache of address lookups. Even a read lock would make readers
+// contend for a cache line. Create it with newRecent. It is safe for concurrent use.
 type recent struct {
 	seed    maphash.Seed
-	changes atomic.Uint64 // how often a way was changed
+	changes atomic.Uint64 // incremented on every change
 	places  [64]atomic.Pointer[lately]
 }
 
-// lately is a way that was looked up when there had been so many changes.
+// lately is a cache entry, which is valid as long as the change count is the same.
 type lately struct {
 	way
 
@@ -39,7 +39,7 @@ type lately struct {
 
 func newRecent() *recent { return &recent{seed: maphash.MakeSeed()} }
 
-// find returns the way to address: as of lately, if none was changed since, else by
+// find returns the cached entry for address if it is still valid, and otherwise calls
 // lookUp.
 func (r *recent) find(address string, lookUp func(address string) way) way {
 	place, changes := r.place(address), r.changes.Load()
@@ -49,13 +49,14 @@ func (r *recent) find(address string, lookUp func(address string) way) way {
 		return l.way
 	}
 	w := lookUp(address)
-	if !current { // two addresses with one place would take it from each other each time
+	if !current { // keep colliding addresses from evicting each other
 		place.Store(&lately{w, address, changes})
 	}
 	return w
 }
 
-// changed is called after a way was changed, and before its change counts as done.
+// changed invalidates the cache. It must be called after each change, before the lock is
+// released.
 func (r *recent) changed() { r.changes.Add(1) }
 
 func (r *recent) place(address string) *atomic.Pointer[lately] {

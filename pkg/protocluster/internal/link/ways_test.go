@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// book is where ways are looked up, and by whom recently.
+// book is a cache together with its backing map.
 type book struct {
 	*recent
 
@@ -23,7 +23,7 @@ func (b *book) find(address string) way {
 	})
 }
 
-// addresses returns n that all have one place, or each its own.
+// addresses returns n addresses that all share a cache slot or all have different ones.
 func (b *book) addresses(n int, onePlace bool) []string {
 	var all []string
 	for port := 8000; len(all) < n; port++ {
@@ -45,21 +45,21 @@ func TestRecent_LooksUpOnceUntilAChange(t *testing.T) {
 	check := func(what, address string, want way, lookUps int) {
 		t.Helper()
 		if got := b.find(address); got != want || b.lookUps != lookUps {
-			t.Errorf("%s: %v after %d look-ups, want %v after %d", what, got, b.lookUps, want, lookUps)
+			t.Errorf("%s: %v after %d lookups, want %v after %d", what, got, b.lookUps, want, lookUps)
 		}
 	}
 	check("the first time", near, one, 1)
 	check("the second time", near, one, 1)
-	check("what there is not", far, way{}, 2)
-	check("still not", far, way{}, 2)
+	check("missing address", far, way{}, 2)
+	check("missing address again", far, way{}, 2)
 	b.ways[far] = other
 	b.changed()
 	check("after a change", far, other, 3)
 	check("the other after a change", near, one, 4)
-	check("all is known again", far, other, 4)
+	check("cached again", far, other, 4)
 }
 
-// Addresses that would take each other's place are told apart, and the first keeps it.
+// Colliding addresses get the right results, and the first one keeps the slot.
 func TestRecent_TellsAddressesOfOnePlaceApart(t *testing.T) {
 	b := &book{recent: newRecent(), ways: make(map[string]way)}
 	rivals := b.addresses(3, true)
@@ -69,16 +69,16 @@ func TestRecent_TellsAddressesOfOnePlaceApart(t *testing.T) {
 	for range 2 {
 		for _, address := range rivals {
 			if got := b.find(address); got != b.ways[address] {
-				t.Errorf("the way to %s is another's", address)
+				t.Errorf("lookup of %s returned another address's entry", address)
 			}
 		}
 	}
 	if b.lookUps != 5 {
-		t.Errorf("%d look-ups, want 5: one of the first, two of each other", b.lookUps)
+		t.Errorf("%d lookups, want 5: one for the first address and two for each other", b.lookUps)
 	}
 }
 
-// Once a change is done, nobody gets what was before.
+// No reader sees a stale entry after a change has completed.
 func TestRecent_Race(t *testing.T) {
 	r := newRecent()
 	var mu sync.Mutex
@@ -89,7 +89,7 @@ func TestRecent_Race(t *testing.T) {
 		defer mu.Unlock()
 		return way{link: now}
 	}
-	var done atomic.Int64 // changes
+	var done atomic.Int64 // completed changes
 	number := make(map[*Link]int64)
 	for i := range links {
 		number[&links[i]] = int64(i)
@@ -100,7 +100,7 @@ func TestRecent_Race(t *testing.T) {
 			for done.Load() < int64(len(links)-1) {
 				least := done.Load()
 				if got := number[r.find("10.0.0.1:8090", lookUp).link]; got < least {
-					t.Errorf("the way is that of change %d after change %d", got, least)
+					t.Errorf("got the entry from change %d after change %d", got, least)
 					return
 				}
 			}

@@ -1,4 +1,4 @@
-// Package refusal tells whether a node that ended a call will do the same next time.
+// Package refusal classifies the gRPC errors with which a node rejects a call.
 package refusal
 
 import (
@@ -6,8 +6,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Lasting reports whether err is a gRPC status by which a node refuses what the caller is
-// or says, and not one of a moment.
+// Lasting reports whether err is a gRPC status that rejects the caller or its request, so
+// that a retry would fail too.
 func Lasting(err error) bool {
 	switch status.Code(err) {
 	case codes.FailedPrecondition, codes.PermissionDenied, codes.InvalidArgument, codes.Unimplemented, codes.Unauthenticated:

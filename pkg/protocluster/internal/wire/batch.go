@@ -11,45 +11,46 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Bounds of what travels together.
+// Batch limits.
 const (
-	BatchBytes = 64 << 10 // a batch is full at this size; a larger message travels alone
-	BatchCount = 1000     // messages, or signals, in a frame
-	Overhead   = 48       // bytes that each costs beside its content
+	BatchBytes = 64 << 10 // size of a full batch; a larger message is sent alone
+	BatchCount = 1000     // maximum number of messages or signals in a frame
+	Overhead   = 48       // bytes counted per message in addition to its content
 )
 
-// smallPayload is how many bytes of payload a batch gets first; BatchBytes are
-// next, so that none grows, copied, by the power of two.
+// smallPayload is the initial capacity of a batch's payload. The next step is BatchBytes,
+// which avoids the copies of repeated doubling.
 const smallPayload = 4 << 10
 
-// largeMessage is a size from which on copying a message costs more than bytes of its own,
-// which the batch keeps. They have a capacity of more than BatchBytes.
+// largeMessage is the size above which a message gets its own buffer, because that is
+// cheaper than copying it. Such a buffer has a capacity above BatchBytes, and the batch
+// takes ownership of it.
 const largeMessage = 16 << 10
 
-const batchField protowire.Number = 4 // of a Frame
+const batchField protowire.Number = 4 // field number in Frame
 
-const headerCount = 64 // keys and values in a message's header
+const headerCount = 64 // maximum number of header keys plus values
 
-// Parcel is a message for an actor of another node.
+// A Parcel is a message for an actor on another node.
 type Parcel struct {
-	Target, Sender string        // ids
-	Future         *actor.Future // of the sender, if it is one
-	Reply          bool          // to a future, which gets one message
+	Target, Sender string        // actor IDs
+	Future         *actor.Future // non-nil if the sender is a future
+	Reply          bool          // whether the target is a future
 	Meta           *actor.Meta
-	Lend           func(n int) *[]byte // where bytes for a large message come from; nil: nowhere
+	Lend           func(n int) *[]byte // allocates buffers for large messages; may be nil
 
 	typ     string
 	payload []byte
 	size    int
 }
 
-// Pack encodes message into buf, which belongs to p until p was added to a
-// batch, and refuses what the receiver would have to refuse.
+// Pack encodes message into buf, and returns an error if the receiver would reject it. p
+// owns buf until p has been added to a batch.
 //
-// What most messages have no need of is in other functions, here and in encode: it
-// would take 0.6 KiB of the stack of each asker, and the stacks of many do not fit a
-// processor's cache. With one reading of the clock a batch, asks of 512 take 0.96
-// of the processor time.
+// Uncommon cases are in separate functions, here and in encode. Inline, they would add
+// 0.6 KiB to every caller's stack, and the stacks of many callers would no longer fit in
+// the CPU cache. Together with reading the clock once per batch, this saves 4% of CPU
+// time with 512 concurrent callers.
 func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
 	if p.typ, p.payload, err = types.encode((*buf)[:0], p.Lend, message); err != nil {
 		return err
@@ -72,7 +73,7 @@ func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err er
 	return nil
 }
 
-// slim makes p, which is too large, fit, if only what was written twice is too much.
+// slim tries to make an oversized p fit by encoding the message without redundancy.
 func (p *Parcel) slim(types *Types, message any, limit int) bool {
 	rest := p.size - len(p.payload)
 	payload := types.once(message, limit-rest)
@@ -83,8 +84,8 @@ func (p *Parcel) slim(types *Types, message any, limit int) bool {
 	return true
 }
 
-// addHeader adds the size of the header and the method, and reports whether they can be
-// sent.
+// addHeader adds the size of the header and method to p, and reports whether they are
+// valid UTF-8.
 func (p *Parcel) addHeader() (valid bool) {
 	p.size += len(p.Meta.Method) + 4
 	valid = utf8.ValidString(p.Meta.Method)
@@ -102,24 +103,24 @@ func (p *Parcel) headers() int {
 	return len(p.Meta.Header)
 }
 
-// fault is why p cannot be sent.
+// fault returns the reason that p cannot be sent.
 func (p *Parcel) fault(valid bool, limit int) error {
 	switch n := p.headers(); {
 	case n > headerCount/2:
-		return Fault(ErrTooLarge, "%d headers are more than %d; put them into the message", n, headerCount/2)
+		return Fault(ErrTooLarge, "%d headers exceed the limit of %d; move the data into the message", n, headerCount/2)
 	case !valid:
-		return Fault(ErrMalformed, "an id, method or header is not valid UTF-8, in a message (%s) for %q; escape it", p.typ, p.Target)
+		return Fault(ErrMalformed, "an ID, method or header of a message (%s) for %q is not valid UTF-8; escape it", p.typ, p.Target)
 	}
 	mend := "split it"
 	if names := p.size - len(p.payload); names > len(p.payload) {
-		mend = fmt.Sprintf("shorten its ids and headers, which have %d", names)
+		mend = fmt.Sprintf("shorten its IDs and headers, which take %d bytes", names)
 	}
 	return Fault(ErrTooLarge, "a message of %d bytes (%s) exceeds the limit of %d; %s, or raise WithMaxMessageBytes on both nodes",
 		p.size, p.typ, limit, mend)
 }
 
-// Spare returns the bytes of a large message that no batch has kept, when p was added or
-// never will be; nil if there are none.
+// Spare returns the buffer of a large message if no batch took ownership of it, and nil
+// otherwise. Call it after p has been added or rejected.
 func (p *Parcel) Spare() *[]byte {
 	if cap(p.payload) <= BatchBytes {
 		return nil
@@ -129,32 +130,32 @@ func (p *Parcel) Spare() *[]byte {
 	return &spare
 }
 
-// Size is what p, once packed, takes of a batch or a queue, in bytes.
+// Size returns the number of bytes that a packed p occupies in a batch or queue.
 func (p *Parcel) Size() int { return p.size }
 
-// Batch gathers the messages that a lane sends at once, while the one before is
-// on its way. The zero Batch is empty and ready to use.
+// A Batch collects the messages that a lane sends together, while the previous batch is
+// in flight. The zero value is an empty batch.
 type Batch struct {
-	Asks []Ask               // requests whose senders wait
-	Lend func(n int) *[]byte // where bytes for a payload come from; nil: nowhere
+	Asks []Ask               // requests whose callers are waiting
+	Lend func(n int) *[]byte // allocates payload buffers; may be nil
 
 	content                 columns
 	types, targets, senders names
 	size                    int
 }
 
-// Ask is a request in a batch whose sender waits for the reply.
+// An Ask is a request in a batch whose caller is waiting for the reply.
 type Ask struct {
 	Future  *actor.Future
 	message int
 }
 
-// Reset empties b for its next use.
+// Reset empties b for reuse.
 func (b *Batch) Reset() {
 	clear(b.Asks)
 	b.Asks, b.size = b.Asks[:0], 0
 	if cap(b.content.payload) > BatchBytes {
-		b.content.payload = nil // of a larger message, which travelled alone
+		b.content.payload = nil // do not retain the buffer of a large message
 	}
 	b.content.reset()
 	b.types.reset()
@@ -162,10 +163,10 @@ func (b *Batch) Reset() {
 	b.senders.reset()
 }
 
-// Len is the number of parcels in b.
+// Len returns the number of parcels in b.
 func (b *Batch) Len() int { return len(b.content.typ) }
 
-// Size is the sum of the sizes of the parcels in b.
+// Size returns the total size of the parcels in b.
 func (b *Batch) Size() int { return b.size }
 
 // Fits reports whether b has room for p.
@@ -173,7 +174,7 @@ func (b *Batch) Fits(p *Parcel) bool {
 	return len(b.content.typ) < BatchCount && b.size+p.size <= BatchBytes
 }
 
-// Add adds a parcel that was packed.
+// Add adds a packed parcel to b.
 func (b *Batch) Add(p *Parcel) {
 	c := &b.content
 	n, sender := len(c.typ), uint32(0)
@@ -200,8 +201,8 @@ func (b *Batch) Add(p *Parcel) {
 	}
 }
 
-// store adds a message's bytes to the payload. Those of a large message, which
-// nobody else has, become the payload: they are kept.
+// store appends a message to the payload. If the payload is empty and the message has its
+// own large buffer, store takes ownership of that buffer and returns true.
 func (b *Batch) store(bytes []byte) (kept bool) {
 	payload := &b.content.payload
 	need := len(*payload) + len(bytes)
@@ -221,11 +222,11 @@ func (b *Batch) store(bytes []byte) (kept bool) {
 	return false
 }
 
-// Asker is the id under which the receiver knows a's future.
+// Asker returns the ID by which the receiver knows a's future.
 func (b *Batch) Asker(a Ask) string { return b.content.senders[b.content.sender[a.message]-1] }
 
-// Seal makes b ready to be written now: requests that nobody waits for any
-// more are withdrawn, deadlines become the time that remains.
+// Seal prepares b for writing. It withdraws requests whose callers have stopped waiting,
+// and converts deadlines to remaining durations.
 func (b *Batch) Seal() {
 	b.Asks = slices.DeleteFunc(b.Asks, func(a Ask) bool {
 		sent := a.Future.MarkSent()
@@ -245,33 +246,33 @@ func (b *Batch) Seal() {
 	}
 }
 
-// FrameSize is how many bytes AppendFrame appends.
+// FrameSize returns the number of bytes that AppendFrame appends.
 func (b *Batch) FrameSize() int { return 1 + protowire.SizeBytes(b.content.encoded()) }
 
-// AppendFrame appends a Frame of remote.proto that carries b, encoded.
+// AppendFrame appends the encoding of a remotepb.Frame that contains b.
 func (b *Batch) AppendFrame(buf []byte) []byte {
 	return append(b.AppendHead(buf), b.content.payload...)
 }
 
-// AppendHead appends such a frame but for the payload, which is its end.
+// AppendHead is like AppendFrame, but omits the payload, which comes last.
 func (b *Batch) AppendHead(buf []byte) []byte {
 	buf = protowire.AppendTag(buf, batchField, protowire.BytesType)
 	buf = protowire.AppendVarint(buf, uint64(b.content.encoded()))
 	return b.content.append(buf)
 }
 
-// PayloadSize is how many bytes the payload has.
+// PayloadSize returns the length of the payload.
 func (b *Batch) PayloadSize() int { return len(b.content.payload) }
 
-// Detach takes the payload out of b, which is reset next.
+// Detach removes and returns the payload. b must be reset afterward.
 func (b *Batch) Detach() *[]byte {
 	payload := b.content.payload
 	b.content.payload = nil
 	return &payload
 }
 
-// BatchOf returns the batch in a frame that carries a batch and nothing else, as
-// a part of frame; false for any other frame, which is to be decoded as such.
+// BatchOf returns the subslice of frame that holds its batch, if the frame contains
+// nothing else. Otherwise ok is false, and the frame must be decoded normally.
 func BatchOf(frame []byte) (batch []byte, ok bool) {
 	field, kind, n := protowire.ConsumeTag(frame)
 	if n < 0 || field != batchField || kind != protowire.BytesType {
@@ -281,8 +282,9 @@ func BatchOf(frame []byte) (batch []byte, ok bool) {
 	return batch, m >= 0 && n+m == len(frame)
 }
 
-// Refuse fails the requests in b, which was not sent, with err and returns the
-// other messages, without their meta. One that cannot be read is a Bounced.
+// Refuse fails the requests in the unsent batch b with err, and returns the other
+// messages without their metadata. A message that cannot be decoded is returned as a
+// [Bounced].
 func (b *Batch) Refuse(types *Types, err error) []Message {
 	c := &b.content
 	for _, a := range b.Asks {
@@ -304,10 +306,10 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 	return refused
 }
 
-// names finds the place of a name in one column of a batch.
+// names interns the strings in one column of a batch.
 type names struct {
-	places map[string]uint32 // from the second name on
-	last   uint32            // place asked for most recently: often, the next is the same
+	places map[string]uint32 // populated once there is a second name
+	last   uint32            // the most recent index, which is often needed again
 }
 
 func (n *names) reset() {

@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// fill adds n messages to b, from one of so many senders each.
+// fill adds n messages to b, spread over the given number of senders.
 func fill(t testing.TB, types *wire.Types, b *wire.Batch, n, senders int, meta *actor.Meta) {
 	t.Helper()
 	message, buf := wrapperspb.Bytes(make([]byte, 30)), new([]byte)
@@ -32,8 +32,7 @@ func fill(t testing.TB, types *wire.Types, b *wire.Batch, n, senders int, meta *
 	}
 }
 
-// A batch is what protobuf makes of a frame of remote.proto, and is read as what
-// was written, also when it is used again.
+// A batch encodes as a valid protobuf Frame and round-trips, including after reuse.
 func TestBatchIsAFrame(t *testing.T) {
 	types, _ := wire.NewTypes()
 	b, r := new(wire.Batch), wire.NewReader(types, "a:1")
@@ -44,7 +43,7 @@ func TestBatchIsAFrame(t *testing.T) {
 		b.Seal()
 		raw := b.AppendFrame(nil)
 		if len(raw) != b.FrameSize() {
-			t.Errorf("a frame of %d bytes, announced as %d", len(raw), b.FrameSize())
+			t.Errorf("frame has %d bytes, but FrameSize() = %d", len(raw), b.FrameSize())
 		}
 		var frame remotepb.Frame
 		var content remotepb.Batch
@@ -77,18 +76,17 @@ func TestBatchIsAFrame(t *testing.T) {
 	}
 }
 
-// What remains until a deadline counts from when a batch is read, not from when the
-// one before was.
+// Deadlines are relative to when their own batch is read, not an earlier one.
 func TestReader_DeadlinesCountFromTheirBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		types, _ := wire.NewTypes()
 		b, r := new(wire.Batch), wire.NewReader(types, "a:1")
 		for round := range 2 {
 			fill(t, types, b, 2, 2, &actor.Meta{Deadline: time.Now().Add(time.Hour)})
-			testkit.Advance(time.Minute) // until it is written
+			testkit.Advance(time.Minute) // before the write
 			b.Seal()
 			batch, _ := wire.BatchOf(b.AppendFrame(nil))
-			testkit.Advance(time.Minute) // until it is read
+			testkit.Advance(time.Minute) // before the read
 			if err := r.Read(batch); err != nil {
 				t.Fatal(err)
 			}
@@ -104,8 +102,8 @@ func TestReader_DeadlinesCountFromTheirBatch(t *testing.T) {
 	})
 }
 
-// A payload can be sent without being copied into the frame; that of a large
-// message is what the message was encoded into.
+// A payload can be sent without copying it into the frame. A large message's own buffer
+// becomes the payload.
 func TestBatch_Detach(t *testing.T) {
 	types, _ := wire.NewTypes()
 	lent := 0
@@ -126,17 +124,17 @@ func TestBatch_Detach(t *testing.T) {
 		head := b.AppendHead(nil)
 		payload := *b.Detach()
 		if len(payload) != size || !bytes.Equal(append(head, payload...), whole) {
-			t.Errorf("%d of %d bytes: the parts of a frame are not the frame", row.messages, row.bytes)
+			t.Errorf("%d messages of %d bytes: head and payload differ from the whole frame", row.messages, row.bytes)
 		}
 		if lent != row.lent {
-			t.Errorf("%d of %d bytes: %d payloads were lent, want %d", row.messages, row.bytes, lent, row.lent)
+			t.Errorf("%d messages of %d bytes: %d buffers were allocated, want %d", row.messages, row.bytes, lent, row.lent)
 		}
 		b.Reset()
 	}
 }
 
-// A large message is encoded into bytes of its own, which become the payload of an empty
-// batch. What no batch keeps is given back, once.
+// A large message has its own buffer, which becomes the payload of an empty batch.
+// Otherwise, Spare returns the buffer exactly once.
 func TestParcel_Spare(t *testing.T) {
 	types, err := wire.NewTypes()
 	require.NoError(t, err)
@@ -154,31 +152,31 @@ func TestParcel_Spare(t *testing.T) {
 	small, first, second := pack(1000), pack(20_000), pack(20_000)
 	assert.Equal(t, 2, lent)
 	b.Add(first)
-	assert.Nil(t, first.Spare(), "the batch has its bytes")
+	assert.Nil(t, first.Spare(), "the batch owns the buffer")
 	b.Add(second)
 	b.Add(small)
 	assert.NotNil(t, second.Spare())
-	assert.Nil(t, second.Spare(), "given back already")
+	assert.Nil(t, second.Spare(), "already returned")
 	assert.Nil(t, small.Spare())
 	assert.Greater(t, b.PayloadSize(), 41_000)
 }
 
-// A frame that carries more than a batch is for protobuf to decode.
+// A frame that contains more than a batch is left to the protobuf decoder.
 func TestBatchOfOtherFrames(t *testing.T) {
 	for _, f := range []*remotepb.Frame{
 		{}, {Goodbye: true}, {Signals: []byte{1}}, {Batch: []byte{1, 2}, Goodbye: true}, {Hello: &remotepb.Hello{}},
 	} {
 		raw, _ := proto.Marshal(f)
 		if batch, ok := wire.BatchOf(raw); ok {
-			t.Errorf("%v was taken for a batch %v", f, batch)
+			t.Errorf("BatchOf(%v) = %v, want no batch", f, batch)
 		}
 	}
 	if _, ok := wire.BatchOf([]byte{4<<3 | 2, 5, 1}); ok {
-		t.Error("a batch that is cut off was taken")
+		t.Error("BatchOf accepted a truncated batch")
 	}
 }
 
-// BenchmarkBatch writes and reads batches, in nanoseconds a message.
+// BenchmarkBatch writes and reads batches, and reports nanoseconds per message.
 func BenchmarkBatch(bench *testing.B) {
 	for _, n := range []int{1, 1000} {
 		bench.Run(fmt.Sprint(n), func(bench *testing.B) {

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-// ReadSignals reads signals that another node sent, at most BatchCount.
+// ReadSignals decodes up to BatchCount signals from another node.
 func ReadSignals(raw []byte) ([]*remotepb.Signal, error) {
 	if err := bound(raw, BatchCount); err != nil {
 		return nil, err
@@ -19,9 +19,8 @@ func ReadSignals(raw []byte) ([]*remotepb.Signal, error) {
 	return all.Signals, err
 }
 
-// bound reads over the fields of an encoded message and fails if one occurs
-// more than limit times, so that a few megabytes of tiny ones are refused
-// before they become gigabytes of structs.
+// bound scans an encoded message and fails if any field occurs more than limit times.
+// This keeps a few megabytes of tiny fields from decoding into gigabytes of structs.
 func bound(raw []byte, limit int) error {
 	var seen [16]int
 	for len(raw) > 0 {
@@ -29,9 +28,9 @@ func bound(raw []byte, limit int) error {
 		if n < 0 {
 			return protowire.ParseError(n)
 		}
-		field := min(number, 15) // 15 is any that this version does not know
+		field := min(number, 15) // unknown fields share index 15
 		if seen[field]++; seen[field] > limit {
-			return fmt.Errorf("more than %d of field %d", limit, number)
+			return fmt.Errorf("more than %d occurrences of field %d", limit, number)
 		}
 		raw = raw[n:]
 	}

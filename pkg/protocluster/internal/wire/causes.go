@@ -16,23 +16,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-// What of an error's tree crosses beside its text.
+// Limits on the part of an error tree that is sent with the error's text.
 const (
 	causeCount = 32
 	causeBytes = 16 << 10
 )
 
-// statusType is the Type of a Cause that is a status of gRPC.
+// statusType is the Type of a Cause that holds a gRPC status.
 const statusType = "google.rpc.Status"
 
-// named is an error that both nodes have, under what it is called between them.
-// An error of errors.New has no name in Go but its text.
+// named identifies an error across nodes by its type and text. An error from errors.New
+// has no other identity.
 type named struct{ typ, text string }
 
 func nameOf(err error) named { return named{reflect.TypeOf(err).String(), err.Error()} }
 
-// plain reports whether err was made by errors.New or fmt.Errorf, so that nothing
-// is in it but its text and what it wraps.
+// plain reports whether err was created by errors.New or fmt.Errorf, and so consists only
+// of its text and the errors it wraps.
 func plain(err error) bool {
 	switch reflect.TypeOf(err).String() {
 	case "*errors.errorString", "*fmt.wrapError", "*fmt.wrapErrors":
@@ -41,32 +41,32 @@ func plain(err error) bool {
 	return false
 }
 
-// addError has errors.Is find err itself on the other node. Of another of the same
-// name it could not be told apart.
+// addError registers err so that errors.Is matches it across nodes. It fails if a
+// different error has the same type and text.
 func (t *Types) addError(err error) (fault error) {
 	defer func() {
-		_ = recover() // the value is there for its type, and has no text
+		_ = recover() // a value passed only for its type may panic in Error
 	}()
 	name := nameOf(err)
 	known := t.errors[name]
 	switch {
-	case !reflect.ValueOf(err).Comparable(): // errors.Is never finds it
+	case !reflect.ValueOf(err).Comparable(): // errors.Is cannot match it
 	case known == nil:
 		t.errors[name] = err
-	case known != err && plain(err): //nolint:errorlint // it is about these very errors
-		return fmt.Errorf("remote: WithTypes got two errors that say %q; give one of them another text", name.text)
+	case known != err && plain(err): //nolint:errorlint // compares identity
+		return fmt.Errorf("remote: WithTypes got two errors with the text %q; change one of them", name.text)
 	}
 	return nil
 }
 
-// nameOf is what the other node may know err by.
+// nameOf returns the name by which another node can identify err, if there is one.
 func (t *Types) nameOf(err error) (name named, ok bool) {
 	if plain(err) {
 		return nameOf(err), true
 	}
 	if reflect.ValueOf(err).Comparable() {
 		for name, known := range t.errors {
-			if known == err { //nolint:errorlint // itself
+			if known == err { //nolint:errorlint // compares identity
 				return name, true
 			}
 		}
@@ -74,8 +74,8 @@ func (t *Types) nameOf(err error) (name named, ok bool) {
 	return name, false
 }
 
-// packReply is PackFailure for an error that is a reply: it takes along what
-// errors.Is and errors.AsType find in it.
+// packReply is like PackFailure for an error reply. It also encodes the causes that
+// errors.Is and errors.AsType can find.
 func (t *Types) packReply(err error) *remotepb.Failure {
 	f := PackFailure(err)
 	left := causeBytes
@@ -88,13 +88,13 @@ func (t *Types) packReply(err error) *remotepb.Failure {
 	return f
 }
 
-// eachCause calls yield with the errors in err's tree that another node can know,
-// until that returns false.
+// eachCause calls yield for each error in err's tree that another node can identify,
+// until yield returns false.
 func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	if isClass(err) {
-		return true // the failure's code says it
+		return true // already encoded in the failure's code
 	}
-	switch e := err.(type) { //nolint:errorlint // what wraps what is the point
+	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
 	case *actor.ReplyError:
 		return t.eachCause(e.Err, yield)
 	case *Error:
@@ -105,7 +105,7 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	if !t.causeItself(err, yield) {
 		return false
 	}
-	switch e := err.(type) { //nolint:errorlint // likewise
+	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
 	case interface{ Unwrap() error }:
 		return t.eachCause(e.Unwrap(), yield)
 	case interface{ Unwrap() []error }:
@@ -118,7 +118,7 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	return true
 }
 
-// causeItself yields err, but not what it wraps, if another node can know it.
+// causeItself yields err, without the errors it wraps, if another node can identify it.
 func (t *Types) causeItself(err error, yield func(*remotepb.Cause) bool) bool {
 	if name, ok := t.nameOf(err); ok {
 		return yield(textCause(name))
@@ -135,17 +135,17 @@ func (t *Types) causeItself(err error, yield func(*remotepb.Cause) bool) bool {
 	return failed != nil || yield(&remotepb.Cause{Type: typ, Content: content})
 }
 
-// isClass reports whether err, which may be nil, is one of classes itself.
+// isClass reports whether err, which may be nil, is itself one of the errors in classes.
 func isClass(err error) bool {
-	return slices.ContainsFunc(classes[:], func(c class) bool { return err == c.err }) //nolint:errorlint // itself
+	return slices.ContainsFunc(classes[:], func(c class) bool { return err == c.err }) //nolint:errorlint // compares identity
 }
 
-// textCause is an error that the other node knows by name.
+// textCause encodes an error that the other node identifies by name.
 func textCause(name named) *remotepb.Cause {
 	return &remotepb.Cause{Content: []byte(name.typ + "\n" + name.text)}
 }
 
-// unpackReply is the reverse of packReply.
+// unpackReply is the inverse of packReply.
 func (t *Types) unpackReply(f *remotepb.Failure) error {
 	err := UnpackFailure(f)
 	cause := t.causes(f.GetCauses())
@@ -155,7 +155,7 @@ func (t *Types) unpackReply(f *remotepb.Failure) error {
 	e, ok := errors.AsType[*Error](err)
 	if p, panicked := errors.AsType[*actor.PanicError](err); panicked {
 		e, ok = &Error{Message: f.Text}, true
-		p.Value = e // an error, as where it was panicked with
+		p.Value = e // the original panic value was an error too
 	}
 	if ok {
 		e.cause = cause
@@ -173,7 +173,7 @@ func (t *Types) causes(all []*remotepb.Cause) error {
 	return errors.Join(found...)
 }
 
-// cause is the error that c stands for, or nil if this node does not know it.
+// cause decodes c. It returns nil if this node does not know the error.
 func (t *Types) cause(c *remotepb.Cause) error {
 	switch c.Type {
 	case "":
@@ -184,35 +184,35 @@ func (t *Types) cause(c *remotepb.Cause) error {
 		}
 		return found{name}
 	case "error":
-		return nil // it would have causes in turn, without end
+		return nil // nested causes could recurse without limit
 	case statusType:
 		s := status.New(codes.OK, "").Proto()
 		if proto.Unmarshal(c.Content, s) != nil {
-			return nil //nolint:nilerr // what cannot be read is no cause
+			return nil //nolint:nilerr // an undecodable cause is ignored
 		}
-		return status.ErrorProto(s) // nil if it says that all is well
+		return status.ErrorProto(s) // nil for codes.OK
 	}
 	message, _ := t.Decode(c.Type, c.Content)
 	err, _ := message.(error)
 	return err
 }
 
-// found is an error of another node, of errors.New or fmt.Errorf, that is none of
-// those which WithTypes named. It is whichever error here says the same.
+// found is an unregistered error from errors.New or fmt.Errorf on another node. It
+// matches any local error with the same type and text.
 type found struct{ named }
 
 func (f found) Error() string { return f.text }
 
-// Is reports whether target was made as f was, and says the same.
+// Is reports whether target has the same type and text as f.
 func (f found) Is(target error) bool { return plain(target) && nameOf(target) == f.named }
 
-// Is reports whether the error that e stands for is target.
+// Is reports whether the original error matches target.
 func (e *Error) Is(target error) bool { return errors.Is(e.cause, target) }
 
-// As finds target in the error that e stands for.
+// As finds the first error in the original error's tree that matches target.
 func (e *Error) As(target any) bool { return errors.As(e.cause, target) }
 
-// builtin are errors of the standard library that are found without WithTypes.
+// builtin lists the standard library errors that are registered by default.
 //
-//nolint:gochecknoglobals // a table that never changes
+//nolint:gochecknoglobals // read-only table
 var builtin = [...]error{context.DeadlineExceeded, context.Canceled}

@@ -10,18 +10,18 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// columns is what remote.proto calls a Batch, which says what they mean. They
-// are encoded and decoded here, into slices that are used again and again: the
-// generated code takes far longer for a batch of one message.
+// columns is the Batch message of remote.proto, which documents the fields. It is encoded
+// and decoded by hand, into reusable slices, because the generated code is much slower
+// for single-message batches.
 type columns struct {
 	types, targets, senders   []string
 	typ, target, sender, size []uint32
 	payload                   []byte
 	meta                      []meta
-	methods                   map[string]string // that were read lately, each by itself
+	methods                   map[string]string // interns recently read method names
 }
 
-// meta is the Meta of remote.proto.
+// meta is the Meta message of remote.proto.
 type meta struct {
 	message   uint32
 	remaining uint64 // set from deadline when the batch is sealed
@@ -30,7 +30,7 @@ type meta struct {
 	deadline  time.Time
 }
 
-// The numbers of the fields, in columns and in meta.
+// Field numbers of Batch and Meta.
 const (
 	typesField protowire.Number = iota + 1
 	targetsField
@@ -48,11 +48,10 @@ const (
 	methodField    protowire.Number = 4
 )
 
-// methodCount is how many names of methods a reader keeps, so that they cost nothing the
-// next time.
+// methodCount is the number of method names that a reader interns to avoid allocations.
 const methodCount = 256
 
-// reset empties c, which keeps what it has allocated.
+// reset empties c but keeps its allocations.
 func (c *columns) reset() {
 	clear(c.types)
 	clear(c.targets)
@@ -65,15 +64,15 @@ func (c *columns) reset() {
 	}
 }
 
-// numbers are the columns of numbers, the first is that of typField.
+// numbers returns the numeric columns in field order, starting at typField.
 func (c *columns) numbers() [4]*[]uint32 {
 	return [...]*[]uint32{&c.typ, &c.target, &c.sender, &c.size}
 }
 
-// names are the columns of names, the first is that of typesField.
+// names returns the string columns in field order, starting at typesField.
 func (c *columns) names() [3]*[]string { return [...]*[]string{&c.types, &c.targets, &c.senders} }
 
-// encoded is how long append makes c.
+// encoded returns the encoded size of c.
 func (c *columns) encoded() int {
 	n := 1 + protowire.SizeBytes(len(c.payload))
 	for _, column := range c.names() {
@@ -113,7 +112,7 @@ func (m *meta) encoded() int {
 	return n
 }
 
-// append appends c to buf, encoded, but for the payload, which is to follow.
+// append appends the encoding of c to buf, except for the payload, which must follow.
 func (c *columns) append(buf []byte) []byte {
 	for i, column := range c.names() {
 		buf = appendStrings(buf, typesField+protowire.Number(i), *column)
@@ -153,9 +152,9 @@ func appendStrings(buf []byte, field protowire.Number, column []string) []byte {
 	return buf
 }
 
-// read decodes raw into c, which was reset, and of which payload then is a part
-// of raw. It is an error if there is more of anything than a batch may have, so
-// that what is refused has not become much larger before.
+// read decodes raw into c, which must have been reset. The payload aliases raw. read
+// enforces the batch limits as it goes, so that an oversized batch cannot cause large
+// allocations.
 func (c *columns) read(raw []byte) error {
 	fields := 0
 	return fieldsOf(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
@@ -201,13 +200,13 @@ func (m *meta) read(raw []byte, methodOf func(name []byte) (string, error)) erro
 	})
 }
 
-// methodOf is name as a string, the one of the last time if it was read lately.
+// methodOf converts name to an interned string.
 func (c *columns) methodOf(name []byte) (string, error) {
 	if method, ok := c.methods[string(name)]; ok {
 		return method, nil
 	}
 	if !utf8.Valid(name) {
-		return "", errors.New("a method whose name is not valid UTF-8")
+		return "", errors.New("method name is not valid UTF-8")
 	}
 	if c.methods == nil {
 		c.methods = map[string]string{}
@@ -221,8 +220,8 @@ func (c *columns) methodOf(name []byte) (string, error) {
 	return method, nil
 }
 
-// fieldsOf calls f with each field that is a number, or (content is not nil then)
-// bytes. It skips others.
+// fieldsOf calls f for each varint or bytes field in raw, and skips other fields. content
+// is non-nil for a bytes field.
 func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content []byte) error) error {
 	for len(raw) > 0 {
 		field, kind, n := protowire.ConsumeTag(raw)
@@ -230,7 +229,7 @@ func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content [
 		case n < 0:
 			return protowire.ParseError(n)
 		case field > protowire.MaxValidNumber:
-			return fmt.Errorf("no field has the number %d", field)
+			return fmt.Errorf("invalid field number %d", field)
 		}
 		raw = raw[n:]
 		var value uint64
@@ -257,7 +256,7 @@ func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content [
 	return nil
 }
 
-func tooMany(most int) error { return fmt.Errorf("more than %d of something", most) }
+func tooMany(most int) error { return fmt.Errorf("more than %d elements", most) }
 
 func appendNumber(column []uint32, v uint64) ([]uint32, error) {
 	if len(column) == BatchCount {
@@ -266,7 +265,7 @@ func appendNumber(column []uint32, v uint64) ([]uint32, error) {
 	return append(column, uint32(v)), nil
 }
 
-// appendNumbers appends what is packed. Most numbers are of one byte.
+// appendNumbers decodes packed varints, most of which are one byte long.
 func appendNumbers(column []uint32, packed []byte) ([]uint32, error) {
 	column = slices.Grow(column, min(len(packed), BatchCount-len(column)))
 	for len(packed) > 0 {
@@ -289,7 +288,7 @@ func appendName(column []string, name []byte, most int) ([]string, error) {
 	case len(column) == most:
 		return column, tooMany(most)
 	case !utf8.Valid(name):
-		return column, errors.New("a name that is not valid UTF-8")
+		return column, errors.New("name is not valid UTF-8")
 	}
 	return append(column, string(name)), nil
 }

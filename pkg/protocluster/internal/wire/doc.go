@@ -1,19 +1,16 @@
-// Package wire is how messages look between nodes: what package remote writes
-// into the frames of remote.proto and reads out of them. It knows nothing of
-// connections, starts no goroutine and does not block.
+// Package wire encodes and decodes the messages that package remote sends in the frames
+// of remote.proto. It does no I/O, starts no goroutines and does not block.
 //
-// [Types] turns messages into bytes and back, under the names of their types. A
-// [Parcel] is a message that is ready to leave; a [Batch] gathers parcels, with
-// each name in it once. A [Reader] takes the messages out again on the other
-// node. What is read is bounded before it is decoded, and neither an index, nor
-// a length, nor a name in it is believed.
+// [Types] converts messages to and from bytes and type names. A [Parcel] is an encoded
+// message, and a [Batch] collects parcels and interns their names. On the receiving node,
+// a [Reader] extracts the messages. It checks sizes before decoding, and validates every
+// index, length and name.
 //
-// An error crosses as a code for its class and a text: errors.Is holds on the
-// other node for the sentinels of actor and of this package, which remote
-// exports as its own. Each says in its message, which begins with "remote:",
-// what to do. With a reply go the causes that both nodes know.
+// An error is sent as a class code and a text, so errors.Is works across nodes for the
+// sentinels of package actor and of this package, which package remote re-exports. An
+// error reply also carries the causes that both nodes can identify.
 //
-// Start with types.go; then batch.go, reader.go, columns.go, failure.go, causes.go
-// and lost.go, what becomes of a reply that cannot cross. A type of Go is gotype.go,
-// and exact.go how it keeps what JSON loses.
+// Start reading at types.go, followed by batch.go, reader.go and columns.go. Errors are
+// in failure.go, causes.go and lost.go. Go types are encoded in gotype.go, and exact.go
+// preserves what JSON would lose.
 package wire

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// clashes has the indices of those fields of a struct type of which JSON may leave out
-// some: another field has the same name in JSON, or they are embedded and have a form of
-// their own, which JSON does not use there. What is bound to its process is not among them.
+// clashes returns the indexes of the fields of struct type t that JSON may partly omit.
+// That happens when two fields have the same JSON name, or when an embedded field has its
+// own marshaler, which JSON then ignores. Process-local fields are excluded.
 func clashes(t reflect.Type) map[int]bool {
 	all, own := map[string]int{}, map[string]int{}
 	for f := range t.Fields() {
@@ -19,7 +19,7 @@ func clashes(t reflect.Type) map[int]bool {
 	}
 	var clash map[int]bool
 	for f := range t.Fields() {
-		times, lost := own, false // of two names, the outer one is kept
+		times, lost := own, false // the outer field wins a name collision
 		if isPromoting(f) {
 			times, lost = all, !isHidden(f) && !isLock(f.Type) && formOf(pointee(f.Type)) == ownJSON
 		}
@@ -36,8 +36,8 @@ func clashes(t reflect.Type) map[int]bool {
 	return clash
 }
 
-// namesInJSON has the names under which JSON writes f or, if f is embedded, the fields of
-// it, but for those of types seen.
+// namesInJSON returns the JSON name of f or, if f is embedded, the names of its fields.
+// It skips types in seen.
 func namesInJSON(f reflect.StructField, seen map[reflect.Type]bool) map[string]bool {
 	names := map[string]bool{}
 	switch inside := pointee(f.Type); {
@@ -59,8 +59,7 @@ func namesInJSON(f reflect.StructField, seen map[reflect.Type]bool) map[string]b
 	return names
 }
 
-// isPromoting reports whether JSON writes the fields of f as if they were those of the
-// struct that f is in.
+// isPromoting reports whether JSON flattens the fields of f into the enclosing struct.
 func isPromoting(f reflect.StructField) bool {
 	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 	return f.Anonymous && name == "" && pointee(f.Type).Kind() == reflect.Struct

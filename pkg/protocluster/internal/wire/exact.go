@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The exact form of a value is a mark, and what it announces. A struct has its fields
-// by name, each with its length, so that two versions of a program understand each
-// other as they do in JSON.
+// The exact encoding of a value is a marker byte followed by the value's data. Struct
+// fields are encoded with their names and lengths, so that different versions of a
+// program are compatible in the same way as with JSON.
 const (
 	markNil     = '0'
 	markFalse   = 'F'
@@ -21,34 +21,35 @@ const (
 	markInt     = 'i' // a varint
 	markUint    = 'u' // a varint
 	markFloat   = 'f' // 8 bytes
-	markComplex = 'c' // twice that
-	markBytes   = 's' // length, bytes: text, and forms that types or protobuf have
-	markList    = 'l' // length, elements
-	markMap     = 'm' // length, keys and elements
-	markStruct  = 'o' // fields, and an empty name
-	markPointer = '*' // what it points to
-	markTyped   = 't' // the type of what is in an interface, and the value
-	markMessage = 'x' // the name of a type as in a batch, and the payload
+	markComplex = 'c' // 16 bytes
+	markBytes   = 's' // length and bytes: a string, or a custom or protobuf encoding
+	markList    = 'l' // length and elements
+	markMap     = 'm' // length, then keys and values
+	markStruct  = 'o' // fields, terminated by an empty name
+	markPointer = '*' // the value pointed to
+	markTyped   = 't' // an interface's dynamic type and value
+	markMessage = 'x' // a type name as in a batch, and the payload
 )
 
-// maxNesting is as deep as JSON goes.
+// maxNesting matches the depth limit of encoding/json.
 const maxNesting = 10_000
 
 var (
-	errCycle = errors.New("it leads back to itself")
-	errGrown = errors.New("it is much larger than what others see of it")
+	errCycle = errors.New("the value contains a cycle")
+	errGrown = errors.New("the value is much larger than its JSON encoding")
 )
 
-// writer appends values in the exact form to buf.
+// writer appends the exact encoding of values to buf.
 type writer struct {
 	types *Types
 	buf   []byte
-	limit int // of buf
+	limit int // maximum length of buf
 	above map[place]bool
 	depth int
 }
 
-// place is a pointer or a map that leads to the value which is written.
+// place identifies a pointer or map on the path to the current value, for cycle
+// detection.
 type place struct {
 	at uintptr
 	t  reflect.Type
@@ -86,7 +87,7 @@ func (w *writer) value(v reflect.Value) error {
 		return w.fields(addressable(v), func(field, reflect.Value) bool { return true })
 	case reflect.Chan, reflect.Func, reflect.UnsafePointer:
 		if !v.IsNil() {
-			return fmt.Errorf("a %v is of use on its own node alone; leave it out", v.Type())
+			return fmt.Errorf("a %v cannot be sent to another node; remove it", v.Type())
 		}
 		w.buf = append(w.buf, markNil)
 	default:
@@ -99,7 +100,7 @@ func (w *writer) float(mark byte, f float64) {
 	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, mark), math.Float64bits(f))
 }
 
-// foreign appends what a type, or protobuf, makes of the value that p points to.
+// foreign appends the custom or protobuf encoding of the value that p points to.
 func (w *writer) foreign(form form, p any) error {
 	marshal := json.Marshal
 	if form == protobuf {
@@ -111,7 +112,7 @@ func (w *writer) foreign(form form, p any) error {
 	return err
 }
 
-// inner appends a value that holds others, but for a struct.
+// inner appends a pointer, interface, map, slice or array.
 func (w *writer) inner(v reflect.Value) error {
 	if v.Kind() != reflect.Array && v.IsNil() {
 		w.buf = append(w.buf, markNil)
@@ -165,11 +166,11 @@ func (w *writer) pairs(v reflect.Value) error {
 	return nil
 }
 
-// typed appends what is in an interface.
+// typed appends the dynamic value of an interface.
 func (w *writer) typed(v reflect.Value) error {
 	switch v.Type() {
 	case reflect.TypeFor[int](), reflect.TypeFor[string](), reflect.TypeFor[float64](), reflect.TypeFor[bool]():
-		return w.value(v) // the mark tells the type: see exactReader.bare
+		return w.value(v) // the marker implies the type; see bare
 	}
 	if name := w.types.names.describe(v.Type()); name != "" {
 		w.buf = append(w.buf, markTyped)
@@ -186,8 +187,8 @@ func (w *writer) typed(v reflect.Value) error {
 	return nil
 }
 
-// fields appends the fields of v that are not zero and that which picks, and all
-// hidden ones or none: to a type's own methods half of them are worse than none.
+// fields appends the nonzero fields of v that which selects, and either all hidden fields
+// or none. A partial set could break the type's invariants.
 func (w *writer) fields(v reflect.Value, which func(field, reflect.Value) bool) error {
 	sh := w.types.shapes.of(v.Type())
 	for _, f := range sh.fields {
@@ -220,7 +221,7 @@ func (w *writer) field(f field, v reflect.Value) error {
 	return err
 }
 
-// addressable is v, or a copy whose fields can all be read.
+// addressable returns v if it is addressable, and otherwise an addressable copy.
 func addressable(v reflect.Value) reflect.Value {
 	if v.CanAddr() {
 		return v
@@ -230,7 +231,7 @@ func addressable(v reflect.Value) reflect.Value {
 	return c
 }
 
-// reveal is the field v of an addressable struct, also if only its package may see it.
+// reveal makes the field v of an addressable struct accessible, even if it is unexported.
 func reveal(v reflect.Value) reflect.Value {
 	if v.CanInterface() {
 		return v

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-var errShort = errors.New("it ends too early")
+var errShort = errors.New("unexpected end of data")
 
-// exactReader takes values in the exact form from p, which another node sent: what it
-// makes of them is never much larger than p.
+// exactReader decodes exactly encoded values from the untrusted input p. It never
+// allocates much more than the size of p.
 type exactReader struct {
 	types *Types
 	p     []byte
@@ -47,10 +47,10 @@ func (r *exactReader) text() ([]byte, error) {
 	return r.take(n)
 }
 
-// value reads into v, which is settable.
+// value decodes into v, which must be settable.
 func (r *exactReader) value(v reflect.Value) error {
 	if r.depth++; r.depth > maxNesting {
-		return errors.New("it is nested too deep")
+		return errors.New("the value is nested too deeply")
 	}
 	defer func() { r.depth-- }()
 	mark, err := r.take(1)
@@ -66,7 +66,7 @@ func (r *exactReader) value(v reflect.Value) error {
 	return r.marked(mark[0], v)
 }
 
-// bare is the type of what is in an interface without being named, after that mark.
+// bare returns the dynamic type that mark implies in an interface, or nil.
 func bare(mark byte) reflect.Type {
 	switch mark {
 	case markInt:
@@ -81,7 +81,7 @@ func bare(mark byte) reflect.Type {
 	return nil
 }
 
-// marked reads what follows mark into v.
+// marked decodes the data that follows mark into v.
 func (r *exactReader) marked(mark byte, v reflect.Value) error {
 	switch mark {
 	case markNil:
@@ -113,10 +113,11 @@ func (r *exactReader) marked(mark byte, v reflect.Value) error {
 }
 
 func mismatch(mark byte, v reflect.Value) error {
-	return fmt.Errorf("%q is no %v, or one that does not fit", mark, v.Type())
+	return fmt.Errorf("cannot decode marker %q into %v: wrong type or out of range", mark, v.Type())
 }
 
-// scalar reads a number or a truth. Kinds of numbers may differ, if it fits.
+// scalar decodes a number or boolean. It converts between signed and unsigned integers if
+// the value fits.
 func (r *exactReader) scalar(mark byte, v reflect.Value) (err error) {
 	switch mark {
 	case markFalse, markTrue:
@@ -170,7 +171,7 @@ func (r *exactReader) float(mark byte, v reflect.Value) error {
 	return nil
 }
 
-// bytes reads text, or what a type or protobuf has made.
+// bytes decodes a string, a byte sequence, or a custom or protobuf encoding.
 func (r *exactReader) bytes(v reflect.Value) error {
 	p, err := r.text()
 	if err != nil {
@@ -211,7 +212,7 @@ func (r *exactReader) fields(v reflect.Value) error {
 		}
 		for _, f := range sh.fields {
 			if f.name != string(name) || f.hidden && (f.bound || sh.locked) {
-				continue // another version of the program has it, or it is not for others to set
+				continue // another field, or one that peers must not set
 			}
 			inside := reveal(v.Field(f.index))
 			inside.SetZero()
@@ -223,7 +224,8 @@ func (r *exactReader) fields(v reflect.Value) error {
 	}
 }
 
-// many reads a list or a map. It grows as its elements come, whatever length is said.
+// many decodes a list or map. It allocates as elements arrive instead of trusting the
+// declared length.
 func (r *exactReader) many(mark byte, v reflect.Value) error {
 	n, err := r.count()
 	switch {
@@ -265,7 +267,7 @@ func (r *exactReader) pairs(n int, v reflect.Value) error {
 	return nil
 }
 
-// typed reads what is in an interface.
+// typed decodes the dynamic value of an interface.
 func (r *exactReader) typed(mark byte, v reflect.Value) error {
 	name, err := r.text()
 	if err != nil {
@@ -275,7 +277,7 @@ func (r *exactReader) typed(mark byte, v reflect.Value) error {
 	if mark == markTyped {
 		t := r.types.names.find(string(name))
 		if t == nil {
-			return Fault(ErrUnknownType, "type %.200q is unknown to the node that got it; add it to remote.WithTypes there", name)
+			return Fault(ErrUnknownType, "type %.200q is unknown to the receiving node; add it to remote.WithTypes there", name)
 		}
 		inside = reflect.New(t).Elem()
 		err = r.value(inside)

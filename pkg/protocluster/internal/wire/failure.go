@@ -10,42 +10,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-// Why a message did not reach its actor, as package remote documents.
+// Errors that package remote re-exports and documents.
 var (
-	ErrUnknownType = fmt.Errorf("%w: unknown type", actor.ErrPermanent)   // ErrUnknownType is remote.ErrUnknownType.
-	ErrTooLarge    = fmt.Errorf("%w: too large", actor.ErrPermanent)      // ErrTooLarge is remote.ErrTooLarge.
-	ErrMalformed   = fmt.Errorf("%w: malformed", actor.ErrPermanent)      // ErrMalformed is remote.ErrMalformed.
-	ErrForbidden   = fmt.Errorf("%w: forbidden", actor.ErrPermanent)      // ErrForbidden is remote.ErrForbidden.
-	ErrUnreachable = fmt.Errorf("%w: unreachable", actor.ErrNotDelivered) // ErrUnreachable is remote.ErrUnreachable.
+	ErrUnknownType = fmt.Errorf("%w: unknown type", actor.ErrPermanent)
+	ErrTooLarge    = fmt.Errorf("%w: too large", actor.ErrPermanent)
+	ErrMalformed   = fmt.Errorf("%w: malformed", actor.ErrPermanent)
+	ErrForbidden   = fmt.Errorf("%w: forbidden", actor.ErrPermanent)
+	ErrUnreachable = fmt.Errorf("%w: unreachable", actor.ErrNotDelivered)
 
-	ErrReplyLost = errors.New("remote: reply lost") // ErrReplyLost is remote.ErrReplyLost.
+	ErrReplyLost = errors.New("remote: reply lost")
 )
 
-// Error is why a message came to nothing at one of the two nodes, or a reply
-// that was an error at the other.
+// An Error is a delivery failure on either node, or an error reply from another node.
 //
-// errors.Is and errors.AsType find in it what they find on the other node:
-// context.DeadlineExceeded and Canceled, errors of errors.New and fmt.Errorf, a status
-// of gRPC, and those that WithTypes named.
+// For an error reply, errors.Is and errors.AsType find the same causes as on the other
+// node, provided that they are context errors, errors from errors.New or fmt.Errorf, gRPC
+// statuses, or types registered with WithTypes.
 type Error struct {
-	Class   error // a sentinel of package remote or actor; nil for any other error
+	Class   error // a sentinel of package remote or actor, or nil
 	Message string
 
-	cause error // what crossed of an actor's error beside its text; nil: nothing
+	cause error // the decoded causes of an error reply, or nil
 }
 
 func (e *Error) Error() string { return e.Message }
 
-// Unwrap returns the class.
+// Unwrap returns e.Class.
 func (e *Error) Unwrap() error { return e.Class }
 
-// Fault is an *Error of class, whose message begins with "remote: ".
+// Fault returns an Error of the given class, with "remote: " before the message.
 func Fault(class error, format string, args ...any) *Error {
 	return &Error{Class: class, Message: fmt.Sprintf("remote: "+format, args...)}
 }
 
-// Bounced is the Message of the dead letter for a message that another node
-// sent back: of the message itself only the name of its type is left.
+// Bounced is the Message of a dead letter for a message that another node returned. Only
+// the name of the message's type is available.
 type Bounced struct{ Type string }
 
 type class struct {
@@ -53,10 +52,9 @@ type class struct {
 	code remotepb.Failure_Code
 }
 
-// classes are the errors that keep their identity on the wire, the special
-// before the general.
+// classes lists the errors that have their own wire code, most specific first.
 //
-//nolint:gochecknoglobals // a table that never changes
+//nolint:gochecknoglobals // read-only table
 var classes = [...]class{
 	{actor.ErrNoActor, remotepb.Failure_NO_ACTOR},
 	{actor.ErrStopped, remotepb.Failure_STOPPED},
@@ -72,13 +70,13 @@ var classes = [...]class{
 	{nil, remotepb.Failure_APPLICATION},
 }
 
-// PackFailure is err for the wire; nil for nil. A panic's stack stays here.
+// PackFailure encodes err, without the stack of a panic. It returns nil if err is nil.
 func PackFailure(err error) *remotepb.Failure {
 	if err == nil {
 		return nil
 	}
 	f := &remotepb.Failure{}
-	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // one that is wrapped refuses another message
+	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // a wrapped rejection is about another message
 		f.Rejected, f.RetryAfter = true, int64(r.RetryAfter)
 		err = r.Reason
 	}
@@ -95,7 +93,7 @@ func PackFailure(err error) *remotepb.Failure {
 	return f
 }
 
-// UnpackFailure is the error that f stands for; nil for nil.
+// UnpackFailure decodes f. It returns nil if f is nil.
 func UnpackFailure(f *remotepb.Failure) error {
 	switch {
 	case f == nil:

@@ -5,9 +5,9 @@ import (
 	"reflect"
 )
 
-// Foretell tells, as TellLosses said, which fields of the registered types keep their
-// messages, or what is hidden in these, from crossing. It is told before any is sent, and
-// not again for the hidden ones.
+// Foretell reports the fields of registered types that would be dropped or would make a
+// message unsendable, using the function passed to TellLosses. Dropped fields reported
+// here are not reported again when a message is sent.
 func Foretell(t *Types) {
 	seen := map[reflect.Type]bool{}
 	for rt, g := range t.byType {
@@ -32,16 +32,16 @@ func (t *Types) foretell(rt reflect.Type, seen map[reflect.Type]bool) {
 		case f.hidden && f.bound:
 			t.leave(rt, f, ownNode)
 		case isOfOneNode(innermost(of)):
-			t.tell(fmt.Sprintf("remote: a %v cannot cross to another node while its field %s is set: %s; "+
-				"tag it `json:\"-\" remote:\"-\"` if it is meant to stay", rt, f.name, ownNode))
+			t.tell(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
+				"field `json:\"-\" remote:\"-\"` to keep it local", rt, f.name, ownNode))
 		default:
 			t.foretell(of, seen)
 		}
 	}
 }
 
-// innermost is what t points to or has many of. That is t itself for a type such as
-// type tree []tree, which has nothing else in it.
+// innermost returns the element type behind any pointers, slices, arrays and maps in t.
+// For a recursive type such as type tree []tree, it returns t.
 func innermost(t reflect.Type) reflect.Type {
 	for seen := map[reflect.Type]bool{}; !seen[t]; {
 		seen[t] = true

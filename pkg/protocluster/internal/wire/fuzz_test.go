@@ -10,9 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// FuzzEnvelopeDecode reads bytes as a batch: it is refused whole, or read
-// message by message, and never more than the bound of anything is made of it.
-// What is read is what protobuf reads.
+// FuzzEnvelopeDecode reads arbitrary bytes as a batch. The batch is either rejected or
+// decoded within the limits, with the same result as the protobuf decoder.
 func FuzzEnvelopeDecode(f *testing.F) {
 	types, _ := wire.NewTypes(wire.Bounced{})
 	r := wire.NewReader(types, "client-x")
@@ -20,7 +19,7 @@ func FuzzEnvelopeDecode(f *testing.F) {
 		var b remotepb.Batch
 		if err := proto.Unmarshal(raw, &b); err != nil {
 			if r.Read(raw) == nil {
-				t.Fatalf("read what protobuf refuses: %v", err)
+				t.Fatalf("accepted a batch that protobuf rejects: %v", err)
 			}
 			return
 		}
@@ -28,7 +27,7 @@ func FuzzEnvelopeDecode(f *testing.F) {
 			return
 		}
 		if most := max(len(b.Type), len(b.Types), len(b.Targets), len(b.Senders), len(b.Meta)); most > wire.BatchCount {
-			t.Fatalf("a batch beyond its bounds: %d of something", most)
+			t.Fatalf("a column has %d elements, which exceeds the limit", most)
 		}
 		if r.Len() != len(b.Type) {
 			t.Fatalf("read %d messages, protobuf %d", r.Len(), len(b.Type))
@@ -45,7 +44,7 @@ func FuzzEnvelopeDecode(f *testing.F) {
 				t.Fatalf("message %+v with error %v", m, err)
 			}
 			if err == nil && (m.To != b.Targets[b.Target[i]] || m.Type != b.Types[typ-1]) {
-				t.Fatalf("message %+v is not as protobuf reads it: %v", m, &b)
+				t.Fatalf("message %+v differs from the protobuf decoding %v", m, &b)
 			}
 		}
 		if r.Next() {
@@ -54,8 +53,8 @@ func FuzzEnvelopeDecode(f *testing.F) {
 	})
 }
 
-// FuzzBatchIndexes reads one message with any indexes: it is whole, withdrawn,
-// or an error of its own.
+// FuzzBatchIndexes reads a message with arbitrary indexes. It must be valid, withdrawn,
+// or fail without affecting the batch.
 func FuzzBatchIndexes(f *testing.F) {
 	types, _ := wire.NewTypes()
 	r := wire.NewReader(types, "client-x")
@@ -74,15 +73,15 @@ func FuzzBatchIndexes(f *testing.F) {
 		err = r.Read(raw)
 		if size > 1000 {
 			if err == nil {
-				t.Fatal("a message longer than the payload was taken")
+				t.Fatal("accepted a message longer than the payload")
 			}
 			return
 		}
 		if err != nil {
-			t.Fatalf("one message spoilt the batch: %v", err)
+			t.Fatalf("one bad message failed the batch: %v", err)
 		}
 		if r.Next() != (typ != 0) {
-			t.Fatalf("type %d: withdrawn, or not", typ)
+			t.Fatalf("type %d: wrong withdrawn state", typ)
 		}
 		if typ == 0 {
 			return
@@ -96,8 +95,8 @@ func FuzzBatchIndexes(f *testing.F) {
 	})
 }
 
-// FuzzTypeRegistryLookup decodes any bytes as any type: what comes out can be
-// encoded again, under the same name.
+// FuzzTypeRegistryLookup decodes arbitrary bytes as an arbitrary type. Any result must
+// encode again under the same name.
 func FuzzTypeRegistryLookup(f *testing.F) {
 	types, _ := wire.NewTypes(wire.Bounced{})
 	f.Fuzz(func(t *testing.T, name string, payload []byte) {

@@ -11,27 +11,26 @@ import (
 	"unicode/utf8"
 )
 
-// goType is a type that WithTypes named.
+// goType is a type registered with WithTypes.
 //
-// It crosses as JSON. What JSON does not keep of a value follows in the exact form,
-// written in white space: the version before, which knows JSON alone, skips that.
-// What JSON has no words for at all goes in the exact form alone, after exactMark,
-// and the version before refuses it.
+// Its values are sent as JSON. Anything that JSON loses follows in the exact encoding,
+// written as white space so that older nodes, which know only JSON, ignore it. A value
+// that JSON cannot represent at all is sent as exactMark followed by the exact encoding,
+// which older nodes reject.
 type goType struct {
 	name    string
-	open    bool // it has no form of its own
+	open    bool // the type has no custom encoding
 	marshal func(message any) ([]byte, error)
 	decoder
 }
 
 const exactMark = 0
 
-// replaced is what encoding/json writes for text that is no UTF-8, and what it never
-// begins with otherwise.
+// replaced is the escape that encoding/json writes for invalid UTF-8, and not otherwise.
 const replaced = `\ufffd`
 
-// newGoType describes the type of v under its path, so that types of the same
-// name in two packages stay apart.
+// newGoType describes the type of v. The name includes the package path, which
+// distinguishes types with the same name.
 func (t *Types) newGoType(v any) (*goType, error) {
 	rt := reflect.TypeOf(v)
 	if rt == nil {
@@ -68,14 +67,14 @@ func (t *Types) newGoType(v any) (*goType, error) {
 	decodeJSON := decodeInto(rt, json.Unmarshal)
 	g.decoder = func(p []byte) (any, error) {
 		if n := len(p); n == 0 || p[0] != exactMark && bits(p[n-1]) < 0 {
-			return decodeJSON(p) // which allocates less
+			return decodeJSON(p) // allocates less
 		}
 		return t.decodeGo(rt, p)
 	}
 	return g, nil
 }
 
-// decodeInto returns what decodes values of t, or pointers if it is one.
+// decodeInto returns a decoder for values of type t, which may be a pointer type.
 func decodeInto(t reflect.Type, unmarshal func(p []byte, m any) error) decoder {
 	return func(p []byte) (any, error) {
 		if t.Kind() == reflect.Pointer {
@@ -88,8 +87,8 @@ func decodeInto(t reflect.Type, unmarshal func(p []byte, m any) error) decoder {
 	}
 }
 
-// complete adds to the JSON of message what that does not keep; failed is why there is
-// none.
+// complete appends whatever the JSON text of message has lost. failed is the error from
+// JSON encoding, if any.
 func (t *Types) complete(message any, text []byte, failed error) ([]byte, error) {
 	v, w := reflect.ValueOf(message), &writer{types: t, limit: 1<<20 + 8*len(text)}
 	if failed != nil {
@@ -113,22 +112,22 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 		return text, nil
 	case s.Kind() != reflect.Struct:
 		err = w.value(v)
-	default: // the fields that JSON does not keep
+	default: // only the fields that JSON loses
 		if w.buf = append(w.buf, markStruct); v.Kind() == reflect.Pointer {
 			w.buf = append(w.buf[:0], markPointer, markStruct)
 		}
 		err = w.fields(addressable(s), func(f field, inside reflect.Value) bool { return f.partly || !t.kept(inside) })
 	}
-	if err != nil && !errors.Is(err, ErrUnknownType) { // of what JSON leaves out, as it has words for the rest
-		t.leave(s.Type(), field{name: "some"}, err.Error())
+	if err != nil && !errors.Is(err, ErrUnknownType) { // only data that JSON omits is affected
+		t.leave(s.Type(), field{name: "one of them"}, err.Error())
 		return text, nil
 	}
 	return appendWhite(text, w.buf), err
 }
 
-// once is message with nothing in it twice, in most bytes at most: in the exact form, which
-// the version before refuses, or if that does not fit either, in JSON as it is. nil if
-// that cannot be.
+// once encodes message without redundancy, within the given size. It tries the exact
+// encoding, which older nodes reject, and then plain JSON. It returns nil if neither
+// fits.
 func (t *Types) once(message any, most int) []byte {
 	g := t.byType[reflect.TypeOf(message)]
 	if g == nil || !g.open {
@@ -142,11 +141,11 @@ func (t *Types) once(message any, most int) []byte {
 	if err != nil || len(text) > most {
 		return nil
 	}
-	t.leave(reflect.TypeOf(message), field{name: "some"}, errGrown.Error())
+	t.leave(reflect.TypeOf(message), field{name: "one of them"}, errGrown.Error())
 	return text
 }
 
-// decodeGo is the reverse of complete.
+// decodeGo is the inverse of complete.
 func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 	m := reflect.New(rt).Elem()
 	if len(p) > 0 && p[0] == exactMark {
@@ -157,14 +156,15 @@ func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 	text, exact := cutWhite(p)
 	into := m.Addr()
 	if rt.Kind() == reflect.Pointer {
-		m.Set(reflect.New(rt.Elem())) // null leaves it so
+		m.Set(reflect.New(rt.Elem())) // JSON null leaves it unchanged
 		into = m
 	}
 	err := json.Unmarshal(text, into.Interface())
 	if len(exact) == 0 {
 		return m.Interface(), err
 	}
-	if _, other := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !other { // of what follows
+	// the exact encoding repairs type errors
+	if _, other := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !other {
 		return nil, err
 	}
 	r := exactReader{types: t, p: exact}
@@ -172,7 +172,7 @@ func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 	return m.Interface(), err
 }
 
-// kept reports whether JSON keeps all that v, which it has words for, holds.
+// kept reports whether v, which JSON can encode, survives a JSON round trip.
 func (t *Types) kept(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.String:
@@ -206,8 +206,7 @@ func (t *Types) kept(v reflect.Value) bool {
 	return true
 }
 
-// keptAsAny reports whether JSON makes v again of what it writes of it, without being
-// told the type.
+// keptAsAny reports whether v survives a JSON round trip through an empty interface.
 func (t *Types) keptAsAny(v reflect.Value) bool {
 	switch v.Type() {
 	case reflect.TypeFor[string](), reflect.TypeFor[float64](), reflect.TypeFor[bool]():

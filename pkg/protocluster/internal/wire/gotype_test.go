@@ -24,7 +24,7 @@ type (
 	box   struct{ Width, height int }
 	level uint8
 
-	// parcel has all that JSON has no words for, or leaves out.
+	// parcel has every kind of field that JSON cannot represent or omits.
 	parcel struct {
 		Any     any
 		Shape   shape
@@ -47,7 +47,7 @@ type (
 
 func (box) Sides() int { return 4 }
 
-// What they embed has names that JSON knows already, or a form that it does not use there.
+// These types embed fields whose JSON names collide or whose marshalers JSON ignores.
 type (
 	event   struct{ ID, Name string }
 	Order   struct{ ID string }
@@ -112,7 +112,7 @@ func TestGoTypes_KeepAll(t *testing.T) {
 	assert.Equal(t, "proto", got.(*parcel).Any.(*wrapperspb.StringValue).Value)
 }
 
-// The version before reads what crosses as JSON, as it did, and writes nothing but that.
+// Older nodes can still read the payloads as JSON, and their plain JSON can be read.
 func TestGoTypes_AreJSONToTheVersionBefore(t *testing.T) {
 	type setting struct {
 		Name  string
@@ -132,10 +132,10 @@ func TestGoTypes_AreJSONToTheVersionBefore(t *testing.T) {
 	_, payload, err = types.Encode(setting{"plain", "text", 0, 0})
 	require.NoError(t, err)
 	assert.JSONEq(t, `{"Name":"plain","Value":"text"}`, string(payload))
-	assert.Equal(t, byte('}'), payload[len(payload)-1], "nothing is added where JSON keeps all")
+	assert.Equal(t, byte('}'), payload[len(payload)-1], "nothing is appended when JSON is lossless")
 }
 
-// Two versions of a program may know different fields, and kinds of numbers.
+// Two versions of a program may have different fields and numeric types.
 func TestGoTypes_Change(t *testing.T) {
 	first := func() any {
 		type order struct {
@@ -164,7 +164,7 @@ type (
 	money   struct{ Cents int }
 	guarded struct {
 		Name string
-		mu   sync.Mutex //nolint:unused // it is what the type has
+		mu   sync.Mutex //nolint:unused // the test needs a type with a lock
 		seen map[string]int
 	}
 	connected struct {
@@ -198,8 +198,8 @@ type (
 	atlas   struct{ Pages map[string]nest }
 )
 
-// What cannot cross though others see it is refused. What they do not see stays
-// behind, as ever, and somebody is told.
+// An unsendable exported field is an error. An unsendable hidden field is dropped and
+// reported.
 func TestGoTypes_WhatStaysBehind(t *testing.T) {
 	types := newTypes(t, &pair[any]{}, &guarded{}, &connected{}, &local{}, &tree{}, &web{}, &contact{}, &Ring{}, &wired{})
 	var told []string
@@ -222,17 +222,17 @@ func TestGoTypes_WhatStaysBehind(t *testing.T) {
 		message, want any
 		told          string
 	}{
-		{&guarded{Name: "a", seen: map[string]int{"a": 1}}, &guarded{Name: "a"}, "because of seen: a lock guards it"},
-		{&connected{"a", make(chan int), 1}, &connected{Name: "a"}, "because of conn: it is of use on its own node alone"},
+		{&guarded{Name: "a", seen: map[string]int{"a": 1}}, &guarded{Name: "a"}, "because of seen: it is guarded by a lock"},
+		{&connected{"a", make(chan int), 1}, &connected{Name: "a"}, "because of conn: it is meaningful only on its own node"},
 		{&connected{"a", nil, 1}, &connected{"a", nil, 1}, ""},
 		{actor.NewPID("a:1", "x"), actor.NewPID("a:1", "x"), ""},
 		{&contact{actor.NewPID("a:1", "x")}, &contact{actor.NewPID("a:1", "x")}, ""},
 		{&local{"a", make(chan int), 1}, &local{Name: "a"}, ""},
-		{parent, &tree{Children: []*tree{{}}}, "it leads back to itself"},
-		{deep, &web{Name: "deep"}, "it is much larger"},
-		{ring, &Ring{Name: "a"}, "it leads back to itself"},
+		{parent, &tree{Children: []*tree{{}}}, "the value contains a cycle"},
+		{deep, &web{Name: "deep"}, "the value is much larger"},
+		{ring, &Ring{Name: "a"}, "the value contains a cycle"},
 		{&Ring{&Ring{Name: "a"}, "b"}, &Ring{&Ring{Name: "a"}, "b"}, ""},
-		{&wired{connected{"a", make(chan int), 1}, "b"}, &wired{Name: "b"}, ""}, // as told of connected
+		{&wired{connected{"a", make(chan int), 1}, "b"}, &wired{Name: "b"}, ""}, // already reported for connected
 	} {
 		told = nil
 		for range 2 {
@@ -250,7 +250,7 @@ func TestGoTypes_WhatStaysBehind(t *testing.T) {
 	}
 }
 
-// What is known of a type before any of its messages is sent is told then.
+// Problems that are evident from a type are reported before any message is sent.
 func TestForetell(t *testing.T) {
 	type job struct {
 		Name string
@@ -267,8 +267,8 @@ func TestForetell(t *testing.T) {
 		registered any
 		told       []string
 	}{
-		{&guarded{}, []string{"because of seen: a lock guards it"}},
-		{&connected{}, []string{"because of conn: it is of use on its own node alone"}},
+		{&guarded{}, []string{"because of seen: it is guarded by a lock"}},
+		{&connected{}, []string{"because of conn: it is meaningful only on its own node"}},
 		{job{}, []string{"while its field Done is set"}},
 		{&shop{}, []string{"while its field Done is set", "because of conn"}},
 		{parcel{}, []string{"while its field Done is set"}},
@@ -285,12 +285,12 @@ func TestForetell(t *testing.T) {
 		if _, ok := row.registered.(*guarded); ok {
 			_, _, err := types.Encode(&guarded{seen: map[string]int{"a": 1}})
 			require.NoError(t, err)
-			assert.Len(t, told, 1, "it is known already")
+			assert.Len(t, told, 1, "already reported")
 		}
 	}
 }
 
-// A message that JSON and the exact form make too large together crosses in one.
+// A message that is too large in both encodings together is sent in just one.
 func TestGoTypes_LargeOnes(t *testing.T) {
 	types := newTypes(t, &pair[any]{})
 	numbers := make([]any, 10_000)
@@ -313,7 +313,7 @@ func TestGoTypes_LargeOnes(t *testing.T) {
 	require.ErrorIs(t, p.Pack(types, new([]byte), want, 1000), wire.ErrTooLarge)
 }
 
-// FuzzExactForm decodes any bytes as a type that has everything.
+// FuzzExactForm decodes arbitrary bytes into a type with every kind of field.
 func FuzzExactForm(f *testing.F) {
 	types, err := wire.NewTypes(parcel{}, box{}, pair[any]{}, &tree{}, &guarded{})
 	require.NoError(f, err)

@@ -6,29 +6,28 @@ import (
 	"sync"
 )
 
-// Why hidden fields stay behind.
+// Reasons for dropping hidden fields.
 const (
-	guarded = "a lock guards it"
-	ownNode = "it is of use on its own node alone"
+	guarded = "it is guarded by a lock"
+	ownNode = "it is meaningful only on its own node"
 )
 
-// losses remembers of which types something stayed behind.
+// losses remembers the types whose dropped fields have been reported.
 type losses struct {
 	mu   sync.Mutex
 	told map[reflect.Type]bool
 	tell func(text string)
 }
 
-// TellLosses has tell called when hidden fields of a message stay behind, once for
-// each type.
+// TellLosses arranges for tell to be called, once per type, when a message's hidden
+// fields are dropped.
 func TellLosses(t *Types, tell func(text string)) {
 	t.left.mu.Lock()
 	defer t.left.mu.Unlock()
 	t.left.tell = tell
 }
 
-// leave takes note that field f, and all that is hidden with it, of a value of type rt
-// stays behind.
+// leave reports that the hidden fields of type rt are dropped because of field f.
 func (t *Types) leave(rt reflect.Type, f field, why string) {
 	l := &t.left
 	l.mu.Lock()
@@ -41,12 +40,12 @@ func (t *Types) leave(rt reflect.Type, f field, why string) {
 	}
 	l.mu.Unlock()
 	if first && tell != nil {
-		tell(fmt.Sprintf("remote: fields of %v that JSON leaves out do not cross to other nodes, because of %s: %s; "+
-			"tag those that are meant to stay `remote:\"-\"`, or export the others", rt, f.name, why))
+		tell(fmt.Sprintf("remote: the fields of %v that JSON omits are not sent to other nodes, because of %s: %s; tag "+
+			"local fields `remote:\"-\"`, or export the others", rt, f.name, why))
 	}
 }
 
-// tell passes text on to who wants to know of losses.
+// tell passes text to the function set by TellLosses.
 func (t *Types) tell(text string) {
 	t.left.mu.Lock()
 	tell := t.left.tell
@@ -56,13 +55,13 @@ func (t *Types) tell(text string) {
 	}
 }
 
-// hidden returns the fields of v that JSON leaves out and that hold something, or none
-// if they stay behind: it takes all of them or none.
+// hidden returns the nonzero fields of v that JSON omits, or nil if any of them cannot be
+// sent.
 func (t *Types) hidden(sh *shape, v reflect.Value) (fields []field) {
 	for _, f := range sh.fields {
 		switch {
 		case !f.hidden:
-		case sh.locked: // others may write it now
+		case sh.locked: // reading the field could be a data race
 			t.leave(v.Type(), f, guarded)
 			return nil
 		case v.Field(f.index).IsZero():

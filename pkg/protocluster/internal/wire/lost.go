@@ -8,16 +8,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-const longText = 4 << 10 // bytes that every node takes of an error's text
+const longText = 4 << 10 // length of error text that fits any node's message limit
 
-// Unfit reports whether err says that a message cannot cross between two nodes,
-// however often it is sent.
+// Unfit reports whether err means that a message cannot be encoded, transmitted or
+// decoded, no matter how often it is sent.
 func Unfit(err error) bool {
 	return errors.Is(err, ErrUnknownType) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrMalformed)
 }
 
-// Instead is what an asker gets in place of a reply that cannot cross, and why: an
-// ErrReplyLost, or if the reply is an error that is too long, its beginning.
+// Instead returns the error that a caller gets in place of an unsendable reply. It is a
+// truncated error if the reply was an oversized error, and otherwise ErrReplyLost.
 func Instead(reply any, why error) error {
 	if err, ok := reply.(error); ok && errors.Is(why, ErrTooLarge) {
 		return shorten(err)
@@ -25,13 +25,13 @@ func Instead(reply any, why error) error {
 	if errors.Is(why, ErrReplyLost) {
 		return why
 	}
-	return Fault(ErrReplyLost, "the message was executed, but its reply does not get to who asked: %s",
+	return Fault(ErrReplyLost, "the request was executed, but its reply could not be delivered: %s",
 		strings.TrimPrefix(why.Error(), "remote: "))
 }
 
-// shorten is err with a text that fits.
+// shorten returns err with its text truncated.
 func shorten(err error) error {
-	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // as in PackFailure
+	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // see PackFailure
 		return &actor.RejectedError{Reason: shorten(r.Reason), RetryAfter: r.RetryAfter}
 	}
 	if p, ok := errors.AsType[*actor.PanicError](err); ok {
@@ -40,18 +40,18 @@ func shorten(err error) error {
 	return short{err}
 }
 
-// short is an error whose text is cut.
+// short is an error with truncated text.
 type short struct{ error }
 
 func (s short) Error() string { return cut(s.error.Error()) }
 
-// Unwrap returns the whole error.
+// Unwrap returns the original error.
 func (s short) Unwrap() error { return s.error }
 
 func cut(text string) string {
 	if len(text) <= longText {
 		return text
 	}
-	return fmt.Sprintf("%s… (the first %d of %d bytes: the rest does not fit into a message)",
+	return fmt.Sprintf("%s… (truncated to %d of %d bytes to fit in a message)",
 		strings.ToValidUTF8(text[:longText], ""), longText, len(text))
 }

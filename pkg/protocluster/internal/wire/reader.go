@@ -9,20 +9,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// runLength is how many messages for one actor are decoded before it gets them:
-// enough for one lock and one wake-up to be shared, few enough to stay in the
-// cache until it has handled them.
+// runLength is the number of messages for one actor that are decoded before delivery. It
+// is large enough to amortize a lock and a wakeup, and small enough for the messages to
+// stay in the CPU cache.
 const runLength = 64
 
-const maxRemaining = 365 * 24 * time.Hour // to a deadline that is believed
+const maxRemaining = 365 * 24 * time.Hour // longest timeout accepted from a peer
 
-// Message is one message of a batch.
+// A Message is one message in a batch.
 type Message struct {
-	From, To, Type string // ids and a name; "" if the batch names none
+	From, To, Type string // actor IDs and type name; empty if absent
 	actor.Envelope
 }
 
-// message is message i of c, but for what must be decoded.
+// message returns the IDs and type name of message i.
 func (c *columns) message(i int) Message {
 	return Message{From: at(c.senders, c.sender[i]-1), To: at(c.targets, c.target[i]), Type: at(c.types, c.typ[i]-1)}
 }
@@ -34,42 +34,40 @@ func at(column []string, place uint32) string {
 	return ""
 }
 
-// Reader takes the messages out of batches that one node sent, one batch after
-// the other, and trusts nothing in them. What is named once in a batch is looked
-// up once. A Reader is for one goroutine.
+// A Reader extracts the messages from one node's batches, which it treats as untrusted.
+// Each name is resolved once per batch. A Reader is not safe for concurrent use.
 type Reader struct {
 	types    *Types
-	address  string // of the senders
+	address  string // the sending node
 	batch    columns
-	decoders []decoder        // of batch.types
-	senders  []*actor.PID     // of batch.senders
-	run      []actor.Envelope // messages that are decoded
-	first    int              // the first of them
-	began    time.Time        // from when deadlines of the batch count; zero before the first
+	decoders []decoder        // parallel to batch.types
+	senders  []*actor.PID     // parallel to batch.senders
+	run      []actor.Envelope // decoded messages
+	first    int              // index of run[0] in the batch
+	began    time.Time        // base time for the batch's deadlines; zero until needed
 	cursor
 }
 
-// cursor is how far a batch is read.
+// cursor is a position in a batch.
 type cursor struct {
-	message int    // that is read
-	payload []byte // of that message
-	rest    []byte // of the batch's payload
-	meta    []meta // of that message and the rest
+	message int    // index of the current message
+	payload []byte // belongs to that message
+	rest    []byte // the remaining payload
+	meta    []meta // metadata of the current and later messages
 }
 
-// Taker is who gets messages: an actor.System.
+// A Taker receives runs of messages. actor.System implements it.
 type Taker interface {
-	// ReceiveRun takes all of a run for one actor, or returns false.
+	// ReceiveRun accepts all of the messages for one actor, or none and returns false.
 	ReceiveRun(id string, run []actor.Envelope) bool
 }
 
-// NewReader returns a Reader of batches of the node at address.
+// NewReader returns a Reader for batches from the node at address.
 func NewReader(types *Types, address string) *Reader { return &Reader{types: types, address: address} }
 
-// Read begins a batch, which is not modified until Next has returned false, or
-// the next batch begins. It is refused whole, with an error, if its columns are
-// not of one length, or its sizes do not add up. The indexes in it are checked
-// message by message.
+// Read starts reading a batch. raw must not be modified until Next returns false or Read
+// is called again. Read rejects the whole batch if its columns differ in length or its
+// sizes do not add up. Indexes are checked per message.
 func (r *Reader) Read(raw []byte) error {
 	r.forget()
 	err := r.batch.read(raw)
@@ -87,27 +85,27 @@ func (r *Reader) Read(raw []byte) error {
 	return nil
 }
 
-// check says what keeps c, which was read, from being messages.
+// check returns an error if the columns are inconsistent.
 func (c *columns) check() error {
 	n, total := len(c.typ), uint64(0)
 	if len(c.target) != n || len(c.sender) != n || len(c.size) != n {
-		return fmt.Errorf("columns of %d, %d, %d and %d messages; want the same", n, len(c.target), len(c.sender), len(c.size))
+		return fmt.Errorf("columns have different lengths: %d, %d, %d and %d", n, len(c.target), len(c.sender), len(c.size))
 	}
 	for _, size := range c.size {
 		total += uint64(size)
 	}
 	if total != uint64(len(c.payload)) {
-		return fmt.Errorf("messages of %d bytes in a payload of %d", total, len(c.payload))
+		return fmt.Errorf("message sizes add up to %d bytes, but the payload has %d", total, len(c.payload))
 	}
 	for i := 1; i < len(c.meta); i++ {
 		if c.meta[i].message < c.meta[i-1].message {
-			return errors.New("meta not in the order of the messages")
+			return errors.New("metadata is not in message order")
 		}
 	}
 	return nil
 }
 
-// forget keeps nothing of the batch but empty columns.
+// forget releases all references to the current batch.
 func (r *Reader) forget() {
 	r.began = time.Time{}
 	clear(r.decoders)
@@ -119,14 +117,14 @@ func (r *Reader) forget() {
 	r.batch.reset()
 }
 
-// Len is the number of messages in the batch, with those that were withdrawn.
+// Len returns the number of messages in the batch, including withdrawn ones.
 func (r *Reader) Len() int { return len(r.batch.size) }
 
-// Next goes on to the next message; false after the last one.
+// Next advances to the next message. It returns false after the last one.
 func (r *Reader) Next() bool {
 	for r.message+1 < len(r.batch.size) {
 		r.advance()
-		if r.batch.typ[r.message] != 0 { // 0 was withdrawn
+		if r.batch.typ[r.message] != 0 { // type 0 marks a withdrawn message
 			return true
 		}
 	}
@@ -140,10 +138,9 @@ func (r *Reader) advance() {
 	r.payload, r.rest = r.rest[:size], r.rest[size:]
 }
 
-// HandRun hands the message to which Next went, and those that follow it to the
-// same actor, to t, and reports whether t has taken them. If there is only one,
-// or none that can be handed over like that, or t refused, then Message has
-// each.
+// HandRun passes the current message and the following messages for the same actor to t,
+// and reports whether t accepted them. If it returns false, read the messages one by one
+// with Message.
 func (r *Reader) HandRun(t Taker) bool {
 	if r.decoded() || !r.follows() {
 		return false
@@ -161,18 +158,18 @@ func (r *Reader) HandRun(t Taker) bool {
 	return true
 }
 
-// decoded reports whether the message to which Next went is one of a run that was
-// refused.
+// decoded reports whether the current message belongs to a run that was decoded but
+// rejected.
 func (r *Reader) decoded() bool { return r.message < r.first+len(r.run) }
 
-// drop keeps nothing of the run.
+// drop releases the current run.
 func (r *Reader) drop() {
 	clear(r.run)
 	r.run, r.first = r.run[:0], 0
 }
 
-// gather decodes a run and goes to its last message. What cannot be decoded, or
-// panics, ends the run: Message will say why.
+// gather decodes a run and advances to its last message. A decoding error or panic ends
+// the run, and Message reports it later.
 func (r *Reader) gather() {
 	last := r.cursor
 	r.first = last.message
@@ -202,7 +199,7 @@ func (r *Reader) follows() bool {
 	return next < len(c.size) && c.typ[next] != 0 && c.target[next] == c.target[r.message]
 }
 
-// alone reports whether message is more than a message.
+// alone reports whether message needs special handling and cannot be part of a run.
 func alone(message any) bool {
 	switch message.(type) {
 	case *actor.Stop, *actor.PoisonPill:
@@ -211,8 +208,8 @@ func alone(message any) bool {
 	return false
 }
 
-// Message is the message to which Next went, and why it cannot be delivered, if
-// so. It is to be asked for once.
+// Message returns the current message, and an error if it cannot be delivered. Call it at
+// most once per message.
 func (r *Reader) Message() (m Message, err error) {
 	m = r.batch.message(r.message)
 	if r.decoded() {
@@ -229,12 +226,12 @@ func (r *Reader) Message() (m Message, err error) {
 	return m, err
 }
 
-// envelope is what the message to which Next went comes in, and what decodes it.
+// envelope returns the current message's decoder, sender and metadata.
 func (r *Reader) envelope() (decode decoder, e actor.Envelope, err error) {
 	b, i := &r.batch, r.message
 	typ, target, sender := int(b.typ[i])-1, int(b.target[i]), int(b.sender[i])-1
 	if typ >= len(b.types) || target >= len(b.targets) || sender >= len(b.senders) || b.targets[target] == "" {
-		return nil, e, Fault(ErrMalformed, "type %d, target %d or sender %d of a message names nothing", typ, target, sender)
+		return nil, e, Fault(ErrMalformed, "message has an invalid type (%d), target (%d) or sender (%d) index", typ, target, sender)
 	}
 	if r.decoders[typ] == nil {
 		if r.decoders[typ], err = r.types.decoder(b.types[typ]); err != nil {
@@ -253,7 +250,7 @@ func (r *Reader) envelope() (decode decoder, e actor.Envelope, err error) {
 	return r.decoders[typ], e, nil
 }
 
-// metaOf takes the meta of message i, which must be asked for in order.
+// metaOf returns the metadata of message i. Calls must be in increasing order of i.
 func (r *Reader) metaOf(i uint32) *actor.Meta {
 	for len(r.meta) > 0 && r.meta[0].message < i {
 		r.meta = r.meta[1:]

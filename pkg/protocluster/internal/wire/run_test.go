@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// taker takes runs, but for some actors.
+// taker accepts runs, except for some actors.
 type taker struct {
 	refuses func(id string) bool
 	got     []string
@@ -38,7 +38,7 @@ func (k *taker) take(id string, e actor.Envelope) {
 	k.got = append(k.got, text)
 }
 
-// sent is one message of a batch, and what becomes of it.
+// sent is a message in a batch and its expected result.
 type sent struct {
 	to      string
 	message any
@@ -46,8 +46,7 @@ type sent struct {
 	want    string
 }
 
-// batchOf is a frame of what is sent by "me", after one message that was
-// withdrawn.
+// batchOf returns a batch of messages from "me", preceded by a withdrawn one.
 func batchOf(t testing.TB, types *wire.Types, all []sent) []byte {
 	t.Helper()
 	var b wire.Batch
@@ -88,8 +87,8 @@ func receive(t testing.TB, r *wire.Reader, batch []byte, k *taker) {
 	}
 }
 
-// Whoever takes runs and whoever refuses them gets the same messages in the same
-// order. What cannot be decoded, or is more than a message, is in none.
+// The messages and their order are the same whether runs are accepted or rejected.
+// Undecodable messages and stop messages are never part of a run.
 func TestHandRun(t *testing.T) {
 	mine, _ := wire.NewTypes(wire.Bounced{})
 	theirs, _ := wire.NewTypes()
@@ -122,10 +121,10 @@ func TestHandRun(t *testing.T) {
 		refuses func(string) bool
 		runs    int
 	}{
-		{"all take", func(string) bool { return false }, 8},
-		{"none takes", func(string) bool { return true }, 0},
-		{"one takes", func(id string) bool { return id == "a" }, 2},
-		{"all take again", func(string) bool { return false }, 8},
+		{"all accept", func(string) bool { return false }, 8},
+		{"none accepts", func(string) bool { return true }, 0},
+		{"one accepts", func(id string) bool { return id == "a" }, 2},
+		{"all accept again", func(string) bool { return false }, 8},
 	} {
 		k := &taker{refuses: row.refuses}
 		receive(t, r, batchOf(t, mine, all), k)

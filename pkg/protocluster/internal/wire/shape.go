@@ -9,34 +9,34 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// shape is what must be known of a type to send its values.
+// shape describes how the values of a type are encoded.
 type shape struct {
 	form   form
-	plain  bool // JSON keeps all that its values hold, but for numbers and text that JSON lacks
+	plain  bool // JSON preserves its values, except for special floats and invalid UTF-8
 	fields []field
-	locked bool // a lock says when the hidden fields may be read
+	locked bool // the struct has a lock, which may guard its hidden fields
 }
 
-// form is who says how the values of a type are written.
+// form identifies which code encodes a type.
 type form uint8
 
 const (
-	open     form = iota // this package, by what it sees of them
-	ownJSON              // the type, with MarshalJSON, MarshalText or their reverse
-	protobuf             // protobuf
+	open     form = iota // this package, by reflection
+	ownJSON              // the type's own JSON or text marshaling methods
+	protobuf             // the protobuf library
 )
 
-// field is a field of a struct type that may cross.
+// field is a struct field that may be sent.
 type field struct {
 	name   string
 	index  int
-	hidden bool // from JSON
-	bound  bool // its values mean something in their own process alone, as a channel's
-	partly bool // JSON may leave out some of it, as clashes says
+	hidden bool // omitted by JSON
+	bound  bool // process-local, like a channel
+	partly bool // JSON may omit part of it; see clashes
 }
 
-// shapes has those of the types met so far. The zero value is ready for use, by any
-// number of goroutines.
+// shapes caches the shape of each type. It is safe for concurrent use, and the zero value
+// is ready to use.
 type shapes struct{ known sync.Map }
 
 func (s *shapes) of(t reflect.Type) *shape {
@@ -69,7 +69,7 @@ func (s *shape) add(f reflect.StructField) {
 	}
 }
 
-// isHidden reports whether JSON leaves a field out.
+// isHidden reports whether JSON omits f.
 func isHidden(f reflect.StructField) bool {
 	inside := f.Type
 	if inside.Kind() == reflect.Pointer {
@@ -79,7 +79,7 @@ func isHidden(f reflect.StructField) bool {
 	return !f.IsExported() && !promotes || f.Tag.Get("json") == "-"
 }
 
-// isLock reports whether t is a lock or changed like one: nothing to send.
+// isLock reports whether t is a synchronization type, which is never sent.
 func isLock(t reflect.Type) bool { return t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" }
 
 func formOf(t reflect.Type) form {
@@ -97,7 +97,7 @@ func formOf(t reflect.Type) form {
 	return open
 }
 
-// isBound reports whether values of t may hold on to their own process.
+// isBound reports whether values of t can contain process-local data.
 func isBound(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] || formOf(t) != open {
 		return false
@@ -120,7 +120,7 @@ func isBound(t reflect.Type, seen map[reflect.Type]bool) bool {
 	return isLock(t)
 }
 
-// isPlain is shape.plain, of types below those seen.
+// isPlain computes shape.plain, skipping the types in seen.
 func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if form := formOf(t); seen[t] || form != open {
 		return form != protobuf

@@ -8,18 +8,18 @@ import (
 )
 
 const (
-	maxMade     = 1000 // types made up of others at another node's word
+	maxMade     = 1000 // composite types that peers may cause to be created
 	maxTypeName = 1000 // bytes
 )
 
-// typeNames finds the types of what is in interfaces by names that two nodes have in
-// common: those which WithTypes named, what these are made of, and Go's own. Its
-// methods but learn may be called concurrently.
+// typeNames maps the dynamic types of interface values to names that both nodes
+// understand. It knows the built-in types, the types registered with WithTypes, and their
+// components. All methods except learn are safe for concurrent use.
 type typeNames struct {
 	types map[string]reflect.Type
 
 	mu   sync.Mutex
-	made map[string]reflect.Type // of other types, such as slices
+	made map[string]reflect.Type // composite types, such as slices
 }
 
 func newTypeNames() *typeNames {
@@ -35,7 +35,7 @@ func newTypeNames() *typeNames {
 	return n
 }
 
-// nameOfType is how a type that was declared is known on other nodes, or "".
+// nameOfType returns the wire name of a declared type, or "" for other types.
 func nameOfType(t reflect.Type) string {
 	if t.Name() == "" || t.PkgPath() == "" {
 		return ""
@@ -43,7 +43,7 @@ func nameOfType(t reflect.Type) string {
 	return goPrefix + t.PkgPath() + "." + t.Name()
 }
 
-// learn adds t and what others see that it is made of.
+// learn registers t and the types of its visible components.
 func (n *typeNames) learn(t reflect.Type) {
 	if name := nameOfType(t); name != "" {
 		if n.types[name] != nil {
@@ -69,7 +69,7 @@ func (n *typeNames) learn(t reflect.Type) {
 	}
 }
 
-// describe is the name of t, or "" if the other node may not know it.
+// describe returns the name of t, or "" if the other node may not know it.
 func (n *typeNames) describe(t reflect.Type) string {
 	if t.PkgPath() != "" || t.Name() != "" {
 		name := nameOfType(t)
@@ -108,7 +108,7 @@ func (n *typeNames) describe(t reflect.Type) string {
 	return prefix + elem
 }
 
-// find is the reverse of describe; nil for what is no such name.
+// find is the inverse of describe. It returns nil for an unknown name.
 func (n *typeNames) find(name string) reflect.Type {
 	if t := n.types[name]; t != nil {
 		return t
@@ -116,7 +116,7 @@ func (n *typeNames) find(name string) reflect.Type {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.made[name]
-	if t == nil && len(n.made) < maxMade && len(name) < maxTypeName { // types that were made up stay for ever
+	if t == nil && len(n.made) < maxMade && len(name) < maxTypeName { // types created by reflect are never freed
 		if t = n.make(name); t != nil {
 			n.made[name] = t
 		}

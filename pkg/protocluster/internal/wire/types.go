@@ -17,28 +17,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
-const goPrefix = "go:" // of the names of Go types, after the star of a pointer
+const goPrefix = "go:" // prefix of Go type names, after the * of a pointer
 
-// maxDepth bounds how deep messages may nest; protobuf's own bound is 10,000.
+// maxDepth limits the nesting of protobuf messages. The library's default is 10,000.
 const maxDepth = 100
 
-// Types knows how messages cross to another node, as remote.Types says: those of
-// protobuf under their full names, some as themselves, and those of Go that
-// were named in their own binary form or in JSON.
+// Types encodes and decodes messages. See remote.Types.
 type Types struct {
 	byType map[reflect.Type]*goType
 	byName map[string]decoder
-	errors map[named]error // that are themselves on the other node
+	errors map[named]error // errors that keep their identity across nodes
 	names  *typeNames
 	shapes shapes
 	left   losses
-	protos sync.Map // name to protoreflect.MessageType, of those met so far
+	protos sync.Map // cache of decoders by protobuf name
 }
 
 type decoder func(payload []byte) (any, error)
 
-// NewTypes returns the Types that also know the types of values, or an error
-// that lists each one which cannot be registered.
+// NewTypes returns a Types with the types of values registered. The error lists every
+// value that could not be registered.
 func NewTypes(values ...any) (*Types, error) {
 	t := &Types{byType: map[reflect.Type]*goType{}, errors: map[named]error{}, names: newTypeNames(), byName: map[string]decoder{
 		"string": func(p []byte) (any, error) { return string(p), nil },
@@ -73,13 +71,14 @@ func NewTypes(values ...any) (*Types, error) {
 	return t, errors.Join(faults...)
 }
 
-// Encode returns the name of message's type and the message in bytes. The
-// error is an ErrUnknownType or ErrMalformed and says what to do.
+// Encode returns the type name and encoding of message. The error matches ErrUnknownType
+// or ErrMalformed.
 func (t *Types) Encode(message any) (name string, payload []byte, err error) {
 	return t.encode(nil, nil, message)
 }
 
-// encode appends to buf, or for a large message to bytes that lend gives, unless lend is nil.
+// encode appends the encoding of message to buf. If lend is not nil, a large message uses
+// a buffer from lend instead.
 func (t *Types) encode(buf []byte, lend func(n int) *[]byte, message any) (string, []byte, error) {
 	m, ok := message.(proto.Message)
 	if !ok {
@@ -97,12 +96,12 @@ func (t *Types) encode(buf []byte, lend func(n int) *[]byte, message any) (strin
 
 func unencodable(message any, err error) error {
 	if errors.Is(err, ErrUnknownType) {
-		return Fault(ErrUnknownType, "%T holds what cannot cross: %v", message, err)
+		return Fault(ErrUnknownType, "%T contains a value that cannot be sent: %v", message, err)
 	}
 	return Fault(ErrMalformed, "encode %T: %v", message, err)
 }
 
-// encodeOther encodes what is no message of protobuf.
+// encodeOther encodes a message that is not a protobuf message.
 func (t *Types) encodeOther(buf []byte, message any) (string, []byte, error) {
 	switch m := message.(type) {
 	case string:
@@ -149,20 +148,22 @@ func (t *Types) unknownType(message any) error {
 	switch {
 	case t.byType[other] != nil && elem == other:
 		return Fault(ErrUnknownType,
-			"%v is a pointer, and remote.WithTypes got the value %s; send that, or add %s on both nodes", rt, valueOf(other), valueOf(rt))
+			"%v is a pointer, but remote.WithTypes got the value "+
+				"%s; send a value, or register %s on both nodes", rt, valueOf(other), valueOf(rt))
 	case t.byType[other] != nil:
 		return Fault(ErrUnknownType,
-			"%v is a value, and remote.WithTypes got the pointer %s; send that, or add %s on both nodes", rt, valueOf(other), valueOf(rt))
+			"%v is a value, but remote.WithTypes got the pointer "+
+				"%s; send a pointer, or register %s on both nodes", rt, valueOf(other), valueOf(rt))
 	case isOfOneNode(elem):
-		return Fault(ErrUnknownType, "a %v is of use on its own node alone; send something else", rt)
+		return Fault(ErrUnknownType, "a %v cannot be sent to another node; send a different type", rt)
 	case nameOfType(elem) == "":
-		return Fault(ErrUnknownType, "type %v has no name that another node could know it by; declare a type in a package,"+
-			" such as type List %v, send that, and register it with remote.WithTypes on both nodes", rt, elem)
+		return Fault(ErrUnknownType, "type %v has no name that another node could resolve; declare a named type, such "+
+			"as type List %v, and register it with remote.WithTypes on both nodes", rt, elem)
 	}
 	return Fault(ErrUnknownType, "type %v is not a protobuf message; register it with remote.WithTypes(%s) on both nodes", rt, valueOf(rt))
 }
 
-// valueOf is how somebody writes a value of t in Go.
+// valueOf returns a Go expression for a value of type t, for error messages.
 func valueOf(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Pointer:
@@ -181,9 +182,8 @@ func valueOf(t reflect.Type) string {
 	}
 }
 
-// Decode returns the message that Encode made name and payload of, and keeps
-// nothing of payload. The error is an *Error of class ErrUnknownType or
-// ErrMalformed.
+// Decode is the inverse of Encode. It does not retain payload. The error is an [*Error]
+// that matches ErrUnknownType or ErrMalformed.
 func (t *Types) Decode(name string, payload []byte) (any, error) {
 	d, err := t.decoder(name)
 	if err != nil {
@@ -213,16 +213,15 @@ func (t *Types) decoder(name string) (decoder, error) {
 		m, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name))
 		if err != nil {
 			return nil, Fault(ErrUnknownType,
-				"type %.200q is unknown to the node that got it; import its package there, or add it to remote.WithTypes", name)
+				"type %.200q is unknown to the receiving node; import its package there, or add it to remote.WithTypes", name)
 		}
 		found, _ = t.protos.LoadOrStore(name, protoDecoder(m))
 	}
 	return found.(decoder), nil
 }
 
-// protoDecoder decodes messages of one type. Where that is a struct of Go alone,
-// as all generated ones are, a new one is made without protobuf's reflection,
-// which takes as long as the allocation.
+// protoDecoder returns a decoder for one message type. Generated types are allocated with
+// package reflect, because protobuf's reflection would double the cost of the allocation.
 func protoDecoder(m protoreflect.MessageType) decoder {
 	fresh := func() proto.Message { return m.New().Interface() }
 	if t := reflect.TypeOf(m.Zero().Interface()); t.Kind() == reflect.Pointer {
@@ -234,7 +233,8 @@ func protoDecoder(m protoreflect.MessageType) decoder {
 	}
 	return func(p []byte) (any, error) {
 		m := fresh()
-		return m, proto.UnmarshalOptions{Merge: true, RecursionLimit: maxDepth}.Unmarshal(p, m) // m is new: nothing to reset
+		// Merge skips resetting the new message
+		return m, proto.UnmarshalOptions{Merge: true, RecursionLimit: maxDepth}.Unmarshal(p, m)
 	}
 }
 
@@ -250,7 +250,7 @@ func number[T any](p []byte) (any, error) { return decodeNumber[T](p) }
 
 func decodeNumber[T any](p []byte) (v T, err error) {
 	if binary.Size(v) != len(p) {
-		return v, fmt.Errorf("%T has %d bytes", v, binary.Size(v))
+		return v, fmt.Errorf("%T requires %d bytes", v, binary.Size(v))
 	}
 	_, err = binary.Decode(p, binary.LittleEndian, &v)
 	return v, err

@@ -29,7 +29,7 @@ type order struct {
 	Count int
 }
 
-// point has a binary form of its own.
+// point implements binary marshaling.
 type point struct{ x, y byte }
 
 func (p point) MarshalBinary() ([]byte, error) { return []byte{p.x, p.y}, nil }
@@ -91,7 +91,7 @@ func TestTypesRoundTrip(t *testing.T) {
 	}
 }
 
-// What is decoded shares no memory with the payload, which is used again.
+// A decoded message does not alias the payload, which is reused.
 func TestDecodeCopies(t *testing.T) {
 	types := newTypes(t)
 	name, payload, _ := types.Encode([]byte("abc"))
@@ -111,7 +111,7 @@ func TestTypesOfOneNameStayApart(t *testing.T) {
 	a, _, _ := types.Encode(pair[order]{})
 	b, _, _ := types.Encode(pair[string]{})
 	if a == b || !strings.HasPrefix(a, "go:github.com/protocluster/workshop/") {
-		t.Errorf("names %q and %q, want two with their package", a, b)
+		t.Errorf("names = %q and %q, want distinct names with package paths", a, b)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestNewTypesListsEveryFault(t *testing.T) {
 	_, err := wire.NewTypes(nil, struct{}{}, []int{}, order{})
 	for _, want := range []string{"got nil", "struct {}", "[]int"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want a fault about %s", err, want)
+			t.Errorf("got %v, want an error about %s", err, want)
 		}
 	}
 }
@@ -150,8 +150,8 @@ func TestDecodeFaults(t *testing.T) {
 	}
 }
 
-// dynamic is a message type that is no struct of its own in Go. It stays registered
-// as long as the program runs.
+// dynamic returns a message type that has no generated Go struct. It stays registered for
+// the life of the process.
 var dynamic = sync.OnceValues(func() (protoreflect.MessageType, error) {
 	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
 		Name: new("wire_test.proto"), Package: new("wiretest"), Syntax: new("proto3"),
@@ -182,7 +182,7 @@ func TestDecode_DynamicType(t *testing.T) {
 	}
 }
 
-// What is advised has to work: it compiles, and WithTypes takes it.
+// The suggested fix must compile and be accepted by WithTypes.
 func TestEncode_SaysHowToRegister(t *testing.T) {
 	types := newTypes(t, &money{}, level(0))
 	for _, row := range []struct {
@@ -194,13 +194,13 @@ func TestEncode_SaysHowToRegister(t *testing.T) {
 		{time.Second, "remote.WithTypes(time.Duration(0))"},
 		{new(time.Duration), "remote.WithTypes(new(time.Duration))"},
 		{json.Number("1"), `remote.WithTypes(json.Number(""))`},
-		{money{}, "got the pointer &wire_test.money{}; send that, or add wire_test.money{}"},
-		{new(level), "got the value wire_test.level(0); send that, or add new(wire_test.level)"},
-		{[]string{"a"}, "type []string has no name that another node could know it by; declare a type in a package, such as type List []string"},
+		{money{}, "got the pointer &wire_test.money{}; send a pointer, or register wire_test.money{}"},
+		{new(level), "got the value wire_test.level(0); send a value, or register new(wire_test.level)"},
+		{[]string{"a"}, "type []string has no name that another node could resolve; declare a named type, such as type List []string"},
 		{&map[string]int{}, "such as type List map[string]int"},
 		{struct{ A int }{}, "has no name"},
-		{func() {}, "a func() is of use on its own node alone"},
-		{make(chan int), "a chan int is of use on its own node alone"},
+		{func() {}, "a func() cannot be sent to another node"},
+		{make(chan int), "a chan int cannot be sent to another node"},
 	} {
 		_, _, err := types.Encode(row.message)
 		require.ErrorIs(t, err, wire.ErrUnknownType, "%T", row.message)

@@ -1,9 +1,9 @@
 package wire
 
-// white are the four characters that JSON skips. Each stands for two bits.
+// white holds JSON's four white space characters. Each encodes two bits.
 const white = " \t\n\r"
 
-// appendWhite appends p to text, in white space.
+// appendWhite appends p to text, encoded as white space.
 func appendWhite(text, p []byte) []byte {
 	for _, b := range p {
 		text = append(text, white[b>>6], white[b>>4&3], white[b>>2&3], white[b&3])
@@ -11,7 +11,8 @@ func appendWhite(text, p []byte) []byte {
 	return text
 }
 
-// cutWhite is the reverse of appendWhite. White space that is no bytes is dropped.
+// cutWhite is the inverse of appendWhite. It drops trailing white space that does not
+// form whole bytes.
 func cutWhite(p []byte) (text, after []byte) {
 	end := len(p)
 	for end > 0 && bits(p[end-1]) >= 0 {
@@ -27,7 +28,7 @@ func cutWhite(p []byte) (text, after []byte) {
 	return text, after
 }
 
-// bits is what c stands for, or -1.
+// bits returns the two bits that c encodes, or -1.
 func bits(c byte) int {
 	switch c {
 	case ' ':

@@ -1,5 +1,7 @@
-// Package certificates has what remote.WithTLS takes from files, and reads them again when
-// they are renewed.
+// Package certificates loads a node's TLS configuration from PEM files, and reloads the
+// certificate when it is renewed. Pass the result of [Files.Load] to remote.WithTLS.
+//
+// The files may be UTF-8, or UTF-16 with a byte-order mark, and may use any line ending.
 package certificates
 
 import (
@@ -14,22 +16,23 @@ import (
 	"github.com/protocluster/workshop/internal/textfile"
 )
 
-// Files are the files, as PEM, from which a node has what remote.WithTLS takes.
+// Files names the PEM files that make up a node's TLS configuration.
 type Files struct {
-	Certificate string // that the node shows, followed by its intermediates
-	Key         string // of the certificate
-	Authorities string // certificates of those whom it trusts
-	// ServerName is what the certificates of all members are for; "" means that each is
-	// for the host of its member's address.
+	Certificate string // the node's certificate, followed by any intermediates
+	Key         string // the certificate's private key
+	Authorities string // the certificates of the trusted CAs
+	// ServerName is a name that the certificates of all members share. If it is empty,
+	// each certificate must be valid for the host in its member's address.
 	ServerName string
-	// Logger is told when there is another certificate, or one that cannot be read; nil:
-	// nobody is.
+	// Logger reports certificate reloads and reload failures. If it is nil, nothing is
+	// logged.
 	Logger *slog.Logger
 }
 
-// Load reads the files. Certificate and Key are read again for the next connection once
-// they have changed, so they can be renewed while the node runs: until both go together,
-// the pair before goes on. Authorities are read once.
+// Load reads the files and returns a TLS 1.3 configuration. When Certificate or Key
+// changes, the next connection reloads both, so they can be renewed while the node runs.
+// The previous pair stays in use until the new files match. Authorities is read only
+// once.
 func (f Files) Load() (*tls.Config, error) {
 	pair := &keypair{cert: f.Certificate, key: f.Key, logger: f.Logger}
 	if f.Logger == nil {
@@ -37,11 +40,11 @@ func (f Files) Load() (*tls.Config, error) {
 	}
 	var faults []error
 	if _, err := pair.load(); err != nil {
-		faults = append(faults, fmt.Errorf("certificates: the one to show, and its key: %w", err))
+		faults = append(faults, fmt.Errorf("certificates: load certificate and key: %w", err))
 	}
 	trusted, err := textfile.CertPool(f.Authorities)
 	if err != nil {
-		faults = append(faults, fmt.Errorf("certificates: authorities to trust: %w", err))
+		faults = append(faults, fmt.Errorf("certificates: load trusted CAs: %w", err))
 	}
 	if len(faults) > 0 {
 		return nil, errors.Join(faults...)
@@ -53,19 +56,20 @@ func (f Files) Load() (*tls.Config, error) {
 	}, nil
 }
 
-// keypair is a certificate and its key, in files that may be replaced at any time.
+// keypair is a certificate and key whose files may be replaced at any time.
 type keypair struct {
 	cert, key string
 	logger    *slog.Logger
 
 	mu     sync.Mutex
-	loaded *tls.Certificate // guarded by mu, as are all below
-	stamps [2]time.Time     // of the files that it is from
-	faulty *[2]time.Time    // of those that could not be read last; nil: they could
+	loaded *tls.Certificate // mu guards this and the following fields
+	stamps [2]time.Time     // modification times of the loaded files
+	faulty *[2]time.Time    // modification times at the last failed load, or nil
 }
 
-// load returns the certificate, read anew if a file has changed. While the files do not
-// go together, as between the writes of one and the other, the one before goes on.
+// load returns the certificate, reloading it if either file has changed. If the files do
+// not match, for example because only one has been replaced so far, it returns the
+// previous certificate.
 func (k *keypair) load() (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -77,11 +81,12 @@ func (k *keypair) load() (*tls.Certificate, error) {
 	cert, err := textfile.KeyPair(k.cert, k.key)
 	switch {
 	case err == nil && k.loaded != nil:
-		k.logger.Info("certificates: another certificate from now on", "until", cert.Leaf.NotAfter)
+		k.logger.Info("certificates: loaded a new certificate", "until", cert.Leaf.NotAfter)
 	case err != nil && k.loaded != nil:
 		if k.faulty == nil || *k.faulty != stamps {
 			k.faulty = &stamps
-			k.logger.Warn("certificates: the new one cannot be read; the one before goes on", "until", k.loaded.Leaf.NotAfter, "error", err)
+			k.logger.Warn("certificates: failed to load the new certificate; "+
+				"keeping the previous one", "until", k.loaded.Leaf.NotAfter, "error", err)
 		}
 		return k.loaded, nil
 	case err != nil:
@@ -91,7 +96,7 @@ func (k *keypair) load() (*tls.Certificate, error) {
 	return k.loaded, nil
 }
 
-// stamp is when a file was written last; zero if it is not there.
+// stamp returns the modification time of file, or zero if it does not exist.
 func stamp(file string) time.Time {
 	info, err := os.Stat(file)
 	if err != nil {

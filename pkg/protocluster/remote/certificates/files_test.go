@@ -26,7 +26,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// authority signs certificates.
+// authority is a test CA.
 type authority struct {
 	t    testing.TB
 	cert *x509.Certificate
@@ -57,7 +57,7 @@ func (a *authority) sign(template *x509.Certificate, valid time.Duration) (*x509
 	return cert, key
 }
 
-// files writes a certificate for host, its key and the authority into a folder.
+// files writes a certificate for host, its key and the CA certificate to a directory.
 func (a *authority) files(folder, host string, valid time.Duration) certificates.Files {
 	a.t.Helper()
 	write := func(name, kind string, raw []byte) string {
@@ -73,7 +73,8 @@ func (a *authority) files(folder, host string, valid time.Duration) certificates
 		Authorities: write("ca.pem", "CERTIFICATE", a.cert.Raw)}
 }
 
-// Between the writes of a certificate and of its key, the pair before goes on.
+// The previous pair stays in use until both the certificate and the key have been
+// replaced.
 func TestFiles_RenewedWhileTheNodeRuns(t *testing.T) {
 	ca, folder := newAuthority(t), t.TempDir()
 	files := ca.files(folder, "m1", time.Hour)
@@ -90,19 +91,19 @@ func TestFiles_RenewedWhileTheNodeRuns(t *testing.T) {
 		return server
 	}
 	first := shown()
-	later := time.Now().Add(time.Minute) // as files may be as old as each other
+	later := time.Now().Add(time.Minute) // file timestamps may be too coarse to differ
 	require.NoError(t, os.WriteFile(files.Certificate, []byte("half of it"), 0o600))
 	require.NoError(t, os.Chtimes(files.Certificate, later, later))
 	for range 3 {
 		assert.Same(t, first, shown())
 	}
-	assert.Equal(t, 1, bytes.Count(log.Bytes(), []byte("the one before goes on")), "%s", log.String())
+	assert.Equal(t, 1, bytes.Count(log.Bytes(), []byte("keeping the previous one")), "%s", log.String())
 	ca.files(folder, "m1", 2*time.Hour)
 	assert.NotEqual(t, first.Leaf.NotAfter, shown().Leaf.NotAfter)
-	assert.Contains(t, log.String(), "another certificate")
+	assert.Contains(t, log.String(), "loaded a new certificate")
 }
 
-// Each time that both files are gone, that is said once.
+// Missing files are logged once each time they disappear.
 func TestFiles_Gone(t *testing.T) {
 	folder, log := t.TempDir(), new(bytes.Buffer)
 	files := newAuthority(t).files(folder, "m1", time.Hour)
@@ -120,15 +121,15 @@ func TestFiles_Gone(t *testing.T) {
 			_, err := config.GetCertificate(nil)
 			require.NoError(t, err)
 		}
-		assert.Equal(t, 1+times, bytes.Count(log.Bytes(), []byte("the one before goes on")), "%s", log.String())
+		assert.Equal(t, 1+times, bytes.Count(log.Bytes(), []byte("keeping the previous one")), "%s", log.String())
 		move(".away", "")
 		_, err := config.GetCertificate(nil)
 		require.NoError(t, err)
 	}
 }
 
-// What could not be read is read as soon as it can be, though the files are as old as before:
-// it may have been for want of a permission.
+// A failed load is retried even if the modification times are unchanged, since the cause
+// may have been a missing permission.
 func TestFiles_ReadableLater(t *testing.T) {
 	ca, folder := newAuthority(t), t.TempDir()
 	files := ca.files(folder, "m1", time.Hour)
@@ -141,7 +142,7 @@ func TestFiles_ReadableLater(t *testing.T) {
 	require.NoError(t, os.Chtimes(files.Key, later, later))
 	away := filepath.Join(folder, "away")
 	require.NoError(t, os.Rename(files.Certificate, away))
-	require.NoError(t, os.Mkdir(files.Certificate, 0o700)) // which cannot be read either
+	require.NoError(t, os.Mkdir(files.Certificate, 0o700)) // a directory is unreadable too
 	info, err := os.Stat(away)
 	require.NoError(t, err)
 	require.NoError(t, os.Chtimes(files.Certificate, info.ModTime(), info.ModTime()))
@@ -155,7 +156,7 @@ func TestFiles_ReadableLater(t *testing.T) {
 	assert.NotEqual(t, first.Leaf.NotAfter, next.Leaf.NotAfter)
 }
 
-// Two nodes talk whose certificates are from files.
+// Two nodes connect using certificates from files.
 func TestFiles_Talk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, network := newAuthority(t), testkit.NewNetwork()

@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: remotepb/remote.proto
 
-// What two nodes say to each other. Every id in it is a name at one of the two,
-// so no frame can speak for, or of, a third node.
+// The protocol between two nodes. Every ID names an actor on one of the two, so
+// a frame cannot act for or refer to an actor on a third node.
 
 package remotepb
 
@@ -28,13 +28,13 @@ type Signal_Kind int32
 
 const (
 	Signal_UNSPECIFIED Signal_Kind = 0
-	Signal_WATCH       Signal_Kind = 1 // from watches to
-	Signal_UNWATCH     Signal_Kind = 2 // takes it back
-	Signal_TERMINATED  Signal_Kind = 3 // from, which to watched, has ended
-	Signal_BOUNCE      Signal_Kind = 4 // a message from to (or nobody) for from came to nothing
-	Signal_UNREACHED   Signal_Kind = 5 // the sender cannot dial address; if that is its own, it asks whether the receiver can
-	Signal_REACHED     Signal_Kind = 6 // the sender has just dialled address, which is the receiver's
-	Signal_GAVE_UP     Signal_Kind = 7 // from, which has asked an actor of the receiver, waits no more
+	Signal_WATCH       Signal_Kind = 1 // `from` starts watching `to`
+	Signal_UNWATCH     Signal_Kind = 2 // `from` stops watching `to`
+	Signal_TERMINATED  Signal_Kind = 3 // `from`, which `to` was watching, has stopped
+	Signal_BOUNCE      Signal_Kind = 4 // a message for `from`, sent by `to` if set, was not delivered
+	Signal_UNREACHED   Signal_Kind = 5 // the sender cannot dial `address`; its own address requests a probe
+	Signal_REACHED     Signal_Kind = 6 // the sender has just dialed `address`, which is the receiver's
+	Signal_GAVE_UP     Signal_Kind = 7 // the caller `from` has stopped waiting for its reply
 )
 
 // Enum value maps for Signal_Kind.
@@ -170,15 +170,15 @@ func (Failure_Code) EnumDescriptor() ([]byte, []int) {
 	return file_remotepb_remote_proto_rawDescGZIP(), []int{8, 0}
 }
 
-// Frame carries one of its fields, or none: that is a heartbeat.
+// Frame has at most one field set. An empty frame is a heartbeat.
 type Frame struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hello         *Hello                 `protobuf:"bytes,1,opt,name=hello,proto3" json:"hello,omitempty"`
 	Welcome       *Welcome               `protobuf:"bytes,2,opt,name=welcome,proto3" json:"welcome,omitempty"`
 	Join          *Join                  `protobuf:"bytes,3,opt,name=join,proto3" json:"join,omitempty"`
-	Batch         []byte                 `protobuf:"bytes,4,opt,name=batch,proto3" json:"batch,omitempty"`      // a Batch, encoded so that it is bounded before it is decoded; on data lanes
-	Signals       []byte                 `protobuf:"bytes,5,opt,name=signals,proto3" json:"signals,omitempty"`  // Signals, likewise; on the control stream
-	Goodbye       bool                   `protobuf:"varint,6,opt,name=goodbye,proto3" json:"goodbye,omitempty"` // the last frame of a node that leaves for good
+	Batch         []byte                 `protobuf:"bytes,4,opt,name=batch,proto3" json:"batch,omitempty"`      // an encoded Batch, so that limits can be checked before decoding; on data lanes
+	Signals       []byte                 `protobuf:"bytes,5,opt,name=signals,proto3" json:"signals,omitempty"`  // encoded Signals; on the control stream
+	Goodbye       bool                   `protobuf:"varint,6,opt,name=goodbye,proto3" json:"goodbye,omitempty"` // the last frame from a node that is shutting down
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -259,11 +259,11 @@ type Hello struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Version         uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	Cluster         string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	System          string                 `protobuf:"bytes,3,opt,name=system,proto3" json:"system,omitempty"`   // the node's id, new at each start
-	Address         string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"` // where the node can be dialled; empty for a client
+	System          string                 `protobuf:"bytes,3,opt,name=system,proto3" json:"system,omitempty"`   // the node's ID, which changes at every start
+	Address         string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"` // where the node can be dialed; empty for a client
 	Lanes           uint32                 `protobuf:"varint,5,opt,name=lanes,proto3" json:"lanes,omitempty"`
 	MaxMessageBytes uint64                 `protobuf:"varint,6,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
-	Patience        uint64                 `protobuf:"varint,7,opt,name=patience,proto3" json:"patience,omitempty"` // nanoseconds of silence that the node puts up with; 0 if it does not say
+	Patience        uint64                 `protobuf:"varint,7,opt,name=patience,proto3" json:"patience,omitempty"` // how long the node tolerates silence, in nanoseconds; 0 if unspecified
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -350,7 +350,7 @@ func (x *Hello) GetPatience() uint64 {
 type Welcome struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	System          string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Session         string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"` // the secret that Join quotes
+	Session         string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"` // the secret to present in Join
 	MaxMessageBytes uint64                 `protobuf:"varint,3,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
 	Patience        uint64                 `protobuf:"varint,4,opt,name=patience,proto3" json:"patience,omitempty"` // as in Hello
 	unknownFields   protoimpl.UnknownFields
@@ -418,7 +418,7 @@ func (x *Welcome) GetPatience() uint64 {
 type Join struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Lane          uint32                 `protobuf:"varint,2,opt,name=lane,proto3" json:"lane,omitempty"` // from 0
+	Lane          uint32                 `protobuf:"varint,2,opt,name=lane,proto3" json:"lane,omitempty"` // zero-based
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -467,18 +467,18 @@ func (x *Join) GetLane() uint32 {
 	return 0
 }
 
-// Batch holds messages column by column. The last five columns are as long as
-// the batch, except payload, which is the messages one after the other, and
-// meta, which has entries only for messages that need one.
+// Batch stores messages in columns. type, target, sender and size have one
+// element per message. payload is the concatenation of the messages, and meta
+// has entries only for messages with metadata.
 type Batch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Types         []string               `protobuf:"bytes,1,rep,name=types,proto3" json:"types,omitempty"`           // interned
-	Targets       []string               `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`       // interned ids at the receiver
-	Senders       []string               `protobuf:"bytes,3,rep,name=senders,proto3" json:"senders,omitempty"`       // interned ids at the sender
-	Type          []uint32               `protobuf:"varint,4,rep,packed,name=type,proto3" json:"type,omitempty"`     // index into types plus one; 0 is a message that was withdrawn
+	Targets       []string               `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`       // interned IDs on the receiving node
+	Senders       []string               `protobuf:"bytes,3,rep,name=senders,proto3" json:"senders,omitempty"`       // interned IDs on the sending node
+	Type          []uint32               `protobuf:"varint,4,rep,packed,name=type,proto3" json:"type,omitempty"`     // index into types plus one; 0 marks a withdrawn message
 	Target        []uint32               `protobuf:"varint,5,rep,packed,name=target,proto3" json:"target,omitempty"` // index into targets
-	Sender        []uint32               `protobuf:"varint,6,rep,packed,name=sender,proto3" json:"sender,omitempty"` // index into senders plus one; 0 is nobody
-	Size          []uint32               `protobuf:"varint,7,rep,packed,name=size,proto3" json:"size,omitempty"`     // bytes of payload
+	Sender        []uint32               `protobuf:"varint,6,rep,packed,name=sender,proto3" json:"sender,omitempty"` // index into senders plus one; 0 means no sender
+	Size          []uint32               `protobuf:"varint,7,rep,packed,name=size,proto3" json:"size,omitempty"`     // length in payload, in bytes
 	Payload       []byte                 `protobuf:"bytes,8,opt,name=payload,proto3" json:"payload,omitempty"`
 	Meta          []*Meta                `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty"` // in the order of the messages
 	unknownFields protoimpl.UnknownFields
@@ -580,10 +580,10 @@ func (x *Batch) GetMeta() []*Meta {
 
 type Meta struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Message       uint32                 `protobuf:"varint,1,opt,name=message,proto3" json:"message,omitempty"`     // its place in the batch
-	Remaining     uint64                 `protobuf:"varint,2,opt,name=remaining,proto3" json:"remaining,omitempty"` // nanoseconds to the deadline; 0 is none
+	Message       uint32                 `protobuf:"varint,1,opt,name=message,proto3" json:"message,omitempty"`     // the message's index in the batch
+	Remaining     uint64                 `protobuf:"varint,2,opt,name=remaining,proto3" json:"remaining,omitempty"` // nanoseconds until the deadline; 0 means none
 	Header        []string               `protobuf:"bytes,3,rep,name=header,proto3" json:"header,omitempty"`        // key, value, key, value
-	Method        string                 `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`        // of the receiver; empty if the message says that alone
+	Method        string                 `protobuf:"bytes,4,opt,name=method,proto3" json:"method,omitempty"`        // the method to call; empty if the message type determines it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -693,11 +693,11 @@ func (x *Signals) GetSignals() []*Signal {
 type Signal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Signal_Kind            `protobuf:"varint,1,opt,name=kind,proto3,enum=protocluster.remote.Signal_Kind" json:"kind,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`     // an id at the receiver of this signal
-	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // an id at its sender
-	Type          string                 `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"` // of the message that bounces
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`     // an ID on the node that receives this signal
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // an ID on the node that sends it
+	Type          string                 `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"` // the type of the bounced message
 	Failure       *Failure               `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"`
-	Address       string                 `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"` // of a node
+	Address       string                 `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"` // a node's address
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -778,9 +778,9 @@ type Failure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Code          Failure_Code           `protobuf:"varint,1,opt,name=code,proto3,enum=protocluster.remote.Failure_Code" json:"code,omitempty"`
 	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	Rejected      bool                   `protobuf:"varint,3,opt,name=rejected,proto3" json:"rejected,omitempty"`                       // an actor.RejectedError
+	Rejected      bool                   `protobuf:"varint,3,opt,name=rejected,proto3" json:"rejected,omitempty"`                       // whether the error is an actor.RejectedError
 	RetryAfter    int64                  `protobuf:"varint,4,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // nanoseconds, if rejected
-	Causes        []*Cause               `protobuf:"bytes,5,rep,name=causes,proto3" json:"causes,omitempty"`                            // what errors.Is and errors.AsType find in it
+	Causes        []*Cause               `protobuf:"bytes,5,rep,name=causes,proto3" json:"causes,omitempty"`                            // the wrapped errors, for errors.Is and errors.AsType
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -850,11 +850,11 @@ func (x *Failure) GetCauses() []*Cause {
 	return nil
 }
 
-// Cause is an error in the tree of a failure: one that the receiver knows by its
-// text, or a message that is an error.
+// Cause is an error wrapped by a Failure. It is either identified by its text or
+// encoded as a message.
 type Cause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // of the message, as in a batch, or "" for a text
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // a type name as in Batch, or empty for a text
 	Content       []byte                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -4,8 +4,8 @@
 // - protoc             (unknown)
 // source: remotepb/remote.proto
 
-// What two nodes say to each other. Every id in it is a name at one of the two,
-// so no frame can speak for, or of, a third node.
+// The protocol between two nodes. Every ID names an actor on one of the two, so
+// a frame cannot act for or refer to an actor on a third node.
 
 package remotepb
 
@@ -29,10 +29,9 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 type RemoteClient interface {
-	// Connect opens one stream of a session. A session is a control stream,
-	// whose first frame is Hello and is answered by Welcome, and as many data
-	// lanes as Hello announced, whose first frame is Join. A stream that is
-	// refused ends with a status that says why.
+	// Connect opens one stream of a session. The control stream starts with
+	// Hello, which is answered by Welcome. Each data lane announced in Hello
+	// starts with Join. A rejected stream ends with a descriptive status.
 	Connect(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Frame, Frame], error)
 }
 
@@ -61,10 +60,9 @@ type Remote_ConnectClient = grpc.BidiStreamingClient[Frame, Frame]
 // All implementations must embed UnimplementedRemoteServer
 // for forward compatibility.
 type RemoteServer interface {
-	// Connect opens one stream of a session. A session is a control stream,
-	// whose first frame is Hello and is answered by Welcome, and as many data
-	// lanes as Hello announced, whose first frame is Join. A stream that is
-	// refused ends with a status that says why.
+	// Connect opens one stream of a session. The control stream starts with
+	// Hello, which is answered by Welcome. Each data lane announced in Hello
+	// starts with Join. A rejected stream ends with a descriptive status.
 	Connect(grpc.BidiStreamingServer[Frame, Frame]) error
 	mustEmbedUnimplementedRemoteServer()
 }
