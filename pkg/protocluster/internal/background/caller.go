@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// InTask reports whether the calling goroutine is one that Tasks.Go began: who ends
-// something and waits for its tasks must not wait for the one that asks for it. It reads
-// the whole stack, so it is for what happens seldom.
+// InTask reports whether the calling goroutine was started by [Tasks.Go]. Shutdown code
+// uses it to avoid waiting for the task that called it. InTask walks the whole stack, so
+// it is too slow for frequent use.
 func InTask() bool { return within("internal/background.(*Tasks).Go") }
 
-// within reports whether the caller was called by one of functions, however
-// indirectly. They are named as package runtime does, without the path of the
-// library: "internal/background.(*Tasks).Go"; what they enclose counts as well.
+// within reports whether any of functions, or a closure inside one, is on the call stack.
+// Names are in the runtime's format without the library's path, such as
+// "internal/background.(*Tasks).Go".
 func within(functions ...string) bool {
 	pcs := make([]uintptr, 64)
-	for skip := 2; ; skip += len(pcs) { // without Callers and this function
+	for skip := 2; ; skip += len(pcs) { // skip Callers and within
 		n := runtime.Callers(skip, pcs)
 		frames := runtime.CallersFrames(pcs[:n])
 		for more := n > 0; more; {

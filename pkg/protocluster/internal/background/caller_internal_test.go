@@ -26,13 +26,13 @@ func TestWithin(t *testing.T) {
 		got  bool
 		want bool
 	}{
-		{"called by it", outer(asking(here + "outer")), true},
-		{"called by one of them", outer(asking("nobody", here+"outer")), true},
-		{"far below it", outer(func() bool { return deep(200, asking(here+"outer")) }), true},
-		{"called by one whose name begins so", outer(asking(here + "oute")), false},
-		{"called by others", deep(200, asking(here+"outer")), false},
-		{"asked for nobody", outer(asking()), false},
-		{"on a goroutine that it began", outer(func() bool {
+		{"direct caller", outer(asking(here + "outer")), true},
+		{"one of several names", outer(asking("nobody", here+"outer")), true},
+		{"deep in the stack", outer(func() bool { return deep(200, asking(here+"outer")) }), true},
+		{"name is only a prefix", outer(asking(here + "oute")), false},
+		{"other callers", deep(200, asking(here+"outer")), false},
+		{"no names", outer(asking()), false},
+		{"on a new goroutine", outer(func() bool {
 			apart := make(chan bool)
 			go func() { apart <- within(here + "outer") }()
 			return <-apart

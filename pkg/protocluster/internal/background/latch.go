@@ -5,16 +5,16 @@ import (
 	"sync"
 )
 
-// Latch is closed until Open. Its channel is made for who waits: most latches open
-// before anybody does, and a Latch is far smaller than a channel. The zero Latch is
-// ready for use; its methods may be called concurrently.
+// A Latch blocks waiters until it is opened. It allocates a channel only when a goroutine
+// waits, because most latches open before that and a Latch is much smaller than a
+// channel. The zero value is a closed latch. It is safe for concurrent use.
 type Latch struct {
 	mu   sync.Mutex
 	open bool
-	done chan struct{} // nil: nobody waits
+	done chan struct{} // nil if there are no waiters
 }
 
-// Open ends all waits. It is called once.
+// Open releases all waiters. It must be called at most once.
 func (l *Latch) Open() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -25,14 +25,14 @@ func (l *Latch) Open() {
 	}
 }
 
-// IsOpen reports whether Open was called.
+// IsOpen reports whether Open has been called.
 func (l *Latch) IsOpen() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.open
 }
 
-// Wait returns nil once l is open, or why ctx ended before.
+// Wait waits until l is open. It returns ctx.Err() if ctx is done first.
 func (l *Latch) Wait(ctx context.Context) error {
 	done := l.wait()
 	if done == nil {

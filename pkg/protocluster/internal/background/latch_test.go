@@ -17,7 +17,7 @@ func TestLatch(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := l.Wait(ctx); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Wait = %v, want it to end with its context", err)
+			t.Errorf("Wait = %v, want the context's error", err)
 		}
 		begin := time.Now()
 		var waiting sync.WaitGroup
@@ -42,6 +42,6 @@ func TestLatch_OpenIsFree(t *testing.T) {
 		l.Open()
 		_ = l.Wait(t.Context())
 	}); n > 1 {
-		t.Errorf("%v allocations, want at most that of the latch", n)
+		t.Errorf("%v allocations, want at most one for the latch", n)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Sleep waits for d; false if ctx ended before.
+// Sleep waits for d. It returns false if ctx is done first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

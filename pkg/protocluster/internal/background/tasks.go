@@ -1,5 +1,5 @@
-// Package background runs goroutines that have an owner, who ends them and waits
-// for that.
+// Package background runs goroutines on behalf of an owner that can cancel them and wait
+// for them.
 package background
 
 import (
@@ -10,21 +10,22 @@ import (
 	"sync"
 )
 
-// Gate counts work under way, and lets its owner wait for the end of it. Make it
-// with NewGate. Its methods may be called concurrently.
+// A Gate counts operations in progress and lets its owner wait for them. Create it with
+// [NewGate]. It is safe for concurrent use.
 type Gate struct {
 	mu     sync.Mutex
-	inside map[string]int // by what it does
+	inside map[string]int // operation counts by name
 	closed bool
-	empty  chan struct{} // closed when closed and nobody is inside
+	empty  chan struct{} // closed once the gate is closed and empty
 }
 
-// NewGate returns a gate that is open.
+// NewGate returns an open gate.
 func NewGate() *Gate {
 	return &Gate{inside: make(map[string]int), empty: make(chan struct{})}
 }
 
-// Enter begins work, which Leave ends; false if the gate is closed.
+// Enter starts an operation, which the caller must end with Leave. It returns false if
+// the gate is closed.
 func (g *Gate) Enter(what string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -35,7 +36,7 @@ func (g *Gate) Enter(what string) bool {
 	return true
 }
 
-// Leave ends what Enter(what) began.
+// Leave ends an operation started by Enter with the same name.
 func (g *Gate) Leave(what string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -47,7 +48,8 @@ func (g *Gate) Leave(what string) {
 	}
 }
 
-// Finish lets nobody enter and waits for those inside until ctx ends.
+// Finish rejects new operations and waits until those in progress have ended or ctx is
+// done.
 func (g *Gate) Finish(ctx context.Context) error {
 	g.mu.Lock()
 	if !g.closed && len(g.inside) == 0 {
@@ -65,25 +67,26 @@ func (g *Gate) Finish(ctx context.Context) error {
 	if len(g.inside) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%v still at work: %w", slices.Sorted(maps.Keys(g.inside)), context.Cause(ctx))
+	return fmt.Errorf("%v still running: %w", slices.Sorted(maps.Keys(g.inside)), context.Cause(ctx))
 }
 
-// Tasks are the goroutines of one owner, who ends them with Stop.
+// Tasks is a group of goroutines that are stopped together.
 type Tasks struct {
 	*Gate
-	ctx    context.Context //nolint:containedctx // what all tasks run under; no call's
+	ctx    context.Context //nolint:containedctx // the parent of every task's context
 	cancel context.CancelFunc
 }
 
-// NewTasks returns tasks that keep the values of ctx and outlive it.
+// NewTasks returns a group whose tasks inherit the values of ctx but not its
+// cancellation.
 func NewTasks(ctx context.Context) *Tasks {
 	t := &Tasks{Gate: NewGate()}
 	t.ctx, t.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return t
 }
 
-// Go runs f until it returns; the context it gets ends with Stop and with
-// cancel. Once there is nothing more to begin it returns nil, and f does not run.
+// Go runs f in a new goroutine, with a context that is canceled by Stop or by cancel.
+// After Finish or Stop, Go returns nil and does not run f.
 func (t *Tasks) Go(what string, f func(ctx context.Context)) (cancel context.CancelFunc) {
 	if !t.Enter(what) {
 		return nil
@@ -98,9 +101,8 @@ func (t *Tasks) Go(what string, f func(ctx context.Context)) (cancel context.Can
 	return cancel
 }
 
-// stretch grows the stack of a goroutine that has just begun to 8 KB at once. A
-// look-up and the answer to one need more than the 2 KB to begin with, and to copy
-// a stack twice once there are twenty frames on it costs more.
+// stretch grows a new goroutine's stack to 8 KB in one step. Lookups need more than the
+// initial 2 KB, and growing the stack twice with twenty frames on it costs more.
 //
 //go:noinline
 func stretch(i int) byte {
@@ -108,7 +110,7 @@ func stretch(i int) byte {
 	return room[i]
 }
 
-// Stop ends all tasks and waits for them until ctx ends.
+// Stop cancels all tasks and waits until they have returned or ctx is done.
 func (t *Tasks) Stop(ctx context.Context) error {
 	t.cancel()
 	return t.Finish(ctx)

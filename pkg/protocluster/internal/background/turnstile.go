@@ -7,23 +7,24 @@ import (
 	"sync/atomic"
 )
 
-// Turnstile is a Gate for what is too short to say what it does: it costs two
-// atomic additions, where a Gate takes a lock twice. Make it with NewTurnstile. Its
-// methods may be called concurrently.
+// A Turnstile is a cheaper [Gate] for short, unnamed operations. It uses two atomic
+// additions instead of two lock acquisitions. Create it with [NewTurnstile]. It is safe
+// for concurrent use.
 type Turnstile struct {
-	_      [64]byte     // what is beside inside would be fetched anew each time
-	inside atomic.Int64 // how many are, and shut once nobody may enter
+	_      [64]byte     // prevents false sharing
+	inside atomic.Int64 // number of operations, plus shut once closed
 	_      [64]byte
 	once   sync.Once
-	empty  chan struct{} // closed when shut and nobody is inside
+	empty  chan struct{} // closed once the turnstile is shut and empty
 }
 
 const shut = 1 << 62
 
-// NewTurnstile returns a turnstile that lets anybody in.
+// NewTurnstile returns an open turnstile.
 func NewTurnstile() *Turnstile { return &Turnstile{empty: make(chan struct{})} }
 
-// Enter begins work, which Leave ends; false if nobody may enter.
+// Enter starts an operation, which the caller must end with Leave. It returns false after
+// Finish has been called.
 func (t *Turnstile) Enter() bool {
 	if t.inside.Add(1) < shut {
 		return true
@@ -32,14 +33,15 @@ func (t *Turnstile) Enter() bool {
 	return false
 }
 
-// Leave ends what Enter began.
+// Leave ends an operation started by Enter.
 func (t *Turnstile) Leave() {
 	if t.inside.Add(-1) == shut {
 		t.once.Do(func() { close(t.empty) })
 	}
 }
 
-// Finish lets nobody enter and waits for those inside until ctx ends.
+// Finish rejects new operations and waits until those in progress have ended or ctx is
+// done.
 func (t *Turnstile) Finish(ctx context.Context) error {
 	if t.inside.Or(shut)&^shut == 0 {
 		t.once.Do(func() { close(t.empty) })
@@ -50,9 +52,9 @@ func (t *Turnstile) Finish(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	select {
-	case <-t.empty: // both had happened
+	case <-t.empty: // prefer success if both are ready
 		return nil
 	default:
-		return fmt.Errorf("%d calls still under way: %w", t.inside.Load()&^shut, context.Cause(ctx))
+		return fmt.Errorf("%d calls still in progress: %w", t.inside.Load()&^shut, context.Cause(ctx))
 	}
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// Finish waits for those inside, and nobody enters any more.
+// Finish waits for operations in progress and rejects new ones.
 func TestTurnstile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := background.NewTurnstile()
 		for range 2 {
 			if !s.Enter() {
-				t.Fatal("an open turnstile lets nobody in")
+				t.Fatal("Enter on an open turnstile = false, want true")
 			}
 		}
 		var finished sync.WaitGroup
-		for range 2 { // who closes it may do so again
+		for range 2 { // Finish may be called more than once
 			finished.Go(func() {
 				if err := s.Finish(t.Context()); err != nil {
 					t.Errorf("Finish = %v", err)
@@ -30,26 +30,26 @@ func TestTurnstile(t *testing.T) {
 		}
 		synctest.Wait()
 		if s.Enter() {
-			t.Error("somebody entered after Finish")
+			t.Error("Enter after Finish = true, want false")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := s.Finish(ctx); err == nil || !strings.Contains(err.Error(), "2 calls") {
-			t.Errorf("Finish = %v with two inside, want that it says so", err)
+			t.Errorf("Finish = %v, want an error that reports two calls", err)
 		}
 		s.Leave()
 		s.Leave()
 		finished.Wait()
 		if s.Enter() {
-			t.Error("somebody entered after all had left")
+			t.Error("Enter after all calls ended = true, want false")
 		}
 		if err := s.Finish(t.Context()); err != nil {
-			t.Errorf("Finish = %v with nobody inside", err)
+			t.Errorf("Finish with no calls in progress = %v, want nil", err)
 		}
 	})
 }
 
-// Whoever was let in is waited for.
+// Finish waits for every operation that entered.
 func TestTurnstile_Race(t *testing.T) {
 	for range 100 {
 		s := background.NewTurnstile()
@@ -69,14 +69,13 @@ func TestTurnstile_Race(t *testing.T) {
 		}
 		entering.Wait()
 		if len(done) != cap(done) {
-			t.Fatalf("Finish returned with %d of %d still inside", cap(done)-len(done), cap(done))
+			t.Fatalf("Finish returned with %d of %d calls in progress", cap(done)-len(done), cap(done))
 		}
 		inside.Wait()
 	}
 }
 
-// What it costs to begin and end a short call, one after the other and by all
-// processors at a time.
+// BenchmarkTurnstile measures Enter and Leave, sequentially and in parallel.
 func BenchmarkTurnstile(b *testing.B) {
 	gate, s := background.NewGate(), background.NewTurnstile()
 	rows := []struct {

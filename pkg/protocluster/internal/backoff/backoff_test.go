@@ -19,10 +19,10 @@ func TestDelay(t *testing.T) {
 		}
 	}
 	if got := backoff.Delay(math.MaxInt, 0, last); got != 0 {
-		t.Errorf("without a first delay the last is %v, want none", got)
+		t.Errorf("delay with first = 0 is %v, want 0", got)
 	}
 	if got := backoff.Delay(math.MaxInt, time.Second, math.MaxInt64); got != math.MaxInt64 {
-		t.Errorf("without a bound the delay ends at %v, want the longest there is", got)
+		t.Errorf("delay without a limit is %v, want the maximum duration", got)
 	}
 	if got := backoff.Delay(1, time.Second, last); got != last {
 		t.Errorf("the first delay is %v, want at most %v", got, last)
@@ -36,9 +36,9 @@ func TestHalf(t *testing.T) {
 		least, greatest = min(least, d), max(greatest, d)
 	}
 	if least < 50 || greatest > 100 || least == greatest {
-		t.Errorf("the half of 100 ns is between %d and %d ns, want from 50 to 100 ns", least, greatest)
+		t.Errorf("Half(100ns) ranges from %d to %d ns, want 50 to 100", least, greatest)
 	}
 	if d := backoff.Half(0); d != 0 {
-		t.Errorf("the half of nothing is %v, want nothing", d)
+		t.Errorf("Half(0) = %v, want 0", d)
 	}
 }

@@ -1,7 +1,7 @@
 package dispatch
 
-// Caller returns the job in whose turn it is called, nil outside of turns. A goroutine
-// that a turn has started is outside.
+// Caller returns the job whose turn is running on the calling goroutine, or nil.
+// Goroutines started during a turn are not part of it.
 func (p *Pool) Caller() *Job {
 	me := self()
 	p.mu.Lock()
@@ -14,11 +14,12 @@ func (p *Pool) Caller() *Job {
 	return nil
 }
 
-// InTurn reports whether it is called in j's turn, as Caller has it.
+// InTurn reports whether the calling goroutine is running j's turn.
 func (j *Job) InTurn() bool {
 	w := j.worker.Load()
 	return w != nil && w.self == self()
 }
 
-// Self tells the goroutine that calls it from all others that run.
+// Self returns a value that distinguishes the calling goroutine from all other running
+// goroutines.
 func Self() uintptr { return self() }

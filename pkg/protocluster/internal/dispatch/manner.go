@@ -7,47 +7,49 @@ import (
 	"time"
 )
 
-// manner is how goroutines let others run. The zero value is ready; its methods may be
-// called concurrently.
+// manner adaptively chooses how goroutines yield. The zero value is ready to use. It is
+// safe for concurrent use.
 type manner struct {
-	now      atomic.Int32 // apart, together or crowded
-	watching atomic.Bool  // every linger is measured; changes with mu held
+	now      atomic.Int32 // the current mode
+	watching atomic.Bool  // every yield is being timed; written with mu held
 
 	mu    sync.Mutex
-	since time.Time     // when it began to watch
-	lost  time.Duration // since then, to those that computed
-	until time.Time     // from when on it watches whether a crowd is over
+	since time.Time     // start of the measurement window
+	lost  time.Duration // time lost to CPU-bound goroutines in the window
+	until time.Time     // when to check whether the processors are still contended
 }
 
 const (
-	// Jobs come from other processors: a worker lingered in vain. It had better wait for
-	// as long as runtime.Gosched takes, so that more of them gather.
+	// Jobs arrive from other processors, so yielding locally found no work. Workers call
+	// runtime.Gosched, which takes longer and lets more jobs accumulate.
 	apart int32 = iota
-	// Jobs come from goroutines that ask since. Who asks and who replies stay on their
-	// processor.
+	// Jobs arrive from goroutines that wait for replies. Callers and actors stay on the
+	// same processor.
 	together
-	// Goroutines that compute had the processors most of the time. After 61 turns of
-	// goroutines that stay on their processor, the runtime runs one that waits for any
-	// processor, and one that computes then has it for 10 ms. So who asks and who replies
-	// wait for any processor as well: there many more of them have their turn in between.
+	// CPU-bound goroutines hold the processors most of the time. After 61 goroutines from
+	// a local run queue, the runtime runs one from the global queue, and a CPU-bound one
+	// then keeps the processor for 10 ms. Callers and actors therefore use the global
+	// queue too, where many more of them get to run in between.
 	crowded
 )
 
 const (
-	// So many times those who ask let others run before they are parked.
+	// patience is the number of times a caller yields before it parks.
 	patience = 4
-	// What takes so long was not done by those that only ask and reply.
+	// A yield that takes longer than this was delayed by a CPU-bound goroutine.
 	long = time.Millisecond
-	// Every so many times it is measured how long it takes to let others run; every time
-	// for so long after it took long once. It is crowded if more than half of that was lost:
-	// a machine that others share, and the collector, take a while now and then.
+	// One yield in every sampled is timed. After a slow one, every yield is timed for the
+	// duration of a window. The processors count as contended only if more than half of
+	// the window was lost, because shared machines and the garbage collector cause
+	// occasional delays.
 	sampled = 32
 	watched = 50 * time.Millisecond
-	// So long it is crowded before that is looked at again.
+	// How long the contended mode lasts before it is reevaluated.
 	crowdedFor = 2 * time.Second
 )
 
-// ask lets those run that reply, until it is done.
+// ask yields to the goroutines that produce a reply, until done returns true or the spin
+// count is exhausted.
 func (m *manner) ask(done func() bool) {
 	for range patience {
 		if done() {
@@ -56,7 +58,7 @@ func (m *manner) ask(done func() bool) {
 		switch m.now.Load() {
 		case crowded:
 			runtime.Gosched()
-			return // it is better to be woken
+			return // parking is cheaper now
 		case apart:
 			m.now.CompareAndSwap(apart, together)
 		}
@@ -64,7 +66,7 @@ func (m *manner) ask(done func() bool) {
 	}
 }
 
-// linger lets those run that bring jobs, for the nth time.
+// linger yields to goroutines that may push jobs. n counts the calls.
 func (m *manner) linger(n uint64) {
 	if n%sampled != 0 && !m.watching.Load() {
 		m.giveWay()
@@ -76,7 +78,7 @@ func (m *manner) linger(n uint64) {
 	m.judge(now, now.Sub(before))
 }
 
-// judge notes how long it took to let others run, now.
+// judge records the duration of a yield that ended at now.
 func (m *manner) judge(now time.Time, took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -112,5 +114,5 @@ func (m *manner) giveWay() {
 	}
 }
 
-// inVain is called when linger was.
+// inVain records that a yield found no work.
 func (m *manner) inVain() { m.now.CompareAndSwap(together, apart) }

@@ -5,29 +5,29 @@ import (
 	"time"
 )
 
-// How a pool notices that a turn blocks: when jobs wait for a worker and none is
-// free, it looks again after patrol. A worker that is still in the same turn
-// gives its place to a spare one, at once if a processor is idle meanwhile, else
-// (the turn computes, or others do) after so many looks.
+// Parameters for detecting blocked turns. When jobs are waiting and no worker is free,
+// the pool checks again after a short interval. A worker that is still in the same turn
+// is replaced by a spare one. That happens immediately if a processor is idle, and
+// otherwise, since the turn may be CPU-bound, after a number of checks.
 const (
 	patrol      = time.Millisecond
 	patrolLooks = 20
 )
 
-// mark notes in which turn each worker is; p.mu is held.
+// mark records each worker's current turn. The caller must hold p.mu.
 func (p *Pool) mark() {
 	for _, w := range p.workers {
 		w.seen = w.turns.Load()
 	}
 }
 
-// watch has patrol called; p.mu is held.
+// watch schedules a check for blocked turns. The caller must hold p.mu.
 func (p *Pool) watch() {
 	p.watching = true
 	time.AfterFunc(patrol, p.patrol)
 }
 
-// patrol looks for turns that block while jobs wait.
+// patrol replaces workers whose turns are blocked while jobs are waiting.
 func (p *Pool) patrol() {
 	idle := processorIdle()
 	p.mu.Lock()
@@ -38,7 +38,7 @@ func (p *Pool) patrol() {
 		return
 	}
 	if !idle && p.looks < patrolLooks {
-		p.looks++ // the marks stay, so that only those stuck all along give way
+		p.looks++ // keep the marks, so that only workers stuck throughout are replaced
 	} else {
 		p.looks = 0
 		for _, w := range p.workers {
@@ -50,13 +50,13 @@ func (p *Pool) patrol() {
 	p.settle()
 }
 
-// replace gives the place of w away if it is in the turn that it was marked in; p.mu is
-// held.
+// replace gives w's slot to another worker if w is still in the marked turn. The caller
+// must hold p.mu.
 func (p *Pool) replace(w *worker) {
 	if w.seen%2 == 0 || w.released > 0 || w.stuck {
 		return
 	}
-	w.displaced.Store(true) // it looks at that once its turn has ended
+	w.displaced.Store(true) // w checks this when its turn ends
 	if w.turns.Load() != w.seen {
 		return
 	}
@@ -67,8 +67,8 @@ func (p *Pool) replace(w *worker) {
 	}
 }
 
-// processorIdle reports whether fewer goroutines want to run than there are
-// processors; the patrol itself is one of them.
+// processorIdle reports whether there are no more runnable goroutines, including the
+// caller, than processors.
 func processorIdle() bool {
 	sample := []metrics.Sample{
 		{Name: "/sched/goroutines/runnable:goroutines"},

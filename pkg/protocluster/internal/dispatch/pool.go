@@ -1,14 +1,14 @@
-// Package dispatch gives turns to those that have something to do, on a bounded
-// pool of workers. At most as many compute as the pool's limit says; one that
-// blocks does not count until it goes on, and a spare worker takes its place.
+// Package dispatch runs jobs on a bounded pool of workers. A job runs in turns, each of
+// which does a limited amount of work. The pool limits how many turns run at once. A
+// blocked turn does not count, and a spare worker takes its slot.
 //
-// That bound is what keeps the rest of a process alive under load: goroutines
-// that compute starve those that wait for the network. On two processors a round
-// trip over loopback takes 0.1 ms beside none, 411 ms beside 16.
+// The limit keeps the rest of the process responsive under load, because CPU-bound
+// goroutines starve those that wait for the network. On two processors, a loopback round
+// trip takes 0.1 ms when idle and 411 ms next to 16 CPU-bound goroutines.
 //
-// Read pool.go first and then worker.go. share.go is a part of the run queue,
-// manner.go says how goroutines let others run, patrol.go finds turns that
-// block, and caller.go tells who is in a turn.
+// Start reading at pool.go and worker.go. shard.go implements the run queue, yield.go
+// chooses how goroutines yield, monitor.go detects blocked turns, and caller.go
+// identifies the current job.
 package dispatch
 
 import (
@@ -17,50 +17,50 @@ import (
 	"sync/atomic"
 )
 
-// Job is embedded in what gets turns. Turn is set before the first Push and
-// stays.
+// A Job is embedded in a value that the pool runs. Turn must be set before the first Push
+// and must not change.
 type Job struct {
 	Turn   Turner
-	worker atomic.Pointer[worker] // that gives it its turn
+	worker atomic.Pointer[worker] // the worker running its current turn
 }
 
-// Turner does a bounded piece of its work in a turn. No job has two turns at a
-// time unless it is pushed again before its turn has ended.
+// A Turner does a bounded amount of work in each turn. A job's turns overlap only if it
+// is pushed again before its current turn ends.
 type Turner interface{ TakeTurn() }
 
-// Pool is a set of workers. Its methods may be called concurrently.
+// A Pool is a set of workers. It is safe for concurrent use.
 //
-// Its run queue has a share for each processor, and a worker takes from that of the
-// processor that it happens to be on: there the job, and what whoever pushed it has
-// written, are in the cache. It looks at the others when it has waited for more in vain.
+// The run queue has one shard per processor. A worker prefers the shard of the processor
+// it is running on, where the job and its data are in the cache. It checks the other
+// shards only when yielding brings no work.
 //
-// Push takes mu only if that may have somebody see to the job: nobody is about to look
-// (seeking), and somebody can be found (able). So whoever ceases to seek, or makes able
-// true, looks at all shares after that.
+// Push locks mu only if no worker is about to check the queue (seeking) and one can be
+// woken or started (able). Therefore, code that decrements seeking or sets able must
+// check all shards afterward.
 type Pool struct {
 	limit   int
 	shares  []share
-	seeking atomic.Int64 // workers that are about to look at the run queue
-	able    atomic.Bool  // employ would do something; changes with mu held
+	seeking atomic.Int64 // workers that are about to check the run queue
+	able    atomic.Bool  // whether employ would have an effect; written with mu held
 	manner  manner
-	_       [64]byte // what is read for each job is not on a line with what follows
+	_       [64]byte // keeps the read-mostly fields above on their own cache line
 
 	mu       sync.Mutex
-	work     sync.Cond // a job was pushed, or closed
-	idle     int       // workers that wait and have not been signalled
-	away     int       // workers whose turn blocks
+	work     sync.Cond // signaled when a job is pushed or the pool closes
+	idle     int       // waiting workers that have not been signaled
+	away     int       // workers whose turn is blocked
 	workers  []*worker
-	watching bool // a patrol is due
-	looks    int  // patrols in a row that found no idle processor
+	watching bool // a check for blocked turns is scheduled
+	looks    int  // consecutive checks that found no idle processor
 	closed   bool
 	running  sync.WaitGroup
 }
 
-// sharesMax bounds what a worker without work has to look at.
+// sharesMax limits the number of shards that an idle worker has to scan.
 const sharesMax = 32
 
-// New returns a pool in which limit jobs compute at a time; 0 means twice
-// GOMAXPROCS. It starts workers as they are needed; Close ends them.
+// New returns a pool that runs at most limit jobs at once. Zero means twice GOMAXPROCS.
+// Workers start on demand and stop at Close.
 func New(limit int) *Pool {
 	processors := runtime.GOMAXPROCS(0)
 	if limit <= 0 {
@@ -72,21 +72,21 @@ func New(limit int) *Pool {
 	return p
 }
 
-// Push queues j for a turn, unless the pool is closed. Jobs that are pushed on one
-// processor get their turns in that order, as far as one worker sees to them.
+// Push queues j for a turn, unless the pool is closed. Jobs pushed on one processor start
+// in order, provided that a single worker takes them.
 func (p *Pool) Push(j *Job) {
 	p.share(processor()).push(j)
 	p.help()
 }
 
-// GiveWay lets others run before whoever has pushed a job and is about to wait for what
-// comes of it: mostly that is done meanwhile, and nobody has to be parked and woken. It
-// returns when it is done, or is not after all that is worth trying.
+// GiveWay yields a few times, or until done returns true. A goroutine that has pushed a
+// job calls it before waiting for the result. The job usually finishes in the meantime,
+// which avoids parking and waking the goroutine.
 func (p *Pool) GiveWay(done func() bool) { p.manner.ask(done) }
 
 func (p *Pool) share(i int) *share { return &p.shares[i%len(p.shares)] }
 
-// waits reports whether any job does.
+// waits reports whether any job is queued.
 func (p *Pool) waits() bool {
 	for i := range p.shares {
 		if !p.shares[i].empty() {
@@ -96,7 +96,8 @@ func (p *Pool) waits() bool {
 	return false
 }
 
-// take takes a job, nil if there is none: the oldest of this processor's if it has any.
+// take dequeues a job, preferring the current processor's shard. It returns nil if there
+// is none.
 func (p *Pool) take() *Job {
 	here := processor()
 	for i := range p.shares {
@@ -107,7 +108,7 @@ func (p *Pool) take() *Job {
 	return nil
 }
 
-// help finds somebody for what waits, if need be.
+// help wakes or starts a worker if one is needed.
 func (p *Pool) help() {
 	if p.seeking.Load() == 0 && p.able.Load() {
 		p.mu.Lock()
@@ -116,9 +117,8 @@ func (p *Pool) help() {
 	}
 }
 
-// employ finds somebody for what waits; p.mu is held. One at a time is sent to look,
-// and has the next sent if it leaves anything: short jobs are done before a second
-// worker has woken.
+// employ wakes or starts one worker, which wakes the next if jobs remain. Short jobs thus
+// finish before a second worker wakes. The caller must hold p.mu.
 func (p *Pool) employ() {
 	switch {
 	case p.closed || p.seeking.Load() > 0:
@@ -136,10 +136,11 @@ func (p *Pool) employ() {
 	p.settle()
 }
 
-// room is how many places are free, less than 0 if too many compute; p.mu is held.
+// room returns the number of free slots, which is negative if too many workers are
+// running. The caller must hold p.mu.
 func (p *Pool) room() int { return p.limit - (len(p.workers) - p.away) }
 
-// settle keeps able after a change of what it follows from; p.mu is held.
+// settle recomputes p.able. The caller must hold p.mu.
 func (p *Pool) settle() {
 	able := !p.closed && (p.idle > 0 || p.room() > 0 || !p.watching)
 	if able != p.able.Load() {
@@ -147,7 +148,8 @@ func (p *Pool) settle() {
 	}
 }
 
-// reconsider is settle where there may be somebody for what waits; p.mu is held.
+// reconsider calls settle and then finds a worker for any queued jobs. The caller must
+// hold p.mu.
 func (p *Pool) reconsider() {
 	p.settle()
 	if p.waits() {
@@ -163,8 +165,8 @@ func (p *Pool) hire() {
 	go w.serve()
 }
 
-// Close ends the workers, each after the turn that it is in; what waits gets
-// none. What is returned is closed when all have gone.
+// Close stops each worker after its current turn and drops the queued jobs. The returned
+// channel is closed when all workers have exited.
 func (p *Pool) Close() (gone <-chan struct{}) {
 	p.mu.Lock()
 	p.closed = true
@@ -175,7 +177,7 @@ func (p *Pool) Close() (gone <-chan struct{}) {
 	p.work.Broadcast()
 	p.mu.Unlock()
 	done := make(chan struct{})
-	go func() { // ends with the last worker
+	go func() { // exits with the last worker
 		p.running.Wait()
 		close(done)
 	}()

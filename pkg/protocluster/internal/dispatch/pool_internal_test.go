@@ -10,8 +10,8 @@ type turner func()
 
 func (f turner) TakeTurn() { f() }
 
-// Who pushes while somebody is about to look leaves it to that one, who finds another
-// for what it does not take: its turn may wait for the rest.
+// Push wakes no worker while one is about to check the queue. That worker must then wake
+// another for the remaining jobs, because its own turn may block on them.
 func TestPool_WhoLingeredFindsAnotherForTheRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New(2)
@@ -21,18 +21,18 @@ func TestPool_WhoLingeredFindsAnotherForTheRest(t *testing.T) {
 			p.shares[i].push(&Job{Turn: turner(func() { turns.Add(1) })})
 		}
 		if w := (&worker{pool: p}); w.linger() == nil {
-			t.Error("linger() = nil, and jobs wait")
+			t.Error("linger() = nil, but jobs are queued")
 		}
 		synctest.Wait()
 		if n := turns.Load(); n != sharesMax-1 {
-			t.Errorf("%d jobs had turns, want all but the one that was taken, %d", n, sharesMax-1)
+			t.Errorf("%d jobs ran, want %d (all but the one taken)", n, sharesMax-1)
 		}
 		<-p.Close()
 	})
 }
 
-// A patrol does not take the place of a worker that has gone on, which would not notice
-// before it had ended another turn.
+// A worker that has finished the marked turn must not be replaced, because it would not
+// notice until after another turn.
 func TestPatrol_LeavesWhoHasGoneOn(t *testing.T) {
 	for _, row := range []struct {
 		name        string
@@ -43,14 +43,14 @@ func TestPatrol_LeavesWhoHasGoneOn(t *testing.T) {
 		{"in the same turn", 1, 1, 0, true},
 		{"in the next one", 1, 3, 0, false},
 		{"after it", 1, 2, 0, false},
-		{"in none", 2, 2, 0, false},
-		{"gave its place away", 1, 1, 1, false},
+		{"not in a turn", 2, 2, 0, false},
+		{"already yielded", 1, 1, 1, false},
 	} {
 		p := New(1)
 		w := &worker{pool: p, seen: row.seen, released: row.released}
 		p.workers = []*worker{w}
 		w.turns.Store(row.turns)
-		p.closed = true // so that nobody begins to work
+		p.closed = true // keep workers from starting
 		p.replace(w)
 		if w.stuck != row.stuck || w.stuck && !w.displaced.Load() || p.away == 1 != row.stuck {
 			t.Errorf("%s: stuck %v, displaced %v, %d away; want stuck %v", row.name, w.stuck, w.displaced.Load(), p.away, row.stuck)
@@ -59,8 +59,7 @@ func TestPatrol_LeavesWhoHasGoneOn(t *testing.T) {
 	}
 }
 
-// A share on whose processor no worker ever is gets its turn, however much there is to do
-// elsewhere.
+// A shard whose processor has no worker is not starved, however busy the others are.
 func TestPool_LooksAtTheOtherShares(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New(1)
@@ -88,10 +87,10 @@ func TestPool_LooksAtTheOtherShares(t *testing.T) {
 		p.Push(&busy)
 		synctest.Wait()
 		if left != 0 {
-			t.Fatalf("%d jobs still wait for their turns", left)
+			t.Fatalf("%d jobs are still queued", left)
 		}
 		if most := int64(elsewhere * (len(p.shares) + 1)); before.Load() > most {
-			t.Errorf("the last waited for %d turns, want at most %d", before.Load(), most)
+			t.Errorf("the last job waited for %d turns, want at most %d", before.Load(), most)
 		}
 		<-p.Close()
 	})

@@ -29,7 +29,7 @@ func push(p *dispatch.Pool, f func(j *job)) {
 	p.Push(&j.Job)
 }
 
-// bubble runs f in a bubble with a pool of its own, which ends with it.
+// bubble runs f in a synctest bubble with a new pool, and closes the pool afterward.
 func bubble(t *testing.T, limit int, f func(t *testing.T, p *dispatch.Pool)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -39,7 +39,7 @@ func bubble(t *testing.T, limit int, f func(t *testing.T, p *dispatch.Pool)) {
 	})
 }
 
-// gauge counts who computes at the same time.
+// gauge tracks the number of concurrently running jobs.
 type gauge struct {
 	mu            sync.Mutex
 	now, most, in int
@@ -65,7 +65,7 @@ func (g *gauge) check(t testing.TB, limit, total int) {
 	t.Helper()
 	synctest.Wait()
 	if g.most > limit || g.in != total {
-		t.Errorf("%d jobs had turns and %d at once, want %d, and %d at most", g.in, g.most, total, limit)
+		t.Errorf("%d jobs ran, %d of them concurrently; want %d and at most %d", g.in, g.most, total, limit)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestPool_YieldGivesThePlaceAwayAtOnce(t *testing.T) {
 		gate := make(chan struct{})
 		for range 50 {
 			push(p, func(j *job) {
-				inner := j.Yield() // more than once is as good as once
+				inner := j.Yield() // Yield may be nested
 				resume := j.Yield()
 				<-gate
 				resume()
@@ -100,13 +100,13 @@ func TestPool_YieldGivesThePlaceAwayAtOnce(t *testing.T) {
 		}
 		g.check(t, 2, 50)
 		if took := time.Since(start); took > 0 {
-			t.Errorf("it took %v, want no time at all", took)
+			t.Errorf("took %v, want 0", took)
 		}
 	})
 }
 
-// Whoever finds more than one job sends the next worker, without a patrol: as
-// many jobs as there are places may wait for one another.
+// A worker that finds several jobs wakes the next worker immediately, so jobs up to the
+// pool's limit can wait for one another.
 func TestPool_FillsItsPlacesAtOnce(t *testing.T) {
 	const places = 4
 	bubble(t, places, func(t *testing.T, p *dispatch.Pool) {
@@ -124,7 +124,7 @@ func TestPool_FillsItsPlacesAtOnce(t *testing.T) {
 			synctest.Wait() // all workers are idle again
 		}
 		if took := time.Since(start); took > 0 {
-			t.Errorf("it took %v, want no time at all", took)
+			t.Errorf("took %v, want 0", took)
 		}
 	})
 }
@@ -140,8 +140,8 @@ func TestPool_ReplacesWhatBlocks(t *testing.T) {
 		push(p, func(*job) { close(done) })
 		select {
 		case <-done:
-		case <-time.After(time.Second): // 21 ms each at the worst
-			t.Error("a job waits behind those that block")
+		case <-time.After(time.Second): // at most 21 ms per blocked job
+			t.Error("a job is stuck behind blocked jobs")
 		}
 		close(gate)
 		synctest.Wait()
@@ -152,8 +152,8 @@ func TestPool_ReplacesWhatBlocks(t *testing.T) {
 	})
 }
 
-// Whoever pushes a job while the last worker is about to wait must not leave it lying:
-// jobs that push one another, few enough for workers to wait again and again.
+// A job that is pushed just as the last worker goes idle must still run. The jobs push
+// one another, and are few enough that workers go idle repeatedly.
 func TestPool_LeavesNoJobLying(t *testing.T) {
 	for _, limit := range []int{1, 2, 4} {
 		bubble(t, limit, func(t *testing.T, p *dispatch.Pool) {
@@ -182,13 +182,13 @@ func TestPool_LeavesNoJobLying(t *testing.T) {
 			}
 			synctest.Wait()
 			if n := left.Load(); n != 0 {
-				t.Errorf("%d workers: %d jobs got no turn", limit, n)
+				t.Errorf("%d workers: %d jobs never ran", limit, n)
 			}
 		})
 	}
 }
 
-// Whoever gives way to what was pushed finds it done, if it does not block.
+// After GiveWay, a pushed job has finished unless it blocks.
 func TestPool_GiveWay(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		for range 1000 {
@@ -200,12 +200,12 @@ func TestPool_GiveWay(t *testing.T) {
 		}
 		gate := make(chan struct{})
 		push(p, func(*job) { <-gate })
-		p.GiveWay(func() bool { return false }) // returns all the same
+		p.GiveWay(func() bool { return false }) // must return anyway
 		close(gate)
 	})
 }
 
-// A job may ask for its next turn before its turn has ended.
+// A job may push itself before its turn has ended.
 func TestPool_AJobPushesItself(t *testing.T) {
 	bubble(t, 4, func(t *testing.T, p *dispatch.Pool) {
 		var left atomic.Int32
@@ -218,12 +218,12 @@ func TestPool_AJobPushesItself(t *testing.T) {
 		})
 		synctest.Wait()
 		if n := left.Load(); n != 0 {
-			t.Errorf("%d turns were not given", n)
+			t.Errorf("%d turns never ran", n)
 		}
 	})
 }
 
-// A turn may give its place away when it has long been taken for one that computes.
+// Yield frees the slot even if the turn has been classified as CPU-bound.
 func TestPool_YieldFindsSomebodyForWhatWaits(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		start, first, second, done := time.Now(), make(chan struct{}), make(chan struct{}), false
@@ -237,19 +237,19 @@ func TestPool_YieldFindsSomebodyForWhatWaits(t *testing.T) {
 		close(first)
 		synctest.Wait()
 		if took := time.Since(start); took > 0 || !done {
-			t.Errorf("the next had its turn: %v, after %v, want that at once", done, took)
+			t.Errorf("next job ran = %v after %v, want true immediately", done, took)
 		}
 		close(second)
 	})
 }
 
-// Whose place a patrol has given away leaves after its turn, whatever there is to do.
+// A worker that was replaced exits after its turn, even if jobs are queued.
 func TestPool_WhoGoesOnLeaves(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		gate := make(chan struct{})
 		push(p, func(*job) { <-gate })
-		push(p, func(*job) { // in its place
+		push(p, func(*job) { // runs on the replacement worker
 			for range 50 {
 				push(p, func(*job) { g.compute() })
 			}
@@ -261,8 +261,7 @@ func TestPool_WhoGoesOnLeaves(t *testing.T) {
 	})
 }
 
-// A goroutine of a job's that outlives its turn cannot give away a place that is
-// another's by then, nor take one back.
+// A goroutine that outlives its turn can neither release nor reclaim the worker's slot.
 func TestPool_YieldIsOverWithTheTurn(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
@@ -298,7 +297,7 @@ func TestPool_YieldIsOverWithTheTurn(t *testing.T) {
 		select {
 		case <-gate:
 		default:
-			t.Error("a yield gave no place away any more")
+			t.Error("Yield no longer frees a slot")
 		}
 	})
 }
@@ -330,7 +329,7 @@ func TestPool_CloseGivesNoMoreTurns(t *testing.T) {
 		synctest.Wait()
 		select {
 		case <-gone:
-			t.Error("a worker is gone in the middle of a turn")
+			t.Error("a worker exited in the middle of a turn")
 		default:
 		}
 		close(gate)
@@ -354,7 +353,7 @@ func BenchmarkPool(b *testing.B) {
 	<-p.Close()
 }
 
-// A goroutine is in a turn if that runs on it, whatever else goes on.
+// Only the goroutine that runs a turn is in that turn.
 func TestPool_Caller(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, p *dispatch.Pool) {
 		other := make(chan *job)
@@ -367,10 +366,10 @@ func TestPool_Caller(t *testing.T) {
 		push(p, func(j *job) {
 			assert.Same(t, &j.Job, p.Caller())
 			assert.True(t, j.InTurn())
-			assert.False(t, first.InTurn(), "the turn of another")
+			assert.False(t, first.InTurn(), "in another job's turn")
 			var aside sync.WaitGroup
 			aside.Go(func() {
-				assert.Nil(t, p.Caller(), "on a goroutine that the turn has started")
+				assert.Nil(t, p.Caller(), "on a goroutine started during the turn")
 				assert.False(t, j.InTurn())
 			})
 			aside.Wait()
@@ -378,7 +377,7 @@ func TestPool_Caller(t *testing.T) {
 		})
 		<-done
 		synctest.Wait()
-		assert.Nil(t, p.Caller(), "outside of turns")
+		assert.Nil(t, p.Caller(), "outside any turn")
 		assert.False(t, first.InTurn(), "after its turn")
 	})
 }

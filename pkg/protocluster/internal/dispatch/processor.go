@@ -4,12 +4,12 @@ package dispatch
 
 import _ "unsafe" // for go:linkname
 
-// These functions of the runtime are among the few that it lets others link to and does
-// not change: https://go.dev/issue/67401. Without them goroutines, jobs and what both
-// have in a cache go from processor to processor all the time: see processor_purego.go.
+// The runtime allows linking to these functions and keeps them stable; see
+// https://go.dev/issue/67401. Without them, goroutines and jobs constantly migrate
+// between processors and lose their caches. The fallback is in processor_purego.go.
 
-// goyield is runtime.Gosched for those that are to go on here, not where there is room
-// first.
+// goyield is like runtime.Gosched, but puts the goroutine on the local run queue instead
+// of the global one.
 //
 //go:linkname goyield runtime.goyield
 func goyield()
@@ -20,8 +20,8 @@ func procPin() int
 //go:linkname procUnpin runtime.procUnpin
 func procUnpin()
 
-// processor is the number of the processor that it is called on, less than GOMAXPROCS:
-// where the caller is if nothing has moved it since.
+// processor returns the index of the current processor, which is less than GOMAXPROCS.
+// The goroutine may migrate at any time, so the result is only a hint.
 func processor() int {
 	n := procPin()
 	procUnpin()

@@ -1,3 +1,3 @@
 //go:build !purego
 
-// This file lets functions without a body be linked to: see processor.go.
+// This file allows processor.go to declare functions without bodies.

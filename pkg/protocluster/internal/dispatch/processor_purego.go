@@ -8,18 +8,19 @@ import (
 	"sync/atomic"
 )
 
-// With the tag purego this package goes by documented functions alone, for a Go that does
-// not let others link to the runtime's any more. All works, but more slowly.
+// With the purego build tag, this package uses only documented APIs, in case a future Go
+// release stops allowing links to runtime functions. It is correct but slower.
 
 func goyield() { runtime.Gosched() }
 
-// numbers keeps one on each processor, until the collector takes it for unused.
+// numbers caches one number per processor, until the garbage collector clears it.
 var (
 	numbers = sync.Pool{New: func() any { n := int(last.Add(1)); return &n }}
 	last    atomic.Int32
 )
 
-// processor is a number that mostly is the same on one processor, and another elsewhere.
+// processor returns a number that is usually stable for one processor and differs between
+// processors.
 func processor() int {
 	n := numbers.Get().(*int)
 	defer numbers.Put(n)

@@ -2,6 +2,6 @@
 
 package dispatch
 
-// self tells goroutines apart: it is the address of what the runtime knows of the one
-// that calls it. It is compared, and never followed.
+// self returns the address of the runtime's descriptor for the calling goroutine. It is
+// only compared, never dereferenced.
 func self() uintptr

@@ -4,8 +4,8 @@ package dispatch
 
 import "runtime"
 
-// self tells goroutines apart: it is the number that begins the trace of the one that
-// calls it, "goroutine 7 [running]".
+// self returns the calling goroutine's ID, parsed from the first line of its stack trace:
+// "goroutine 7 [running]".
 func self() (number uintptr) {
 	var trace [64]byte
 	n := runtime.Stack(trace[:], false)

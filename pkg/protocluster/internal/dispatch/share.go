@@ -5,26 +5,25 @@ import (
 	"sync/atomic"
 )
 
-// share is the part of a run queue that is filled on one processor, first in, first
-// out. Its methods may be called concurrently.
+// share is one processor's FIFO part of the run queue. It is safe for concurrent use.
 type share struct {
-	size atomic.Int64 // changes with mu held
+	size atomic.Int64 // written with mu held
 
 	mu     sync.Mutex
-	ring   []*Job // its length is a power of two
-	first  int    // the oldest's place
+	ring   []*Job // the length is a power of two
+	first  int    // index of the oldest job
 	closed bool
-	_      [64]byte // what is on other processors is not on this line
+	_      [64]byte // prevents false sharing
 }
 
 const (
 	ringMin  = 64
-	ringKept = 1024 // the most that an empty share keeps
+	ringKept = 1024 // largest ring that is retained when empty
 )
 
 func (s *share) empty() bool { return s.size.Load() == 0 }
 
-// push appends j, unless the share is closed.
+// push appends j, unless s is closed.
 func (s *share) push(j *Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,14 +38,14 @@ func (s *share) push(j *Job) {
 	s.size.Store(int64(n + 1))
 }
 
-// grow makes room; s.mu is held.
+// grow doubles the ring. The caller must hold s.mu.
 func (s *share) grow() {
 	ring := make([]*Job, max(ringMin, 2*len(s.ring)))
 	copy(ring[copy(ring, s.ring[s.first:]):], s.ring[:s.first])
 	s.ring, s.first = ring, 0
 }
 
-// pop takes the oldest, nil if there is none.
+// pop removes and returns the oldest job, or nil.
 func (s *share) pop() (j *Job) {
 	if s.empty() {
 		return nil
@@ -66,7 +65,7 @@ func (s *share) pop() (j *Job) {
 	return j
 }
 
-// close drops what waits, and all that comes later.
+// close drops the queued jobs and all future ones.
 func (s *share) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-// A share does what a slice would, whatever is pushed and popped when.
+// A shard behaves like a slice-based queue under random pushes and pops.
 func TestShare_IsAQueue(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
 		var s share
 		var want []*Job
-		pushes := random.IntN(100) // in a hundred
+		pushes := random.IntN(100) // percent
 		for range 3 * ringKept {
 			if random.IntN(100) < pushes {
 				j := new(Job)
@@ -29,18 +29,18 @@ func TestShare_IsAQueue(t *testing.T) {
 				}
 			}
 			if s.empty() != (len(want) == 0) {
-				t.Fatalf("empty() = %v, and %d wait", s.empty(), len(want))
+				t.Fatalf("empty() = %v with %d jobs queued", s.empty(), len(want))
 			}
 		}
 		for range want {
 			s.pop()
 		}
 		if len(s.ring) > ringKept {
-			t.Errorf("an empty share has room for %d, want at most %d", len(s.ring), ringKept)
+			t.Errorf("an empty shard has capacity %d, want at most %d", len(s.ring), ringKept)
 		}
 		for _, j := range s.ring {
 			if j != nil {
-				t.Error("an empty share keeps a job from being collected")
+				t.Error("an empty shard retains a job")
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func TestShare_TakesNothingOnceItIsClosed(t *testing.T) {
 	s.close()
 	s.push(new(Job))
 	if j := s.pop(); j != nil || !s.empty() {
-		t.Errorf("pop() = %p after close, want nothing", j)
+		t.Errorf("pop() = %p after close, want nil", j)
 	}
 }
 

@@ -2,49 +2,49 @@ package dispatch
 
 import "sync/atomic"
 
-// worker is a goroutine that gives turns.
+// A worker is a goroutine that runs turns.
 type worker struct {
 	pool      *Pool
-	looks     uint64        // at its processor's share
-	lingers   uint64        // times that it lingered
-	inVain    int           // times in a row that it lingered in vain, or did not
-	turns     atomic.Uint64 // odd while it is in one
-	displaced atomic.Bool   // its place was given away; changes with pool.mu held
-	self      uintptr       // its goroutine's; set before its first turn, with pool.mu held
-	job       *Job          // that has its turn; only for its own goroutine
+	looks     uint64        // number of times it checked the run queue
+	lingers   uint64        // number of times it yielded
+	inVain    int           // consecutive yields that found no work or were skipped
+	turns     atomic.Uint64 // odd during a turn
+	displaced atomic.Bool   // another worker has its slot; written with pool.mu held
+	self      uintptr       // its goroutine; set before the first turn, with pool.mu held
+	job       *Job          // the running job; accessed only by the worker's goroutine
 
 	// guarded by pool.mu
-	place    int    // in pool.workers
-	released int    // yields that last, in this turn
-	seen     uint64 // turns at the last patrol
-	stuck    bool   // a patrol gave its place away
+	place    int    // index in pool.workers
+	released int    // outstanding calls to Yield in this turn
+	seen     uint64 // the value of turns at the last check
+	stuck    bool   // a check found it blocked and replaced it
 }
 
 const (
-	// Every so many looks a worker looks at another processor's share first, where
-	// there may be no worker.
+	// At this interval, a worker checks another processor's shard first, because that
+	// processor may have no worker.
 	elsewhere = 16
-	// After so many times in a row that a worker lingered in vain it lingers only every
-	// so many times.
+	// After this many consecutive yields without work, a worker yields only at this
+	// interval.
 	fruitless = 16
 )
 
-// serve gives turns until there is no place left for the worker.
+// serve runs turns until the pool closes or has too many workers.
 func (w *worker) serve() {
 	defer w.pool.running.Done()
-	defer w.leave() // also when a turn ends the goroutine
+	defer w.leave() // runs even if a turn calls runtime.Goexit
 	for j := w.first(); j != nil; j = w.next() {
 		w.turns.Add(1)
 		w.job = j
 		j.worker.Store(w)
 		j.Turn.TakeTurn()
-		j.worker.CompareAndSwap(w, nil) // it may have its next turn already
+		j.worker.CompareAndSwap(w, nil) // the job's next turn may already have started
 		w.job = nil
 		w.turns.Add(1)
 	}
 }
 
-// first is next for a worker that was hired.
+// first is like next for a new worker.
 func (w *worker) first() *Job {
 	p := w.pool
 	p.mu.Lock()
@@ -54,7 +54,7 @@ func (w *worker) first() *Job {
 	return w.seek()
 }
 
-// next waits for a job; nil ends the worker.
+// next waits for a job. It returns nil if the worker should exit.
 func (w *worker) next() *Job {
 	p := w.pool
 	if !w.displaced.Load() {
@@ -71,8 +71,8 @@ func (w *worker) next() *Job {
 	return w.seek()
 }
 
-// look takes a job from this processor's share, now and then from another's; nil if it
-// finds none.
+// look dequeues a job from the current processor's shard or, occasionally, from another.
+// It returns nil if it finds none.
 func (w *worker) look() *Job {
 	p := w.pool
 	if w.looks++; w.looks%elsewhere == 0 {
@@ -83,9 +83,10 @@ func (w *worker) look() *Job {
 	return p.share(processor()).pop()
 }
 
-// linger lets those run who have just been woken and often come with the next job:
-// their jobs gather, and nobody has to be signalled. While jobs come one at a time that
-// is in vain, and done seldom. It returns nil if it finds none on this processor.
+// linger yields to recently woken goroutines, which often push the next job. Their jobs
+// then accumulate and no worker has to be signaled. This does not pay off while jobs
+// arrive one at a time, so it is then mostly skipped. linger returns a job from the
+// current processor, or nil.
 func (w *worker) linger() *Job {
 	p := w.pool
 	if w.inVain++; w.inVain > fruitless && w.inVain%fruitless != 0 {
@@ -98,7 +99,7 @@ func (w *worker) linger() *Job {
 	p.seeking.Add(-1)
 	if j == nil {
 		p.manner.inVain()
-		return nil // seek looks at all shares
+		return nil // seek checks all shards
 	}
 	if w.inVain = 0; p.waits() {
 		p.help()
@@ -106,7 +107,8 @@ func (w *worker) linger() *Job {
 	return j
 }
 
-// seek waits for a job, nil if there is no place for the worker any more; p.mu is held.
+// seek waits for a job. It returns nil if the worker should exit. The caller must hold
+// p.mu.
 func (w *worker) seek() *Job {
 	p := w.pool
 	for !p.closed && p.room() >= 0 {
@@ -116,18 +118,18 @@ func (w *worker) seek() *Job {
 		}
 		p.idle++
 		p.settle()
-		if p.waits() { // since before able was true
+		if p.waits() { // pushed before able was set
 			p.idle--
 			p.settle()
 			continue
 		}
 		p.work.Wait()
-		p.seeking.Add(-1) // whoever signals has counted it, and not as idle
+		p.seeking.Add(-1) // the signaler moved this worker from idle to seeking
 	}
 	return nil
 }
 
-// back takes its place again if that was given away; p.mu is held.
+// back reclaims the worker's slot if it was given away. The caller must hold p.mu.
 func (w *worker) back() {
 	if w.stuck || w.released > 0 {
 		w.stuck, w.released = false, 0
@@ -136,7 +138,7 @@ func (w *worker) back() {
 	w.displaced.Store(false)
 }
 
-// leave strikes the worker off; what it leaves behind is found another.
+// leave removes the worker from the pool and finds another for any queued jobs.
 func (w *worker) leave() {
 	p := w.pool
 	p.mu.Lock()
@@ -148,8 +150,8 @@ func (w *worker) leave() {
 	p.reconsider()
 }
 
-// Yield gives the place of the worker that runs j to another until the returned
-// function is called. It is called within j's turn, before that blocks.
+// Yield gives the slot of j's worker to another worker until resume is called. Call it
+// during j's turn, before blocking.
 func (j *Job) Yield() (resume func()) {
 	w := j.worker.Load()
 	if w == nil {
@@ -168,7 +170,7 @@ func (j *Job) Yield() (resume func()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if w.turns.Load() != turn {
-			return // a goroutine of the job's outlived its turn
+			return // called by a goroutine that outlived the turn
 		}
 		if w.released--; w.released == 0 && !w.stuck {
 			p.away--

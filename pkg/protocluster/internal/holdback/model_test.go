@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
 )
 
-// plain is what a Queue promises to one goroutine, without its shortcuts.
+// plain is an unoptimized, single-goroutine model of a Queue.
 type plain struct {
 	open         bool
 	kept, sent   []int
@@ -41,7 +41,7 @@ func (p *plain) release() bool {
 	return p.ready == 0
 }
 
-// pipe is a Keeper that admits while it is open.
+// pipe is a Keeper that admits values while it is open.
 type pipe struct {
 	open bool
 	sent []int
@@ -92,16 +92,16 @@ func TestQueue_DoesWhatAPlainOneDoes(t *testing.T) {
 			want.sent = append(want.sent, want.kept...)
 		}
 		if !slices.Equal(k.sent, want.sent) {
-			t.Fatalf("seed %d: sent %v in all, want %v", seed, k.sent, want.sent)
+			t.Fatalf("seed %d: sent %v in total, want %v", seed, k.sent, want.sent)
 		}
 	}
 }
 
-// steps is a Keeper that finds out what leaves twice, or before its step ends.
+// steps is a Keeper that detects values sent twice or before their step ends.
 type steps struct {
 	open    atomic.Bool
-	current atomic.Uint64 // the step under way
-	ending  atomic.Uint64 // all up to this one have ended or are just ending
+	current atomic.Uint64 // the step in progress
+	ending  atomic.Uint64 // the last step that has ended or is ending
 
 	mu    sync.Mutex
 	sent  map[part]int
@@ -128,8 +128,8 @@ func (s *steps) Send(p part) {
 	}
 }
 
-// What other goroutines put while the step ends that it belongs to leaves once,
-// and not before.
+// A value that another goroutine puts while its step is ending is sent exactly once, and
+// not early.
 func TestQueue_RacesWithTheEndOfTheStep(t *testing.T) {
 	const putters, each, rounds = 3, 300, 10
 	for range rounds {
@@ -161,15 +161,15 @@ func TestQueue_RacesWithTheEndOfTheStep(t *testing.T) {
 		s.open.Store(true)
 		q.Close(s)
 		if s.early > 0 {
-			t.Errorf("%d left before their step had ended", s.early)
+			t.Errorf("%d values were sent before their step ended", s.early)
 		}
 		for p, n := range s.sent {
 			if n != 1 {
-				t.Errorf("%v left %d times, want once", p, n)
+				t.Errorf("%v was sent %d times, want once", p, n)
 			}
 		}
 		if n := len(s.sent); n != (putters+1)*each {
-			t.Errorf("%d left, want %d", n, (putters+1)*each)
+			t.Errorf("%d values were sent, want %d", n, (putters+1)*each)
 		}
 	}
 }

@@ -1,12 +1,10 @@
-// Package holdback keeps what somebody wants to send until it may leave: the
-// replies of an actor whose node may have lost the right to give any.
+// Package holdback implements an output gate, which holds outgoing values until they may
+// be sent. It holds the replies of an actor whose node may have lost its lease.
 //
-// What is put in the course of one step (the handling of one message) leaves
-// when that has ended and its Keeper admits it; what a goroutine puts that goes
-// on after the step, when the Keeper admits that. What is not admitted stays
-// until Release finds that it is. Values leave in the order in which they were
-// put, except that one put after its step has ended may overtake the step's own
-// that are just being sent.
+// Values are produced in steps; a step is the handling of one message. A value is sent
+// when its step has ended and the [Keeper] admits it. Values that are not admitted stay
+// queued until [Queue.Release] succeeds. Values are sent in order, except that one added
+// after its step has ended may overtake values of that step that are being sent.
 package holdback
 
 import (
@@ -15,42 +13,41 @@ import (
 	"sync"
 )
 
-// Keeper says whether what is kept may leave, and sends it; or hears that it never will.
-// Its methods must not block; they are called without a lock, by any number of goroutines
-// at a time.
+// A Keeper decides whether held values may be sent, and sends or drops them. Its methods
+// are called concurrently, without locks held, and must not block.
 type Keeper[T any] interface {
 	Admit() bool
 	Send(v T)
 	Drop(v T)
 }
 
-// Queue keeps values. The zero value is empty. Put may be called by any goroutine
-// at any time; the others by the one who takes the steps. The Keeper is always
-// the same.
+// A Queue holds values until they may be sent. The zero value is an empty queue. Put may
+// be called from any goroutine, and the other methods only from the goroutine that runs
+// the steps. Every call must pass the same Keeper.
 //
-// It has room for the one value of most steps, and not for what others need: each of
-// many is somewhere else in memory, and has to be fetched for each value.
+// Most steps produce one value, so the Queue stores one inline and allocates the rest.
+// Keeping it small reduces cache misses when there are many queues.
 type Queue[T any] struct {
 	mu    sync.Mutex
-	ended uint64   // the last step that has, twice, and one more while own is kept
-	own   T        // of the step that has not ended, if it is all that is kept
-	rest  *rest[T] // all that is kept, if it is more
+	ended uint64   // twice the last finished step, plus 1 while own is in use
+	own   T        // the current step's value, if it is the only one held
+	rest  *rest[T] // all held values, if own is not enough
 }
 
-// over is the step that has ended when all have.
+// over is the step number that marks a closed queue.
 const over = math.MaxUint64 >> 1
 
-// rest is more than one value, or what had to wait.
+// rest holds multiple values, or values that were not admitted.
 type rest[T any] struct {
 	kept  []T
-	ready int    // so many of kept wait for the Keeper only, the others for the end of their step
-	again uint64 // a step before that goes on; 0: none
-	asked uint   // counts calls of release
-	busy  bool   // somebody sends what is ready, or asks whether to
+	ready int    // kept[:ready] wait only for the Keeper; the others for their step to end
+	again uint64 // an earlier step that was reopened, or 0
+	asked uint   // number of calls to release
+	busy  bool   // a goroutine is consulting the Keeper or sending
 }
 
-// Put keeps v, which was made in the course of step, a number over 0 that grows
-// from one step to the next. It leaves here and now if that step has ended.
+// Put adds v, which was produced in step. Steps are positive and increasing. If the step
+// has already ended, Put tries to send v immediately.
 func (q *Queue[T]) Put(k Keeper[T], step uint64, v T) {
 	q.mu.Lock()
 	open := step > q.ended>>1
@@ -71,8 +68,8 @@ func (q *Queue[T]) Put(k Keeper[T], step uint64, v T) {
 	q.release(k)
 }
 
-// spill makes room for more than one value. It is called with q.mu held, as are all
-// that follow Close.
+// spill switches to the storage for multiple values. The caller must hold q.mu, as for
+// all unexported methods.
 func (q *Queue[T]) spill() *rest[T] {
 	if q.rest == nil {
 		q.rest = new(rest[T])
@@ -85,7 +82,7 @@ func (q *Queue[T]) spill() *rest[T] {
 
 func (q *Queue[T]) keepsOwn() bool { return q.ended&1 == 1 }
 
-// take takes the step's own value.
+// take removes and returns the inline value.
 func (q *Queue[T]) take() T {
 	v, none := q.own, *new(T)
 	q.own = none
@@ -93,16 +90,14 @@ func (q *Queue[T]) take() T {
 	return v
 }
 
-// Reopen goes on with a step that has ended, in the course of another; both end
-// together.
+// Reopen resumes a finished step during the current one. Both end together.
 func (q *Queue[T]) Reopen(step uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.spill().again = step
 }
 
-// End ends step; what was put in its course leaves if that is admitted now, of
-// which it reports false if it is not.
+// End ends step and sends its values. It returns false if the Keeper does not admit them.
 func (q *Queue[T]) End(k Keeper[T], step uint64) bool {
 	q.mu.Lock()
 	if q.rest != nil {
@@ -129,7 +124,7 @@ func (q *Queue[T]) End(k Keeper[T], step uint64) bool {
 		return false
 	}
 	r, at := q.spill(), 0
-	if r.busy { // what is ready is just being sent, from the front
+	if r.busy { // values at the front are being sent
 		at = r.ready
 	}
 	r.kept = slices.Insert(r.kept, at, v)
@@ -137,20 +132,21 @@ func (q *Queue[T]) End(k Keeper[T], step uint64) bool {
 	return false
 }
 
-// Release has leave what was not admitted before, if it is now; false if it is not.
+// Release sends the values that were not admitted earlier. It returns false if the Keeper
+// still does not admit them.
 func (q *Queue[T]) Release(k Keeper[T]) bool {
 	q.mu.Lock()
 	return q.release(k)
 }
 
-// Waits reports whether something waits for the Keeper alone.
+// Waits reports whether any value is waiting only for the Keeper.
 func (q *Queue[T]) Waits() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.rest != nil && q.rest.ready > 0
 }
 
-// Close ends all steps: from then on what is not admitted is dropped.
+// Close ends all steps. From then on, values that are not admitted are dropped.
 func (q *Queue[T]) Close(k Keeper[T]) {
 	q.mu.Lock()
 	if q.keepsOwn() {
@@ -160,7 +156,7 @@ func (q *Queue[T]) Close(k Keeper[T]) {
 	q.release(k)
 }
 
-// end ends step, of which nothing is kept but by q.rest.
+// end marks step as finished. The inline value must not be in use.
 func (q *Queue[T]) end(step uint64) {
 	q.ended = max(q.ended, step<<1)
 	if r := q.rest; r != nil {
@@ -168,8 +164,8 @@ func (q *Queue[T]) end(step uint64) {
 	}
 }
 
-// release unlocks q.mu. One goroutine at a time sends; those that ask meanwhile leave
-// it to that one, which then asks again.
+// release sends the ready values and unlocks q.mu. Only one goroutine sends at a time.
+// Concurrent callers return immediately and make that goroutine try again.
 func (q *Queue[T]) release(k Keeper[T]) bool {
 	defer q.mu.Unlock()
 	r := q.rest
@@ -192,8 +188,8 @@ func (q *Queue[T]) release(k Keeper[T]) bool {
 	return r.ready == 0
 }
 
-// send sends what is ready if k admits it. It unlocks q.mu meanwhile: others may
-// put more behind that.
+// send sends the ready values if k admits them. It unlocks q.mu while it calls k, so more
+// values may be appended.
 func (q *Queue[T]) send(k Keeper[T], r *rest[T]) {
 	ready, gone, closed := r.kept[:r.ready], 0, q.ended>>1 == over
 	q.mu.Unlock()

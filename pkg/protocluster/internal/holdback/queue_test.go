@@ -10,13 +10,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
 )
 
-// gate is a Keeper that admits while it is open, and notes what was sent.
+// gate is a Keeper that admits values while it is open and records them.
 type gate struct {
 	open  bool
 	asked int
 	sent  []string
 	lost  []string
-	on    func(v string) // called for each that is sent, if set
+	on    func(v string) // if set, called for each value sent
 }
 
 func (g *gate) Admit() bool {
@@ -54,7 +54,7 @@ func TestQueue_LeavesWhenItsStepHasEnded(t *testing.T) {
 				want = append(want, v)
 			}
 			if len(g.sent) != n*int(step-1) || g.asked != min(n, 1)*int(step-1) {
-				t.Errorf("%d were sent and %d times was asked in the course of step %d", len(g.sent), g.asked, step)
+				t.Errorf("%d values were sent and Admit was called %d times during step %d", len(g.sent), g.asked, step)
 			}
 			q.End(g, step)
 		}
@@ -80,7 +80,7 @@ func TestQueue_KeepsWhatIsNotAdmitted(t *testing.T) {
 	asked := g.asked
 	q.Release(g)
 	if g.asked != asked {
-		t.Error("an empty queue asks whether something may leave")
+		t.Error("an empty queue called Admit")
 	}
 }
 
@@ -96,7 +96,7 @@ func TestQueue_LateOnesLeaveAtOnce(t *testing.T) {
 	g.check(t, "of step 2", "more")
 }
 
-// A step may go on after another has begun.
+// A step may be reopened after another has started.
 func TestQueue_Reopen(t *testing.T) {
 	var q holdback.Queue[string]
 	g := &gate{open: true}
@@ -119,12 +119,12 @@ func TestQueue_EndTellsWhatIsKept(t *testing.T) {
 			q.Put(g, 1, "v")
 		}
 		if got, want := q.End(g, 1), n == 0; got != want {
-			t.Errorf("End of a step with %d, not admitted, = %v, want %v", n, got, want)
+			t.Errorf("End with %d values not admitted = %v, want %v", n, got, want)
 		}
 		g.open = true
 		q.Put(g, 2, "v")
 		if !q.End(g, 2) {
-			t.Error("End of a step that is admitted = false, want true")
+			t.Error("End of an admitted step = false, want true")
 		}
 	}
 }
@@ -156,15 +156,15 @@ func TestQueue_Waits(t *testing.T) {
 	g := &gate{}
 	q.Put(g, 1, "a")
 	if q.Waits() {
-		t.Error("what a step has put waits for the Keeper before the step has ended")
+		t.Error("Waits() = true before the step has ended")
 	}
 	q.End(g, 1)
 	if !q.Waits() || q.Release(g) {
-		t.Error("what is not admitted does not wait")
+		t.Error("Waits() = false with a value that was not admitted")
 	}
 	g.open = true
 	if !q.Release(g) || q.Waits() {
-		t.Error("what has left still waits")
+		t.Error("Waits() = true after all values were sent")
 	}
 }
 
@@ -178,7 +178,7 @@ func TestQueue_CloseSendsWhatIsAdmitted(t *testing.T) {
 	g.check(t, "a")
 }
 
-// What is put by whom Send calls leaves behind what is being sent.
+// A value that is put from within Send follows the values being sent.
 func TestQueue_SendMayPut(t *testing.T) {
 	var q holdback.Queue[string]
 	g := &gate{open: true}
@@ -194,8 +194,8 @@ func TestQueue_SendMayPut(t *testing.T) {
 	g.check(t, "a", "b", "c")
 }
 
-// What comes back because it was not admitted goes behind what another goroutine
-// is just sending.
+// A value that was not admitted is requeued behind the values that another goroutine is
+// sending.
 func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
 	var q holdback.Queue[string]
 	sending, goOn, sent := make(chan struct{}), make(chan struct{}), make(chan struct{})
@@ -206,7 +206,7 @@ func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
 		begin()
 		<-goOn
 	}
-	k.admit = func() bool { // asked of the step's own, while a late one comes
+	k.admit = func() bool { // a late value arrives while the step's own is being checked
 		k.admit = func() bool { return true }
 		go func() {
 			defer close(sent)
@@ -218,7 +218,7 @@ func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
 	q.End(k, 1)
 	q.Put(k, 2, "own")
 	if q.End(k, 2) {
-		t.Error("End of a step that is not admitted = true, want false")
+		t.Error("End of a step that was not admitted = true, want false")
 	}
 	close(goOn)
 	<-sent
@@ -228,7 +228,7 @@ func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
 	}
 }
 
-// script is a Keeper that does what a test says.
+// script is a Keeper whose behavior the test supplies.
 type script struct {
 	admit func() bool
 	send  func(v string)
@@ -239,7 +239,7 @@ func (s *script) Admit() bool   { return s.admit() }
 func (s *script) Send(v string) { s.send(v) }
 func (s *script) Drop(string)   {}
 
-// A Keeper that panics loses what it was about to send, and nothing else.
+// A panic in the Keeper loses only the value being sent.
 func TestQueue_SurvivesItsKeeper(t *testing.T) {
 	for _, puts := range []int{1, 3} {
 		var q holdback.Queue[string]
@@ -270,11 +270,11 @@ func TestQueue_AllocatesNothing(t *testing.T) {
 		q.End(g, step)
 	})
 	if allocs != 0 {
-		t.Errorf("%v allocations a step, want 0", allocs)
+		t.Errorf("%v allocations per step, want 0", allocs)
 	}
 }
 
-// valve is a Keeper for any number of goroutines.
+// valve is a Keeper that is safe for concurrent use.
 type valve struct {
 	open atomic.Bool
 
@@ -294,8 +294,7 @@ func (v *valve) Send(i item) {
 	v.sent = append(v.sent, i)
 }
 
-// Whatever goes on at the same time, nothing is lost, nothing leaves twice, and
-// each goroutine's own leave in order.
+// Under concurrent use, every value is sent exactly once and in each goroutine's order.
 func TestQueue_Races(t *testing.T) {
 	const putters, each = 4, 500
 	for range 20 {
@@ -311,7 +310,7 @@ func TestQueue_Races(t *testing.T) {
 			})
 		}
 		done := make(chan struct{})
-		all.Go(func() { // the one who takes the steps
+		all.Go(func() { // runs the steps
 			step := uint64(1)
 			for {
 				select {
@@ -336,13 +335,13 @@ func TestQueue_Races(t *testing.T) {
 		next := make([]int, putters+1)
 		for _, i := range v.sent {
 			if i.n != next[i.from] {
-				t.Fatalf("number %d of goroutine %d left, want %d", i.n, i.from, next[i.from])
+				t.Fatalf("sent value %d of goroutine %d, want %d", i.n, i.from, next[i.from])
 			}
 			next[i.from]++
 		}
 		for from, n := range next[:putters] {
 			if n != each {
-				t.Fatalf("%d of goroutine %d left, want %d", n, from, each)
+				t.Fatalf("sent %d values of goroutine %d, want %d", n, from, each)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package latest holds a value that is replaced now and then, which many read
-// and some wait for.
+// Package latest provides a value that many goroutines read and that they can wait on for
+// changes.
 package latest
 
 import (
@@ -8,15 +8,15 @@ import (
 	"sync/atomic"
 )
 
-// Value is such a value. Make it with New. Its methods may be called
-// concurrently.
+// A Value holds the latest value of type T. Create it with [New]. It is safe for
+// concurrent use.
 type Value[T any] struct {
 	now atomic.Pointer[state[T]]
 }
 
 type state[T any] struct {
 	value   T
-	changed chan struct{} // closed when another state replaces this
+	changed chan struct{} // closed when this state is replaced
 }
 
 // New returns a Value that holds value.
@@ -26,21 +26,21 @@ func New[T any](value T) *Value[T] {
 	return l
 }
 
-// Load returns the value and what is closed when it is not the latest any more.
+// Load returns the value and a channel that is closed when it is replaced.
 func (l *Value[T]) Load() (T, <-chan struct{}) {
 	s := l.now.Load()
 	return s.value, s.changed
 }
 
-// Store replaces the value and wakes those that wait.
+// Store replaces the value and wakes the waiters.
 func (l *Value[T]) Store(value T) {
 	if old := l.now.Swap(&state[T]{value, make(chan struct{})}); old != nil {
 		close(old.changed)
 	}
 }
 
-// All iterates over the value and those that replace it, but those that were
-// replaced in turn before the loop came to them, until ctx ends or done is closed.
+// All yields the current value and then each replacement, until ctx is done or done is
+// closed. It skips values that are replaced before the loop reaches them.
 func (l *Value[T]) All(ctx context.Context, done <-chan struct{}) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		for {

@@ -1,10 +1,9 @@
-// Package lifetime makes the contexts under which somebody who does one thing
-// after another does each: an actor its messages. They are done when it is told
-// to stop, for good, or when it is suspended; what it does after that has fresh
-// ones.
+// Package lifetime provides the per-message contexts of an actor. Stopping the actor
+// cancels all of its contexts permanently. Suspending it cancels only those of the
+// messages so far.
 //
-// A context is made when it is asked for. Whoever never asks pays for a counter
-// and one atomic load for each thing done.
+// Contexts are created on demand. An actor that never uses them pays for one counter
+// increment and one atomic load per message.
 package lifetime
 
 import (
@@ -15,44 +14,42 @@ import (
 	"time"
 )
 
-// ErrSuspended is the cause of contexts that Suspend ended; it is a
-// context.Canceled too.
+// ErrSuspended is the cause of contexts canceled by [Lifetime.Suspend]. It wraps
+// [context.Canceled].
 var ErrSuspended = fmt.Errorf("actor: suspended: %w", context.Canceled)
 
-// Lifetime is from the first thing done to the last. The zero value is ready.
-// Next and Number are for the one who does them; all other methods may be called by any
-// goroutine at any time.
+// A Lifetime spans all messages of one actor. The zero value is ready to use. Only the
+// actor may call Next and Number. The other methods may be called from any goroutine.
 type Lifetime struct {
-	number  uint64                 // of what was begun last
-	orders  atomic.Uint64          // what was told, and which number is the first whose contexts are fresh
-	current atomic.Pointer[family] // made last; nil if nobody has asked
+	number  uint64                 // the current message's number
+	orders  atomic.Uint64          // flags, and the first message number after the last suspension
+	current atomic.Pointer[family] // the newest contexts; nil until one is requested
 }
 
-// orders consists of flags and, above them, a number that only grows.
+// Flags in Lifetime.orders. The remaining bits hold a message number that only increases.
 const (
-	suspended = 1 << iota // since the last Next
+	suspended = 1 << iota // since the last call to Next
 	stopped
 	killed
 	flags     = suspended | stopped | killed
 	flagCount = 3
 )
 
-// family is the contexts of all that is done between two suspensions.
+// family holds the contexts of all messages between two suspensions.
 //
-//nolint:containedctx // contexts are what it is made of
+//nolint:containedctx // its purpose is to hold contexts
 type family struct {
-	from   uint64 // the first number that it is for
+	from   uint64 // the first message number it covers
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 
 	mu       sync.Mutex
-	deadline time.Time // that scoped has
+	deadline time.Time // the deadline of scoped
 	scoped   context.Context
 }
 
-// Next begins the next thing and returns its number, by which its contexts are
-// asked for. A Suspend that returned before concerns only what came before; one
-// that comes after it, this one too.
+// Next starts the next message and returns its number. A Suspend that returned before
+// Next affects only earlier messages, and a later one affects this message too.
 func (l *Lifetime) Next() uint64 {
 	l.number++
 	for o := l.orders.Load(); o&suspended != 0; o = l.orders.Load() {
@@ -61,23 +58,23 @@ func (l *Lifetime) Next() uint64 {
 	return l.number
 }
 
-// Number is what Next returned last.
+// Number returns the most recent result of Next.
 func (l *Lifetime) Number() uint64 { return l.number }
 
-// Suspend ends the contexts of all that was begun so far.
+// Suspend cancels the contexts of all messages started so far.
 func (l *Lifetime) Suspend() { l.end(l.orders.Or(suspended) >> flagCount) }
 
-// end ends the family that begins at from, unless a younger one is in its place.
+// end cancels the current contexts if they start at from.
 func (l *Lifetime) end(from uint64) {
 	if f := l.current.Load(); f != nil && f.from == from {
 		f.cancel(ErrSuspended)
 	}
 }
 
-// Stop ends all contexts, for good.
+// Stop cancels all current and future contexts.
 func (l *Lifetime) Stop() { l.stop(stopped) }
 
-// Kill is Stop, and is remembered.
+// Kill is like Stop, but also makes Killed return true.
 func (l *Lifetime) Kill() { l.stop(stopped | killed) }
 
 func (l *Lifetime) stop(how uint64) {
@@ -87,11 +84,11 @@ func (l *Lifetime) stop(how uint64) {
 	}
 }
 
-// Killed reports whether Kill was called.
+// Killed reports whether Kill has been called.
 func (l *Lifetime) Killed() bool { return l.orders.Load()&killed != 0 }
 
-// Context returns the context of what has that number, which ends at deadline as
-// well unless that is zero.
+// Context returns the context for a message number. If deadline is not zero, the context
+// also expires then.
 func (l *Lifetime) Context(number uint64, deadline time.Time) context.Context {
 	f := l.family(number)
 	if deadline.IsZero() {
@@ -103,13 +100,13 @@ func (l *Lifetime) Context(number uint64, deadline time.Time) context.Context {
 		var cancel context.CancelFunc
 		f.deadline = deadline
 		f.scoped, cancel = context.WithDeadline(f.ctx, deadline)
-		_ = cancel // it is released at the deadline, or with the family
+		_ = cancel // released at the deadline or with its parent
 	}
 	return f.scoped
 }
 
-// Value is Context(number, deadline).Value(key), and makes no context that is
-// neither done nor known to anybody.
+// Value is equivalent to Context(number, deadline).Value(key), but avoids creating a
+// context when none exists and none would be done.
 func (l *Lifetime) Value(number uint64, deadline time.Time, key any) any {
 	if l.current.Load() == nil && l.cause(number) == nil {
 		return nil
@@ -117,7 +114,7 @@ func (l *Lifetime) Value(number uint64, deadline time.Time, key any) any {
 	return l.Context(number, deadline).Value(key)
 }
 
-// cause says why the contexts of number are done, or nil.
+// cause returns the reason that the contexts for number are canceled, or nil.
 func (l *Lifetime) cause(number uint64) error {
 	switch o := l.orders.Load(); {
 	case o&stopped != 0:
@@ -131,22 +128,22 @@ func (l *Lifetime) cause(number uint64) error {
 func (l *Lifetime) family(number uint64) *family {
 	for {
 		old := l.current.Load()
-		from := l.orders.Load() >> flagCount // loaded last, so that old is no younger
+		from := l.orders.Load() >> flagCount // loaded second, so that old cannot be newer
 		fresh := number >= from
 		if fresh && old != nil && old.from == from {
 			return old
 		}
 		f := &family{from: from}
-		f.ctx, f.cancel = context.WithCancelCause(context.Background()) //nolint:forbidigo // it ends with the lifetime, not with a caller
+		f.ctx, f.cancel = context.WithCancelCause(context.Background()) //nolint:forbidigo // its lifetime is independent of any caller
 		if fresh && !l.current.CompareAndSwap(old, f) {
 			f.cancel(nil)
 			continue
 		}
 		if fresh && old != nil {
-			old.cancel(ErrSuspended) // Suspend may not have come to it
+			old.cancel(ErrSuspended) // Suspend may have missed it
 		}
 		if why := l.cause(number); why != nil {
-			f.cancel(why) // whoever told looked before the swap
+			f.cancel(why) // Stop or Suspend ran before the swap
 		}
 		return f
 	}

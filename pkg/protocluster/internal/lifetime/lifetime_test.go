@@ -20,7 +20,7 @@ func causeOf(l *lifetime.Lifetime, number uint64) error {
 
 func TestLifetime_StopIsForGood(t *testing.T) {
 	for name, end := range map[string]func(*lifetime.Lifetime){"Stop": (*lifetime.Lifetime).Stop, "Kill": (*lifetime.Lifetime).Kill} {
-		for _, asked := range []bool{true, false} { // for a context, before
+		for _, asked := range []bool{true, false} { // whether a context was created beforehand
 			var l lifetime.Lifetime
 			first := l.Next()
 			if asked {
@@ -64,7 +64,7 @@ func TestLifetime_SuspendEndsWhatWasBegun(t *testing.T) {
 			t.Helper()
 			for _, number := range []uint64{first, second} {
 				if err := causeOf(&l, number); !errors.Is(err, lifetime.ErrSuspended) || !errors.Is(err, context.Canceled) {
-					t.Errorf("asked before %v, %s: cause of number %d = %v, want %v", asked, when, number, err, lifetime.ErrSuspended)
+					t.Errorf("created earlier = %v, %s: cause for message %d = %v, want %v", asked, when, number, err, lifetime.ErrSuspended)
 				}
 			}
 		}
@@ -73,15 +73,15 @@ func TestLifetime_SuspendEndsWhatWasBegun(t *testing.T) {
 		check("afterwards")
 		ctx := l.Context(third, never)
 		if ctx.Err() != nil {
-			t.Errorf("asked before %v: Err of what was begun since = %v, want nil", asked, ctx.Err())
+			t.Errorf("created earlier = %v: Err for a later message = %v, want nil", asked, ctx.Err())
 		}
-		check("when there are fresh ones")
+		check("after new contexts were created")
 		if l.Context(l.Next(), never) != ctx {
-			t.Error("one more context was made, want them shared until the next Suspend")
+			t.Error("got a new context, want the same one until the next Suspend")
 		}
 		l.Stop()
 		if ctx.Err() == nil {
-			t.Error("Stop did not end the fresh context")
+			t.Error("Stop did not cancel the new context")
 		}
 	}
 }
@@ -93,12 +93,12 @@ func TestLifetime_Deadline(t *testing.T) {
 		soon := time.Now().Add(time.Second)
 		ctx := l.Context(number, soon)
 		if got, _ := ctx.Deadline(); !got.Equal(soon) || l.Context(number, soon) != ctx {
-			t.Errorf("Deadline = %v, want %v, and one context for it", got, soon)
+			t.Errorf("Deadline = %v, want %v and a shared context", got, soon)
 		}
 		later := l.Context(number, soon.Add(time.Second))
 		<-ctx.Done()
 		if !errors.Is(ctx.Err(), context.DeadlineExceeded) || later.Err() != nil {
-			t.Errorf("Err at the deadline = %v, of a later one %v", ctx.Err(), later.Err())
+			t.Errorf("Err at the deadline = %v; for a later deadline, %v", ctx.Err(), later.Err())
 		}
 		l.Suspend()
 		if err := context.Cause(later); !errors.Is(err, lifetime.ErrSuspended) {
@@ -107,7 +107,7 @@ func TestLifetime_Deadline(t *testing.T) {
 	})
 }
 
-// Value tells package context why a context is done, even the first that asks.
+// context.Cause works through Value, even if no context has been created yet.
 func TestLifetime_Value(t *testing.T) {
 	var l lifetime.Lifetime
 	first := l.Next()
@@ -130,7 +130,7 @@ func TestLifetime_Value(t *testing.T) {
 	}
 }
 
-// asContext is a context as an actor's Context is one.
+// asContext implements context.Context in the same way as actor.Context.
 type asContext struct {
 	life   *lifetime.Lifetime
 	number uint64
@@ -154,9 +154,8 @@ func TestLifetime_WhoNeverAsksMakesNothing(t *testing.T) {
 	}
 }
 
-// Whatever happens at the same time: what was begun before a Suspend ends, what
-// was begun after one that had returned goes on until the next, and in the end
-// everything is done.
+// Under concurrent use, Suspend cancels the contexts of earlier messages, later ones stay
+// valid until the next Suspend, and all are canceled in the end.
 func TestLifetime_Races(t *testing.T) {
 	for range 200 {
 		var l lifetime.Lifetime
@@ -180,13 +179,13 @@ func TestLifetime_Races(t *testing.T) {
 			})
 		}
 		suspended := make(chan struct{}, 1)
-		all.Go(func() { // the one who does things
+		all.Go(func() { // the actor
 			defer close(numbers)
 			for range 100 {
 				number := l.Next()
 				numbers <- number
 				select {
-				case suspended <- struct{}{}: // lets the other suspend now
+				case suspended <- struct{}{}: // lets the other goroutine suspend
 					ctx := ask(number)
 					<-ctx.Done()
 				default:
@@ -203,7 +202,7 @@ func TestLifetime_Races(t *testing.T) {
 		l.Suspend()
 		for i, ctx := range made {
 			if ctx.Err() == nil {
-				t.Fatalf("context %d of %d is not done in the end", i, len(made))
+				t.Fatalf("context %d of %d was never canceled", i, len(made))
 			}
 		}
 	}

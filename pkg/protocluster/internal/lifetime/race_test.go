@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// A Suspend that takes its time must not leave the contexts of what it concerns
-// without an end, nor end those of what came since.
+// A slow Suspend must still cancel the earlier contexts, and must not cancel later ones.
 func TestLifetime_ASlowSuspend(t *testing.T) {
 	var l Lifetime
 	before := l.Context(l.Next(), time.Time{})
-	l.orders.Or(suspended) // so far Suspend has come
+	l.orders.Or(suspended) // the first half of Suspend
 	since := l.Context(l.Next(), time.Time{})
 	if !errors.Is(context.Cause(before), ErrSuspended) {
 		t.Errorf("cause = %v, want %v", context.Cause(before), ErrSuspended)
 	}
 	l.end(0)
 	if since.Err() != nil {
-		t.Errorf("Err of what was begun since = %v, want nil", since.Err())
+		t.Errorf("Err for a later message = %v, want nil", since.Err())
 	}
 }

@@ -1,5 +1,5 @@
-// Package logs lets nobody wait for whoever reads a log: a full pipe stops a
-// program that writes to it, and would stop with it what the line is about.
+// Package logs keeps a blocked log destination from blocking the program. Otherwise, a
+// full pipe would stall every goroutine that logs.
 package logs
 
 import (
@@ -11,16 +11,17 @@ import (
 )
 
 const (
-	// patience is how long a line may take until who logs waits for none any more.
+	// patience is how long a write may take before callers stop waiting for writes.
 	patience = 100 * time.Millisecond
-	// most is how many lines wait to be written; those beyond are counted.
+	// most is the maximum number of queued records. Further records are counted and
+	// dropped.
 	most = 1000
 )
 
-// Patient returns a logger that writes to l, a line at a time and in order. As long as
-// that works, a call returns when its line is written, as it does without this. Once a
-// line has taken 100 ms nobody waits: up to 1,000 lines are kept until it works again,
-// and a line says how many were dropped.
+// Patient returns a logger that writes records to l one at a time, in order. Normally, a
+// logging call returns once its record is written. If a write takes more than 100 ms,
+// calls stop waiting. Up to 1,000 records are then queued until l recovers, and a warning
+// reports how many more were dropped.
 func Patient(l *slog.Logger) *slog.Logger {
 	if _, ok := l.Handler().(*handler); ok {
 		return l
@@ -28,10 +29,10 @@ func Patient(l *slog.Logger) *slog.Logger {
 	return slog.New(&handler{l.Handler(), &queue{said: l.Handler()}})
 }
 
-// handler is a slog.Handler before another.
+// handler is a slog.Handler that queues records for another handler.
 type handler struct {
 	next  slog.Handler
-	queue *queue // of this and all that came of it by With
+	queue *queue // shared with derived handlers
 }
 
 // Enabled implements slog.Handler.
@@ -66,16 +67,16 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	}
 }
 
-// line is one that is to be written.
+// line is a queued record.
 type line struct {
-	ctx     context.Context //nolint:containedctx // of the call that logs, as handlers expect it
+	ctx     context.Context //nolint:containedctx // the logging call's context, which handlers expect
 	to      slog.Handler
 	record  slog.Record
 	written chan struct{}
 	err     error // set before written is closed
 }
 
-// write has the line written. A handler that panics has lost it.
+// write writes the record. If the handler panics, the record is lost.
 func (l *line) write() {
 	defer close(l.written)
 	defer func() {
@@ -86,18 +87,18 @@ func (l *line) write() {
 	l.err = l.to.Handle(l.ctx, l.record)
 }
 
-// queue is what waits to be written, by a goroutine that runs while there is something.
+// queue holds unwritten records. A goroutine writes them for as long as there are any.
 type queue struct {
-	said slog.Handler // hears of what was dropped
+	said slog.Handler // receives the warning about dropped records
 
 	mu      sync.Mutex
 	lines   []*line
-	writing bool // there is that goroutine
-	stuck   bool // the line that it writes has taken too long
-	dropped int  // since the log was stuck
+	writing bool // the writer goroutine is running
+	stuck   bool // the current write has timed out
+	dropped int  // records dropped since the last warning
 }
 
-// add queues a line, and tells whether it is worth waiting for.
+// add queues l and reports whether the caller should wait for it to be written.
 func (q *queue) add(l *line) (wait bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -106,7 +107,7 @@ func (q *queue) add(l *line) (wait bool) {
 		return false
 	}
 	if q.stuck {
-		l.record = frozen(l.record) // it is written when the caller has gone on
+		l.record = frozen(l.record) // it will be written after the caller has returned
 	}
 	q.lines = append(q.lines, l)
 	if !q.writing {
@@ -116,22 +117,22 @@ func (q *queue) add(l *line) (wait bool) {
 	return !q.stuck
 }
 
-// despair lets nobody wait until a line has been written.
+// despair makes callers stop waiting until the current write finishes.
 func (q *queue) despair() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.stuck = q.writing
 }
 
-// write writes what there is. Nobody can end it while the log stands still, but the
-// end of the process.
+// write writes the queued records. A blocked write cannot be interrupted, so this
+// goroutine may live until the process exits.
 func (q *queue) write() {
 	for l := q.next(); l != nil; l = q.next() {
 		l.write()
 	}
 }
 
-// next is the line to write next; nil ends who writes.
+// next returns the next record to write, or nil if the writer should exit.
 func (q *queue) next() *line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -142,16 +143,16 @@ func (q *queue) next() *line {
 		return l
 	}
 	if q.dropped > 0 {
-		r := slog.NewRecord(time.Now(), slog.LevelWarn, "logs: lines were dropped while nobody read this log", 0)
+		r := slog.NewRecord(time.Now(), slog.LevelWarn, "logs: dropped records while the log output was blocked", 0)
 		r.Add("count", q.dropped)
 		q.dropped = 0
-		return &line{ctx: context.Background(), to: q.said, record: r, written: make(chan struct{})} //nolint:forbidigo // nobody's call
+		return &line{ctx: context.Background(), to: q.said, record: r, written: make(chan struct{})} //nolint:forbidigo // no caller
 	}
 	q.lines, q.writing = nil, false
 	return nil
 }
 
-// frozen is r with the texts of what may change until it is written.
+// frozen returns a copy of r in which mutable values are formatted as strings.
 func frozen(r slog.Record) slog.Record {
 	f := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	r.Attrs(func(a slog.Attr) bool {

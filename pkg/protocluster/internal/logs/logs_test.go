@@ -14,9 +14,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
-// pipe is what a log is written to; it can be full.
+// pipe is a log destination that can block.
 type pipe struct {
-	full chan struct{} // closed when it is no more; nil: it never was
+	full chan struct{} // if not nil, writes block until it is closed
 
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -47,7 +47,7 @@ func logger(p *pipe) *slog.Logger {
 	return logs.Patient(slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{ReplaceAttr: withoutTime})))
 }
 
-// As long as the log works nothing is different: a line is there when the call returns.
+// While the destination works, a record is written before the call returns.
 func TestPatient_WritesAtOnce(t *testing.T) {
 	var p pipe
 	log := logger(&p)
@@ -60,8 +60,8 @@ func TestPatient_WritesAtOnce(t *testing.T) {
 	}
 }
 
-// While nobody reads, one call waits for a moment and no other at all; what was kept
-// comes in order, and then how many were not.
+// While the destination is blocked, only the first call waits, briefly. Queued records
+// are later written in order, followed by the number dropped.
 func TestPatient_FullPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pipe{full: make(chan struct{})}
@@ -74,7 +74,7 @@ func TestPatient_FullPipe(t *testing.T) {
 			log.Info("line", "i", changing)
 		}
 		if took := time.Since(began); took > 100*time.Millisecond {
-			t.Errorf("1501 lines held their callers up for %v", took)
+			t.Errorf("1501 records blocked their callers for %v", took)
 		}
 		close(p.full)
 		synctest.Wait()
@@ -82,12 +82,12 @@ func TestPatient_FullPipe(t *testing.T) {
 		got := p.lines()
 		if len(got) != 1003 || got[2] != `level=INFO msg=line i=&{N:2}` || got[1000] != `level=INFO msg=line i=&{N:1000}` ||
 			!strings.Contains(got[1001], "dropped") || !strings.HasSuffix(got[1001], "count=500") || !strings.HasSuffix(got[1002], "msg=again") {
-			t.Errorf("%d lines, the last of them %q", len(got), got[max(0, len(got)-4):])
+			t.Errorf("got %d lines, ending with %q", len(got), got[max(0, len(got)-4):])
 		}
 	})
 }
 
-// A slow log is waited for, and what is said last is not lost.
+// Callers wait for a slow destination, so the last record is not lost.
 func TestPatient_SlowPipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pipe{full: make(chan struct{})}
@@ -104,12 +104,12 @@ func TestPatient_SlowPipe(t *testing.T) {
 	})
 }
 
-// broken is a writer that cannot.
+// broken is a writer that panics.
 type broken struct{}
 
 func (broken) Write([]byte) (int, error) { panic("out of order") }
 
-// What a handler does to itself harms nobody else.
+// A panic in the handler does not affect the caller.
 func TestPatient_HandlerPanics(t *testing.T) {
 	log := logs.Patient(slog.New(slog.NewTextHandler(broken{}, nil)))
 	for range 3 {
@@ -117,7 +117,7 @@ func TestPatient_HandlerPanics(t *testing.T) {
 	}
 }
 
-// What it costs to be safe.
+// BenchmarkPatient measures the overhead of the queue.
 func BenchmarkPatient(b *testing.B) {
 	plain := slog.New(slog.NewTextHandler(new(nothing), nil))
 	for name, log := range map[string]*slog.Logger{"plain": plain, "patient": logs.Patient(plain)} {

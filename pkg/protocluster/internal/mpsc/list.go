@@ -2,8 +2,8 @@ package mpsc
 
 import "sync"
 
-// List is a queue for what comes rarely, one at a time: it is small while it is
-// empty. The zero value is empty and open.
+// A List is a queue for infrequent items that takes little memory when empty. The zero
+// value is an empty, open list.
 type List[T any] struct {
 	mu   sync.Mutex
 	some *some[T] // nil while the list is empty and open
@@ -14,7 +14,7 @@ type some[T any] struct {
 	closed bool
 }
 
-// Push appends v; false if the list is closed.
+// Push appends v. It returns false if the list is closed.
 func (l *List[T]) Push(v T) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -28,7 +28,7 @@ func (l *List[T]) Push(v T) bool {
 	return true
 }
 
-// Pop takes the first item; false if there is none.
+// Pop removes and returns the first item, if there is one.
 func (l *List[T]) Pop() (v T, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -43,10 +43,10 @@ func (l *List[T]) Pop() (v T, ok bool) {
 	return v, true
 }
 
-// Take takes all items.
+// Take removes and returns all items.
 func (l *List[T]) Take() []T { return l.take(false) }
 
-// Close refuses all further items and returns those that wait.
+// Close makes the list reject further items, and returns the remaining ones.
 func (l *List[T]) Close() []T { return l.take(true) }
 
 func (l *List[T]) take(closed bool) []T {

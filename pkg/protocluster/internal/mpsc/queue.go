@@ -1,9 +1,9 @@
-// Package mpsc is the queue of a mailbox: many producers append, one consumer
-// takes what has gathered a run at a time.
+// Package mpsc provides the multi-producer, single-consumer queues behind a mailbox. The
+// consumer dequeues items in batches called runs.
 //
-// A mutex held for a few nanoseconds around a slice that changes hands whole
-// beats lock-free queues as soon as a consumer finds more than one item, and
-// it needs no memory per item.
+// A briefly held mutex around a slice that is swapped as a whole is faster than a
+// lock-free queue whenever the consumer finds more than one item, and it allocates
+// nothing per item.
 package mpsc
 
 import (
@@ -12,44 +12,46 @@ import (
 	"sync"
 )
 
-// Why Push refuses an item.
+// Errors returned by Push.
 var (
 	ErrClosed = errors.New("mpsc: queue is closed")
 	ErrFull   = errors.New("mpsc: queue is full")
 )
 
-// Queue is a first-in-first-out queue of any length, of items that something may come
-// with. The zero value is empty and open.
+// A Queue is a FIFO queue of items of type T, each with an optional attachment of type X.
+// The zero value is an empty, open queue.
 type Queue[T any, X comparable] struct {
 	mu      sync.Mutex
-	items   []T    // the youngest, a slab at most
-	waiting uint32 // in items and more
+	items   []T    // the newest items, at most one slab
+	waiting uint32 // number of items in items and more
 	closed  bool
-	with    []X            // of items, as a Run has it
-	more    *backlog[T, X] // nil until more has gathered
+	with    []X            // attachments for items; see Run
+	more    *backlog[T, X] // nil until the queue exceeds one slab
 }
 
-// backlog is what has gathered beyond a slab, and slabs to use again: a slice
-// that grew as a whole would be copied each time that it does, which took a
-// third of a sender's time.
+// backlog holds the full slabs, and empty ones for reuse. A single growing slice spent a
+// third of a sender's time on copying.
 type backlog[T any, X comparable] struct {
-	full  []Run[T, X] // the oldest first, from taken on
+	full  []Run[T, X] // oldest first, starting at index taken
 	taken int
 	empty []Run[T, X]
 }
 
-// slab is how many items gather in one slice.
+// slab is the number of items per slice.
 const slab = 256
 
-// After every stride items that gather, a producer lets other goroutines go
-// first: one that has a processor to itself would else push hundreds of thousands
-// before the consumer has a chance, and they would not stay in the cache.
+// A producer yields each time another stride items are queued. Otherwise, it could push
+// hundreds of thousands before the consumer runs, and they would fall out of the CPU
+// cache.
 const stride = 1024
 
-// Push appends v and what comes with it, or returns ErrClosed, or ErrFull if limit items
-// wait already. It never blocks for longer than another push takes. A producer that had
-// to wait for another lets the consumer go first if that has work: two that push at
-// a time take the lock from each other's cache for each item, and both processors.
+// Push appends v with attachment x. It returns ErrClosed if the queue is closed, or
+// ErrFull if it already holds limit items. It blocks only for the duration of another
+// push.
+//
+// After contending for the lock, Push yields if the consumer has a backlog. Two
+// concurrent producers would otherwise occupy both processors while moving the lock
+// between their caches.
 func (q *Queue[T, X]) Push(v T, x X, limit int) error {
 	contended := !q.mu.TryLock()
 	if contended {
@@ -73,7 +75,7 @@ func (q *Queue[T, X]) Push(v T, x X, limit int) error {
 	return nil
 }
 
-// PushAll is Push for n items, of which at returns each: all are appended, or none.
+// PushAll is like Push for the n items that at returns. It appends all of them or none.
 func (q *Queue[T, X]) PushAll(n int, at func(i int) (T, X), limit int) error {
 	q.mu.Lock()
 	if err := q.refuses(n, limit); err != nil {
@@ -98,7 +100,7 @@ func (q *Queue[T, X]) PushAll(n int, at func(i int) (T, X), limit int) error {
 	return nil
 }
 
-// refuses says why there is no room for n more, if so; q.mu is held.
+// refuses returns an error if n more items cannot be added. The caller must hold q.mu.
 func (q *Queue[T, X]) refuses(n, limit int) error {
 	switch {
 	case q.closed:
@@ -109,8 +111,9 @@ func (q *Queue[T, X]) refuses(n, limit int) error {
 	return nil
 }
 
-// grow makes room where append would not do that well; q.mu is held. What most actors
-// need, room for one item, is in one place.
+// grow makes room for an item in the cases that append handles poorly. The first item and
+// its attachment, which is all that most actors need, share one allocation. The caller
+// must hold q.mu.
 func (q *Queue[T, X]) grow() {
 	switch n := cap(q.items); {
 	case n >= slab:
@@ -124,7 +127,8 @@ func (q *Queue[T, X]) grow() {
 	}
 }
 
-// shelve makes room for the next slab; q.mu is held.
+// shelve moves the full slab to the backlog and starts a new one. The caller must hold
+// q.mu.
 func (q *Queue[T, X]) shelve() {
 	if q.more == nil {
 		q.more = new(backlog[T, X])
@@ -137,16 +141,17 @@ func (q *Queue[T, X]) shelve() {
 	b.full = append(b.full, Run[T, X]{items: q.items, with: q.with})
 	if n := len(b.empty) - 1; n >= 0 {
 		q.items, q.with, b.empty = b.empty[n].items, b.empty[n].with, b.empty[:n]
-		// It lies in the cache of the consumer's processor. Written as a whole it
-		// comes back in one go; else every other push waits for its place.
+		// The slab is in the cache of the consumer's processor. Clearing it transfers it
+		// all at once, instead of stalling every other push.
 		clear(q.items[:slab])
 		return
 	}
 	q.items, q.with = make([]T, 0, slab), nil
 }
 
-// Swap has r be the oldest items, in order, and keeps its memory for those to come: the
-// items that r was must all be done. So a few slices serve a queue for ever.
+// Swap replaces the contents of r with the oldest items, and reuses r's memory for future
+// items. All items in r must be done. In steady state, a queue therefore does not
+// allocate.
 func (q *Queue[T, X]) Swap(r *Run[T, X]) {
 	r.items, r.with, r.next = r.items[:0], r.with[:0], 0
 	q.mu.Lock()
@@ -168,8 +173,7 @@ func (q *Queue[T, X]) Swap(r *Run[T, X]) {
 	q.mu.Unlock()
 }
 
-// Trim gives back the memory of the queue and of r, what the consumer has taken, unless
-// items wait in either.
+// Trim frees the memory of the queue and of the consumer's run r, if both are empty.
 func (q *Queue[T, X]) Trim(r *Run[T, X]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -179,14 +183,14 @@ func (q *Queue[T, X]) Trim(r *Run[T, X]) {
 	}
 }
 
-// Empty reports whether nothing waits.
+// Empty reports whether the queue is empty.
 func (q *Queue[T, X]) Empty() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.waiting == 0
 }
 
-// Close refuses all further items and appends those that wait to r.
+// Close makes the queue reject further items, and appends the remaining ones to r.
 func (q *Queue[T, X]) Close(r *Run[T, X]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/mpsc"
 )
 
-// taken handles all of a run, and returns it.
+// taken consumes a run and returns its items.
 func taken[T any, X comparable](run *mpsc.Run[T, X]) (all []T) {
 	for !run.Empty() {
 		v, _ := run.Next()
@@ -20,7 +20,7 @@ func taken[T any, X comparable](run *mpsc.Run[T, X]) (all []T) {
 	return all
 }
 
-// finish handles all of a run.
+// finish consumes a run.
 func finish[T any, X comparable](run *mpsc.Run[T, X]) {
 	for !run.Empty() {
 		run.Next()
@@ -28,7 +28,7 @@ func finish[T any, X comparable](run *mpsc.Run[T, X]) {
 	}
 }
 
-// of is all for PushAll, and nothing with them.
+// of returns a PushAll callback for all, without attachments.
 func of(all []int) func(i int) (int, int) { return func(i int) (int, int) { return all[i], 0 } }
 
 func TestQueue_KeepsTheOrderOfEachProducer(t *testing.T) {
@@ -75,14 +75,14 @@ func TestQueue_Limit(t *testing.T) {
 	}
 	var run mpsc.Run[int, int]
 	if q.Swap(&run); run.Len() != 3 {
-		t.Errorf("%d items wait, want 3", run.Len())
+		t.Errorf("%d items are queued, want 3", run.Len())
 	}
 	if err := q.Push(1, 0, 1); err != nil {
 		t.Errorf("Push after Swap = %v, want nil", err)
 	}
 	q.Close(&run)
 	if err := q.Push(1, 0, 0); !errors.Is(err, mpsc.ErrClosed) {
-		t.Errorf("Push to a closed queue without room = %v, want %v", err, mpsc.ErrClosed)
+		t.Errorf("Push to a full, closed queue = %v, want %v", err, mpsc.ErrClosed)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestQueue_ASpareIsReused(t *testing.T) {
 		q.Swap(&run)
 		finish(&run)
 	}
-	round() // makes one slice
+	round() // allocates one slice
 	round() // and the other
 	allocs := testing.AllocsPerRun(100, round)
 	if allocs != 0 {
@@ -122,8 +122,8 @@ func TestQueue_ASpareIsReused(t *testing.T) {
 	}
 }
 
-// What has gathered in several slabs leaves in order and is counted as a whole,
-// though more comes meanwhile.
+// Items that span several slabs are dequeued in order and all count toward the limit,
+// even while more are pushed.
 func TestQueue_GathersInSlabs(t *testing.T) {
 	const limit = 5_000
 	var q mpsc.Queue[int, int]
@@ -132,12 +132,12 @@ func TestQueue_GathersInSlabs(t *testing.T) {
 	for range 40 {
 		for sent < got+limit {
 			if err := q.Push(sent, 0, limit); err != nil {
-				t.Fatalf("Push while %d wait = %v, want nil", sent-got, err)
+				t.Fatalf("Push with %d queued = %v, want nil", sent-got, err)
 			}
 			sent++
 		}
 		if err := q.Push(sent, 0, limit); !errors.Is(err, mpsc.ErrFull) {
-			t.Fatalf("Push while %d wait = %v, want %v", sent-got, err, mpsc.ErrFull)
+			t.Fatalf("Push with %d queued = %v, want %v", sent-got, err, mpsc.ErrFull)
 		}
 		q.Swap(&run)
 		for _, v := range taken(&run) {
@@ -150,12 +150,12 @@ func TestQueue_GathersInSlabs(t *testing.T) {
 	q.Close(&run)
 	for _, v := range taken(&run) {
 		if v != got {
-			t.Fatalf("got item %d of those left, want %d", v, got)
+			t.Fatalf("got remaining item %d, want %d", v, got)
 		}
 		got++
 	}
 	if got != sent {
-		t.Errorf("%d items came out, want %d", got, sent)
+		t.Errorf("dequeued %d items, want %d", got, sent)
 	}
 }
 
@@ -199,7 +199,7 @@ func TestQueue_TrimsOnlyWhatIsEmpty(t *testing.T) {
 	got = append(got, taken(&run)...)
 	q.Trim(&run)
 	if run.Roomy(0) {
-		t.Error("after Trim the run keeps memory, want none")
+		t.Error("the run retains memory after Trim")
 	}
 	push(3)
 	q.Swap(&run)

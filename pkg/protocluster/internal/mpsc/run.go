@@ -1,31 +1,30 @@
 package mpsc
 
-// Run is a number of items in a row, which a consumer handles one after another. The
-// zero value is an empty one. Only one goroutine may use it at a time.
+// A Run is a sequence of items that a consumer handles in order. The zero value is an
+// empty run. It is not safe for concurrent use.
 //
-// What came with an item lies in a column of its own, no longer than the last item that
-// came with anything: if none did, the items alone cross from the producer's cache to
-// the consumer's.
+// Attachments are in a separate slice that ends at the last nonzero one. If there are
+// none, only the items move from the producer's cache to the consumer's.
 type Run[T any, X comparable] struct {
 	items []T
-	with  []X // the zero X came with those that it is too short for
-	next  int // the first item not yet begun
+	with  []X // items beyond its end have a zero attachment
+	next  int // index of the first item not yet started
 }
 
-// Empty reports whether each item was begun.
+// Empty reports whether all items have been started.
 func (r *Run[T, X]) Empty() bool { return r.next == len(r.items) }
 
-// Len is how many items were not begun.
+// Len returns the number of items that have not been started.
 func (r *Run[T, X]) Len() int { return len(r.items) - r.next }
 
-// Next begins an item, of which there must be one.
+// Next starts and returns the next item. The run must not be empty.
 func (r *Run[T, X]) Next() (T, X) {
 	r.next++
 	return r.Last()
 }
 
-// Last is the item that was begun last, and what came with it; zero values if it is
-// done, or there is none.
+// Last returns the most recently started item and its attachment. It returns zero values
+// if there is none or Done has been called.
 func (r *Run[T, X]) Last() (v T, x X) {
 	if last := r.next - 1; last >= 0 {
 		v = r.items[last]
@@ -36,7 +35,7 @@ func (r *Run[T, X]) Last() (v T, x X) {
 	return v, x
 }
 
-// Done forgets the item that was begun last, and what came with it.
+// Done releases the most recently started item and its attachment.
 func (r *Run[T, X]) Done() {
 	if last := r.next - 1; last >= 0 {
 		r.items[last] = *new(T)
@@ -46,14 +45,14 @@ func (r *Run[T, X]) Done() {
 	}
 }
 
-// Add appends an item, and what comes with it.
+// Add appends an item and its attachment.
 func (r *Run[T, X]) Add(v T, x X) {
 	r.with = attach(r.with, len(r.items), x)
 	r.items = append(r.items, v)
 }
 
-// PutBack puts what first has not begun before what r has not. What r began last stays
-// that.
+// PutBack inserts the remaining items of first before the remaining items of r. It does
+// not affect the result of Last.
 func (r *Run[T, X]) PutBack(first Run[T, X]) {
 	var all Run[T, X]
 	all.Add(r.Last())
@@ -63,17 +62,17 @@ func (r *Run[T, X]) PutBack(first Run[T, X]) {
 	*r = all
 }
 
-// Append appends what tail has not begun.
+// Append appends the remaining items of tail.
 func (r *Run[T, X]) Append(tail Run[T, X]) {
 	for !tail.Empty() {
 		r.Add(tail.Next())
 	}
 }
 
-// Roomy reports whether r keeps the memory of more than n items.
+// Roomy reports whether r has capacity for more than n items.
 func (r *Run[T, X]) Roomy(n int) bool { return cap(r.items) > n }
 
-// attach has x be what came with item i.
+// attach sets the attachment of item i to x.
 func attach[X comparable](with []X, i int, x X) []X {
 	if x == *new(X) {
 		return with

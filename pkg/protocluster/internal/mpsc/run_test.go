@@ -11,8 +11,8 @@ import (
 
 type pair struct{ item, with int }
 
-// What came with an item leaves with it and with no other, whichever way both go: one by
-// one or in runs, over one slab or many, put back in front, or when the queue is closed.
+// An attachment stays with its item through single and batched pushes, multiple slabs,
+// PutBack and Close.
 func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 	dice := rand.New(rand.NewPCG(7, 11))
 	for range 200 {
@@ -38,7 +38,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 				got = append(got, pair{item, with})
 				run.Done()
 				if i, w := run.Last(); i != 0 || w != 0 {
-					t.Fatalf("Last of what is done = %d, %d, want 0, 0", i, w)
+					t.Fatalf("Last after Done = %d, %d, want 0, 0", i, w)
 				}
 			}
 		}
@@ -56,7 +56,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 					q.Swap(&run)
 				}
 				handle()
-			case 3: // the last that were handled are put back
+			case 3: // put back the most recently handled items
 				var first mpsc.Run[int, int]
 				n := min(dice.IntN(5), len(got))
 				for _, p := range got[len(got)-n:] {
@@ -64,7 +64,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 				}
 				got = got[:len(got)-n]
 				if run.PutBack(first); run.Len() < n {
-					t.Fatalf("%d items are left, want those %d that were put back", run.Len(), n)
+					t.Fatalf("%d items are left, want the %d that were put back", run.Len(), n)
 				}
 			}
 		}
@@ -76,7 +76,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 			handle()
 		}
 		if !slices.Equal(got, sent) {
-			t.Fatalf("%d items came out otherwise than the %d that went in", len(got), len(sent))
+			t.Fatalf("the %d items dequeued differ from the %d enqueued", len(got), len(sent))
 		}
 	}
 }
@@ -100,6 +100,6 @@ func TestRun_PutBackKeepsWhatWasBegun(t *testing.T) {
 		got = append(got, pair{item, with})
 	}
 	if want := []pair{{20, 0}, {30, 0}, {2, -2}, {3, -3}}; !slices.Equal(got, want) {
-		t.Errorf("after PutBack come %v, want %v", got, want)
+		t.Errorf("items after PutBack = %v, want %v", got, want)
 	}
 }

@@ -1,4 +1,4 @@
-// Package names finds values by name, for any number of goroutines at once.
+// Package names provides a concurrent registry of named values.
 package names
 
 import (
@@ -9,9 +9,8 @@ import (
 	"sync"
 )
 
-// Registry holds at most one value under a name. Make it with New. Its methods
-// may be called concurrently; shards keep those of several cores from waiting
-// for one another.
+// A Registry maps names to values. Create it with [New]. It is safe for concurrent use,
+// and is sharded to reduce contention.
 type Registry[V any] struct {
 	seed   maphash.Seed
 	shards [64]shard[V]
@@ -22,7 +21,7 @@ type shard[V any] struct {
 	values map[string]V
 }
 
-// New returns a registry without names.
+// New returns an empty registry.
 func New[V any]() *Registry[V] {
 	r := &Registry[V]{seed: maphash.MakeSeed()}
 	for i := range r.shards {
@@ -35,7 +34,7 @@ func (r *Registry[V]) shard(name string) *shard[V] {
 	return &r.shards[maphash.String(r.seed, name)%uint64(len(r.shards))]
 }
 
-// Add registers v under name; false if that is taken.
+// Add registers v under name. It returns false if the name is taken.
 func (r *Registry[V]) Add(name string, v V) bool {
 	s := r.shard(name)
 	s.mu.Lock()
@@ -47,7 +46,7 @@ func (r *Registry[V]) Add(name string, v V) bool {
 	return true
 }
 
-// Get returns what is registered under name, or the zero value.
+// Get returns the value registered under name, or the zero value.
 func (r *Registry[V]) Get(name string) V {
 	s := r.shard(name)
 	s.mu.RLock()
@@ -55,7 +54,7 @@ func (r *Registry[V]) Get(name string) V {
 	return s.values[name]
 }
 
-// Remove makes name free again.
+// Remove unregisters name.
 func (r *Registry[V]) Remove(name string) {
 	s := r.shard(name)
 	s.mu.Lock()
@@ -63,9 +62,8 @@ func (r *Registry[V]) Remove(name string) {
 	delete(s.values, name)
 }
 
-// All iterates over the values, in no order. One that is added or removed
-// meanwhile may be among them or not. No lock is held while the loop's body
-// runs.
+// All yields the values in no particular order. Values added or removed concurrently may
+// or may not be included. No lock is held while the loop body runs.
 func (r *Registry[V]) All() iter.Seq[V] {
 	return func(yield func(V) bool) {
 		for i := range r.shards {

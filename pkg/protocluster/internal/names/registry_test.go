@@ -15,7 +15,7 @@ func TestRegistry(t *testing.T) {
 		t.Errorf("Get of an empty registry = %d, want 0", got)
 	}
 	if !r.Add("a", 1) || r.Add("a", 2) {
-		t.Error("a name was not given once")
+		t.Error("Add must succeed exactly once per name")
 	}
 	if got := r.Get("a"); got != 1 {
 		t.Errorf("Get = %d, want 1", got)
@@ -26,7 +26,7 @@ func TestRegistry(t *testing.T) {
 		t.Errorf("Get after Remove = %d, want 0", got)
 	}
 	if !r.Add("a", 3) {
-		t.Error("a name that was removed is not free")
+		t.Error("Add failed for a name that was removed")
 	}
 }
 
@@ -42,13 +42,13 @@ func TestRegistry_All(t *testing.T) {
 	}
 	seen := 0
 	for i := range r.All() {
-		r.Remove(fmt.Sprint(i)) // the loop may change what it walks over
+		r.Remove(fmt.Sprint(i)) // the loop may modify the registry
 		if seen++; seen == 500 {
 			break
 		}
 	}
 	if got := len(slices.Collect(r.All())); got != 500 {
-		t.Errorf("%d values are left of 1000 when half of them were removed", got)
+		t.Errorf("%d of 1000 values remain after removing half", got)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestRegistry_GivesANameOnce(t *testing.T) {
 					won[g]++
 				}
 				if r.Get(fmt.Sprint(i)) == 0 {
-					t.Error("Get finds nothing under a name that was just taken")
+					t.Error("Get did not find a name that was just added")
 				}
 			}
 		})
@@ -75,6 +75,6 @@ func TestRegistry_GivesANameOnce(t *testing.T) {
 		sum += n
 	}
 	if sum != tries {
-		t.Errorf("%d names were given, want %d", sum, tries)
+		t.Errorf("%d names were added, want %d", sum, tries)
 	}
 }

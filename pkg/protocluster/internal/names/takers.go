@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 )
 
-// Takers take what is for names that nobody has. The zero value has none. Its
-// methods may be called concurrently.
+// Takers is a set of fallback handlers for unregistered names. The zero value is empty.
+// It is safe for concurrent use.
 type Takers[E any] struct {
 	mu  sync.Mutex
-	all atomic.Pointer[[]taker[E]] // replaced whole, under mu
+	all atomic.Pointer[[]taker[E]] // copied on write, with mu held
 }
 
 type taker[E any] struct {
@@ -19,8 +19,8 @@ type taker[E any] struct {
 	take   func(name string, e E) bool
 }
 
-// Add has take asked for names that begin with prefix. A nil take removes those that were
-// added for the same prefix.
+// Add registers take for names that start with prefix. A nil take removes all handlers
+// for that prefix.
 func (t *Takers[E]) Add(prefix string, take func(name string, e E) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -36,7 +36,7 @@ func (t *Takers[E]) Add(prefix string, take func(name string, e E) bool) {
 	t.all.Store(&all)
 }
 
-// Take reports whether one has taken e.
+// Take offers e to the matching handlers and reports whether one accepted it.
 func (t *Takers[E]) Take(name string, e E) bool {
 	all := t.all.Load()
 	if all == nil {

@@ -11,7 +11,7 @@ import (
 func TestTakers(t *testing.T) {
 	var all names.Takers[int]
 	if all.Take("a/b", 1) {
-		t.Error("nobody has taken something")
+		t.Error("Take succeeded without any handler")
 	}
 	var got []string
 	for _, prefix := range []string{"a/", "a/b", "c/"} {
@@ -21,14 +21,14 @@ func TestTakers(t *testing.T) {
 		})
 	}
 	if all.Take("a/b", 1) || !all.Take("a/b", 2) || !all.Take("c/", 1) || all.Take("d", 2) {
-		t.Error("something was taken by the wrong one, or by none")
+		t.Error("Take reached the wrong handler, or none")
 	}
 	if want := "[a/a/b1 a/ba/b1 a/a/b2 c/c/1]"; fmt.Sprint(got) != want {
-		t.Errorf("asked %v, want %v", got, want)
+		t.Errorf("called %v, want %v", got, want)
 	}
 	all.Add("a/", nil)
 	if got = nil; !all.Take("a/b", 2) || fmt.Sprint(got) != "[a/ba/b2]" {
-		t.Errorf("asked %v once the first is removed, want the second alone", got)
+		t.Errorf("called %v after removing the first handler, want only the second", got)
 	}
 }
 
@@ -39,7 +39,7 @@ func TestTakers_AtOnce(t *testing.T) {
 		wg.Go(func() {
 			all.Add("a", func(_ string, e int) bool { return e == i })
 			if !all.Take("a", i) {
-				t.Errorf("nobody takes %d", i)
+				t.Errorf("no handler accepted %d", i)
 			}
 		})
 	}

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// Alarms bound waits by times. One alarm serves many waits, one after the other,
-// where a context for each takes four allocations. The zero value is ready; its
-// methods may be called concurrently.
-type Alarms struct{ idle sync.Pool } // of *time.Timer, stopped
+// Alarms waits with deadlines using pooled timers, which avoids the four allocations of a
+// context with a deadline. The zero value is ready to use. It is safe for concurrent use.
+type Alarms struct{ idle sync.Pool } // stopped *time.Timer values
 
-// Wait returns nil when done yields or is closed, or why it waited in vain: ctx
-// has ended, or the time has come, unless that is zero.
+// Wait waits until done is ready. It returns an error if ctx is done or the given time
+// passes first. A zero time means no limit.
 func (a *Alarms) Wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
 	if !until.IsZero() {
 		return a.wait(ctx, done, until)
@@ -47,15 +46,15 @@ func (a *Alarms) set(delay time.Duration) *time.Timer {
 	return t
 }
 
-// put takes back what set has returned. A timer that was stopped has nothing left
-// in its channel, since Go 1.23.
+// put returns t to the pool. Since Go 1.23, a stopped timer's channel is empty.
 func (a *Alarms) put(t *time.Timer) {
 	t.Stop()
 	a.idle.Put(t)
 }
 
-// End returns when ctx ends, or if until comes first that; zero is never. Until is
-// then what ctx does not see to, and over why it has ended already, or nil.
+// End combines the deadline of ctx with until, where zero means no deadline. end is the
+// earlier of the two. rest is until if ctx does not already enforce it, and zero
+// otherwise. over is non-nil if ctx is already done or until has passed.
 func End(ctx context.Context, until time.Time) (end, rest time.Time, over error) {
 	if deadline, ok := ctx.Deadline(); ok && (until.IsZero() || !deadline.After(until)) {
 		return deadline, time.Time{}, ctx.Err()
@@ -66,7 +65,7 @@ func End(ctx context.Context, until time.Time) (end, rest time.Time, over error)
 	return until, until, over
 }
 
-// Unless returns until, or zero if ctx has a deadline, whenever that is.
+// Unless returns until, or zero if ctx has any deadline.
 func Unless(ctx context.Context, until time.Time) time.Time {
 	if _, bounded := ctx.Deadline(); bounded {
 		return time.Time{}
@@ -74,8 +73,8 @@ func Unless(ctx context.Context, until time.Time) time.Time {
 	return until
 }
 
-// Bound returns a context that also ends when the time has come, unless that is
-// zero, for what takes longer than to make one.
+// Bound returns a context that also expires at until, unless until is zero. It is for
+// operations that cost much more than creating a context.
 func Bound(ctx context.Context, until time.Time) (context.Context, context.CancelFunc) {
 	if until.IsZero() {
 		return ctx, func() {}

@@ -12,7 +12,7 @@ import (
 
 var errGone = errors.New("gone")
 
-// alarms checks what a wait returns, and after how long.
+// alarms checks the result and duration of waits.
 type alarms struct {
 	timers.Alarms
 	testing.TB
@@ -27,7 +27,7 @@ func (a *alarms) check(what string, wait func() error, want error, after time.Du
 	}
 }
 
-// ending ends after d because of errGone.
+// ending returns a context that is canceled with errGone after d.
 func ending(ctx context.Context, d time.Duration) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
 	time.AfterFunc(d, func() { cancel(errGone) })
@@ -48,14 +48,14 @@ func TestAlarms(t *testing.T) {
 				return a.Wait(ctx, c, end)
 			}
 		}
-		for range 2 { // the second time with the alarms of the first
+		for range 2 { // the second round reuses the timers
 			ctx := t.Context()
 			a.check("done first", wait(ctx, time.Second, 2*time.Second), nil, time.Second)
-			a.check("the time first", wait(ctx, time.Second, time.Second/2), context.DeadlineExceeded, time.Second/2)
-			a.check("without a time", wait(ctx, time.Second, 0), nil, time.Second)
-			a.check("a time that has passed", wait(ctx, time.Second, -time.Second), context.DeadlineExceeded, 0)
+			a.check("until first", wait(ctx, time.Second, time.Second/2), context.DeadlineExceeded, time.Second/2)
+			a.check("no deadline", wait(ctx, time.Second, 0), nil, time.Second)
+			a.check("past deadline", wait(ctx, time.Second, -time.Second), context.DeadlineExceeded, 0)
 			a.check("ctx first", wait(ending(ctx, time.Second), time.Hour, time.Minute), errGone, time.Second)
-			a.check("without a time, ctx first", wait(ending(ctx, time.Second), time.Hour, 0), errGone, time.Second)
+			a.check("no deadline, ctx first", wait(ending(ctx, time.Second), time.Hour, 0), errGone, time.Second)
 		}
 	})
 }
@@ -73,13 +73,13 @@ func TestEnd(t *testing.T) {
 			over      error
 		}{
 			{"never", never, time.Time{}, time.Time{}, time.Time{}, nil},
-			{"until then", never, at(1), at(1), at(1), nil},
+			{"until only", never, at(1), at(1), at(1), nil},
 			{"past", never, at(-1), at(-1), at(-1), context.DeadlineExceeded},
 			{"ctx only", long, time.Time{}, at(time.Hour), time.Time{}, nil},
 			{"ctx at the same time", long, at(time.Hour), at(time.Hour), time.Time{}, nil},
 			{"ctx first", long, at(2 * time.Hour), at(time.Hour), time.Time{}, nil},
 			{"ctx later", long, at(1), at(1), at(1), nil},
-			{"ctx has ended", ended, at(1), at(-time.Second), time.Time{}, context.DeadlineExceeded},
+			{"ctx is done", ended, at(1), at(-time.Second), time.Time{}, context.DeadlineExceeded},
 		}
 		for _, row := range rows {
 			end, rest, over := timers.End(row.ctx, row.until)

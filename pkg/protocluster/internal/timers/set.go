@@ -1,5 +1,5 @@
-// Package timers runs functions later, and lets the owner of some or all of them
-// end them together.
+// Package timers provides timers that can be canceled in groups, and inexpensive
+// deadlines.
 package timers
 
 import (
@@ -8,29 +8,28 @@ import (
 	"time"
 )
 
-// Set is any number of timers. The zero value has none. Its methods may be
-// called concurrently.
+// A Set is a collection of timers. The zero value is empty. It is safe for concurrent
+// use.
 type Set struct {
 	mu     sync.Mutex
-	timers map[*timer]struct{} // that will fire
+	timers map[*timer]struct{} // pending timers
 	closed bool
 }
 
 type timer struct { // guarded by Set.mu
 	*time.Timer
 
-	owner *Owner // nil: nobody but the set
+	owner *Owner // nil if the timer has no owner
 }
 
-// Owner has some of the timers of one Set. The zero value has none.
+// An Owner groups some of the timers in one [Set]. The zero value owns none.
 type Owner struct {
 	timers map[*timer]struct{} // guarded by Set.mu
 }
 
-// Start has f called after delay, on a goroutine of its own, and then every
-// interval unless that is 0. Calling cancel ends that, as does End for its owner,
-// who may be nil: what has not begun by then does not. In a set that is closed
-// nothing starts.
+// Start calls f in its own goroutine after delay, and then at every interval unless that
+// is zero. Calling cancel, or End with owner, prevents calls that have not started. owner
+// may be nil. Start does nothing if the set is closed.
 func (s *Set) Start(owner *Owner, delay, interval time.Duration, f func()) (cancel func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -47,7 +46,7 @@ func (s *Set) Start(owner *Owner, delay, interval time.Duration, f func()) (canc
 		}
 	}
 	t.Timer = time.AfterFunc(cmp.Or(max(delay, 0), time.Hour), run)
-	if delay <= 0 { // two timers of a synctest bubble that are due at once make the race detector crash
+	if delay <= 0 { // two immediately due timers in a synctest bubble crash the race detector
 		t.Stop()
 		go run()
 	}
@@ -61,7 +60,7 @@ func (s *Set) Start(owner *Owner, delay, interval time.Duration, f func()) (canc
 	return func() { s.cancel(t) }
 }
 
-// fire reports whether t is to have its effect now, and sets it again.
+// fire reports whether t is still pending, and rearms or removes it.
 func (s *Set) fire(t *timer, interval time.Duration) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,7 +82,7 @@ func (s *Set) cancel(t *timer) {
 	s.forget(t)
 }
 
-// forget takes t out; s.mu is held.
+// forget removes t. The caller must hold s.mu.
 func (s *Set) forget(t *timer) {
 	delete(s.timers, t)
 	if t.owner != nil {
@@ -91,7 +90,7 @@ func (s *Set) forget(t *timer) {
 	}
 }
 
-// End cancels all that owner has by now.
+// End cancels all of owner's current timers.
 func (s *Set) End(owner *Owner) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,7 +100,7 @@ func (s *Set) End(owner *Owner) {
 	}
 }
 
-// Close cancels all, for good.
+// Close cancels all timers and prevents new ones from starting.
 func (s *Set) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

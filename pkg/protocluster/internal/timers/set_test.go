@@ -44,7 +44,7 @@ func TestSet(t *testing.T) {
 	})
 }
 
-// A timer may cancel itself, and what fires while Close runs is not waited for.
+// A timer may cancel itself, and Close does not wait for running callbacks.
 func TestSet_CancelFromWithin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s timers.Set
@@ -62,7 +62,7 @@ func TestSet_CancelFromWithin(t *testing.T) {
 	})
 }
 
-// An owner's timers end together, and nobody else's.
+// End cancels all of one owner's timers and no others.
 func TestSet_End(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s timers.Set
@@ -70,7 +70,7 @@ func TestSet_End(t *testing.T) {
 		var own, others atomic.Int32
 		s.Start(nil, time.Second, time.Second, func() { others.Add(1) })
 		s.End(&owner)
-		for range 2 { // the second time with timers that it has since
+		for range 2 { // the second round uses timers started after End
 			s.Start(&owner, time.Second, time.Second, func() { own.Add(1) })
 			s.Start(&owner, 0, 0, func() { own.Add(1) })
 			s.Start(&owner, time.Hour, 0, func() { own.Add(100) })()
@@ -80,6 +80,6 @@ func TestSet_End(t *testing.T) {
 		<-time.After(5500 * time.Millisecond)
 		s.Close()
 		assert.EqualValues(t, 6, own.Load(), "calls of the owner's timers")
-		assert.EqualValues(t, 10, others.Load(), "calls of the other")
+		assert.EqualValues(t, 10, others.Load(), "calls of the other timer")
 	})
 }
