@@ -123,6 +123,11 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 			if len(args) > 0 && c.args == "" {
 				return &usageError{fmt.Sprintf("%s takes no arguments, got %q", c.name, args[0])}
 			}
+			if usesProgress(c.name) {
+				if err := a.recheck(ctx); err != nil {
+					return err
+				}
+			}
 			defer a.untold()
 			return c.run(ctx, a, args)
 		}

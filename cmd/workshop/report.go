@@ -104,8 +104,17 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 		if unknown[r.Exercise] {
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
-		if g.Solved {
-			a.update(r.Exercise, func(record *progress.Record) { record.Passed, record.Unraced = prints[r.Exercise], a.unraced != "" })
+		tests, err := progress.TestsFingerprint(r.Exercise)
+		if err != nil {
+			return nil, err
+		}
+		if g.Solved || p.Exercises[g.ID].Passed != "" {
+			a.update(r.Exercise, func(record *progress.Record) {
+				record.Tests = tests
+				if g.Solved {
+					record.Passed, record.Unraced = prints[r.Exercise], a.unraced != ""
+				}
+			})
 		}
 		all = append(all, g)
 	}

@@ -38,7 +38,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	default:
 		return changed, nil
 	}
-	same, err := isStub(e, progress.Same)
+	same, err := isStub(e, progress.Unmodified)
 	if same || err != nil {
 		return untouched, err
 	}

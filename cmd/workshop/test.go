@@ -65,6 +65,10 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	if err != nil {
 		return nil, err
 	}
+	tests, err := progress.TestsFingerprint(e)
+	if err != nil {
+		return nil, err
+	}
 	o.Width = a.width
 	a.room.Begin(ctx)
 	a.note("Testing " + title(e) + " (20 s timeout)…")
@@ -82,6 +86,7 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	}
 	a.update(e, func(record *progress.Record) {
 		record.Runs++
+		record.Tests = tests
 		if r.Solved() && whole && o.Seed == 0 {
 			record.Passed, record.Unraced = before, a.unraced != ""
 		}

@@ -22,6 +22,9 @@ import (
 // chapters is the directory that contains all code written by learners.
 const chapters = "chapters/"
 
+// support is the directory of the packages that all exercise tests share.
+const support = "exercises_test/internal"
+
 // Fingerprint returns a hash of the learner's code for e and of its tests. For a lab, the
 // hash also covers the other exercises that the lab imports.
 //
@@ -29,8 +32,7 @@ const chapters = "chapters/"
 // metrics, generated files (the .proto source counts instead), or files that the go
 // command ignores.
 func Fingerprint(e *course.Exercise) (string, error) {
-	sum := sha256.New()
-	dirs := []string{e.LearnerDir(), e.TestDir(), "exercises_test/internal"}
+	dirs := []string{e.LearnerDir(), e.TestDir(), support}
 	if !e.Written() {
 		others, err := imported(e)
 		if err != nil {
@@ -38,13 +40,23 @@ func Fingerprint(e *course.Exercise) (string, error) {
 		}
 		dirs = append(dirs, others...)
 	}
+	return fingerprint(e, dirs...)
+}
+
+// TestsFingerprint is like [Fingerprint], but covers only the tests of e.
+func TestsFingerprint(e *course.Exercise) (string, error) {
+	return fingerprint(e, e.TestDir(), support)
+}
+
+func fingerprint(e *course.Exercise, dirs ...string) (string, error) {
+	sum := sha256.New()
 	for _, dir := range dirs {
 		root := e.Path(dir)
 		err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
-			case d.IsDir() && path.Join(dir, d.Name()) == "exercises_test/internal/price":
+			case d.IsDir() && path.Join(dir, d.Name()) == support+"/price":
 				return fs.SkipDir // cost metrics do not affect completion
 			case !d.Type().IsRegular() || !course.Source(d.Name()) || d.Name() == course.PriceFile:
 				return nil

@@ -34,6 +34,7 @@ type Progress struct {
 // Record is a learner's progress on one exercise.
 type Record struct {
 	Passed      string        `json:"passed,omitempty"`  // fingerprint of the code and tests that last passed
+	Tests       string        `json:"tests,omitempty"`   // fingerprint of the tests that last ran
 	Unraced     bool          `json:"unraced,omitempty"` // passed without the race detector
 	Hints       int           `json:"hints,omitempty"`   // highest hint level shown
 	Runs        int           `json:"runs,omitempty"`

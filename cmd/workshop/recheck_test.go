@@ -1,0 +1,46 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+const updated = "The workshop has been updated"
+
+// Records written by earlier releases have no fingerprint of the tests.
+func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
+	l := workshop(t)
+	l.solve()
+	fixture.Write(t, l.root, progress.Dir+"/progress.json",
+		`{"exercises": {"9.1": {"passed": "old", "hints": 2, "runs": 7}, "9.2": {"passed": "old"}}}`)
+
+	l.says(0, "", "list").has(updated, "done     9.1", "> changed  9.2") // 9.2 no longer passes
+	l.says(0, "", "list").has("done     9.1", "> changed  9.2").lacks(updated)
+
+	p, err := progress.Open(l.root).Load()
+	require.NoError(t, err)
+	assert.Equal(t, 2, p.Exercises["9.1"].Hints)
+	assert.Equal(t, 7, p.Exercises["9.1"].Runs)
+}
+
+func TestRecheck_RunsOnlyAfterUpdate(t *testing.T) {
+	const tests = "exercises_test/chapter9/01_one/one_test.go"
+	l := workshop(t)
+	l.solve()
+	l.says(0, "", "test")
+
+	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
+	l.says(0, "", "list").has("changed  9.1").lacks(updated)
+	fixture.Write(t, l.root, tests, fixture.Read(t, l.root, tests)+"\n// Edited.\n")
+	l.says(0, "", "list").has("changed  9.1").lacks(updated)
+
+	mine := fixture.Read(t, l.root, one)
+	l.says(0, "", "author", "stubs", "9.1") // updates the checksums, as a release would
+	fixture.Write(t, l.root, one, mine)
+	l.says(0, "", "list").has(updated, "done     9.1")
+}
