@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/belief"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
-	"github.com/protocluster/workshop/cmd/workshop/internal/proof"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scaffold"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
+	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
@@ -65,10 +65,10 @@ func authorStubs(a *app, args []string) error {
 		if err := writeStubs(e); err != nil {
 			return err
 		}
-		if err := seal.Write(e); err != nil {
+		if err := checksum.Write(e); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.out, "%s %s: wrote stubs and %s\n", e.ID, e.Title, seal.Name)
+		fmt.Fprintf(a.out, "%s %s: wrote stubs and %s\n", e.ID, e.Title, checksum.Name)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func writeStubs(e *course.Exercise) error {
 		return err
 	}
 	for name, text := range stubs {
-		if err := durable.Write(e.Path(e.LearnerDir(), name), text); err != nil {
+		if err := atomicfile.Write(e.Path(e.LearnerDir(), name), text); err != nil {
 			return err
 		}
 	}
@@ -95,12 +95,12 @@ func authorCheck(ctx context.Context, a *app, args []string) error {
 	if err := authorStubs(a, args); err != nil {
 		return err
 	}
-	p := &proof.Prover{Course: a.course}
+	p := &selfcheck.Prover{Course: a.course}
 	var err error
 	if p.Exercises, err = a.exercises(args); err != nil {
 		return err
 	}
-	err = p.EachWrong(ctx, func(r *suite.Result, w course.Wrong) error { return belief.WriteFails(r, w.Misconception) })
+	err = p.EachWrong(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFails(r, w.Misconception) })
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -36,7 +36,7 @@ func (a *app) races(ctx context.Context, results []*suite.Result) error {
 		return ctx.Err()
 	}
 	for _, again := range raced {
-		if v := plain.Of(again); v == nil || v.Kind != plain.Race {
+		if v := diagnose.Of(again); v == nil || v.Kind != diagnose.Race {
 			continue // ignore timeouts caused by the detector's overhead
 		}
 		for i, r := range results {

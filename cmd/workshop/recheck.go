@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 )
 
 // usesProgress reports whether a command depends on which exercises are solved.
@@ -51,7 +51,7 @@ func (a *app) stale() ([]*course.Exercise, error) {
 		if err != nil {
 			return nil, err
 		}
-		modified, err := seal.Broken(e)
+		modified, err := checksum.Broken(e)
 		if err != nil {
 			return nil, err
 		}

@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/belief"
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -126,7 +126,7 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	g := graded{ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
 		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes())}
 	var err error
-	if g.Tampered, err = seal.Broken(e); err != nil {
+	if g.Tampered, err = checksum.Broken(e); err != nil {
 		return g, err
 	}
 	g.Solved = r.Solved() && len(g.Tampered) == 0
@@ -137,10 +137,10 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 		}
 		g.Tests = append(g.Tests, gradedTest{name, outcome})
 	}
-	if v := plain.Of(r); v != nil {
+	if v := diagnose.Of(r); v != nil {
 		g.Problem = v.Sentence
 	}
-	b, err := belief.Behind(r)
+	b, err := misconception.Behind(r)
 	if b != nil {
 		g.Misconception = b.Misconception
 	}

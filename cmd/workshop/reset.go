@@ -10,8 +10,8 @@ import (
 	"path"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
@@ -78,7 +78,7 @@ func copyAside(e *course.Exercise, names []string) (string, error) {
 			return "", err
 		}
 		// Add an extension so that tools do not treat the copies as source code.
-		if err := durable.Write(e.Path(dir, name+".txt"), text); err != nil {
+		if err := atomicfile.Write(e.Path(dir, name+".txt"), text); err != nil {
 			return "", err
 		}
 	}

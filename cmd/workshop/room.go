@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/belief"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
@@ -239,9 +239,9 @@ func (a *app) tell(ctx context.Context, r *suite.Result) {
 	if err != nil {
 		return
 	}
-	if v := plain.Of(r); v != nil {
+	if v := diagnose.Of(r); v != nil {
 		where.Mistake = string(v.Kind)
-	} else if b, err := belief.Behind(r); err == nil && b != nil {
+	} else if b, err := misconception.Behind(r); err == nil && b != nil {
 		where.Mistake = b.Misconception
 	}
 	a.room.Tell(ctx, where)

@@ -6,9 +6,9 @@ import (
 	"os"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -46,7 +46,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 }
 
 // identical reports whether two files are equal apart from line endings.
-func identical(a, b []byte) bool { return seal.Hash(a) == seal.Hash(b) }
+func identical(a, b []byte) bool { return checksum.Hash(a) == checksum.Hash(b) }
 
 // isStub reports whether the learner's files for e match the stubs, according to same.
 func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -13,7 +13,7 @@ import (
 // out.
 func (a *app) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
 	t := r.Last()
-	v := plain.Of(r)
+	v := diagnose.Of(r)
 	if t == nil || v == nil || v.TimedOut || r.Ended == suite.Broken {
 		return nil
 	}

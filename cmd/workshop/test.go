@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -109,7 +109,7 @@ func matches(e *course.Exercise, pattern string) error {
 // untouched reports whether e's tests are unmodified, and prints a warning if they are
 // not.
 func (a *app) untouched(e *course.Exercise) (bool, error) {
-	broken, err := seal.Broken(e)
+	broken, err := checksum.Broken(e)
 	if err != nil || len(broken) == 0 {
 		return err == nil, err
 	}

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/proof"
+	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
 )
 
 // verify checks the workshop's own exercises, running the checks selected by flags or, by
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
 func verify(ctx context.Context, a *app, args []string) error {
-	p := &proof.Prover{Course: a.course, Tell: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
+	p := &selfcheck.Prover{Course: a.course, Tell: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
 	names, err := flags("verify", args, func(f *flag.FlagSet) {
 		for _, one := range p.All() {
@@ -55,7 +55,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 }
 
 // prove runs one check, prints its result, and reports whether it passed.
-func (a *app) prove(ctx context.Context, one proof.Proof) (ok bool, err error) {
+func (a *app) prove(ctx context.Context, one selfcheck.Proof) (ok bool, err error) {
 	began := time.Now()
 	found, err := one.Run(ctx)
 	if err != nil {

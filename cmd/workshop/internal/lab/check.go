@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/witness"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
 // longest is the longest outage that still counts as a normal failover. It is far above
@@ -193,5 +193,5 @@ func (l *Lab) keep(c *Checked, r *witness.Report, actions []Action) error {
 	if err != nil {
 		return err
 	}
-	return durable.Write(c.File, text)
+	return atomicfile.Write(c.File, text)
 }

@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -60,7 +60,7 @@ func (l *Lab) memberImage(ctx context.Context, c Code, arch string) error {
 		return err
 	}
 	const dockerfile = "FROM scratch\nCOPY member /member\nUSER 65532:65532\nENTRYPOINT [\"/member\"]\n"
-	if err := durable.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
 		return err
 	}
 	_, err := l.docker.command(ctx, "build", "--quiet", "--tag", c.image(), "--label", "protocluster.lab=true", dir)

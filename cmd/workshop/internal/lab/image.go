@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
 // image is a third-party image that the lab can also build locally when it cannot be
@@ -136,7 +136,7 @@ ENTRYPOINT ["consul"]
 
 // imageOf builds an image with dir as the build context.
 func (l *Lab) imageOf(ctx context.Context, dir, name, dockerfile string) error {
-	if err := durable.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, "Dockerfile"), []byte(dockerfile)); err != nil {
 		return err
 	}
 	_, err := l.docker.command(ctx, "build", "--quiet", "--tag", name, "--label", "protocluster.lab=true", dir)

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
 const (
@@ -112,7 +112,7 @@ func (l *Lab) remember(s *state) error {
 	if err != nil {
 		return err
 	}
-	return durable.Write(l.path("state.json"), append(text, '\n'))
+	return atomicfile.Write(l.path("state.json"), append(text, '\n'))
 }
 
 // Action records a fault or repair that was applied to the lab.

@@ -15,8 +15,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
 )
 
 // chapters is the directory that contains all code written by learners.
@@ -69,7 +69,7 @@ func fingerprint(e *course.Exercise, dirs ...string) (string, error) {
 				text = code(text)
 			}
 			name, err := filepath.Rel(root, file)
-			fmt.Fprintln(sum, dir, filepath.ToSlash(name), seal.Hash(text))
+			fmt.Fprintln(sum, dir, filepath.ToSlash(name), checksum.Hash(text))
 			return err
 		})
 		if err != nil && !os.IsNotExist(err) {

@@ -16,7 +16,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
 // Dir is the directory that holds progress, relative to the repository root. Git ignores
@@ -88,7 +88,7 @@ func (e *LostError) Unwrap() error { return e.Err }
 // Load returns the saved progress. If the error is a [*LostError], the progress is empty.
 func (s *Store) Load() (Progress, error) {
 	p := Progress{Exercises: map[string]Record{}}
-	text, err := durable.Read(s.file)
+	text, err := atomicfile.Read(s.file)
 	if errors.Is(err, os.ErrNotExist) {
 		return p, nil
 	}
@@ -126,7 +126,7 @@ func (s *Store) Update(id string, change func(r *Record)) error {
 	p.Exercises[id] = r
 	text, encoding := json.MarshalIndent(p, "", "  ")
 	if encoding == nil {
-		encoding = durable.Write(s.file, append(text, '\n'))
+		encoding = atomicfile.Write(s.file, append(text, '\n'))
 	}
 	if encoding != nil {
 		return fmt.Errorf("failed to save your progress: %w", encoding)

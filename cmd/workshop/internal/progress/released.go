@@ -4,7 +4,7 @@ import (
 	_ "embed"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/seal"
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 )
 
 // releasedStubs lists the hashes of the stubs in earlier releases, computed from
@@ -17,5 +17,5 @@ var releasedStubs string
 // Unmodified reports whether the learner's file equals stub, or a stub from an
 // earlier release, apart from comments and formatting.
 func Unmodified(file, stub []byte) bool {
-	return Same(file, stub) || strings.Contains(releasedStubs, seal.Hash(code(file)))
+	return Same(file, stub) || strings.Contains(releasedStubs, checksum.Hash(code(file)))
 }

@@ -4,21 +4,21 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/belief"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/plain"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 )
 
 // endings describes the abnormal test results that the page reports as mistakes.
 var endings = []struct {
-	kind            plain.Kind
+	kind            diagnose.Kind
 	claim, question string
 }{
-	{plain.Panic, "a panic", "Which of your lines is nearest the top of the stack trace?"},
-	{plain.Deadlock, "a deadlock", "Which goroutine is waiting for which?"},
-	{plain.Leak, "a goroutine leak", "What is supposed to stop that goroutine?"},
-	{plain.Hang, "a hang", "What is the code waiting for, or what should end the loop?"},
-	{plain.Race, "a data race", "Which other goroutine accesses that memory?"},
+	{diagnose.Panic, "a panic", "Which of your lines is nearest the top of the stack trace?"},
+	{diagnose.Deadlock, "a deadlock", "Which goroutine is waiting for which?"},
+	{diagnose.Leak, "a goroutine leak", "What is supposed to stop that goroutine?"},
+	{diagnose.Hang, "a hang", "What is the code waiting for, or what should end the loop?"},
+	{diagnose.Race, "a data race", "Which other goroutine accesses that memory?"},
 }
 
 // mistakes holds every known mistake, keyed by exercise and then by ID.
@@ -27,7 +27,7 @@ type mistakes map[string]map[string]mistake
 func loadMistakes(exercises []*course.Exercise) (mistakes, error) {
 	all := mistakes{}
 	for _, e := range exercises {
-		beliefs, err := belief.Load(e)
+		beliefs, err := misconception.Load(e)
 		if err != nil {
 			return nil, fmt.Errorf("room: %w", err)
 		}

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -73,7 +73,7 @@ func (r *Room) save() error {
 	if err != nil || text == nil {
 		return err
 	}
-	if err := durable.Write(r.file, text); err != nil {
+	if err := atomicfile.Write(r.file, text); err != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.changed = true

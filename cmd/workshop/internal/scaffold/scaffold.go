@@ -12,8 +12,8 @@ import (
 	"path"
 	"text/template"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 )
 
 //go:embed files/*.tmpl
@@ -47,7 +47,7 @@ func Write(e *course.Exercise) ([]string, error) {
 		if err := templates.ExecuteTemplate(&text, target.template, data); err != nil {
 			return written, err
 		}
-		if err := durable.Write(e.Path(target.file), text.Bytes()); err != nil {
+		if err := atomicfile.Write(e.Path(target.file), text.Bytes()); err != nil {
 			return written, err
 		}
 		written = append(written, target.file)

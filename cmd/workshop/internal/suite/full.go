@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
 // ErrFull is returned when the tests cannot be built because a disk is full.
@@ -35,7 +35,7 @@ func full(ctx context.Context, results []*Result, written ...[]byte) bool {
 		dirs = append(dirs, strings.Split(strings.TrimSpace(string(out)), "\n")...)
 	}
 	return slices.ContainsFunc(dirs, func(dir string) bool {
-		_, full := errors.AsType[*durable.FullError](durable.Room(dir, room))
+		_, full := errors.AsType[*atomicfile.FullError](atomicfile.Room(dir, room))
 		return full
 	})
 }

@@ -20,8 +20,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/durable"
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
@@ -154,5 +154,5 @@ func keep(file string, text []byte) error {
 	if old, err := os.ReadFile(file); err == nil && string(old) == string(text) {
 		return nil
 	}
-	return durable.Write(file, text)
+	return atomicfile.Write(file, text)
 }

@@ -1,0 +1,111 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// advice maps the start of a panic message to a suggested fix.
+var advice = []struct{ text, advice string }{
+	{"assignment to entry in nil map", "initialize the map with make before writing to it, for example in New"},
+	{"runtime error: invalid memory address or nil pointer", "look for a pointer, interface, map or function that was never initialized"},
+	{"runtime error: index out of range", "check the length before indexing"},
+	{"runtime error: slice bounds out of range", "check the length before slicing"},
+	{"sync: negative WaitGroup counter", "every call to Done needs a matching earlier Add"},
+	{"close of closed channel", "close the channel in only one place, or use sync.Once"},
+	{"close of nil channel", "create the channel with make first"},
+	{"send on closed channel", "close a channel only after all senders have finished"},
+	{"interface conversion", "use the form v, ok := x.(T), and handle the case where ok is false"},
+}
+
+// ends maps the start of a line printed by a crashing test binary to its diagnosis. The
+// first match wins.
+var ends = []struct {
+	text     string
+	kind     Kind
+	sentence string
+}{
+	{"panic: deadlock: main bubble goroutine has exited", Leak, "A goroutine that your code started was still running " +
+		"or blocked when the test ended. Every goroutine needs an owner that stops it, using a context or a " +
+		"channel, and waits for it to exit."},
+	{"panic: deadlock", Deadlock, allWait},
+	{"fatal error: all goroutines are asleep", Deadlock, allWait},
+	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Hold the same mutex in " +
+		"every method that reads or writes the map."},
+	{"fatal error: sync: unlock of unlocked", Panic, notLocked},
+	{"fatal error: sync: Unlock of unlocked", Panic, notLocked},
+	{"fatal error: sync: RUnlock of unlocked", Panic, notLocked},
+	{"WARNING: DATA RACE", Race, "Two goroutines accessed the same memory concurrently, and one of them was writing. " +
+		"Guard both accesses with the same mutex, or give one goroutine its own copy."},
+	{"runtime: goroutine stack exceeds", Panic, noEnd},
+	{"fatal error: stack overflow", Panic, noEnd},
+}
+
+const (
+	allWait = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
+		"channel that is never sent to or closed."
+	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
+		"don't unlock it anywhere else."
+	noEnd = "A function is stuck in infinite recursion. Check its base case."
+)
+
+// crash diagnoses a test binary's crash from its output. It returns nil if the binary did
+// not crash.
+func crash(r *suite.Result, lines []string) *Verdict {
+	stack := frames(r.Exercise, lines)
+	for _, line := range lines {
+		text := strings.TrimSpace(line)
+		if strings.HasPrefix(text, "panic: test timed out") {
+			return hang(stack)
+		}
+		for _, end := range ends {
+			if strings.HasPrefix(text, end.text) {
+				return &Verdict{Kind: end.kind, Where: stack.where(), Sentence: end.sentence}
+			}
+		}
+		if what, ok := strings.CutPrefix(text, "panic: "); ok {
+			return panicked(what, stack)
+		}
+	}
+	return nil
+}
+
+func panicked(text string, stack stack) *Verdict {
+	text = strings.TrimSuffix(strings.TrimSuffix(text, " [recovered, repanicked]"), " [recovered]")
+	todo := "return an error instead, because library code should not panic"
+	for _, a := range advice {
+		if strings.HasPrefix(text, a.text) {
+			todo = a.advice
+		}
+	}
+	sentence := fmt.Sprintf("Your code panicked: %s. %s%s.", text, strings.ToUpper(todo[:1]), todo[1:])
+	return &Verdict{Kind: Panic, Where: stack.where(), Sentence: sentence}
+}
+
+// hang diagnoses a timeout from the state of the learner's goroutines.
+func hang(stack stack) *Verdict {
+	v := &Verdict{Kind: Hang, TimedOut: true, Where: stack.where(), Sentence: "The tests timed out. Look for an infinite loop, or for " +
+		"code that waits for something that never happens."}
+	if len(stack) == 0 {
+		return v
+	}
+	if stack.deep() {
+		return &Verdict{Kind: Panic, TimedOut: true, Where: stack.where(), Sentence: noEnd}
+	}
+	switch state := stack[0].state; {
+	case strings.Contains(state, "Mutex"), strings.Contains(state, "semacquire"):
+		v.Kind = Deadlock
+		v.Sentence = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
+			"mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
+			"that locks it again."
+	case strings.HasPrefix(state, "chan"), strings.HasPrefix(state, "select"):
+		v.Kind = Deadlock
+		v.Sentence = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
+			"on ctx.Done() as well."
+	case strings.HasPrefix(state, "running"), strings.HasPrefix(state, "runnable"):
+		v.Sentence = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
+	}
+	return v
+}

@@ -1,0 +1,96 @@
+// Package diagnose explains why an exercise's tests could not run to completion, for example
+// because of a compile error, panic, deadlock, data race or missing file.
+//
+// It works from the test result. For build failures, it also reads the package clauses of
+// the learner's files and the imports of the solution.
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// Verdict explains why the tests could not run to completion.
+type Verdict struct {
+	TimedOut bool // the tests ran until their timeout
+	Kind     Kind
+	Sentence string   // what happened and how to fix it
+	Where    []string // up to three locations in the learner's code, or compiler errors
+}
+
+// Kind classifies an abnormal end of a test run.
+type Kind string
+
+// The kinds of abnormal end. Their values are sent to the classroom server.
+const (
+	Compile   Kind = "compile"   // the learner's code does not compile
+	Signature Kind = "signature" // the learner's declarations no longer match the tests
+	Deleted   Kind = "deleted"   // the learner's code is missing
+	Stray     Kind = "stray"     // a file belongs to another package
+	Untested  Kind = "untested"  // the tests are missing, or a shared package does not compile
+	Panic     Kind = "panic"
+	Deadlock  Kind = "deadlock" // the learner's code is blocked forever
+	Leak      Kind = "leak"     // a goroutine outlived its test
+	Hang      Kind = "hang"     // the tests timed out for another reason
+	Race      Kind = "race"
+	Exit      Kind = "exit" // the process exited early
+)
+
+// Title returns the standard name of the problem, for use as a headline.
+func (k Kind) Title() string {
+	switch k {
+	case Compile, Signature, Stray:
+		return "build failed"
+	case Deleted:
+		return "code not found"
+	case Untested:
+		return "workshop files are missing or broken"
+	case Leak:
+		return "goroutine leak"
+	case Hang:
+		return "timeout"
+	case Race:
+		return "data race"
+	case Exit:
+		return "early exit"
+	}
+	return string(k)
+}
+
+// most is the maximum number of locations in a verdict.
+const most = 3
+
+// Of diagnoses r. It returns nil if the tests ran to completion, whether or not they
+// passed.
+func Of(r *suite.Result) *Verdict {
+	v := verdict(r)
+	if v != nil && len(v.Where) > most {
+		v.Where = v.Where[:most]
+	}
+	return v
+}
+
+func verdict(r *suite.Result) *Verdict {
+	if r.Ended == suite.Broken {
+		return build(r)
+	}
+	if r.Ended == suite.Passed {
+		return nil
+	}
+	lines := slices.Clone(r.Output)
+	for _, t := range r.Tests {
+		if t.Ended != suite.Passed {
+			lines = append(lines, t.Output...)
+		}
+	}
+	if v := crash(r, lines); v != nil {
+		return v
+	}
+	unfinished := func(t *suite.Test) bool { return t.Ended == suite.Unfinished }
+	if len(r.Tests) == 0 || slices.ContainsFunc(r.Tests, unfinished) {
+		return &Verdict{Kind: Exit, Sentence: "The test process exited before the tests finished. Calling os.Exit or " +
+			"log.Fatal also terminates the tests, so return an error instead."}
+	}
+	return nil
+}

@@ -1,0 +1,242 @@
+package diagnose_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// row is an exercise whose code ends the test run in a particular way.
+type row struct {
+	name  string
+	code  string // source of the learner's package p
+	extra string // a second file in that package
+	want  diagnose.Kind
+	says  []string // expected substrings of the explanation and the locations
+}
+
+// anID is a placeholder for the exercise's ID in row.says.
+const anID = "9.*"
+
+const good = "func F() int { return 1 }\n"
+
+func rows() []row {
+	return []row{
+		{name: "good", code: good},
+		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, says: []string{"p.go does not compile. See line 4", "p.go:4: undefined: x"}},
+		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, says: []string{"Delete line 3 of p.go", "implemented yet"}},
+		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, says: []string{"p.go does not compile. See line 3"}},
+		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, says: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
+		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, says: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
+		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, says: []string{"Keep the parameters and results", "not enough arguments"}},
+		{name: "deleted", want: diagnose.Deleted, says: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
+		{name: "file from another package", code: good, extra: "package main\n", want: diagnose.Stray, says: []string{"extra.go declares package main, but files in that directory must be in package p"}},
+		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, says: []string{"p.go and extra.go declare the same name. Keep backup copies in another directory"}},
+		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, says: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
+		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, says: []string{"in an infinite loop", "in F"}},
+		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, says: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, says: []string{"All goroutines are blocked"}},
+		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, says: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
+		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Race, says: []string{"the same map concurrently", "p.go:11 in F.func1"}},
+		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: diagnose.Panic, says: []string{"infinite recursion", "p.go:7 in F"}},
+		{name: "early exit", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: diagnose.Exit, says: []string{"os.Exit"}},
+		{name: "ordinary failure", code: "func F() int { return 2 }\n"},
+	}
+}
+
+const tests = `package p_test
+
+import (
+	"testing"
+	"testing/synctest"
+
+	p "github.com/protocluster/workshop/chapters/chapter9/%[1]s"
+)
+
+func TestF(t *testing.T) {
+	check := func(t *testing.T) {
+		if got := p.F(); got != 1 {
+			t.Errorf("F = %%d, want 1", got)
+		}
+	}
+	if %[2]v {
+		synctest.Test(t, check)
+		return
+	}
+	check(t)
+}
+`
+
+// workshop creates a module with one exercise for each row.
+func workshop(t *testing.T, rows []row) *course.Course {
+	t.Helper()
+	files := map[string]string{}
+	var exercises []fixture.Exercise
+	for i, r := range rows {
+		dir := fmt.Sprintf("%02d_p", i+1)
+		exercises = append(exercises, fixture.Exercise{ID: fmt.Sprint("9.", i+1), Dir: dir, Title: r.name, Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestF"}})
+		if r.code != "" {
+			files["chapters/chapter9/"+dir+"/p.go"] = "package p\n\n" + r.code
+		}
+		if r.extra != "" {
+			files["chapters/chapter9/"+dir+"/extra.go"] = r.extra
+		}
+		files["exercises_test/chapter9/"+dir+"/p_test.go"] = fmt.Sprintf(tests, dir, r.want == diagnose.Deadlock || r.want == diagnose.Leak)
+	}
+	c, err := course.Load(fixture.Workshop(t, exercises, files))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// All rows run in a single go test invocation, which also shows that one broken exercise
+// does not affect the others.
+func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipping in short mode: compiles many small programs")
+	}
+	rows := rows()
+	c := workshop(t, rows)
+	results, err := suite.Run(t.Context(), c.Root, c.Exercises(), suite.Options{Timeout: 2 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, r := range rows {
+		t.Run(r.name, func(t *testing.T) {
+			v := diagnose.Of(results[i])
+			if r.want == "" {
+				if v != nil {
+					t.Errorf("verdict = %+v, want none", v)
+				}
+				if solved := results[i].Solved(); solved != (r.code == good) {
+					t.Errorf("solved = %v: %+v", solved, results[i])
+				}
+				return
+			}
+			if v == nil || v.Kind != r.want {
+				t.Fatalf("verdict = %+v, want %s, for output\n%v\n%v\n%v", v, r.want, results[i].Build, results[i].Output, output(results[i]))
+			}
+			text := v.Sentence + "\n" + strings.Join(v.Where, "\n")
+			for _, want := range r.says {
+				want = strings.ReplaceAll(want, anID, results[i].Exercise.ID)
+				if !strings.Contains(text, want) {
+					t.Errorf("verdict does not contain %q:\n%s", want, text)
+				}
+			}
+			if len(v.Where) > 3 || results[i].Solved() {
+				t.Errorf("%d locations, solved %v", len(v.Where), results[i].Solved())
+			}
+		})
+	}
+}
+
+func output(r *suite.Result) string {
+	var b strings.Builder
+	for _, test := range r.Tests {
+		fmt.Fprintln(&b, test.Name, test.Ended, strings.Join(test.Output, "\n"))
+	}
+	return b.String()
+}
+
+// race is canned race detector output, because the detector is not available on every
+// machine.
+const race = `==================
+WARNING: DATA RACE
+Write at 0x00c000123456 by goroutine 12:
+  runtime.mapassign_faststr()
+      /usr/local/go/src/internal/runtime/maps/runtime_faststr.go:263 +0x0
+  github.com/protocluster/workshop/chapters/chapter9/01_p.(*Registry).Register()
+      C:/course/chapters/chapter9/01_p/kinds.go:52 +0x2b0
+Previous read at 0x00c000123456 by goroutine 11:
+  github.com/protocluster/workshop/chapters/chapter9/01_p.(*Registry).Kinds()
+      C:/course/chapters/chapter9/01_p/kinds.go:71 +0x1d0
+Goroutine 12 (running) created at:
+  github.com/protocluster/workshop/exercises_test/chapter9/01_p_test.TestF()
+      C:/course/exercises_test/chapter9/01_p/p_test.go:9 +0x1d0`
+
+func TestOf_ARaceNamesBothPlaces(t *testing.T) {
+	c := workshop(t, []row{{name: "p", code: good}})
+	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
+		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Failed, Output: strings.Split(race, "\n")}}}
+	v := diagnose.Of(r)
+	if v == nil || v.Kind != diagnose.Race || strings.Join(v.Where, ", ") != "kinds.go:52 in (*Registry).Register, kinds.go:71 in (*Registry).Kinds" {
+		t.Errorf("verdict = %+v", v)
+	}
+}
+
+func TestOf_WhatIsSupplied(t *testing.T) {
+	c := workshop(t, []row{{name: "p", code: good}})
+	e := c.Exercises()[0]
+	r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", "pkg/protocluster/cluster/view.go:116:1: syntax error: x"}}
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Sentence, "git checkout pkg/protocluster/cluster/view.go") {
+		t.Errorf("verdict = %+v, want one about view.go", v)
+	}
+	if err := os.RemoveAll(e.Path(e.TestDir())); err != nil {
+		t.Fatal(err)
+	}
+	r.Build = []string{"# ./exercises_test/chapter9/01_p", "no Go files in /x/exercises_test/chapter9/01_p"}
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Sentence, "are missing. Run \"git checkout "+e.TestDir()) {
+		t.Errorf("verdict = %+v, want one about missing tests", v)
+	}
+}
+
+// None of these files breaks a build, so the verdict must not blame them.
+func TestOf_WhatGoAllowsIsNotBlamed(t *testing.T) {
+	for name, other := range map[string]struct{ level, file, text string }{
+		"lab whose package name differs from its directory": {"lab", "assembled.go", "package assembled\n"},
+		"external test package":                             {"core", "own_test.go", "package p_test\n"},
+		"program excluded by a build constraint":            {"core", "try.go", "//go:build ignore\n\npackage main\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const dir = "chapters/chapter9/01_p"
+			c, err := course.Load(fixture.Workshop(t, []fixture.Exercise{
+				{ID: "9.1", Dir: "01_p", Title: "p", Objective: "o", Minutes: 1, Level: other.level, Tests: []string{"TestF"}},
+			}, map[string]string{dir + "/" + other.file: other.text, "exercises_test/chapter9/01_p/p_test.go": "package p_test\n"}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Broken, Build: []string{"# x", dir + "/p.go:4:9: undefined: x"}}
+			if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || !strings.Contains(v.Sentence, "p.go does not compile. See line 4") {
+				t.Errorf("verdict = %+v, want one about line 4 of p.go", v)
+			}
+		})
+	}
+}
+
+// The compiler's error for a missing import does not include the import path.
+func TestOf_APackageThatIsNotImported(t *testing.T) {
+	c := workshop(t, []row{{name: "p", code: good}})
+	e := c.Exercises()[0]
+	const path = "github.com/protocluster/workshop/pkg/protocluster/actor"
+	fixture.Write(t, c.Root, e.SolutionDir()+"/p.go", "package p\n\nimport \""+path+"\"\n\nvar _ actor.PID\n")
+	for name, want := range map[string]string{
+		"actor": `p.go does not compile: line 4 uses package actor. Add import "` + path + `".`,
+		"actr":  "p.go does not compile. See line 4.",
+	} {
+		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
+		if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || v.Sentence != want {
+			t.Errorf("verdict = %+v, want %s", v, want)
+		}
+	}
+}
+
+func TestOf_AHangInARecursionIsOne(t *testing.T) {
+	c := workshop(t, []row{{name: "p", code: good}})
+	lines := []string{"panic: test timed out after 20s", "goroutine 7 [copystack]:"}
+	for range 50 {
+		lines = append(lines, "github.com/protocluster/workshop/chapters/chapter9/01_p.F(...)", "\t/w/chapters/chapter9/01_p/p.go:3 +0xf")
+	}
+	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
+		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Panic || !strings.Contains(v.Sentence, "infinite recursion") {
+		t.Errorf("verdict = %+v, want one about infinite recursion", v)
+	}
+}

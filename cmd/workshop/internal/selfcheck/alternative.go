@@ -1,0 +1,104 @@
+package selfcheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+)
+
+const (
+	rightSeeds = 20 // seeds per alternative solution
+	rightTimes = 3  // repetitions, for tests that have no seeds
+)
+
+// right checks that alternative solutions pass reliably, which shows that the tests
+// require only the documented behavior and not a particular implementation.
+func (p *Prover) right(ctx context.Context) (Found, error) {
+	var f Found
+	seeds := cmp.Or(p.Seeds, rightSeeds)
+	how := suite.Options{Race: p.Race, Shuffle: true, Seeds: seeds, From: p.from(), Count: rightTimes, Price: !p.Race}
+	count := 0
+	for round := 0; ; round++ {
+		plan, names := new(variant.Plan), map[*course.Exercise]string{}
+		var exercises []*course.Exercise
+		for _, e := range p.written() {
+			all, err := e.Rights()
+			if err != nil {
+				return f, err
+			}
+			if round < len(all) {
+				exercises, names[e] = append(exercises, e), all[round]
+				if err := plan.Right(e, all[round]); err != nil {
+					return f, err
+				}
+			}
+		}
+		if len(exercises) == 0 {
+			if err := p.assembled(ctx, &f); err != nil {
+				return f, err
+			}
+			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s", seeds, plural(count, "solution"), p.part())
+			return f, nil
+		}
+		if !p.takes(round) {
+			continue
+		}
+		results, err := p.run(ctx, plan, exercises, how)
+		if err != nil {
+			return f, err
+		}
+		for _, r := range results {
+			count++
+			p.count(build{r.Exercise, names[r.Exercise]}, r)
+			if !r.Solved() {
+				f.fault("%s: alternative solution %s fails: %s", r.Exercise.ID, names[r.Exercise], ending(r))
+			}
+		}
+	}
+}
+
+// assembled checks that each lab also works when it is assembled from alternative
+// solutions. Each round uses the next alternative of every exercise, or the reference
+// solution once they run out.
+func (p *Prover) assembled(ctx context.Context, f *Found) error {
+	for _, lab := range p.labs() {
+		for round, more := 0, true; more; round++ {
+			plan, err := p.plan(every)
+			if err != nil {
+				return err
+			}
+			more = false
+			var names []string
+			for _, e := range p.Course.All() {
+				all, err := e.Rights()
+				if err != nil {
+					return err
+				}
+				if !slices.Contains(lab.Needs, e.ID) || round >= len(all) {
+					continue
+				}
+				more, names = true, append(names, e.ID+" "+all[round])
+				if err := plan.Right(e, all[round]); err != nil {
+					return err
+				}
+			}
+			if !more || !p.takes(round) {
+				continue
+			}
+			results, err := p.run(ctx, plan, []*course.Exercise{lab}, suite.Options{})
+			if err != nil {
+				return err
+			}
+			if r := results[0]; !r.Solved() {
+				f.fault("%s fails with the alternative solutions %s: %s", lab.ID, strings.Join(names, ", "), ending(r))
+			}
+		}
+	}
+	return nil
+}

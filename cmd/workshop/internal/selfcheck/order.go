@@ -1,0 +1,64 @@
+package selfcheck
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// order checks that solving the exercises in order makes them pass in order. At each step
+// it tests only the exercise just solved and the next one, since other steps cover the
+// rest.
+func (p *Prover) order(ctx context.Context) (Found, error) {
+	var f Found
+	all := p.written()
+	for k := range len(all) + 1 {
+		solved := map[*course.Exercise]bool{}
+		for _, e := range all[:k] {
+			solved[e] = true
+		}
+		around := all[max(k-1, 0):min(k+1, len(all))]
+		if err := p.exactly(ctx, &f, around, solved, fmt.Sprintf("after solving the first %d", k)); err != nil {
+			return f, err
+		}
+	}
+	f.Summary = fmt.Sprintf("%s passed in order", plural(len(all), "exercise"))
+	return f, nil
+}
+
+// alone checks that no exercise depends on another exercise's solution.
+func (p *Prover) alone(ctx context.Context) (Found, error) {
+	var f Found
+	all := p.written()
+	for _, e := range all {
+		if err := p.exactly(ctx, &f, []*course.Exercise{e}, map[*course.Exercise]bool{e: true}, "with "+e.ID+" alone"); err != nil {
+			return f, err
+		}
+	}
+	f.Summary = fmt.Sprintf("%s passed independently", plural(len(all), "solution"))
+	return f, nil
+}
+
+// exactly runs the tests of some, and reports any exercise that fails with its solution
+// or passes without it.
+func (p *Prover) exactly(ctx context.Context, f *Found, some []*course.Exercise, solved map[*course.Exercise]bool, when string) error {
+	plan, err := p.plan(func(e *course.Exercise) bool { return solved[e] })
+	if err != nil {
+		return err
+	}
+	results, err := p.run(ctx, plan, some, suite.Options{})
+	if err != nil {
+		return err
+	}
+	for _, r := range results {
+		switch {
+		case solved[r.Exercise] && !r.Solved():
+			f.fault("%s, %s fails: %s", when, r.Exercise.ID, ending(r))
+		case !solved[r.Exercise] && r.Solved():
+			f.fault("%s, %s passes without its solution", when, r.Exercise.ID)
+		}
+	}
+	return nil
+}

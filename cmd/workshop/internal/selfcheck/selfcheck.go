@@ -1,0 +1,181 @@
+// Package selfcheck verifies the workshop itself. It checks that every stub fails, every
+// solution passes, each incorrect solution fails for the expected reason, and no exercise
+// depends on another.
+//
+// The checks use overlays to substitute stubs and solutions for the learner's files, so
+// they neither depend on nor modify the learner's code. Each check runs go test offline
+// and blocks until it finishes. The exception is the lab check, which needs Docker and
+// about 30 seconds per scenario.
+//
+// A [Prover] is not safe for concurrent use.
+package selfcheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+)
+
+// Prover runs checks on a set of exercises.
+type Prover struct {
+	Course    *course.Course
+	Exercises []*course.Exercise
+	Seeds     int  // number of seeds per seeded test; 0 means the test's default
+	Race      bool // run solutions with the race detector
+	Traces    int  // number of runs whose traces are compared; 0 means 20
+	Sample    int  // try one in Sample mutants and incorrect and alternative solutions; 0 means all
+	Turn      int  // selects the sample and the seeds that solutions run with
+	Load      bool // compare traces under full CPU load
+
+	counted map[build]*suite.Price // costs already measured by earlier checks
+
+	// Tell prints progress messages during long checks.
+	Tell func(format string, args ...any)
+}
+
+// Proof is one check.
+type Proof struct {
+	Name string // its flag in "workshop verify"
+	Says string // the property that it checks
+	Run  func(ctx context.Context) (Found, error)
+	Slow bool // takes minutes, so it runs only when requested
+}
+
+// Found is the result of a check.
+type Found struct {
+	Summary string   // what was checked, with counts
+	Faults  []string // the problems found
+}
+
+func (f *Found) fault(format string, args ...any) {
+	f.Faults = append(f.Faults, fmt.Sprintf(format, args...))
+}
+
+// All returns all checks, fastest first.
+func (p *Prover) All() []Proof {
+	return []Proof{
+		{Name: "texts", Says: "every exercise is complete, and its stub matches its solution", Run: p.texts},
+		{Name: "stubs", Says: "every test fails on the stub with a test report", Run: p.stubs},
+		{Name: "solutions", Says: "every reference solution passes", Run: p.solutions},
+		{Name: "right", Says: "every alternative solution passes", Run: p.right},
+		{Name: "prices", Says: "the cost of every correct solution is stable and not below the minimum", Run: p.prices},
+		{Name: "wrong", Says: "every incorrect solution fails the expected test for the expected reason", Run: p.wrong},
+		{Name: "order", Says: "after solving the first k exercises, exactly those pass", Run: p.order},
+		{Name: "alone", Says: "every solution passes while all other exercises are stubs", Run: p.alone},
+		{Name: "traces", Says: "the same seed produces the same trace", Run: p.traces},
+		{Name: "mutants", Says: "the tests kill nine in ten mutants, and every survivor is documented", Run: p.mutants, Slow: true},
+		{Name: "lab", Says: "a cluster built from the solutions passes every lab scenario", Run: p.lab, Slow: true},
+	}
+}
+
+// written returns the exercises that have a solution.
+func (p *Prover) written() []*course.Exercise {
+	var all []*course.Exercise
+	for _, e := range p.Exercises {
+		if e.Written() {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// labs returns the exercises that have no solution.
+func (p *Prover) labs() []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).Written)
+}
+
+// plan returns an overlay plan that uses the solution for each exercise that satisfies
+// solved, and the stub for all others. It includes drafts that have a solution.
+func (p *Prover) plan(solved func(*course.Exercise) bool) (*variant.Plan, error) {
+	plan := new(variant.Plan)
+	for _, e := range p.Course.All() {
+		if files, err := e.GoFiles(e.SolutionDir()); err != nil || len(files) == 0 {
+			if err == nil && (e.Draft || !e.Written()) {
+				continue
+			}
+			return nil, errors.Join(err, fmt.Errorf("%s has no solution", e.ID))
+		}
+		use := plan.Stub
+		if solved(e) {
+			use = plan.Solution
+		}
+		if err := use(e); err != nil {
+			return nil, err
+		}
+	}
+	return plan, nil
+}
+
+// run tests exercises with plan's overlay in place of the learner's code.
+func (p *Prover) run(ctx context.Context, plan *variant.Plan, exercises []*course.Exercise, o suite.Options) ([]*suite.Result, error) {
+	overlay, err := plan.Write(p.Course.Root)
+	if err != nil {
+		return nil, err
+	}
+	o.Overlay, o.Offline = overlay, true
+	if o.Timeout == 0 {
+		o.Timeout = 5 * time.Minute
+	}
+	return suite.Run(ctx, p.Course.Root, exercises, o)
+}
+
+// takes reports whether the item with the given index is in this turn's sample.
+func (p *Prover) takes(number int) bool {
+	return p.Sample <= 1 || number%p.Sample == max(p.Turn, 0)%p.Sample
+}
+
+// part returns a suffix that describes the sampling rate, or "" if there is no sampling.
+func (p *Prover) part() string {
+	if p.Sample <= 1 {
+		return ""
+	}
+	return fmt.Sprintf(" (sampled 1 in %d)", p.Sample)
+}
+
+// from returns the first seed for solutions. Each turn uses different seeds.
+func (p *Prover) from() uint64 {
+	const turns, usual = 1000, 50
+	return 1 + uint64(max(p.Turn, 0)%turns*cmp.Or(p.Seeds, usual)) //nolint:gosec // never negative
+}
+
+func every(*course.Exercise) bool { return true }
+func none(*course.Exercise) bool  { return false }
+
+// ending returns a one-line description of why r is not solved.
+func ending(r *suite.Result) string {
+	if v := diagnose.Of(r); v != nil {
+		return v.Sentence + " " + strings.Join(v.Where, "; ")
+	}
+	t := r.First()
+	switch {
+	case len(r.Missing()) > 0:
+		return "these tests did not run: " + strings.Join(r.Missing(), ", ")
+	case len(r.Extra()) > 0:
+		return "these tests ran but are not listed in the manifest: " + strings.Join(r.Extra(), ", ")
+	case t == nil:
+		return "the result was " + string(r.Ended)
+	}
+	for _, line := range t.Output {
+		if text := strings.TrimSpace(line); text != "" {
+			return fmt.Sprintf("%s: %s", t.Name, text)
+		}
+	}
+	return t.Name + " " + string(t.Ended)
+}
+
+// plural formats a count, as in "1 test" or "2 tests".
+func plural(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}

@@ -1,0 +1,161 @@
+package selfcheck_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
+)
+
+const (
+	solution = `package %[1]s
+
+import (
+	//workshop:solution
+	"errors"
+	//workshop:end
+
+	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
+)
+
+// Do refuses what is negative.
+func Do(n int) error {
+	//workshop:solution
+	if n < 0 {
+		return errors.New("negative")
+	}
+	return nil
+	//workshop:end
+	//workshop:stub return todo.Error("%[2]s")
+}
+`
+	tests = `package %[1]s_test
+
+import (
+	"testing"
+
+	%[1]s "github.com/protocluster/workshop/chapters/chapter9/%[2]s"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+)
+
+func TestDo(t *testing.T) {
+	s := story.Begin(t, "Do refuses what is negative.")
+	s.Need(%[1]s.Do(1), story.Failure{Happened: "It refused 1."})
+	if %[1]s.Do(-1) == nil {
+		s.Fatal(story.Failure{Misconception: "takes-all", Happened: "It took -1."})
+	}
+}
+`
+	wrong = "package %[1]s\n\n// Do takes all.\nfunc Do(int) error { return nil }\n"
+)
+
+// workshop creates a valid workshop with two exercises, then overwrites it with files.
+func workshop(t *testing.T, files map[string]string) *selfcheck.Prover {
+	t.Helper()
+	all := map[string]string{}
+	var exercises []fixture.Exercise
+	for i, name := range []string{"one", "two"} {
+		id, dir := fmt.Sprint("9.", i+1), fmt.Sprintf("%02d_%s", i+1, name)
+		all["chapters/chapter9/"+dir+"/README.md"] = "# T\n"
+		all["solutions/chapter9/"+dir+"/"+name+".go"] = fmt.Sprintf(solution, name, id)
+		all["exercises_test/chapter9/"+dir+"/"+name+"_test.go"] = fmt.Sprintf(tests, name, dir)
+		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/"+name+".go"] = fmt.Sprintf(wrong, name)
+		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/misconception.md"] = "# T\n\n**You probably believe** that.\n\n**One question:** why?\n"
+		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/fails.txt"] = "TestDo\n"
+		exercises = append(exercises, fixture.Exercise{ID: id, Dir: dir, Title: name, Objective: "o", Minutes: 1, Level: "core",
+			Tests: []string{"TestDo"}, Wrong: []course.Wrong{{Misconception: "takes-all", Test: "TestDo"}}})
+	}
+	maps.Copy(all, files)
+	c, err := course.Load(fixture.Workshop(t, exercises, all))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &selfcheck.Prover{Course: c, Exercises: c.Exercises()}
+}
+
+// faults runs the named check and returns the problems it found.
+func faults(t *testing.T, p *selfcheck.Prover, name string) string {
+	t.Helper()
+	for _, one := range p.All() {
+		if one.Name == name {
+			found, err := one.Run(t.Context())
+			if err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			return strings.Join(found.Faults, "\n")
+		}
+	}
+	t.Fatalf("no check named %q", name)
+	return ""
+}
+
+func TestProofs_HoldWhereAllIsRight(t *testing.T) {
+	p := workshop(t, nil)
+	names := []string{"stubs", "solutions", "wrong", "right", "order", "alone", "traces"}
+	if testing.Short() {
+		names = names[1:3] // the first would run vet on the whole standard library
+		t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -vet=off")
+	}
+	for _, name := range names {
+		if got := faults(t, p, name); got != "" {
+			t.Errorf("%s reported problems in a valid workshop:\n%s", name, got)
+		}
+	}
+}
+
+// Each check must detect the problems that it is meant to catch.
+func TestProofs_FindFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipping in short mode: compiles many small programs")
+	}
+	const (
+		sourceTwo = "solutions/chapter9/02_two/two.go"
+		testTwo   = "exercises_test/chapter9/02_two/two_test.go"
+		wrongTwo  = "exercises_test/testdata/wrong/chapter9/02_two/takes-all/two.go"
+	)
+	good := fmt.Sprintf(solution, "two", "9.2")
+	goodTests := fmt.Sprintf(tests, "two", "02_two")
+	rows := []struct{ name, proof, file, text, want string }{
+		{"test passes on the stub", "stubs", testTwo,
+			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "_ = two.Do(1)", 1), "TestDo does not fail"},
+		{"stub reported as a misconception", "stubs", testTwo, strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})",
+			"if two.Do(1) != nil {\n\t\ts.Fatal(story.Failure{Misconception: \"takes-all\"})\n\t}", 1), `reports the misconception "takes-all"`},
+		{"test without a report", "stubs", testTwo,
+			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "if two.Do(1) != nil {\n\t\tt.Fatal(\"no\")\n\t}", 1), "does not print a test report"},
+		{"stub panics", "stubs", sourceTwo, strings.Replace(good, "return todo.Error(\"9.2\")", "panic(todo.Error(\"9.2\"))", 1), "Your code panicked"},
+		{"stub does not build", "stubs", sourceTwo, strings.Replace(good, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet failed on the stubs"},
+		{"solution fails", "solutions", sourceTwo, strings.Replace(good, "n < 0", "n < -1", 1), "9.2: the solution fails: TestDo: Do refuses"},
+		{"test missing from the manifest", "solutions", testTwo, goodTests + "\nfunc TestMore(*testing.T) {}\n", "TestMore"},
+		{"alternative solution fails", "right", "exercises_test/testdata/right/chapter9/02_two/takes-all/two.go", fmt.Sprintf(wrong, "two"), "9.2: alternative solution takes-all fails: TestDo: Do refuses"},
+		{"incorrect solution passes", "wrong", wrongTwo, strings.ReplaceAll(good, "//workshop:", "// "), "does not fail TestDo"},
+		{"incorrect solution fails for another reason", "wrong", wrongTwo, "package two\n\nimport \"errors\"\n\n// Do refuses all.\nfunc Do(int) error { return errors.New(\"no\") }\n", `fails TestDo with the misconception ""`},
+		{"incorrect solution panics", "wrong", wrongTwo, "package two\n\n// Do panics.\nfunc Do(int) error { panic(1) }\n", "does not run to completion"},
+		{"exercise depends on another", "alone", testTwo, strings.NewReplacer("two.Do(1)", "one.Do(1)", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\ttwo \"").Replace(goodTests), "with 9.2 alone, 9.2 fails"},
+		{"exercise solved by another", "order", testTwo, strings.NewReplacer("two.Do(", "one.Do(", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\t_ \"").Replace(goodTests), "after solving the first 1, 9.2 passes without its solution"},
+		{"surviving mutant", "mutants", testTwo, goodTests, `9.2: line 14: surviving mutant: Do: "<" becomes "<=" in n < 0`},
+		{"too many surviving mutants", "mutants", testTwo, goodTests, "9.2: 3 of 5 mutants were killed, want at least 90%"},
+		{"listed survivor is killed", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \">=\" in n < 0 # no reason\n", "a stale entry"},
+		{"listed survivor no longer exists", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \"<=\" in n < 7 # no reason\n", "a stale entry"},
+		{"nondeterministic trace", "traces", testTwo, strings.Replace(goodTests, "s.Need(", "s.Note(\"\", \"%v\", time.Now())\n\ts.Need(", 1), "9.2: TestDo produced different traces"},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			text := row.text
+			if row.proof == "traces" {
+				text = strings.Replace(text, "\"testing\"\n", "\"testing\"\n\t\"time\"\n", 1)
+			}
+			p := workshop(t, map[string]string{row.file: text})
+			if row.proof != "order" && row.proof != "alone" {
+				p.Exercises = p.Exercises[1:] // skip the valid exercise to save time
+			}
+			if got := faults(t, p, row.proof); !strings.Contains(got, row.want) {
+				t.Errorf("%s reported\n%s\nwant %q", row.proof, got, row.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,154 @@
+package selfcheck
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+)
+
+// mostLines is the maximum length of a test report.
+const mostLines = 25
+
+// stubs checks that the stubs build and pass go vet, and that every test fails on them
+// with a report that names no misconception.
+func (p *Prover) stubs(ctx context.Context) (Found, error) {
+	var f Found
+	plan, err := p.plan(none)
+	if err != nil {
+		return f, err
+	}
+	overlay, err := plan.Write(p.Course.Root)
+	if err != nil {
+		return f, err
+	}
+	if complaint, err := vet(ctx, p.Course.Root, overlay, p.Exercises); err != nil || complaint != "" {
+		f.fault("go vet failed on the stubs: %s", complaint)
+		return f, err
+	}
+	results, err := p.run(ctx, plan, p.Exercises, suite.Options{})
+	if err != nil {
+		return f, err
+	}
+	tests := 0
+	for _, r := range results {
+		tests += len(r.Tests)
+		if v := diagnose.Of(r); v != nil || len(r.Missing()) > 0 || len(r.Extra()) > 0 {
+			f.fault("%s: %s", r.Exercise.ID, ending(r))
+			continue
+		}
+		for _, t := range r.Tests {
+			if fault := told(t); fault != "" {
+				f.fault("%s: on the stub, %s %s", r.Exercise.ID, t.Name, fault)
+			}
+			if t.Misconception != "" {
+				f.fault("%s: on the stub, %s reports the misconception %q; start the test with a Need that fails on the stub",
+					r.Exercise.ID, t.Name, t.Misconception)
+			}
+		}
+	}
+	f.Summary = fmt.Sprintf("%s in %s fail on the stubs", plural(tests, "test"), plural(len(results), "exercise"))
+	return f, nil
+}
+
+// told returns what is wrong with a test's failure report, or "" if it is well formed.
+func told(t *suite.Test) string {
+	if t.Ended == suite.Skipped {
+		return "" // a lab may skip tests of optional exercises
+	}
+	if t.Ended != suite.Failed {
+		return "does not fail"
+	}
+	text := strings.Join(t.Output, "\n")
+	switch lines := len(t.Output); {
+	case lines > mostLines:
+		return fmt.Sprintf("prints a report of %d lines, want at most %d", lines, mostLines)
+	case !strings.Contains(text, "replay:") || !strings.Contains(text, "read:"):
+		return "does not print a test report; use package story to report failures"
+	}
+	return ""
+}
+
+func vet(ctx context.Context, root, overlay string, exercises []*course.Exercise) (complaint string, err error) {
+	args := []string{"vet", "-overlay=" + overlay}
+	for _, e := range exercises {
+		args = append(args, "./"+e.LearnerDir(), "./"+e.TestDir())
+	}
+	return complain(ctx, root, args...)
+}
+
+// complain runs the go command and returns its output if it fails.
+func complain(ctx context.Context, root string, args ...string) (complaint string, err error) {
+	cmd := exec.CommandContext(ctx, "go", args...)
+	cmd.Dir = root
+	out, err := cmd.CombinedOutput()
+	if _, complained := errors.AsType[*exec.ExitError](err); complained {
+		return string(bytes.TrimSpace(out)), ctx.Err()
+	}
+	return "", err
+}
+
+// solutions checks that the reference solutions pass with the tests in random order.
+func (p *Prover) solutions(ctx context.Context) (Found, error) {
+	var f Found
+	plan, err := p.plan(every)
+	if err != nil {
+		return f, err
+	}
+	how := suite.Options{Race: p.Race, Shuffle: true, Fresh: true, Price: !p.Race, Seeds: p.Seeds, From: p.from()}
+	how.Timeout = 20 * time.Minute
+	results, err := p.run(ctx, plan, p.Exercises, how)
+	if err != nil {
+		return f, err
+	}
+	var times []time.Duration
+	tests := 0
+	for _, r := range results {
+		p.count(build{r.Exercise, ""}, r)
+		times = append(times, r.Elapsed)
+		tests += len(r.Tests)
+		if !r.Solved() {
+			f.fault("%s: the solution fails: %s", r.Exercise.ID, ending(r))
+		}
+		for _, t := range r.Tests {
+			if t.Ended == suite.Skipped {
+				f.fault("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
+			}
+		}
+	}
+	if complaint, err := p.member(ctx, plan); err != nil || complaint != "" {
+		f.fault("cmd/member fails with the solutions: %s", complaint)
+		return f, err
+	}
+	slices.Sort(times)
+	with := ""
+	if p.Race {
+		with = " with the race detector"
+	}
+	f.Summary = fmt.Sprintf("passed%s: %s in %s; median exercise %v, slowest %v", with,
+		plural(tests, "test"), plural(len(results), "exercise"),
+		times[len(times)/2].Round(10*time.Millisecond), times[len(times)-1].Round(10*time.Millisecond))
+	return f, nil
+}
+
+// member runs the tests of cmd/member against the solutions, if the chapter 4 lab is
+// among the exercises.
+func (p *Prover) member(ctx context.Context, plan *variant.Plan) (complaint string, err error) {
+	if !slices.ContainsFunc(p.Exercises, func(e *course.Exercise) bool { return e.Level == course.Lab && e.Chapter().ID == "4" }) {
+		return "", nil
+	}
+	overlay, err := plan.Write(p.Course.Root)
+	if err != nil {
+		return "", err
+	}
+	return complain(ctx, p.Course.Root, "test", "-tags=chapter4", "-overlay="+overlay, "-run=Chapter4", "./cmd/member")
+}

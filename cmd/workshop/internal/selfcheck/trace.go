@@ -1,0 +1,77 @@
+package selfcheck
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// usualTraces is the default number of runs whose traces are compared.
+const usualTraces = 20
+
+// traces checks that a seed produces the same trace on every run, optionally under CPU
+// load.
+func (p *Prover) traces(ctx context.Context) (Found, error) {
+	var f Found
+	plan, err := p.plan(every)
+	if err != nil {
+		return f, err
+	}
+	if p.Load {
+		defer burn(2 * runtime.NumCPU())()
+	}
+	times := p.Traces
+	if times <= 0 {
+		times = usualTraces
+	}
+	traces, often := 0, times
+	for _, group := range [][]*course.Exercise{p.written(), p.labs()} {
+		results, err := p.run(ctx, plan, group, suite.Options{Seed: 1, Count: times})
+		if err != nil {
+			return f, err
+		}
+		for _, r := range results {
+			traces += steady(r, &f)
+		}
+		times = max(times/10, 2) // labs run entire clusters, so repeat them less often
+	}
+	f.Summary = fmt.Sprintf("identical in %d of %d runs: %s", often, often, plural(traces, "trace"))
+	return f, nil
+}
+
+// steady reports tests whose traces differed between runs, and returns the number of
+// traces.
+func steady(r *suite.Result, f *Found) (traces int) {
+	for _, t := range r.Tests {
+		if t.Trace != "" {
+			traces++
+		}
+		if t.Unsteady {
+			f.fault("%s: %s produced different traces for the same seed; look for randomness or dependence on goroutine scheduling",
+				r.Exercise.ID, t.Name)
+		}
+	}
+	return traces
+}
+
+// burn keeps n goroutines busy until the returned function is called.
+func burn(n int) (stop func()) {
+	done := make(chan struct{})
+	var busy sync.WaitGroup
+	for range n {
+		busy.Go(func() {
+			for x := uint64(1); ; x = x*6364136223846793005 + 1 {
+				select {
+				case <-done:
+					return
+				default:
+				}
+			}
+		})
+	}
+	return func() { close(done); busy.Wait() }
+}
