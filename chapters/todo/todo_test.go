@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-func TestError_NamesTheExerciseAndTheNextStep(t *testing.T) {
+func TestError_NamesExerciseAndNextStep(t *testing.T) {
 	got := todo.Error("4.1").Error()
 	for _, want := range []string{"4.1", "implemented yet", "go tool workshop test 4.1"} {
 		if !strings.Contains(got, want) {

@@ -74,7 +74,7 @@ func authorStubs(a *app, args []string) error {
 }
 
 func writeStubs(e *course.Exercise) error {
-	if !e.Written() {
+	if !e.HasCode() {
 		return nil
 	}
 	stubs, err := variant.Stubs(e)
@@ -95,12 +95,12 @@ func authorCheck(ctx context.Context, a *app, args []string) error {
 	if err := authorStubs(a, args); err != nil {
 		return err
 	}
-	p := &selfcheck.Prover{Course: a.course}
+	p := &selfcheck.Checker{Course: a.course}
 	var err error
 	if p.Exercises, err = a.exercises(args); err != nil {
 		return err
 	}
-	err = p.EachWrong(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFails(r, w.Misconception) })
+	err = p.EachIncorrect(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFailedTests(r, w.Misconception) })
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type check struct{ what, fix string }
 
 // checks returns the prerequisite checks in the order they run.
 func (a *app) checks() []func(ctx context.Context) check {
-	return []func(ctx context.Context) check{a.hasGo, a.builds, a.findsRaces, a.remembers, opensPorts, hasDocker}
+	return []func(ctx context.Context) check{a.hasGo, a.builds, a.findsRaces, a.canSaveProgress, opensPorts, hasDocker}
 }
 
 func (a *app) hasGo(ctx context.Context) check {
@@ -36,13 +36,13 @@ func (a *app) builds(ctx context.Context) check {
 	build := exec.CommandContext(ctx, "go", "build", "-v", "./chapters/todo", "./exercises_test/internal/...", "./pkg/protocluster/actor",
 		"github.com/stretchr/testify/require") // used by a test in chapter 5
 	build.Dir = a.course.Root
-	said, err := build.StderrPipe()
+	output, err := build.StderrPipe()
 	if err == nil {
 		err = build.Start()
 	}
 	last := ""
 	if err == nil {
-		lines := bufio.NewScanner(said)
+		lines := bufio.NewScanner(output)
 		for count := 1; lines.Scan(); count++ {
 			last = lines.Text()
 			a.note(fmt.Sprintf("      %d packages, compiling %s", count, last))
@@ -65,8 +65,8 @@ func (a *app) findsRaces(context.Context) check {
 	return check{what: "The race detector is available"}
 }
 
-// remembers checks that the progress directory is writable.
-func (a *app) remembers(context.Context) check {
+// canSaveProgress checks that the progress directory is writable.
+func (a *app) canSaveProgress(context.Context) check {
 	dir := filepath.Join(a.course.Root, progress.Dir)
 	err := os.MkdirAll(dir, 0o755)
 	if err == nil {

@@ -36,12 +36,12 @@ func diff(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !e.Written() {
+	if !e.HasCode() {
 		fmt.Fprintf(a.out, "%s has no code to write, so there is nothing to compare.\n", title(e))
 		return nil
 	}
 	if !withStub && !yes {
-		if show, err := a.maySee(ctx, e); err != nil || !show {
+		if show, err := a.confirmShowSolution(ctx, e); err != nil || !show {
 			return err
 		}
 	}
@@ -96,9 +96,9 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	return files, nil
 }
 
-// maySee reports whether to show the solution. It asks the learner if e is not solved
+// confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved
 // yet.
-func (a *app) maySee(ctx context.Context, e *course.Exercise) (bool, error) {
+func (a *app) confirmShowSolution(ctx context.Context, e *course.Exercise) (bool, error) {
 	p, err := a.progress()
 	if err != nil {
 		return false, err
@@ -113,7 +113,7 @@ func (a *app) maySee(ctx context.Context, e *course.Exercise) (bool, error) {
 // ask asks a yes-or-no question. Any answer that does not start with y means no.
 func (a *app) ask(ctx context.Context, question string) (bool, error) {
 	fmt.Fprintf(a.out, "%s [y/N] ", question)
-	answer, err := a.typed(ctx)
+	answer, err := a.readLine(ctx)
 	if ctx.Err() != nil {
 		return false, ctx.Err()
 	}
@@ -129,24 +129,24 @@ func (a *app) ask(ctx context.Context, question string) (bool, error) {
 }
 
 func (a *app) unified(mine, other string, hunks []linediff.Hunk) {
-	colours := map[linediff.Kind]string{linediff.Before: red, linediff.After: green, linediff.Both: plainly}
+	colors := map[linediff.Kind]string{linediff.Before: red, linediff.After: green, linediff.Both: normal}
 	fmt.Fprintf(a.out, "--- %s (yours)\n+++ %s\n", mine, other)
 	for _, h := range hunks {
 		fmt.Fprintln(a.out, a.paint(faint, fmt.Sprintf("@@ yours: line %d, %s: line %d @@", h.Before, other, h.After)))
 		for _, l := range h.Lines {
-			fmt.Fprintln(a.out, a.paint(colours[l.Kind], string(l.Kind)+l.Text))
+			fmt.Fprintln(a.out, a.paint(colors[l.Kind], string(l.Kind)+l.Text))
 		}
 	}
 }
 
 // sideBySide prints the hunks in two columns that fill the terminal.
 func (a *app) sideBySide(name, other string, hunks []linediff.Hunk) {
-	const least, usual = 60, 160
-	width := usual
-	if a.width >= least {
+	const minimum, defaultWidth = 60, 160
+	width := defaultWidth
+	if a.width >= minimum {
 		width = a.width
 	}
-	if columns, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && columns >= least {
+	if columns, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && columns >= minimum {
 		width = columns
 	}
 	half := (width - 3) / 2

@@ -36,13 +36,13 @@ func generate(ctx context.Context, a *app, args []string) error {
 	if len(names) == 0 {
 		return &usageError{fmt.Sprintf("%s has no .proto file, so there is nothing to generate", title(e))}
 	}
-	faults, err := a.protogen(ctx, e)
+	problems, err := a.protogen(ctx, e)
 	if err != nil {
 		return err
 	}
-	if len(faults) > 0 {
-		fmt.Fprintln(a.faults, strings.Join(faults, "\n"))
-		return errRed
+	if len(problems) > 0 {
+		fmt.Fprintln(a.stderr, strings.Join(problems, "\n"))
+		return errFailed
 	}
 	return nil
 }
@@ -55,16 +55,16 @@ func (a *app) generated(ctx context.Context, e *course.Exercise) (*suite.Result,
 		return nil, err
 	}
 	a.note("Generating code for " + title(e) + "…")
-	faults, err := a.protogen(ctx, e)
+	problems, err := a.protogen(ctx, e)
 	a.erase()
 	if errors.Is(err, errNoGenerator) && cloned(e) {
-		fmt.Fprintf(a.faults, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, title(e))
+		fmt.Fprintf(a.stderr, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, title(e))
 		return nil, nil
 	}
-	if err != nil || len(faults) == 0 {
+	if err != nil || len(problems) == 0 {
 		return nil, err
 	}
-	return &suite.Result{Exercise: e, Ended: suite.Broken, Build: faults}, nil
+	return &suite.Result{Exercise: e, Ended: suite.Broken, Build: problems}, nil
 }
 
 // errNoGenerator reports a failure of the generator itself rather than an error in a
@@ -141,15 +141,15 @@ func generatedOf(e *course.Exercise) (files []string, err error) {
 }
 
 // protogen runs the generator and returns the errors it found in the .proto files.
-func (a *app) protogen(ctx context.Context, e *course.Exercise) (faults []string, err error) {
+func (a *app) protogen(ctx context.Context, e *course.Exercise) (problems []string, err error) {
 	bin := filepath.Join(a.course.Root, ".bin") + string(filepath.Separator)
 	for _, build := range [][]string{{"-C", "tools/protogen", "-o", bin, ".", "tool"}, {"-o", bin, "./cmd/protoc-gen-go-grain"}} {
-		complaint, err := a.complain(ctx, "go", append([]string{"build"}, build...)...)
+		failure, err := a.runQuietly(ctx, "go", append([]string{"build"}, build...)...)
 		if err != nil {
 			return nil, err
 		}
-		if complaint != "" {
-			return nil, fmt.Errorf("%w: %s", errNoGenerator, complaint)
+		if failure != "" {
+			return nil, fmt.Errorf("%w: %s", errNoGenerator, failure)
 		}
 	}
 	names, err := services(e)
@@ -157,9 +157,9 @@ func (a *app) protogen(ctx context.Context, e *course.Exercise) (faults []string
 		return nil, err
 	}
 	written := newest(names) // the generator may miss anything saved after this point
-	complaint, err := a.complain(ctx, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
-	if err != nil || complaint != "" {
-		return strings.Split(strings.TrimPrefix(complaint, "protogen: "), "\n"), err
+	failure, err := a.runQuietly(ctx, bin+"protogen", "-plugins=protoc-gen-go,protoc-gen-go-grpc,protoc-gen-go-grain", e.LearnerDir())
+	if err != nil || failure != "" {
+		return strings.Split(strings.TrimPrefix(failure, "protogen: "), "\n"), err
 	}
 	made, err := generatedOf(e)
 	for _, name := range made { // including files that the generator left unchanged
@@ -168,9 +168,9 @@ func (a *app) protogen(ctx context.Context, e *course.Exercise) (faults []string
 	return nil, err
 }
 
-// complain runs a program in the workshop's root directory and returns its output if it
+// runQuietly runs a program in the workshop's root directory and returns its output if it
 // fails.
-func (a *app) complain(ctx context.Context, name string, args ...string) (complaint string, err error) {
+func (a *app) runQuietly(ctx context.Context, name string, args ...string) (failure string, err error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = a.course.Root
 	out, err := cmd.CombinedOutput()

@@ -48,84 +48,84 @@ const (
 func withService(t *testing.T) *learner {
 	t.Helper()
 	l := workshop(t)
-	l.says(2, "", "generate", "9.1").has("has no .proto file")
+	l.run(2, "", "generate", "9.1").has("has no .proto file")
 	fixture.Write(t, l.root, "tools/protogen/go.mod", "module example.com/protogen\n\ngo 1.26\n")
 	fixture.Write(t, l.root, "tools/protogen/main.go", generator)
 	fixture.Write(t, l.root, "cmd/protoc-gen-go-grain/main.go", "package main\n\nfunc main() {}\n")
 	fixture.Write(t, l.root, "solutions/chapter9/01_one/one.proto", "//workshop:solution\n0\n//workshop:end\n//workshop:stub // Your service.\n")
-	l.says(0, "", "author", "stubs", "9.1")
+	l.run(0, "", "author", "stubs", "9.1")
 	return l
 }
 
 // The tests never run against code generated from an earlier version of the .proto file.
-func TestLearner_WritesAService(t *testing.T) {
+func TestGenerate_FollowsProtoChanges(t *testing.T) {
 	l := withService(t)
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
-	l.says(1, "", "test", "9.1").has("implemented yet") // nothing has been generated yet
+	l.run(1, "", "test", "9.1").has("implemented yet") // nothing has been generated yet
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.says(1, "", "test", "9.1").has("one.proto does not compile. See line 1", "syntax error")
-	l.says(1, "", "generate", "9.1").has("one.proto:1:1: syntax error")
+	l.run(1, "", "test", "9.1").has("one.proto does not compile. See line 1", "syntax error")
+	l.run(1, "", "generate", "9.1").has("one.proto:1:1: syntax error")
 
 	fixture.Write(t, l.root, service, "0\n")
 	fixture.Write(t, l.root, one, user)
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
-	l.says(0, "", "list").has("done     9.1")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "list").has("done     9.1")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.says(0, "", "report", "9.1").has("0 of 1 solved", "one.proto does not compile")
-	l.says(0, "", "list").lacks("done     9.1")
+	l.run(0, "", "report", "9.1").has("0 of 1 solved", "one.proto does not compile")
+	l.run(0, "", "list").excludes("done     9.1")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second) // allows for coarse file system timestamps
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.says(0, "", "list").has("changed  9.1")
-	l.says(1, "", "test", "9.1").has("Do rejected 1")
-	l.says(0, "", "diff", "-yes", "9.1").has("-2", "+0")
+	l.run(0, "", "list").has("changed  9.1")
+	l.run(1, "", "test", "9.1").has("Do rejected 1")
+	l.run(0, "", "diff", "-yes", "9.1").has("-2", "+0")
 
-	l.says(0, "", "reset", "-yes", "9.1").has("one.proto.txt")
+	l.run(0, "", "reset", "-yes", "9.1").has("one.proto.txt")
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 }
 
-func TestLearner_SavesAServiceWhileItIsGenerated(t *testing.T) {
+func TestGenerate_SaveDuringGeneration(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "3\n")
-	l.says(1, "", "test", "9.1").has("Do rejected 1")
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(1, "", "test", "9.1").has("Do rejected 1")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
 }
 
 // A restored file keeps its old modification time.
-func TestLearner_PutsAnOlderServiceBack(t *testing.T) {
+func TestGenerate_RestoredOlderProto(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "0\n")
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.says(1, "", "test", "9.1").has("Do rejected 1")
+	l.run(1, "", "test", "9.1").has("Do rejected 1")
 	fixture.Write(t, l.root, service, "0\n")
 	before := time.Now().Add(-time.Hour)
 	require.NoError(t, os.Chtimes(service, before, before))
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
 }
 
-func TestLearner_TakesAServiceBack(t *testing.T) {
+func TestGenerate_ProtoRevertedToStub(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	stub := fixture.Read(t, l.root, service)
 	fixture.Write(t, l.root, service, "0\n")
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
 	fixture.Write(t, l.root, service, stub)
-	l.says(1, "", "test", "9.1").has("undefined: least")
+	l.run(1, "", "test", "9.1").has("undefined: least")
 }
 
 // The generator may be unavailable offline. Generated code that was committed is usable
 // without it.
-func TestLearner_ClonesAServiceWithoutANetwork(t *testing.T) {
+func TestGenerate_OfflineUsesCommittedCode(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, "tools/protogen/main.go", "package main\n")
 	fixture.Write(t, l.root, one, user)
@@ -134,13 +134,13 @@ func TestLearner_ClonesAServiceWithoutANetwork(t *testing.T) {
 	fixture.Write(t, l.root, made, "package one\n\nconst least = 0\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(made, later, later))
-	l.says(0, "", "test", "9.1").has("failed to build the code generator", "using it as is", "all 1 tests pass")
-	l.says(0, "", "report", "9.1").has("1 of 1 solved")
+	l.run(0, "", "test", "9.1").has("failed to build the code generator", "using it as is", "all 1 tests pass")
+	l.run(0, "", "report", "9.1").has("1 of 1 solved")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later = later.Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.says(1, "", "test", "9.1").has("failed to build the code generator").lacks("pass")
-	l.says(0, "", "report", "9.1").has("0 of 1 solved", "Failed to generate")
-	l.says(0, "", "list").lacks("done     9.1")
+	l.run(1, "", "test", "9.1").has("failed to build the code generator").excludes("pass")
+	l.run(0, "", "report", "9.1").has("0 of 1 solved", "Failed to generate")
+	l.run(0, "", "list").excludes("done     9.1")
 }

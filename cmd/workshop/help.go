@@ -30,22 +30,22 @@ func help(out io.Writer) {
 	if terminal(out) {
 		a.width = columns(out.(*os.File))
 	}
-	fmt.Fprintln(out, a.fill("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
+	fmt.Fprintln(out, a.wrap("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
 	for _, c := range commands() {
 		if heading := headings[c.name]; heading != "" {
 			fmt.Fprintf(out, "\n%s:\n", heading)
 		}
 		const indent = "                             "
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
-		fmt.Fprintln(out, what+strings.TrimPrefix(a.fill(c.brief, indent), indent))
+		fmt.Fprintln(out, what+strings.TrimPrefix(a.wrap(c.brief, indent), indent))
 	}
-	fmt.Fprintln(out, "\n"+a.fill("You can name an exercise as 4.1, 01_kinds or kinds. The default is your current "+
+	fmt.Fprintln(out, "\n"+a.wrap("You can name an exercise as 4.1, 01_kinds or kinds. The default is your current "+
 		"exercise. Run a command with -h to list its flags.", ""))
 }
 
 // explain prints a command's usage and flags.
 func (a *app) explain(ctx context.Context, c command, args []string) error {
-	fmt.Fprintf(a.out, "%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.fill(c.brief, "  "))
+	fmt.Fprintf(a.out, "%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil
 	}
@@ -60,12 +60,12 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 			if !slices.Contains([]string{"", "0", "false"}, f.DefValue) {
 				text += " (default " + f.DefValue + ")"
 			}
-			fmt.Fprintf(a.out, "\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.fill(text, "      "))
+			fmt.Fprintf(a.out, "\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.wrap(text, "      "))
 		})
 		return nil
 	}
 	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
-		fmt.Fprintln(a.out, a.fill(u.text, "  "))
+		fmt.Fprintln(a.out, a.wrap(u.text, "  "))
 		return nil
 	}
 	return err

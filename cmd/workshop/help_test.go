@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-func TestPlace_LosesNothing(t *testing.T) {
+func TestPlace_KeepsWholeObjective(t *testing.T) {
 	const objective = "One thing at a time, in order."
 	title, last := strings.Repeat(" ", 17), strings.Repeat(" ", 51)
 	for _, row := range []struct {

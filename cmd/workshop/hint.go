@@ -25,7 +25,7 @@ func hint(_ context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !e.Written() {
+	if !e.HasCode() {
 		fmt.Fprintf(a.out, "%s has no code to write, so it has no hints. See its README.\n", title(e))
 		return nil
 	}
@@ -44,7 +44,7 @@ func hint(_ context.Context, a *app, args []string) error {
 		return err
 	}
 	heading := a.paint(bold, fmt.Sprintf("%s, hint %d of %d", title(e), level, levels))
-	fmt.Fprintf(a.out, "%s\n\n%s\n\n", heading, a.fill(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
+	fmt.Fprintf(a.out, "%s\n\n%s\n\n", heading, a.wrap(section(string(text), fmt.Sprintf("## %d. ", level)), ""))
 	if level < levels {
 		fmt.Fprintf(a.out, "Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", e.ID)
 	} else {

@@ -243,11 +243,11 @@ func labPlay(ctx context.Context, l *lab.Lab, args []string) error {
 	if err != nil {
 		return err
 	}
-	l.Tell("%s: %s", s.Name, s.Title)
+	l.Logf("%s: %s", s.Name, s.Title)
 	if err := l.Play(ctx, s); err != nil {
 		return err
 	}
-	l.Tell("Run \"go tool workshop lab check\" to see the results.")
+	l.Logf("Run \"go tool workshop lab check\" to see the results.")
 	return nil
 }
 
@@ -267,16 +267,16 @@ func labCheck(ctx context.Context, a *app, l *lab.Lab) error {
 	}
 	fmt.Fprintf(a.out, "\nFull report: %s\n", c.File)
 	if c.Prediction != nil {
-		a.judgement(c)
+		a.printScore(c)
 	}
 	if !c.OK() {
-		return errRed
+		return errFailed
 	}
 	return nil
 }
 
-// judgement prints and saves the score of a prediction.
-func (a *app) judgement(c *lab.Checked) {
+// printScore prints and saves the score of a prediction.
+func (a *app) printScore(c *lab.Checked) {
 	fmt.Fprintf(a.out, "\nYour predictions for %s:\n", c.Scenario.Name)
 	for i, s := range c.Scenario.Statements {
 		outcome := "no "

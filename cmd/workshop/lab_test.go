@@ -7,7 +7,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
-func TestStatusText_SaysNothingThatASilentClientKnows(t *testing.T) {
+func TestStatusText_UnreachableClient(t *testing.T) {
 	s := &lab.Status{
 		Code: lab.Mine, Page: "http://127.0.0.1:8080", Epoch: 7, Unheard: 1, Users: 3,
 		Rows: []lab.Row{{Name: "client", State: "running", Health: "healthy"}, {Name: "member-1", State: "running", Health: "healthy", Users: 2, InView: true}},

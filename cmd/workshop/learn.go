@@ -17,9 +17,9 @@ import (
 func start(ctx context.Context, a *app, _ []string) error {
 	const welcome = "Welcome! You'll start with a single actor, build your own cluster, and finish by writing tests " +
 		"that find bugs in one. First, let's check your setup."
-	fmt.Fprintf(a.out, "%s\n\n", a.fill(welcome, ""))
-	for _, look := range a.checks() {
-		c := look(ctx)
+	fmt.Fprintf(a.out, "%s\n\n", a.wrap(welcome, ""))
+	for _, runAndShow := range a.checks() {
+		c := runAndShow(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -27,9 +27,9 @@ func start(ctx context.Context, a *app, _ []string) error {
 		if c.fix != "" {
 			mark = a.paint(red, "--")
 		}
-		fmt.Fprintf(a.out, "  %s  %s\n", mark, strings.TrimSpace(a.fill(c.what, "      ")))
+		fmt.Fprintf(a.out, "  %s  %s\n", mark, strings.TrimSpace(a.wrap(c.what, "      ")))
 		if c.fix != "" {
-			fmt.Fprintln(a.out, a.fill(c.fix, "      "))
+			fmt.Fprintln(a.out, a.wrap(c.fix, "      "))
 		}
 	}
 	fmt.Fprintln(a.out)
@@ -58,17 +58,17 @@ func next(_ context.Context, a *app, _ []string) error {
 		}
 	}
 	far := fmt.Sprintf("%s %d of %d exercises done (%d of %d minutes).", bar(minutes, whole), done, count, minutes, whole)
-	fmt.Fprintln(a.out, a.fill(far, "")+"\n")
+	fmt.Fprintln(a.out, a.wrap(far, "")+"\n")
 	if done == count {
-		a.farewell()
+		a.printCompletion()
 		return nil
 	}
 	a.announce(e)
 	return nil
 }
 
-// farewell suggests what to do after the last exercise.
-func (a *app) farewell() {
+// printCompletion suggests what to do after the last exercise.
+func (a *app) printCompletion() {
 	fmt.Fprintf(a.out, "You've finished the workshop! %s\n", a.paint(green, "You built a cluster and learned how to test it."))
 	fmt.Fprint(a.out, "  run      go run -tags=chapter4 ./cmd/member -lookup chapter4\n           go run "+
 		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff 1.3 (or any other exercise)\n  "+
@@ -79,11 +79,11 @@ func (a *app) farewell() {
 
 // announce introduces an exercise and lists the steps to start it.
 func (a *app) announce(e *course.Exercise) {
-	where := a.fill(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
+	where := a.wrap(fmt.Sprintf("You are on %s: %s About %d minutes.", title(e), e.Objective, e.Minutes), "")
 	fmt.Fprintln(a.out, strings.Replace(where, title(e)+":", a.paint(bold, title(e)+":"), 1))
 	if p, err := a.progress(); err == nil {
 		if s, err := a.state(e, p); err == nil && s == changed {
-			fmt.Fprintln(a.out, a.fill("This exercise passed before, but its code or tests have changed. Run \"go tool "+
+			fmt.Fprintln(a.out, a.wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
 				"workshop test "+e.ID+
 				"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 		}
@@ -95,11 +95,11 @@ func (a *app) announce(e *course.Exercise) {
 		fmt.Fprintf(a.out, "  first  %s\n", e.Try)
 	}
 	fmt.Fprintf(a.out, "  read   %s/README.md\n", e.LearnerDir())
-	if e.Written() {
+	if e.HasCode() {
 		fmt.Fprintf(a.out, "  write  %s/%s.go\n", e.LearnerDir(), e.Package())
 	}
 	fmt.Fprint(a.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
-	if e.Written() {
+	if e.HasCode() {
 		fmt.Fprintf(a.out, "  hint   go tool workshop hint %s\n", e.ID)
 	}
 	if further := a.without(e); further != nil {
@@ -162,16 +162,16 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 	if err != nil {
 		return err
 	}
-	mark, colour := map[state]string{passed: "done", changed: "changed", begun: "started"}[s], faint
+	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], faint
 	if s == passed {
-		colour = green
+		color = green
 	}
 	arrow := "  "
 	if here {
 		arrow = "> "
 	}
 	level := map[course.Level]string{course.Stretch: "optional", course.Lab: "lab"}[e.Level]
-	mark = a.paint(colour, fmt.Sprintf("%-7s", mark))
+	mark = a.paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := a.place(e.Objective)
 	line := fmt.Sprintf("%-5s %-15s %3d min  %-8s %s", e.ID, e.Title, e.Minutes, level, beside)
 	fmt.Fprintf(a.out, "%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
@@ -182,14 +182,14 @@ func (a *app) row(e *course.Exercise, p progress.Progress, here bool) error {
 // continuation lines. If that column is too narrow, the whole objective goes below the
 // title.
 func (a *app) place(objective string) (beside, below string) {
-	const title, last, least = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
+	const title, last, minimum = 17, 51, 20 // start of the title and last columns, and the last column's minimum width
 	switch {
 	case a.width == 0 || utf8.RuneCountInString(objective) < a.width-last:
 		return objective, ""
-	case a.width-last < least:
-		return "", a.fill(objective, strings.Repeat(" ", title)) + "\n"
+	case a.width-last < minimum:
+		return "", a.wrap(objective, strings.Repeat(" ", title)) + "\n"
 	}
-	first, rest, _ := strings.Cut(fill(objective, strings.Repeat(" ", last), a.width-1), "\n")
+	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), a.width-1), "\n")
 	if rest != "" {
 		rest += "\n"
 	}

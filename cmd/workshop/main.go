@@ -61,8 +61,8 @@ func commands() []command {
 	}
 }
 
-// errRed signals a failure that has already been reported to the user.
-var errRed = errors.New("tests failed")
+// errFailed signals a failure that has already been reported to the user.
+var errFailed = errors.New("tests failed")
 
 // usageError reports an invalid command line.
 type usageError struct{ text string }
@@ -79,26 +79,26 @@ func main() {
 
 // run executes the command in args and returns the exit status: 0 for success, 1 for a
 // failure, and 2 for a usage error.
-func run(ctx context.Context, args []string, in io.Reader, out, faults io.Writer) int {
-	err := dispatch(ctx, args, in, out, faults)
+func run(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer) int {
+	err := dispatch(ctx, args, in, out, stderr)
 	_, usage := errors.AsType[*usageError](err)
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errRed):
+	case errors.Is(err, errFailed):
 		return 1
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintln(faults, "\ninterrupted")
+		fmt.Fprintln(stderr, "\ninterrupted")
 		return 1
 	case usage:
-		fmt.Fprintf(faults, "workshop: %v\n", err)
+		fmt.Fprintf(stderr, "workshop: %v\n", err)
 		return 2
 	}
-	fmt.Fprintf(faults, "workshop: %v\n", err)
+	fmt.Fprintf(stderr, "workshop: %v\n", err)
 	return 1
 }
 
-func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.Writer) error {
+func dispatch(ctx context.Context, args []string, in io.Reader, out, stderr io.Writer) error {
 	name := "next"
 	if len(args) > 0 {
 		name, args = args[0], args[1:]
@@ -112,7 +112,7 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 	}
 	for _, c := range commands() {
 		if c.name == name {
-			a, err := newApp(in, out, faults)
+			a, err := newApp(in, out, stderr)
 			if err != nil {
 				return err
 			}
@@ -128,7 +128,7 @@ func dispatch(ctx context.Context, args []string, in io.Reader, out, faults io.W
 					return err
 				}
 			}
-			defer a.untold()
+			defer a.closeReporter()
 			return c.run(ctx, a, args)
 		}
 	}
@@ -164,17 +164,17 @@ type app struct {
 	store  *progress.Store
 	in     *bufio.Reader
 	out    io.Writer
-	faults io.Writer // for diagnostics, because a program may be parsing out
+	stderr io.Writer // for diagnostics, because a program may be parsing out
 	screen bool      // out is a terminal that supports escape sequences
 	color  bool
 	width  int // terminal width in columns; 0 if unknown
-	room   *room.Teller
+	room   *room.Reporter
 
-	detector func() bool // reports whether the race detector is available
-	unraced  string      // why passing code was not checked for data races, or ""
+	detector       func() bool // reports whether the race detector is available
+	raceSkipReason string      // why passing code was not checked for data races, or ""
 }
 
-func newApp(in io.Reader, out, faults io.Writer) (*app, error) {
+func newApp(in io.Reader, out, stderr io.Writer) (*app, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil, err
@@ -187,8 +187,8 @@ func newApp(in io.Reader, out, faults io.Writer) (*app, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &app{course: c, store: progress.Open(root), in: bufio.NewReader(in), out: out, faults: faults,
-		room: room.NewTeller(root, room.NewClient(nil))}
+	a := &app{course: c, store: progress.Open(root), in: bufio.NewReader(in), out: out, stderr: stderr,
+		room: room.NewReporter(root, room.NewClient(nil))}
 	if a.screen = terminal(out); a.screen {
 		a.color = os.Getenv("NO_COLOR") == ""
 		a.width = columns(out.(*os.File))
@@ -206,8 +206,8 @@ func terminal(out io.Writer) bool {
 // and returns empty progress.
 func (a *app) progress() (progress.Progress, error) {
 	p, err := a.store.Load()
-	if lost, ok := errors.AsType[*progress.LostError](err); ok {
-		fmt.Fprintln(a.faults, lost)
+	if lost, ok := errors.AsType[*progress.CorruptError](err); ok {
+		fmt.Fprintln(a.stderr, lost)
 		return p, nil
 	}
 	return p, err
@@ -217,7 +217,7 @@ func (a *app) progress() (progress.Progress, error) {
 // learner can keep working.
 func (a *app) update(e *course.Exercise, change func(r *progress.Record)) {
 	if err := a.store.Update(e.ID, change); err != nil {
-		fmt.Fprintln(a.faults, err)
+		fmt.Fprintln(a.stderr, err)
 	}
 }
 
@@ -248,10 +248,10 @@ func flags(name string, args []string, define func(f *flag.FlagSet)) ([]string, 
 	}
 }
 
-// typed reads the next line of input, returning early if ctx is done. A read from a
+// readLine reads the next line of input, returning early if ctx is done. A read from a
 // terminal cannot be interrupted, so the goroutine then remains until input arrives or
 // the program exits.
-func (a *app) typed(ctx context.Context) (string, error) {
+func (a *app) readLine(ctx context.Context) (string, error) {
 	var text string
 	var err error
 	read := make(chan struct{})

@@ -39,15 +39,15 @@ func workshop(t *testing.T) *learner {
 	fixture.WorkshopAt(t, l.root, draft, nil)
 	t.Chdir(l.root)
 	withoutVet(t)
-	l.says(0, "", "author", "new", "9.1").has("chapters/chapter9/01_one/README.md", "exercises_test/testdata/wrong")
-	l.says(0, "", "author", "new", "9.2")
+	l.run(0, "", "author", "new", "9.1").has("chapters/chapter9/01_one/README.md", "exercises_test/testdata/wrong")
+	l.run(0, "", "author", "new", "9.2")
 	for i := range draft {
 		draft[i].Draft = false
 		draft[i].Tests = []string{"TestDo_RejectsNegative"}
 		draft[i].Wrong = []course.Wrong{{Misconception: "example-misconception", Test: "TestDo_RejectsNegative"}}
 	}
 	fixture.Manifest(t, l.root, draft)
-	l.says(0, "", "author", "stubs").has("9.1 One: wrote stubs and tests.sum")
+	l.run(0, "", "author", "stubs").has("9.1 One: wrote stubs and tests.sum")
 	return l
 }
 
@@ -60,15 +60,15 @@ func withoutVet(t *testing.T) {
 	}
 }
 
-// said holds the output of a command.
-type said struct {
+// output holds the output of a command.
+type output struct {
 	t    *testing.T
 	what string
 	text string
 }
 
-// says runs the program with the given input and checks its exit status.
-func (l *learner) says(status int, input string, args ...string) said {
+// run runs the program with the given input and checks its exit status.
+func (l *learner) run(status int, input string, args ...string) output {
 	l.t.Helper()
 	var out bytes.Buffer
 	got := run(l.t.Context(), args, strings.NewReader(input), &out, &out)
@@ -76,10 +76,10 @@ func (l *learner) says(status int, input string, args ...string) said {
 	if got != status {
 		l.t.Errorf("%s exited with status %d, want %d:\n%s", what, got, status, out.String())
 	}
-	return said{l.t, what, out.String()}
+	return output{l.t, what, out.String()}
 }
 
-func (s said) has(parts ...string) said {
+func (s output) has(parts ...string) output {
 	s.t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(s.text, part) {
@@ -89,7 +89,7 @@ func (s said) has(parts ...string) said {
 	return s
 }
 
-func (s said) lacks(parts ...string) said {
+func (s output) excludes(parts ...string) output {
 	s.t.Helper()
 	for _, part := range parts {
 		if strings.Contains(s.text, part) {
@@ -114,95 +114,95 @@ func (l *learner) solve() {
 	fixture.Write(l.t, l.root, one, string(text))
 }
 
-func TestLearner_FromStartToGreen(t *testing.T) {
+func TestLearner_FromStartToFinish(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (chapter 9: Nine)", "write  "+one)
-	l.says(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
-	l.says(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "implemented yet", "read:").lacks("You may be assuming")
-	l.says(0, "", "hint").has("hint 1 of 3", "Describe the first step")
+	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (chapter 9: Nine)", "write  "+one)
+	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
+	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "implemented yet", "read:").excludes("You may be assuming")
+	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
-	l.says(0, "", "list").lacks("started")
-	l.says(0, "", "hint", "one").has("hint 2 of 3")
-	l.says(0, "", "hint", "-level=1").has("hint 1 of 3")
-	l.says(0, "", "hint", "9.1").has("hint 3 of 3", "That was the last")
+	l.run(0, "", "list").excludes("started")
+	l.run(0, "", "hint", "one").has("hint 2 of 3")
+	l.run(0, "", "hint", "-level=1").has("hint 1 of 3")
+	l.run(0, "", "hint", "9.1").has("hint 3 of 3", "That was the last")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
 	fixture.Write(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/fails.txt", "TestDo_RejectsNegative\n")
-	l.says(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "You may be assuming that callers never", "Ask yourself: What happens if")
-	l.says(0, "", "list").has("> started  9.1   One", "9.2   Two              20 min  optional")
+	l.run(1, "", "test", "9.1").has("0 of 1 tests pass", "Do accepted a negative number.", "You may be assuming that callers never", "Ask yourself: What happens if")
+	l.run(0, "", "list").has("> started  9.1   One", "9.2   Two              20 min  optional")
 	l.solve()
-	l.says(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Describe the limitation", "You are on 9.2 Two").lacks("about  ")
-	l.says(0, "", "list").has("done     9.1", ">          9.2")
-	l.says(0, "", "list", "chapter9").has("Chapter 9", "done     9.1")
-	l.says(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
-	l.says(0, "", "next").has("1 of 2 exercises done (10 of 30 minutes)")
+	l.run(0, "", "test").has("9.1 One: all 1 tests pass", "What this does not guarantee", "Describe the limitation", "You are on 9.2 Two").excludes("about  ")
+	l.run(0, "", "list").has("done     9.1", ">          9.2")
+	l.run(0, "", "list", "chapter9").has("Chapter 9", "done     9.1")
+	l.run(2, "", "list", "7").has(`unknown chapter "7"`, "such as 9")
+	l.run(0, "", "next").has("1 of 2 exercises done (10 of 30 minutes)")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// More.\n")
-	l.says(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     9.1")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
-	l.says(0, "", "list").has("> changed  9.1")
-	l.says(0, "", "next").has("This exercise passed before,", "go tool workshop report")
-	l.says(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
+	l.run(0, "", "list").has("> changed  9.1")
+	l.run(0, "", "next").has("This exercise passed before,", "go tool workshop report")
+	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
 	text, err := stub.Plain("one.go", []byte(fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	fixture.Write(t, l.root, two, string(text))
-	l.says(0, "", "test").has("all 1 tests pass")
-	l.says(0, "", "next").has("You've finished the workshop!", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
+	l.run(0, "", "test").has("all 1 tests pass")
+	l.run(0, "", "next").has("You've finished the workshop!", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
 		"go run ./chapters/chapter3/07_processes/pingpong", "chapters/chapter5/README.md#several-members", "pkg/protocluster/README.md")
-	l.says(0, "", "test", "9.1").has("You've finished the workshop!").lacks("You are on")
+	l.run(0, "", "test", "9.1").has("You've finished the workshop!").excludes("You are on")
 }
 
-func TestLearner_MistakesAreToldPlainly(t *testing.T) {
+func TestLearner_UsageErrors(t *testing.T) {
 	l := workshop(t)
-	l.says(2, "", "tset").has("did you mean test?")
-	l.says(2, "", "explain").has("to list the commands")
-	l.says(2, "", "next", "9.2").has("next takes no arguments")
-	l.says(2, "", "watch", "-once").has("watch takes no flags")
-	l.says(2, "", "test", "-run=Nope").has(`no test in 9.1 matches "Nope"`, "TestDo_RejectsNegative")
-	l.says(2, "", "test", "-run=[").has("-run: error parsing")
-	l.says(2, "", "test", "-seeds=-3").has("must not be negative")
-	l.says(0, "", "test", "-h").has("go tool workshop test [exercise]", "-race")
-	l.says(0, "", "help").has("Exercises:", "hint [exercise]", "replay SEED [exercise]")
-	l.says(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests on every save")
-	l.says(0, "", "start", "-h").has("go tool workshop start").lacks("Welcome")
-	l.says(0, "", "author", "-h").has(`"author check" verifies`)
-	l.says(2, "", "test", "9.7").has(`unknown exercise "9.7"`, "9.1, 9.2")
-	l.says(2, "", "test", "9.1", "9.2").has("test takes one exercise")
-	l.says(2, "", "test", "-sedes=3").has("sedes", "test -h\" to list its flags")
-	l.says(2, "", "hint", "-level=9").has("from 1 to 3")
-	l.says(2, "", "replay").has("replay needs a seed")
-	l.says(2, "", "slides", "4").has("slides takes no arguments")
-	l.says(1, "", "demo").has("cmd/member") // this workshop has no cmd/member
-	l.says(2, "", "replay", "x").has("invalid seed")
-	l.says(2, "", "author").has("author new", "author check")
-	l.says(1, "", "author", "new", "9.1").has("is not a draft")
-	l.says(0, "", "lab").has("lab up", "lab predict SCENARIO", "remove the lab's containers, networks and volume", "11_lab")
-	l.says(2, "", "lab", "explode").has(`unknown lab command "explode"`)
-	l.says(2, "", "lab", "up", "-code", "theirs").has(`unknown -code "theirs"; use library, solutions or mine`)
-	l.says(2, "", "lab", "play", "flood").has(`unknown scenario "flood"`, "kill, zombie, consul, split, rolling")
-	l.says(2, "", "lab", "predict").has("needs a scenario")
-	l.says(1, "", "lab", "check").has("the lab is not running; start it with \"go tool workshop lab up\"")
-	l.says(1, "", "lab", "predict", "kill").has("the lab is not running").lacks("How likely")
+	l.run(2, "", "tset").has("did you mean test?")
+	l.run(2, "", "explain").has("to list the commands")
+	l.run(2, "", "next", "9.2").has("next takes no arguments")
+	l.run(2, "", "watch", "-once").has("watch takes no flags")
+	l.run(2, "", "test", "-run=Nope").has(`no test in 9.1 matches "Nope"`, "TestDo_RejectsNegative")
+	l.run(2, "", "test", "-run=[").has("-run: error parsing")
+	l.run(2, "", "test", "-seeds=-3").has("must not be negative")
+	l.run(0, "", "test", "-h").has("go tool workshop test [exercise]", "-race")
+	l.run(0, "", "help").has("Exercises:", "hint [exercise]", "replay SEED [exercise]")
+	l.run(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests on every save")
+	l.run(0, "", "start", "-h").has("go tool workshop start").excludes("Welcome")
+	l.run(0, "", "author", "-h").has(`"author check" verifies`)
+	l.run(2, "", "test", "9.7").has(`unknown exercise "9.7"`, "9.1, 9.2")
+	l.run(2, "", "test", "9.1", "9.2").has("test takes one exercise")
+	l.run(2, "", "test", "-sedes=3").has("sedes", "test -h\" to list its flags")
+	l.run(2, "", "hint", "-level=9").has("from 1 to 3")
+	l.run(2, "", "replay").has("replay needs a seed")
+	l.run(2, "", "slides", "4").has("slides takes no arguments")
+	l.run(1, "", "demo").has("cmd/member") // this workshop has no cmd/member
+	l.run(2, "", "replay", "x").has("invalid seed")
+	l.run(2, "", "author").has("author new", "author check")
+	l.run(1, "", "author", "new", "9.1").has("is not a draft")
+	l.run(0, "", "lab").has("lab up", "lab predict SCENARIO", "remove the lab's containers, networks and volume", "11_lab")
+	l.run(2, "", "lab", "explode").has(`unknown lab command "explode"`)
+	l.run(2, "", "lab", "up", "-code", "theirs").has(`unknown -code "theirs"; use library, solutions or mine`)
+	l.run(2, "", "lab", "play", "flood").has(`unknown scenario "flood"`, "kill, zombie, consul, split, rolling")
+	l.run(2, "", "lab", "predict").has("needs a scenario")
+	l.run(1, "", "lab", "check").has("the lab is not running; start it with \"go tool workshop lab up\"")
+	l.run(1, "", "lab", "predict", "kill").has("the lab is not running").excludes("How likely")
 	t.Chdir(t.TempDir())
-	l.says(1, "", "next").has("not inside the workshop")
+	l.run(1, "", "next").has("not inside the workshop")
 }
 
-func TestLearner_UglyEndings(t *testing.T) {
+func TestLearner_AbnormalResults(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\treturn nothing\n}\n")
-	l.says(1, "", "test").has("9.1 One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
+	l.run(1, "", "test").has("9.1 One: build failed", "one.go does not compile. See line 4", "undefined: nothing", "Other exercises are not affected.")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(n int) error {\n\tif n < 0 {\n\t\tdone := make(chan int)\n\t\tgo func() { panic(n) }()\n\t\t<-done\n\t}\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `This happened in "Do: rejects negative", after:`+"\n    Do(1)\n")
+	l.run(1, "", "test").has("Your code panicked: -1", "one.go:6 in Do.func1", `This happened in "Do: rejects negative", after:`+"\n    Do(1)\n")
 	if err := os.Remove(filepath.Join(l.root, filepath.FromSlash(one))); err != nil {
 		t.Fatal(err)
 	}
-	l.says(1, "", "test").has("has no Go files. Run \"go tool workshop reset 9.1")
-	l.says(0, "", "reset", "-yes", "9.1").has("is in its original state").lacks("Your code was saved")
-	l.says(1, "", "test").has("implemented yet")
+	l.run(1, "", "test").has("has no Go files. Run \"go tool workshop reset 9.1")
+	l.run(0, "", "reset", "-yes", "9.1").has("is in its original state").excludes("Your code was saved")
+	l.run(1, "", "test").has("implemented yet")
 }
 
-func TestLearner_AFailureComesBeforeWhatFollows(t *testing.T) {
+func TestLearner_FailureIsShownBeforeCrash(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
@@ -221,43 +221,43 @@ func TestDo_RejectsNegative(t *testing.T) {
 	})
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error {\n\tgo func() { select {} }()\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "your code started was still running", "one.go:4 in Do").
-		lacks("panic:", "]:\n", "created by")
+	l.run(1, "", "test").has("a test failed, and the rest could not run", "Do accepted a negative number.", "hint:", "goroutine leak", "your code started was still running", "one.go:4 in Do").
+		excludes("panic:", "]:\n", "created by")
 }
 
 func TestLearner_EditedTestsDoNotCount(t *testing.T) {
 	l := workshop(t)
 	const file, more = "exercises_test/chapter9/01_one/one_test.go", "exercises_test/chapter9/01_one/more_test.go"
 	fixture.Write(t, l.root, more, "package one_test\n")
-	l.says(1, "", "test").has("more_test.go was added", "A passing result", "Move more_test.go elsewhere").lacks("git checkout")
+	l.run(1, "", "test").has("more_test.go was added", "A passing result", "Move more_test.go elsewhere").excludes("git checkout")
 	fixture.Write(t, l.root, file, "package one_test\n\nimport \"testing\"\n\nfunc TestDo_RejectsNegative(*testing.T) {}\n")
-	l.says(0, "", "test").has("one_test.go was edited", "A passing result", "git checkout", "more_test.go elsewhere")
-	l.says(0, "", "list").lacks("done")
-	l.says(0, "", "report").has("0 of 2 solved", "tests were modified")
+	l.run(0, "", "test").has("one_test.go was edited", "A passing result", "git checkout", "more_test.go elsewhere")
+	l.run(0, "", "list").excludes("done")
+	l.run(0, "", "report").has("0 of 2 solved", "tests were modified")
 }
 
 func TestDiff_AsksBeforeItShowsTheSolution(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "", "diff").has("[y/N] no").lacks("negative number")
-	l.says(0, "n\n", "diff").has("Canceled.").lacks("+++")
-	l.says(0, "y\n", "diff").has("--- "+one, "+++ solution", "-\treturn todo.Error", "+\t\treturn errors.New").lacks("workshop:solution")
-	l.says(0, "", "diff", "-side", "-yes", "9.1").has("one.go (yours)", "*")
-	l.says(0, "", "diff", "-stub").has("No differences.")
+	l.run(0, "", "diff").has("[y/N] no").excludes("negative number")
+	l.run(0, "n\n", "diff").has("Canceled.").excludes("+++")
+	l.run(0, "y\n", "diff").has("--- "+one, "+++ solution", "-\treturn todo.Error", "+\t\treturn errors.New").excludes("workshop:solution")
+	l.run(0, "", "diff", "-side", "-yes", "9.1").has("one.go (yours)", "*")
+	l.run(0, "", "diff", "-stub").has("No differences.")
 	l.solve()
-	l.says(0, "", "test")
-	l.says(0, "", "diff", "9.1").has("No differences.").lacks("[y/N]")
+	l.run(0, "", "test")
+	l.run(0, "", "diff", "9.1").has("No differences.").excludes("[y/N]")
 }
 
 // Ctrl-C cancels a prompt, and later input is not taken as its answer.
-func TestAsk_EndsWithTheProgram(t *testing.T) {
+func TestAsk_StopsOnInterrupt(t *testing.T) {
 	l := workshop(t)
 	l.solve()
 	mine := fixture.Read(t, l.root, one)
 	for _, question := range []struct{ command, prompt string }{{"diff", "[y/N]"}, {"reset", "[y/N]"}, {"predict", "rejects negative?"}} {
 		ctx, interrupt := context.WithCancel(t.Context())
-		keys, typed := io.Pipe()
+		keys, readLine := io.Pipe()
 		out, printed := io.Pipe()
 		status := make(chan int, 1)
 		go func() {
@@ -275,7 +275,7 @@ func TestAsk_EndsWithTheProgram(t *testing.T) {
 		case <-time.After(10 * time.Second):
 			t.Errorf("%s is still waiting for input", question.command)
 		}
-		_ = typed.Close()
+		_ = readLine.Close()
 	}
 	if fixture.Read(t, l.root, one) != mine {
 		t.Error("the learner's code was modified")
@@ -284,13 +284,13 @@ func TestAsk_EndsWithTheProgram(t *testing.T) {
 
 func TestReset_KeepsACopy(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "", "reset").has("is in its original state").lacks("[y/N]")
+	l.run(0, "", "reset").has("is in its original state").excludes("[y/N]")
 	l.solve()
 	mine := fixture.Read(t, l.root, one)
-	l.says(0, "n\n", "reset").has("Canceled.")
+	l.run(0, "n\n", "reset").has("Canceled.")
 	more := strings.Replace(one, "one.go", "more.go", 1)
 	fixture.Write(t, l.root, more, "package one\n")
-	l.says(0, "y\n", "reset").has("Your code was saved in .workshop/copies/9.1-", "/one.go.txt "+one, "/more.go.txt "+more)
+	l.run(0, "y\n", "reset").has("Your code was saved in .workshop/copies/9.1-", "/one.go.txt "+one, "/more.go.txt "+more)
 	copies, err := filepath.Glob(filepath.Join(l.root, progress.Dir, "copies", "9.1-*", "one.go.txt"))
 	if err != nil || len(copies) != 1 {
 		t.Fatalf("copies = %v, %v, want one", copies, err)
@@ -298,7 +298,7 @@ func TestReset_KeepsACopy(t *testing.T) {
 	if text, err := os.ReadFile(copies[0]); err != nil || string(text) != mine {
 		t.Errorf("copy contains %q, %v", text, err)
 	}
-	l.says(1, "", "test").has("implemented yet")
+	l.run(1, "", "test").has("implemented yet")
 }
 
 // A failed reset loses no code and reports where the copy is.
@@ -311,9 +311,9 @@ func TestReset_FailsHalfWay(t *testing.T) {
 	fixture.Write(t, l.root, one+"/in-the-way", "") // makes one.go a directory
 	fixture.Write(t, l.root, dir+"mine.go", "package one\n")
 	fixture.Write(t, l.root, dir+"more.go", "package one\n\nvar more int\n")
-	said := l.says(1, "", "reset", "-yes", "9.1").has("Your code was saved in .workshop/copies/9.1-")
+	output := l.run(1, "", "reset", "-yes", "9.1").has("Your code was saved in .workshop/copies/9.1-")
 	if got := fixture.Read(t, l.root, dir+"more.go"); got != "package one\n\nvar more int\n" {
-		t.Errorf("more.go contains %q after\n%s", got, said.text)
+		t.Errorf("more.go contains %q after\n%s", got, output.text)
 	}
 	copies, err := filepath.Glob(filepath.Join(l.root, progress.Dir, "copies", "9.1-*", "*.txt"))
 	if err != nil || len(copies) != 2 {
@@ -321,7 +321,7 @@ func TestReset_FailsHalfWay(t *testing.T) {
 	}
 }
 
-func TestReplay_TellsWhatHappens(t *testing.T) {
+func TestReplay_PrintsTrace(t *testing.T) {
 	l := workshop(t)
 	const seeded = `package one_test
 
@@ -340,55 +340,55 @@ func TestDo_RejectsNegative(t *testing.T) {
 }
 `
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", seeded)
-	first := l.says(0, "", "replay", "42").has("A die has six sides.", "seed 42", "shows ")
-	if again := l.says(0, "", "replay", "42", "9.1"); again.text != first.text {
+	first := l.run(0, "", "replay", "42").has("A die has six sides.", "seed 42", "shows ")
+	if again := l.run(0, "", "replay", "42", "9.1"); again.text != first.text {
 		t.Errorf("the same seed printed\n%s\nand then\n%s", first.text, again.text)
 	}
 	t.Setenv("SCHEDULE", "1s cut m1 for 2s")
-	l.says(0, "", "replay", "42").has("[1s cut m1 for 2s]")
-	l.says(0, "", "replay", "-schedule", "3s cut m2 for 4s; 5s pause m3 for 6s", "42").has("[3s cut m2 for 4s; 5s pause m3 for 6s]")
-	l.says(0, "", "list").lacks("done")
+	l.run(0, "", "replay", "42").has("[1s cut m1 for 2s]")
+	l.run(0, "", "replay", "-schedule", "3s cut m2 for 4s; 5s pause m3 for 6s", "42").has("[3s cut m2 for 4s; 5s pause m3 for 6s]")
+	l.run(0, "", "list").excludes("done")
 }
 
-func TestPredict_ScoresTheJudgement(t *testing.T) {
+func TestPredict_ScoresPrediction(t *testing.T) {
 	l := workshop(t)
-	l.says(0, "often\n0\n", "predict").has(`"often" is not a number`, "FAIL", "you said   0%", "Your score: 0.00")
-	l.says(0, "100%\n", "predict", "9.1").has("Your score: 1.00", "Your previous score was 0.00.")
-	l.says(0, "", "predict").has("Your score: 0.25")
+	l.run(0, "often\n0\n", "predict").has(`"often" is not a number`, "FAIL", "you said   0%", "Your score: 0.00")
+	l.run(0, "100%\n", "predict", "9.1").has("Your score: 1.00", "Your previous score was 0.00.")
+	l.run(0, "", "predict").has("Your score: 0.25")
 }
 
-func TestReport_IsForGraders(t *testing.T) {
+func TestReport_TableAndJSON(t *testing.T) {
 	l := workshop(t)
 	l.solve()
-	l.says(0, "", "report").has("One             solved     1/1", "Two             failing    0/1", "1 of 2 solved.")
+	l.run(0, "", "report").has("One             solved     1/1", "Two             failing    0/1", "1 of 2 solved.")
 	var got struct {
 		Version   int
 		Exercises []graded
 	}
-	if err := json.Unmarshal([]byte(l.says(0, "", "report", "-json").text), &got); err != nil {
+	if err := json.Unmarshal([]byte(l.run(0, "", "report", "-json").text), &got); err != nil {
 		t.Fatal(err)
 	}
 	if got.Version != 1 || len(got.Exercises) != 2 || !got.Exercises[0].Solved || got.Exercises[1].Solved || got.Exercises[0].Tests[0].Outcome != "pass" {
 		t.Errorf("report = %+v", got)
 	}
-	l.says(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("done     9.1")
 }
 
-func TestProgress_WhatCannotBeReadIsFoundOutAgain(t *testing.T) {
+func TestProgress_ReportRebuildsCorruptFile(t *testing.T) {
 	l := workshop(t)
 	l.solve()
-	l.says(0, "", "test")
+	l.run(0, "", "test")
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", "{")
-	l.says(0, "", "list").has("could not be read", "go tool workshop report").lacks("done")
-	l.says(0, "", "report")
-	l.says(0, "", "list").has("done     9.1")
+	l.run(0, "", "list").has("could not be read", "go tool workshop report").excludes("done")
+	l.run(0, "", "report")
+	l.run(0, "", "list").has("done     9.1")
 }
 
-func TestProgress_IsNoReasonNotToLearn(t *testing.T) {
+func TestProgress_ReadErrorNamesFile(t *testing.T) {
 	l := workshop(t)
 	l.solve()
 	fixture.Write(t, l.root, progress.Dir+"/progress.json/in-the-way", "")
-	l.says(1, "", "next").has("progress.json")
+	l.run(1, "", "next").has("progress.json")
 }
 
 // lines reads a running command's output so that a test can wait for specific text.
@@ -415,7 +415,7 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	l := workshop(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	keys, typed := io.Pipe()
+	keys, readLine := io.Pipe()
 	out, printed := io.Pipe()
 	status := make(chan int, 1)
 	go func() {
@@ -427,10 +427,10 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	l.solve()
 	w.await("all 1 tests pass")
 	w.await("n next")
-	fmt.Fprintln(typed, "n")
+	fmt.Fprintln(readLine, "n")
 	w.await("9.2 Two: 0 of 1 tests pass")
 	w.await("q quit")
-	fmt.Fprintln(typed, "h")
+	fmt.Fprintln(readLine, "h")
 	w.await("hint 1 of 3")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
 	w.await("9.1 One: 0 of 1 tests pass") // watch switches to the exercise that was saved
@@ -439,16 +439,16 @@ func TestWatch_RunsAtEachSave(t *testing.T) {
 	w.await("9.2 Two: 0 of 1 tests pass")
 	w.await("9.1 One no longer passes")
 	w.await("q quit")
-	fmt.Fprintln(typed, "x")
+	fmt.Fprintln(readLine, "x")
 	w.await(`Unknown key "x"`)
-	fmt.Fprintln(typed, "q")
+	fmt.Fprintln(readLine, "q")
 	go func() { _, _ = io.Copy(io.Discard, out) }()
 	if got := <-status; got != 0 {
 		t.Errorf("watch exited with status %d, want 0", got)
 	}
 }
 
-func TestWatch_ASaveEndsWhatRuns(t *testing.T) {
+func TestWatch_SaveCancelsRun(t *testing.T) {
 	l := workshop(t)
 	a, err := newApp(strings.NewReader(""), io.Discard, io.Discard)
 	if err != nil {
@@ -473,24 +473,24 @@ func TestWatch_ASaveEndsWhatRuns(t *testing.T) {
 	}
 }
 
-func TestVerify_FindsWhatIsNotProven(t *testing.T) {
+func TestVerify_ReportsProblems(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipping in short mode: compiles many small programs")
 	}
 	l := workshop(t)
-	l.says(1, "", "author", "check", "9.1").has("FAIL  texts", "found 1 incorrect solution, want at least 3",
+	l.run(1, "", "author", "check", "9.1").has("FAIL  texts", "found 1 incorrect solution, want at least 3",
 		"ok    stubs", "ok    solutions", "ok    wrong", "ok    order", "ok    alone", "ok    traces")
 	fixture.Write(t, l.root, one, "package one\n\nfunc Do(int) error { return nil }\n")
-	l.says(0, "", "verify", "-stubs", "-wrong").lacks("texts") // the learner's own code is ignored
-	l.says(1, "", "verify", "-texts").has("01_one/one.go does not match the solution")
+	l.run(0, "", "verify", "-stubs", "-wrong").excludes("texts") // the learner's own code is ignored
+	l.run(1, "", "verify", "-texts").has("01_one/one.go does not match the solution")
 }
 
 func TestWords(t *testing.T) {
 	for test, want := range map[string]string{
-		"TestRegister_TheFirstStays":        "Register: the first stays",
-		"TestApply_ALateEventRevivesNobody": "Apply: a late event revives nobody",
-		"TestGet_PIDCacheIsAskedFirst":      "Get: PID cache is asked first",
-		"TestLocate":                        "locate",
+		"TestRegister_KeepsFirst":       "Register: keeps first",
+		"TestApply_ALateEventIsIgnored": "Apply: a late event is ignored",
+		"TestGet_PIDCacheIsAskedFirst":  "Get: PID cache is asked first",
+		"TestLocate":                    "locate",
 	} {
 		if got := words(test); got != want {
 			t.Errorf("words(%s) = %q, want %q", test, got, want)

@@ -12,7 +12,7 @@ import (
 
 // A learner's first command compiles this program, so it should depend on as few modules
 // as possible. Each one has to be downloaded first.
-func TestWorkshop_IsSoonCompiled(t *testing.T) {
+func TestWorkshop_HasFewDependencies(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", ".").Output()
 	require.NoError(t, err)
 	modules := strings.Fields(string(out))

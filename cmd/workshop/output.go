@@ -14,18 +14,18 @@ import (
 
 // ANSI text attributes, used only when the output is a terminal.
 const (
-	plainly = "0"
-	bold    = "1"
-	faint   = "2"
-	red     = "31"
-	green   = "32"
+	normal = "0"
+	bold   = "1"
+	faint  = "2"
+	red    = "31"
+	green  = "32"
 )
 
-func (a *app) paint(colour, text string) string {
+func (a *app) paint(color, text string) string {
 	if !a.color || text == "" {
 		return text
 	}
-	return "\x1b[" + colour + "m" + text + "\x1b[0m"
+	return "\x1b[" + color + "m" + text + "\x1b[0m"
 }
 
 // note shows a one-line status message on a terminal until erase is called.
@@ -53,13 +53,13 @@ func title(e *course.Exercise) string { return e.ID + " " + e.Title }
 func words(test string) string {
 	subject, claim, found := strings.Cut(strings.TrimPrefix(test, "Test"), "_")
 	if !found {
-		return apart(subject)
+		return splitCamelCase(subject)
 	}
-	return subject + ": " + apart(claim)
+	return subject + ": " + splitCamelCase(claim)
 }
 
-// apart splits a CamelCase string into lowercase words, leaving acronyms in capitals.
-func apart(s string) string {
+// splitCamelCase splits a CamelCase string into lowercase words, leaving acronyms in capitals.
+func splitCamelCase(s string) string {
 	runes := []rune(s)
 	capital := func(i int) bool { return i >= 0 && i < len(runes) && unicode.IsUpper(runes[i]) }
 	small := func(i int) bool { return i < len(runes) && !unicode.IsUpper(runes[i]) }
@@ -88,8 +88,8 @@ func (a *app) result(r *suite.Result) error {
 	}
 	if r.Solved() {
 		fmt.Fprintf(a.out, "%s %s\n", a.paint(bold, title(e)+":"), a.paint(green, fmt.Sprintf("all %d tests pass", len(r.Tests))))
-		if a.unraced != "" {
-			fmt.Fprintln(a.out, a.fill("Not checked for data races: "+a.unraced, ""))
+		if a.raceSkipReason != "" {
+			fmt.Fprintln(a.out, a.wrap("Not checked for data races: "+a.raceSkipReason, ""))
 		}
 		return nil
 	}
@@ -105,24 +105,24 @@ func (a *app) result(r *suite.Result) error {
 	for _, line := range first.Output {
 		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
 	}
-	b, err := misconception.Behind(r)
+	b, err := misconception.Match(r)
 	if err != nil || b == nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "\n%s\n%s\n", a.fill("You may be assuming "+b.Text, ""), a.fill("Ask yourself: "+b.Question, ""))
+	fmt.Fprintf(a.out, "\n%s\n%s\n", a.wrap("You may be assuming "+b.Text, ""), a.wrap("Ask yourself: "+b.Question, ""))
 	return nil
 }
 
 // interrupted explains why the tests could not run to completion. If the last test had
 // already failed, its report comes first, because the crash may be only a consequence.
-func (a *app) interrupted(r *suite.Result, v *diagnose.Verdict) {
+func (a *app) interrupted(r *suite.Result, v *diagnose.Diagnosis) {
 	last, story := r.Last(), []string(nil)
 	if last != nil {
 		story = last.Story()
 	}
 	if len(story) == 0 {
 		fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, v.Kind.Title()))
-		a.verdict(v, last)
+		a.printDiagnosis(v, last)
 		return
 	}
 	fmt.Fprintf(a.out, "%s %s\n\n", a.paint(bold, title(r.Exercise)+":"), a.paint(red, "a test failed, and the rest could not run"))
@@ -131,28 +131,28 @@ func (a *app) interrupted(r *suite.Result, v *diagnose.Verdict) {
 		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
 	}
 	fmt.Fprintf(a.out, "\nAfter that failure: %s\n", a.paint(red, v.Kind.Title()))
-	a.verdict(v, nil)
+	a.printDiagnosis(v, nil)
 }
 
 func (a *app) line(t *suite.Test, name string) {
-	mark, colour := "-", faint // did not run
+	mark, color := "-", faint // did not run
 	if t != nil {
 		switch t.Ended {
 		case suite.Passed:
-			mark, colour = "ok", green
+			mark, color = "ok", green
 		case suite.Skipped:
 			mark = "skip"
 		case suite.Failed:
-			mark, colour = "FAIL", red
+			mark, color = "FAIL", red
 		}
 	}
-	fmt.Fprintf(a.out, "  %s %s\n", a.paint(colour, fmt.Sprintf("%-5s", mark)), words(name))
+	fmt.Fprintf(a.out, "  %s %s\n", a.paint(color, fmt.Sprintf("%-5s", mark)), words(name))
 }
 
-// verdict prints v and, if in is not nil, the test in which it happened and that test's
+// printDiagnosis prints v and, if in is not nil, the test in which it happened and that test's
 // last steps.
-func (a *app) verdict(v *diagnose.Verdict, in *suite.Test) {
-	fmt.Fprintln(a.out, a.fill(v.Sentence, "  "))
+func (a *app) printDiagnosis(v *diagnose.Diagnosis, in *suite.Test) {
+	fmt.Fprintln(a.out, a.wrap(v.Message, "  "))
 	for _, where := range v.Where {
 		fmt.Fprintf(a.out, "    %s\n", a.paint(faint, where))
 	}
@@ -163,7 +163,7 @@ func (a *app) verdict(v *diagnose.Verdict, in *suite.Test) {
 		}
 		fmt.Fprintln(a.out)
 		for _, step := range in.Steps {
-			fmt.Fprintln(a.out, a.fill(step, "    "))
+			fmt.Fprintln(a.out, a.wrap(step, "    "))
 		}
 	}
 	if v.Kind != diagnose.Untested {

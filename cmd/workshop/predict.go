@@ -26,7 +26,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)), a.fill("How likely is each test to pass with your "+
+	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)), a.wrap("How likely is each test to pass with your "+
 		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))
 	for i, name := range e.Tests {
@@ -39,7 +39,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.tell(ctx, r)
+	a.notifyRoom(ctx, r)
 	score := 0.0
 	for i, name := range e.Tests {
 		outcome, actual := "FAIL", 0.0
@@ -69,7 +69,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 func (a *app) percent(ctx context.Context, question string) (float64, error) {
 	for {
 		fmt.Fprintf(a.out, "  %s? ", question)
-		answer, err := a.typed(ctx)
+		answer, err := a.readLine(ctx)
 		if ctx.Err() != nil {
 			return 0, ctx.Err()
 		}

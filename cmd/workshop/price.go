@@ -32,7 +32,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if !e.Priced() {
+	if !e.HasCostMetrics() {
 		fmt.Fprintf(a.out, "%s has no cost metrics.\nThese exercises do: %s.\n",
 			title(e), strings.Join(a.priced(), ", "))
 		return nil
@@ -46,7 +46,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	} else if s != passed {
 		fmt.Fprintf(a.out, "%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			title(e), e.ID)
-		return errRed
+		return errFailed
 	}
 	yours, err := a.price(ctx, e, new(variant.Plan))
 	if err != nil {
@@ -60,14 +60,14 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.priceTag(e, yours, ours)
+	a.printCosts(e, yours, ours)
 	return nil
 }
 
 // priced returns the IDs of the exercises that have cost metrics.
 func (a *app) priced() (ids []string) {
 	for _, e := range a.course.Exercises() {
-		if e.Priced() {
+		if e.HasCostMetrics() {
 			ids = append(ids, e.ID)
 		}
 	}
@@ -82,7 +82,7 @@ func (a *app) newestPriced() (newest *course.Exercise, err error) {
 	}
 	var last time.Time
 	for _, e := range a.course.Exercises() {
-		if !e.Priced() || !p.Exercises[e.ID].Last.After(last) {
+		if !e.HasCostMetrics() || !p.Exercises[e.ID].Last.After(last) {
 			continue
 		}
 		if s, err := a.state(e, p); err != nil {
@@ -120,9 +120,9 @@ func (a *app) price(ctx context.Context, e *course.Exercise, plan *variant.Plan)
 	return p, nil
 }
 
-// priceTag prints both sets of metrics as a table, followed by explanations.
-func (a *app) priceTag(e *course.Exercise, yours, ours *suite.Price) {
-	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)+": cost metrics"), a.fill(yours.Scenario, ""))
+// printCosts prints both sets of metrics as a table, followed by explanations.
+func (a *app) printCosts(e *course.Exercise, yours, ours *suite.Price) {
+	fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, title(e)+": cost metrics"), a.wrap(yours.Scenario, ""))
 	rows := [][]string{{"", "yours", "solution", "minimum"}}
 	for i, c := range yours.Costs {
 		rows = append(rows, []string{c.What, amount(c, c.Is), amount(c, ours.Costs[i].Is), amount(c, c.Least)})
@@ -141,18 +141,18 @@ func (a *app) priceTag(e *course.Exercise, yours, ours *suite.Price) {
 			names = ""
 		}
 	}
-	if yours.Unsteady {
-		fmt.Fprintln(a.out, "\n"+a.fill("Your code's cost varies between runs. These numbers are from a single run.", ""))
+	if yours.Nondeterministic {
+		fmt.Fprintln(a.out, "\n"+a.wrap("Your code's cost varies between runs. These numbers are from a single run.", ""))
 	}
 }
 
 // notes explains a metric's minimum and the cause of any cost above it.
 func (a *app) notes(yours, ours suite.Cost) string {
-	least := a.remark("minimum", yours.Why)
+	minimum := a.remark("minimum", yours.Why)
 	if yours.Source == ours.Source {
-		return least + a.remark("both", ours.Source)
+		return minimum + a.remark("both", ours.Source)
 	}
-	return least + a.remark("yours", yours.Source) + a.remark("solution", ours.Source)
+	return minimum + a.remark("yours", yours.Source) + a.remark("solution", ours.Source)
 }
 
 // amount formats n in the unit of c.
@@ -193,5 +193,5 @@ func (a *app) remark(word, text string) string {
 	if text == "" {
 		return ""
 	}
-	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(a.fill(text, indent), indent) + "\n"
+	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(a.wrap(text, indent), indent) + "\n"
 }

@@ -19,24 +19,24 @@ import (
 )
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "Somebody calls Do.", func(_ *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
+	price.Tag(t, "The test calls Do.", func(_ *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 		s.Need(one.Do(1), story.Failure{Happened: "Do failed."})
 		return []price.Cost{{What: "calls", Is: 12345, Least: 1, Why: "one is enough.", Source: "the others are for safety."}}
 	})
 }
 `
 
-func TestPrice_IsForWhatWorks(t *testing.T) {
+func TestPrice_RequiresPassingCode(t *testing.T) {
 	l := workshop(t)
-	l.says(1, "", "price").has("first solve an exercise that has cost metrics")
+	l.run(1, "", "price").has("first solve an exercise that has cost metrics")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag)
-	l.says(1, "", "price", "9.1").has("9.1 One must pass its tests", "go tool workshop test 9.1")
-	l.says(0, "", "price", "9.2").has("9.2 Two has no cost metrics", "These exercises do: 9.1.")
+	l.run(1, "", "price", "9.1").has("9.1 One must pass its tests", "go tool workshop test 9.1")
+	l.run(0, "", "price", "9.2").has("9.2 Two has no cost metrics", "These exercises do: 9.1.")
 	l.solve()
-	l.says(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics:    go tool workshop price 9.1").lacks("git checkout")
-	l.says(0, "", "price").has("9.1 One: cost metrics", "Somebody calls Do.",
+	l.run(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics:    go tool workshop price 9.1").excludes("git checkout")
+	l.run(0, "", "price").has("9.1 One: cost metrics", "The test calls Do.",
 		"yours  solution  minimum\n  calls  12,345    12,345        1\n", "minimum   one is enough.", "both      the others are for safety.")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag+"\nvar broken int = \"\"\n")
-	l.says(0, "", "list").has("done     9.1") // cost metrics do not affect progress
-	l.says(1, "", "price", "9.1").has("cannot measure costs", "price_test.go:19")
+	l.run(0, "", "list").has("done     9.1") // cost metrics do not affect progress
+	l.run(1, "", "price", "9.1").has("cannot measure costs", "price_test.go:19")
 }

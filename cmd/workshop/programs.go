@@ -46,7 +46,7 @@ func slides(ctx context.Context, a *app, args []string) error {
 func (a *app) program(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = filepath.Join(a.course.Root, dir)
-	cmd.Stdout, cmd.Stderr = a.out, a.faults
+	cmd.Stdout, cmd.Stderr = a.out, a.stderr
 	const grace = 10 * time.Second // time for the demo to stop its members
 	cmd.Cancel = func() error {
 		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where Ctrl-C reaches the program directly
@@ -58,7 +58,7 @@ func (a *app) program(ctx context.Context, dir, name string, args ...string) err
 		return ctx.Err()
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return errRed // the program has printed its own error
+		return errFailed // the program has printed its own error
 	}
 	return err
 }

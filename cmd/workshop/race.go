@@ -12,7 +12,7 @@ import (
 
 // races reruns the passing exercises with the race detector and replaces the result of
 // any that has a data race, since such code does not count as solved. If the detector
-// cannot run, races records the reason in a.unraced.
+// cannot run, races records the reason in a.raceSkipReason.
 func (a *app) races(ctx context.Context, results []*suite.Result) error {
 	var green []*course.Exercise
 	for _, r := range results {
@@ -20,19 +20,19 @@ func (a *app) races(ctx context.Context, results []*suite.Result) error {
 			green = append(green, r.Exercise)
 		}
 	}
-	a.unraced = ""
+	a.raceSkipReason = ""
 	if len(green) == 0 {
 		return nil
 	}
 	if !a.detector() {
-		a.unraced = "no C compiler was found. Install gcc or clang, then run the tests again."
+		a.raceSkipReason = "no C compiler was found. Install gcc or clang, then run the tests again."
 		return ctx.Err()
 	}
 	a.note("Tests pass. Checking for data races, which takes a minute the first time…")
 	defer a.erase()
 	raced, err := suite.Run(ctx, a.course.Root, green, suite.Options{Race: true})
 	if err != nil {
-		a.unraced = err.Error() // unsupported platform, or not enough disk space
+		a.raceSkipReason = err.Error() // unsupported platform, or not enough disk space
 		return ctx.Err()
 	}
 	for _, again := range raced {

@@ -6,7 +6,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
-func TestLearner_ADataRaceIsNotGreen(t *testing.T) {
+func TestLearner_DataRaceFails(t *testing.T) {
 	l := workshop(t)
 	if !detects(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
@@ -28,15 +28,15 @@ func TestDo_RejectsNegative(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nvar calls int\n\nfunc Do(int) error {\n\tcalls++\n\treturn nil\n}\n")
-	l.says(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
-	l.says(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
-	l.says(0, "", "list").lacks("done")
+	l.run(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
+	l.run(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
+	l.run(0, "", "list").excludes("done")
 }
 
 // A learner-written test runs in a subprocess, and its data races must be reported too.
-func TestLearner_ADataRaceOfATestIsNotGreen(t *testing.T) {
+func TestLearner_DataRaceInOwnTestFails(t *testing.T) {
 	l := workshop(t)
 	if !detects(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
@@ -58,7 +58,7 @@ func TestDo_RejectsNegative(t *testing.T) {
 	b.Accepts("right", story.Failure{Happened: "It is.", Lesson: "Is it?"})
 }
 `)
-	l.says(0, "", "author", "stubs", "9.1") // updates the test checksums
+	l.run(0, "", "author", "stubs", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, `package one
 
 import (
@@ -75,6 +75,6 @@ func TestIt(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.says(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
-	l.says(0, "", "list").lacks("done")
+	l.run(1, "", "test").has("9.1 One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
+	l.run(0, "", "list").excludes("done")
 }

@@ -27,9 +27,9 @@ func (a *app) recheck(ctx context.Context) error {
 	if err != nil || len(stale) == 0 {
 		return nil //nolint:nilerr // the command itself reports unreadable files
 	}
-	fmt.Fprintln(a.faults, a.fill("The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…", ""))
+	fmt.Fprintln(a.stderr, a.wrap("The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes…", ""))
 	if _, err := a.grade(ctx, stale); err != nil && ctx.Err() == nil {
-		fmt.Fprintln(a.faults, err)
+		fmt.Fprintln(a.stderr, err)
 	}
 	return ctx.Err()
 }
@@ -51,7 +51,7 @@ func (a *app) stale() ([]*course.Exercise, error) {
 		if err != nil {
 			return nil, err
 		}
-		modified, err := checksum.Broken(e)
+		modified, err := checksum.Changes(e)
 		if err != nil {
 			return nil, err
 		}

@@ -19,8 +19,8 @@ func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json",
 		`{"exercises": {"9.1": {"passed": "old", "hints": 2, "runs": 7}, "9.2": {"passed": "old"}}}`)
 
-	l.says(0, "", "list").has(updated, "done     9.1", "> changed  9.2") // 9.2 no longer passes
-	l.says(0, "", "list").has("done     9.1", "> changed  9.2").lacks(updated)
+	l.run(0, "", "list").has(updated, "done     9.1", "> changed  9.2") // 9.2 no longer passes
+	l.run(0, "", "list").has("done     9.1", "> changed  9.2").excludes(updated)
 
 	p, err := progress.Open(l.root).Load()
 	require.NoError(t, err)
@@ -32,15 +32,15 @@ func TestRecheck_RunsOnlyAfterUpdate(t *testing.T) {
 	const tests = "exercises_test/chapter9/01_one/one_test.go"
 	l := workshop(t)
 	l.solve()
-	l.says(0, "", "test")
+	l.run(0, "", "test")
 
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
-	l.says(0, "", "list").has("changed  9.1").lacks(updated)
+	l.run(0, "", "list").has("changed  9.1").excludes(updated)
 	fixture.Write(t, l.root, tests, fixture.Read(t, l.root, tests)+"\n// Edited.\n")
-	l.says(0, "", "list").has("changed  9.1").lacks(updated)
+	l.run(0, "", "list").has("changed  9.1").excludes(updated)
 
 	mine := fixture.Read(t, l.root, one)
-	l.says(0, "", "author", "stubs", "9.1") // updates the checksums, as a release would
+	l.run(0, "", "author", "stubs", "9.1") // updates the checksums, as a release would
 	fixture.Write(t, l.root, one, mine)
-	l.says(0, "", "list").has(updated, "done     9.1")
+	l.run(0, "", "list").has(updated, "done     9.1")
 }

@@ -72,7 +72,7 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 	for _, e := range exercises {
 		var err error
 		if broken[e], err = a.generated(ctx, e); err != nil {
-			fmt.Fprintln(a.faults, err)
+			fmt.Fprintln(a.stderr, err)
 			unknown[e] = true
 		}
 		mark, err := progress.Fingerprint(e)
@@ -112,7 +112,7 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 			a.update(r.Exercise, func(record *progress.Record) {
 				record.Tests = tests
 				if g.Solved {
-					record.Passed, record.Unraced = prints[r.Exercise], a.unraced != ""
+					record.Passed, record.RaceUnchecked = prints[r.Exercise], a.raceSkipReason != ""
 				}
 			})
 		}
@@ -126,7 +126,7 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	g := graded{ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
 		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes())}
 	var err error
-	if g.Tampered, err = checksum.Broken(e); err != nil {
+	if g.Tampered, err = checksum.Changes(e); err != nil {
 		return g, err
 	}
 	g.Solved = r.Solved() && len(g.Tampered) == 0
@@ -138,9 +138,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 		g.Tests = append(g.Tests, gradedTest{name, outcome})
 	}
 	if v := diagnose.Of(r); v != nil {
-		g.Problem = v.Sentence
+		g.Problem = v.Message
 	}
-	b, err := misconception.Behind(r)
+	b, err := misconception.Match(r)
 	if b != nil {
 		g.Misconception = b.Misconception
 	}
@@ -166,7 +166,7 @@ func (a *app) table(all []graded) {
 			g.ID, g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
 	fmt.Fprintf(a.out, "%d of %d solved.\n", solved, len(all))
-	if a.unraced != "" {
-		fmt.Fprintln(a.out, a.fill("Not checked for data races: "+a.unraced, ""))
+	if a.raceSkipReason != "" {
+		fmt.Fprintln(a.out, a.wrap("Not checked for data races: "+a.raceSkipReason, ""))
 	}
 }

@@ -44,11 +44,11 @@ func reset(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	copied, err := copyAside(e, names)
+	copied, err := backUp(e, names)
 	if err != nil {
 		return fmt.Errorf("reset failed, and nothing was changed: %w", err)
 	}
-	if err := leaveStubs(e, names); err != nil {
+	if err := restoreStubs(e, names); err != nil {
 		if copied != "" {
 			err = fmt.Errorf("%w\nYour code was saved in %s", err, copied)
 		}
@@ -65,9 +65,9 @@ func reset(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// copyAside copies the named files to a new backup directory and returns its path, or ""
+// backUp copies the named files to a new backup directory and returns its path, or ""
 // if names is empty.
-func copyAside(e *course.Exercise, names []string) (string, error) {
+func backUp(e *course.Exercise, names []string) (string, error) {
 	if len(names) == 0 {
 		return "", nil
 	}
@@ -85,10 +85,10 @@ func copyAside(e *course.Exercise, names []string) (string, error) {
 	return dir, nil
 }
 
-// leaveStubs overwrites the learner's files with the stubs, then removes generated files
+// restoreStubs overwrites the learner's files with the stubs, then removes generated files
 // and any other files that were backed up. A file that cannot be written is left
 // unchanged, as is a file created since the backup.
-func leaveStubs(e *course.Exercise, copied []string) error {
+func restoreStubs(e *course.Exercise, copied []string) error {
 	if err := writeStubs(e); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // An editor may create a file while the others are being backed up.
-func TestLeaveStubs_RemovesWhatWasCopied(t *testing.T) {
+func TestRestoreStubs_RemovesOnlyBackedUpFiles(t *testing.T) {
 	l := workshop(t)
 	const dir = "chapters/chapter9/01_one/"
 	stub := fixture.Read(t, l.root, one)
@@ -19,7 +19,7 @@ func TestLeaveStubs_RemovesWhatWasCopied(t *testing.T) {
 	fixture.Write(t, l.root, dir+"later.go", "package one\n\nvar later int\n")
 	c, err := course.Load(l.root)
 	require.NoError(t, err)
-	require.NoError(t, leaveStubs(c.Exercises()[0], []string{"copied.go", "gone.go", "one.go"}))
+	require.NoError(t, restoreStubs(c.Exercises()[0], []string{"copied.go", "gone.go", "one.go"}))
 	require.Equal(t, stub, fixture.Read(t, l.root, one))
 	require.NoFileExists(t, dir+"copied.go")
 	require.Equal(t, "package one\n\nvar later int\n", fixture.Read(t, l.root, dir+"later.go"))

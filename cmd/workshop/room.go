@@ -19,12 +19,12 @@ import (
 
 // openRoom serves the instructor's page until ctx is done.
 func openRoom(ctx context.Context, a *app, args []string) error {
-	address, anew, rehearse := ":"+room.Port, false, 0
+	address, fresh, rehearse := ":"+room.Port, false, 0
 	rest, err := flags("room", args, func(f *flag.FlagSet) {
 		f.StringVar(&address, "http", address, "`address` to listen on; without a host, all interfaces")
-		f.BoolVar(&anew, "new", false, "start an empty room with a new join code instead of restoring today's room")
+		f.BoolVar(&fresh, "new", false, "start an empty room with a new join code instead of restoring today's room")
 		f.Func("rehearse", "preview the page with `n` simulated learners, on this machine only", func(text string) (err error) {
-			rehearse, err = room.Crowd(text)
+			rehearse, err = room.ParseLearnerCount(text)
 			return err
 		})
 	})
@@ -42,7 +42,7 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 	if rehearse != 0 {
 		return a.rehearse(ctx, address, rehearse)
 	}
-	if anew {
+	if fresh {
 		if err := room.Forget(a.course.Root); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 		"run to join:\n\n  %s\n\n",
 		r.Page(l), a.paint(bold, r.Line()))
 	if others := room.Addresses(); len(others) > 1 && strings.HasPrefix(address, ":") {
-		fmt.Fprintln(a.out, a.fill("This machine has several addresses. If learners can't reach this one, try: go tool "+
+		fmt.Fprintln(a.out, a.wrap("This machine has several addresses. If learners can't reach this one, try: go tool "+
 			"workshop room -http "+others[1], "")+"\n")
 	}
 	fmt.Fprintln(a.out, "Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
@@ -118,8 +118,8 @@ func join(ctx context.Context, a *app, args []string) error {
 	}
 	sign := ""
 	if seat != 0 {
-		if seat < 1 || seat > room.MostSeat {
-			return &usageError{fmt.Sprintf("-seat must be from 1 to %d", room.MostSeat)}
+		if seat < 1 || seat > room.MaxSeat {
+			return &usageError{fmt.Sprintf("-seat must be from 1 to %d", room.MaxSeat)}
 		}
 		sign = room.Seat(seat)
 	}
@@ -129,7 +129,7 @@ func join(ctx context.Context, a *app, args []string) error {
 	}
 	j, err := room.NewClient(nil).Join(ctx, a.course.Root, word, address, sign, where)
 	if err != nil {
-		return inWords(err, word, at)
+		return joinError(err, word, at)
 	}
 	text, err := json.Marshal(j.Record(where))
 	if err != nil {
@@ -141,21 +141,21 @@ func join(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// inWords turns an error from joining into a message that suggests a fix.
-func inWords(err error, word, address string) error {
+// joinError turns an error from joining into a message that suggests a fix.
+func joinError(err error, word, address string) error {
 	switch {
-	case errors.Is(err, room.ErrNoAnswer):
+	case errors.Is(err, room.ErrNoResponse):
 		return fmt.Errorf("no response from %s; check the address that the instructor is showing. Both machines must "+
 			"be on the same network, and some guest networks isolate their clients", address)
-	case errors.Is(err, room.ErrNoRoom):
+	case errors.Is(err, room.ErrNotRoom):
 		return fmt.Errorf("the server at %s is not a workshop room; check the address that the instructor is showing", address)
-	case errors.Is(err, room.ErrWord):
+	case errors.Is(err, room.ErrWrongCode):
 		return fmt.Errorf("the room at %s rejected the code %q; check the code and address that the instructor is showing", address, word)
 	case errors.Is(err, room.ErrBusy):
 		return fmt.Errorf("the room at %s is receiving too many requests; try again in a minute", address)
 	case errors.Is(err, room.ErrFull):
 		return fmt.Errorf("the room at %s is full", address)
-	case errors.Is(err, room.ErrOther):
+	case errors.Is(err, room.ErrUnknownExercise):
 		return errors.New("the room does not recognize your current exercise; you or the instructor may need to run \"git pull\"")
 	}
 	return err
@@ -194,9 +194,9 @@ func hand(ctx context.Context, a *app, args []string) error {
 	ahead, err := room.NewClient(nil).Hand(ctx, a.course.Root, j, up)
 	switch {
 	case err != nil && !up:
-		return fmt.Errorf("could not notify the room (%w), so your hand is still raised; try again later", shortly(err))
+		return fmt.Errorf("could not notify the room (%w), so your hand is still raised; try again later", rootCause(err))
 	case err != nil:
-		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", shortly(err))
+		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", rootCause(err))
 	case !up:
 		fmt.Fprintln(a.out, "Your hand is down.")
 	case ahead == 0:
@@ -229,9 +229,9 @@ func (a *app) at(e *course.Exercise) (room.Where, error) {
 	return room.Where{Exercise: e.ID, State: room.Working}, err
 }
 
-// tell reports a test result to the room, if the learner has joined one. It ignores
+// notifyRoom reports a test result to the room, if the learner has joined one. It ignores
 // errors, which must not interrupt the learner's work.
-func (a *app) tell(ctx context.Context, r *suite.Result) {
+func (a *app) notifyRoom(ctx context.Context, r *suite.Result) {
 	if !a.room.Begin(ctx) {
 		return
 	}
@@ -241,23 +241,23 @@ func (a *app) tell(ctx context.Context, r *suite.Result) {
 	}
 	if v := diagnose.Of(r); v != nil {
 		where.Mistake = string(v.Kind)
-	} else if b, err := misconception.Behind(r); err == nil && b != nil {
+	} else if b, err := misconception.Match(r); err == nil && b != nil {
 		where.Mistake = b.Misconception
 	}
-	a.room.Tell(ctx, where)
+	a.room.Report(ctx, where)
 }
 
-// untold prints a one-line notice if the last update did not reach the room.
-func (a *app) untold() {
+// closeReporter prints a one-line notice if the last update did not reach the room.
+func (a *app) closeReporter() {
 	if err := a.room.Close(); err != nil {
-		fmt.Fprintf(a.faults, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n", shortly(err))
+		fmt.Fprintf(a.stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n", rootCause(err))
 	}
 }
 
-// shortly returns the room error that err wraps, without network details, or err itself
+// rootCause returns the room error that err wraps, without network details, or err itself
 // if it wraps none.
-func shortly(err error) error {
-	for _, known := range []error{room.ErrNoAnswer, room.ErrNoRoom, room.ErrWord, room.ErrOther, room.ErrBusy, room.ErrFull} {
+func rootCause(err error) error {
+	for _, known := range []error{room.ErrNoResponse, room.ErrNotRoom, room.ErrWrongCode, room.ErrUnknownExercise, room.ErrBusy, room.ErrFull} {
 		if errors.Is(err, known) {
 			return known
 		}

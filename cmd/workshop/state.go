@@ -17,7 +17,7 @@ type state string
 
 const (
 	untouched state = "untouched" // still the stub
-	begun     state = "begun"
+	started   state = "begun"
 	changed   state = "changed" // passed before, but has changed since
 	passed    state = "passed"
 )
@@ -30,7 +30,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	}
 	switch r := p.Exercises[e.ID]; r.Passed {
 	case mark:
-		if r.Unraced && a.detector() {
+		if r.RaceUnchecked && a.detector() {
 			return changed, nil // the race detector has become available, so recheck
 		}
 		return passed, nil
@@ -42,7 +42,7 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	if same || err != nil {
 		return untouched, err
 	}
-	return begun, nil
+	return started, nil
 }
 
 // identical reports whether two files are equal apart from line endings.
@@ -50,7 +50,7 @@ func identical(a, b []byte) bool { return checksum.Hash(a) == checksum.Hash(b) }
 
 // isStub reports whether the learner's files for e match the stubs, according to same.
 func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
-	if !e.Written() {
+	if !e.HasCode() {
 		return true, nil
 	}
 	stubs, err := variant.Stubs(e)
@@ -100,9 +100,9 @@ func (a *app) current() (*course.Exercise, error) {
 	}
 	order := slices.Concat(all[from:], all[:from])
 	open := func(e *course.Exercise) bool { return states[e] != passed }
-	begun := func(e *course.Exercise) bool { return states[e] != untouched }
+	started := func(e *course.Exercise) bool { return states[e] != untouched }
 	for _, e := range order {
-		leftOut := e.Level == course.Stretch && slices.ContainsFunc(all[slices.Index(all, e)+1:], begun)
+		leftOut := e.Level == course.Stretch && slices.ContainsFunc(all[slices.Index(all, e)+1:], started)
 		if open(e) && !leftOut {
 			return e, nil
 		}

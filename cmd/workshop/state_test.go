@@ -12,36 +12,36 @@ import (
 )
 
 // The race detector needs a C compiler.
-func TestLearner_NobodyLookedForRaces(t *testing.T) {
+func TestLearner_WithoutRaceDetector(t *testing.T) {
 	l := workshop(t)
 	there := detects(t.Context())
 	t.Setenv("CGO_ENABLED", "0")
-	l.says(0, "", "start").has("No C compiler was found")
+	l.run(0, "", "start").has("No C compiler was found")
 	l.solve()
-	l.says(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
-	l.says(0, "", "list").has("done     9.1")
+	l.run(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
+	l.run(0, "", "list").has("done     9.1")
 	if there {
 		t.Setenv("CGO_ENABLED", "1")
-		l.says(0, "", "list").has("> changed  9.1")
-		l.says(0, "", "test", "9.1").has("all 1 tests pass").lacks("Not checked")
-		l.says(0, "", "list").has("done     9.1")
+		l.run(0, "", "list").has("> changed  9.1")
+		l.run(0, "", "test", "9.1").has("all 1 tests pass").excludes("Not checked")
+		l.run(0, "", "list").has("done     9.1")
 	}
 }
 
-func TestCurrent_NobodyIsHeldUpByWhatIsExtra(t *testing.T) {
+func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 	l := workshop(t)
 	exercises := []fixture.Exercise{
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "stretch", Tests: []string{"TestDo_RejectsNegative"}},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 	}
 	fixture.Manifest(t, l.root, exercises)
-	l.says(0, "", "next").has("You are on 9.1 One", "go tool workshop watch 9.2 (this exercise is optional)")
+	l.run(0, "", "next").has("You are on 9.1 One", "go tool workshop watch 9.2 (this exercise is optional)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.says(0, "", "next").has("You are on 9.2 Two").lacks("is optional")
+	l.run(0, "", "next").has("You are on 9.2 Two").excludes("is optional")
 }
 
 // A lab's status depends only on the exercises that it imports, not on its whole chapter.
-func TestCurrent_ALabIsAboutWhatItImports(t *testing.T) {
+func TestCurrent_LabDependsOnImports(t *testing.T) {
 	l := workshop(t)
 	tests := []string{"TestDo_RejectsNegative"}
 	fixture.Manifest(t, l.root, []fixture.Exercise{
@@ -55,7 +55,7 @@ func TestCurrent_ALabIsAboutWhatItImports(t *testing.T) {
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/uses/uses.go",
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")
 	l.solve()
-	l.says(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").has("all 1 tests pass")
 	a, err := newApp(strings.NewReader(""), io.Discard, io.Discard)
 	require.NoError(t, err)
 	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
@@ -63,13 +63,13 @@ func TestCurrent_ALabIsAboutWhatItImports(t *testing.T) {
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.says(0, "", "next").has("You are on 9.2 Two")
+	l.run(0, "", "next").has("You are on 9.2 Two")
 	now, err := a.seen()
 	require.NoError(t, err)
 	assert.Same(t, other, saved(lab, before, now), "watch should switch to the saved exercise")
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
-	l.says(0, "", "list").has("changed  9.1")
+	l.run(0, "", "list").has("changed  9.1")
 	later, err := a.seen()
 	require.NoError(t, err)
 	assert.Same(t, lab, saved(lab, now, later), "watch should stay on the lab that imports the saved exercise")

@@ -41,12 +41,12 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.tell(ctx, r)
+	a.notifyRoom(ctx, r)
 	if err := a.result(r); err != nil {
 		return err
 	}
 	if !r.Solved() {
-		return errRed
+		return errFailed
 	}
 	return a.solved(e)
 }
@@ -74,7 +74,7 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	a.note("Testing " + title(e) + " (20 s timeout)…")
 	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, o)
 	a.erase()
-	if a.unraced = ""; err == nil && o.Seed == 0 && !o.Race {
+	if a.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
 		err = a.races(ctx, results)
 	}
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 		record.Runs++
 		record.Tests = tests
 		if r.Solved() && whole && o.Seed == 0 {
-			record.Passed, record.Unraced = before, a.unraced != ""
+			record.Passed, record.RaceUnchecked = before, a.raceSkipReason != ""
 		}
 	})
 	return r, nil
@@ -109,7 +109,7 @@ func matches(e *course.Exercise, pattern string) error {
 // untouched reports whether e's tests are unmodified, and prints a warning if they are
 // not.
 func (a *app) untouched(e *course.Exercise) (bool, error) {
-	broken, err := checksum.Broken(e)
+	broken, err := checksum.Changes(e)
 	if err != nil || len(broken) == 0 {
 		return err == nil, err
 	}
@@ -126,13 +126,13 @@ func (a *app) untouched(e *course.Exercise) (bool, error) {
 	if len(added) < len(broken) {
 		text += fmt.Sprintf(" Run \"git checkout %s\" to restore them.", e.TestDir())
 	}
-	fmt.Fprintf(a.out, "%s\n\n", a.fill(text, ""))
+	fmt.Fprintf(a.out, "%s\n\n", a.wrap(text, ""))
 	return false, nil
 }
 
 // solved prints the limitations of a solved exercise and introduces the next one.
 func (a *app) solved(e *course.Exercise) error {
-	a.ledger(e)
+	a.printLimitations(e)
 	following, err := a.current()
 	if err != nil || following == e {
 		return err
@@ -143,26 +143,26 @@ func (a *app) solved(e *course.Exercise) error {
 	}
 	fmt.Fprintln(a.out)
 	if s, err := a.state(following, p); err != nil || s == passed {
-		a.farewell()
+		a.printCompletion()
 		return err
 	}
 	a.announce(following)
 	return nil
 }
 
-// ledger prints what an exercise does not guarantee, and the commands for comparing
+// printLimitations prints what an exercise does not guarantee, and the commands for comparing
 // solutions.
-func (a *app) ledger(e *course.Exercise) {
+func (a *app) printLimitations(e *course.Exercise) {
 	text, err := os.ReadFile(e.Path(e.LearnerDir(), "README.md"))
 	if err == nil {
 		if not := section(string(text), "## What this does not guarantee"); not != "" {
-			fmt.Fprintf(a.out, "\nWhat this does not guarantee:\n%s\n", a.fill(not, "  "))
+			fmt.Fprintf(a.out, "\nWhat this does not guarantee:\n%s\n", a.wrap(not, "  "))
 		}
 	}
-	if e.Written() {
+	if e.HasCode() {
 		fmt.Fprintf(a.out, "\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
 	}
-	if e.Priced() {
+	if e.HasCostMetrics() {
 		fmt.Fprintf(a.out, "See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
 	}
 }
@@ -208,7 +208,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	if r.Ended != suite.Passed {
-		return errRed
+		return errFailed
 	}
 	return nil
 }

@@ -14,11 +14,11 @@ import (
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
 func verify(ctx context.Context, a *app, args []string) error {
-	p := &selfcheck.Prover{Course: a.course, Tell: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
+	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { fmt.Fprintf(a.out, "      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
 	names, err := flags("verify", args, func(f *flag.FlagSet) {
 		for _, one := range p.All() {
-			chosen[one.Name] = f.Bool(one.Name, false, one.Says)
+			chosen[one.Name] = f.Bool(one.Name, false, one.Property)
 		}
 		f.IntVar(&p.Seeds, "seeds", 0, "number of `seeds` to run per test; 0 means each test's default")
 		f.BoolVar(&p.Race, "race", false, "run solutions with the race detector")
@@ -42,32 +42,32 @@ func verify(ctx context.Context, a *app, args []string) error {
 		if some && !*chosen[one.Name] || !some && one.Slow {
 			continue
 		}
-		ok, err := a.prove(ctx, one)
+		ok, err := a.runCheck(ctx, one)
 		if err != nil {
 			return err
 		}
 		red = red || !ok
 	}
 	if red {
-		return errRed
+		return errFailed
 	}
 	return nil
 }
 
-// prove runs one check, prints its result, and reports whether it passed.
-func (a *app) prove(ctx context.Context, one selfcheck.Proof) (ok bool, err error) {
+// runCheck runs one check, prints its result, and reports whether it passed.
+func (a *app) runCheck(ctx context.Context, one selfcheck.Check) (ok bool, err error) {
 	began := time.Now()
 	found, err := one.Run(ctx)
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", one.Name, err)
 	}
 	took := time.Since(began).Round(100 * time.Millisecond)
-	if len(found.Faults) == 0 {
+	if len(found.Problems) == 0 {
 		fmt.Fprintf(a.out, "ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
 		return true, nil
 	}
-	fmt.Fprintf(a.out, "FAIL  %-10s expected: %s (%v)\n", one.Name, one.Says, took)
-	for _, fault := range found.Faults {
+	fmt.Fprintf(a.out, "FAIL  %-10s expected: %s (%v)\n", one.Name, one.Property, took)
+	for _, fault := range found.Problems {
 		fmt.Fprintf(a.out, "      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
 	}
 	return false, nil

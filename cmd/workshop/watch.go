@@ -39,7 +39,7 @@ func watch(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 		e, seen = saved(e, seen, now), now
-		err = a.untilSaved(ctx, seen, func(ctx context.Context) error { return a.look(ctx, e) })
+		err = a.untilSaved(ctx, seen, func(ctx context.Context) error { return a.runAndShow(ctx, e) })
 		if errors.Is(err, errSaved) {
 			continue
 		}
@@ -65,11 +65,11 @@ func watch(ctx context.Context, a *app, args []string) error {
 func saved(e *course.Exercise, before, now map[*course.Exercise]string) *course.Exercise {
 	var changed []*course.Exercise
 	for one, mark := range now {
-		if old, known := before[one]; known && old != mark && one.Written() {
+		if old, known := before[one]; known && old != mark && one.HasCode() {
 			changed = append(changed, one)
 		}
 	}
-	if len(changed) != 1 || !e.Written() && before[e] != now[e] {
+	if len(changed) != 1 || !e.HasCode() && before[e] != now[e] {
 		return e
 	}
 	return changed[0]
@@ -131,9 +131,9 @@ func (a *app) seen() (map[*course.Exercise]string, error) {
 	return prints, nil
 }
 
-// look runs e's tests and prints the result, then rechecks any previously passing
+// runAndShow runs e's tests and prints the result, then rechecks any previously passing
 // exercises that have changed.
-func (a *app) look(ctx context.Context, e *course.Exercise) error {
+func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	if a.screen {
 		fmt.Fprint(a.out, "\x1b[H\x1b[2J") // clear the screen
 	}
@@ -141,7 +141,7 @@ func (a *app) look(ctx context.Context, e *course.Exercise) error {
 	if err != nil {
 		return err
 	}
-	a.tell(ctx, r)
+	a.notifyRoom(ctx, r)
 	if err := a.result(r); err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (a *app) look(ctx context.Context, e *course.Exercise) error {
 	}
 	moves := "h hint, r run, l list, q quit"
 	if r.Solved() {
-		a.ledger(e)
+		a.printLimitations(e)
 		moves = "n next, " + moves
 	}
 	if a.room.Begin(ctx) {

@@ -9,20 +9,20 @@ import (
 // textWidth is the maximum width of wrapped text. It fits an 80-column terminal.
 const textWidth = 78
 
-// leastWidth is the minimum width of wrapped text, however narrow the terminal is.
-const leastWidth = 20
+// minWidth is the minimum width of wrapped text, however narrow the terminal is.
+const minWidth = 20
 
 var (
 	item = regexp.MustCompile(`^ *(?:-|\d+\.) `)
 	link = regexp.MustCompile("`[^`]*`|" + `\[([^\]]+)\]\([^)]+\)`) // also matches code spans, to skip their brackets
 )
 
-// fill wraps text to fit the learner's terminal.
-func (a *app) fill(text, indent string) string {
+// wrap wraps text to fit the learner's terminal.
+func (a *app) wrap(text, indent string) string {
 	if a.width == 0 {
-		return fill(text, indent, textWidth)
+		return wrap(text, indent, textWidth)
 	}
-	return fill(text, indent, min(textWidth, max(a.width-1, leastWidth)))
+	return wrap(text, indent, min(textWidth, max(a.width-1, minWidth)))
 }
 
 // unlink replaces each Markdown link in line with the link's text.
@@ -35,14 +35,14 @@ func unlink(line string) string {
 	})
 }
 
-// fill rewraps Markdown text to the given width and indents each line. It drops code
+// wrap rewraps Markdown text to the given width and indents each line. It drops code
 // fences and link targets, and keeps the line breaks in code and tables. Any other line
 // exceeds width only if a single word does.
-func fill(text, indent string, width int) string {
+func wrap(text, indent string, width int) string {
 	var out, words []string
 	hang := ""
 	flush := func() {
-		out = append(out, lay(words, indent, hang, width)...)
+		out = append(out, layOut(words, indent, hang, width)...)
 		words, hang = nil, ""
 	}
 	fenced := false
@@ -67,9 +67,9 @@ func fill(text, indent string, width int) string {
 	return strings.Join(out, "\n")
 }
 
-// lay arranges words into lines. Every line starts with indent, and continuation lines
+// layOut arranges words into lines. Every line starts with indent, and continuation lines
 // also get hang.
-func lay(words []string, indent, hang string, width int) (lines []string) {
+func layOut(words []string, indent, hang string, width int) (lines []string) {
 	line, begin := "", indent
 	for _, word := range words {
 		switch {

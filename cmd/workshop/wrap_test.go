@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-func TestFill(t *testing.T) {
+func TestWrap(t *testing.T) {
 	for _, row := range []struct{ name, text, want string }{
 		{"long line", "One two three four five six seven eight nine ten eleven twelve thirteen fourteen fifteen sixteen.",
 			"  One two three four five six seven eight nine ten eleven twelve thirteen\n  fourteen fifteen sixteen."},
@@ -14,12 +14,12 @@ func TestFill(t *testing.T) {
 		{"brackets in code are not a link", "Use `errors.AsType[*actor.RejectedError](err)`, see [doc](x).", "  Use `errors.AsType[*actor.RejectedError](err)`, see doc."},
 		{"nothing", "", ""},
 	} {
-		if got := fill(row.text, "  ", textWidth); got != row.want {
-			t.Errorf("%s: fill = \n%s\nwant\n%s", row.name, got, row.want)
+		if got := wrap(row.text, "  ", textWidth); got != row.want {
+			t.Errorf("%s: wrap = \n%s\nwant\n%s", row.name, got, row.want)
 		}
 	}
 	narrow := &app{width: 24}
-	if got, want := narrow.fill("One two three four five six.", "  "), "  One two three four\n  five six."; got != want {
-		t.Errorf("fill for a narrow terminal =\n%s\nwant\n%s", got, want)
+	if got, want := narrow.wrap("One two three four five six.", "  "), "  One two three four\n  five six."; got != want {
+		t.Errorf("wrap for a narrow terminal =\n%s\nwant\n%s", got, want)
 	}
 }

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-func TestInterrupt_IsWhatAProgramCatches(t *testing.T) {
+func TestInterrupt_DeliversSignal(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), "CONSOLE_TEST_WAITS=1")
 	console.Group(cmd)
@@ -52,7 +52,7 @@ func TestInterrupt_IsWhatAProgramCatches(t *testing.T) {
 	}
 }
 
-func TestScreen_IsNoFile(t *testing.T) {
+func TestScreen_FalseForFile(t *testing.T) {
 	file, err := os.CreateTemp(t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)

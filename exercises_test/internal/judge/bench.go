@@ -43,7 +43,7 @@ func (b Bench) Accepts(subject string, f story.Failure) {
 	if o.Ending == Passed {
 		return
 	}
-	if o.left() {
+	if o.leaked() {
 		f.Misconception, f.Happened = b.Leaves, "A goroutine that your test started in a bubble was still running or "+
 			"blocked when the test returned."
 		f.Lesson = "A bubble can't end until all of its goroutines have exited. Does your test close everything that it opens?"

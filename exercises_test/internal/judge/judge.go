@@ -29,9 +29,9 @@ type Subject struct {
 // variable is the environment variable that tells a subprocess which subject to test.
 const variable = "WORKSHOP_JUDGE"
 
-// patience is the timeout of one run. The tests use virtual time, so they finish well
+// timeout is the timeout of one run. The tests use virtual time, so they finish well
 // within it.
-const patience = 10 * time.Second
+const timeout = 10 * time.Second
 
 // Main runs the tests in m and exits. In a subprocess started by [Try], it runs only the
 // learner's test against the selected subject.
@@ -59,23 +59,23 @@ func timed(test func(t *testing.T)) func(t *testing.T) {
 	}
 }
 
-// tries caches the outcome for each subject. It can be global because each test binary
+// outcomes caches the outcome for each subject. It can be global because each test binary
 // judges a single learner test.
-var tries sync.Map // subject name → func() Outcome
+var outcomes sync.Map // subject name → func() Outcome
 
 // Try runs the learner's test against the named subject. The outcome is cached for the
 // life of the process.
 func Try(t testing.TB, name string) Outcome {
 	t.Helper()
-	once, _ := tries.LoadOrStore(name, sync.OnceValue(func() Outcome { return try(t.Context(), name) }))
+	once, _ := outcomes.LoadOrStore(name, sync.OnceValue(func() Outcome { return try(t.Context(), name) }))
 	return once.(func() Outcome)()
 }
 
 func try(ctx context.Context, name string) Outcome {
-	ctx, cancel := context.WithTimeout(ctx, patience+time.Second)
+	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	// The subprocess needs its own timeout in case this process is killed.
-	cmd := exec.CommandContext(ctx, os.Args[0], "-test.timeout="+patience.String())
+	cmd := exec.CommandContext(ctx, os.Args[0], "-test.timeout="+timeout.String())
 	cmd.Env = append(os.Environ(), variable+"="+name, "GORACE=atexit_sleep_ms=10")
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()

@@ -27,8 +27,8 @@ const (
 	Unwritten Ending = "unwritten" // the test is still a stub
 )
 
-// left reports whether the test leaked a goroutine from its bubble.
-func (o Outcome) left() bool {
+// leaked reports whether the test leaked a goroutine from its bubble.
+func (o Outcome) leaked() bool {
 	return strings.Contains(strings.Join(o.Said, " "), "main bubble goroutine has exited but blocked goroutines remain")
 }
 
@@ -48,11 +48,11 @@ func outcomeOf(output string, err error, late bool) Outcome {
 	var block []string
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(line, "\r\n")
-		if strings.Contains(line, "\tError Trace:") || len(block) > 0 && ofTestify(line) {
+		if strings.Contains(line, "\tError Trace:") || len(block) > 0 && isTestifyLine(line) {
 			block = append(block, line)
 			continue
 		}
-		o.Said = append(o.Said, plain(block)...)
+		o.Said = append(o.Said, condense(block)...)
 		block = nil
 		if took, ok := strings.CutPrefix(line, tookMark); ok {
 			us, _ := strconv.ParseInt(took, 10, 64)
@@ -64,7 +64,7 @@ func outcomeOf(output string, err error, late bool) Outcome {
 			o.Said = append(o.Said, text)
 		}
 	}
-	o.Said = append(o.Said, plain(block)...)
+	o.Said = append(o.Said, condense(block)...)
 	switch {
 	case late, strings.Contains(output, "panic: test timed out"):
 		o.Ending = Hung
@@ -101,8 +101,8 @@ func panicOf(said []string) string {
 	return ""
 }
 
-// learners matches a stack frame in the learner's code.
-var learners = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
+// learnerFrame matches a stack frame in the learner's code.
+var learnerFrame = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
 
 // hangOf describes where a hung test is blocked.
 func hangOf(said []string) string {
@@ -111,11 +111,11 @@ func hangOf(said []string) string {
 		if strings.HasPrefix(line, "goroutine ") {
 			outside = strings.Contains(line, "[synctest.Run")
 		}
-		if frame := learners.FindStringSubmatch(line); frame != nil && !outside {
-			return frame[1] + " was still blocked after " + patience.String()
+		if frame := learnerFrame.FindStringSubmatch(line); frame != nil && !outside {
+			return frame[1] + " was still blocked after " + timeout.String()
 		}
 	}
-	return "did not finish within " + patience.String()
+	return "did not finish within " + timeout.String()
 }
 
 // Mentions reports whether the test's output contains word.
@@ -128,10 +128,10 @@ func (o Outcome) String() string {
 	if len(o.Said) == 0 {
 		return string(o.Ending)
 	}
-	const most = 200
+	const maxLength = 200
 	said := strings.ReplaceAll(strings.Join(o.Said, "; "), ":; ", ": ")
-	if runes := []rune(said); len(runes) > most {
-		said = string(runes[:most]) + " …"
+	if runes := []rune(said); len(runes) > maxLength {
+		said = string(runes[:maxLength]) + " …"
 	}
 	return string(o.Ending) + ": " + said
 }

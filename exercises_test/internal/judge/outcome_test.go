@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestOutcome_WhatTestifySays(t *testing.T) {
+func TestOutcome_CondensesTestifyOutput(t *testing.T) {
 	const equal = `--- FAIL: TestYours (0.00s)
     catch.go:39: 
         	Error Trace:	/home/ada/workshop/chapters/chapter5/03_catch/catch.go:39
@@ -50,7 +50,7 @@ FAIL
 	}
 }
 
-func TestOutcome_WhereATestHangs(t *testing.T) {
+func TestOutcome_LocatesHang(t *testing.T) {
 	const inABubble = `panic: test timed out after 10s
 	running tests:
 		TestYours (10s)

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// plain condenses a testify failure, given as the lines that go test printed. It returns
+// condense condenses a testify failure, given as the lines that go test printed. It returns
 // the most useful parts first: the test's own message, the mismatch, and the calling
 // lines.
-func plain(block []string) []string {
+func condense(block []string) []string {
 	var label string
 	said := map[string][]string{}
 	for _, line := range block {
@@ -45,7 +45,7 @@ func callers(trace []string) string {
 	return strings.Join(lines, ", ")
 }
 
-// ofTestify reports whether a line of go test output continues a testify failure.
-func ofTestify(line string) bool {
+// isTestifyLine reports whether a line of go test output continues a testify failure.
+func isTestifyLine(line string) bool {
 	return strings.HasPrefix(strings.TrimLeft(line, " "), "\t")
 }

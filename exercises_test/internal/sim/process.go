@@ -34,7 +34,7 @@ func (p *Process) Send(to *Process, f func()) {
 		p.After(0, f)
 		return
 	}
-	c := p.sim.cable(p.Name, to.Name)
+	c := p.sim.linkState(p.Name, to.Name)
 	if c.cut || p.killed {
 		return
 	}

@@ -15,14 +15,14 @@ type Sim struct {
 	base  uint64 // seed for all randomness
 	queue queue
 	seq   int
-	links map[link]*cable
+	links map[link]*linkState
 }
 
 // link identifies a one-way connection by the names of its processes.
 type link struct{ from, to string }
 
-// cable is the state of a link.
-type cable struct {
+// linkState is the state of a link.
+type linkState struct {
 	random *rand.Rand
 	last   time.Time // arrival time of the latest message
 	cut    bool
@@ -30,7 +30,7 @@ type cable struct {
 
 // New returns a simulation that starts now and takes its randomness from r.
 func New(r *rand.Rand) *Sim {
-	return &Sim{begin: time.Now(), base: r.Uint64(), links: make(map[link]*cable)}
+	return &Sim{begin: time.Now(), base: r.Uint64(), links: make(map[link]*linkState)}
 }
 
 // Since returns the time elapsed since the start of the simulation.
@@ -53,23 +53,23 @@ func (s *Sim) Run(since time.Duration) {
 
 // Cut partitions two processes, dropping messages in flight and any sent later. It
 // applies to names, so it also affects a restarted process.
-func (s *Sim) Cut(a, b string) { s.cable(a, b).cut, s.cable(b, a).cut = true, true }
+func (s *Sim) Cut(a, b string) { s.linkState(a, b).cut, s.linkState(b, a).cut = true, true }
 
 // Heal undoes [Sim.Cut].
-func (s *Sim) Heal(a, b string) { s.cable(a, b).cut, s.cable(b, a).cut = false, false }
+func (s *Sim) Heal(a, b string) { s.linkState(a, b).cut, s.linkState(b, a).cut = false, false }
 
-func (s *Sim) cable(from, to string) *cable {
+func (s *Sim) linkState(from, to string) *linkState {
 	l := link{from, to}
 	c := s.links[l]
 	if c == nil {
-		c = &cable{random: rand.New(rand.NewPCG(s.base, hash(from+">"+to)))}
+		c = &linkState{random: rand.New(rand.NewPCG(s.base, hash(from+">"+to)))}
 		s.links[l] = c
 	}
 	return c
 }
 
 // arrival returns the arrival time of a message sent now.
-func (c *cable) arrival() time.Time {
+func (c *linkState) arrival() time.Time {
 	const least, spread = time.Millisecond, 19 * time.Millisecond
 	at := time.Now().Add(least + time.Duration(c.random.Int64N(int64(spread))))
 	if !at.After(c.last) {

@@ -10,10 +10,10 @@ import (
 // lastSteps is the number of steps shown before a panic.
 const lastSteps = 8
 
-// broken prints the last steps of a panicking test, which never gets to print a report.
+// reportPanic prints the last steps of a panicking test, which never gets to print a report.
 // It handles only panics on the test's goroutine, because any other panic exits the
 // process immediately.
-func (s *Story) broken() {
+func (s *Story) reportPanic() {
 	if !panicking() {
 		return
 	}
@@ -40,9 +40,9 @@ func panicking() bool {
 	}
 }
 
-// say prints e immediately, so that it survives a crash. Standard output is unbuffered,
+// printStep prints e immediately, so that it survives a crash. Standard output is unbuffered,
 // and go test -json attributes it to the running test.
-func (s *Story) say(e event) {
+func (s *Story) printStep(e event) {
 	text := e.what
 	if e.who != "" {
 		text = e.who + ": " + text

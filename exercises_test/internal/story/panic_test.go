@@ -29,7 +29,7 @@ func TestChild_Panicking(t *testing.T) {
 	})
 }
 
-func TestStory_APanicIsToldWithTheStepsBeforeIt(t *testing.T) {
+func TestStory_PanicPrintsLastSteps(t *testing.T) {
 	got := child(t, "TestChild_Panicking")
 	assert.Contains(t, got, "Nothing panics.\n")
 	assert.Contains(t, got, "The code panicked after:\n")
@@ -38,7 +38,7 @@ func TestStory_APanicIsToldWithTheStepsBeforeIt(t *testing.T) {
 	assert.Contains(t, got, "panic: by zero")
 }
 
-func TestStory_EachStepIsSaidAtOnce(t *testing.T) {
+func TestStory_PrintsStepsImmediately(t *testing.T) {
 	got := child(t, "TestChild_Panicking", stepsVariable+"=1")
 	assert.Contains(t, got, "=== STEP  0.000s  n1: counts 19\n=== STEP  0.000s  n2: divides\n")
 	assert.Contains(t, got, "panic: by zero")

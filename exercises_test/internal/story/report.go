@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	mostLines  = 25
-	mostWidth  = 110 // for tables and values
+	maxLines   = 25
+	maxWidth   = 110 // for tables and values
 	textWidth  = 76  // fits 80 columns after go test indents it by 4
-	leastWidth = 30
+	minWidth   = 30
 	valueLines = 3 // maximum lines per value
 )
 
@@ -23,10 +23,10 @@ const widthVariable = "WORKSHOP_WIDTH"
 func tableWidth() int {
 	columns, err := strconv.Atoi(os.Getenv(widthVariable))
 	if err != nil {
-		return mostWidth
+		return maxWidth
 	}
-	const indent = 6 // added by go test and by page
-	return min(mostWidth, max(columns-indent, leastWidth))
+	const indent = 6 // added by go test and by report
+	return min(maxWidth, max(columns-indent, minWidth))
 }
 
 // proseWidth returns the maximum width of running text.
@@ -35,8 +35,8 @@ func proseWidth() int { return min(textWidth, tableWidth()) }
 // headline returns the claim, wrapped to fit.
 func (s *Story) headline() string { return strings.Join(wrap(s.claim, proseWidth()), "\n") }
 
-// page formats the report for f.
-func (s *Story) page(f Failure) string {
+// report formats the report for f.
+func (s *Story) report(f Failure) string {
 	width := proseWidth()
 	head := wrap(s.claim, width)
 	head = append(head, wrap(f.Happened, width)...)
@@ -50,7 +50,7 @@ func (s *Story) page(f Failure) string {
 	}
 	const around = 2 // a blank line, and the table's header or its "earlier" line
 	lines := head
-	if table := s.timeline(mostLines - len(head) - len(tail) - around - 1); len(table) > 0 {
+	if table := s.timeline(maxLines - len(head) - len(tail) - around - 1); len(table) > 0 {
 		lines = append(lines, "")
 		for _, row := range table {
 			lines = append(lines, "  "+row)

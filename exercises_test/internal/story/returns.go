@@ -2,8 +2,8 @@ package story
 
 import "time"
 
-// patience is the timeout of Returns. Only code that never returns reaches it.
-const patience = 3 * time.Second
+// returnTimeout is the timeout of Returns. Only code that never returns reaches it.
+const returnTimeout = 3 * time.Second
 
 // Returns calls f in a new goroutine and ends the test with failure if f does not return
 // within a few seconds. Use it for code that a bug could block forever in a way the test
@@ -16,7 +16,7 @@ func (s *Story) Returns(f func(), failure Failure) {
 		defer close(done)
 		f()
 	}()
-	late := time.NewTimer(patience)
+	late := time.NewTimer(returnTimeout)
 	defer late.Stop()
 	select {
 	case <-done:

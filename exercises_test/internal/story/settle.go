@@ -18,7 +18,7 @@ func (s *Story) Settle(f Failure) {
 	s.t.Helper()
 	for {
 		runtime.Gosched() // runnable goroutines often block after one turn
-		switch settled, locked := look(snapshot()); {
+		switch settled, locked := parseSnapshot(snapshot()); {
 		case !settled:
 		case locked:
 			s.Fatal(f)
@@ -38,7 +38,7 @@ func snapshot() string {
 	}
 }
 
-// look parses a snapshot and reports whether every other goroutine in the caller's bubble
+// parseSnapshot parses a snapshot and reports whether every other goroutine in the caller's bubble
 // is blocked, and whether any is blocked on a mutex. A goroutine's header looks like
 // this:
 //
@@ -46,29 +46,29 @@ func snapshot() string {
 //
 // A goroutine that is assisting the garbage collector shows no bubble, so goroutines
 // without a bubble must be blocked too.
-func look(snapshot string) (settled, locked bool) {
+func parseSnapshot(snapshot string) (settled, locked bool) {
 	goroutines := strings.Split(snapshot, "\n\n")
-	_, bubble := introduced(goroutines[0])
+	_, bubble := parseHeader(goroutines[0])
 	settled = true
 	for _, g := range goroutines[1:] {
-		switch state, where := introduced(g); {
-		case where == bubble && begins(state, "sync.Mutex.", "sync.RWMutex."):
+		switch state, where := parseHeader(g); {
+		case where == bubble && hasAnyPrefix(state, "sync.Mutex.", "sync.RWMutex."):
 			locked = true
 		case where == bubble && !strings.HasSuffix(state, "(durable)"):
 			settled = false
-		case where == "" && !begins(state, "chan ", "select", "sync.", "sleep", "IO wait", "syscall", "finalizer wait", "cleanup wait"):
+		case where == "" && !hasAnyPrefix(state, "chan ", "select", "sync.", "sleep", "IO wait", "syscall", "finalizer wait", "cleanup wait"):
 			settled = false
 		}
 	}
 	return settled, locked
 }
 
-func begins(s string, prefixes ...string) bool {
+func hasAnyPrefix(s string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(s, prefix) })
 }
 
-// introduced parses a goroutine's header and returns its state and bubble.
-func introduced(goroutine string) (state, bubble string) {
+// parseHeader parses a goroutine's header and returns its state and bubble.
+func parseHeader(goroutine string) (state, bubble string) {
 	head, _, _ := strings.Cut(goroutine, "]:")
 	_, head, _ = strings.Cut(head, "[")
 	for field := range strings.SplitSeq(head, ", ") {

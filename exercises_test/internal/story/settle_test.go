@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestSettle_LetsEverythingHappenThatCan(t *testing.T) {
+func TestSettle_WaitsUntilAllAreBlocked(t *testing.T) {
 	Bubble(t, "Goroutines waiting for a timer keep waiting.", func(t *testing.T, s *Story) {
 		var mu sync.Mutex
 		steps, late := 0, false
@@ -36,7 +36,7 @@ func TestSettle_LetsEverythingHappenThatCan(t *testing.T) {
 	})
 }
 
-func TestSettle_TellsWhoKeepsALock(t *testing.T) {
+func TestSettle_ReportsHeldLock(t *testing.T) {
 	const because = "a lock is held while its owner waits"
 	if os.Getenv(childVariable) != "" {
 		Bubble(t, "No goroutine waits for a lock.", func(t *testing.T, s *Story) {
@@ -63,7 +63,7 @@ func TestSettle_TellsWhoKeepsALock(t *testing.T) {
 	}
 }
 
-func TestLook_GoesByTheCallersBubble(t *testing.T) {
+func TestParseSnapshot_UsesCallersBubble(t *testing.T) {
 	const me = "goroutine 7 [running, synctest bubble 2]:\nmain()\n\n"
 	for _, test := range []struct {
 		name, others    string
@@ -80,8 +80,8 @@ func TestLook_GoesByTheCallersBubble(t *testing.T) {
 		{"locked", "goroutine 8 [sync.RWMutex.RLock, synctest bubble 2]:\nf()\n\ngoroutine 9 [select (durable), synctest bubble 2]:", true, true},
 		{"about to be unlocked", "goroutine 8 [sync.Mutex.Lock, synctest bubble 2]:\nf()\n\ngoroutine 9 [running, synctest bubble 2]:", false, true},
 	} {
-		if settled, locked := look(me + test.others); settled != test.settled || locked != test.locked {
-			t.Errorf("%s: look = %v, %v; want %v, %v", test.name, settled, locked, test.settled, test.locked)
+		if settled, locked := parseSnapshot(me + test.others); settled != test.settled || locked != test.locked {
+			t.Errorf("%s: parseSnapshot = %v, %v; want %v, %v", test.name, settled, locked, test.settled, test.locked)
 		}
 	}
 }

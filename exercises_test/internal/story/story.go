@@ -46,7 +46,7 @@ func Begin(t *testing.T, claim string) *Story {
 	s := start(t, claim, 0)
 	t.Cleanup(func() {
 		t.Attr("trace", s.digest())
-		if !t.Failed() && !panicking() { // otherwise Fatal or broken prints the trace
+		if !t.Failed() && !panicking() { // otherwise Fatal or reportPanic prints the trace
 			s.print()
 		}
 	})
@@ -57,7 +57,7 @@ func start(t *testing.T, claim string, seed uint64) *Story {
 	t.Helper()
 	s := &Story{t: t, place: here(t), claim: claim, seed: seed, begin: time.Now()}
 	t.Attr("exercise", s.place.exercise)
-	t.Cleanup(s.broken)
+	t.Cleanup(s.reportPanic)
 	return s
 }
 
@@ -69,7 +69,7 @@ func (s *Story) Note(who, format string, args ...any) {
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
 	if os.Getenv(stepsVariable) != "" {
-		s.say(e)
+		s.printStep(e)
 	}
 }
 
@@ -104,8 +104,8 @@ func (s *Story) Need(err error, f Failure) {
 	s.Fatal(f)
 }
 
-// learners matches a stack frame in the learner's code.
-var learners = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
+// learnerFrame matches a stack frame in the learner's code.
+var learnerFrame = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
 
 // panicked describes where the learner's actor panicked, or returns "" if err is not
 // about such a panic. It recognizes an *actor.PanicError by its fields, so that this
@@ -117,7 +117,7 @@ func panicked(err error) string {
 			failed = reflect.ValueOf(struct{}{})
 		}
 		if stack := failed.FieldByName("Stack"); stack.Kind() == reflect.String {
-			if line := learners.FindStringSubmatch(stack.String()); line != nil {
+			if line := learnerFrame.FindStringSubmatch(stack.String()); line != nil {
 				return fmt.Sprintf("Your code panicked at %s: %v.", line[1], failed.FieldByName("Value"))
 			}
 		}
@@ -150,15 +150,15 @@ func (s *Story) Fatal(f Failure) {
 	if t != nil && f.Misconception != "" {
 		t.Attr("misconception", f.Misconception)
 	}
-	fmt.Fprint(s.t.Output(), s.page(f))
+	fmt.Fprint(s.t.Output(), s.report(f))
 	if t != nil {
-		s.keep(t)
+		s.saveTrace(t)
 	}
 	s.t.FailNow()
 }
 
-// keep writes the full trace to the test's artifact directory, for go test -artifacts.
-func (s *Story) keep(t *testing.T) {
+// saveTrace writes the full trace to the test's artifact directory, for go test -artifacts.
+func (s *Story) saveTrace(t *testing.T) {
 	file := filepath.Join(t.ArtifactDir(), "trace.txt")
 	if err := os.WriteFile(file, []byte(s.claim+"\n\n"+strings.Join(s.timeline(math.MaxInt), "\n")+"\n"), 0o600); err != nil {
 		t.Logf("failed to save the trace: %v", err)

@@ -48,7 +48,7 @@ func child(t *testing.T, name string, env ...string) string {
 	return string(out)
 }
 
-func TestSeeds_AFailureTellsItsStory(t *testing.T) {
+func TestSeeds_FailurePrintsReport(t *testing.T) {
 	got := child(t, "TestChild_Failing")
 	for _, want := range []string{
 		"=== ATTR  TestChild_Failing misconception timeout-is-death\n",
@@ -64,8 +64,8 @@ func TestSeeds_AFailureTellsItsStory(t *testing.T) {
 			t.Errorf("output does not contain %q:\n%s", want, got)
 		}
 	}
-	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=2"); told(again) != told(got) {
-		t.Errorf("the same seed printed\n%s\nand then\n%s", told(got), told(again))
+	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=2"); reportLines(again) != reportLines(got) {
+		t.Errorf("the same seed printed\n%s\nand then\n%s", reportLines(got), reportLines(again))
 	}
 	if again := child(t, "TestChild_Failing", "WORKSHOP_SEED=3", "WORKSHOP_TRACE=1"); !strings.Contains(again, "--- PASS") || !strings.Contains(again, "seed 3") {
 		t.Errorf("output of seed 3 with tracing:\n%s", again)
@@ -115,7 +115,7 @@ func TestChild_Timeless(t *testing.T) {
 	}
 }
 
-func TestBegin_TellsWhatWentWellIfAsked(t *testing.T) {
+func TestBegin_TracesPassingTest(t *testing.T) {
 	traced := child(t, "TestChild_Timeless", traceVariable+"=1")
 	if !strings.Contains(traced, "    Nothing takes time.\n") || !strings.Contains(traced, "counts") {
 		t.Errorf("output with tracing:\n%s", traced)
@@ -128,8 +128,8 @@ func TestBegin_TellsWhatWentWellIfAsked(t *testing.T) {
 	}
 }
 
-// told returns the deterministic part of a test's output.
-func told(output string) string {
+// reportLines returns the deterministic part of a test's output.
+func reportLines(output string) string {
 	var lines []string
 	for line := range strings.Lines(output) {
 		if strings.HasPrefix(line, "    ") {
@@ -139,7 +139,7 @@ func told(output string) string {
 	return strings.Join(lines, "")
 }
 
-func TestSeeds_ATraceDependsOnTheSeedOnly(t *testing.T) {
+func TestSeeds_TraceDependsOnlyOnSeed(t *testing.T) {
 	trace := func(seed uint64, shuffled bool) (digest string) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &Story{t: t, seed: seed, timed: true, begin: time.Now()}
@@ -163,41 +163,41 @@ func TestSeeds_ATraceDependsOnTheSeedOnly(t *testing.T) {
 	}
 }
 
-func TestPage_HasAtMost25Lines(t *testing.T) {
+func TestReport_HasAtMost25Lines(t *testing.T) {
 	s := &Story{t: t, place: placeOf("/w/exercises_test/chapter4/06_failover"), claim: strings.Repeat("A claim. ", 30), timed: true, begin: time.Now()}
 	for i := range 100 {
 		s.Note(fmt.Sprint("n", i%3), "does something %d that is rather long to tell", i)
 	}
 	f := Failure{Happened: strings.Repeat("It happened. ", 20), Got: "a\nb", Want: 2, Lesson: strings.Repeat("Think. ", 40)}
-	page := s.page(f)
-	if lines := strings.Count(page, "\n"); lines > 25 {
-		t.Errorf("report has %d lines, want at most 25:\n%s", lines, page)
+	report := s.report(f)
+	if lines := strings.Count(report, "\n"); lines > 25 {
+		t.Errorf("report has %d lines, want at most 25:\n%s", lines, report)
 	}
 	for _, want := range []string{"got:  a; b\n", "want: 2\n", "does something 99", " earlier", "./exercises_test/chapter4/06_failover\n", "read:    chapters/chapter4/06_failover/README.md\nhint:    go tool workshop hint 4.6\n"} {
-		if !strings.Contains(page, want) {
-			t.Errorf("report does not contain %q:\n%s", want, page)
+		if !strings.Contains(report, want) {
+			t.Errorf("report does not contain %q:\n%s", want, report)
 		}
 	}
 	for i := range 10 {
 		s.Note(fmt.Sprint("many", i), "x")
 	}
-	if page := s.page(f); strings.Count(page, "\n") > 25 || !strings.Contains(page, "many9: x") {
-		t.Errorf("report with many members:\n%s", page)
+	if report := s.report(f); strings.Count(report, "\n") > 25 || !strings.Contains(report, "many9: x") {
+		t.Errorf("report with many members:\n%s", report)
 	}
 }
 
-func TestPage_NothingIsCutOff(t *testing.T) {
+func TestReport_IsNotTruncated(t *testing.T) {
 	for _, columns := range []string{"", "200", "60"} {
 		t.Setenv(widthVariable, columns)
 		s := &Story{t: t, place: placeOf("/w/exercises_test/chapter4/02_members"), claim: "A claim of some words that are wider than a narrow terminal.", timed: true, begin: time.Now()}
 		for i := range 3 {
 			s.Note(fmt.Sprint("m", i), "hears that n1 is up, then that it is leaving, then that n%d is down, and tells all who watch", i)
 		}
-		page := s.page(Failure{Happened: "It happened.", Got: strings.Repeat("n1 up at a, ", 7) + "the end", Want: 2})
-		if strings.Contains(page, "…") || !strings.Contains(page, "the end") || strings.Count(page, "watch\n") == 0 {
-			t.Errorf("report was truncated at %q columns:\n%s", columns, page)
+		report := s.report(Failure{Happened: "It happened.", Got: strings.Repeat("n1 up at a, ", 7) + "the end", Want: 2})
+		if strings.Contains(report, "…") || !strings.Contains(report, "the end") || strings.Count(report, "watch\n") == 0 {
+			t.Errorf("report was truncated at %q columns:\n%s", columns, report)
 		}
-		for line := range strings.Lines(page) {
+		for line := range strings.Lines(report) {
 			if wide := columns == "60" && utf8.RuneCountInString(line) > 55; wide && !strings.HasPrefix(line, "re") && !strings.HasPrefix(line, "hint") {
 				t.Errorf("line is wider than 60 columns: %s", line)
 			}
@@ -205,16 +205,16 @@ func TestPage_NothingIsCutOff(t *testing.T) {
 	}
 }
 
-func TestPage_StepsWithoutTime(t *testing.T) {
+func TestReport_StepsWithoutTime(t *testing.T) {
 	s := &Story{t: t, place: placeOf("/w/exercises_test/chapter4/01_kinds"), claim: "A claim.", begin: time.Now()}
 	_ = s.Did(`Register("user")`, nil)
 	_ = s.Did(`Register("")`, errors.New("no name"))
-	if page := s.page(Failure{Happened: "It."}); !strings.Contains(page, "  1  Register(\"user\")\n  2  Register(\"\"): no name\n") {
-		t.Errorf("report does not list the steps:\n%s", page)
+	if report := s.report(Failure{Happened: "It."}); !strings.Contains(report, "  1  Register(\"user\")\n  2  Register(\"\"): no name\n") {
+		t.Errorf("report does not list the steps:\n%s", report)
 	}
 }
 
-func TestNeed_ToldAStubFromAnError(t *testing.T) {
+func TestNeed_DistinguishesStubFromError(t *testing.T) {
 	if os.Getenv(childVariable) != "" {
 		s := Begin(t, "A claim.")
 		f := Failure{Misconception: "wrong", Happened: "It was refused."}
@@ -236,7 +236,7 @@ func TestNeed_ToldAStubFromAnError(t *testing.T) {
 	}
 }
 
-func TestPanicked_SaysWhereAnActorPanicked(t *testing.T) {
+func TestPanicked_ReportsLocation(t *testing.T) {
 	stack := "panic({0x1, 0x2})\n\truntime/panic.go:860 +0x13a\n" +
 		"counter.(*Bank).Receive(0x1)\n\t/home/x/chapters/chapter1/02_counter/counter.go:39 +0x13d\n"
 	failed := &actor.PanicError{Value: "assignment to entry in nil map", Stack: stack}

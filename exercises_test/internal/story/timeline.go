@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	mostColumns = 4
-	leastColumn = 20 // narrower columns are unreadable
+	maxColumns     = 4
+	minColumnWidth = 20 // narrower columns are unreadable
 )
 
 type event struct {
@@ -55,10 +55,10 @@ func (s *Story) at(e event) time.Duration {
 
 // timeline formats the latest events as a table with no more than most lines, not
 // counting its header. Each participant gets a column.
-func (s *Story) timeline(most int) []string {
+func (s *Story) timeline(limit int) []string {
 	events := s.all()
-	for shown := min(len(events), most); shown > 0; shown-- { // an event may wrap onto several lines
-		if lines, head := s.table(events, len(events)-shown); len(lines)-head <= most {
+	for shown := min(len(events), limit); shown > 0; shown-- { // an event may wrap onto several lines
+		if lines, head := s.table(events, len(events)-shown); len(lines)-head <= limit {
 			return lines
 		}
 	}
@@ -107,7 +107,7 @@ func participants(events []event) []string {
 		}
 	}
 	slices.Sort(names)
-	if len(names) > mostColumns || (tableWidth()-12)/max(len(names), 1) < leastColumn {
+	if len(names) > maxColumns || (tableWidth()-12)/max(len(names), 1) < minColumnWidth {
 		for i, e := range events {
 			if e.who != "" {
 				events[i].what = e.who + ": " + e.what

@@ -30,9 +30,9 @@ func Write(file string, text []byte) error {
 	return full(file, write(file, text))
 }
 
-// Room returns a [*FullError] if dir has no space for a file of the given size. It leaves
+// CheckSpace returns a [*FullError] if dir has no space for a file of the given size. It leaves
 // no file behind.
-func Room(dir string, size int) error {
+func CheckSpace(dir string, size int) error {
 	probe, err := os.CreateTemp(dir, "room.*.tmp")
 	if err != nil {
 		return full(dir, err)
@@ -68,5 +68,5 @@ func write(file string, text []byte) error {
 	if err = errors.Join(err, temporary.Chmod(0o644), temporary.Sync(), temporary.Close()); err != nil {
 		return err
 	}
-	return patiently(inUse, func() error { return os.Rename(temporary.Name(), file) })
+	return retry(inUse, func() error { return os.Rename(temporary.Name(), file) })
 }

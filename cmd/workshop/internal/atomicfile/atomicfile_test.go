@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
-func TestWrite_ReplacesWholeFiles(t *testing.T) {
+func TestWrite_IsAtomic(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a", "b.json")
 	var writers sync.WaitGroup
 	for i := range 20 {
@@ -35,7 +35,7 @@ func TestWrite_ReplacesWholeFiles(t *testing.T) {
 	}
 }
 
-func TestWrite_KeepsTheOldFileIfItCannot(t *testing.T) {
+func TestWrite_KeepsOldFileOnError(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "progress.json")
 	if err := atomicfile.Write(file, []byte("old")); err != nil {
@@ -55,24 +55,24 @@ func TestWrite_KeepsTheOldFileIfItCannot(t *testing.T) {
 	}
 }
 
-func TestFullError_SaysWhatToDo(t *testing.T) {
+func TestFullError_SuggestsFix(t *testing.T) {
 	err := &atomicfile.FullError{File: "progress.json", Err: syscall.ENOSPC}
 	if !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "progress.json") || !strings.Contains(err.Error(), "free up some space") {
 		t.Errorf("error = %v", err)
 	}
 }
 
-func TestRoom_LeavesNothing(t *testing.T) {
+func TestCheckSpace_LeavesNoFile(t *testing.T) {
 	dir := t.TempDir()
-	if err := atomicfile.Room(dir, 1<<20); err != nil {
-		t.Errorf("Room = %v, want nil", err)
+	if err := atomicfile.CheckSpace(dir, 1<<20); err != nil {
+		t.Errorf("CheckSpace = %v, want nil", err)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
 		t.Errorf("%d files remain, %v, want none", len(left), err)
 	}
-	if err := atomicfile.Room(filepath.Join(dir, "missing"), 1); err == nil {
-		t.Error("Room succeeded for a missing directory")
+	if err := atomicfile.CheckSpace(filepath.Join(dir, "missing"), 1); err == nil {
+		t.Error("CheckSpace succeeded for a missing directory")
 	} else if _, full := errors.AsType[*atomicfile.FullError](err); full {
-		t.Errorf("Room reported a missing directory as full: %v", err)
+		t.Errorf("CheckSpace reported a missing directory as full: %v", err)
 	}
 }

@@ -8,27 +8,27 @@ import (
 )
 
 const (
-	busyPatience = 2 * time.Second
-	busyPoll     = 5 * time.Millisecond
+	retryTimeout  = 2 * time.Second
+	retryInterval = 5 * time.Millisecond
 )
 
 // Read returns the contents of file. It is safe to call while [Write] replaces the file.
 func Read(file string) (text []byte, err error) {
-	err = patiently(inUse, func() error {
+	err = retry(inUse, func() error {
 		text, err = os.ReadFile(file)
 		return err
 	})
 	return text, err
 }
 
-// patiently calls do, retrying for a limited time while it fails with one of the given
+// retry calls do, retrying for a limited time while it fails with one of the given
 // transient errors. Windows refuses to replace an open file or to open a file that is
 // being replaced.
-func patiently(passing []error, do func() error) error {
-	for deadline := time.Now().Add(busyPatience); ; <-time.After(busyPoll) {
+func retry(transient []error, do func() error) error {
+	for deadline := time.Now().Add(retryTimeout); ; <-time.After(retryInterval) {
 		err := do()
-		passes := slices.ContainsFunc(passing, func(e error) bool { return errors.Is(err, e) })
-		if !passes || time.Now().After(deadline) {
+		isTransient := slices.ContainsFunc(transient, func(e error) bool { return errors.Is(err, e) })
+		if !isTransient || time.Now().After(deadline) {
 			return err
 		}
 	}

@@ -31,9 +31,9 @@ func Write(e *course.Exercise) error {
 	return atomicfile.Write(e.Path(e.TestDir(), Name), text)
 }
 
-// Broken describes each difference between e's tests and their recorded checksums.
-func Broken(e *course.Exercise) ([]string, error) {
-	sealed, err := os.ReadFile(e.Path(e.TestDir(), Name))
+// Changes describes each difference between e's tests and their recorded checksums.
+func Changes(e *course.Exercise) ([]string, error) {
+	recorded, err := os.ReadFile(e.Path(e.TestDir(), Name))
 	if errors.Is(err, os.ErrNotExist) {
 		return []string{Name + " was deleted"}, nil
 	}
@@ -44,22 +44,22 @@ func Broken(e *course.Exercise) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	want, got := parse(sealed), parse(now)
-	var faults []string
+	want, got := parse(recorded), parse(now)
+	var changes []string
 	for _, line := range want.names {
 		switch sum, there := got.sums[line]; {
 		case !there:
-			faults = append(faults, line+" was deleted")
+			changes = append(changes, line+" was deleted")
 		case sum != want.sums[line]:
-			faults = append(faults, line+" was edited")
+			changes = append(changes, line+" was edited")
 		}
 	}
 	for _, name := range got.names {
 		if _, known := want.sums[name]; !known {
-			faults = append(faults, name+" was added")
+			changes = append(changes, name+" was added")
 		}
 	}
-	return faults, nil
+	return changes, nil
 }
 
 func sums(e *course.Exercise) ([]byte, error) {

@@ -23,7 +23,7 @@ func exercise(t *testing.T) (root string, e *course.Exercise) {
 	return root, c.Exercises()[0]
 }
 
-func TestBroken(t *testing.T) {
+func TestChanges(t *testing.T) {
 	rows := []struct {
 		name   string
 		change func(t *testing.T, root string)
@@ -53,9 +53,9 @@ func TestBroken(t *testing.T) {
 				t.Fatal(err)
 			}
 			row.change(t, root)
-			broken, err := checksum.Broken(e)
+			broken, err := checksum.Changes(e)
 			if got := strings.Join(broken, "; "); err != nil || got != row.want {
-				t.Errorf("Broken = %q, %v, want %q", got, err, row.want)
+				t.Errorf("Changes = %q, %v, want %q", got, err, row.want)
 			}
 		})
 	}

@@ -45,15 +45,15 @@ func TestLoad(t *testing.T) {
 	}
 	e := c.Exercises()[0]
 	if e.Package() != "kinds" || e.LearnerDir() != "chapters/chapter4/01_kinds" || e.TestDir() != "exercises_test/chapter4/01_kinds" ||
-		e.WrongDir("x") != "exercises_test/testdata/wrong/chapter4/01_kinds/x" || e.Path("a/b") != filepath.Join(c.Root, "a", "b") {
-		t.Errorf("package %q, directories %q, %q, %q, %q", e.Package(), e.LearnerDir(), e.TestDir(), e.WrongDir("x"), e.Path("a/b"))
+		e.IncorrectDir("x") != "exercises_test/testdata/wrong/chapter4/01_kinds/x" || e.Path("a/b") != filepath.Join(c.Root, "a", "b") {
+		t.Errorf("package %q, directories %q, %q, %q, %q", e.Package(), e.LearnerDir(), e.TestDir(), e.IncorrectDir("x"), e.Path("a/b"))
 	}
-	if !e.Written() || c.Exercises()[1].Written() {
-		t.Error("Written must be false for a lab and true otherwise")
+	if !e.HasCode() || c.Exercises()[1].HasCode() {
+		t.Error("HasCode must be false for a lab and true otherwise")
 	}
 }
 
-func TestLoad_TellsEveryFault(t *testing.T) {
+func TestLoad_ReportsAllErrors(t *testing.T) {
 	_, err := course.Load(write(t, `{"id": "4", "exercises": [
 		{"id": "5.1", "dir": "01_a", "title": "A", "objective": "A.", "minutes": 1, "level": "core", "draft": true},
 		{"id": "4.2", "dir": "03_b", "title": "B", "objective": "B.", "minutes": 1, "level": "core", "draft": true},
@@ -78,7 +78,7 @@ func TestLoad_TellsEveryFault(t *testing.T) {
 	require.ErrorContains(t, err, "chapter5", "the error should name the chapter that has no manifest")
 }
 
-func TestExercise_IsFoundByManyNames(t *testing.T) {
+func TestExercise_AcceptsAnyName(t *testing.T) {
 	c, err := course.Load(write(t, good))
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +111,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-func TestRepository_ManifestIsRight(t *testing.T) {
+func TestRepository_ManifestIsValid(t *testing.T) {
 	c, err := course.Load("../../../..")
 	if err != nil {
 		t.Fatal(err)

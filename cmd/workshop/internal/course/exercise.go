@@ -64,25 +64,25 @@ func (e *Exercise) SolutionDir() string { return path.Join("solutions", e.chapte
 // TestDir returns the directory of the tests.
 func (e *Exercise) TestDir() string { return path.Join("exercises_test", e.chapter.Dir, e.Dir) }
 
-// WrongDir returns the directory of the incorrect solution with the given misconception.
-func (e *Exercise) WrongDir(misconception string) string {
+// IncorrectDir returns the directory of the incorrect solution with the given misconception.
+func (e *Exercise) IncorrectDir(misconception string) string {
 	return path.Join("exercises_test/testdata/wrong", e.chapter.Dir, e.Dir, misconception)
 }
 
-// RightDir returns the directory of the named alternative solution.
-func (e *Exercise) RightDir(name string) string {
+// AlternativeDir returns the directory of the named alternative solution.
+func (e *Exercise) AlternativeDir(name string) string {
 	return path.Join("exercises_test/testdata/right", e.chapter.Dir, e.Dir, name)
 }
 
-// Written reports whether the exercise has code for the learner to write.
-func (e *Exercise) Written() bool { return e.Level != Lab }
+// HasCode reports whether the exercise has code for the learner to write.
+func (e *Exercise) HasCode() bool { return e.Level != Lab }
 
 // PriceFile is the file in an exercise's test directory that measures cost metrics. It
 // does not affect test results or progress.
 const PriceFile = "price_test.go"
 
-// Priced reports whether the exercise has cost metrics.
-func (e *Exercise) Priced() bool {
+// HasCostMetrics reports whether the exercise has cost metrics.
+func (e *Exercise) HasCostMetrics() bool {
 	_, err := os.Stat(e.Path(e.TestDir(), PriceFile))
 	return err == nil
 }
@@ -130,10 +130,10 @@ func (e *Exercise) files(dir string, wanted func(name string) bool) ([]string, e
 }
 
 // Misconceptions returns the directory names of the exercise's incorrect solutions.
-func (e *Exercise) Misconceptions() ([]string, error) { return e.folders(e.WrongDir("")) }
+func (e *Exercise) Misconceptions() ([]string, error) { return e.folders(e.IncorrectDir("")) }
 
-// Rights returns the directory names of the exercise's alternative solutions.
-func (e *Exercise) Rights() ([]string, error) { return e.folders(e.RightDir("")) }
+// Alternatives returns the directory names of the exercise's alternative solutions.
+func (e *Exercise) Alternatives() ([]string, error) { return e.folders(e.AlternativeDir("")) }
 
 // folders returns the sorted names of the subdirectories of dir, or nil if dir does not
 // exist.

@@ -27,7 +27,7 @@ type message struct {
 }
 
 // build explains a build failure.
-func build(r *suite.Result) *Verdict {
+func build(r *suite.Result) *Diagnosis {
 	e := r.Exercise
 	var mine, tests []message
 	for _, line := range r.Build {
@@ -41,42 +41,42 @@ func build(r *suite.Result) *Verdict {
 		}
 	}
 	text := strings.Join(r.Build, "\n")
-	if v := supplied(r, mine); v != nil {
+	if v := providedCode(r, mine); v != nil {
 		return v
 	}
 	if names, err := e.GoFiles(e.LearnerDir()); err == nil && len(names) == 0 && len(mine) == 0 {
-		return &Verdict{Kind: Deleted, Sentence: fmt.Sprintf(
+		return &Diagnosis{Kind: Deleted, Message: fmt.Sprintf(
 			"%s has no Go files. Run \"go tool workshop reset %s\" to restore the stub.", e.LearnerDir(), e.ID)}
 	}
 	if v := stray(e); v != nil {
 		return v
 	}
 	if m := noPackage.FindStringSubmatch(text); m != nil && !strings.HasSuffix(m[1], e.LearnerDir()) {
-		return &Verdict{Kind: Compile, Where: wheres(mine), Sentence: fmt.Sprintf(
+		return &Diagnosis{Kind: Compile, Where: locations(mine), Message: fmt.Sprintf(
 			"Your code imports %s, which was not found. Exercises need only the standard library and the packages in "+
 				"pkg/protocluster.", m[1])}
 	}
 	switch {
 	case len(mine) > 0:
-		return &Verdict{Kind: Compile, Where: wheres(mine), Sentence: compiles(e, mine)}
+		return &Diagnosis{Kind: Compile, Where: locations(mine), Message: compiles(e, mine)}
 	case len(tests) > 0:
 		return signature(e, tests[0])
 	}
-	return &Verdict{Kind: Compile, Where: r.Build, Sentence: "Your code does not compile."}
+	return &Diagnosis{Kind: Compile, Where: r.Build, Message: "Your code does not compile."}
 }
 
-// supplied diagnoses problems outside the learner's code: missing tests, or a shared
+// providedCode diagnoses problems outside the learner's code: missing tests, or a shared
 // package that does not compile.
-func supplied(r *suite.Result, mine []message) *Verdict {
+func providedCode(r *suite.Result, mine []message) *Diagnosis {
 	e := r.Exercise
 	if names, err := e.GoFiles(e.TestDir()); err == nil && len(names) == 0 {
-		return &Verdict{Kind: Untested, Sentence: fmt.Sprintf(
+		return &Diagnosis{Kind: Untested, Message: fmt.Sprintf(
 			"The tests in %[1]s are missing. Run \"git checkout %[1]s\" to restore them.", e.TestDir())}
 	}
 	for _, m := range mine {
 		for _, dir := range []string{"pkg/", "chapters/todo/", "exercises_test/internal/"} {
 			if strings.HasPrefix(m.file, dir) {
-				return &Verdict{Kind: Untested, Where: wheres([]message{m}), Sentence: fmt.Sprintf(
+				return &Diagnosis{Kind: Untested, Where: locations([]message{m}), Message: fmt.Sprintf(
 					"The exercise depends on %[1]s, which does not compile. Run \"git checkout %[1]s\" to restore it.", m.file)}
 			}
 		}
@@ -131,14 +131,14 @@ func imported(e *course.Exercise, name string) string {
 }
 
 // signature explains a mismatch between the tests and the learner's declarations.
-func signature(e *course.Exercise, m message) *Verdict {
+func signature(e *course.Exercise, m message) *Diagnosis {
 	if found := undefined.FindStringSubmatch(m.text); found != nil {
 		what := strings.TrimSuffix(strings.Join(found[1:3], ""), " undefined")
-		return &Verdict{Kind: Signature, Where: []string{m.text}, Sentence: fmt.Sprintf(
+		return &Diagnosis{Kind: Signature, Where: []string{m.text}, Message: fmt.Sprintf(
 			"The tests use %s, which your code no longer declares. Keep the names from the stub. Run \"go tool workshop "+
 				"diff -stub %s\" to compare.", what, e.ID)}
 	}
-	return &Verdict{Kind: Signature, Where: []string{m.text}, Sentence: fmt.Sprintf(
+	return &Diagnosis{Kind: Signature, Where: []string{m.text}, Message: fmt.Sprintf(
 		"Your code no longer matches the tests. Keep the parameters and results from the stub. Run \"go tool workshop "+
 			"diff -stub %s\" to compare.", e.ID)}
 }
@@ -146,9 +146,9 @@ func signature(e *course.Exercise, m message) *Verdict {
 // stray looks for a file with the wrong package clause in the learner's directory. It
 // skips labs, whose code is provided and whose package name may differ from the directory
 // name.
-func stray(e *course.Exercise) *Verdict {
+func stray(e *course.Exercise) *Diagnosis {
 	names, err := e.GoFiles(e.LearnerDir())
-	if err != nil || !e.Written() {
+	if err != nil || !e.HasCode() {
 		return nil
 	}
 	for _, name := range names {
@@ -162,7 +162,7 @@ func stray(e *course.Exercise) *Verdict {
 			pkg = strings.TrimSuffix(pkg, "_test") // external test packages are allowed
 		}
 		if pkg != e.Package() {
-			return &Verdict{Kind: Stray, Sentence: fmt.Sprintf(
+			return &Diagnosis{Kind: Stray, Message: fmt.Sprintf(
 				"%s/%s declares package %s, but files in that directory must be in package %s. Change the package "+
 					"clause or remove the file.",
 				e.LearnerDir(), name, file.Name.Name, e.Package())}
@@ -179,7 +179,7 @@ func parse(line string) (message, bool) {
 	return message{file: strings.ReplaceAll(m[1], `\`, "/"), line: m[2], text: m[3]}, true
 }
 
-func wheres(messages []message) []string {
+func locations(messages []message) []string {
 	var where []string
 	for _, m := range messages {
 		where = append(where, fmt.Sprintf("%s:%s: %s", path.Base(m.file), m.line, m.text))

@@ -20,9 +20,9 @@ var advice = []struct{ text, advice string }{
 	{"interface conversion", "use the form v, ok := x.(T), and handle the case where ok is false"},
 }
 
-// ends maps the start of a line printed by a crashing test binary to its diagnosis. The
+// crashes maps the start of a line printed by a crashing test binary to its diagnosis. The
 // first match wins.
-var ends = []struct {
+var crashes = []struct {
 	text     string
 	kind     Kind
 	sentence string
@@ -30,8 +30,8 @@ var ends = []struct {
 	{"panic: deadlock: main bubble goroutine has exited", Leak, "A goroutine that your code started was still running " +
 		"or blocked when the test ended. Every goroutine needs an owner that stops it, using a context or a " +
 		"channel, and waits for it to exit."},
-	{"panic: deadlock", Deadlock, allWait},
-	{"fatal error: all goroutines are asleep", Deadlock, allWait},
+	{"panic: deadlock", Deadlock, allBlocked},
+	{"fatal error: all goroutines are asleep", Deadlock, allBlocked},
 	{"fatal error: concurrent map", Race, "Two goroutines accessed the same map concurrently. Hold the same mutex in " +
 		"every method that reads or writes the map."},
 	{"fatal error: sync: unlock of unlocked", Panic, notLocked},
@@ -39,30 +39,30 @@ var ends = []struct {
 	{"fatal error: sync: RUnlock of unlocked", Panic, notLocked},
 	{"WARNING: DATA RACE", Race, "Two goroutines accessed the same memory concurrently, and one of them was writing. " +
 		"Guard both accesses with the same mutex, or give one goroutine its own copy."},
-	{"runtime: goroutine stack exceeds", Panic, noEnd},
-	{"fatal error: stack overflow", Panic, noEnd},
+	{"runtime: goroutine stack exceeds", Panic, infiniteRecursion},
+	{"fatal error: stack overflow", Panic, infiniteRecursion},
 }
 
 const (
-	allWait = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
+	allBlocked = "All goroutines are blocked, and nothing can wake them. Look for a mutex that is never unlocked, or a " +
 		"channel that is never sent to or closed."
 	notLocked = "Your code unlocked a mutex that was not locked. Put defer mu.Unlock() right after mu.Lock(), and " +
 		"don't unlock it anywhere else."
-	noEnd = "A function is stuck in infinite recursion. Check its base case."
+	infiniteRecursion = "A function is stuck in infinite recursion. Check its base case."
 )
 
 // crash diagnoses a test binary's crash from its output. It returns nil if the binary did
 // not crash.
-func crash(r *suite.Result, lines []string) *Verdict {
+func crash(r *suite.Result, lines []string) *Diagnosis {
 	stack := frames(r.Exercise, lines)
 	for _, line := range lines {
 		text := strings.TrimSpace(line)
 		if strings.HasPrefix(text, "panic: test timed out") {
 			return hang(stack)
 		}
-		for _, end := range ends {
+		for _, end := range crashes {
 			if strings.HasPrefix(text, end.text) {
-				return &Verdict{Kind: end.kind, Where: stack.where(), Sentence: end.sentence}
+				return &Diagnosis{Kind: end.kind, Where: stack.where(), Message: end.sentence}
 			}
 		}
 		if what, ok := strings.CutPrefix(text, "panic: "); ok {
@@ -72,7 +72,7 @@ func crash(r *suite.Result, lines []string) *Verdict {
 	return nil
 }
 
-func panicked(text string, stack stack) *Verdict {
+func panicked(text string, stack stack) *Diagnosis {
 	text = strings.TrimSuffix(strings.TrimSuffix(text, " [recovered, repanicked]"), " [recovered]")
 	todo := "return an error instead, because library code should not panic"
 	for _, a := range advice {
@@ -81,31 +81,31 @@ func panicked(text string, stack stack) *Verdict {
 		}
 	}
 	sentence := fmt.Sprintf("Your code panicked: %s. %s%s.", text, strings.ToUpper(todo[:1]), todo[1:])
-	return &Verdict{Kind: Panic, Where: stack.where(), Sentence: sentence}
+	return &Diagnosis{Kind: Panic, Where: stack.where(), Message: sentence}
 }
 
 // hang diagnoses a timeout from the state of the learner's goroutines.
-func hang(stack stack) *Verdict {
-	v := &Verdict{Kind: Hang, TimedOut: true, Where: stack.where(), Sentence: "The tests timed out. Look for an infinite loop, or for " +
+func hang(stack stack) *Diagnosis {
+	v := &Diagnosis{Kind: Hang, TimedOut: true, Where: stack.where(), Message: "The tests timed out. Look for an infinite loop, or for " +
 		"code that waits for something that never happens."}
 	if len(stack) == 0 {
 		return v
 	}
 	if stack.deep() {
-		return &Verdict{Kind: Panic, TimedOut: true, Where: stack.where(), Sentence: noEnd}
+		return &Diagnosis{Kind: Panic, TimedOut: true, Where: stack.where(), Message: infiniteRecursion}
 	}
 	switch state := stack[0].state; {
 	case strings.Contains(state, "Mutex"), strings.Contains(state, "semacquire"):
 		v.Kind = Deadlock
-		v.Sentence = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
+		v.Message = "The tests hung because your code is waiting for a mutex that is never unlocked. Put defer " +
 			"mu.Unlock() right after mu.Lock(). While you hold the mutex, don't block, and don't call anything " +
 			"that locks it again."
 	case strings.HasPrefix(state, "chan"), strings.HasPrefix(state, "select"):
 		v.Kind = Deadlock
-		v.Sentence = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
+		v.Message = "The tests hung because your code is waiting on a channel that is never sent to or closed. Select " +
 			"on ctx.Done() as well."
 	case strings.HasPrefix(state, "running"), strings.HasPrefix(state, "runnable"):
-		v.Sentence = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
+		v.Message = "The tests hung because your code is in an infinite loop. Check what should make the loop's condition false."
 	}
 	return v
 }

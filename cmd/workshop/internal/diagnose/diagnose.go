@@ -11,11 +11,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// Verdict explains why the tests could not run to completion.
-type Verdict struct {
+// Diagnosis explains why the tests could not run to completion.
+type Diagnosis struct {
 	TimedOut bool // the tests ran until their timeout
 	Kind     Kind
-	Sentence string   // what happened and how to fix it
+	Message  string   // what happened and how to fix it
 	Where    []string // up to three locations in the learner's code, or compiler errors
 }
 
@@ -58,20 +58,20 @@ func (k Kind) Title() string {
 	return string(k)
 }
 
-// most is the maximum number of locations in a verdict.
-const most = 3
+// maxLocations is the maximum number of locations in a diagnosis.
+const maxLocations = 3
 
 // Of diagnoses r. It returns nil if the tests ran to completion, whether or not they
 // passed.
-func Of(r *suite.Result) *Verdict {
-	v := verdict(r)
-	if v != nil && len(v.Where) > most {
-		v.Where = v.Where[:most]
+func Of(r *suite.Result) *Diagnosis {
+	v := classify(r)
+	if v != nil && len(v.Where) > maxLocations {
+		v.Where = v.Where[:maxLocations]
 	}
 	return v
 }
 
-func verdict(r *suite.Result) *Verdict {
+func classify(r *suite.Result) *Diagnosis {
 	if r.Ended == suite.Broken {
 		return build(r)
 	}
@@ -89,7 +89,7 @@ func verdict(r *suite.Result) *Verdict {
 	}
 	unfinished := func(t *suite.Test) bool { return t.Ended == suite.Unfinished }
 	if len(r.Tests) == 0 || slices.ContainsFunc(r.Tests, unfinished) {
-		return &Verdict{Kind: Exit, Sentence: "The test process exited before the tests finished. Calling os.Exit or " +
+		return &Diagnosis{Kind: Exit, Message: "The test process exited before the tests finished. Calling os.Exit or " +
 			"log.Fatal also terminates the tests, so return an error instead."}
 	}
 	return nil

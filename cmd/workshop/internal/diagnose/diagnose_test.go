@@ -15,11 +15,11 @@ import (
 
 // row is an exercise whose code ends the test run in a particular way.
 type row struct {
-	name  string
-	code  string // source of the learner's package p
-	extra string // a second file in that package
-	want  diagnose.Kind
-	says  []string // expected substrings of the explanation and the locations
+	name     string
+	code     string // source of the learner's package p
+	extra    string // a second file in that package
+	want     diagnose.Kind
+	contains []string // expected substrings of the explanation and the locations
 }
 
 // anID is a placeholder for the exercise's ID in row.says.
@@ -30,23 +30,23 @@ const good = "func F() int { return 1 }\n"
 func rows() []row {
 	return []row{
 		{name: "good", code: good},
-		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, says: []string{"p.go does not compile. See line 4", "p.go:4: undefined: x"}},
-		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, says: []string{"Delete line 3 of p.go", "implemented yet"}},
-		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, says: []string{"p.go does not compile. See line 3"}},
-		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, says: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
-		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, says: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
-		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, says: []string{"Keep the parameters and results", "not enough arguments"}},
-		{name: "deleted", want: diagnose.Deleted, says: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
-		{name: "file from another package", code: good, extra: "package main\n", want: diagnose.Stray, says: []string{"extra.go declares package main, but files in that directory must be in package p"}},
-		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, says: []string{"p.go and extra.go declare the same name. Keep backup copies in another directory"}},
-		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, says: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
-		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, says: []string{"in an infinite loop", "in F"}},
-		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, says: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
-		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, says: []string{"All goroutines are blocked"}},
-		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, says: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
-		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Race, says: []string{"the same map concurrently", "p.go:11 in F.func1"}},
-		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: diagnose.Panic, says: []string{"infinite recursion", "p.go:7 in F"}},
-		{name: "early exit", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: diagnose.Exit, says: []string{"os.Exit"}},
+		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 4", "p.go:4: undefined: x"}},
+		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, contains: []string{"Delete line 3 of p.go", "implemented yet"}},
+		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 3"}},
+		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
+		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, contains: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
+		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, contains: []string{"Keep the parameters and results", "not enough arguments"}},
+		{name: "deleted", want: diagnose.Deleted, contains: []string{"has no Go files. Run \"go tool workshop reset " + anID + "\" to restore"}},
+		{name: "file from another package", code: good, extra: "package main\n", want: diagnose.Stray, contains: []string{"extra.go declares package main, but files in that directory must be in package p"}},
+		{name: "backup copy", code: good, extra: "package p\n\n" + good, want: diagnose.Compile, contains: []string{"p.go and extra.go declare the same name. Keep backup copies in another directory"}},
+		{name: "a panic", code: "func F() int {\n\tvar m map[int]int\n\tm[1] = 1\n\treturn 1\n}\n", want: diagnose.Panic, contains: []string{"assignment to entry in nil map. Initialize the map", "p.go:5 in F"}},
+		{name: "infinite loop", code: "func F() int {\n\tfor n := 0; ; n++ {\n\t\tif n < 0 {\n\t\t\treturn 1\n\t\t}\n\t\tn = 0\n\t}\n}\n", want: diagnose.Hang, contains: []string{"in an infinite loop", "in F"}},
+		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "locks it again", "p.go:9 in F"}},
+		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"All goroutines are blocked"}},
+		{name: "goroutine leak", code: "func F() int {\n\tgo func() { <-make(chan int) }()\n\treturn 1\n}\n", want: diagnose.Leak, contains: []string{"still running or blocked when the test ended", "p.go:4 in F"}},
+		{name: "concurrent map writes", code: "import \"sync\"\n\nfunc F() int {\n\tm := map[int]int{}\n\tvar w sync.WaitGroup\n\tfor range 2 {\n\t\tw.Go(func() {\n\t\t\tfor n := 0; ; n++ {\n\t\t\t\tm[n%7] = n\n\t\t\t}\n\t\t})\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Race, contains: []string{"the same map concurrently", "p.go:11 in F.func1"}},
+		{name: "recursion", code: "import \"runtime/debug\"\n\nfunc init() { debug.SetMaxStack(1 << 20) }\n\nfunc F() int { return F() + 1 }\n", want: diagnose.Panic, contains: []string{"infinite recursion", "p.go:7 in F"}},
+		{name: "early exit", code: "import \"os\"\n\nfunc F() int {\n\tos.Exit(3)\n\treturn 1\n}\n", want: diagnose.Exit, contains: []string{"os.Exit"}},
 		{name: "ordinary failure", code: "func F() int { return 2 }\n"},
 	}
 }
@@ -99,7 +99,7 @@ func workshop(t *testing.T, rows []row) *course.Course {
 
 // All rows run in a single go test invocation, which also shows that one broken exercise
 // does not affect the others.
-func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
+func TestOf_DiagnosesAbnormalResults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipping in short mode: compiles many small programs")
 	}
@@ -114,7 +114,7 @@ func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
 			v := diagnose.Of(results[i])
 			if r.want == "" {
 				if v != nil {
-					t.Errorf("verdict = %+v, want none", v)
+					t.Errorf("diagnosis = %+v, want none", v)
 				}
 				if solved := results[i].Solved(); solved != (r.code == good) {
 					t.Errorf("solved = %v: %+v", solved, results[i])
@@ -122,13 +122,13 @@ func TestOf_EachUglyEndingIsOneSentence(t *testing.T) {
 				return
 			}
 			if v == nil || v.Kind != r.want {
-				t.Fatalf("verdict = %+v, want %s, for output\n%v\n%v\n%v", v, r.want, results[i].Build, results[i].Output, output(results[i]))
+				t.Fatalf("diagnosis = %+v, want %s, for output\n%v\n%v\n%v", v, r.want, results[i].Build, results[i].Output, output(results[i]))
 			}
-			text := v.Sentence + "\n" + strings.Join(v.Where, "\n")
-			for _, want := range r.says {
+			text := v.Message + "\n" + strings.Join(v.Where, "\n")
+			for _, want := range r.contains {
 				want = strings.ReplaceAll(want, anID, results[i].Exercise.ID)
 				if !strings.Contains(text, want) {
-					t.Errorf("verdict does not contain %q:\n%s", want, text)
+					t.Errorf("diagnosis does not contain %q:\n%s", want, text)
 				}
 			}
 			if len(v.Where) > 3 || results[i].Solved() {
@@ -162,34 +162,34 @@ Goroutine 12 (running) created at:
   github.com/protocluster/workshop/exercises_test/chapter9/01_p_test.TestF()
       C:/course/exercises_test/chapter9/01_p/p_test.go:9 +0x1d0`
 
-func TestOf_ARaceNamesBothPlaces(t *testing.T) {
+func TestOf_RaceListsBothLocations(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
 	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Failed, Output: strings.Split(race, "\n")}}}
 	v := diagnose.Of(r)
 	if v == nil || v.Kind != diagnose.Race || strings.Join(v.Where, ", ") != "kinds.go:52 in (*Registry).Register, kinds.go:71 in (*Registry).Kinds" {
-		t.Errorf("verdict = %+v", v)
+		t.Errorf("diagnosis = %+v", v)
 	}
 }
 
-func TestOf_WhatIsSupplied(t *testing.T) {
+func TestOf_BrokenProvidedCode(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
 	e := c.Exercises()[0]
 	r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", "pkg/protocluster/cluster/view.go:116:1: syntax error: x"}}
-	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Sentence, "git checkout pkg/protocluster/cluster/view.go") {
-		t.Errorf("verdict = %+v, want one about view.go", v)
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Message, "git checkout pkg/protocluster/cluster/view.go") {
+		t.Errorf("diagnosis = %+v, want one about view.go", v)
 	}
 	if err := os.RemoveAll(e.Path(e.TestDir())); err != nil {
 		t.Fatal(err)
 	}
 	r.Build = []string{"# ./exercises_test/chapter9/01_p", "no Go files in /x/exercises_test/chapter9/01_p"}
-	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Sentence, "are missing. Run \"git checkout "+e.TestDir()) {
-		t.Errorf("verdict = %+v, want one about missing tests", v)
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Untested || !strings.Contains(v.Message, "are missing. Run \"git checkout "+e.TestDir()) {
+		t.Errorf("diagnosis = %+v, want one about missing tests", v)
 	}
 }
 
-// None of these files breaks a build, so the verdict must not blame them.
-func TestOf_WhatGoAllowsIsNotBlamed(t *testing.T) {
+// None of these files breaks a build, so the diagnosis must not blame them.
+func TestOf_IgnoresValidExtraFiles(t *testing.T) {
 	for name, other := range map[string]struct{ level, file, text string }{
 		"lab whose package name differs from its directory": {"lab", "assembled.go", "package assembled\n"},
 		"external test package":                             {"core", "own_test.go", "package p_test\n"},
@@ -204,15 +204,15 @@ func TestOf_WhatGoAllowsIsNotBlamed(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Broken, Build: []string{"# x", dir + "/p.go:4:9: undefined: x"}}
-			if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || !strings.Contains(v.Sentence, "p.go does not compile. See line 4") {
-				t.Errorf("verdict = %+v, want one about line 4 of p.go", v)
+			if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || !strings.Contains(v.Message, "p.go does not compile. See line 4") {
+				t.Errorf("diagnosis = %+v, want one about line 4 of p.go", v)
 			}
 		})
 	}
 }
 
 // The compiler's error for a missing import does not include the import path.
-func TestOf_APackageThatIsNotImported(t *testing.T) {
+func TestOf_MissingImport(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
 	e := c.Exercises()[0]
 	const path = "github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -222,13 +222,13 @@ func TestOf_APackageThatIsNotImported(t *testing.T) {
 		"actr":  "p.go does not compile. See line 4.",
 	} {
 		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
-		if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || v.Sentence != want {
-			t.Errorf("verdict = %+v, want %s", v, want)
+		if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || v.Message != want {
+			t.Errorf("diagnosis = %+v, want %s", v, want)
 		}
 	}
 }
 
-func TestOf_AHangInARecursionIsOne(t *testing.T) {
+func TestOf_TimeoutInRecursion(t *testing.T) {
 	c := workshop(t, []row{{name: "p", code: good}})
 	lines := []string{"panic: test timed out after 20s", "goroutine 7 [copystack]:"}
 	for range 50 {
@@ -236,7 +236,7 @@ func TestOf_AHangInARecursionIsOne(t *testing.T) {
 	}
 	r := &suite.Result{Exercise: c.Exercises()[0], Ended: suite.Failed,
 		Tests: []*suite.Test{{Name: "TestF", Ended: suite.Unfinished, Output: lines}}}
-	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Panic || !strings.Contains(v.Sentence, "infinite recursion") {
-		t.Errorf("verdict = %+v, want one about infinite recursion", v)
+	if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Panic || !strings.Contains(v.Message, "infinite recursion") {
+		t.Errorf("diagnosis = %+v, want one about infinite recursion", v)
 	}
 }

@@ -65,5 +65,5 @@ func (s stack) where() []string {
 // deep reports whether s looks like infinite recursion.
 func (s stack) deep() bool {
 	const many = 30
-	return len(s) > many && len(s.where()) < len(s)/many+most
+	return len(s) > many && len(s.where()) < len(s)/many+maxLocations
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
-// longest is the longest outage that still counts as a normal failover. It is far above
+// maxOutage is the longest outage that still counts as a normal failover. It is far above
 // the expected failover time, so that a busy machine does not fail the check.
-const longest = 15 * time.Second
+const maxOutage = 15 * time.Second
 
 // Checked is the result of a check, based on what the client observed.
 type Checked struct {
@@ -59,9 +59,9 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	if err != nil {
 		return nil, errors.Join(settle, err)
 	}
-	c := judge(s.Code, r, actions)
+	c := evaluate(s.Code, r, actions)
 	if settle != nil {
-		c.Findings = append(c.Findings, Finding{false, settle.Error() + busy()})
+		c.Findings = append(c.Findings, Finding{false, settle.Error() + overloadNote()})
 	}
 	if p := s.Prediction; p != nil {
 		scenario, err := FindScenario(p.Scenario)
@@ -74,7 +74,7 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 		return nil, err
 	}
 	s.Since, s.Prediction = time.Now(), nil
-	return c, l.remember(s)
+	return c, l.saveState(s)
 }
 
 // settle waits until every user responds.
@@ -98,8 +98,8 @@ func (l *Lab) settle(ctx context.Context) error {
 	}
 }
 
-// judge compares the client's observations with the cluster's guarantees.
-func judge(code Code, r *witness.Report, actions []Action) *Checked {
+// evaluate compares the client's observations with the cluster's guarantees.
+func evaluate(code Code, r *witness.Report, actions []Action) *Checked {
 	f := &Facts{
 		Code: code, Users: r.Users, Total: r.Total(), Silence: r.Silence(),
 		Overlaps: r.Broken(witness.Overlap), Stale: r.Broken(witness.Stale), Lost: r.Broken(witness.Lost),
@@ -149,10 +149,10 @@ func judge(code Code, r *witness.Report, actions []Action) *Checked {
 		find(true, "no user was unavailable")
 	} else {
 		why := ""
-		if f.Silence.Longest > longest {
-			why = busy()
+		if f.Silence.Longest > maxOutage {
+			why = overloadNote()
 		}
-		find(f.Silence.Longest <= longest,
+		find(f.Silence.Longest <= maxOutage,
 			"%d of %d users were unavailable; the longest outage lasted %s and the median %s%s",
 			f.Silence.Users, f.Users, seconds(f.Silence.Longest), seconds(f.Silence.Median), why)
 		if f.Back > 0 {

@@ -54,7 +54,7 @@ func (f *fake) checks() *lab.Checked {
 	return c
 }
 
-func TestCheck_TellsWhatHappened(t *testing.T) {
+func TestCheck_ReportsFailover(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
 	f.sees(failover())
@@ -99,7 +99,7 @@ func TestCheck_TellsWhatHappened(t *testing.T) {
 }
 
 // Recovery time runs until the last outage ends, even if all users responded in between.
-func TestCheck_LastUserIsBack(t *testing.T) {
+func TestCheck_RecoveryEndsWithLastOutage(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
 	r := failover()
@@ -112,7 +112,7 @@ func TestCheck_LastUserIsBack(t *testing.T) {
 }
 
 // After the host sleeps, its clock can differ from that of Docker's virtual machine.
-func TestCheck_ClocksThatDiffer(t *testing.T) {
+func TestCheck_ClockSkew(t *testing.T) {
 	const ahead = 30 * time.Second
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
@@ -142,7 +142,7 @@ func TestCheck_DockerIsSlow(t *testing.T) {
 	}
 }
 
-func TestCheck_FindsWhatWasBroken(t *testing.T) {
+func TestCheck_DetectsViolations(t *testing.T) {
 	rows := []struct {
 		name string
 		edit func(r *witness.Report)
@@ -216,7 +216,7 @@ func TestCheck_ScoresThePrediction(t *testing.T) {
 }
 
 // Every statement of every scenario can be either true or false.
-func TestScenarios_EveryStatementIsOpen(t *testing.T) {
+func TestScenarios_StatementsDependOnFacts(t *testing.T) {
 	quiet := &lab.Facts{Users: 3}
 	loud := &lab.Facts{Users: 3, Overlaps: 1, Stale: 1, Lost: 1, Forgotten: 1, Begun: 30, Evicted: true,
 		Total: witness.Counts{Unknown: 1}, Silence: witness.Silence{Users: 3, Longest: time.Minute}}

@@ -77,7 +77,7 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 	if c == Solutions {
 		plan := new(variant.Plan)
 		for _, e := range l.Course.Exercises() {
-			if !e.Written() {
+			if !e.HasCode() {
 				continue
 			}
 			if err := plan.Solution(e); err != nil {
@@ -96,15 +96,15 @@ func (l *Lab) build(ctx context.Context, c Code, arch, program string) error {
 	var output bytes.Buffer
 	command.Stdout, command.Stderr = &output, &output
 	if err := command.Run(); err != nil {
-		return uncompiled(c, output.String(), err)
+		return compileError(c, output.String(), err)
 	}
 	return nil
 }
 
 var place = regexp.MustCompile(`(?m)^(\S+\.go:\d+)(?::\d+)?: (.*)$`)
 
-// uncompiled returns an error that points to the first compiler error in output.
-func uncompiled(c Code, output string, err error) error {
+// compileError returns an error that points to the first compiler error in output.
+func compileError(c Code, output string, err error) error {
 	if errors.Is(err, exec.ErrNotFound) {
 		return errors.New("go was not found in PATH; install Go 1.26 or later from https://go.dev/dl, then open a new terminal")
 	}

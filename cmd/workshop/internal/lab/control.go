@@ -94,7 +94,7 @@ func newControl(l *Lab, s *state, stop context.CancelFunc) *control {
 
 // ServeHTTP implements [http.Handler].
 func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !c.here(r.Host) {
+	if !c.validHost(r.Host) {
 		http.Error(w, fmt.Sprintf("the lab is at http://127.0.0.1:%d", c.state.Port), http.StatusForbidden)
 		return
 	}
@@ -103,7 +103,7 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.actions(w, r)
 	case "/lab/ready", "/lab/stop":
 		stop := r.URL.Path == "/lab/stop"
-		if stop && r.Method != http.MethodPost || !c.may(r) {
+		if stop && r.Method != http.MethodPost || !c.authorized(r) {
 			reply(w, http.StatusForbidden, "error", "missing or invalid lab token")
 			return
 		}
@@ -116,14 +116,14 @@ func (c *control) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// here reports whether host is a loopback name for this server.
-func (c *control) here(host string) bool {
+// validHost reports whether host is a loopback name for this server.
+func (c *control) validHost(host string) bool {
 	name, port, err := net.SplitHostPort(host)
 	return err == nil && port == fmt.Sprint(c.state.Port) && (name == "127.0.0.1" || name == "localhost" || name == "::1")
 }
 
-// may reports whether r carries the token and is not a cross-origin request.
-func (c *control) may(r *http.Request) bool {
+// authorized reports whether r carries the token and is not a cross-origin request.
+func (c *control) authorized(r *http.Request) bool {
 	if subtle.ConstantTimeCompare([]byte(r.Header.Get(tokenHeader)), []byte(c.state.Token)) != 1 {
 		return false
 	}
@@ -149,7 +149,7 @@ func (c *control) actions(w http.ResponseWriter, r *http.Request) {
 			reply(w, http.StatusServiceUnavailable, "error", err.Error())
 			return
 		}
-		done, err := c.lab.deeds(c.state.Since)
+		done, err := c.lab.pastActions(c.state.Since)
 		if err != nil {
 			reply(w, http.StatusServiceUnavailable, "error", err.Error())
 			return
@@ -167,7 +167,7 @@ func (c *control) actions(w http.ResponseWriter, r *http.Request) {
 
 // act performs the action requested by a dashboard button.
 func (c *control) act(w http.ResponseWriter, r *http.Request) {
-	if !c.may(r) {
+	if !c.authorized(r) {
 		reply(w, http.StatusForbidden, "error", "missing or invalid lab token; reload the page")
 		return
 	}
@@ -179,7 +179,7 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 		reply(w, http.StatusBadRequest, "error", `expected JSON such as {"id":"kill","target":"member-1"}`)
 		return
 	}
-	who, with, _ := strings.Cut(order.Target, apart)
+	who, with, _ := strings.Cut(order.Target, separator)
 	// closing the page must not cancel the action
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute)
 	defer cancel()
@@ -190,29 +190,29 @@ func (c *control) act(w http.ResponseWriter, r *http.Request) {
 	reply(w, http.StatusOK, "message", fmt.Sprintf("%s: done", strings.TrimSpace(fmt.Sprint(order.ID, " ", order.Target))))
 }
 
-// deed is a past action, from a button or a command, as the dashboard lists it.
-type deed struct {
+// pastAction is a past action, from a button or a command, as the dashboard lists it.
+type pastAction struct {
 	ID   string `json:"id"`
 	Ago  int64  `json:"ago"` // in milliseconds; relative because the browser's clock may differ
 	Text string `json:"text"`
 }
 
-// deeds returns the actions taken since the given time, oldest first.
-func (l *Lab) deeds(since time.Time) ([]deed, error) {
+// pastActions returns the actions taken since the given time, oldest first.
+func (l *Lab) pastActions(since time.Time) ([]pastAction, error) {
 	actions, err := l.actions(since)
-	done := []deed{}
+	done := []pastAction{}
 	for _, a := range actions {
 		text := fmt.Sprintf("in the lab: %s %s", a.Verb, a.Who)
 		if a.With != "" {
-			text += apart + a.With
+			text += separator + a.With
 		}
-		done = append(done, deed{ID: a.At.Format(time.RFC3339Nano), Ago: time.Since(a.At).Milliseconds(), Text: text})
+		done = append(done, pastAction{ID: a.At.Format(time.RFC3339Nano), Ago: time.Since(a.At).Milliseconds(), Text: text})
 	}
 	return done, err
 }
 
-// apart separates the two sides of a partition in an action's target.
-const apart = " from "
+// separator separates the two sides of a partition in an action's target.
+const separator = " from "
 
 // offers returns the actions that are possible in the lab's current state.
 func (l *Lab) offers(ctx context.Context) ([]offer, error) {
@@ -235,7 +235,7 @@ func (l *Lab) offers(ctx context.Context) ([]offer, error) {
 				continue
 			}
 			for _, other := range append([]string{"consul"}, Members[i+1:]...) {
-				by[Partition] = append(by[Partition], name+apart+other)
+				by[Partition] = append(by[Partition], name+separator+other)
 			}
 		case "paused":
 			by[Resume] = append(by[Resume], name)
@@ -244,7 +244,7 @@ func (l *Lab) offers(ctx context.Context) ([]offer, error) {
 		}
 	}
 	for _, cut := range cuts {
-		pair := strings.Join(cut[:], apart)
+		pair := strings.Join(cut[:], separator)
 		by[Heal] = append(by[Heal], pair)
 		by[Partition] = slices.DeleteFunc(by[Partition], func(p string) bool { return p == pair })
 	}
@@ -285,7 +285,7 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 	defer func() { _ = command.Process.Release() }() // the process outlives this one
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	for l.ask(ctx, s, http.MethodGet, "/lab/ready") != nil {
+	for l.do(ctx, s, http.MethodGet, "/lab/ready") != nil {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
@@ -304,7 +304,7 @@ func (l *Lab) stopControl(ctx context.Context) error {
 	if err != nil {
 		return nil // no state means no control server
 	}
-	if err := l.ask(ctx, s, http.MethodPost, "/lab/stop"); err != nil {
+	if err := l.do(ctx, s, http.MethodPost, "/lab/stop"); err != nil {
 		return nil // already stopped, or another program has the port
 	}
 	deadline, cancel := context.WithTimeout(ctx, 5*time.Second)
@@ -319,8 +319,8 @@ func (l *Lab) stopControl(ctx context.Context) error {
 	return nil
 }
 
-// ask sends a request to the control server.
-func (l *Lab) ask(ctx context.Context, s *state, method, path string) error {
+// do sends a request to the control server.
+func (l *Lab) do(ctx context.Context, s *state, method, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, fmt.Sprintf("http://127.0.0.1:%d%s", s.Port, path), nil)

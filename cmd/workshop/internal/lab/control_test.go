@@ -57,9 +57,9 @@ func serve(t *testing.T, cases string) *served {
 	return nil
 }
 
-// ask sends a request and returns the response's status and body. The headers are
+// do sends a request and returns the response's status and body. The headers are
 // alternating names and values.
-func (s *served) ask(method, path, body string, headers ...string) (int, string) {
+func (s *served) do(method, path, body string, headers ...string) (int, string) {
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
 	if err != nil {
@@ -83,10 +83,10 @@ func (s *served) ask(method, path, body string, headers ...string) (int, string)
 	return response.StatusCode, string(text)
 }
 
-func TestServe_OffersWhatCanBeDoneNow(t *testing.T) {
+func TestServe_ListsAvailableActions(t *testing.T) {
 	s := serve(t, `ps*) printf 'c1|member-1|running|Up 7 seconds (healthy)\nc2|member-2|paused|Up 7 seconds (Paused)\nc3|member-3|exited|Exited (137)\n' ;;`)
 	fixture.Write(t, s.root, "networks-c1", "test_link-1-2 test_link-1-3 test_link-1-client")
-	status, text := s.ask(http.MethodGet, "/lab/actions", "")
+	status, text := s.do(http.MethodGet, "/lab/actions", "")
 	var got struct {
 		Token   string
 		Actions []struct {
@@ -115,31 +115,31 @@ func TestServe_OffersWhatCanBeDoneNow(t *testing.T) {
 	}
 }
 
-func TestServe_DoesWhatAButtonSays(t *testing.T) {
+func TestServe_PerformsAction(t *testing.T) {
 	s := serve(t, "kill*) ;; network*) ;;")
-	status, text := s.ask(http.MethodPost, "/lab/actions", `{"id":"kill","target":"member-2"}`, "X-Lab-Token", token, "Origin", s.url)
+	status, text := s.do(http.MethodPost, "/lab/actions", `{"id":"kill","target":"member-2"}`, "X-Lab-Token", token, "Origin", s.url)
 	if status != http.StatusOK || text != `{"message":"kill member-2: done"}`+"\n" {
 		t.Errorf("response = %d, %s", status, text)
 	}
-	s.ask(http.MethodPost, "/lab/actions", `{"id":"partition","target":"member-1 from member-2"}`, "X-Lab-Token", token)
+	s.do(http.MethodPost, "/lab/actions", `{"id":"partition","target":"member-1 from member-2"}`, "X-Lab-Token", token)
 	for _, want := range []string{"kill c2", "network disconnect test_link-1-2 c1"} {
 		if !slices.Contains(s.calls(), want) {
 			t.Errorf("docker calls = %q, want them to include %q", s.calls(), want)
 		}
 	}
-	_, text = s.ask(http.MethodGet, "/lab/actions", "")
+	_, text = s.do(http.MethodGet, "/lab/actions", "")
 	for _, want := range []string{`"text":"in the lab: kill member-2"`, `"text":"in the lab: partition member-1 from member-2"`} {
 		if !strings.Contains(text, want) {
 			t.Errorf("GET /lab/actions = %s, want it to contain %s", text, want)
 		}
 	}
-	status, text = s.ask(http.MethodPost, "/lab/actions", `{"id":"eat","target":"member-2"}`, "X-Lab-Token", token)
+	status, text = s.do(http.MethodPost, "/lab/actions", `{"id":"eat","target":"member-2"}`, "X-Lab-Token", token)
 	if status != http.StatusConflict || !strings.Contains(text, `"error"`) {
 		t.Errorf("response to an unknown action = %d, %s", status, text)
 	}
 }
 
-func TestServe_OnlyThePageItselfMayAct(t *testing.T) {
+func TestServe_RejectsUnauthorizedRequests(t *testing.T) {
 	s := serve(t, "kill*) ;;")
 	const order = `{"id":"kill","target":"member-1"}`
 	rows := []struct {
@@ -162,7 +162,7 @@ func TestServe_OnlyThePageItselfMayAct(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			if status, text := s.ask(row.method, row.path, row.body, row.headers...); status != row.want || strings.Contains(text, token) {
+			if status, text := s.do(row.method, row.path, row.body, row.headers...); status != row.want || strings.Contains(text, token) {
 				t.Errorf("response = %d, %s, want %d", status, text, row.want)
 			}
 		})
@@ -172,14 +172,14 @@ func TestServe_OnlyThePageItselfMayAct(t *testing.T) {
 	}
 }
 
-func TestServe_AllElseIsTheClientsPage(t *testing.T) {
+func TestServe_ProxiesDashboard(t *testing.T) {
 	s := serve(t, "none) ;;")
-	if status, text := s.ask(http.MethodGet, "/identity?user=1", ""); status != http.StatusOK || text != strings.TrimPrefix(s.url, "http://")+" asked for /identity?user=1" {
+	if status, text := s.do(http.MethodGet, "/identity?user=1", ""); status != http.StatusOK || text != strings.TrimPrefix(s.url, "http://")+" asked for /identity?user=1" {
 		t.Errorf("response = %d, %s", status, text)
 	}
 }
 
-func TestServe_EndsWithTheLab(t *testing.T) {
+func TestServe_StopsOnDown(t *testing.T) {
 	s := serve(t, "none) ;;")
 	if err := s.Down(t.Context()); err != nil {
 		t.Fatal(err)

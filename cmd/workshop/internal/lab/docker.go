@@ -33,8 +33,8 @@ func (d *docker) pipe(ctx context.Context, in io.Reader, program string, args ..
 	command.Stdin = in
 	command.Dir = d.dir
 	command.Env = append(os.Environ(), d.env...)
-	var out, faults bytes.Buffer
-	command.Stdout, command.Stderr = &out, &faults
+	var out, stderr bytes.Buffer
+	command.Stdout, command.Stderr = &out, &stderr
 	err := command.Run()
 	if err == nil {
 		return strings.TrimSpace(out.String()), nil
@@ -42,7 +42,7 @@ func (d *docker) pipe(ctx context.Context, in io.Reader, program string, args ..
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
-	return strings.TrimSpace(out.String()), plainly(program, args, err, faults.String()+out.String())
+	return strings.TrimSpace(out.String()), explainFailure(program, args, err, stderr.String()+out.String())
 }
 
 // logs returns the last lines of a container's standard output and standard error.
@@ -63,8 +63,8 @@ const (
 	portTaken  = "a port that the lab needs is in use; choose another with \"go tool workshop lab up -port 8090\""
 )
 
-// troubles maps fragments of Docker's error output to explanations.
-var troubles = []struct{ says, means string }{
+// knownErrors maps fragments of Docker's error output to explanations.
+var knownErrors = []struct{ says, means string }{
 	{"Cannot connect to the Docker daemon", notRunning},
 	{"error during connect", notRunning},
 	{"permission denied while trying to connect", "you don't have permission to use Docker; add yourself to the docker " +
@@ -78,13 +78,13 @@ var troubles = []struct{ says, means string }{
 	{"no space left on device", "the disk is full; free up some space, for example with \"docker system prune\", and try again"},
 }
 
-// plainly turns a failed command into a one-line error.
-func plainly(program string, args []string, err error, output string) error {
+// explainFailure turns a failed command into a one-line error.
+func explainFailure(program string, args []string, err error, output string) error {
 	if errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("%s was not found; install Docker from https://docs.docker.com/get-docker, open a new terminal, and try again",
 			program)
 	}
-	for _, t := range troubles {
+	for _, t := range knownErrors {
 		if strings.Contains(output, t.says) {
 			return errors.New(t.means)
 		}

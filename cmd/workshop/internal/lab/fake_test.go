@@ -23,10 +23,10 @@ import (
 type fake struct {
 	*lab.Lab
 
-	t    *testing.T
-	root string
-	bin  string
-	told []string
+	t      *testing.T
+	root   string
+	bin    string
+	logged []string
 }
 
 // healthy is the output of docker ps for a healthy lab.
@@ -36,8 +36,8 @@ c2|member-2|running|Up 7 seconds (healthy)
 c3|member-3|running|Up 7 seconds (healthy)
 c4|client|running|Up 5 seconds (healthy)`
 
-// usually holds the fake docker's default responses.
-const usually = `
+// defaultCases holds the fake docker's default responses.
+const defaultCases = `
 version*) echo amd64 ;;
 "compose version") ;;
 ps*) cat "$ROOT/ps" ;;
@@ -71,7 +71,7 @@ func machine(t *testing.T, cases string) *fake {
 	t.Setenv("POSTGRES_IMAGE", "")
 	t.Setenv("POSTGRES_BIN", "/nowhere")
 	if cases != "" {
-		script := "#!/bin/sh\nPATH=/bin:/usr/bin\nROOT=" + f.root + "\necho \"$*\" >> $ROOT/calls\ncase \"$*\" in\n" + cases + usually + "esac\n"
+		script := "#!/bin/sh\nPATH=/bin:/usr/bin\nROOT=" + f.root + "\necho \"$*\" >> $ROOT/calls\ncase \"$*\" in\n" + cases + defaultCases + "esac\n"
 		if err := os.WriteFile(filepath.Join(f.bin, "docker"), []byte(script), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func machine(t *testing.T, cases string) *fake {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.Lab = lab.Open(c, "test", func(format string, args ...any) { f.told = append(f.told, fmt.Sprintf(format, args...)) })
+	f.Lab = lab.Open(c, "test", func(format string, args ...any) { f.logged = append(f.logged, fmt.Sprintf(format, args...)) })
 	return f
 }
 

@@ -240,11 +240,11 @@ func (l *Lab) cuts(ctx context.Context, all map[string]container) ([][2]string, 
 				continue // the lab is running without PostgreSQL
 			}
 			network := l.link(a, b)
-			apart := on[a] != nil && !slices.Contains(on[a], network)
+			separator := on[a] != nil && !slices.Contains(on[a], network)
 			if peer, member := on[b]; member {
-				apart = apart || !slices.Contains(peer, network)
+				separator = separator || !slices.Contains(peer, network)
 			}
-			if apart {
+			if separator {
 				cuts = append(cuts, [2]string{a, b})
 			}
 		}

@@ -13,11 +13,11 @@ import (
 // image is a third-party image that the lab can also build locally when it cannot be
 // pulled.
 type image struct {
-	setting string // environment variable that overrides the image
-	pinned  string // the default, as in docker-compose.yml
-	standIn string // name of the locally built substitute
-	missing func(l *Lab) error
-	build   func(ctx context.Context, l *Lab) error
+	setting    string // environment variable that overrides the image
+	pinned     string // the default, as in docker-compose.yml
+	substitute string // name of the locally built substitute
+	missing    func(l *Lab) error
+	build      func(ctx context.Context, l *Lab) error
 }
 
 func consulImage() image {
@@ -37,18 +37,18 @@ func (l *Lab) Images(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := l.standIn(ctx, consulImage()); err != nil {
+	if err := l.substitute(ctx, consulImage()); err != nil {
 		return err
 	}
-	alone := fmt.Sprintf("%s=%s docker compose up", consulImage().setting, consulImage().standIn)
-	if lacks := l.standIn(ctx, postgresImage()); lacks != nil {
-		l.Tell("%v; %s", lacks, forgetful)
+	alone := fmt.Sprintf("%s=%s docker compose up", consulImage().setting, consulImage().substitute)
+	if lacks := l.substitute(ctx, postgresImage()); lacks != nil {
+		l.Logf("%v; %s", lacks, noPostgresNote)
 		alone = "MEMBER_STORE= " + alone + " client"
 	} else {
-		alone = fmt.Sprintf("%s=%s %s", postgresImage().setting, postgresImage().standIn, alone)
+		alone = fmt.Sprintf("%s=%s %s", postgresImage().setting, postgresImage().substitute, alone)
 	}
 	for _, c := range []Code{Library, Solutions} {
-		l.Tell("building %s", c.image())
+		l.Logf("building %s", c.image())
 		if err := l.memberImage(ctx, c, arch); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (l *Lab) Images(ctx context.Context) error {
 	if _, err = l.docker.command(ctx, "tag", Library.image(), "protocluster-lab/member:latest"); err != nil {
 		return err
 	}
-	l.Tell("use these images with \"go tool workshop lab up\" or with: %s", alone)
+	l.Logf("use these images with \"go tool workshop lab up\" or with: %s", alone)
 	return nil
 }
 
@@ -81,12 +81,12 @@ func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 	switch {
 	case l.has(ctx, name):
 		return name, nil
-	case asked == "" && l.has(ctx, i.standIn):
-		return i.standIn, nil
+	case asked == "" && l.has(ctx, i.substitute):
+		return i.substitute, nil
 	case asked == "" && i.missing(l) == nil:
-		return i.standIn, l.standIn(ctx, i)
+		return i.substitute, l.substitute(ctx, i)
 	}
-	l.Tell("pulling %s", name)
+	l.Logf("pulling %s", name)
 	if _, err := l.docker.command(ctx, "pull", "--quiet", name); err != nil {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
@@ -97,15 +97,15 @@ func (l *Lab) choose(ctx context.Context, i image) (string, error) {
 	return name, nil
 }
 
-// standIn builds the local substitute for i, unless it already exists.
-func (l *Lab) standIn(ctx context.Context, i image) error {
-	if l.has(ctx, i.standIn) {
+// substitute builds the local substitute for i, unless it already exists.
+func (l *Lab) substitute(ctx context.Context, i image) error {
+	if l.has(ctx, i.substitute) {
 		return nil
 	}
 	if err := i.missing(l); err != nil {
 		return err
 	}
-	l.Tell("building %s", i.standIn)
+	l.Logf("building %s", i.substitute)
 	return i.build(ctx, l)
 }
 
@@ -125,7 +125,7 @@ func buildConsul(ctx context.Context, l *Lab) error {
 		return err
 	}
 	defer os.Remove(filepath.Join(dir, "consul")) // large, and no longer needed once it is in the image
-	return l.imageOf(ctx, dir, consulImage().standIn, `FROM scratch
+	return l.imageOf(ctx, dir, consulImage().substitute, `FROM scratch
 ENV PATH=/bin
 COPY consul /bin/consul
 COPY --chown=100:1000 data /consul/data

@@ -42,15 +42,15 @@ type Lab struct {
 	Course  *course.Course
 	Root    string // repository root
 	Project string // Compose project that labels all of the lab's resources
-	Tell    func(format string, args ...any)
+	Logf    func(format string, args ...any)
 	Now     func() time.Time // nil means time.Now
 
 	docker docker
 }
 
 // Open returns the lab for the given project, whether or not it is running.
-func Open(c *course.Course, project string, tell func(format string, args ...any)) *Lab {
-	return &Lab{Course: c, Root: c.Root, Project: project, Tell: tell, docker: docker{dir: c.Root}}
+func Open(c *course.Course, project string, logf func(format string, args ...any)) *Lab {
+	return &Lab{Course: c, Root: c.Root, Project: project, Logf: logf, docker: docker{dir: c.Root}}
 }
 
 // ErrDown is returned when the lab is not running.
@@ -107,7 +107,7 @@ func (l *Lab) running(ctx context.Context) (*state, error) {
 	return s, nil
 }
 
-func (l *Lab) remember(s *state) error {
+func (l *Lab) saveState(s *state) error {
 	text, err := json.MarshalIndent(s, "", "\t")
 	if err != nil {
 		return err
@@ -209,15 +209,15 @@ func (l *Lab) container(ctx context.Context, service string) (container, error) 
 		"recreate it", service)
 }
 
-// apace is the largest clock skew that is ignored.
-const apace = time.Second
+// maxSkew is the largest clock skew that is ignored.
+const maxSkew = time.Second
 
 // Report returns what the client has observed since the given time. All times are
 // converted to this machine's clock, because Docker may run in a virtual machine whose
 // clock drifts during sleep.
 func (l *Lab) Report(ctx context.Context, since time.Time) (*witness.Report, error) {
 	r, ahead, err := l.report(ctx, since)
-	if err != nil || ahead.Abs() < apace {
+	if err != nil || ahead.Abs() < maxSkew {
 		return r, err
 	}
 	if !since.IsZero() {

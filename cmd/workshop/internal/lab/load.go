@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// busy returns a clause to append to a message about a long outage, pointing out that
+// overloadNote returns a clause to append to a message about a long outage, pointing out that
 // this machine is overloaded and the cluster may be fine. It returns "" if the load is
 // normal or unknown.
-func busy() string {
+func overloadNote() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
 		return ""
 	}
-	return crowded(string(text), runtime.NumCPU())
+	return loadNote(string(text), runtime.NumCPU())
 }
 
-// crowded implements busy, using the one-minute load average from /proc/loadavg.
-func crowded(loadavg string, processors int) string {
+// loadNote implements overloadNote, using the one-minute load average from /proc/loadavg.
+func loadNote(loadavg string, processors int) string {
 	minute, _, _ := strings.Cut(loadavg, " ")
 	load, err := strconv.ParseFloat(minute, 64)
 	if err != nil || load < 3*float64(processors) {

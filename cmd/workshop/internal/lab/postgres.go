@@ -31,8 +31,8 @@ func postgresFolder() string {
 	return filepath.Dir(server)
 }
 
-// forgetful explains the effect of running without PostgreSQL.
-const forgetful = "the lab works without PostgreSQL, but users lose their visit counts when they are deactivated"
+// noPostgresNote explains the effect of running without PostgreSQL.
+const noPostgresNote = "the lab works without PostgreSQL, but users lose their visit counts when they are deactivated"
 
 func withoutPostgres(*Lab) error {
 	if runtime.GOOS != "linux" || postgresFolder() == "" {
@@ -71,7 +71,7 @@ func buildPostgres(ctx context.Context, l *Lab) error {
 	} {
 		args = append(args, "--change", change)
 	}
-	_, err = l.docker.feed(ctx, r, append(args, "-", postgresImage().standIn)...)
+	_, err = l.docker.feed(ctx, r, append(args, "-", postgresImage().substitute)...)
 	return err
 }
 

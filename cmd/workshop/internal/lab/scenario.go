@@ -81,12 +81,12 @@ func (l *Lab) Play(ctx context.Context, s Scenario) error {
 	if err != nil {
 		return err
 	}
-	if err := l.whole(ctx, 30*time.Second); err != nil {
+	if err := l.awaitHealthy(ctx, 30*time.Second); err != nil {
 		return err
 	}
 	if state.Prediction == nil || state.Prediction.Scenario != s.Name {
 		state.Since = time.Now()
-		if err := l.remember(state); err != nil {
+		if err := l.saveState(state); err != nil {
 			return err
 		}
 	}
@@ -97,15 +97,15 @@ func (l *Lab) Play(ctx context.Context, s Scenario) error {
 func (l *Lab) step(ctx context.Context, verb Verb, who, with string) error {
 	text := fmt.Sprint(verb, " ", who)
 	if with != "" {
-		text += apart + with
+		text += separator + with
 	}
-	l.Tell("%s", text)
+	l.Logf("%s", text)
 	return l.Do(ctx, verb, who, with)
 }
 
 // rest announces a wait and sleeps for d.
 func (l *Lab) rest(ctx context.Context, d time.Duration, why string) error {
-	l.Tell("wait %v %s", d, why)
+	l.Logf("wait %v %s", d, why)
 	select {
 	case <-time.After(d):
 		return nil
@@ -133,7 +133,7 @@ func playKill(ctx context.Context, l *Lab) error {
 		func() error { return l.step(ctx, Kill, owner, "") },
 		func() error { return l.rest(ctx, 8*time.Second, "while the other members take over") },
 		func() error { return l.step(ctx, Restart, owner, "") },
-		func() error { return l.whole(ctx, 30*time.Second) },
+		func() error { return l.awaitHealthy(ctx, 30*time.Second) },
 		func() error { return l.rest(ctx, 2*time.Second, "while users move back") },
 	)
 }
@@ -148,7 +148,7 @@ func playZombie(ctx context.Context, l *Lab) error {
 		func() error { return l.rest(ctx, 30*time.Second, "while it is paused") },
 		func() error { return l.step(ctx, Resume, owner, "") },
 		func() error { return l.rest(ctx, 5*time.Second, "while it catches up") },
-		func() error { return l.whole(ctx, 30*time.Second) },
+		func() error { return l.awaitHealthy(ctx, 30*time.Second) },
 	)
 }
 
@@ -170,7 +170,7 @@ func (l *Lab) playCut(ctx context.Context, who, with string, d time.Duration) er
 		func() error { return l.rest(ctx, d, "while they are partitioned") },
 		func() error { return l.step(ctx, Heal, who, with) },
 		func() error { return l.rest(ctx, 3*time.Second, "while they reconnect") },
-		func() error { return l.whole(ctx, 30*time.Second) },
+		func() error { return l.awaitHealthy(ctx, 30*time.Second) },
 	)
 }
 
@@ -178,7 +178,7 @@ func playRolling(ctx context.Context, l *Lab) error {
 	for _, name := range Members {
 		err := sequence(
 			func() error { return l.step(ctx, Restart, name, "") },
-			func() error { return l.whole(ctx, 30*time.Second) },
+			func() error { return l.awaitHealthy(ctx, 30*time.Second) },
 			func() error { return l.rest(ctx, 2*time.Second, "while users move") },
 		)
 		if err != nil {
@@ -193,7 +193,7 @@ func playDatabase(ctx context.Context, l *Lab) error {
 		func() error { return l.step(ctx, Kill, database, "") },
 		func() error { return l.rest(ctx, 3*time.Second, "while nothing can be saved") },
 		func() error { return l.step(ctx, Restart, database, "") },
-		func() error { return l.whole(ctx, 30*time.Second) },
+		func() error { return l.awaitHealthy(ctx, 30*time.Second) },
 		func() error { return l.rest(ctx, 2*time.Second, "while users resume counting") },
 	)
 }
@@ -212,7 +212,7 @@ func (l *Lab) Predict(p *Prediction) error {
 		return err
 	}
 	s.Prediction, s.Since = p, time.Now()
-	return l.remember(s)
+	return l.saveState(s)
 }
 
 // Predictable returns an error if there is no lab for [Lab.Predict] to save a prediction

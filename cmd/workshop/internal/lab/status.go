@@ -44,7 +44,7 @@ func (l *Lab) Status(ctx context.Context) (*Status, error) {
 	}
 	st := &Status{Code: s.Code, Page: fmt.Sprintf("http://127.0.0.1:%d", s.Port)}
 	for _, cut := range cuts {
-		st.Cuts = append(st.Cuts, strings.Join(cut[:], apart))
+		st.Cuts = append(st.Cuts, strings.Join(cut[:], separator))
 	}
 	on, view := map[string]int{}, map[string]bool{}
 	if r, err := l.Report(ctx, s.Since); err != nil {

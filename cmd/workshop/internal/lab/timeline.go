@@ -98,14 +98,14 @@ func events(r *witness.Report, actions []Action) []event {
 	for _, a := range actions {
 		what := fmt.Sprint(a.Verb, " ", a.Who)
 		if a.With != "" {
-			what += apart + a.With
+			what += separator + a.With
 		}
 		all = append(all, event{a.At, "you", fmt.Sprintf("%s (Docker took %s)", what, seconds(a.Took))})
 	}
 	all = append(all, views(r)...)
 	all = append(all, waves(r)...)
-	all = append(all, silences(r)...)
-	all = append(all, breaches(r)...)
+	all = append(all, outages(r)...)
+	all = append(all, violations(r)...)
 	slices.SortStableFunc(all, func(a, b event) int { return a.at.Compare(b.at) })
 	return all
 }
@@ -128,8 +128,8 @@ func views(r *witness.Report) []event {
 	return all
 }
 
-// lull is the gap between activations on a member that starts a new wave.
-const lull = 2 * time.Second
+// waveGap is the gap between activations on a member that starts a new wave.
+const waveGap = 2 * time.Second
 
 // waves summarizes each burst of activations on a member as one event.
 func waves(r *witness.Report) []event {
@@ -145,7 +145,7 @@ func waves(r *witness.Report) []event {
 			next := c.Begun[name]
 			switch {
 			case next.N == 0:
-			case w.N > 0 && next.First.Sub(w.Last) < lull:
+			case w.N > 0 && next.First.Sub(w.Last) < waveGap:
 				w.N, w.Last = w.N+next.N, next.Last
 			default:
 				end()
@@ -157,8 +157,8 @@ func waves(r *witness.Report) []event {
 	return all
 }
 
-// silences returns events for the start and end of each outage.
-func silences(r *witness.Report) []event {
+// outages returns events for the start and end of each outage.
+func outages(r *witness.Report) []event {
 	var all []event
 	for _, g := range r.Gaps() {
 		all = append(all, event{g.From, "client", fmt.Sprintf("outage begins, affecting %d users", g.Users)})
@@ -172,7 +172,7 @@ func silences(r *witness.Report) []event {
 // shown is the number of violations of each kind that the timeline lists.
 const shown = 3
 
-func breaches(r *witness.Report) []event {
+func violations(r *witness.Report) []event {
 	var all []event
 	n := map[witness.Kind]int{}
 	for _, b := range r.Breaches {

@@ -32,7 +32,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	}
 	if all, err := l.containers(ctx); err != nil || len(all) > 0 {
 		if err == nil {
-			l.Tell("removing the lab that is already running")
+			l.Logf("removing the lab that is already running")
 			err = l.Down(ctx)
 		}
 		if err != nil {
@@ -50,7 +50,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	l.Tell("building the members with %s", o.Code.title())
+	l.Logf("building the members with %s", o.Code.title())
 	if err := l.memberImage(ctx, o.Code, arch); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err := os.Remove(l.path("actions.jsonl")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := l.remember(s); err != nil {
+	if err := l.saveState(s); err != nil {
 		return err
 	}
 	env, services := []string{
@@ -74,10 +74,10 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		"MEMBER_LOOKUP=" + cmp.Or(o.Lookup, o.Code.lookup()), fmt.Sprint("LAB_PORT=", clientPort),
 	}, []string{"client"} // Compose also starts its dependencies
 	if postgres == "" {
-		l.Tell("starting Consul, three members and a client")
+		l.Logf("starting Consul, three members and a client")
 		env = append(env, "MEMBER_STORE=")
 	} else {
-		l.Tell("starting Consul, PostgreSQL, three members and a client")
+		l.Logf("starting Consul, PostgreSQL, three members and a client")
 		env, services = append(env, "POSTGRES_IMAGE="+postgres), append(services, database)
 	}
 	if err := l.start(ctx, env, services); err != nil {
@@ -86,7 +86,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err := l.startControl(ctx, s); err != nil {
 		return err
 	}
-	return l.whole(ctx, time.Minute)
+	return l.awaitHealthy(ctx, time.Minute)
 }
 
 // databaseImage returns the PostgreSQL image, or "" if the lab will run without one. If
@@ -97,7 +97,7 @@ func (l *Lab) databaseImage(ctx context.Context, o Options) (string, error) {
 	}
 	name, err := l.choose(ctx, postgresImage())
 	if err != nil && ctx.Err() == nil && os.Getenv(postgresImage().setting) == "" {
-		l.Tell("%v; %s", err, forgetful)
+		l.Logf("%v; %s", err, noPostgresNote)
 		return "", nil
 	}
 	return name, err
@@ -141,7 +141,7 @@ func (l *Lab) crashed(ctx context.Context) error {
 		if c.State != "exited" && c.State != "dead" && c.Health != "unhealthy" {
 			continue
 		}
-		words := lastWords(l.docker.logs(ctx, c.ID))
+		words := lastLogLine(l.docker.logs(ctx, c.ID))
 		if c.Health == "unhealthy" {
 			return fmt.Errorf("%s is unhealthy; last log line: %s; run \"go tool workshop lab down\", then \"lab up\", to "+
 				"try again", name, words)
@@ -151,9 +151,9 @@ func (l *Lab) crashed(ctx context.Context) error {
 	return nil
 }
 
-// lastWords returns the last plain-text line of a log, or the last JSON line if there is
+// lastLogLine returns the last plain-text line of a log, or the last JSON line if there is
 // no plain text.
-func lastWords(text string) string {
+func lastLogLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	for _, line := range slices.Backward(lines) {
 		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "{") {
@@ -163,9 +163,9 @@ func lastWords(text string) string {
 	return lastLine(text, "(none)")
 }
 
-// whole waits until the client sees all members and all users respond.
-func (l *Lab) whole(ctx context.Context, patience time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// awaitHealthy waits until the client sees all members and all users respond.
+func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		r, err := l.Report(ctx, time.Now())
@@ -183,9 +183,9 @@ func (l *Lab) whole(ctx context.Context, patience time.Duration) error {
 		case r != nil:
 			return fmt.Errorf("after %v, the client sees %s, and %d of %d users are unavailable; run \"go tool workshop "+
 				"lab status\" for details",
-				patience, strings.Join(r.Members, ", "), r.Unheard, r.Users)
+				timeout, strings.Join(r.Members, ", "), r.Unheard, r.Users)
 		}
-		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to try again", patience)
+		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to try again", timeout)
 	}
 }
 

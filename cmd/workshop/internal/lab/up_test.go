@@ -17,7 +17,7 @@ import (
 )
 
 // Every startup failure is reported as one line that tells the learner what to do.
-func TestUp_TellsPlainlyWhatIsInTheWay(t *testing.T) {
+func TestUp_ExplainsFailures(t *testing.T) {
 	const down = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
 	rows := []struct {
 		name  string
@@ -68,7 +68,7 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 	for _, row := range []struct {
 		name, cases, image string
 		forget             bool
-		told, up           string
+		logged, up         string
 	}{
 		{"image available", up, "", false, "starting Consul, PostgreSQL, three members", "--no-build client postgres MEMBER_STORE=unset"},
 		{"image unavailable", none + up, "", false,
@@ -83,7 +83,7 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 			t.Setenv("POSTGRES_IMAGE", row.image)
 			err := f.Up(t.Context(), lab.Options{Code: lab.Library, Port: port(t), Forget: row.forget})
 			require.Error(t, err, "the fake Compose always fails")
-			assert.Contains(t, strings.Join(f.told, "\n"), row.told)
+			assert.Contains(t, strings.Join(f.logged, "\n"), row.logged)
 			if row.up == "" {
 				require.ErrorContains(t, err, "image postgres:of-mine is not available")
 				return
@@ -94,7 +94,7 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 	}
 }
 
-func TestUp_APortThatIsTakenIsNamed(t *testing.T) {
+func TestUp_PortInUse(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestUp_APortThatIsTakenIsNamed(t *testing.T) {
 	}
 }
 
-func TestDown_RemovesWhatHasTheLabelAndNothingElse(t *testing.T) {
+func TestDown_RemovesOnlyLabeledResources(t *testing.T) {
 	f := machine(t, `"ps --all --quiet"*) echo c1 c2 ;;`)
 	f.runs(port(t), 1)
 	if err := f.Down(t.Context()); err != nil {
@@ -133,7 +133,7 @@ func TestDown_RemovesWhatHasTheLabelAndNothingElse(t *testing.T) {
 }
 
 // A lab started with docker compose up also works, though it has no buttons.
-func TestStatus_AfterComposeAlone(t *testing.T) {
+func TestStatus_StartedWithCompose(t *testing.T) {
 	f := machine(t, "port*) echo 127.0.0.1:8099 ;; kill*) ;;")
 	f.sees(failover())
 	st, err := f.Status(t.Context())
@@ -145,7 +145,7 @@ func TestStatus_AfterComposeAlone(t *testing.T) {
 	}
 }
 
-func TestDown_TellsPlainlyThatDockerDoesNotRun(t *testing.T) {
+func TestDown_DockerNotRunning(t *testing.T) {
 	f := machine(t, "*) echo 'Cannot connect to the Docker daemon at unix:///var/run/docker.sock.' >&2; exit 1 ;;")
 	err := f.Down(t.Context())
 	if err == nil || !strings.HasPrefix(err.Error(), "Docker is installed but not running") || strings.Contains(err.Error(), "\n") {
@@ -153,7 +153,7 @@ func TestDown_TellsPlainlyThatDockerDoesNotRun(t *testing.T) {
 	}
 }
 
-func TestDo_TellsPlainlyWhatCannotBeDone(t *testing.T) {
+func TestDo_ValidatesAction(t *testing.T) {
 	const states = `ps*) printf 'c1|member-1|running|Up 7 seconds (healthy)\nc2|member-2|paused|Up 7 seconds (Paused)\nc3|member-3|exited|Exited (137)\nc5|postgres|running|Up 7 seconds (healthy)\n' ;;`
 	rows := []struct {
 		verb      lab.Verb
@@ -193,14 +193,14 @@ func TestDo_TellsPlainlyWhatCannotBeDone(t *testing.T) {
 	}
 }
 
-func TestDo_ALabWithoutPostgreSQLSaysSo(t *testing.T) {
+func TestDo_WithoutPostgreSQL(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
 	require.ErrorContains(t, f.Do(t.Context(), lab.Kill, "postgres", ""), "this lab is running without PostgreSQL")
 	require.ErrorContains(t, f.Do(t.Context(), lab.Partition, "member-1", "postgres"), "this lab is running without PostgreSQL")
 }
 
-func TestDo_HealJoinsUnderTheOldName(t *testing.T) {
+func TestDo_HealRestoresAliases(t *testing.T) {
 	f := machine(t, "network*) ;;")
 	f.runs(1, 1)
 	fixture.Write(t, f.root, "networks-c1", "test_store")

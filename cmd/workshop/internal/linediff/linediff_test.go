@@ -36,7 +36,7 @@ func TestLines(t *testing.T) {
 }
 
 // Both texts can be reconstructed from the diff.
-func TestLines_LoseNothing(t *testing.T) {
+func TestLines_ReproducesInputs(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	random := func() string {
 		var b strings.Builder

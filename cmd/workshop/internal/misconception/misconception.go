@@ -24,58 +24,58 @@ const (
 	FailsFile = "fails.txt"
 )
 
-// Belief describes a misconception.
-type Belief struct {
+// Misconception describes a misconception.
+type Misconception struct {
 	Misconception string
 	Text          string // the assumption, as a clause starting with "that"
 	Question      string // a question that challenges the assumption
-	Fails         []string
+	FailedTests   []string
 }
 
 var (
-	believes = regexp.MustCompile(`(?s)\*\*You probably believe\*\*\s+(.+?)\n\n`)
-	asks     = regexp.MustCompile(`(?s)\*\*One question:\*\*\s+(.+?)\n*$`)
+	assumptionPattern = regexp.MustCompile(`(?s)\*\*You probably believe\*\*\s+(.+?)\n\n`)
+	questionPattern   = regexp.MustCompile(`(?s)\*\*One question:\*\*\s+(.+?)\n*$`)
 )
 
 // Load reads the misconceptions of an exercise.
-func Load(e *course.Exercise) ([]Belief, error) {
+func Load(e *course.Exercise) ([]Misconception, error) {
 	names, err := e.Misconceptions()
 	if err != nil {
 		return nil, err
 	}
-	var all []Belief
+	var all []Misconception
 	for _, name := range names {
-		text, err := os.ReadFile(e.Path(e.WrongDir(name), TextFile))
+		text, err := os.ReadFile(e.Path(e.IncorrectDir(name), TextFile))
 		if err != nil {
 			return nil, err
 		}
 		text = append(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), '\n', '\n')
-		belief, question := believes.FindSubmatch(text), asks.FindSubmatch(text)
-		if belief == nil || question == nil {
+		assumption, question := assumptionPattern.FindSubmatch(text), questionPattern.FindSubmatch(text)
+		if assumption == nil || question == nil {
 			return nil, fmt.Errorf("%s/%s needs one paragraph that starts with **You probably believe** and one that "+
 				"starts with **One question:**",
-				e.WrongDir(name), TextFile)
+				e.IncorrectDir(name), TextFile)
 		}
-		b := Belief{Misconception: name, Text: words(belief[1]), Question: words(question[1])}
-		if fails, err := os.ReadFile(e.Path(e.WrongDir(name), FailsFile)); err == nil {
-			b.Fails = strings.Fields(string(fails))
+		b := Misconception{Misconception: name, Text: words(assumption[1]), Question: words(question[1])}
+		if fails, err := os.ReadFile(e.Path(e.IncorrectDir(name), FailsFile)); err == nil {
+			b.FailedTests = strings.Fields(string(fails))
 		}
 		all = append(all, b)
 	}
 	return all, nil
 }
 
-// Behind returns the misconception that explains the failures in r, or nil. A
+// Match returns the misconception that explains the failures in r, or nil. A
 // misconception matches if a failing test names it and its incorrect solution fails
 // exactly the same tests. Any other set of failures has a different cause, or several.
-func Behind(r *suite.Result) (*Belief, error) {
+func Match(r *suite.Result) (*Misconception, error) {
 	all, err := Load(r.Exercise)
 	if err != nil {
 		return nil, err
 	}
-	fails, names := Fails(r), named(r)
+	fails, names := FailedTests(r), named(r)
 	for i, b := range all {
-		if slices.Contains(names, b.Misconception) && slices.Equal(b.Fails, fails) {
+		if slices.Contains(names, b.Misconception) && slices.Equal(b.FailedTests, fails) {
 			return &all[i], nil
 		}
 	}
@@ -93,8 +93,8 @@ func named(r *suite.Result) []string {
 	return names
 }
 
-// Fails returns the sorted names of the tests that failed.
-func Fails(r *suite.Result) []string {
+// FailedTests returns the sorted names of the tests that failed.
+func FailedTests(r *suite.Result) []string {
 	var names []string
 	for _, t := range r.Tests {
 		if t.Ended != suite.Passed && t.Ended != suite.Skipped {
@@ -105,10 +105,10 @@ func Fails(r *suite.Result) []string {
 	return names
 }
 
-// WriteFails records which tests an incorrect solution fails.
-func WriteFails(r *suite.Result, misconception string) error {
-	text := strings.Join(Fails(r), "\n") + "\n"
-	return atomicfile.Write(r.Exercise.Path(r.Exercise.WrongDir(misconception), FailsFile), []byte(text))
+// WriteFailedTests records which tests an incorrect solution fails.
+func WriteFailedTests(r *suite.Result, misconception string) error {
+	text := strings.Join(FailedTests(r), "\n") + "\n"
+	return atomicfile.Write(r.Exercise.Path(r.Exercise.IncorrectDir(misconception), FailsFile), []byte(text))
 }
 
 func words(text []byte) string { return strings.Join(strings.Fields(string(text)), " ") }

@@ -12,8 +12,8 @@ import (
 
 const wrong = "exercises_test/testdata/wrong/chapter9/01_one/"
 
-func text(belief, question string) string {
-	return "# Title\n\n**You probably believe** that " + belief + "\n\n**One question:** " + question + "\n"
+func text(assumption, question string) string {
+	return "# Title\n\n**You probably believe** that " + assumption + "\n\n**One question:** " + question + "\n"
 }
 
 func exercise(t *testing.T, files map[string]string) *course.Exercise {
@@ -35,8 +35,8 @@ func TestLoad(t *testing.T) {
 	if err != nil || len(all) != 2 {
 		t.Fatalf("Load = %v, %v, want two misconceptions", all, err)
 	}
-	if a, b := all[0], all[1]; a.Text != "that it is fine." || a.Question != "is it?" || a.Fails[0] != "TestB" || b.Question != "what if not?" || b.Fails != nil {
-		t.Errorf("beliefs = %+v", all)
+	if a, b := all[0], all[1]; a.Text != "that it is fine." || a.Question != "is it?" || a.FailedTests[0] != "TestB" || b.Question != "what if not?" || b.FailedTests != nil {
+		t.Errorf("misconceptions = %+v", all)
 	}
 	if _, err := misconception.Load(exercise(t, map[string]string{wrong + "a/misconception.md": "# Title\n"})); err == nil || !strings.Contains(err.Error(), "One question") {
 		t.Errorf("error = %v, want it to name the missing paragraphs", err)
@@ -46,7 +46,7 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-func TestBehind_GoesByAllThatFails(t *testing.T) {
+func TestMatch_ComparesAllFailures(t *testing.T) {
 	e := exercise(t, map[string]string{
 		wrong + "early/misconception.md": text("a.", "a?"), wrong + "early/fails.txt": "TestA\n",
 		wrong + "both/misconception.md": text("b.", "b?"), wrong + "both/fails.txt": "TestA\nTestB\n",
@@ -72,12 +72,12 @@ func TestBehind_GoesByAllThatFails(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			got := ""
-			b, err := misconception.Behind(result(row.a, row.b))
+			b, err := misconception.Match(result(row.a, row.b))
 			if b != nil {
 				got = b.Misconception
 			}
 			if err != nil || got != row.want {
-				t.Errorf("Behind = %q, %v, want %q", got, err, row.want)
+				t.Errorf("Match = %q, %v, want %q", got, err, row.want)
 			}
 		})
 	}

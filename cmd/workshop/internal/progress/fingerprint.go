@@ -33,7 +33,7 @@ const support = "exercises_test/internal"
 // command ignores.
 func Fingerprint(e *course.Exercise) (string, error) {
 	dirs := []string{e.LearnerDir(), e.TestDir(), support}
-	if !e.Written() {
+	if !e.HasCode() {
 		others, err := imported(e)
 		if err != nil {
 			return "", err

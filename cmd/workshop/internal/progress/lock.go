@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	lockPatience = 2 * time.Second
-	lockPoll     = 20 * time.Millisecond
-	lockStale    = 10 * time.Second // no update takes this long, so the holder must have crashed
+	lockTimeout = 2 * time.Second
+	lockPoll    = 20 * time.Millisecond
+	lockStale   = 10 * time.Second // no update takes this long, so the holder must have crashed
 )
 
 // acquire takes a cross-process lock by creating file exclusively.
@@ -21,7 +21,7 @@ func acquire(file string) (release func(), err error) {
 	}
 	tick := time.NewTicker(lockPoll)
 	defer tick.Stop()
-	for deadline := time.Now().Add(lockPatience); ; <-tick.C {
+	for deadline := time.Now().Add(lockTimeout); ; <-tick.C {
 		f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 		switch {
 		case err == nil:

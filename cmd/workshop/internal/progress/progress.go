@@ -23,8 +23,8 @@ import (
 // it.
 const Dir = ".workshop"
 
-// restPause is the shortest period of inactivity that counts as a break.
-const restPause = 5 * time.Minute
+// breakThreshold is the shortest period of inactivity that counts as a break.
+const breakThreshold = 5 * time.Minute
 
 // Progress holds a learner's records for all exercises.
 type Progress struct {
@@ -33,14 +33,14 @@ type Progress struct {
 
 // Record is a learner's progress on one exercise.
 type Record struct {
-	Passed      string        `json:"passed,omitempty"`  // fingerprint of the code and tests that last passed
-	Tests       string        `json:"tests,omitempty"`   // fingerprint of the tests that last ran
-	Unraced     bool          `json:"unraced,omitempty"` // passed without the race detector
-	Hints       int           `json:"hints,omitempty"`   // highest hint level shown
-	Runs        int           `json:"runs,omitempty"`
-	Active      time.Duration `json:"active,omitempty"` // time spent, excluding breaks
-	Last        time.Time     `json:"last,omitzero"`    // time of the last activity
-	Predictions []Prediction  `json:"predictions,omitempty"`
+	Passed        string        `json:"passed,omitempty"`  // fingerprint of the code and tests that last passed
+	Tests         string        `json:"tests,omitempty"`   // fingerprint of the tests that last ran
+	RaceUnchecked bool          `json:"unraced,omitempty"` // passed without the race detector
+	Hints         int           `json:"hints,omitempty"`   // highest hint level shown
+	Runs          int           `json:"runs,omitempty"`
+	Active        time.Duration `json:"active,omitempty"` // time spent, excluding breaks
+	Last          time.Time     `json:"last,omitzero"`    // time of the last activity
+	Predictions   []Prediction  `json:"predictions,omitempty"`
 }
 
 // Prediction records how well a learner predicted the test results. Score is the mean
@@ -53,7 +53,7 @@ type Prediction struct {
 
 // activeAt adds the time since the last activity to Active, unless it was a break.
 func (r *Record) activeAt(now time.Time) {
-	if pause := now.Sub(r.Last); pause > 0 && pause < restPause {
+	if pause := now.Sub(r.Last); pause > 0 && pause < breakThreshold {
 		r.Active += pause
 	}
 	r.Last = now
@@ -71,21 +71,21 @@ func Open(root string) *Store {
 	return &Store{file: filepath.Join(dir, "progress.json"), lock: filepath.Join(dir, "progress.lock")}
 }
 
-// LostError reports that the progress file was unreadable and has been renamed to Aside.
-type LostError struct {
-	Aside string
-	Err   error
+// CorruptError reports that the progress file was unreadable and has been renamed to Backup.
+type CorruptError struct {
+	Backup string
+	Err    error
 }
 
-func (e *LostError) Error() string {
+func (e *CorruptError) Error() string {
 	return fmt.Sprintf("your progress could not be read (%v), so the file was moved to %s; run \"go tool workshop "+
-		"report\" to rebuild it", e.Err, e.Aside)
+		"report\" to rebuild it", e.Err, e.Backup)
 }
 
 // Unwrap returns the decoding error.
-func (e *LostError) Unwrap() error { return e.Err }
+func (e *CorruptError) Unwrap() error { return e.Err }
 
-// Load returns the saved progress. If the error is a [*LostError], the progress is empty.
+// Load returns the saved progress. If the error is a [*CorruptError], the progress is empty.
 func (s *Store) Load() (Progress, error) {
 	p := Progress{Exercises: map[string]Record{}}
 	text, err := atomicfile.Read(s.file)
@@ -96,11 +96,11 @@ func (s *Store) Load() (Progress, error) {
 		return p, err
 	}
 	if err := json.Unmarshal(text, &p); err != nil {
-		aside := s.file + ".unreadable"
-		if err := os.Rename(s.file, aside); err != nil {
+		backup := s.file + ".unreadable"
+		if err := os.Rename(s.file, backup); err != nil {
 			return Progress{Exercises: map[string]Record{}}, err
 		}
-		return Progress{Exercises: map[string]Record{}}, &LostError{Aside: aside, Err: err}
+		return Progress{Exercises: map[string]Record{}}, &CorruptError{Backup: backup, Err: err}
 	}
 	if p.Exercises == nil {
 		p.Exercises = map[string]Record{}
@@ -117,7 +117,7 @@ func (s *Store) Update(id string, change func(r *Record)) error {
 	}
 	defer unlock()
 	p, err := s.Load()
-	if _, lost := errors.AsType[*LostError](err); err != nil && !lost {
+	if _, corrupt := errors.AsType[*CorruptError](err); err != nil && !corrupt {
 		return fmt.Errorf("failed to save your progress: %w", err)
 	}
 	r := p.Exercises[id]
@@ -131,5 +131,5 @@ func (s *Store) Update(id string, change func(r *Record)) error {
 	if encoding != nil {
 		return fmt.Errorf("failed to save your progress: %w", encoding)
 	}
-	return err // nil or a *LostError
+	return err // nil or a *CorruptError
 }

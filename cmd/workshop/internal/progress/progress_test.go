@@ -14,7 +14,7 @@ import (
 
 func file(root string) string { return filepath.Join(root, progress.Dir, "progress.json") }
 
-func TestUpdate_IsThereForTheNext(t *testing.T) {
+func TestUpdate_Persists(t *testing.T) {
 	root := t.TempDir()
 	if err := progress.Open(root).Update("4.1", func(r *progress.Record) { r.Passed = "abc"; r.Hints = 2 }); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestUpdate_IsThereForTheNext(t *testing.T) {
 	}
 }
 
-func TestUpdate_ManyAtOnceLoseNothing(t *testing.T) {
+func TestUpdate_Concurrent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // virtual time does not advance while a writer holds the lock
 		root := t.TempDir()
 		var writers sync.WaitGroup
@@ -49,7 +49,7 @@ func TestUpdate_ManyAtOnceLoseNothing(t *testing.T) {
 	})
 }
 
-func TestUpdate_ACrashedOwnerOfTheLockIsForgotten(t *testing.T) {
+func TestUpdate_BreaksStaleLock(t *testing.T) {
 	root := t.TempDir()
 	lock := filepath.Join(root, progress.Dir, "progress.lock")
 	long := time.Now().Add(-time.Hour)
@@ -61,17 +61,17 @@ func TestUpdate_ACrashedOwnerOfTheLockIsForgotten(t *testing.T) {
 	}
 }
 
-func TestLoad_WhatCannotBeReadIsPutAside(t *testing.T) {
+func TestLoad_RenamesCorruptFile(t *testing.T) {
 	root := t.TempDir()
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file(root)), 0o755), os.WriteFile(file(root), []byte(`{"exercises": {"4.1"`), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	_, err := progress.Open(root).Load()
-	lost, ok := errors.AsType[*progress.LostError](err)
+	corrupt, ok := errors.AsType[*progress.CorruptError](err)
 	if !ok {
-		t.Fatalf("Load = %v, want a LostError", err)
+		t.Fatalf("Load = %v, want a CorruptError", err)
 	}
-	if text, err := os.ReadFile(lost.Aside); err != nil || string(text) != `{"exercises": {"4.1"` {
+	if text, err := os.ReadFile(corrupt.Backup); err != nil || string(text) != `{"exercises": {"4.1"` {
 		t.Errorf("renamed file contains %q, %v", text, err)
 	}
 	if p, err := progress.Open(root).Load(); err != nil || len(p.Exercises) != 0 {
@@ -79,7 +79,7 @@ func TestLoad_WhatCannotBeReadIsPutAside(t *testing.T) {
 	}
 }
 
-func TestUpdate_AFailureKeepsWhatWasThere(t *testing.T) {
+func TestUpdate_KeepsFileOnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // Update waits for the lock
 		root := t.TempDir()
 		if err := progress.Open(root).Update("4.1", func(r *progress.Record) { r.Passed = "abc" }); err != nil {

@@ -52,22 +52,22 @@ func reachable(listens string) string {
 // Addresses returns this machine's network addresses, with the one most likely to be
 // reachable first.
 func Addresses() []string {
-	cards, err := net.Interfaces()
+	ifaces, err := net.Interfaces()
 	if err != nil {
 		return nil
 	}
 	var all []candidate
-	for _, card := range cards {
-		if card.Flags&net.FlagUp == 0 || card.Flags&(net.FlagLoopback|net.FlagPointToPoint) != 0 {
+	for _, iface := range ifaces {
+		if iface.Flags&net.FlagUp == 0 || iface.Flags&(net.FlagLoopback|net.FlagPointToPoint) != 0 {
 			continue
 		}
-		addresses, err := card.Addrs()
+		addresses, err := iface.Addrs()
 		if err != nil {
 			continue
 		}
 		for _, a := range addresses {
 			if prefix, err := netip.ParsePrefix(a.String()); err == nil {
-				all = append(all, candidate{card.Name, prefix.Addr()})
+				all = append(all, candidate{iface.Name, prefix.Addr()})
 			}
 		}
 	}
@@ -76,21 +76,21 @@ func Addresses() []string {
 
 // candidate is an address of a network interface.
 type candidate struct {
-	card    string
+	iface   string
 	address netip.Addr
 }
 
-// unreal lists the name prefixes of virtual interfaces, which other machines cannot
+// virtualInterfaces lists the name prefixes of virtual interfaces, which other machines cannot
 // reach.
-var unreal = strings.Fields("docker br- veth virbr vmnet vboxnet vmware virtualbox vethernet cni flannel podman lxc")
+var virtualInterfaces = strings.Fields("docker br- veth virbr vmnet vboxnet vmware virtualbox vethernet cni flannel podman lxc")
 
 // likeliest returns the IPv4 addresses in all, ordered by how likely other machines are
 // to reach them.
 func likeliest(all []candidate) []string {
 	rank := func(c candidate) int {
-		name := strings.ToLower(c.card)
+		name := strings.ToLower(c.iface)
 		switch {
-		case slices.ContainsFunc(unreal, func(begin string) bool { return strings.HasPrefix(name, begin) }):
+		case slices.ContainsFunc(virtualInterfaces, func(begin string) bool { return strings.HasPrefix(name, begin) }):
 			return 2
 		case c.address.IsPrivate():
 			return 0

@@ -16,16 +16,16 @@ import (
 
 // Errors returned when a record could not be delivered to a room.
 var (
-	ErrNoAnswer = errors.New("no response")
-	ErrNoRoom   = errors.New("the server is not a workshop room")
-	ErrWord     = errors.New("wrong join code")
-	ErrOther    = errors.New("the room does not recognize this exercise")
-	ErrBusy     = errors.New("too many requests")
-	ErrFull     = errors.New("the room is full")
+	ErrNoResponse      = errors.New("no response")
+	ErrNotRoom         = errors.New("the server is not a workshop room")
+	ErrWrongCode       = errors.New("wrong join code")
+	ErrUnknownExercise = errors.New("the room does not recognize this exercise")
+	ErrBusy            = errors.New("too many requests")
+	ErrFull            = errors.New("the room is full")
 )
 
-// patience is the timeout of one request. Test runs do not wait for their requests.
-const patience = 3 * time.Second
+// timeout is the timeout of one request. Test runs do not wait for their requests.
+const timeout = 3 * time.Second
 
 // Client sends records to rooms. It does not use proxies or follow redirects.
 type Client struct{ http *http.Client }
@@ -34,17 +34,17 @@ type Client struct{ http *http.Client }
 // nil.
 func NewClient(transport http.RoundTripper) *Client {
 	if transport == nil {
-		transport = &http.Transport{DialContext: (&net.Dialer{Timeout: patience}).DialContext, IdleConnTimeout: time.Minute}
+		transport = &http.Transport{DialContext: (&net.Dialer{Timeout: timeout}).DialContext, IdleConnTimeout: time.Minute}
 	}
-	return &Client{&http.Client{Transport: transport, Timeout: patience,
+	return &Client{&http.Client{Transport: transport, Timeout: timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 
 // Join joins the room at address (host:port) and saves the membership in the working copy
 // at root. If sign is empty, the room assigns a nickname. A learner who rejoins the same
 // room keeps the same identity.
-func (c *Client) Join(ctx context.Context, root, word, address, sign string, where Where) (*Joined, error) {
-	j := &Joined{Version: version, Word: plainWord(word), Address: address, ID: newID(), Sign: sign}
+func (c *Client) Join(ctx context.Context, root, word, address, sign string, where Where) (*Membership, error) {
+	j := &Membership{Version: version, Word: normalizeCode(word), Address: address, ID: newID(), Sign: sign}
 	before, err := Load(root)
 	again := err == nil && before != nil && before.Word == j.Word
 	if again {
@@ -53,12 +53,12 @@ func (c *Client) Join(ctx context.Context, root, word, address, sign string, whe
 			j.Sign = before.Sign
 		}
 	}
-	answer, err := c.tell(ctx, address, j.Record(where))
+	answer, err := c.send(ctx, address, j.Record(where))
 	if err != nil {
 		return nil, err
 	}
 	if before != nil && !again {
-		_, _ = c.tell(ctx, before.Address, before.Record(Where{State: Left})) // a learner is in at most one room
+		_, _ = c.send(ctx, before.Address, before.Record(Where{State: Left})) // a learner is in at most one room
 	}
 	j.Sign, j.Until = answer.Sign, time.Now().Add(Day)
 	return j, j.save(root)
@@ -68,7 +68,7 @@ func (c *Client) Join(ctx context.Context, root, word, address, sign string, whe
 // membership, along with an error if the room could not be notified. It returns a nil
 // membership if there was none, or if deleting it failed; in that case the error is not
 // nil.
-func (c *Client) Leave(ctx context.Context, root string) (*Joined, error) {
+func (c *Client) Leave(ctx context.Context, root string) (*Membership, error) {
 	j, _ := Load(root) // an unreadable file is removed anyway
 	err := os.Remove(joinedFile(root))
 	switch {
@@ -77,19 +77,19 @@ func (c *Client) Leave(ctx context.Context, root string) (*Joined, error) {
 	case err != nil:
 		return nil, fmt.Errorf("you are still in the room because this file could not be removed: %w", err)
 	case j != nil:
-		_, err = c.tell(ctx, j.Address, j.Record(Where{State: Left}))
+		_, err = c.send(ctx, j.Address, j.Record(Where{State: Left}))
 	}
 	return j, err
 }
 
 // Hand raises or lowers the learner's hand and returns the number of learners ahead in
 // the queue. If the request fails, the hand is unchanged.
-func (c *Client) Hand(ctx context.Context, root string, j *Joined, up bool) (ahead int, err error) {
+func (c *Client) Hand(ctx context.Context, root string, j *Membership, up bool) (ahead int, err error) {
 	changed := *j
 	if changed.Up = up; up {
 		changed.Raised++
 	}
-	answer, err := c.tell(ctx, j.Address, changed.Record(Where{}))
+	answer, err := c.send(ctx, j.Address, changed.Record(Where{}))
 	if err != nil {
 		return 0, err
 	}
@@ -103,15 +103,15 @@ func (c *Client) hello(ctx context.Context, address string) error {
 	return err
 }
 
-func (c *Client) tell(ctx context.Context, address string, r Record) (Reply, error) {
+func (c *Client) send(ctx context.Context, address string, r Record) (Reply, error) {
 	text, err := json.Marshal(r)
 	if err != nil {
 		return Reply{}, err
 	}
 	said, err := c.ask(ctx, http.MethodPost, address, text)
 	var answer Reply
-	if err == nil && (json.Unmarshal(said, &answer) != nil || !isSign(answer.Sign)) {
-		err = ErrNoRoom
+	if err == nil && (json.Unmarshal(said, &answer) != nil || !isNickname(answer.Sign)) {
+		err = ErrNotRoom
 	}
 	return answer, err
 }
@@ -124,27 +124,27 @@ func (c *Client) ask(ctx context.Context, method, address string, text []byte) (
 	}
 	answer, err := c.http.Do(q)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
+		return nil, fmt.Errorf("%w: %w", ErrNoResponse, err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.Header.Get(header) == "" {
-		return nil, ErrNoRoom
+		return nil, ErrNotRoom
 	}
 	switch answer.StatusCode {
 	case http.StatusOK, http.StatusNoContent:
-		said, err := io.ReadAll(io.LimitReader(answer.Body, mostRecord))
+		said, err := io.ReadAll(io.LimitReader(answer.Body, maxRecordSize))
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
+			return nil, fmt.Errorf("%w: %w", ErrNoResponse, err)
 		}
 		return said, nil
-	case statusWord:
-		return nil, ErrWord
-	case statusOther:
-		return nil, ErrOther
+	case statusWrongCode:
+		return nil, ErrWrongCode
+	case statusUnknownExercise:
+		return nil, ErrUnknownExercise
 	case statusBusy:
 		return nil, ErrBusy
 	case statusFull:
 		return nil, ErrFull
 	}
-	return nil, ErrNoRoom
+	return nil, ErrNotRoom
 }

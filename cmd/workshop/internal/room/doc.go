@@ -7,7 +7,7 @@
 //
 // # Guarantees
 //
-// A [Teller] sends records in the background, so exercises never wait for a room or fail
+// A [Reporter] sends records in the background, so exercises never wait for a room or fail
 // because of it. Each record carries the learner's full state, so the next record makes
 // up for a lost one. A room that is restarted within a Day keeps its join code and its
 // learners.
@@ -27,6 +27,6 @@
 //
 // # Goroutines
 //
-// [Room.Serve] starts a goroutine for its server, and a Teller starts one to send
+// [Room.Serve] starts a goroutine for its server, and a Reporter starts one to send
 // records. Each waits for its goroutine to exit.
 package room

@@ -80,8 +80,8 @@ func post(t *testing.T, r *room.Room, from string, body any) (status int, answer
 	return w.Code, answer
 }
 
-// tell posts a record and requires that the room accepts it.
-func tell(t *testing.T, r *room.Room, number int, change func(*room.Record)) room.Reply {
+// send posts a record and requires that the room accepts it.
+func send(t *testing.T, r *room.Room, number int, change func(*room.Record)) room.Reply {
 	t.Helper()
 	status, answer := post(t, r, "192.0.2.9", record(r, number, change))
 	require.Equal(t, http.StatusOK, status)

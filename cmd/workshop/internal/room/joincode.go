@@ -18,13 +18,13 @@ var words = strings.Fields("acorn amber anchor apple arrow autumn bamboo barley 
 	"rocket saddle salmon sandal silver spider spoon spring summer sunset teapot thunder ticket timber tomato trumpet tulip " +
 	"tunnel turnip valley vanilla velvet violin walnut window winter wizard yogurt")
 
-// newWord returns a random join code, such as cedar47. There are about 12,000 codes.
-func newWord() string {
-	return words[draw(len(words))] + fmt.Sprint(10+draw(90))
+// newJoinCode returns a random join code, such as cedar47. There are about 12,000 codes.
+func newJoinCode() string {
+	return words[randomInt(len(words))] + fmt.Sprint(10+randomInt(90))
 }
 
-// draw returns a cryptographically random number in [0, n).
-func draw(n int) int {
+// randomInt returns a cryptographically random number in [0, n).
+func randomInt(n int) int {
 	i, err := rand.Int(rand.Reader, big.NewInt(int64(n)))
 	if err != nil {
 		return 0 // never fails
@@ -39,5 +39,5 @@ func newID() string {
 	return fmt.Sprintf("%x", id)
 }
 
-// plainWord normalizes a join code typed by a learner.
-func plainWord(word string) string { return strings.ToLower(strings.TrimSpace(word)) }
+// normalizeCode normalizes a join code typed by a learner.
+func normalizeCode(word string) string { return strings.ToLower(strings.TrimSpace(word)) }

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	mostLearners = 200
+	maxLearners = 200
 
-	// longestGap caps the time counted between two records, so that a lunch break does
+	// maxGap caps the time counted between two records, so that a lunch break does
 	// not inflate the time spent on an exercise.
-	longestGap = 10 * time.Minute
+	maxGap = 10 * time.Minute
 
-	// quietAfter is how long a learner can go without sending a record before counting as
+	// inactiveAfter is how long a learner can go without sending a record before counting as
 	// inactive.
-	quietAfter = 30 * time.Minute
+	inactiveAfter = 30 * time.Minute
 )
 
 var errFull = errors.New("room: too many learners")
@@ -35,7 +35,7 @@ type learner struct {
 }
 
 // quiet reports whether the learner is inactive.
-func (l *learner) quiet(now time.Time) bool { return now.Sub(l.Heard) >= quietAfter }
+func (l *learner) quiet(now time.Time) bool { return now.Sub(l.Heard) >= inactiveAfter }
 
 // spent returns how long the learner has spent on an exercise so far.
 func (l *learner) spent(exercise string, now time.Time) time.Duration {
@@ -52,21 +52,21 @@ func (l *learner) gap(exercise string, now time.Time) time.Duration {
 	if l.Exercise == exercise && l.State == Solved {
 		return 0
 	}
-	return max(0, min(now.Sub(l.Heard), longestGap))
+	return max(0, min(now.Sub(l.Heard), maxGap))
 }
 
 // learners holds the learners in a room, keyed by ID.
 type learners map[string]*learner
 
-// hear applies a valid record.
-func (ls learners) hear(r Record, now time.Time) (Reply, error) {
+// receive applies a valid record.
+func (ls learners) receive(r Record, now time.Time) (Reply, error) {
 	if r.State == Left {
 		delete(ls, r.ID)
 		return Reply{Sign: r.Sign}, nil
 	}
 	l := ls[r.ID]
 	if l == nil {
-		if len(ls) >= mostLearners && !ls.forget(now) {
+		if len(ls) >= maxLearners && !ls.forget(now) {
 			return Reply{}, errFull
 		}
 		l = &learner{ID: r.ID, Sign: r.Sign, Heard: now, Spent: map[string]time.Duration{}}
@@ -76,7 +76,7 @@ func (ls learners) hear(r Record, now time.Time) (Reply, error) {
 		l.Sign = r.Sign
 	}
 	if l.Sign == "" {
-		l.Sign = freeSign(ls.signs())
+		l.Sign = freeNickname(ls.signs())
 	}
 	if r.Exercise == "" {
 		r.Where = l.Where

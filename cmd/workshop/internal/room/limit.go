@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	mostCallers     = 4096 // machines tracked by the rate limiter
-	mostConnections = 100  // connections per remote machine
-	mostAtOnce      = 1000 // connections from all remote machines
+	maxCallers         = 4096 // machines tracked by the rate limiter
+	maxConnsPerMachine = 100  // connections per remote machine
+	maxConns           = 1000 // connections from all remote machines
 
 	// Each machine may send perSecond records, in bursts of up to burst. A wrong join
 	// code costs as much as many records, so trying every code takes hours.
@@ -35,7 +35,7 @@ type budget struct {
 func (c *callers) spend(from netip.Addr, records int, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.left) >= mostCallers || c.left == nil {
+	if len(c.left) >= maxCallers || c.left == nil {
 		c.left = map[netip.Addr]budget{}
 	}
 	b, known := c.left[from]
@@ -104,7 +104,7 @@ func (l *limited) Accept() (net.Conn, error) {
 func (l *limited) enter(from netip.Addr) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.all >= mostAtOnce || l.open[from] >= mostConnections {
+	if l.all >= maxConns || l.open[from] >= maxConnsPerMachine {
 		return false
 	}
 	l.all++

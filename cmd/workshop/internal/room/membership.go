@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// Joined is a working copy's membership in a room. Without one, nothing is sent.
-type Joined struct {
+// Membership is a working copy's membership in a room. Without one, nothing is sent.
+type Membership struct {
 	Version int       `json:"version"`
 	Word    string    `json:"word"`
 	Address string    `json:"address"` // host:port
@@ -28,12 +28,12 @@ func joinedFile(root string) string { return filepath.Join(root, progress.Dir, "
 
 // Load returns the working copy's membership, or nil if there is none or it is more than
 // a [Day] old.
-func Load(root string) (*Joined, error) {
+func Load(root string) (*Membership, error) {
 	text, err := os.ReadFile(joinedFile(root))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	j := &Joined{}
+	j := &Membership{}
 	if err == nil {
 		err = json.Unmarshal(text, j)
 	}
@@ -50,7 +50,7 @@ func Load(root string) (*Joined, error) {
 }
 
 // save writes the membership to the working copy.
-func (j *Joined) save(root string) error {
+func (j *Membership) save(root string) error {
 	text, err := json.MarshalIndent(j, "", "  ")
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (j *Joined) save(root string) error {
 }
 
 // Record returns the record to send for the given position.
-func (j *Joined) Record(where Where) Record {
+func (j *Membership) Record(where Where) Record {
 	r := Record{Word: j.Word, ID: j.ID, Sign: j.Sign, Where: where}
 	if j.Up {
 		r.Hand = j.Raised

@@ -27,7 +27,7 @@ type mistakes map[string]map[string]mistake
 func loadMistakes(exercises []*course.Exercise) (mistakes, error) {
 	all := mistakes{}
 	for _, e := range exercises {
-		beliefs, err := misconception.Load(e)
+		known, err := misconception.Load(e)
 		if err != nil {
 			return nil, fmt.Errorf("room: %w", err)
 		}
@@ -35,7 +35,7 @@ func loadMistakes(exercises []*course.Exercise) (mistakes, error) {
 		for _, end := range endings {
 			all[e.ID][string(end.kind)] = mistake{Claim: end.claim, Question: end.question, id: string(end.kind)}
 		}
-		for _, b := range beliefs {
+		for _, b := range known {
 			claim := "assuming " + strings.TrimSuffix(b.Text, ".")
 			all[e.ID][b.Misconception] = mistake{Claim: claim, Question: b.Question, id: b.Misconception}
 		}

@@ -12,37 +12,37 @@ import (
 // A nickname is a color and an animal, which lets an instructor find a learner
 // anonymously. There are more combinations than learners in a room.
 var (
-	colours = strings.Fields("red orange yellow green teal blue purple pink grey")
+	colors  = strings.Fields("red orange yellow green teal blue purple pink grey")
 	animals = strings.Fields("otter fox owl heron hare badger beaver lynx panda tiger koala falcon dolphin penguin robin swan " +
 		"zebra gecko hedgehog squirrel puffin raven deer turtle parrot seal stork bison wolf moose")
 	isSeat = regexp.MustCompile(`^seat [1-9]\d{0,2}$`)
 )
 
-// MostSeat is the highest valid seat number.
-const MostSeat = 999
+// MaxSeat is the highest valid seat number.
+const MaxSeat = 999
 
 // Seat returns the nickname for a seat number.
 func Seat(number int) string { return fmt.Sprintf("seat %d", number) }
 
-func isSign(sign string) bool {
-	colour, animal, _ := strings.Cut(sign, " ")
-	return isSeat.MatchString(sign) || slices.Contains(colours, colour) && slices.Contains(animals, animal)
+func isNickname(sign string) bool {
+	color, animal, _ := strings.Cut(sign, " ")
+	return isSeat.MatchString(sign) || slices.Contains(colors, color) && slices.Contains(animals, animal)
 }
 
-// freeSign returns an unused nickname, preferring an unused animal and a rarely used
+// freeNickname returns an unused nickname, preferring an unused animal and a rarely used
 // color.
-func freeSign(taken []string) string {
+func freeNickname(taken []string) string {
 	used := map[string]int{}
 	for _, sign := range taken {
-		colour, animal, _ := strings.Cut(sign, " ")
-		used[colour]++
-		used[animal] += mostLearners
+		color, animal, _ := strings.Cut(sign, " ")
+		used[color]++
+		used[animal] += maxLearners
 	}
 	var free []string
 	fewest := math.MaxInt
 	for _, animal := range animals {
-		for _, colour := range colours {
-			sign, uses := colour+" "+animal, used[animal]+used[colour]
+		for _, color := range colors {
+			sign, uses := color+" "+animal, used[animal]+used[color]
 			if slices.Contains(taken, sign) || uses > fewest {
 				continue
 			}
@@ -55,10 +55,10 @@ func freeSign(taken []string) string {
 	return free[rand.IntN(len(free))]
 }
 
-// colourOf returns the color in a nickname, or "".
-func colourOf(sign string) string {
-	if colour, _, _ := strings.Cut(sign, " "); slices.Contains(colours, colour) {
-		return colour
+// colorOf returns the color in a nickname, or "".
+func colorOf(sign string) string {
+	if color, _, _ := strings.Cut(sign, " "); slices.Contains(colors, color) {
+		return color
 	}
 	return ""
 }

@@ -27,9 +27,9 @@ func templates() *template.Template {
 func (r *Room) router() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /learner", r.hello)
-	mux.HandleFunc("POST /learner", r.hear)
-	mux.Handle("GET /{$}", r.instructors("room.html"))
-	mux.Handle("GET /view", r.instructors("view.html"))
+	mux.HandleFunc("POST /learner", r.receive)
+	mux.Handle("GET /{$}", r.instructorPage("room.html"))
+	mux.Handle("GET /view", r.instructorPage("view.html"))
 	mux.HandleFunc("POST /helped", r.helped)
 	for name, kind := range map[string]string{
 		"room.css": "text/css; charset=utf-8", "room.js": "text/javascript; charset=utf-8", "icon.svg": "image/svg+xml",
@@ -59,9 +59,9 @@ func (r *Room) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	r.routes.ServeHTTP(w, q)
 }
 
-// instructors returns a handler that renders a template for requests from this machine
+// instructorPage returns a handler that renders a template for requests from this machine
 // only.
-func (r *Room) instructors(name string) http.HandlerFunc {
+func (r *Room) instructorPage(name string) http.HandlerFunc {
 	return func(w http.ResponseWriter, q *http.Request) {
 		if !atThisMachine(q) {
 			http.Error(w, "This is a workshop room, and its page is available only on the instructor's machine. To "+
@@ -69,15 +69,15 @@ func (r *Room) instructors(name string) http.HandlerFunc {
 			return
 		}
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_ = r.pages.ExecuteTemplate(w, name, r.look()) // fails only if the browser has disconnected
+		_ = r.pages.ExecuteTemplate(w, name, r.buildView()) // fails only if the browser has disconnected
 	}
 }
 
-func (r *Room) look() view {
+func (r *Room) buildView() view {
 	line, now := r.Line(), r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	v := r.learners.look(r.exercises, r.mistakes, now)
+	v := r.learners.buildView(r.exercises, r.mistakes, now)
 	v.Line = line
 	return v
 }
@@ -88,7 +88,7 @@ func (r *Room) helped(w http.ResponseWriter, q *http.Request) {
 		http.Error(w, "allowed only from the instructor's machine", http.StatusForbidden)
 		return
 	}
-	q.Body = http.MaxBytesReader(w, q.Body, mostRecord)
+	q.Body = http.MaxBytesReader(w, q.Body, maxRecordSize)
 	sign := q.FormValue("sign")
 	r.mu.Lock()
 	r.learners.help(sign)

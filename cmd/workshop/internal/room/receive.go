@@ -12,19 +12,19 @@ const header = "Workshop-Room"
 
 // Status codes for rejected records.
 const (
-	statusWord  = http.StatusForbidden
-	statusOther = http.StatusUnprocessableEntity // the room's course has no such exercise
-	statusBusy  = http.StatusTooManyRequests
-	statusFull  = http.StatusServiceUnavailable
+	statusWrongCode       = http.StatusForbidden
+	statusUnknownExercise = http.StatusUnprocessableEntity // the room's course has no such exercise
+	statusBusy            = http.StatusTooManyRequests
+	statusFull            = http.StatusServiceUnavailable
 )
 
 // hello responds to a learner's reachability check.
 func (r *Room) hello(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }
 
-// hear handles a record from a learner.
-func (r *Room) hear(w http.ResponseWriter, q *http.Request) {
+// receive handles a record from a learner.
+func (r *Room) receive(w http.ResponseWriter, q *http.Request) {
 	var record Record
-	if err := json.NewDecoder(http.MaxBytesReader(w, q.Body, mostRecord)).Decode(&record); err != nil || !record.sound() {
+	if err := json.NewDecoder(http.MaxBytesReader(w, q.Body, maxRecordSize)).Decode(&record); err != nil || !record.valid() {
 		http.Error(w, "invalid learner record", http.StatusBadRequest)
 		return
 	}
@@ -44,21 +44,21 @@ func (r *Room) hear(w http.ResponseWriter, q *http.Request) {
 // admit returns the HTTP status for a record. An unknown learner is charged for a wrong
 // join code before the code is checked, and refunded if it is correct.
 func (r *Room) admit(record Record, q *http.Request) (status int) {
-	from, now, price := machine(q.RemoteAddr), r.now(), 1
+	from, now, cost := machine(q.RemoteAddr), r.now(), 1
 	r.mu.Lock()
 	if r.learners[record.ID] == nil {
-		price = wrong
+		cost = wrong
 	}
 	r.mu.Unlock()
-	if !r.callers.spend(from, price, now) {
+	if !r.callers.spend(from, cost, now) {
 		return statusBusy
 	}
-	if subtle.ConstantTimeCompare([]byte(plainWord(record.Word)), []byte(r.word)) != 1 {
-		return statusWord
+	if subtle.ConstantTimeCompare([]byte(normalizeCode(record.Word)), []byte(r.word)) != 1 {
+		return statusWrongCode
 	}
-	r.callers.spend(from, 1-price, now)
+	r.callers.spend(from, 1-cost, now)
 	if _, known := r.mistakes[record.Exercise]; !known && record.Exercise != "" {
-		return statusOther
+		return statusUnknownExercise
 	}
 	return http.StatusOK
 }
@@ -68,5 +68,5 @@ func (r *Room) note(record Record) (Reply, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.changed = true
-	return r.learners.hear(record, r.now())
+	return r.learners.receive(record, r.now())
 }

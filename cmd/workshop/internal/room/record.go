@@ -43,18 +43,18 @@ const (
 	// room that has been closed for this long is not reopened.
 	Day = 12 * time.Hour
 
-	mostRecord = 1 << 10 // bytes
-	mostHands  = 1 << 20
+	maxRecordSize = 1 << 10 // bytes
+	maxHand       = 1 << 20
 )
 
 var isID = regexp.MustCompile(`^[0-9a-f]{16}$`)
 
-// sound reports whether the record is well formed. It does not check the record against
+// valid reports whether the record is well formed. It does not check the record against
 // the course.
-func (r *Record) sound() bool {
+func (r *Record) valid() bool {
 	at := r.State == Working || r.State == Solved
 	if r.Exercise == "" {
 		at = r.State == "" || r.State == Left
 	}
-	return isID.MatchString(r.ID) && (r.Sign == "" || isSign(r.Sign)) && at && r.Hand >= 0 && r.Hand <= mostHands
+	return isID.MatchString(r.ID) && (r.Sign == "" || isNickname(r.Sign)) && at && r.Hand >= 0 && r.Hand <= maxHand
 }

@@ -17,31 +17,31 @@ import (
 )
 
 const (
-	// faster is the speedup of time in a rehearsal.
-	faster = 30
-	// eachRuns is the interval between a simulated learner's test runs. Large rehearsals
+	// speedup is the speedup of time in a rehearsal.
+	speedup = 30
+	// runInterval is the interval between a simulated learner's test runs. Large rehearsals
 	// use a longer interval to stay within perSecond.
-	eachRuns = 4 * time.Second
+	runInterval = 4 * time.Second
 )
 
 // Rehearsal returns a room that saves no state and in which an hour passes in two
 // minutes.
 func Rehearsal(c *course.Course) (*Room, error) {
 	began := time.Now()
-	return newRoom(c, func() time.Time { return began.Add(faster * time.Since(began)) })
+	return newRoom(c, func() time.Time { return began.Add(speedup * time.Since(began)) })
 }
 
-// Crowd parses the number of learners for a rehearsal.
-func Crowd(text string) (many int, err error) {
+// ParseLearnerCount parses the number of learners for a rehearsal.
+func ParseLearnerCount(text string) (many int, err error) {
 	many, err = strconv.Atoi(text)
-	if err != nil || many < 1 || many > mostLearners {
-		return 0, fmt.Errorf("must be a number from 1 to %d", mostLearners)
+	if err != nil || many < 1 || many > maxLearners {
+		return 0, fmt.Errorf("must be a number from 1 to %d", maxLearners)
 	}
 	return many, nil
 }
 
 // Rehearse simulates many learners in the room at address until ctx is done. The number
-// must be one that [Crowd] accepts. Simulated learners use the same client code as real
+// must be one that [ParseLearnerCount] accepts. Simulated learners use the same client code as real
 // ones. Each has a goroutine and a temporary directory, which are gone when Rehearse
 // returns.
 func (r *Room) Rehearse(ctx context.Context, client *Client, address string, many int) error {
@@ -50,54 +50,54 @@ func (r *Room) Rehearse(ctx context.Context, client *Client, address string, man
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	faults := make([]error, many)
+	errs := make([]error, many)
 	var people sync.WaitGroup
 	for i := range many {
 		people.Go(func() {
-			p := &actor{room: r, root: filepath.Join(dir, fmt.Sprint(i)), chance: rand.New(rand.NewPCG(uint64(i), 1)), client: client}
-			faults[i] = p.work(ctx, address, max(eachRuns, time.Duration(many)*2*time.Second/perSecond))
+			p := &simulatedLearner{room: r, root: filepath.Join(dir, fmt.Sprint(i)), random: rand.New(rand.NewPCG(uint64(i), 1)), client: client}
+			errs[i] = p.work(ctx, address, max(runInterval, time.Duration(many)*2*time.Second/perSecond))
 		})
 	}
 	people.Wait()
 	if ctx.Err() != nil {
 		return nil // ignore errors caused by the cancellation
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// actor simulates a learner.
-type actor struct {
+// simulatedLearner simulates a learner.
+type simulatedLearner struct {
 	room   *Room
 	root   string
-	chance *rand.Rand
+	random *rand.Rand
 	client *Client
 }
 
 // work solves the exercises in order.
-func (p *actor) work(ctx context.Context, address string, each time.Duration) error {
+func (p *simulatedLearner) work(ctx context.Context, address string, each time.Duration) error {
 	j, err := p.client.Join(ctx, p.root, p.room.word, address, "", Where{Exercise: p.room.exercises[0].ID, State: Working})
 	if err != nil {
 		return err
 	}
-	teller := NewTeller(p.root, p.client)
-	defer func() { _ = teller.Close() }()
-	talent := 0.7 + 0.8*p.chance.Float64()
+	reporter := NewReporter(p.root, p.client)
+	defer func() { _ = reporter.Close() }()
+	talent := 0.7 + 0.8*p.random.Float64()
 	for _, e := range p.room.exercises {
-		left := float64(e.Minutes) * talent * (0.6 + 0.8*p.chance.Float64()) // minutes
+		left := float64(e.Minutes) * talent * (0.6 + 0.8*p.random.Float64()) // minutes
 		for left > 0 {
-			pause := time.Duration((0.5 + p.chance.Float64()) * float64(each))
-			left -= faster * pause.Minutes()
+			pause := time.Duration((0.5 + p.random.Float64()) * float64(each))
+			left -= speedup * pause.Minutes()
 			select {
 			case <-time.After(pause):
 			case <-ctx.Done():
 				return nil
 			}
 			if left <= 0 {
-				teller.Tell(ctx, Where{Exercise: e.ID, State: Solved})
+				reporter.Report(ctx, Where{Exercise: e.ID, State: Solved})
 				break
 			}
-			teller.Tell(ctx, Where{Exercise: e.ID, State: Working, Mistake: p.mistake(e.ID)})
-			if p.chance.IntN(25) == 0 || j.Up && p.chance.IntN(4) == 0 {
+			reporter.Report(ctx, Where{Exercise: e.ID, State: Working, Mistake: p.mistake(e.ID)})
+			if p.random.IntN(25) == 0 || j.Up && p.random.IntN(4) == 0 {
 				if _, err := p.client.Hand(ctx, p.root, j, !j.Up); err != nil {
 					return err
 				}
@@ -109,9 +109,9 @@ func (p *actor) work(ctx context.Context, address string, each time.Duration) er
 }
 
 // mistake returns a random mistake, or "". Some mistakes are more likely than others.
-func (p *actor) mistake(exercise string) string {
+func (p *simulatedLearner) mistake(exercise string) string {
 	ids := slices.Sorted(maps.Keys(p.room.mistakes[exercise]))
-	if i := int(p.chance.ExpFloat64() * 2); i < len(ids) && p.chance.IntN(3) > 0 {
+	if i := int(p.random.ExpFloat64() * 2); i < len(ids) && p.random.IntN(3) > 0 {
 		return ids[i]
 	}
 	return ""

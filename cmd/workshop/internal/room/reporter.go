@@ -10,18 +10,18 @@ import (
 const (
 	// grace is how long a command waits on exit for a reachable room to respond.
 	grace = 300 * time.Millisecond
-	// tryAgain is how long a long-running command waits before retrying a failed send.
-	tryAgain = 10 * time.Second
+	// retryDelay is how long a long-running command waits before retrying a failed send.
+	retryDelay = 10 * time.Second
 )
 
-// Teller reports a learner's progress to the room that the working copy has joined. It
+// Reporter reports a learner's progress to the room that the working copy has joined. It
 // sends in the background and keeps only the latest update. Its methods are not safe for
 // concurrent use.
-type Teller struct {
-	root   string
-	client *Client
-	news   chan Where    // latest unsent update
-	ending chan struct{} // closed by Close
+type Reporter struct {
+	root    string
+	client  *Client
+	pending chan Where    // latest unsent update
+	closing chan struct{} // closed by Close
 
 	began  time.Time
 	cancel context.CancelFunc // nil until started
@@ -29,17 +29,17 @@ type Teller struct {
 
 	mu      sync.Mutex
 	reached bool  // whether the room has responded; guarded by mu
-	fault   error // result of the latest update; guarded by mu
+	lastErr error // result of the latest update; guarded by mu
 }
 
-// NewTeller returns an idle Teller.
-func NewTeller(root string, client *Client) *Teller {
-	return &Teller{root: root, client: client, news: make(chan Where, 1), ending: make(chan struct{})}
+// NewReporter returns an idle Reporter.
+func NewReporter(root string, client *Client) *Reporter {
+	return &Reporter{root: root, client: client, pending: make(chan Where, 1), closing: make(chan struct{})}
 }
 
 // Begin reports whether the learner has joined a room, and if so starts checking that the
 // room is reachable. It does not block and may be called repeatedly.
-func (t *Teller) Begin(ctx context.Context) bool {
+func (t *Reporter) Begin(ctx context.Context) bool {
 	j, err := Load(t.root)
 	if err != nil || j == nil {
 		return false
@@ -52,46 +52,46 @@ func (t *Teller) Begin(ctx context.Context) bool {
 	return true
 }
 
-// Tell queues an update for the room. It does not block.
-func (t *Teller) Tell(ctx context.Context, where Where) {
+// Report queues an update for the room. It does not block.
+func (t *Reporter) Report(ctx context.Context, where Where) {
 	if !t.Begin(ctx) {
 		return
 	}
 	select {
-	case <-t.news: // drop the superseded update
+	case <-t.pending: // drop the superseded update
 	default:
 	}
 	t.mu.Lock()
-	t.fault = ErrNoAnswer // until a response arrives
+	t.lastErr = ErrNoResponse // until a response arrives
 	t.mu.Unlock()
-	t.news <- where
+	t.pending <- where
 }
 
-// Close stops the Teller and returns an error if the latest update was not delivered. It
+// Close stops the Reporter and returns an error if the latest update was not delivered. It
 // waits only briefly, and only if the room may be reachable.
-func (t *Teller) Close() error {
+func (t *Reporter) Close() error {
 	if t.cancel == nil {
 		return nil
 	}
-	close(t.ending)
+	close(t.closing)
 	t.mu.Lock()
-	patience := grace
+	timeout := grace
 	if !t.reached {
-		patience -= time.Since(t.began)
+		timeout -= time.Since(t.began)
 	}
 	t.mu.Unlock()
-	timer := time.AfterFunc(patience, t.cancel)
+	timer := time.AfterFunc(timeout, t.cancel)
 	t.work.Wait()
 	timer.Stop()
 	t.cancel()
 	t.client.http.CloseIdleConnections()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.fault
+	return t.lastErr
 }
 
 // run sends updates until Close is called, retrying those that fail.
-func (t *Teller) run(ctx context.Context, address string) {
+func (t *Reporter) run(ctx context.Context, address string) {
 	if t.client.hello(ctx, address) == nil {
 		t.mu.Lock()
 		t.reached = true
@@ -102,11 +102,11 @@ func (t *Teller) run(ctx context.Context, address string) {
 		if !more {
 			return
 		}
-		for !t.tell(ctx, where) {
+		for !t.send(ctx, where) {
 			select {
-			case where = <-t.news:
-			case <-time.After(tryAgain):
-			case <-t.ending:
+			case where = <-t.pending:
+			case <-time.After(retryDelay):
+			case <-t.closing:
 				return
 			}
 		}
@@ -114,30 +114,30 @@ func (t *Teller) run(ctx context.Context, address string) {
 }
 
 // next waits for an update. After Close, it returns a pending update if there is one.
-func (t *Teller) next() (where Where, more bool) {
+func (t *Reporter) next() (where Where, more bool) {
 	select {
-	case where = <-t.news:
+	case where = <-t.pending:
 		return where, true
-	case <-t.ending:
+	case <-t.closing:
 	}
 	select {
-	case where = <-t.news:
+	case where = <-t.pending:
 		return where, true
 	default:
 		return where, false
 	}
 }
 
-// tell makes one attempt to send a record. It returns true if no retry is needed, because
+// send makes one attempt to send a record. It returns true if no retry is needed, because
 // the room accepted or permanently rejected the record, or the learner has left.
-func (t *Teller) tell(ctx context.Context, where Where) bool {
+func (t *Reporter) send(ctx context.Context, where Where) bool {
 	j, err := Load(t.root)
 	if err != nil || j == nil {
 		return true // the learner has since left
 	}
-	_, err = t.client.tell(ctx, j.Address, j.Record(where))
+	_, err = t.client.send(ctx, j.Address, j.Record(where))
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.fault, t.reached = err, !errors.Is(err, ErrNoAnswer)
-	return err == nil || errors.Is(err, ErrWord) || errors.Is(err, ErrOther)
+	t.lastErr, t.reached = err, !errors.Is(err, ErrNoResponse)
+	return err == nil || errors.Is(err, ErrWrongCode) || errors.Is(err, ErrUnknownExercise)
 }

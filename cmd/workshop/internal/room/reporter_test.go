@@ -33,76 +33,76 @@ func inRoom(t *testing.T, test func(t *testing.T, r *room.Room, n *network, root
 	})
 }
 
-func TestTeller_WhoHasNotJoinedSendsNothing(t *testing.T) {
+func TestReporter_SendsNothingBeforeJoin(t *testing.T) {
 	n := newNetwork()
-	teller := room.NewTeller(t.TempDir(), n.client())
-	assert.False(t, teller.Begin(t.Context()))
-	teller.Tell(t.Context(), atOne)
-	require.NoError(t, teller.Close())
+	reporter := room.NewReporter(t.TempDir(), n.client())
+	assert.False(t, reporter.Begin(t.Context()))
+	reporter.Report(t.Context(), atOne)
+	require.NoError(t, reporter.Close())
 	assert.Zero(t, n.dials.Load())
 }
 
-func TestTeller_IsDoneWhenACommandEnds(t *testing.T) {
+func TestReporter_FlushesOnClose(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
-		teller := room.NewTeller(root, n.client())
-		teller.Tell(t.Context(), atOne)
-		teller.Tell(t.Context(), atTwo)
-		require.NoError(t, teller.Close())
+		reporter := room.NewReporter(root, n.client())
+		reporter.Report(t.Context(), atOne)
+		reporter.Report(t.Context(), atTwo)
+		require.NoError(t, reporter.Close())
 		assert.Contains(t, page(t, r), "9.2 Two 1 working")
 	})
 }
 
 // A command that has already run longer than the grace period does not wait for an
 // unreachable room.
-func TestTeller_NobodyWaitsForARoomThatIsGone(t *testing.T) {
+func TestReporter_DoesNotWaitForUnreachableRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, _ *room.Room, n *network, root string) {
 		n.goAway()
 		for _, tests := range []time.Duration{0, time.Second, 10 * time.Second} {
-			teller := room.NewTeller(root, n.client())
-			assert.True(t, teller.Begin(t.Context()))
+			reporter := room.NewReporter(root, n.client())
+			assert.True(t, reporter.Begin(t.Context()))
 			testkit.Advance(tests)
 			began := time.Now()
-			teller.Tell(t.Context(), atOne)
+			reporter.Report(t.Context(), atOne)
 			assert.Zero(t, time.Since(began))
-			require.ErrorIs(t, teller.Close(), room.ErrNoAnswer)
+			require.ErrorIs(t, reporter.Close(), room.ErrNoResponse)
 			assert.LessOrEqual(t, time.Since(began), max(0, 300*time.Millisecond-tests))
 		}
 	})
 }
 
 // This simulates a laptop that was asleep or on another network.
-func TestTeller_WhatWasNotHeardIsToldLater(t *testing.T) {
+func TestReporter_RetriesFailedUpdate(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
-		teller := room.NewTeller(root, n.client())
-		teller.Tell(t.Context(), atOne)
+		reporter := room.NewReporter(root, n.client())
+		reporter.Report(t.Context(), atOne)
 		testkit.Advance(time.Second)
 		n.goAway()
-		teller.Tell(t.Context(), atTwo)
+		reporter.Report(t.Context(), atTwo)
 		testkit.Advance(time.Hour)
 		assert.Contains(t, page(t, r), "9.1 One 1 working")
 		n.away.Store(false)
 		testkit.Advance(15 * time.Second)
 		assert.Contains(t, page(t, r), "9.2 Two 1 working")
-		require.NoError(t, teller.Close())
+		require.NoError(t, reporter.Close())
 	})
 }
 
-func TestTeller_StopsWhenTheRoomWasLeft(t *testing.T) {
+func TestReporter_StopsAfterLeave(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
-		teller := room.NewTeller(root, n.client())
-		teller.Tell(t.Context(), atOne)
+		reporter := room.NewReporter(root, n.client())
+		reporter.Report(t.Context(), atOne)
 		testkit.Advance(time.Second)
 		j, err := n.client().Leave(t.Context(), root) // as if from another terminal
 		require.NoError(t, err)
 		assert.Equal(t, "seat 7", j.Sign)
-		teller.Tell(t.Context(), atTwo)
-		require.NoError(t, teller.Close())
+		reporter.Report(t.Context(), atTwo)
+		require.NoError(t, reporter.Close())
 		assert.Contains(t, page(t, r), "To join, run")
 	})
 }
 
 // Leave must not report success while records would still be sent.
-func TestLeave_SaysIfItCannot(t *testing.T) {
+func TestLeave_ReportsFailure(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		dir := filepath.Join(root, ".workshop")
 		require.NoError(t, os.Chmod(dir, 0o500))
@@ -117,20 +117,20 @@ func TestLeave_SaysIfItCannot(t *testing.T) {
 	})
 }
 
-func TestTeller_EndsAfterADay(t *testing.T) {
+func TestReporter_StopsAfterADay(t *testing.T) {
 	inRoom(t, func(t *testing.T, _ *room.Room, n *network, root string) {
 		testkit.Advance(room.Day)
 		dials := n.dials.Load()
-		assert.False(t, room.NewTeller(root, n.client()).Begin(t.Context()))
+		assert.False(t, room.NewReporter(root, n.client()).Begin(t.Context()))
 		assert.Equal(t, dials, n.dials.Load())
 	})
 }
 
-func TestJoin_NobodyIsInTwoRooms(t *testing.T) {
+func TestJoin_LeavesPreviousRoom(t *testing.T) {
 	c := workshop(t)
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		_, err := n.client().Join(t.Context(), root, "cedar", at, "", atOne)
-		require.ErrorIs(t, err, room.ErrWord)
+		require.ErrorIs(t, err, room.ErrWrongCode)
 		assert.Contains(t, page(t, r), "1 in the room") // a typo does not remove the learner from the current room
 
 		require.NoError(t, room.Forget(c.Root))
@@ -144,7 +144,7 @@ func TestJoin_NobodyIsInTwoRooms(t *testing.T) {
 	})
 }
 
-func TestJoin_AgainIsTheSameLearner(t *testing.T) {
+func TestJoin_RejoinKeepsIdentity(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
 		j, err := room.Load(root)
 		require.NoError(t, err)
@@ -158,7 +158,7 @@ func TestJoin_AgainIsTheSameLearner(t *testing.T) {
 	})
 }
 
-func TestLoad_WhatCannotBeRead(t *testing.T) {
+func TestLoad_CorruptFile(t *testing.T) {
 	root := t.TempDir()
 	file := filepath.Join(root, ".workshop", "joined.json")
 	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
@@ -166,7 +166,7 @@ func TestLoad_WhatCannotBeRead(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		_, err := room.Load(root)
 		assert.ErrorContains(t, err, "join the room again")
-		assert.False(t, room.NewTeller(root, newNetwork().client()).Begin(t.Context()))
+		assert.False(t, room.NewReporter(root, newNetwork().client()).Begin(t.Context()))
 	}
 }
 

@@ -48,7 +48,7 @@ func Open(c *course.Course) (*Room, error) {
 }
 
 func newRoom(c *course.Course, clock func() time.Time) (*Room, error) {
-	r := &Room{exercises: c.Exercises(), clock: clock, word: newWord(), learners: learners{}, changed: true}
+	r := &Room{exercises: c.Exercises(), clock: clock, word: newJoinCode(), learners: learners{}, changed: true}
 	var err error
 	if r.mistakes, err = loadMistakes(r.exercises); err != nil {
 		return nil, err
@@ -78,8 +78,8 @@ func (r *Room) Page(l net.Listener) string {
 }
 
 const (
-	slowest   = 5 * time.Second // timeout for a request and for shutdown
-	saveEvery = 2 * time.Second
+	serverTimeout = 5 * time.Second // timeout for a request and for shutdown
+	saveEvery     = 2 * time.Second
 )
 
 // Listen returns a listener on address (host:port) to pass to [Room.Serve]. If the host
@@ -91,12 +91,12 @@ func (r *Room) Listen(ctx context.Context, address string) (net.Listener, error)
 		return nil, fmt.Errorf("cannot open the room at %s: %w; if a room is already open there, its page is "+
 			"http://127.0.0.1:%s; otherwise choose another port with \"go tool workshop room -http :7778\"", address, err, port)
 	}
-	r.settle(l)
+	r.updateAddress(l)
 	return l, nil
 }
 
-// settle updates the address that learners type.
-func (r *Room) settle(l net.Listener) {
+// updateAddress updates the address that learners type.
+func (r *Room) updateAddress(l net.Listener) {
 	address := reachable(l.Addr().String())
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,7 +107,7 @@ func (r *Room) settle(l net.Listener) {
 // Its server goroutine exits before it returns. It retries failed periodic saves silently
 // and reports only an error from the final save.
 func (r *Room) Serve(ctx context.Context, l net.Listener) error {
-	server := &http.Server{Handler: r, ReadHeaderTimeout: slowest, ReadTimeout: slowest, WriteTimeout: slowest,
+	server := &http.Server{Handler: r, ReadHeaderTimeout: serverTimeout, ReadTimeout: serverTimeout, WriteTimeout: serverTimeout,
 		IdleTimeout: time.Minute, MaxHeaderBytes: 8 << 10}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(limit(l)) }()
@@ -116,16 +116,16 @@ func (r *Room) Serve(ctx context.Context, l net.Listener) error {
 	for {
 		select {
 		case <-tick.C:
-			r.settle(l)  // a laptop may switch networks
-			_ = r.save() // retried on the next tick
+			r.updateAddress(l) // a laptop may switch networks
+			_ = r.save()       // retried on the next tick
 			continue
 		case err := <-failed:
 			return errors.Join(err, r.close())
 		case <-ctx.Done():
 		}
-		ending, stop := context.WithTimeout(context.WithoutCancel(ctx), slowest)
+		closing, stop := context.WithTimeout(context.WithoutCancel(ctx), serverTimeout)
 		defer stop()
-		if server.Shutdown(ending) != nil {
+		if server.Shutdown(closing) != nil {
 			_ = server.Close() // a client is not reading its response
 		}
 		if err := <-failed; !errors.Is(err, http.ErrServerClosed) {

@@ -31,27 +31,27 @@ func mistaken(exercise, mistake string) func(*room.Record) {
 	return func(r *room.Record) { r.Exercise, r.Mistake = exercise, mistake }
 }
 
-func TestPage_BeforeAnybodyIsThere(t *testing.T) {
+func TestPage_EmptyRoom(t *testing.T) {
 	r := open(t, workshop(t))
 	assert.Contains(t, page(t, r), "To join, run "+r.Line())
 }
 
-func TestPage_WhereTheRoomIsAndWhatTakesLong(t *testing.T) {
+func TestPage_ShowsProgressAndOverruns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		for n := 1; n <= 5; n++ {
-			tell(t, r, n, nil)
+			send(t, r, n, nil)
 		}
 		testkit.Advance(7 * time.Minute)
 		for n := 1; n <= 5; n++ {
-			tell(t, r, n, nil)
+			send(t, r, n, nil)
 		}
 		assert.Contains(t, page(t, r), "Most learners are on 9.1 One. Finished: 0 of 5.")
 		assert.Contains(t, page(t, r), "9.1 One 5 working 7 of 10")
 		testkit.Advance(7 * time.Minute)
-		tell(t, r, 1, solved)
-		tell(t, r, 2, solved)
-		tell(t, r, 3, func(r *room.Record) { r.Exercise = "9.2" })
+		send(t, r, 1, solved)
+		send(t, r, 2, solved)
+		send(t, r, 3, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
 		assert.Contains(t, got, "Most learners are on 9.1 One. Finished: 3 of 5.")
 		assert.Contains(t, got, "9.1 One 2 done 2 working 14 of 10 ▲ over time")
@@ -61,33 +61,33 @@ func TestPage_WhereTheRoomIsAndWhatTakesLong(t *testing.T) {
 
 // The time between solving one exercise and first testing the next counts toward the
 // next.
-func TestPage_TheFirstTryTakesTimeToo(t *testing.T) {
+func TestPage_CountsTimeBeforeFirstRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
-		tell(t, r, 1, solved)
+		send(t, r, 1, solved)
 		testkit.Advance(5 * time.Minute)
-		tell(t, r, 1, solved) // runs the passing tests again
+		send(t, r, 1, solved) // runs the passing tests again
 		assert.Contains(t, page(t, r), "9.1 One 1 done 0 of 10")
 		testkit.Advance(8 * time.Minute)
-		tell(t, r, 1, func(r *room.Record) { r.Exercise = "9.2" })
+		send(t, r, 1, func(r *room.Record) { r.Exercise = "9.2" })
 		testkit.Advance(3 * time.Minute)
 		assert.Contains(t, page(t, r), "9.2 Two 1 working 11 of 20")
-		tell(t, r, 1, func(r *room.Record) { r.Exercise, r.State = "9.2", room.Solved })
+		send(t, r, 1, func(r *room.Record) { r.Exercise, r.State = "9.2", room.Solved })
 		testkit.Advance(3 * time.Minute)
 		assert.Contains(t, page(t, r), "9.2 Two 1 done 11 of 20")
 	})
 }
 
 // A long break counts as at most ten minutes, toward the exercise tested next.
-func TestPage_ALunchIsNoWork(t *testing.T) {
+func TestPage_CapsLongBreaks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
-		tell(t, r, 1, nil)
-		tell(t, r, 2, solved)
+		send(t, r, 1, nil)
+		send(t, r, 2, solved)
 		testkit.Advance(50 * time.Minute)
 		assert.Contains(t, page(t, r), "2 in the room, 2 inactive")
-		tell(t, r, 1, nil)
-		tell(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
+		send(t, r, 1, nil)
+		send(t, r, 2, func(r *room.Record) { r.Exercise = "9.2" })
 		got := page(t, r)
 		assert.NotContains(t, got, "inactive")
 		assert.Contains(t, got, "9.1 One 1 working 10 of 10")
@@ -95,20 +95,20 @@ func TestPage_ALunchIsNoWork(t *testing.T) {
 	})
 }
 
-func TestPage_TheCommonestMistakeNow(t *testing.T) {
+func TestPage_MostCommonMistake(t *testing.T) {
 	r := open(t, workshop(t))
 	for n, mistake := range []string{"any-list", "no-lock", "no-lock", "deadlock", ""} {
-		tell(t, r, n+1, mistaken("9.1", mistake))
+		send(t, r, n+1, mistaken("9.1", mistake))
 	}
 	assert.Contains(t, page(t, r), "Most common mistake 2 on 9.1: assuming that i++ will do. Ask: will it? 1 on 9.1")
-	tell(t, r, 2, nil)
-	tell(t, r, 3, solved)
-	tell(t, r, 1, mistaken("9.1", "deadlock"))
+	send(t, r, 2, nil)
+	send(t, r, 3, solved)
+	send(t, r, 1, mistaken("9.1", "deadlock"))
 	assert.Contains(t, page(t, r), "2 on 9.1: a deadlock.")
 }
 
 // Equally common mistakes are listed in course order.
-func TestPage_MistakesInTheOrderOfTheCourse(t *testing.T) {
+func TestPage_MistakesInCourseOrder(t *testing.T) {
 	var exercises []fixture.Exercise
 	for n := range 10 {
 		exercises = append(exercises, fixture.Exercise{ID: fmt.Sprint("9.", n+1), Dir: fmt.Sprintf("%02d_x", n+1), Title: "X", Objective: "X.",
@@ -117,21 +117,21 @@ func TestPage_MistakesInTheOrderOfTheCourse(t *testing.T) {
 	c, err := course.Load(fixture.Workshop(t, exercises, nil))
 	require.NoError(t, err)
 	r := open(t, c)
-	tell(t, r, 1, mistaken("9.10", "deadlock"))
-	tell(t, r, 2, mistaken("9.2", "panic"))
-	tell(t, r, 3, mistaken("9.2", "deadlock"))
+	send(t, r, 1, mistaken("9.10", "deadlock"))
+	send(t, r, 2, mistaken("9.2", "panic"))
+	send(t, r, 3, mistaken("9.2", "deadlock"))
 	assert.Contains(t, page(t, r), "1 on 9.2: a deadlock. Ask: Which goroutine is waiting for which? 1 on 9.2: a panic.")
 }
 
-func TestHand_WaitsItsTurnUntilItWasHelped(t *testing.T) {
+func TestHand_QueuesUntilHelped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		for n := 1; n <= 3; n++ {
-			tell(t, r, n, nil)
+			send(t, r, n, nil)
 		}
-		assert.Equal(t, 0, tell(t, r, 3, raised(1)).Ahead)
+		assert.Equal(t, 0, send(t, r, 3, raised(1)).Ahead)
 		testkit.Advance(2 * time.Minute)
-		assert.Equal(t, 1, tell(t, r, 1, raised(1)).Ahead)
+		assert.Equal(t, 1, send(t, r, 1, raised(1)).Ahead)
 		assert.Contains(t, page(t, r), "Raised hands seat 3 Helped on 9.1, waiting 2 min seat 1 Helped on 9.1, waiting 0 min")
 		helped := func(from string) int {
 			q := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://127.0.0.1:7777/helped", strings.NewReader("sign=seat+3"))
@@ -143,28 +143,28 @@ func TestHand_WaitsItsTurnUntilItWasHelped(t *testing.T) {
 		}
 		assert.Equal(t, http.StatusForbidden, helped("192.0.2.9:1"))
 		assert.Equal(t, http.StatusSeeOther, helped("127.0.0.1:1"))
-		tell(t, r, 3, raised(1)) // the learner's machine still thinks the hand is raised
+		send(t, r, 3, raised(1)) // the learner's machine still thinks the hand is raised
 		assert.NotContains(t, page(t, r), "seat 3")
-		tell(t, r, 3, raised(2))
+		send(t, r, 3, raised(2))
 		assert.Contains(t, page(t, r), "Raised hands seat 1 Helped on 9.1, waiting 0 min seat 3")
-		tell(t, r, 1, nil)
-		tell(t, r, 3, nil)
+		send(t, r, 1, nil)
+		send(t, r, 3, nil)
 		assert.Contains(t, page(t, r), "No raised hands")
 	})
 }
 
-func TestRoom_FindsASignThatNobodyHas(t *testing.T) {
+func TestRoom_AssignsUniqueNicknames(t *testing.T) {
 	r := open(t, workshop(t))
 	signs, animals := map[string]bool{}, map[string]bool{}
 	for n := range 30 {
-		sign := tell(t, r, n+1, func(r *room.Record) { r.Sign = "" }).Sign
+		sign := send(t, r, n+1, func(r *room.Record) { r.Sign = "" }).Sign
 		signs[sign], animals[strings.Fields(sign)[1]] = true, true
 	}
 	assert.Len(t, signs, 30)
 	assert.Len(t, animals, 30)
 }
 
-func TestRoom_TakesNothingElse(t *testing.T) {
+func TestRoom_RejectsInvalidRecords(t *testing.T) {
 	r := open(t, workshop(t))
 	for name, row := range map[string]struct {
 		want   int
@@ -189,31 +189,31 @@ func TestRoom_TakesNothingElse(t *testing.T) {
 		assert.Equal(t, http.StatusBadRequest, status, body)
 	}
 	assert.Contains(t, page(t, r), "To join, run")
-	tell(t, r, 1, mistaken("9.1", "<i>ours</i>"))
-	tell(t, r, 1, func(r *room.Record) { r.Word = " " + strings.ToUpper(r.Word) })
+	send(t, r, 1, mistaken("9.1", "<i>ours</i>"))
+	send(t, r, 1, func(r *room.Record) { r.Word = " " + strings.ToUpper(r.Word) })
 	assert.Contains(t, page(t, r), "No known mistakes")
 }
 
-func TestRoom_HasRoomForSoMany(t *testing.T) {
+func TestRoom_LimitsLearners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
 		for n := range 200 {
-			tell(t, r, n+1, nil)
+			send(t, r, n+1, nil)
 			testkit.Advance(2 * time.Second) // stays within the rate limit
 		}
 		status, _ := post(t, r, "192.0.2.9", record(r, 201, nil))
 		assert.Equal(t, http.StatusServiceUnavailable, status)
 		testkit.Advance(time.Hour)
-		tell(t, r, 201, nil) // replaces an inactive learner
+		send(t, r, 201, nil) // replaces an inactive learner
 		assert.Contains(t, page(t, r), "200 in the room, 199 inactive")
 	})
 }
 
 // Guessing join codes is rate limited and does not lock out other learners.
-func TestRoom_WrongWordsRunOut(t *testing.T) {
+func TestRoom_RateLimitsWrongCodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, workshop(t))
-		tell(t, r, 1, nil)
+		send(t, r, 1, nil)
 		count := map[int]int{}
 		for n := range 600 { // one minute in total
 			status, _ := post(t, r, "192.0.2.66", record(r, 3+n, func(r *room.Record) { r.Word = "cedar" }))
@@ -222,12 +222,12 @@ func TestRoom_WrongWordsRunOut(t *testing.T) {
 		}
 		assert.Less(t, count[http.StatusForbidden], 60)
 		assert.Equal(t, 600, count[http.StatusForbidden]+count[http.StatusTooManyRequests])
-		tell(t, r, 1, nil)
-		tell(t, r, 2, nil)
+		send(t, r, 1, nil)
+		send(t, r, 2, nil)
 	})
 }
 
-func TestPage_IsForThisMachine(t *testing.T) {
+func TestPage_IsLocalOnly(t *testing.T) {
 	r := open(t, workshop(t))
 	for _, row := range []struct {
 		from, host string
@@ -252,14 +252,14 @@ func TestPage_IsForThisMachine(t *testing.T) {
 	}
 }
 
-func TestRoom_GoesOnWhenItIsStartedAgain(t *testing.T) {
+func TestRoom_RestoresStateOnRestart(t *testing.T) {
 	c := workshop(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, c)
 		stop := serve(t, r, newNetwork())
-		tell(t, r, 1, solved)
-		tell(t, r, 2, mistaken("9.2", "no-end"))
-		tell(t, r, 2, raised(1))
+		send(t, r, 1, solved)
+		send(t, r, 2, mistaken("9.2", "no-end"))
+		send(t, r, 2, raised(1))
 		before := page(t, r)
 		stop()
 
@@ -267,7 +267,7 @@ func TestRoom_GoesOnWhenItIsStartedAgain(t *testing.T) {
 		assert.Equal(t, word(r), word(again))
 		stop = serve(t, again, newNetwork())
 		assert.Equal(t, before, page(t, again))
-		tell(t, again, 3, nil)
+		send(t, again, 3, nil)
 		testkit.Advance(3 * time.Second) // enough for a periodic save; simulates a crash without a clean stop
 		assert.Contains(t, page(t, open(t, c)), "3 in the room")
 		stop()
@@ -286,12 +286,12 @@ func TestRoom_GoesOnWhenItIsStartedAgain(t *testing.T) {
 	open(t, c)
 }
 
-func TestRoom_LastsADayFromWhenItWasClosed(t *testing.T) {
+func TestRoom_ExpiryStartsAtClose(t *testing.T) {
 	c := workshop(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := open(t, c)
 		stop := serve(t, r, newNetwork())
-		tell(t, r, 1, nil)
+		send(t, r, 1, nil)
 		testkit.Advance(room.Day + time.Hour) // open but idle
 		stop()
 		assert.Equal(t, word(r), word(open(t, c)))

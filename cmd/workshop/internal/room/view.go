@@ -12,10 +12,10 @@ import (
 
 // Limits that keep the page on one screen. Lists show their most important entries first.
 const (
-	mostMistakes = 2
-	mostShown    = 4 // raised hands
-	fewRows      = 3
-	manyRows     = 7
+	maxMistakesShown = 2
+	maxHandsShown    = 4 // raised hands
+	fewRows          = 3
+	manyRows         = 7
 )
 
 // view is the data for the instructor's page.
@@ -48,9 +48,9 @@ type row struct {
 type mark struct{ Kind, Says string }
 
 type hand struct {
-	Sign, Colour string
-	Exercise     string
-	Minutes      int
+	Sign, Color string
+	Exercise    string
+	Minutes     int
 }
 
 type mistake struct {
@@ -61,8 +61,8 @@ type mistake struct {
 	id string
 }
 
-// look builds the page's data as of now.
-func (ls learners) look(exercises []*course.Exercise, said mistakes, now time.Time) view {
+// buildView builds the page's data as of now.
+func (ls learners) buildView(exercises []*course.Exercise, said mistakes, now time.Time) view {
 	v := view{Everyone: len(ls)}
 	for _, l := range ls {
 		if l.quiet(now) {
@@ -82,8 +82,8 @@ func (ls learners) look(exercises []*course.Exercise, said mistakes, now time.Ti
 		v.Rows[i].Blanks = longest - len(v.Rows[i].Marks)
 	}
 	up := ls.hands()
-	for _, l := range up[:min(len(up), mostShown)] {
-		v.Hands = append(v.Hands, hand{Sign: l.Sign, Colour: colourOf(l.Sign), Exercise: l.Exercise, Minutes: minutes(now.Sub(l.Raised))})
+	for _, l := range up[:min(len(up), maxHandsShown)] {
+		v.Hands = append(v.Hands, hand{Sign: l.Sign, Color: colorOf(l.Sign), Exercise: l.Exercise, Minutes: minutes(now.Sub(l.Raised))})
 	}
 	v.MoreHands = len(up) - len(v.Hands)
 	v.Mistakes = ls.mistakes(exercises, said, now)
@@ -152,7 +152,7 @@ func (ls learners) mistakes(exercises []*course.Exercise, said mistakes, now tim
 		}
 	}
 	slices.SortStableFunc(found, func(a, b mistake) int { return cmp.Compare(b.Count, a.Count) })
-	return found[:min(len(found), mostMistakes)]
+	return found[:min(len(found), maxMistakesShown)]
 }
 
 // summary describes the exercise that most learners are on.

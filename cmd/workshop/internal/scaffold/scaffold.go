@@ -31,8 +31,8 @@ func Write(e *course.Exercise) ([]string, error) {
 		{"hints.tmpl", path.Join(e.LearnerDir(), "HINTS.md")},
 		{"solution.tmpl", path.Join(e.SolutionDir(), e.Package()+".go")},
 		{"test.tmpl", path.Join(e.TestDir(), e.Package()+"_test.go")},
-		{"wrong.tmpl", path.Join(e.WrongDir(example), e.Package()+".go")},
-		{"misconception.tmpl", path.Join(e.WrongDir(example), "misconception.md")},
+		{"wrong.tmpl", path.Join(e.IncorrectDir(example), e.Package()+".go")},
+		{"misconception.tmpl", path.Join(e.IncorrectDir(example), "misconception.md")},
 	}
 	data := map[string]any{
 		"ID": e.ID, "Title": e.Title, "Objective": e.Objective, "Minutes": e.Minutes, "Package": e.Package(),

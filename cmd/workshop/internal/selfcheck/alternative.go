@@ -13,22 +13,22 @@ import (
 )
 
 const (
-	rightSeeds = 20 // seeds per alternative solution
-	rightTimes = 3  // repetitions, for tests that have no seeds
+	alternativeSeeds = 20 // seeds per alternative solution
+	alternativeRuns  = 3  // repetitions, for tests that have no seeds
 )
 
 // right checks that alternative solutions pass reliably, which shows that the tests
 // require only the documented behavior and not a particular implementation.
-func (p *Prover) right(ctx context.Context) (Found, error) {
-	var f Found
-	seeds := cmp.Or(p.Seeds, rightSeeds)
-	how := suite.Options{Race: p.Race, Shuffle: true, Seeds: seeds, From: p.from(), Count: rightTimes, Price: !p.Race}
+func (p *Checker) right(ctx context.Context) (Result, error) {
+	var f Result
+	seeds := cmp.Or(p.Seeds, alternativeSeeds)
+	how := suite.Options{Race: p.Race, Shuffle: true, Seeds: seeds, From: p.from(), Count: alternativeRuns, Price: !p.Race}
 	count := 0
 	for round := 0; ; round++ {
 		plan, names := new(variant.Plan), map[*course.Exercise]string{}
 		var exercises []*course.Exercise
 		for _, e := range p.written() {
-			all, err := e.Rights()
+			all, err := e.Alternatives()
 			if err != nil {
 				return f, err
 			}
@@ -46,7 +46,7 @@ func (p *Prover) right(ctx context.Context) (Found, error) {
 			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s", seeds, plural(count, "solution"), p.part())
 			return f, nil
 		}
-		if !p.takes(round) {
+		if !p.inSample(round) {
 			continue
 		}
 		results, err := p.run(ctx, plan, exercises, how)
@@ -57,7 +57,7 @@ func (p *Prover) right(ctx context.Context) (Found, error) {
 			count++
 			p.count(build{r.Exercise, names[r.Exercise]}, r)
 			if !r.Solved() {
-				f.fault("%s: alternative solution %s fails: %s", r.Exercise.ID, names[r.Exercise], ending(r))
+				f.problem("%s: alternative solution %s fails: %s", r.Exercise.ID, names[r.Exercise], describeFailure(r))
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func (p *Prover) right(ctx context.Context) (Found, error) {
 // assembled checks that each lab also works when it is assembled from alternative
 // solutions. Each round uses the next alternative of every exercise, or the reference
 // solution once they run out.
-func (p *Prover) assembled(ctx context.Context, f *Found) error {
+func (p *Checker) assembled(ctx context.Context, f *Result) error {
 	for _, lab := range p.labs() {
 		for round, more := 0, true; more; round++ {
 			plan, err := p.plan(every)
@@ -76,7 +76,7 @@ func (p *Prover) assembled(ctx context.Context, f *Found) error {
 			more = false
 			var names []string
 			for _, e := range p.Course.All() {
-				all, err := e.Rights()
+				all, err := e.Alternatives()
 				if err != nil {
 					return err
 				}
@@ -88,7 +88,7 @@ func (p *Prover) assembled(ctx context.Context, f *Found) error {
 					return err
 				}
 			}
-			if !more || !p.takes(round) {
+			if !more || !p.inSample(round) {
 				continue
 			}
 			results, err := p.run(ctx, plan, []*course.Exercise{lab}, suite.Options{})
@@ -96,7 +96,7 @@ func (p *Prover) assembled(ctx context.Context, f *Found) error {
 				return err
 			}
 			if r := results[0]; !r.Solved() {
-				f.fault("%s fails with the alternative solutions %s: %s", lab.ID, strings.Join(names, ", "), ending(r))
+				f.problem("%s fails with the alternative solutions %s: %s", lab.ID, strings.Join(names, ", "), describeFailure(r))
 			}
 		}
 	}

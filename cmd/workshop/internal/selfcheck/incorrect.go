@@ -15,17 +15,17 @@ import (
 
 // wrong checks that each incorrect solution fails the test listed in the manifest, that
 // the test names its misconception, and that it is not diagnosed as a different one.
-func (p *Prover) wrong(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) wrong(ctx context.Context) (Result, error) {
+	var f Result
 	count := 0
-	err := p.EachWrong(ctx, func(r *suite.Result, w course.Wrong) error {
+	err := p.EachIncorrect(ctx, func(r *suite.Result, w course.Wrong) error {
 		count++
-		for _, fault := range faultsOfWrong(r, w) {
-			f.fault("%s: incorrect solution %s %s", r.Exercise.ID, w.Misconception, fault)
+		for _, problem := range incorrectProblems(r, w) {
+			f.problem("%s: incorrect solution %s %s", r.Exercise.ID, w.Misconception, problem)
 		}
-		diagnosed, err := misconception.Behind(r)
+		diagnosed, err := misconception.Match(r)
 		if err == nil && diagnosed != nil && diagnosed.Misconception != w.Misconception {
-			f.fault("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
+			f.problem("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
 				"check\" to update its %s",
 				r.Exercise.ID, w.Misconception, misconception.FailsFile)
 		}
@@ -35,9 +35,9 @@ func (p *Prover) wrong(ctx context.Context) (Found, error) {
 	return f, err
 }
 
-func faultsOfWrong(r *suite.Result, w course.Wrong) []string {
+func incorrectProblems(r *suite.Result, w course.Wrong) []string {
 	if v := diagnose.Of(r); v != nil {
-		return []string{"does not run to completion: " + ending(r)}
+		return []string{"does not run to completion: " + describeFailure(r)}
 	}
 	t := r.Test(w.Test)
 	switch {
@@ -46,20 +46,20 @@ func faultsOfWrong(r *suite.Result, w course.Wrong) []string {
 	case t.Misconception != w.Misconception:
 		return []string{fmt.Sprintf("fails %s with the misconception %q", w.Test, t.Misconception)}
 	}
-	var faults []string
+	var problems []string
 	for _, t := range r.Tests {
 		if t.Ended == suite.Failed {
-			if fault := told(t); fault != "" {
-				faults = append(faults, "fails "+t.Name+", which "+fault)
+			if problem := checkReport(t); problem != "" {
+				problems = append(problems, "fails "+t.Name+", which "+problem)
 			}
 		}
 	}
-	return faults
+	return problems
 }
 
-// EachWrong tests each sampled incorrect solution and calls f with the result. Each run
+// EachIncorrect tests each sampled incorrect solution and calls f with the result. Each run
 // covers one solution per exercise.
-func (p *Prover) EachWrong(ctx context.Context, f func(r *suite.Result, w course.Wrong) error) error {
+func (p *Checker) EachIncorrect(ctx context.Context, f func(r *suite.Result, w course.Wrong) error) error {
 	for round := 0; ; round++ {
 		plan := new(variant.Plan)
 		var exercises []*course.Exercise
@@ -74,7 +74,7 @@ func (p *Prover) EachWrong(ctx context.Context, f func(r *suite.Result, w course
 		if len(exercises) == 0 {
 			return nil
 		}
-		if !p.takes(round) {
+		if !p.inSample(round) {
 			continue
 		}
 		results, err := p.run(ctx, plan, exercises, suite.Options{})
@@ -89,13 +89,13 @@ func (p *Prover) EachWrong(ctx context.Context, f func(r *suite.Result, w course
 	}
 }
 
-// leastWrong is the minimum number of incorrect solutions per exercise.
-const leastWrong = 3
+// minIncorrect is the minimum number of incorrect solutions per exercise.
+const minIncorrect = 3
 
 // listed checks that the incorrect solutions in the manifest match the directories on
 // disk.
 func listed(e *course.Exercise) []string {
-	var faults []string
+	var problems []string
 	folders, err := e.Misconceptions()
 	if err != nil {
 		return []string{err.Error()}
@@ -106,14 +106,14 @@ func listed(e *course.Exercise) []string {
 	}
 	slices.Sort(names)
 	if !slices.Equal(names, folders) {
-		faults = append(faults, fmt.Sprintf("the manifest lists the incorrect solutions %s, but the directories are %s",
+		problems = append(problems, fmt.Sprintf("the manifest lists the incorrect solutions %s, but the directories are %s",
 			strings.Join(names, ", "), strings.Join(folders, ", ")))
 	}
-	if e.Written() && len(names) < leastWrong {
-		faults = append(faults, fmt.Sprintf("found %s, want at least %d", plural(len(names), "incorrect solution"), leastWrong))
+	if e.HasCode() && len(names) < minIncorrect {
+		problems = append(problems, fmt.Sprintf("found %s, want at least %d", plural(len(names), "incorrect solution"), minIncorrect))
 	}
 	if _, err := misconception.Load(e); err != nil {
-		faults = append(faults, err.Error())
+		problems = append(problems, err.Error())
 	}
-	return faults
+	return problems
 }

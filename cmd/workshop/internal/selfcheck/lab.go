@@ -15,16 +15,16 @@ import (
 const verified = lab.Project + "-verify"
 
 // lab checks that a cluster built from the solutions survives every lab scenario.
-func (p *Prover) lab(ctx context.Context) (f Found, err error) {
-	l := lab.Open(p.Course, verified, p.Tell)
+func (p *Checker) lab(ctx context.Context) (f Result, err error) {
+	l := lab.Open(p.Course, verified, p.Logf)
 	free, err := ports.Free(ctx, 1)
 	if err != nil {
 		return f, err
 	}
 	defer func() {
-		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+		describeFailure, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
-		err = errors.Join(err, l.Down(ending))
+		err = errors.Join(err, l.Down(describeFailure))
 	}()
 	if err := l.Up(ctx, lab.Options{Code: lab.Solutions, Port: free[0]}); err != nil {
 		return f, err
@@ -32,7 +32,7 @@ func (p *Prover) lab(ctx context.Context) (f Found, err error) {
 	answered, begun := 0, 0
 	for _, s := range lab.Scenarios() {
 		if err := l.Play(ctx, s); err != nil {
-			f.fault("%s: %v", s.Name, err)
+			f.problem("%s: %v", s.Name, err)
 		}
 		c, err := l.Check(ctx)
 		if err != nil {
@@ -44,10 +44,10 @@ func (p *Prover) lab(ctx context.Context) (f Found, err error) {
 		}
 		for _, finding := range c.Findings {
 			if !finding.OK {
-				f.fault("%s: %s", s.Name, finding.Text)
+				f.problem("%s: %s", s.Name, finding.Text)
 			}
 		}
-		f.fault("%s", c.Timeline)
+		f.problem("%s", c.Timeline)
 	}
 	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations",
 		plural(len(lab.Scenarios()), "scenario"), answered, begun)

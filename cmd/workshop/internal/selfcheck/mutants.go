@@ -23,16 +23,16 @@ import (
 const (
 	// survivorsFile, in a solution's directory, lists the mutants that the tests cannot
 	// or need not catch. Each line has a mutant's name, " # ", and the reason.
-	survivorsFile = "survivors.txt"
-	leastDead     = 90 // minimum percentage of mutants killed
-	mutantTimeout = 5 * time.Second
+	survivorsFile    = "survivors.txt"
+	minKilledPercent = 90 // minimum percentage of mutants killed
+	mutantTimeout    = 5 * time.Second
 )
 
 // mutants runs mutation tests. The tests must kill at least 90% of the mutants, and every
 // survivor needs a documented reason. Each go test run tries one mutant of every
 // exercise.
-func (p *Prover) mutants(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) mutants(ctx context.Context) (Result, error) {
+	var f Result
 	var all []*mutated
 	for _, e := range p.written() {
 		m, err := p.mutantsOf(e)
@@ -64,7 +64,7 @@ type mutated struct {
 	reasons  map[string]string // documented reasons for surviving, by mutant name
 	count    int               // mutants that compiled
 	alive    []mutate.Mutant
-	noticed  map[string]bool // names of mutants killed by a test failure
+	killed   map[string]bool // names of mutants killed by a test failure
 }
 
 // mutant is a mutant of the named file.
@@ -73,12 +73,12 @@ type mutant struct {
 	file string
 }
 
-func (p *Prover) mutantsOf(e *course.Exercise) (*mutated, error) {
+func (p *Checker) mutantsOf(e *course.Exercise) (*mutated, error) {
 	names, err := e.GoFiles(e.SolutionDir())
 	if err != nil {
 		return nil, err
 	}
-	m := &mutated{exercise: e, names: map[string]bool{}, noticed: map[string]bool{}}
+	m := &mutated{exercise: e, names: map[string]bool{}, killed: map[string]bool{}}
 	for _, name := range names {
 		text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
 		if err != nil {
@@ -113,7 +113,7 @@ func asserts(m mutate.Mutant) bool {
 
 // sampled reports whether the named mutant is in this turn's sample. The choice depends
 // only on the name, and Sample consecutive turns cover every mutant.
-func (p *Prover) sampled(name string) bool {
+func (p *Checker) sampled(name string) bool {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(name))
 	parts := max(p.Sample, 1)
@@ -122,7 +122,7 @@ func (p *Prover) sampled(name string) bool {
 
 // tryRound tests the mutant at index round of each exercise, and reports whether any
 // exercise had one.
-func (p *Prover) tryRound(ctx context.Context, all []*mutated, round int) (some bool, err error) {
+func (p *Checker) tryRound(ctx context.Context, all []*mutated, round int) (some bool, err error) {
 	plan := new(variant.Plan)
 	var tried []*mutated
 	var exercises []*course.Exercise
@@ -157,29 +157,29 @@ func (m *mutated) take(one mutate.Mutant, r *suite.Result) {
 	case r.Solved():
 		m.alive = append(m.alive, one)
 	case v == nil: // killed by a test failure rather than a timeout
-		m.noticed[one.Name] = true
+		m.killed[one.Name] = true
 	}
 	m.count++
 }
 
 // judge reports survivors that have no documented reason, and reasons that match no
 // survivor.
-func (m *mutated) judge(f *Found) {
+func (m *mutated) judge(f *Result) {
 	id, dead := m.exercise.ID, m.count-len(m.alive)
-	if len(m.mutants) == len(m.names) && dead*100 < m.count*leastDead {
-		f.fault("%s: %d of %d mutants were killed, want at least %d%%", id, dead, m.count, leastDead)
+	if len(m.mutants) == len(m.names) && dead*100 < m.count*minKilledPercent {
+		f.problem("%s: %d of %d mutants were killed, want at least %d%%", id, dead, m.count, minKilledPercent)
 	}
-	if excused := len(m.reasons); excused*100 > len(m.names)*(100-leastDead) {
-		f.fault("%s: %s lists %d of %d mutants, want at most %d%%", id, survivorsFile, excused, len(m.names), 100-leastDead)
+	if excused := len(m.reasons); excused*100 > len(m.names)*(100-minKilledPercent) {
+		f.problem("%s: %s lists %d of %d mutants, want at most %d%%", id, survivorsFile, excused, len(m.names), 100-minKilledPercent)
 	}
 	for _, one := range m.alive {
 		if m.reasons[one.Name] == "" {
-			f.fault("%s: line %d: surviving mutant: %s", id, one.Line, one.Name)
+			f.problem("%s: line %d: surviving mutant: %s", id, one.Line, one.Name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.reasons)) {
-		if !m.names[name] || m.noticed[name] {
-			f.fault("%s: %s has a stale entry, which matches no surviving mutant: %s", id, survivorsFile, name)
+		if !m.names[name] || m.killed[name] {
+			f.problem("%s: %s has a stale entry, which matches no surviving mutant: %s", id, survivorsFile, name)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 // order checks that solving the exercises in order makes them pass in order. At each step
 // it tests only the exercise just solved and the next one, since other steps cover the
 // rest.
-func (p *Prover) order(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) order(ctx context.Context) (Result, error) {
+	var f Result
 	all := p.written()
 	for k := range len(all) + 1 {
 		solved := map[*course.Exercise]bool{}
@@ -29,8 +29,8 @@ func (p *Prover) order(ctx context.Context) (Found, error) {
 }
 
 // alone checks that no exercise depends on another exercise's solution.
-func (p *Prover) alone(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) alone(ctx context.Context) (Result, error) {
+	var f Result
 	all := p.written()
 	for _, e := range all {
 		if err := p.exactly(ctx, &f, []*course.Exercise{e}, map[*course.Exercise]bool{e: true}, "with "+e.ID+" alone"); err != nil {
@@ -43,7 +43,7 @@ func (p *Prover) alone(ctx context.Context) (Found, error) {
 
 // exactly runs the tests of some, and reports any exercise that fails with its solution
 // or passes without it.
-func (p *Prover) exactly(ctx context.Context, f *Found, some []*course.Exercise, solved map[*course.Exercise]bool, when string) error {
+func (p *Checker) exactly(ctx context.Context, f *Result, some []*course.Exercise, solved map[*course.Exercise]bool, when string) error {
 	plan, err := p.plan(func(e *course.Exercise) bool { return solved[e] })
 	if err != nil {
 		return err
@@ -55,9 +55,9 @@ func (p *Prover) exactly(ctx context.Context, f *Found, some []*course.Exercise,
 	for _, r := range results {
 		switch {
 		case solved[r.Exercise] && !r.Solved():
-			f.fault("%s, %s fails: %s", when, r.Exercise.ID, ending(r))
+			f.problem("%s, %s fails: %s", when, r.Exercise.ID, describeFailure(r))
 		case !solved[r.Exercise] && r.Solved():
-			f.fault("%s, %s passes without its solution", when, r.Exercise.ID)
+			f.problem("%s, %s passes without its solution", when, r.Exercise.ID)
 		}
 	}
 	return nil

@@ -23,8 +23,8 @@ func (b build) String() string {
 	return b.of.ID + ": alternative solution " + b.name
 }
 
-// stands adds b to plan in place of the learner's code.
-func (b build) stands(plan *variant.Plan) error {
+// addTo adds b to plan in place of the learner's code.
+func (b build) addTo(plan *variant.Plan) error {
 	if b.name == "" {
 		return plan.Solution(b.of)
 	}
@@ -32,7 +32,7 @@ func (b build) stands(plan *variant.Plan) error {
 }
 
 // count records a solution's cost metrics, if the run measured them.
-func (p *Prover) count(b build, r *suite.Result) {
+func (p *Checker) count(b build, r *suite.Result) {
 	if p.counted == nil {
 		p.counted = make(map[build]*suite.Price)
 	}
@@ -42,68 +42,68 @@ func (p *Prover) count(b build, r *suite.Result) {
 }
 
 const (
-	mostCosts   = 3   // maximum number of metrics per exercise
-	longestName = 34  // maximum length of a metric's name, so that the table fits in 60 columns
-	noticeable  = 1.1 // ratio to the reference solution that counts as more expensive
+	maxCosts      = 3   // maximum number of metrics per exercise
+	maxNameLength = 34  // maximum length of a metric's name, so that the table fits in 60 columns
+	noticeable    = 1.1 // ratio to the reference solution that counts as more expensive
 )
 
 // prices checks that the cost of every correct solution can be measured. In at least half
 // of the exercises, an alternative must cost noticeably more than the reference solution,
 // so that the metrics teach something.
-func (p *Prover) prices(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) prices(ctx context.Context) (Result, error) {
+	var f Result
 	builds, err := p.countAll(ctx)
 	if err != nil {
 		return f, err
 	}
-	tags, dear := map[*course.Exercise]bool{}, map[*course.Exercise]bool{}
+	tags, costlier := map[*course.Exercise]bool{}, map[*course.Exercise]bool{}
 	for _, b := range builds {
 		tags[b.of] = true
 		price, reference := p.counted[b], p.counted[build{b.of, ""}]
-		if fault := faultOf(price, reference); fault != "" {
-			f.fault("%v %s", b, fault)
+		if problem := costProblem(price, reference); problem != "" {
+			f.problem("%v %s", b, problem)
 			continue
 		}
 		for i, c := range price.Costs {
 			if float64(c.Is) > noticeable*float64(reference.Costs[i].Is) {
-				dear[b.of] = true
+				costlier[b.of] = true
 			}
 		}
 	}
-	if all := p.Sample <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(dear) < len(tags) {
-		f.fault("an alternative solution costs more than the reference in %d of %s, want at least half",
-			len(dear), plural(len(tags), "exercise"))
+	if all := p.Sample <= 1 && len(p.Exercises) == len(p.Course.Exercises()); all && 2*len(costlier) < len(tags) {
+		f.problem("an alternative solution costs more than the reference in %d of %s, want at least half",
+			len(costlier), plural(len(tags), "exercise"))
 	}
 	f.Summary = fmt.Sprintf("stable costs for %s in %s%s; an alternative costs more than the reference in %d",
-		plural(len(builds), "solution"), plural(len(tags), "exercise"), p.part(), len(dear))
+		plural(len(builds), "solution"), plural(len(tags), "exercise"), p.part(), len(costlier))
 	return f, nil
 }
 
 // countAll measures the cost of every sampled correct solution that an earlier check has
 // not already measured. Each run covers one solution per exercise.
-func (p *Prover) countAll(ctx context.Context) (all []build, err error) {
+func (p *Checker) countAll(ctx context.Context) (all []build, err error) {
 	for round := 0; ; round++ {
 		plan, more := new(variant.Plan), false
 		var exercises []*course.Exercise
 		names := map[*course.Exercise]string{}
 		for _, e := range p.written() {
-			rights, err := e.Rights()
+			alternatives, err := e.Alternatives()
 			if err != nil {
 				return nil, err
 			}
-			rights = append([]string{""}, rights...)
-			if !e.Priced() || round >= len(rights) {
+			alternatives = append([]string{""}, alternatives...)
+			if !e.HasCostMetrics() || round >= len(alternatives) {
 				continue
 			}
 			more = true
-			if round > 0 && !p.takes(round-1) {
+			if round > 0 && !p.inSample(round-1) {
 				continue
 			}
-			b := build{e, rights[round]}
+			b := build{e, alternatives[round]}
 			all = append(all, b)
 			if p.counted[b] == nil {
 				exercises, names[e] = append(exercises, e), b.name
-				if err := b.stands(plan); err != nil {
+				if err := b.addTo(plan); err != nil {
 					return nil, err
 				}
 			}
@@ -124,17 +124,17 @@ func (p *Prover) countAll(ctx context.Context) (all []build, err error) {
 	}
 }
 
-// faultOf compares p with the reference solution's metrics and returns what is wrong with
+// costProblem compares p with the reference solution's metrics and returns what is wrong with
 // it, or "".
-func faultOf(p, reference *suite.Price) string {
+func costProblem(p, reference *suite.Price) string {
 	switch {
 	case p.Ended != suite.Passed:
 		return "could not be measured: " + strings.TrimSpace(strings.Join(p.Output, "\n"))
-	case p.Unsteady:
+	case p.Nondeterministic:
 		return "has a cost that varies between runs; look for randomness or dependence on goroutine scheduling in the scenario"
-	case len(p.Costs) == 0 || len(p.Costs) > mostCosts || p.Scenario == "":
+	case len(p.Costs) == 0 || len(p.Costs) > maxCosts || p.Scenario == "":
 		return fmt.Sprintf("reports %s for the scenario %q, want 1 to %d and a description of the scenario",
-			plural(len(p.Costs), "cost"), p.Scenario, mostCosts)
+			plural(len(p.Costs), "cost"), p.Scenario, maxCosts)
 	case len(p.Costs) != len(reference.Costs):
 		return "reports different metrics from the reference solution"
 	}
@@ -145,9 +145,9 @@ func faultOf(p, reference *suite.Price) string {
 				"minimum", c.What, reference.Costs[i].What)
 		case c.Is < c.Least:
 			return fmt.Sprintf("costs %d %s, which is below the stated minimum of %d", c.Is, c.What, c.Least)
-		case c.Why == "" || len(c.What) > longestName:
+		case c.Why == "" || len(c.What) > maxNameLength:
 			return fmt.Sprintf("reports the metric %q, want a name of at most %d characters and a reason for the "+
-				"minimum", c.What, longestName)
+				"minimum", c.What, maxNameLength)
 		}
 	}
 	return ""

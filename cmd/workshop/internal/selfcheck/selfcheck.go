@@ -7,7 +7,7 @@
 // and blocks until it finishes. The exception is the lab check, which needs Docker and
 // about 30 seconds per scenario.
 //
-// A [Prover] is not safe for concurrent use.
+// A [Checker] is not safe for concurrent use.
 package selfcheck
 
 import (
@@ -25,8 +25,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// Prover runs checks on a set of exercises.
-type Prover struct {
+// Checker runs checks on a set of exercises.
+type Checker struct {
 	Course    *course.Course
 	Exercises []*course.Exercise
 	Seeds     int  // number of seeds per seeded test; 0 means the test's default
@@ -38,50 +38,50 @@ type Prover struct {
 
 	counted map[build]*suite.Price // costs already measured by earlier checks
 
-	// Tell prints progress messages during long checks.
-	Tell func(format string, args ...any)
+	// Logf prints progress messages during long checks.
+	Logf func(format string, args ...any)
 }
 
-// Proof is one check.
-type Proof struct {
-	Name string // its flag in "workshop verify"
-	Says string // the property that it checks
-	Run  func(ctx context.Context) (Found, error)
-	Slow bool // takes minutes, so it runs only when requested
+// Check is one check.
+type Check struct {
+	Name     string // its flag in "workshop verify"
+	Property string // the property that it checks
+	Run      func(ctx context.Context) (Result, error)
+	Slow     bool // takes minutes, so it runs only when requested
 }
 
-// Found is the result of a check.
-type Found struct {
-	Summary string   // what was checked, with counts
-	Faults  []string // the problems found
+// Result is the result of a check.
+type Result struct {
+	Summary  string   // what was checked, with counts
+	Problems []string // the problems found
 }
 
-func (f *Found) fault(format string, args ...any) {
-	f.Faults = append(f.Faults, fmt.Sprintf(format, args...))
+func (f *Result) problem(format string, args ...any) {
+	f.Problems = append(f.Problems, fmt.Sprintf(format, args...))
 }
 
 // All returns all checks, fastest first.
-func (p *Prover) All() []Proof {
-	return []Proof{
-		{Name: "texts", Says: "every exercise is complete, and its stub matches its solution", Run: p.texts},
-		{Name: "stubs", Says: "every test fails on the stub with a test report", Run: p.stubs},
-		{Name: "solutions", Says: "every reference solution passes", Run: p.solutions},
-		{Name: "right", Says: "every alternative solution passes", Run: p.right},
-		{Name: "prices", Says: "the cost of every correct solution is stable and not below the minimum", Run: p.prices},
-		{Name: "wrong", Says: "every incorrect solution fails the expected test for the expected reason", Run: p.wrong},
-		{Name: "order", Says: "after solving the first k exercises, exactly those pass", Run: p.order},
-		{Name: "alone", Says: "every solution passes while all other exercises are stubs", Run: p.alone},
-		{Name: "traces", Says: "the same seed produces the same trace", Run: p.traces},
-		{Name: "mutants", Says: "the tests kill nine in ten mutants, and every survivor is documented", Run: p.mutants, Slow: true},
-		{Name: "lab", Says: "a cluster built from the solutions passes every lab scenario", Run: p.lab, Slow: true},
+func (p *Checker) All() []Check {
+	return []Check{
+		{Name: "texts", Property: "every exercise is complete, and its stub matches its solution", Run: p.texts},
+		{Name: "stubs", Property: "every test fails on the stub with a test report", Run: p.stubs},
+		{Name: "solutions", Property: "every reference solution passes", Run: p.solutions},
+		{Name: "right", Property: "every alternative solution passes", Run: p.right},
+		{Name: "prices", Property: "the cost of every correct solution is stable and not below the minimum", Run: p.prices},
+		{Name: "wrong", Property: "every incorrect solution fails the expected test for the expected reason", Run: p.wrong},
+		{Name: "order", Property: "after solving the first k exercises, exactly those pass", Run: p.order},
+		{Name: "alone", Property: "every solution passes while all other exercises are stubs", Run: p.alone},
+		{Name: "traces", Property: "the same seed produces the same trace", Run: p.traces},
+		{Name: "mutants", Property: "the tests kill nine in ten mutants, and every survivor is documented", Run: p.mutants, Slow: true},
+		{Name: "lab", Property: "a cluster built from the solutions passes every lab scenario", Run: p.lab, Slow: true},
 	}
 }
 
 // written returns the exercises that have a solution.
-func (p *Prover) written() []*course.Exercise {
+func (p *Checker) written() []*course.Exercise {
 	var all []*course.Exercise
 	for _, e := range p.Exercises {
-		if e.Written() {
+		if e.HasCode() {
 			all = append(all, e)
 		}
 	}
@@ -89,17 +89,17 @@ func (p *Prover) written() []*course.Exercise {
 }
 
 // labs returns the exercises that have no solution.
-func (p *Prover) labs() []*course.Exercise {
-	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).Written)
+func (p *Checker) labs() []*course.Exercise {
+	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).HasCode)
 }
 
 // plan returns an overlay plan that uses the solution for each exercise that satisfies
 // solved, and the stub for all others. It includes drafts that have a solution.
-func (p *Prover) plan(solved func(*course.Exercise) bool) (*variant.Plan, error) {
+func (p *Checker) plan(solved func(*course.Exercise) bool) (*variant.Plan, error) {
 	plan := new(variant.Plan)
 	for _, e := range p.Course.All() {
 		if files, err := e.GoFiles(e.SolutionDir()); err != nil || len(files) == 0 {
-			if err == nil && (e.Draft || !e.Written()) {
+			if err == nil && (e.Draft || !e.HasCode()) {
 				continue
 			}
 			return nil, errors.Join(err, fmt.Errorf("%s has no solution", e.ID))
@@ -116,7 +116,7 @@ func (p *Prover) plan(solved func(*course.Exercise) bool) (*variant.Plan, error)
 }
 
 // run tests exercises with plan's overlay in place of the learner's code.
-func (p *Prover) run(ctx context.Context, plan *variant.Plan, exercises []*course.Exercise, o suite.Options) ([]*suite.Result, error) {
+func (p *Checker) run(ctx context.Context, plan *variant.Plan, exercises []*course.Exercise, o suite.Options) ([]*suite.Result, error) {
 	overlay, err := plan.Write(p.Course.Root)
 	if err != nil {
 		return nil, err
@@ -128,13 +128,13 @@ func (p *Prover) run(ctx context.Context, plan *variant.Plan, exercises []*cours
 	return suite.Run(ctx, p.Course.Root, exercises, o)
 }
 
-// takes reports whether the item with the given index is in this turn's sample.
-func (p *Prover) takes(number int) bool {
+// inSample reports whether the item with the given index is in this turn's sample.
+func (p *Checker) inSample(number int) bool {
 	return p.Sample <= 1 || number%p.Sample == max(p.Turn, 0)%p.Sample
 }
 
 // part returns a suffix that describes the sampling rate, or "" if there is no sampling.
-func (p *Prover) part() string {
+func (p *Checker) part() string {
 	if p.Sample <= 1 {
 		return ""
 	}
@@ -142,7 +142,7 @@ func (p *Prover) part() string {
 }
 
 // from returns the first seed for solutions. Each turn uses different seeds.
-func (p *Prover) from() uint64 {
+func (p *Checker) from() uint64 {
 	const turns, usual = 1000, 50
 	return 1 + uint64(max(p.Turn, 0)%turns*cmp.Or(p.Seeds, usual)) //nolint:gosec // never negative
 }
@@ -150,10 +150,10 @@ func (p *Prover) from() uint64 {
 func every(*course.Exercise) bool { return true }
 func none(*course.Exercise) bool  { return false }
 
-// ending returns a one-line description of why r is not solved.
-func ending(r *suite.Result) string {
+// describeFailure returns a one-line description of why r is not solved.
+func describeFailure(r *suite.Result) string {
 	if v := diagnose.Of(r); v != nil {
-		return v.Sentence + " " + strings.Join(v.Where, "; ")
+		return v.Message + " " + strings.Join(v.Where, "; ")
 	}
 	t := r.First()
 	switch {

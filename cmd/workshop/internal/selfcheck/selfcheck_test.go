@@ -55,7 +55,7 @@ func TestDo(t *testing.T) {
 )
 
 // workshop creates a valid workshop with two exercises, then overwrites it with files.
-func workshop(t *testing.T, files map[string]string) *selfcheck.Prover {
+func workshop(t *testing.T, files map[string]string) *selfcheck.Checker {
 	t.Helper()
 	all := map[string]string{}
 	var exercises []fixture.Exercise
@@ -75,11 +75,11 @@ func workshop(t *testing.T, files map[string]string) *selfcheck.Prover {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &selfcheck.Prover{Course: c, Exercises: c.Exercises()}
+	return &selfcheck.Checker{Course: c, Exercises: c.Exercises()}
 }
 
-// faults runs the named check and returns the problems it found.
-func faults(t *testing.T, p *selfcheck.Prover, name string) string {
+// problems runs the named check and returns the problems it found.
+func problems(t *testing.T, p *selfcheck.Checker, name string) string {
 	t.Helper()
 	for _, one := range p.All() {
 		if one.Name == name {
@@ -87,14 +87,14 @@ func faults(t *testing.T, p *selfcheck.Prover, name string) string {
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
-			return strings.Join(found.Faults, "\n")
+			return strings.Join(found.Problems, "\n")
 		}
 	}
 	t.Fatalf("no check named %q", name)
 	return ""
 }
 
-func TestProofs_HoldWhereAllIsRight(t *testing.T) {
+func TestChecks_PassOnValidWorkshop(t *testing.T) {
 	p := workshop(t, nil)
 	names := []string{"stubs", "solutions", "wrong", "right", "order", "alone", "traces"}
 	if testing.Short() {
@@ -102,14 +102,14 @@ func TestProofs_HoldWhereAllIsRight(t *testing.T) {
 		t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -vet=off")
 	}
 	for _, name := range names {
-		if got := faults(t, p, name); got != "" {
+		if got := problems(t, p, name); got != "" {
 			t.Errorf("%s reported problems in a valid workshop:\n%s", name, got)
 		}
 	}
 }
 
 // Each check must detect the problems that it is meant to catch.
-func TestProofs_FindFaults(t *testing.T) {
+func TestChecks_DetectProblems(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipping in short mode: compiles many small programs")
 	}
@@ -153,7 +153,7 @@ func TestProofs_FindFaults(t *testing.T) {
 			if row.proof != "order" && row.proof != "alone" {
 				p.Exercises = p.Exercises[1:] // skip the valid exercise to save time
 			}
-			if got := faults(t, p, row.proof); !strings.Contains(got, row.want) {
+			if got := problems(t, p, row.proof); !strings.Contains(got, row.want) {
 				t.Errorf("%s reported\n%s\nwant %q", row.proof, got, row.want)
 			}
 		})

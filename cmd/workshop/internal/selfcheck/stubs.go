@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// mostLines is the maximum length of a test report.
-const mostLines = 25
+// maxReportLines is the maximum length of a test report.
+const maxReportLines = 25
 
 // stubs checks that the stubs build and pass go vet, and that every test fails on them
 // with a report that names no misconception.
-func (p *Prover) stubs(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) stubs(ctx context.Context) (Result, error) {
+	var f Result
 	plan, err := p.plan(none)
 	if err != nil {
 		return f, err
@@ -31,8 +31,8 @@ func (p *Prover) stubs(ctx context.Context) (Found, error) {
 	if err != nil {
 		return f, err
 	}
-	if complaint, err := vet(ctx, p.Course.Root, overlay, p.Exercises); err != nil || complaint != "" {
-		f.fault("go vet failed on the stubs: %s", complaint)
+	if failure, err := vet(ctx, p.Course.Root, overlay, p.Exercises); err != nil || failure != "" {
+		f.problem("go vet failed on the stubs: %s", failure)
 		return f, err
 	}
 	results, err := p.run(ctx, plan, p.Exercises, suite.Options{})
@@ -43,15 +43,15 @@ func (p *Prover) stubs(ctx context.Context) (Found, error) {
 	for _, r := range results {
 		tests += len(r.Tests)
 		if v := diagnose.Of(r); v != nil || len(r.Missing()) > 0 || len(r.Extra()) > 0 {
-			f.fault("%s: %s", r.Exercise.ID, ending(r))
+			f.problem("%s: %s", r.Exercise.ID, describeFailure(r))
 			continue
 		}
 		for _, t := range r.Tests {
-			if fault := told(t); fault != "" {
-				f.fault("%s: on the stub, %s %s", r.Exercise.ID, t.Name, fault)
+			if problem := checkReport(t); problem != "" {
+				f.problem("%s: on the stub, %s %s", r.Exercise.ID, t.Name, problem)
 			}
 			if t.Misconception != "" {
-				f.fault("%s: on the stub, %s reports the misconception %q; start the test with a Need that fails on the stub",
+				f.problem("%s: on the stub, %s reports the misconception %q; start the test with a Need that fails on the stub",
 					r.Exercise.ID, t.Name, t.Misconception)
 			}
 		}
@@ -60,8 +60,8 @@ func (p *Prover) stubs(ctx context.Context) (Found, error) {
 	return f, nil
 }
 
-// told returns what is wrong with a test's failure report, or "" if it is well formed.
-func told(t *suite.Test) string {
+// checkReport returns what is wrong with a test's failure report, or "" if it is well formed.
+func checkReport(t *suite.Test) string {
 	if t.Ended == suite.Skipped {
 		return "" // a lab may skip tests of optional exercises
 	}
@@ -70,24 +70,24 @@ func told(t *suite.Test) string {
 	}
 	text := strings.Join(t.Output, "\n")
 	switch lines := len(t.Output); {
-	case lines > mostLines:
-		return fmt.Sprintf("prints a report of %d lines, want at most %d", lines, mostLines)
+	case lines > maxReportLines:
+		return fmt.Sprintf("prints a report of %d lines, want at most %d", lines, maxReportLines)
 	case !strings.Contains(text, "replay:") || !strings.Contains(text, "read:"):
 		return "does not print a test report; use package story to report failures"
 	}
 	return ""
 }
 
-func vet(ctx context.Context, root, overlay string, exercises []*course.Exercise) (complaint string, err error) {
+func vet(ctx context.Context, root, overlay string, exercises []*course.Exercise) (failure string, err error) {
 	args := []string{"vet", "-overlay=" + overlay}
 	for _, e := range exercises {
 		args = append(args, "./"+e.LearnerDir(), "./"+e.TestDir())
 	}
-	return complain(ctx, root, args...)
+	return runGo(ctx, root, args...)
 }
 
-// complain runs the go command and returns its output if it fails.
-func complain(ctx context.Context, root string, args ...string) (complaint string, err error) {
+// runGo runs the go command and returns its output if it fails.
+func runGo(ctx context.Context, root string, args ...string) (failure string, err error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = root
 	out, err := cmd.CombinedOutput()
@@ -98,8 +98,8 @@ func complain(ctx context.Context, root string, args ...string) (complaint strin
 }
 
 // solutions checks that the reference solutions pass with the tests in random order.
-func (p *Prover) solutions(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) solutions(ctx context.Context) (Result, error) {
+	var f Result
 	plan, err := p.plan(every)
 	if err != nil {
 		return f, err
@@ -117,16 +117,16 @@ func (p *Prover) solutions(ctx context.Context) (Found, error) {
 		times = append(times, r.Elapsed)
 		tests += len(r.Tests)
 		if !r.Solved() {
-			f.fault("%s: the solution fails: %s", r.Exercise.ID, ending(r))
+			f.problem("%s: the solution fails: %s", r.Exercise.ID, describeFailure(r))
 		}
 		for _, t := range r.Tests {
 			if t.Ended == suite.Skipped {
-				f.fault("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
+				f.problem("%s: %s was skipped even though every exercise is solved", r.Exercise.ID, t.Name)
 			}
 		}
 	}
-	if complaint, err := p.member(ctx, plan); err != nil || complaint != "" {
-		f.fault("cmd/member fails with the solutions: %s", complaint)
+	if failure, err := p.member(ctx, plan); err != nil || failure != "" {
+		f.problem("cmd/member fails with the solutions: %s", failure)
 		return f, err
 	}
 	slices.Sort(times)
@@ -142,7 +142,7 @@ func (p *Prover) solutions(ctx context.Context) (Found, error) {
 
 // member runs the tests of cmd/member against the solutions, if the chapter 4 lab is
 // among the exercises.
-func (p *Prover) member(ctx context.Context, plan *variant.Plan) (complaint string, err error) {
+func (p *Checker) member(ctx context.Context, plan *variant.Plan) (failure string, err error) {
 	if !slices.ContainsFunc(p.Exercises, func(e *course.Exercise) bool { return e.Level == course.Lab && e.Chapter().ID == "4" }) {
 		return "", nil
 	}
@@ -150,5 +150,5 @@ func (p *Prover) member(ctx context.Context, plan *variant.Plan) (complaint stri
 	if err != nil {
 		return "", err
 	}
-	return complain(ctx, p.Course.Root, "test", "-tags=chapter4", "-overlay="+overlay, "-run=Chapter4", "./cmd/member")
+	return runGo(ctx, p.Course.Root, "test", "-tags=chapter4", "-overlay="+overlay, "-run=Chapter4", "./cmd/member")
 }

@@ -17,25 +17,25 @@ import (
 )
 
 // texts checks that each exercise has all the required files and sections.
-func (p *Prover) texts(context.Context) (Found, error) {
-	var f Found
+func (p *Checker) texts(context.Context) (Result, error) {
+	var f Result
 	for _, e := range p.Exercises {
-		faults := append(listed(e), readme(e)...)
-		if e.Written() {
-			faults = append(faults, hints(e)...)
-			faults = append(faults, solution(e)...)
-			faults = append(faults, committed(e)...)
+		problems := append(listed(e), readme(e)...)
+		if e.HasCode() {
+			problems = append(problems, hints(e)...)
+			problems = append(problems, solution(e)...)
+			problems = append(problems, committed(e)...)
 		}
-		broken, err := checksum.Broken(e)
+		broken, err := checksum.Changes(e)
 		if err != nil {
 			return f, err
 		}
 		for _, b := range broken {
-			faults = append(faults, b+" since the checksums were recorded; run \"go tool workshop author stubs\" to update them")
+			problems = append(problems, b+" since the checksums were recorded; run \"go tool workshop author stubs\" to update them")
 		}
-		faults = append(faults, blamed(e)...)
-		for _, fault := range faults {
-			f.fault("%s: %s", e.ID, fault)
+		problems = append(problems, unknownMisconceptions(e)...)
+		for _, problem := range problems {
+			f.problem("%s: %s", e.ID, problem)
 		}
 	}
 	f.Summary = fmt.Sprintf("README, hints, solution, stub and incorrect solutions of %s", plural(len(p.Exercises), "exercise"))
@@ -51,26 +51,26 @@ func readme(e *course.Exercise) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var faults []string
+	var problems []string
 	if title := fmt.Sprintf("# %s %s\n", e.ID, e.Title); !bytes.HasPrefix(text, []byte(title)) {
-		faults = append(faults, fmt.Sprintf("%s does not start with %q", file, strings.TrimSpace(title)))
+		problems = append(problems, fmt.Sprintf("%s does not start with %q", file, strings.TrimSpace(title)))
 	}
 	for _, s := range sections {
-		if e.Written() && !bytes.Contains(text, []byte("\n"+s+"\n")) {
-			faults = append(faults, fmt.Sprintf("%s has no heading %q", file, s))
+		if e.HasCode() && !bytes.Contains(text, []byte("\n"+s+"\n")) {
+			problems = append(problems, fmt.Sprintf("%s has no heading %q", file, s))
 		}
 	}
 	if !bytes.Contains(text, []byte(fmt.Sprintf("%d minutes", e.Minutes))) {
-		faults = append(faults, fmt.Sprintf("%s does not mention its estimate of %d minutes", file, e.Minutes))
+		problems = append(problems, fmt.Sprintf("%s does not mention its estimate of %d minutes", file, e.Minutes))
 	}
-	return append(faults, anchors(e, string(text))...)
+	return append(problems, anchors(e, string(text))...)
 }
 
 var read = regexp.MustCompile(`\bRead:\s*"([^"]*)"`)
 
 // anchors reports links from test failures to headings that are missing from the README.
 func anchors(e *course.Exercise, text string) []string {
-	var faults []string
+	var problems []string
 	known := map[string]bool{"": true}
 	for line := range strings.Lines(text) {
 		if title := strings.TrimLeft(line, "#"); title != line {
@@ -80,12 +80,12 @@ func anchors(e *course.Exercise, text string) []string {
 	for _, source := range sources(e) {
 		for _, m := range read.FindAllStringSubmatch(source, -1) {
 			if !known[m[1]] {
-				faults = append(faults, fmt.Sprintf("a test failure links to #%s, but the README has no such heading", m[1]))
+				problems = append(problems, fmt.Sprintf("a test failure links to #%s, but the README has no such heading", m[1]))
 				known[m[1]] = true
 			}
 		}
 	}
-	return faults
+	return problems
 }
 
 var notInAnchors = regexp.MustCompile(`[^\p{L}\p{N}\s_-]`)
@@ -109,24 +109,24 @@ func sources(e *course.Exercise) []string {
 	return all
 }
 
-var blames = regexp.MustCompile(`\bMisconception:\s*"([^"]*)"`)
+var misconceptionField = regexp.MustCompile(`\bMisconception:\s*"([^"]*)"`)
 
-// blamed reports misconceptions that a test names but that have no incorrect solution.
-func blamed(e *course.Exercise) []string {
+// unknownMisconceptions reports misconceptions that a test names but that have no incorrect solution.
+func unknownMisconceptions(e *course.Exercise) []string {
 	folders, err := e.Misconceptions()
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var faults []string
+	var problems []string
 	for _, source := range sources(e) {
-		for _, m := range blames.FindAllStringSubmatch(source, -1) {
+		for _, m := range misconceptionField.FindAllStringSubmatch(source, -1) {
 			if m[1] != "" && !slices.Contains(folders, m[1]) {
-				faults = append(faults, fmt.Sprintf("a test names the misconception %q, which has no incorrect solution", m[1]))
+				problems = append(problems, fmt.Sprintf("a test names the misconception %q, which has no incorrect solution", m[1]))
 				folders = append(folders, m[1])
 			}
 		}
 	}
-	return faults
+	return problems
 }
 
 func hints(e *course.Exercise) []string {
@@ -144,8 +144,8 @@ func hints(e *course.Exercise) []string {
 }
 
 const (
-	leastCode = 3
-	mostCode  = 60
+	minCodeLines = 3
+	maxCodeLines = 60
 )
 
 // solution checks the length of the solution and the formatting of all solutions.
@@ -155,7 +155,7 @@ func solution(e *course.Exercise) []string {
 		return []string{err.Error()}
 	}
 	lines := 0
-	faults := unformatted(e, e.SolutionDir())
+	problems := unformatted(e, e.SolutionDir())
 	for name := range stubs {
 		text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
 		if err != nil {
@@ -164,20 +164,20 @@ func solution(e *course.Exercise) []string {
 		lines += written(string(text))
 	}
 	for _, w := range e.Wrong {
-		faults = append(faults, unformatted(e, e.WrongDir(w.Misconception))...)
+		problems = append(problems, unformatted(e, e.IncorrectDir(w.Misconception))...)
 	}
-	rights, err := e.Rights()
+	alternatives, err := e.Alternatives()
 	if err != nil {
 		return []string{err.Error()}
 	}
-	for _, name := range rights {
-		faults = append(faults, unformatted(e, e.RightDir(name))...)
+	for _, name := range alternatives {
+		problems = append(problems, unformatted(e, e.AlternativeDir(name))...)
 	}
-	if lines < leastCode || lines > mostCode {
-		faults = append(faults, fmt.Sprintf("the solution has %d lines for the "+
-			"learner to write, want %d to %d", lines, leastCode, mostCode))
+	if lines < minCodeLines || lines > maxCodeLines {
+		problems = append(problems, fmt.Sprintf("the solution has %d lines for the "+
+			"learner to write, want %d to %d", lines, minCodeLines, maxCodeLines))
 	}
-	return faults
+	return problems
 }
 
 // unformatted reports the Go files in dir that gofmt would change. No linter covers these
@@ -187,17 +187,17 @@ func unformatted(e *course.Exercise, dir string) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var faults []string
+	var problems []string
 	for _, name := range names {
 		text, err := os.ReadFile(e.Path(dir, name))
 		if err != nil {
 			return []string{err.Error()}
 		}
 		if formatted, err := format.Source(text); err != nil || !bytes.Equal(formatted, text) {
-			faults = append(faults, dir+"/"+name+" is not formatted; run gofmt -w")
+			problems = append(problems, dir+"/"+name+" is not formatted; run gofmt -w")
 		}
 	}
-	return faults
+	return problems
 }
 
 // written counts the lines of code between solution markers, excluding comments and
@@ -224,15 +224,15 @@ func committed(e *course.Exercise) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var faults []string
+	var problems []string
 	for name, want := range stubs {
 		file := e.LearnerDir() + "/" + name
 		got, err := os.ReadFile(e.Path(file))
 		if errors.Is(err, os.ErrNotExist) || err == nil && !bytes.Equal(got, want) {
-			faults = append(faults, file+" does not match the solution; run \"go tool workshop author stubs\" to regenerate it")
+			problems = append(problems, file+" does not match the solution; run \"go tool workshop author stubs\" to regenerate it")
 		} else if err != nil {
-			faults = append(faults, err.Error())
+			problems = append(problems, err.Error())
 		}
 	}
-	return faults
+	return problems
 }

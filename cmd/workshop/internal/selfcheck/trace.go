@@ -10,13 +10,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// usualTraces is the default number of runs whose traces are compared.
-const usualTraces = 20
+// defaultTraceRuns is the default number of runs whose traces are compared.
+const defaultTraceRuns = 20
 
 // traces checks that a seed produces the same trace on every run, optionally under CPU
 // load.
-func (p *Prover) traces(ctx context.Context) (Found, error) {
-	var f Found
+func (p *Checker) traces(ctx context.Context) (Result, error) {
+	var f Result
 	plan, err := p.plan(every)
 	if err != nil {
 		return f, err
@@ -26,7 +26,7 @@ func (p *Prover) traces(ctx context.Context) (Found, error) {
 	}
 	times := p.Traces
 	if times <= 0 {
-		times = usualTraces
+		times = defaultTraceRuns
 	}
 	traces, often := 0, times
 	for _, group := range [][]*course.Exercise{p.written(), p.labs()} {
@@ -35,7 +35,7 @@ func (p *Prover) traces(ctx context.Context) (Found, error) {
 			return f, err
 		}
 		for _, r := range results {
-			traces += steady(r, &f)
+			traces += checkDeterminism(r, &f)
 		}
 		times = max(times/10, 2) // labs run entire clusters, so repeat them less often
 	}
@@ -43,15 +43,15 @@ func (p *Prover) traces(ctx context.Context) (Found, error) {
 	return f, nil
 }
 
-// steady reports tests whose traces differed between runs, and returns the number of
+// checkDeterminism reports tests whose traces differed between runs, and returns the number of
 // traces.
-func steady(r *suite.Result, f *Found) (traces int) {
+func checkDeterminism(r *suite.Result, f *Result) (traces int) {
 	for _, t := range r.Tests {
 		if t.Trace != "" {
 			traces++
 		}
-		if t.Unsteady {
-			f.fault("%s: %s produced different traces for the same seed; look for randomness or dependence on goroutine scheduling",
+		if t.Nondeterministic {
+			f.problem("%s: %s produced different traces for the same seed; look for randomness or dependence on goroutine scheduling",
 				r.Exercise.ID, t.Name)
 		}
 	}

@@ -54,7 +54,7 @@ func TestOf(t *testing.T) {
 	}
 }
 
-func TestOf_FaultsNameTheLine(t *testing.T) {
+func TestOf_ErrorsIncludeLine(t *testing.T) {
 	rows := []struct{ name, text, want string }{
 		{"never closed", "package x\n//workshop:solution\n", "x.go:2: //workshop:solution is never closed"},
 		{"closed twice", "package x\n//workshop:solution\n//workshop:end\n//workshop:end\n", "x.go:4: //workshop:end without"},
@@ -75,7 +75,7 @@ func TestOf_FaultsNameTheLine(t *testing.T) {
 	}
 }
 
-func TestPlain_LeavesOutTheMarkers(t *testing.T) {
+func TestPlain_RemovesMarkers(t *testing.T) {
 	got, err := stub.Plain("kinds.go", []byte(solution))
 	if err != nil || strings.Contains(string(got), "workshop:") || strings.Contains(string(got), "todo") || !strings.Contains(string(got), "return errTwice") {
 		t.Errorf("Plain = %v\n%s", err, got)

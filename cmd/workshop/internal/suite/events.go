@@ -23,8 +23,8 @@ type event struct {
 	FailedBuild string
 }
 
-// mostSteps is the number of most recent steps kept for each test.
-const mostSteps = 8
+// maxSteps is the number of most recent steps kept for each test.
+const maxSteps = 8
 
 // collector groups events by exercise.
 type collector struct {
@@ -117,8 +117,8 @@ func (r *Result) addTest(e event) {
 	case "output":
 		line := strings.TrimRight(e.Output, "\n")
 		if step, ok := strings.CutPrefix(line, "=== STEP  "); ok {
-			t.Steps = append(t.Steps[max(0, len(t.Steps)+1-mostSteps):], step)
-		} else if told(line) {
+			t.Steps = append(t.Steps[max(0, len(t.Steps)+1-maxSteps):], step)
+		} else if isTestOutput(line) {
 			t.Output = append(t.Output, line)
 		}
 	case "run":
@@ -137,7 +137,7 @@ func (t *Test) attribute(key, value string) {
 	case "misconception":
 		t.Misconception = value
 	case "trace":
-		t.Unsteady = t.Unsteady || t.Trace != "" && t.Trace != value
+		t.Nondeterministic = t.Nondeterministic || t.Trace != "" && t.Trace != value
 		t.Trace = value
 	}
 }
@@ -150,8 +150,8 @@ func worse(old, latest Outcome) Outcome {
 	return latest
 }
 
-// told reports whether line was printed by the test rather than by the testing framework.
-func told(line string) bool {
+// isTestOutput reports whether line was printed by the test rather than by the testing framework.
+func isTestOutput(line string) bool {
 	for _, frame := range []string{"=== RUN", "=== ATTR", "=== PAUSE", "=== CONT", "=== NAME", "--- "} {
 		if strings.HasPrefix(strings.TrimSpace(line), frame) {
 			return false

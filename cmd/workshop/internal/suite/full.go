@@ -16,8 +16,8 @@ import (
 var ErrFull = errors.New("cannot run the tests because the disk is full; free up some space, for example with \"go " +
 	"clean -cache\", and try again (your code and progress are safe)")
 
-// room is the approximate size of a test binary.
-const room = 16 << 20
+// binarySize is the approximate size of a test binary.
+const binarySize = 16 << 20
 
 // full reports whether go test failed because of a full disk. The go command does not
 // always say so: when its cache is full, it may report existing packages as missing.
@@ -35,7 +35,7 @@ func full(ctx context.Context, results []*Result, written ...[]byte) bool {
 		dirs = append(dirs, strings.Split(strings.TrimSpace(string(out)), "\n")...)
 	}
 	return slices.ContainsFunc(dirs, func(dir string) bool {
-		_, full := errors.AsType[*atomicfile.FullError](atomicfile.Room(dir, room))
+		_, full := errors.AsType[*atomicfile.FullError](atomicfile.CheckSpace(dir, binarySize))
 		return full
 	})
 }

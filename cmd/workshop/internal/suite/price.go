@@ -15,11 +15,11 @@ const OnlyPrice = "^" + PriceTest + "$"
 
 // Price holds the cost metrics of one scenario.
 type Price struct {
-	Ended    Outcome // Unfinished if the test binary crashed first
-	Scenario string  // short description of the scenario
-	Costs    []Cost
-	Unsteady bool     // the costs differed between runs
-	Output   []string // failure output
+	Ended            Outcome // Unfinished if the test binary crashed first
+	Scenario         string  // short description of the scenario
+	Costs            []Cost
+	Nondeterministic bool     // the costs differed between runs
+	Output           []string // failure output
 }
 
 // Cost is one metric, as reported by package exercises_test/internal/price.
@@ -42,7 +42,7 @@ func (r *Result) addPrice(e event) {
 	case "attr":
 		p.attribute(e.Key, e.Value)
 	case "output":
-		if line := strings.TrimRight(e.Output, "\n"); told(line) {
+		if line := strings.TrimRight(e.Output, "\n"); isTestOutput(line) {
 			p.Output = append(p.Output, line)
 		}
 	case "pass", "fail":
@@ -66,6 +66,6 @@ func (p *Price) attribute(key, value string) {
 			p.Costs = append(p.Costs, c)
 			return
 		}
-		p.Unsteady = p.Unsteady || p.Costs[i] != c
+		p.Nondeterministic = p.Nondeterministic || p.Costs[i] != c
 	}
 }

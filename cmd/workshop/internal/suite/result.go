@@ -22,14 +22,14 @@ type Result struct {
 
 // Test is the result of one test function, including its subtests.
 type Test struct {
-	Name          string
-	Ended         Outcome // Unfinished if the test binary crashed first
-	Output        []string
-	Steps         []string // its last steps, if Options.Steps was set
-	Misconception string   // the misconception named by its failure, or ""
-	Trace         string   // digest of its trace
-	Unsteady      bool     // the digest differed between runs
-	Elapsed       time.Duration
+	Name             string
+	Ended            Outcome // Unfinished if the test binary crashed first
+	Output           []string
+	Steps            []string // its last steps, if Options.Steps was set
+	Misconception    string   // the misconception named by its failure, or ""
+	Trace            string   // digest of its trace
+	Nondeterministic bool     // the digest differed between runs
+	Elapsed          time.Duration
 }
 
 // Story returns the test's failure report without any crash output that follows it. It

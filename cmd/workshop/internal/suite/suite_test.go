@@ -77,7 +77,7 @@ func TestCollect_Outcomes(t *testing.T) {
 	}
 }
 
-func TestCollect_WhatATestSays(t *testing.T) {
+func TestCollect_OutputAndAttributes(t *testing.T) {
 	r := read(t,
 		`01_one "Action":"run","Test":"TestA"`,
 		`01_one "Action":"output","Test":"TestA","Output":"=== RUN   TestA\n"`,
@@ -90,12 +90,12 @@ func TestCollect_WhatATestSays(t *testing.T) {
 		`01_one "Action":"attr","Test":"TestA","Key":"trace","Value":"2"`,
 		`01_one "Action":"fail"`)[0]
 	a := r.Test("TestA")
-	if len(r.Tests) != 1 || !slices.Equal(a.Output, []string{"    a line"}) || a.Misconception != "m" || a.Trace != "2" || !a.Unsteady {
+	if len(r.Tests) != 1 || !slices.Equal(a.Output, []string{"    a line"}) || a.Misconception != "m" || a.Trace != "2" || !a.Nondeterministic {
 		t.Errorf("test = %+v", a)
 	}
 }
 
-func TestCollect_ABuildThatFailsIsItsOwn(t *testing.T) {
+func TestCollect_BuildFailureIsIsolated(t *testing.T) {
 	results, err := collect(exercises(t), strings.NewReader(`go: a line that is no event
 {"ImportPath":"x/one","Action":"build-output","Output":"one.go:1:1: bad\n"}
 {"ImportPath":"x/one","Action":"build-fail"}

@@ -39,11 +39,11 @@ func (p *Plan) Solution(e *course.Exercise) error { return p.use(e, e.SolutionDi
 
 // Wrong selects the incorrect solution with the given misconception for e.
 func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
-	return p.use(e, e.WrongDir(misconception))
+	return p.use(e, e.IncorrectDir(misconception))
 }
 
 // Right selects the named alternative solution for e.
-func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.RightDir(name)) }
+func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.AlternativeDir(name)) }
 
 // Stub selects a freshly generated stub for e.
 func (p *Plan) Stub(e *course.Exercise) error {

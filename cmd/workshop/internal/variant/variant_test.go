@@ -54,7 +54,7 @@ func replaced(t *testing.T, e *course.Exercise, plan *variant.Plan) map[string]s
 	return short
 }
 
-func TestPlan_AnotherFileStandsForTheLearners(t *testing.T) {
+func TestPlan_ReplacesLearnerFiles(t *testing.T) {
 	e := exercise(t)
 	for name, use := range map[string]func(*variant.Plan) error{
 		solution: func(p *variant.Plan) error { return p.Solution(e) },
@@ -75,13 +75,13 @@ func TestPlan_AnotherFileStandsForTheLearners(t *testing.T) {
 	}
 }
 
-func TestPlan_TheLearnersOwnCodeNeedsNoOverlay(t *testing.T) {
+func TestPlan_ZeroValueHasNoOverlay(t *testing.T) {
 	if file, err := new(variant.Plan).Write(exercise(t).Path()); err != nil || file != "" {
 		t.Errorf("Write = %q, %v, want none", file, err)
 	}
 }
 
-func TestPlan_TheSameOverlayHasTheSameName(t *testing.T) {
+func TestPlan_OverlayNameIsStable(t *testing.T) {
 	e := exercise(t)
 	var names []string
 	for range 2 {
@@ -100,7 +100,7 @@ func TestPlan_TheSameOverlayHasTheSameName(t *testing.T) {
 	}
 }
 
-func TestPlan_WhatIsMissingIsNamed(t *testing.T) {
+func TestPlan_MissingDirectory(t *testing.T) {
 	e := exercise(t)
 	if err := new(variant.Plan).Wrong(e, "nowhere"); err == nil || !strings.Contains(err.Error(), "nowhere has no Go files") {
 		t.Errorf("error = %v, want it to name the directory", err)
