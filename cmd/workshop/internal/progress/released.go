@@ -7,9 +7,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 )
 
-// releasedStubs lists the hashes of the stubs in earlier releases, computed from
-// their tokens. A learner who keeps the chapters directory across an update still
-// has these files.
+// releasedStubs lists the hashes of the stubs in earlier releases, each computed
+// as checksum.Hash(code(stub)). A learner who keeps the chapters directory across
+// an update still has these files.
 //
 //go:embed released.sum
 var releasedStubs string
