@@ -15,40 +15,42 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A member that stood still, or was cut off, comes back with the ID and the
-// activations that it had, while others have gone on with these identities. Who has
-// missed it tells it so, and counts it as up only once it has begun anew. In sealed
-// views there is no need for that: there it comes back as another.
+// A member that was paused or partitioned returns with its old ID and its old
+// activations, although other members have served those identities in the meantime. Each
+// node that missed the member notifies it, and treats it as up only after it has reset
+// its activations. Sealed views don't need this, because there a removed member rejoins
+// under a new ID.
 
 const (
-	greeting = time.Second // how long those who are back have for an answer
+	greeting = time.Second // how long a returning member has to reply
 	ending   = greeting / 2
 )
 
-// absences are who was out of this node's view, and whether this node was out of
-// others'.
+// absences tracks which members were missing from this node's view, and whether this node
+// was missing from theirs.
 type absences struct {
 	*absence.Tracker
 
 	node *node
 
-	greeting atomic.Bool   // a task settles with those who are back
-	again    chan struct{} // holds one: the report is worth another look
-	renewal  sync.Mutex    // held while this node decides whether to begin anew, and does
+	greeting atomic.Bool   // a task is reconciling with returning members
+	again    chan struct{} // signals that the last report should be reevaluated; capacity 1
+	renewal  sync.Mutex    // held while deciding whether to reset the activations, and while resetting them
 }
 
 func newAbsences(n *node) *absences {
 	return &absences{node: n, Tracker: absence.New(3 * n.config.gossipInterval()), again: make(chan struct{}, 1)}
 }
 
-// readmit returns the members of a report, of whom those are still joining who were
-// out of the view, and those who have been missing in reports for a moment only.
+// readmit adjusts the members of a provider's report. Returning members are marked as
+// joining until they have been reconciled, and members that have been missing only
+// briefly are added back.
 func (a *absences) readmit(members []Member) []Member {
 	n := a.node
 	view, report := n.View(), make(map[string]bool, len(members))
 	for _, m := range members {
 		if before, in := view.At(m.Address); in && before.ID != m.ID {
-			report[before.ID] = false // it was restarted, and does not come back
+			report[before.ID] = false // the member restarted, so its old ID will not return
 		}
 	}
 	for _, m := range members {
@@ -81,13 +83,13 @@ func (a *absences) readmit(members []Member) []Member {
 		n.tasks.Go("welcome", func(ctx context.Context) {
 			a.welcome(ctx, back)
 			a.greeting.Store(false)
-			a.lookAgain() // also for who else is back
+			a.lookAgain() // also picks up other members that returned in the meantime
 		})
 	}
 	return members
 }
 
-// lookAgain has the last report make a view once more.
+// lookAgain schedules a rebuild of the view from the last report.
 func (a *absences) lookAgain() {
 	select {
 	case a.again <- struct{}{}:
@@ -95,13 +97,13 @@ func (a *absences) lookAgain() {
 	}
 }
 
-// welcome tells those who are back that they were missed, and takes them at their
-// answer. Who does not answer is asked again.
+// welcome notifies returning members that they were absent and acts on their replies. A
+// member that does not reply is notified again later.
 func (a *absences) welcome(ctx context.Context, back []string) {
 	n := a.node
 	within, cancel := context.WithTimeout(ctx, greeting)
 	defer cancel()
-	_ = n.awaitView(within, "", func(v *View) bool { // only who is in the view can be called
+	_ = n.awaitView(within, "", func(v *View) bool { // only members of the view can be dialed
 		return !slices.ContainsFunc(back, func(id string) bool { _, in := v.Member(id); return !in })
 	})
 	answers := make(map[string]*actor.Future)
@@ -119,7 +121,7 @@ func (a *absences) welcome(ctx context.Context, back []string) {
 			settled[id] = m.GetBeaten()
 			a.beginAnew(ctx, func() bool { return !m.GetAnew() && a.Wrong(id) })
 		} else if errors.Is(err, remote.ErrUnknownType) {
-			settled[id] = false // it is of a version that does not know better
+			settled[id] = false // an older version that lacks this protocol
 		}
 	}
 	for id, beaten := range settled {
@@ -130,7 +132,7 @@ func (a *absences) welcome(ctx context.Context, back []string) {
 	}
 }
 
-// missed answers a node in whose view this member was missing.
+// missed handles a notice that this member was missing from the sender's view.
 func (a *absences) missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply {
 	if a.node.strict.membership.Load() != nil {
 		return &clusterpb.MissedReply{} // with sealed views, only the view decides that a member was absent
@@ -144,15 +146,16 @@ func (a *absences) missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.M
 	return &clusterpb.MissedReply{Anew: v.Anew, Beaten: v.Beaten}
 }
 
-// beginAnew drops what this member has activated if that is due, and waits a moment for
-// handlers to return.
+// beginAnew drops this member's activations if due returns true, then waits briefly for
+// their handlers to return.
 func (a *absences) beginAnew(ctx context.Context, due func() bool) {
 	n := a.node
 	var those []*activation
 	renewal := &a.renewal
 	renewal.Lock()
 	if !n.client && due() {
-		n.Logger().Warn("cluster: this member was out of the others' view; it begins its activations anew", "cluster", n.config.Name)
+		n.Logger().Warn("cluster: this member was missing from other members' views; dropping its activations without "+
+			"saving", "cluster", n.config.Name)
 		those = n.activations.anew()
 	}
 	renewal.Unlock()
@@ -165,9 +168,9 @@ func (a *absences) beginAnew(ctx context.Context, due func() bool) {
 	}
 }
 
-// anew ends everything that was activated, and has none of it save anything: others
-// have gone on with it. Once the node is closing, nobody has gone on with what is
-// eventual.
+// anew ends all activations without letting them save, because other members have served
+// their identities in the meantime. If the node is closing, no other member has taken
+// over its eventual activations, so those are left to finish.
 func (t *activations) anew() []*activation {
 	t.mu.Lock()
 	closed := t.closed

@@ -12,53 +12,54 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/lru"
 )
 
-// activation is one actor of an identity, from before its start to its end.
+// activation is one actor for an identity, from before it starts until it has stopped.
 type activation struct {
 	node        *node
 	kind        *hosted
-	incarnation *incarnation // in which it may act, if the kind is strict
+	incarnation *incarnation // the incarnation in which it may run, if the kind is strict
 
-	lru.Item[*activation] // its last use, since activations.began
+	lru.Item[*activation] // time of last use, relative to activations.began
 
 	id      Identity
-	props   actor.Props      // of its actor, in one piece with it for the garbage collector's sake
-	started background.Latch // open when *Started was handled, or never will be
-	pid     *actor.PID       // set before started is open, as is err; guarded by activations.mu
+	props   actor.Props      // embedded by value to give the garbage collector one less object
+	started background.Latch // opens once *Started has been handled or never will be
+	pid     *actor.PID       // pid and err are set before started opens; guarded by activations.mu
 	err     error
 	ended   background.Latch
 
-	ending  bool             // nothing more should go to it; guarded by activations.mu, as are all below
-	told    bool             // to end, and not by itself
-	idle    bool             // for which it was told so
-	how     end              // it does
-	waiting []actor.Envelope // direct requests, until it has started
-	slow    bool             // to start: no more of them wait
-	waits   []actor.Envelope // stand for the handlers that wait for its start or its end, beside waiting
-	hook    *actor.Context   // of *Started or *Stopping while that is handled
+	ending  bool             // accepts no more messages; this and the fields below are guarded by activations.mu
+	told    bool             // the cluster ended it; it did not stop itself
+	idle    bool             // it was ended for being idle or least recently used
+	how     end              // how it is being ended
+	waiting []actor.Envelope // direct requests that are waiting for it to start
+	slow    bool             // it is slow to start, so further direct requests are bounced
+	waits   []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
+	hook    *actor.Context   // context of the running *Started or *Stopping handler
 
 	pins atomic.Int32 // number of KeepActive calls not yet released
 
-	blank   bool        // a restart has not loaded its state: it must save none; its turn's alone
-	refused atomic.Bool // the *Started of a restart was answered with an error
+	blank   bool        // a restart has not loaded the state, so nothing may be saved; used only by the actor itself
+	refused atomic.Bool // after a restart, the *Started handler responded with an error
 }
 
-// end is how an activation ends.
+// end is the way in which an activation is ended, from gentlest to harshest.
 type end uint8
 
 const (
-	drained   end = iota // it handles what is queued before
-	relieved             // what is queued goes to the next activation; it finishes what it has begun
-	displaced            // likewise, and it does not
-	dropped              // likewise, and it saves nothing: it may not act any more
+	drained   end = iota // handles its queued messages first
+	relieved             // finishes work in progress; queued messages go to the next activation
+	displaced            // like the previous mode, but abandons work in progress
+	dropped              // like the previous mode, but saves nothing, because it may no longer act
 )
 
-// Identity is for package grain, as are Cluster and End.
+// Identity returns the activation's identity. Package grain uses Identity, Cluster and
+// End.
 func (a *activation) Identity() Identity { return a.id }
 
-// Cluster is the node.
+// Cluster returns the node that hosts the activation.
 func (a *activation) Cluster() *Cluster { return a.node.cluster }
 
-// End is why it ends, once it does.
+// End returns the reason why the activation is ending.
 func (a *activation) End() grains.End {
 	a.node.activations.mu.Lock()
 	defer a.node.activations.mu.Unlock()
@@ -73,7 +74,8 @@ func (a *activation) End() grains.End {
 	return grains.Moved
 }
 
-// live is the lifecycle that actors of all kinds have: it notes their start and their end.
+// live is the lifecycle hook shared by all kinds. It records when an activation starts
+// and stops.
 func live(ctx actor.Context, next actor.ReceiveFunc) {
 	a := activationOf(ctx)
 	switch ctx.Message().(type) {
@@ -94,17 +96,18 @@ func live(ctx actor.Context, next actor.ReceiveFunc) {
 	next(ctx)
 }
 
-// restart has the actor's next instance handle *Started. A panic in that is the supervisor's
-// business, as is any other; but until one has started, there is nothing to save.
+// restart delivers *Started to the actor's new instance. The supervisor deals with a
+// panic here as with any other, but until an instance has started successfully there is
+// no state to save.
 func (a *activation) restart(ctx actor.Context, next actor.ReceiveFunc) {
 	a.blank = true
 	a.refused.Store(false)
 	next(ctx)
-	a.blank = a.refused.Load() && ctx.Err() != nil // else it goes on all the same
+	a.blank = a.refused.Load() && ctx.Err() != nil // an actor that reports an error without stopping keeps running
 }
 
-// stamp is the middleware that notes when the activation is used; only kinds with an idle
-// timeout or a cap have it.
+// stamp is middleware that records the time of each use. Only kinds with an idle timeout
+// or an activation limit have it.
 func (a *activation) stamp(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		if !ofLife(ctx.Message()) {
@@ -114,8 +117,9 @@ func (a *activation) stamp(next actor.ReceiveFunc) actor.ReceiveFunc {
 	}
 }
 
-// start has the actor handle *Started; a panic in that ends it, for a restart
-// would fail as well. So does a lease that ended before.
+// start delivers the first *Started. A panic ends the activation, since a restart would
+// most likely fail too. The activation also ends if the member's lease has already
+// expired.
 func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.kind.strict && !a.incarnation.serves() {
 		a.err = &FencedError{ID: a.id, Member: a.node.Self(), Epoch: a.node.View().Epoch}
@@ -129,7 +133,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 			return
 		}
 		a.err = &ActivationError{ID: a.id, Err: &actor.PanicError{Value: recover(), Stack: string(debug.Stack())}}
-		ctx.System().Kill(ctx.Self()) // it must not save what it has not loaded
+		ctx.System().Kill(ctx.Self()) // it must not save state that it never loaded
 	}()
 	a.awaited(ctx)
 	next(ctx)
@@ -139,7 +143,7 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		return
 	}
 	if parked := a.node.parking.take(a.id); len(parked) > 0 {
-		ctx.HandleNext(parked) // what has come since is in the mailbox
+		ctx.HandleNext(parked) // newer messages are already in the mailbox
 	}
 	waiting, idle, how := a.node.activations.joined(a, ctx.Self())
 	for _, e := range waiting {
@@ -151,8 +155,8 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 }
 
-// unstarted hears of what an actor responds though nobody waits: an error in *Started may
-// be why it stops.
+// unstarted observes replies that have no recipient. An error response to *Started is
+// recorded as the possible reason why the actor stops.
 func unstarted(ctx actor.Context, reply any) (taken bool) {
 	_, starting := ctx.Message().(*actor.Started)
 	why, failed := reply.(error)
@@ -167,17 +171,18 @@ func unstarted(ctx actor.Context, reply any) (taken bool) {
 	return false
 }
 
-// refuses reports whether the handler of *Started has said why it cannot start, and
-// stopped.
+// refuses reports whether the *Started handler responded with an error and stopped the
+// actor.
 func (a *activation) refuses(ctx actor.Context) bool {
 	a.node.activations.mu.Lock()
 	defer a.node.activations.mu.Unlock()
 	if a.err != nil && ctx.Err() == nil {
-		a.err = nil // it goes on all the same
+		a.err = nil // the actor did not stop, so it keeps running
 	}
 	return a.err != nil
 }
 
-// errInVain is why an activation that ended itself at once has served nobody.
-var errInVain = fmt.Errorf("cluster: it stopped itself before it had served anything; if it cannot start,"+
-	" have it say why with Respond(err) before it stops: %w", actor.ErrNotDelivered)
+// errInVain is the error for an activation that stopped itself before handling any
+// message.
+var errInVain = fmt.Errorf("cluster: the actor stopped itself before handling any message; if it cannot start, call "+
+	"Respond(err) before stopping to report the reason: %w", actor.ErrNotDelivered)

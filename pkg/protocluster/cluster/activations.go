@@ -17,36 +17,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/patience"
 )
 
-// activations are the virtual actors that live on this node, at most one of an
-// identity: another begins when the one before has ended. Each goes through
+// activations is the table of virtual actors hosted on this node. An identity has at most
+// one activation here, and the next one starts only after the previous one has stopped.
+// Each goes through these steps:
 //
-//	claim   it is in the table, so that nobody else begins another
-//	spawn   its actor is made
-//	start   the actor has handled *Started, and gets what has waited for that
-//	end     nothing more goes to it; it finishes, is displaced, or is dropped
-//	remove  its actor has ended, and the next may begin
+//	claim   it enters the table, which prevents a second activation
+//	spawn   its actor is created
+//	start   the actor handles *Started, then receives the waiting messages
+//	end     it accepts no more messages, and is drained, stopped or dropped
+//	remove  its actor has stopped, and the next activation may start
 type activations struct {
 	node  *node
-	kinds map[string]*hosted // not modified
+	kinds map[string]*hosted // read-only
 	began time.Time
 
 	mu     sync.Mutex
 	active map[Identity]*activation
 	closed bool
-	none   chan struct{} // closed when closed and nothing is active
+	none   chan struct{} // closed once the table is closed and empty
 
-	patience *patience.Patience[*activation] // of those with direct requests
+	patience *patience.Patience[*activation] // detects slow starts of activations that have direct requests waiting
 	failures startFailures
 }
 
-// hosted is a kind and what this node has of it.
+// hosted is a kind together with its state on this node.
 type hosted struct {
 	Kind
 	inspected atomic.Bool // warnUnusedMethods has checked an actor of this kind
 
-	strict bool                  // one activation at most
-	active int                   // guarded by activations.mu, as is used
-	used   lru.Heap[*activation] // those that may be deactivated, if the kind is limited
+	strict bool                  // has the single-activation guarantee
+	active int                   // active and used are guarded by activations.mu
+	used   lru.Heap[*activation] // candidates for deactivation, if the kind has a limit or an idle timeout
 }
 
 func newActivations(n *node, kinds []Kind) *activations {
@@ -55,14 +56,14 @@ func newActivations(n *node, kinds []Kind) *activations {
 	options := append(filterIncoming(n.config.Incoming),
 		actor.WithLifecycle(live), actor.WithAfterStop(t.afterStop), actor.WithUnasked(unstarted))
 	for _, k := range kinds {
-		k.Props = k.Props.With(options...) // here once, for all of the kind
+		k.Props = k.Props.With(options...) // applied once per kind rather than once per activation
 		t.kinds[k.Name] = &hosted{Kind: k}
 	}
 	t.patience = patience.New(n.tasks, t.turnAwayWaiting)
 	return t
 }
 
-// hostEventual reports whether some of the kinds are eventual.
+// hostEventual reports whether this node hosts any eventual kind.
 func (t *activations) hostEventual() bool {
 	for _, k := range t.kinds {
 		if !k.strict {
@@ -72,8 +73,9 @@ func (t *activations) hostEventual() bool {
 	return false
 }
 
-// activate returns the activation of id once it has started, after the end of
-// one that is ending, and of those that others had, and a while after one that failed.
+// activate returns the PID of id's activation once it has started. It first waits for any
+// previous activation to stop, here or on another member, and for the backoff after a
+// failed start.
 func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, error) {
 	var wait *handover
 	defer func() { wait.close() }()
@@ -82,7 +84,7 @@ func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, er
 		if err := t.awaitVacancy(ctx, id, asked); err != nil {
 			return nil, err
 		}
-		if now := t.place(id); here && now.ID != t.node.Self().ID { // the next one begins there
+		if now := t.place(id); here && now.ID != t.node.Self().ID { // the next activation belongs on the new owner
 			return nil, &MovedError{ID: id, Owner: now, Epoch: t.node.View().Epoch}
 		}
 		a, ending, began, err := t.claim(id, asked, wait.said())
@@ -105,7 +107,7 @@ func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, er
 		err = ready.Wait(ctx)
 		over()
 		if err != nil {
-			return nil, fmt.Errorf("cluster: activation of %s on %s has not finished: %w (%w)",
+			return nil, fmt.Errorf("cluster: activation of %s on %s is still in progress: %w (%w)",
 				id.text(), t.node.Self().Address, err, actor.ErrNotDelivered)
 		}
 		if !ending {
@@ -114,9 +116,10 @@ func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, er
 	}
 }
 
-// claim finds the activation of id or begins one, which the caller is then to spawn. If
-// one has failed since the caller asked, by failures.now, it says why instead of that.
-// Answers are what was said by those who held a strict one before.
+// claim returns the activation of id, creating it if necessary. The caller must spawn a
+// newly created activation. If a start has failed since the mark asked (see
+// startFailures.now), claim returns that failure instead. For a strict kind, answers
+// holds the release confirmations from previous owners.
 func (t *activations) claim(id Identity, asked uint64, answers []membership.Answer) (a *activation, ending, began bool, err error) {
 	a, ending, kind, err := t.find(id)
 	if a != nil || err != nil {
@@ -130,13 +133,13 @@ func (t *activations) claim(id Identity, asked uint64, answers []membership.Answ
 	} else {
 		a, ending, began, why = t.begin(id, asked, kind, nil, actor.Token{})
 	}
-	if err = cmp.Or(err, why); err == nil && a == nil { // closed meanwhile
+	if err = cmp.Or(err, why); err == nil && a == nil { // the table was closed in the meantime
 		return t.claim(id, asked, answers)
 	}
 	return a, ending, began, err
 }
 
-// find returns the activation of id or, if there is none, its kind.
+// find returns the activation of id or, if there is none, the kind to activate.
 func (t *activations) find(id Identity) (a *activation, ending bool, kind *hosted, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,7 +151,7 @@ func (t *activations) find(id Identity) (a *activation, ending bool, kind *hoste
 		kind, why = nil, "is leaving"
 	}
 	if kind == nil {
-		return nil, false, nil, fmt.Errorf("cluster: %s is not activated on %s, which %s: %w",
+		return nil, false, nil, fmt.Errorf("cluster: cannot activate %s on %s, which %s: %w",
 			id.text(), t.node.Self().Address, why, actor.ErrNotDelivered)
 	}
 	if err := t.node.config.checkIdentity(id); err != nil {
@@ -157,8 +160,9 @@ func (t *activations) find(id Identity) (a *activation, ending bool, kind *hoste
 	return nil, false, kind, nil
 }
 
-// begin registers an activation of id unless there is one, or will be none, or one has failed
-// since asked. One of a strict kind belongs to an incarnation, and has a token.
+// begin adds an activation of id to the table, unless one exists, the table is closed, or
+// a start has failed since the mark asked. An activation of a strict kind belongs to an
+// incarnation and has a fencing token.
 func (t *activations) begin(id Identity, asked uint64, kind *hosted, of *incarnation, token actor.Token) (
 	a *activation, ending, began bool, err error,
 ) {
@@ -170,7 +174,7 @@ func (t *activations) begin(id Identity, asked uint64, kind *hosted, of *incarna
 	if err = t.failures.since(id, asked); err != nil {
 		return nil, false, false, err
 	}
-	id.Kind = kind.Name // the same text, of which there is one for all
+	id.Kind = kind.Name // share one copy of the string among all activations
 	a = &activation{node: t.node, kind: kind, incarnation: of, id: id}
 	kind.Props.Into(&a.props, actor.WithValue(activationKey{}, a))
 	if of != nil {
@@ -185,36 +189,37 @@ func (t *activations) begin(id Identity, asked uint64, kind *hosted, of *incarna
 	return a, false, true, nil
 }
 
-// spawn starts the actor of an activation that has just begun.
+// spawn starts the actor of a newly claimed activation.
 func (t *activations) spawn(a *activation) { t.spawnAs(a, "") }
 
-// spawnAs is spawn for who has the id of that actor at hand, perhaps in another spelling: the
-// actor keeps what its identity lies in, instead of a copy.
+// spawnAs is like spawn, for a caller that already has the actor's ID. If grain is in
+// canonical form, the actor reuses that string, which also backs its identity, instead of
+// allocating a copy.
 func (t *activations) spawnAs(a *activation, grain string) {
 	t.node.stats.activations.Add(1)
 	if !grains.Is(grain, a.id.Kind, a.id.Identity) {
 		grain = a.id.grain()
 	}
 	if _, err := t.node.system.SpawnNamed(&a.props, grain); err != nil {
-		if a.err = err; !errors.Is(err, actor.ErrStopped) { // which another member may do better
+		if a.err = err; !errors.Is(err, actor.ErrStopped) { // after ErrStopped, another member may succeed
 			a.err = &ActivationError{ID: a.id, Err: err}
 		}
 		t.remove(a)
 	}
 }
 
-// afterStop is called when the actor has ended. What waited behind the stop
-// goes to the next activation, ahead of all that came since.
+// afterStop is called when an activation's actor has stopped. Messages that were queued
+// behind the stop go to the next activation, ahead of any that arrived later.
 func (t *activations) afterStop(self *actor.PID, reason error, progress bool, waiting []actor.Envelope) {
 	id, _ := parseGrain(self.ID)
-	a, _, _, _ := t.find(id) // it is there until the end of this
+	a, _, _, _ := t.find(id) // it stays in the table until this function removes it
 	if a.pid == nil && a.err == nil {
-		a.err = &ActivationError{ID: id, Err: cmp.Or(reason, errors.New("it stopped before it had started"))}
+		a.err = &ActivationError{ID: id, Err: cmp.Or(reason, errors.New("the actor stopped before it finished starting"))}
 	}
 	if a.err != nil {
 		t.node.refuse(id, waiting, a.err)
 	} else {
-		t.ending(a) // after a Kill there was no *Stopping
+		t.ending(a) // a killed actor receives no *Stopping
 		t.node.cache.Remove(id, a.pid)
 		if !progress && !a.told {
 			waiting = t.inVain(id, waiting)
@@ -224,8 +229,9 @@ func (t *activations) afterStop(self *actor.PID, reason error, progress bool, wa
 	t.remove(a)
 }
 
-// inVain takes note that the activation of id ended itself before it had served
-// anything. Who asked learns so, and may ask again; it returns the other messages.
+// inVain records that the activation of id stopped itself before handling any message. It
+// rejects the waiting requests, which their callers may retry, and returns the remaining
+// messages.
 func (t *activations) inVain(id Identity, waiting []actor.Envelope) (others []actor.Envelope) {
 	t.failures.add(id, errInVain)
 	for _, e := range waiting {
@@ -238,20 +244,20 @@ func (t *activations) inVain(id Identity, waiting []actor.Envelope) (others []ac
 	return others
 }
 
-// joined counts a among the living, and returns what has waited for that, and who
-// has to go for it.
+// joined marks a as started. It returns the messages that were waiting for it, and the
+// activations that must now be ended.
 func (t *activations) joined(a *activation, pid *actor.PID) (waiting []actor.Envelope, idle []*activation, how end) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a.pid, a.hook, waiting, a.waiting = pid, nil, a.waiting, nil
-	if a.ending { // was told to end before it could
+	if a.ending { // it was ended while it was still starting
 		return waiting, []*activation{a}, a.how
 	}
 	a.Use(time.Since(t.began))
 	return waiting, a.kind.push(a), drained
 }
 
-// ending takes note that a stops by itself.
+// ending records that a is stopping.
 func (t *activations) ending(a *activation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -259,11 +265,12 @@ func (t *activations) ending(a *activation) {
 	a.kind.drop(a)
 }
 
-// remove ends the wait for a, whether for its start or its end.
+// remove deletes a from the table and wakes the goroutines waiting for it to start or
+// stop.
 func (t *activations) remove(a *activation) {
 	t.mu.Lock()
 	if _, failed := errors.AsType[*ActivationError](a.err); failed {
-		t.failures.add(a.id, a.err) // before another can begin
+		t.failures.add(a.id, a.err) // before the next activation can begin
 	}
 	waiting := a.waiting
 	a.waiting, a.ending = nil, true
@@ -281,23 +288,23 @@ func (t *activations) remove(a *activation) {
 	t.node.turnAway(a.id, waiting, a.err, 0)
 }
 
-// retain deactivates what keep does not want of the kinds that are not strict, and
-// returns how many that are.
+// retain deactivates the eventual activations for which keep returns false, and returns
+// their number.
 func (t *activations) retain(keep func(Identity) bool) int {
 	those := t.those(func(a *activation) bool { return !a.kind.strict && !keep(a.id) })
 	t.end(those, drained)
 	return len(those)
 }
 
-// without ends those, which are of strict kinds, and waits until they have ended; false if
-// ctx ends first. They may finish what they have begun, for finishWithin.
+// without ends the given strict activations and waits for them to stop. Each has
+// finishWithin to complete its work in progress. It returns false if ctx is done first.
 func (t *activations) without(ctx context.Context, those []*activation) bool {
 	t.relieve(those)
 	return ended(ctx, those)
 }
 
-// relieve ends those, of which each has finishWithin from the first time on, whoever waits for
-// it and for how long: views may follow each other faster than that.
+// relieve ends the given activations. Each has finishWithin from the first such call,
+// regardless of how long any caller waits, because views can change faster than that.
 func (t *activations) relieve(those []*activation) {
 	t.mu.Lock()
 	fresh := slices.DeleteFunc(slices.Clone(those), func(a *activation) bool { return a.how >= relieved })
@@ -315,17 +322,19 @@ func (t *activations) relieve(those []*activation) {
 	})
 }
 
-// finishWithin is how long an activation of a strict kind that moves has for what it has begun.
+// finishWithin is how long a strict activation that is moving has to complete its work in
+// progress.
 const finishWithin = 10 * time.Second
 
-// displace is without, for all of the strict kinds, which may finish nothing more.
+// displace ends all strict activations without letting them complete their work, and
+// waits for them to stop. It returns false if ctx is done first.
 func (t *activations) displace(ctx context.Context) bool {
 	those := t.strict()
 	t.end(those, displaced)
 	return ended(ctx, those)
 }
 
-// ended waits until those have ended; false if ctx ends first.
+// ended waits for the given activations to stop. It returns false if ctx is done first.
 func ended(ctx context.Context, those []*activation) bool {
 	for _, a := range those {
 		if a.ended.Wait(ctx) != nil {
@@ -335,18 +344,19 @@ func ended(ctx context.Context, those []*activation) bool {
 	return true
 }
 
-// strict returns the activations of the strict kinds.
+// strict returns the activations of strict kinds.
 func (t *activations) strict() []*activation {
 	return t.those(func(a *activation) bool { return a.kind.strict })
 }
 
-// eventual returns the activations of the others.
+// eventual returns the activations of eventual kinds.
 func (t *activations) eventual() []*activation {
 	return t.those(func(a *activation) bool { return !a.kind.strict })
 }
 
-// only returns the activation of id, if there is one and its kind is as strict as that.
-// Whoever is asked for thousands of identities has no time to look through all each time.
+// only returns the activation of id, if it exists and its kind's strictness matches. It
+// avoids a scan of the whole table, which would be too slow when thousands of identities
+// are handed off.
 func (t *activations) only(id Identity, strict bool) []*activation {
 	if a, _, _, _ := t.find(id); a != nil && a.kind.strict == strict {
 		return []*activation{a}
@@ -354,7 +364,8 @@ func (t *activations) only(id Identity, strict bool) []*activation {
 	return nil
 }
 
-// those returns the activations for which is holds; it is asked without the lock.
+// those returns the activations that satisfy the predicate, which is called without the
+// lock held.
 func (t *activations) those(is func(a *activation) bool) []*activation {
 	t.mu.Lock()
 	all := make([]*activation, 0, len(t.active))
@@ -365,10 +376,10 @@ func (t *activations) those(is func(a *activation) bool) []*activation {
 	return slices.DeleteFunc(all, func(a *activation) bool { return !is(a) })
 }
 
-// end ends those activations. One that is still starting ends once it has started, and one
-// that is ending already may have to end sooner.
+// end ends the given activations. One that is still starting is ended once it has
+// started. One that is already ending is escalated if how is harsher.
 func (t *activations) end(those []*activation, how end) {
-	if how > drained { // the next activations are elsewhere: nobody is to wait for a start in vain
+	if how > drained { // the next activations will be elsewhere, so there is no point in waiting for these to start
 		t.turnAwayWaiting(those)
 	}
 	t.mu.Lock()
@@ -386,7 +397,7 @@ func (t *activations) end(those []*activation, how end) {
 	}
 }
 
-// finish has the actor of an activation that is ending end.
+// finish stops the actor of an activation that is ending.
 func (t *activations) finish(a *activation, how end) {
 	switch how {
 	case drained:
@@ -400,8 +411,9 @@ func (t *activations) finish(a *activation, how end) {
 	}
 }
 
-// drain activates nothing more, deactivates everything and waits for the end of it;
-// when ctx ends, actors are stopped with messages still queued.
+// drain closes the table, deactivates everything and waits for the actors to stop. If ctx
+// is done first, it returns an error, and the actors are later stopped with messages
+// still queued.
 func (t *activations) drain(ctx context.Context) error {
 	t.close()
 	t.end(t.those(func(*activation) bool { return true }), drained)
@@ -415,10 +427,10 @@ func (t *activations) drain(ctx context.Context) error {
 	if len(t.active) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d activations have not finished what was queued: %w", len(t.active), context.Cause(ctx))
+	return fmt.Errorf("%d activations still have queued messages: %w", len(t.active), context.Cause(ctx))
 }
 
-// close has nothing more be activated.
+// close prevents further activations.
 func (t *activations) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	mostAttempts = 16 // that a RequestError tells of
+	mostAttempts = 16 // number of attempts that a RequestError keeps
 	firstPause   = 5 * time.Millisecond
 	longestPause = 250 * time.Millisecond
 )
 
-// note adds a try that failed.
+// note records a failed attempt.
 func (e *RequestError) note(view *View, pid *actor.PID, err error) {
 	e.Tries++
 	e.After = time.Since(e.began)
@@ -34,9 +34,9 @@ func (e *RequestError) note(view *View, pid *actor.PID, err error) {
 	e.Attempts = addAttempt(e.Attempts, m.ID, m.Address, e.After, err)
 }
 
-// addAttempt adds one try, with the member of that ID and address, that came to err so long
-// after the request had begun: to the last of those before if it failed in the same
-// way. Of more than 16 the oldest are forgotten.
+// addAttempt appends an attempt on the given member that failed with err, after being the
+// time since the request began. An attempt that failed in the same way as the previous
+// one is merged into it. Only the last 16 entries are kept.
 func addAttempt(before []Attempt, member, address string, after time.Duration, err error) []Attempt {
 	a := Attempt{Member: member, Address: address, First: after, Last: after, Tries: 1, Err: err}
 	if last := len(before) - 1; last >= 0 {
@@ -50,9 +50,9 @@ func addAttempt(before []Attempt, member, address string, after time.Duration, e
 	return append(before[max(0, len(before)+1-mostAttempts):], a)
 }
 
-// pauseAfter waits before the next try, after so many of which the last came to err, or
-// until sooner is closed. If ctx ends before, or the time has come, unless that is zero,
-// it returns why.
+// pauseAfter backs off before the next attempt, given the number of attempts so far and
+// the last error. Closing sooner cuts the wait short. It returns an error if ctx is done
+// or the deadline passes. A zero deadline means none.
 func pauseAfter(ctx context.Context, until time.Time, tries int, err error, sooner <-chan struct{}) error {
 	pause := backoff.Half(backoff.Delay(tries, firstPause, longestPause))
 	if busy, ok := errors.AsType[*actor.RejectedError](err); ok && busy.RetryAfter > 0 {
@@ -70,23 +70,24 @@ func pauseAfter(ctx context.Context, until time.Time, tries int, err error, soon
 	return ctx.Err()
 }
 
-// attemptsText tells the attempts of a request that ended with that error: "; tried: …"; nothing
-// if there was but one, that went nowhere.
+// attemptsText formats the attempts of a request that ended with the given error. It
+// returns "" if there was only one attempt and it had no destination.
 func attemptsText(all []Attempt, end error) string {
 	if len(all) == 1 && all[0].Address == "" && all[0].Tries == 1 {
 		return ""
 	}
 	var b strings.Builder
 	for i, a := range all {
-		b.WriteString([]string{"; tried: ", ", "}[min(i, 1)])
+		b.WriteString([]string{"; attempts: ", ", "}[min(i, 1)])
 		b.WriteString(a.text(end))
 	}
 	return b.String()
 }
 
-// text tells an attempt, without its error if the request ended with the same.
+// text formats an attempt. It omits the attempt's error if the request ended with the
+// same one.
 func (a Attempt) text(end error) string {
-	who, when := "to find it", "at "+a.Last.Round(time.Millisecond).String()
+	who, when := "lookup", "at "+a.Last.Round(time.Millisecond).String()
 	if a.Address != "" {
 		who = a.Address
 	}

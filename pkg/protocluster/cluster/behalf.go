@@ -8,12 +8,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// A handler that looks a virtual actor up waits until that has started, and before that
-// until the activation before has ended. What these do meanwhile they do for it, and for
-// all who wait for it: if they asked one of them, both would wait in vain. So look-ups
-// carry who waits, as requests do.
+// This file extends deadlock detection to lookups.
+//
+// A handler that looks up a virtual actor blocks until the actor has started, which may
+// first require the previous activation to stop. The *Started and *Stopping handlers
+// therefore run on behalf of the blocked handler, and of every caller waiting for that
+// handler. If *Started or *Stopping sent a request to any of those actors, the two would
+// deadlock. To detect this, lookups carry the chain of waiting callers, just as requests
+// do.
 
-// onBehalf is ctx with who waits for what is done under it.
+// onBehalf returns a context derived from ctx that carries callers, the actors waiting
+// for the work done under that context.
 func onBehalf(ctx context.Context, callers string) context.Context {
 	if callers == "" {
 		return ctx
@@ -26,8 +31,8 @@ func behalfOf(ctx context.Context) string {
 	return callers
 }
 
-// await has a know that whoever ctx is for waits for its start or its end, until over is
-// called.
+// await records that the callers carried by ctx are waiting for the activation to start
+// or stop. Call the returned function when the wait is over.
 func (a *activation) await(ctx context.Context) (over func()) {
 	callers := behalfOf(ctx)
 	if callers == "" {
@@ -51,7 +56,9 @@ func (a *activation) await(ctx context.Context) (over func()) {
 	}
 }
 
-// awaited has ctx, of *Started or *Stopping, know who waits for that, also from now on.
+// awaited registers the activation's waiting callers with ctx, the context of its
+// *Started or *Stopping handler. It also saves ctx, so that callers that begin waiting
+// later are registered too.
 func (a *activation) awaited(ctx actor.Context) {
 	t := a.node.activations
 	t.mu.Lock()

@@ -10,36 +10,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Call is one call of a virtual actor: what Do makes, options change and filters see.
+// A Call describes one call to a virtual actor. A [CallOption] modifies it, a [Filter]
+// can inspect or change it, and [Cluster.Do] performs it.
 type Call struct {
 	ID      Identity
 	Message any
-	// Method is which method of the virtual actor is called, "" if the message says that
-	// alone. Package grain has virtual actors with methods.
+	// Method names the method being called on a typed grain (see package grain). It is
+	// empty if the message alone determines the operation.
 	Method string
-	// Idempotent allows to send the message again although it may have been
-	// executed.
+	// Idempotent allows the call to be retried even if it may already have been executed.
 	Idempotent bool
-	// OneWay says that nobody waits for a reply: it is a Send.
+	// OneWay is true if the caller does not wait for a reply, as with [Send].
 	OneWay bool
-	// Tries is how often it was tried. An outgoing filter finds it when next has returned.
+	// Tries is the number of attempts made. An outgoing filter can read it after next
+	// returns.
 	Tries int
 
-	// Pointers, so that calls can be compared.
-	header *map[string]string // never changed
-	passes *[]string          // headers of the caller's own message; an empty one means all
+	// These are pointers so that Call is comparable.
+	header *map[string]string // the map is never modified
+	passes *[]string          // keys to copy from the caller's current message; "" means all
 
 	carrier any // delivered in place of Message if not nil; see node.unwrap
 }
 
-// Header returns what goes with the message under key, or "". The handler reads it by
-// actor.Context.Header.
+// Header returns the value of the header key, or "" if it is not set. The handler reads
+// headers with [actor.Context.Header].
 func (c *Call) Header(key string) string { return c.headers()[key] }
 
-// SetHeader has value go with the message under key. Keys that begin with protocluster-
-// are the library's.
+// SetHeader sets the header key to value. Keys that begin with "protocluster-" are
+// reserved for the library.
 func (c *Call) SetHeader(key, value string) {
-	header := maps.Clone(c.headers()) // others may read the old one
+	header := maps.Clone(c.headers()) // the old map may be shared
 	if header == nil {
 		header = make(map[string]string, 1)
 	}
@@ -54,20 +55,21 @@ func (c *Call) headers() map[string]string {
 	return *c.header
 }
 
-// CallOption sets one property of a Call.
+// A CallOption configures a [Call].
 type CallOption func(*Call)
 
-// Idempotent sets Call.Idempotent.
+// Idempotent marks a call as safe to execute more than once, so that it is also retried
+// when its outcome is unknown.
 func Idempotent() CallOption { return func(c *Call) { c.Idempotent = true } }
 
-// WithHeader calls Call.SetHeader.
+// WithHeader sets a header on the call, like [Call.SetHeader].
 func WithHeader(key, value string) CallOption {
 	return func(c *Call) { c.SetHeader(key, value) }
 }
 
-// PassHeaders has a call by a handler, which is made with its Context, carry what the
-// message has in its header that the handler has got: under those keys, or if there
-// are none, all of it. What the call has under the same key wins.
+// PassHeaders copies headers from the message being handled to the outgoing call, which
+// must be made with the handler's context. With no keys, it copies all headers. A header
+// set on the call itself takes precedence.
 func PassHeaders(keys ...string) CallOption {
 	return func(c *Call) {
 		if len(keys) == 0 {
@@ -91,7 +93,7 @@ func newCall(ctx context.Context, id Identity, message any, opts []CallOption) *
 	return c
 }
 
-// pass does what PassHeaders asked for.
+// pass copies the headers selected by PassHeaders.
 func (c *Call) pass(ctx context.Context) {
 	if c.passes == nil {
 		return
@@ -124,7 +126,7 @@ func wanted(passes []string, key string) bool {
 	return false
 }
 
-// Send is the method Send with options.
+// Send is like [Cluster.Send], but accepts options.
 func Send(ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) error {
 	call := newCall(ctx, id, message, opts)
 	call.OneWay = true
@@ -132,14 +134,14 @@ func Send(ctx context.Context, c *Cluster, id Identity, message any, opts ...Cal
 	return err
 }
 
-// Do makes call, as Request does, or Send if it is OneWay. It neither keeps nor changes
-// call, but Message must not be modified after that.
+// Do performs call like [Request], or like [Cluster.Send] if call.OneWay is set. It does
+// not retain or modify call. The caller must not modify call.Message afterward.
 func (c *Cluster) Do(ctx context.Context, call *Call) (reply any, err error) {
 	return c.do(ctx, nil, call)
 }
 
-// do is Do, which has entered n, or is to enter. It is for a call what request is for a
-// message.
+// do implements Do. As in request, n is the result of c.enter, or nil if c.enter has not
+// been called yet.
 func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err error) {
 	if n == nil {
 		if n, err = c.enter(); err != nil {
@@ -163,14 +165,15 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	return n.callAgain(ctx, call, began, pid, err)
 }
 
-// callAgain is where do goes on after a try with pid that came to err, unless pid is nil.
+// callAgain is the slow path of do. If pid is not nil, a first attempt was sent to pid
+// and failed with err.
 func (n *node) callAgain(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
 	own := *call
 	return n.throughFilters(ctx, &own, began, pid, err)
 }
 
-// throughFilters makes call, which is its own, through the filters. There was a try with pid that
-// came to err, unless pid is nil.
+// throughFilters passes call, which it may modify, through the outgoing filters and
+// delivers it. If pid is not nil, a first attempt was sent to pid and failed with err.
 func (n *node) throughFilters(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
 	call.pass(ctx)
 	if n.outgoing != nil && !skipsOutgoing(call.Message) {
@@ -182,7 +185,7 @@ func (n *node) throughFilters(ctx context.Context, call *Call, began time.Time, 
 	return n.deliver(ctx, call, began, pid, err)
 }
 
-// deliver makes call after the filters.
+// deliver performs call once it has passed the filters.
 func (n *node) deliver(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (reply any, why error) {
 	call.pass(ctx)
 	d := newDelivery(ctx, n, call, began)

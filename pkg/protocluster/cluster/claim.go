@@ -7,17 +7,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// claimName is an actor that does nothing: the node which has spawned it has the
-// system, because a name is given once.
+// claimName is the name of a no-op actor that marks an actor system as taken. Names are
+// unique, so the node that spawns it owns the system.
 const claimName = endpointName + "/node"
 
 var (
-	errNoSystem = errors.New("cluster: there is no actor system; give New what actor.NewSystem returns")
-	errForeign  = errors.New("cluster: the actor system belongs to another node, which goes on; make another with actor.NewSystem")
-	errShutDown = errors.New("cluster: the actor system has been shut down; make another with actor.NewSystem")
+	errNoSystem = errors.New("cluster: the actor system is nil; pass the result of actor.NewSystem to New")
+	errForeign  = errors.New("cluster: the actor system is in use by another node; create a new one with actor.NewSystem")
+	errShutDown = errors.New("cluster: the actor system has been shut down; create a new one with actor.NewSystem")
 )
 
-// claimSystem makes the system this node's until it ends, or says why it cannot be.
+// claimSystem takes ownership of the actor system for the lifetime of this node.
 func (c *Cluster) claimSystem() error {
 	switch {
 	case c.system == nil:
@@ -36,7 +36,7 @@ func (c *Cluster) claimSystem() error {
 	return err
 }
 
-// releaseSystem leaves the system to whoever claims it next.
+// releaseSystem gives up ownership of the actor system, so that it can be claimed again.
 func (c *Cluster) releaseSystem(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
@@ -45,7 +45,7 @@ func (c *Cluster) releaseSystem(ctx context.Context) error {
 	return err
 }
 
-// shutSystemDown shuts the system down, unless it is another node's.
+// shutSystemDown shuts down the actor system, unless another node owns it.
 func (c *Cluster) shutSystemDown(ctx context.Context) error {
 	if err := c.claimSystem(); errors.Is(err, errNoSystem) || errors.Is(err, errForeign) {
 		return nil

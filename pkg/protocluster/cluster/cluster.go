@@ -15,34 +15,35 @@ import (
 )
 
 const (
-	// closeTimeout bounds the end of a node, which nobody may cancel.
+	// closeTimeout limits the final shutdown steps, which cannot be canceled.
 	closeTimeout = 5 * time.Second
-	// leaveTimeout bounds a Leave by a handler whose context has no deadline.
+	// leaveTimeout limits a Leave called from a handler whose context has no deadline.
 	leaveTimeout = 30 * time.Second
 )
 
-// Cluster is one node of a cluster: a member that hosts virtual actors, or a
-// client that only talks to them. Its methods may be called concurrently.
+// A Cluster is one node of a cluster: either a member, which hosts virtual actors, or a
+// client, which only calls them. It is safe for concurrent use.
 type Cluster struct {
 	system *actor.System
 	config *Config
 	view   *latest.Value[*View]
-	node   atomic.Pointer[node] // nil unless the node takes part
+	node   atomic.Pointer[node] // nil before Join or Connect, and after leaving
 	stats  counters
 
 	startFailed throttle // limits warnings about StartMember and StartClient
 
-	lifecycle *lifecycle    // of Join, Connect, Leave and Close; closed by Close, or when the end has begun
-	done      chan struct{} // closed when the node has left, after these were set
+	lifecycle *lifecycle    // serializes Join, Connect, Leave and Close; closed by Close or once shutdown has begun
+	done      chan struct{} // closed once the node has left and the fields below are final
 
-	claimed    *actor.PID // while the system is this node's; as all of these, guarded by the turn
+	claimed    *actor.PID // set while this node owns the system; this and the fields below are guarded by lifecycle
 	ended      bool
-	unfinished error // what a Leave did not do before the end
-	outcome    error // of the end
+	unfinished error // error from the graceful part of Leave
+	outcome    error // error from the final shutdown
 }
 
-// New returns a node that has not joined yet. What is wrong in config is told
-// by Join. The node takes system over: Leave and Close shut it down.
+// New returns a node that has not joined a cluster yet. Configuration errors are reported
+// later, by [Cluster.Join] or [Cluster.Connect]. The node takes ownership of system:
+// [Cluster.Leave] and [Cluster.Close] shut it down.
 func New(system *actor.System, config *Config) *Cluster {
 	if config == nil {
 		config = new(Config)
@@ -51,10 +52,11 @@ func New(system *actor.System, config *Config) *Cluster {
 		lifecycle: newLifecycle(), done: make(chan struct{})}
 }
 
-// System is the actor system that the node is made of.
+// System returns the node's actor system.
 func (c *Cluster) System() *actor.System { return c.system }
 
-// Remote is how the node talks to others, nil before Join and after Leave.
+// Remote returns the node's network transport. It is nil before the node has joined and
+// after it has left.
 func (c *Cluster) Remote() *remote.Remote {
 	if n := c.node.Load(); n != nil {
 		return n.remote
@@ -62,29 +64,33 @@ func (c *Cluster) Remote() *remote.Remote {
 	return nil
 }
 
-// View returns the membership as this node knows it now; without members before
-// Join.
+// View returns this node's current view of the membership. The view is empty before the
+// node has joined.
 func (c *Cluster) View() *View {
 	view, _ := c.view.Load()
 	return view
 }
 
-// Views yields the current view and then each newer one, the newest if several
-// came meanwhile, until ctx ends or the node has left.
+// Views returns an iterator that yields the current view and then each newer one, until
+// ctx is done or the node has left. A slow consumer skips to the latest view.
 func (c *Cluster) Views(ctx context.Context) iter.Seq[*View] {
 	return c.view.All(ctx, c.done)
 }
 
-// Join makes the node a member: it listens, announces itself and returns once
-// it is up in its own view. Every fault of the configuration is told in one
-// error. If ctx ends first, the error says what was missing; whenever Join
-// fails, nothing that it began goes on, and it may be called again.
+// Join makes the node a member. It starts listening, announces the node to the provider,
+// and returns once the node is up in its own view.
+//
+// All configuration errors are reported together. If ctx is done first, the error
+// describes what Join was waiting for. A failed Join leaves nothing running and may be
+// retried.
 func (c *Cluster) Join(ctx context.Context) error { return c.start(ctx, false) }
 
-// Connect makes the node a client: it sees the members and talks to virtual
-// actors but listens nowhere and hosts nothing. It returns once it knows a
-// member that is up, and fails as Join does. It connects to all members, so that
-// each can send to its actors.
+// Connect makes the node a client. A client tracks the membership and calls virtual
+// actors, but does not listen or host any. It connects to every member, so that all of
+// them can send messages to its plain actors.
+//
+// Connect returns once at least one member is up. It reports errors in the same way as
+// [Cluster.Join].
 func (c *Cluster) Connect(ctx context.Context) error { return c.start(ctx, true) }
 
 func (c *Cluster) start(ctx context.Context, client bool) error {
@@ -110,18 +116,20 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 	return nil
 }
 
-// Leave takes the node out of the cluster: it tells the others, hands over what
-// it hosts, lets every virtual actor finish what is queued and every call of
-// this node's user what it waits for, withdraws and shuts the actor system down.
-// When ctx ends, it goes on without waiting for others, and returns within
-// seconds. Every step is taken even if one before it failed; their errors are
-// joined. A second call waits for the first and returns what is known then.
+// Leave gracefully removes the node from the cluster. It notifies the other members,
+// hands off its identities, lets its virtual actors handle their queued messages, waits
+// for its own calls in flight, withdraws from the provider and shuts down the actor
+// system.
 //
-// An actor's handler, or one of events, would wait for itself. Called by one, Leave
-// returns nil as soon as the others mostly know, which takes a tenth of a second: the
-// handler can still respond, and the node leaves when it has returned, until ctx's
-// deadline or for 30 s. A Leave or Close by others waits for that, and returns what
-// came of it; what went wrong is also logged.
+// If ctx is done first, Leave stops waiting and returns within a few seconds. It performs
+// every step even if an earlier one fails, and joins the errors. A second call waits for
+// the first and returns the same result.
+//
+// A message or event handler cannot wait for its own node to stop. When called from one,
+// Leave starts the shutdown in the background and returns nil. In a message handler it
+// first waits 100ms for the news to spread, and the handler can still respond. The node
+// leaves after the handler has returned, within ctx's deadline or 30 seconds if there is
+// none. Errors are logged, and are also returned by a later call to Leave or Close.
 func (c *Cluster) Leave(ctx context.Context) error {
 	if c.awaited() {
 		c.leaveLater(ctx, true)
@@ -130,11 +138,11 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	return c.leave(ctx, true)
 }
 
-// Close is Leave without handing over and without letting anybody finish. It
-// cuts a Join or Leave that is under way short.
+// Close shuts the node down like [Cluster.Leave], but without handing off identities or
+// waiting for work to finish. It interrupts any Join or Leave in progress.
 func (c *Cluster) Close() error {
 	c.lifecycle.cutShort()
-	ctx := context.Background() //nolint:forbidigo // callers defer a Close, and have no context for it
+	ctx := context.Background() //nolint:forbidigo // Close is usually deferred and takes no context
 	if c.awaited() {
 		c.leaveLater(ctx, false)
 		return nil
@@ -142,28 +150,31 @@ func (c *Cluster) Close() error {
 	return c.leave(ctx, false)
 }
 
-// awaited tells whether the end of the node would wait for the caller: a handler, or
-// who is told of an event by a task.
+// awaited reports whether shutting down would have to wait for the calling goroutine,
+// because it is running a handler or an event subscriber called by one of the node's
+// tasks.
 func (c *Cluster) awaited() bool {
 	return c.system != nil && c.system.Caller() != nil || background.InTask()
 }
 
-// leaveLater has the node leave on a goroutine of its own, which ends with that.
-// Whoever leaves next waits for it, as for any other.
+// leaveLater shuts the node down on a new goroutine. The next call to Leave or Close
+// waits for that goroutine.
 func (c *Cluster) leaveLater(ctx context.Context, drain bool) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(leaveTimeout)
 	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline) // the handler ends before
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline) // the shutdown outlives the handler
 	go func() {
 		defer cancel()
 		if err := c.leave(ctx, drain); err != nil {
-			c.system.Logger().Warn("cluster: the node has left, as a handler told it to, but not well", "error", err)
+			c.system.Logger().Warn("cluster: Leave or Close called from a handler failed", "error", err)
 		}
 	}()
-	if c.system != nil && c.system.Caller() != nil { // a task would hold up others
-		background.Sleep(ctx, forwardFor) // who hears from the handler, and asks again, asks another member
+	if c.system != nil && c.system.Caller() != nil { // sleeping in a task would delay other work
+		// so that a caller who gets the handler's reply sends its next request to another
+		// member
+		background.Sleep(ctx, forwardFor)
 	}
 }
 
@@ -198,7 +209,7 @@ func (c *Cluster) end(ctx context.Context, drain bool) {
 	close(c.done)
 }
 
-// failure joins errors and says what they are about.
+// failure joins errs and prefixes them with the operation and the cluster's name.
 func (c *Cluster) failure(what string, errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("cluster: %s %q: %w", what, c.config.Name, err)
@@ -206,8 +217,8 @@ func (c *Cluster) failure(what string, errs ...error) error {
 	return nil
 }
 
-// enter begins a call of the node's user, or says why there is none; n.calls.leave
-// ends it.
+// enter registers an application call, or returns an error if the node is not running.
+// The caller must call n.calls.Leave when the call ends.
 func (c *Cluster) enter() (*node, error) {
 	if c == nil {
 		return nil, ErrNoCluster

@@ -11,28 +11,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Config says what a node of a cluster is made of. It holds no state of a node,
-// so one value may serve several; do not modify it once it is in use. What is
-// wrong in it is reported by Join and Connect.
+// Config configures a node. It holds no per-node state, so several nodes can share one.
+// It must not be modified once it is in use. [Cluster.Join] and [Cluster.Connect] report
+// configuration errors.
 type Config struct {
-	// Name is shared by all nodes of the cluster, and by no other cluster.
+	// Name identifies the cluster. It must be the same on all of its nodes and differ
+	// from the names of other clusters.
 	Name string
-	// Provider says who the members are.
+	// Provider discovers the cluster's members.
 	Provider Provider
 	// Lookup decides which member hosts an identity.
 	Lookup IdentityLookup
-	// Remote is where the node listens and how it connects.
+	// Remote configures the node's listener and connections.
 	Remote *remote.Config
-	// Kinds is what this member hosts; members may differ in it.
+	// Kinds lists the kinds that this member hosts. Members may host different kinds.
 	Kinds []Kind
-	// Weight is this member's share of identities, in proportion to that of
-	// others: one of weight 2 gets twice as many as one of weight 1, which 0
-	// means. Only a ViewStore tells others of it.
+	// Weight is this member's relative share of identities: a member of weight 2 hosts
+	// twice as many as a member of weight 1. Zero means 1. It has an effect only if the
+	// provider is a [ViewStore].
 	Weight float64
-	// RequestTimeout bounds a request, a send and a look-up whose context has
-	// no deadline; 0 means 5 s.
+	// RequestTimeout limits a request, send or lookup whose context has no deadline. Zero
+	// means 5 seconds.
 	RequestTimeout time.Duration
-	// GossipInterval is how often a node tells of its load; 0 means 1 s.
+	// GossipInterval is how often a member gossips its load. Zero means 1 second.
 	GossipInterval time.Duration
 	// MaxIdentityBytes limits the length of an identity; see
 	// [WithMaxIdentityBytes]. Zero means 4 KiB.
@@ -40,22 +41,23 @@ type Config struct {
 	// MaxHeaderBytes limits the size of a call's header; see
 	// [WithMaxHeaderBytes]. Zero means 64 KiB.
 	MaxHeaderBytes int
-	// Outgoing filters wrap the node's calls; see WithOutgoingFilters.
+	// Outgoing filters wrap the calls that the node makes. See [WithOutgoingFilters].
 	Outgoing []Filter
-	// Incoming filters wrap its virtual actors' handlers; see WithIncomingFilters.
+	// Incoming filters wrap the handlers of the node's virtual actors. See
+	// [WithIncomingFilters].
 	Incoming []Filter
 }
 
-// Option sets one property of a Config.
+// An Option modifies a [Config].
 type Option func(*Config)
 
-// Configure returns the configuration of a cluster's node.
+// Configure returns the configuration for a node of the named cluster.
 func Configure(name string, provider Provider, lookup IdentityLookup, remote *remote.Config, opts ...Option) *Config {
 	c := Config{Name: name, Provider: provider, Lookup: lookup, Remote: remote}
 	return c.With(opts...)
 }
 
-// With returns a copy of c that has opts applied.
+// With returns a copy of c with opts applied.
 func (c *Config) With(opts ...Option) *Config {
 	d := *c
 	d.Kinds = slices.Clip(c.Kinds)
@@ -67,21 +69,23 @@ func (c *Config) With(opts ...Option) *Config {
 	return &d
 }
 
-// WithKinds adds to what the member hosts.
+// WithKinds adds kinds for the member to host.
 func WithKinds(kinds ...Kind) Option {
 	return func(c *Config) { c.Kinds = append(c.Kinds, kinds...) }
 }
 
-// WithWeight sets this member's share of identities, Config.Weight; 0 means 1.
+// WithWeight sets this member's relative share of identities. Zero means 1. See
+// [Config.Weight].
 func WithWeight(w float64) Option { return func(c *Config) { c.Weight = w } }
 
-// WithRequestTimeout sets how long calls last whose context has no deadline; 0 means 5 s.
+// WithRequestTimeout sets the timeout for calls whose context has no deadline. Zero means
+// 5 seconds.
 func WithRequestTimeout(d time.Duration) Option { return func(c *Config) { c.RequestTimeout = d } }
 
-// WithGossipInterval sets how often a node tells of its load; 0 means 1 s.
+// WithGossipInterval sets how often a member gossips its load. Zero means 1 second.
 func WithGossipInterval(d time.Duration) Option { return func(c *Config) { c.GossipInterval = d } }
 
-// absent tells of nil also where an interface holds a pointer or function that is.
+// absent reports whether part is nil or an interface holding a nil value.
 func absent(part any) bool {
 	v := reflect.ValueOf(part)
 	switch v.Kind() {
@@ -94,7 +98,7 @@ func absent(part any) bool {
 	}
 }
 
-// allFaults are those of c and of its remote.
+// allFaults validates both c and c.Remote.
 func (c *Config) allFaults() error {
 	if c.Remote == nil {
 		return c.Validate()
@@ -102,8 +106,8 @@ func (c *Config) allFaults() error {
 	return errors.Join(c.Validate(), c.Remote.Validate())
 }
 
-// Validate reports everything that is wrong with c, or nil, but for what
-// remote.Config.Validate says of c.Remote.
+// Validate returns all errors in c, joined, or nil if there are none. It does not check
+// the contents of c.Remote; use [remote.Config.Validate] for that.
 func (c *Config) Validate() error {
 	var faults []error
 	missing := func(is bool, text string) {
@@ -111,15 +115,15 @@ func (c *Config) Validate() error {
 			faults = append(faults, errors.New("cluster: "+text))
 		}
 	}
-	missing(c.Name == "", "the cluster has no name; give all its nodes the same one, such as \"shop\"")
-	missing(absent(c.Provider), "no provider says who the members are; configure one, such as automanaged.New()")
-	missing(absent(c.Lookup), "no lookup says where identities live; configure one, such as disthash.New()")
-	missing(c.Remote == nil, "no remote is configured; give remote.Configure(\"127.0.0.1\", 0)")
-	missing(c.RequestTimeout < 0 || c.GossipInterval < 0, "a timeout or interval is negative; 0 means its default")
+	missing(c.Name == "", "the cluster has no name; use the same name on all nodes, such as \"shop\"")
+	missing(absent(c.Provider), "no provider is configured; use one such as automanaged.New()")
+	missing(absent(c.Lookup), "no identity lookup is configured; use one such as disthash.New()")
+	missing(c.Remote == nil, "no remote is configured; use one such as remote.Configure(\"127.0.0.1\", 0)")
+	missing(c.RequestTimeout < 0 || c.GossipInterval < 0, "a timeout or interval is negative; use 0 for the default")
 	missing(c.MaxIdentityBytes < 0 || c.MaxHeaderBytes < 0, "a size limit is negative; use 0 for the default")
-	missing(!(c.Weight >= 0 && c.Weight <= 1e6), "a weight is from 0, which means 1, to a million")
+	missing(!(c.Weight >= 0 && c.Weight <= 1e6), "the weight must be between 0 and 1,000,000 (0 means 1)")
 	noFilter := func(f Filter) bool { return f == nil }
-	missing(slices.ContainsFunc(c.Outgoing, noFilter) || slices.ContainsFunc(c.Incoming, noFilter), "a filter is nil; leave it out")
+	missing(slices.ContainsFunc(c.Outgoing, noFilter) || slices.ContainsFunc(c.Incoming, noFilter), "a filter is nil; remove it")
 	names := make(map[string]bool)
 	for _, k := range c.Kinds {
 		faults = append(faults, k.Validate())

@@ -15,17 +15,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// Members with different versions of a service work together while what both know means
-// the same to both. Each that joins asks some of the others, and warns if it does not.
+// Members with different versions of a service can work together as long as they agree on
+// the methods and fields that both define. A joining member compares its services with
+// those of a few other members and logs a warning if they conflict.
 
 const (
-	contractMembers  = 5               // that are asked about a kind
-	contractPatience = 5 * time.Second // with the answer of one member
-	contractTerms    = 2000            // of one kind at most
-	contractDepth    = 6               // of messages in messages
+	contractMembers  = 5               // maximum number of members to compare each kind with
+	contractPatience = 5 * time.Second // timeout for one member's reply
+	contractTerms    = 2000            // maximum number of terms per kind
+	contractDepth    = 6               // maximum nesting depth of messages
 )
 
-// contracts are those of the kinds that this member hosts.
+// contracts returns the contracts of those of the given kinds that this member hosts.
 func (n *node) contracts(kinds []string) *clusterpb.ContractReply {
 	reply := &clusterpb.ContractReply{Kinds: map[string]*clusterpb.Contract{}}
 	for _, name := range kinds {
@@ -36,11 +37,11 @@ func (n *node) contracts(kinds []string) *clusterpb.ContractReply {
 	return reply
 }
 
-// compareContracts warns of members that understand a service otherwise. All who join ask
-// the same few, so that one whose version is another's is told, and needs no connection
-// to each.
+// compareContracts warns about members whose services are incompatible with this
+// member's. All joining members ask the same few members, which reveals a conflict
+// without a connection to every member.
 func (n *node) compareContracts(ctx context.Context) {
-	asked := make(map[string]int) // members, by kind
+	asked := make(map[string]int) // number of members asked, by kind
 	for name, k := range n.activations.kinds {
 		if k.Service != nil {
 			asked[name] = 0
@@ -58,31 +59,32 @@ func (n *node) compareContracts(ctx context.Context) {
 		reply, err := actor.Ask[*clusterpb.ContractReply](within, n.system, to, request)
 		cancel()
 		if err != nil {
-			continue // it may be of a version that knows no contracts
+			continue // the member may be too old to support contracts
 		}
 		for _, kind := range common {
 			asked[kind]++
 			if breaks := contractBreaks(contractOf(n.activations.kinds[kind].Service), reply.GetKinds()[kind].GetTerms()); len(breaks) > 0 {
-				n.Logger().Warn("cluster: a member has another version of a service, with which calls fail;"+
-					" give what changes a new name or number instead", "kind", kind, "member", m.ID, "address", m.Address,
-					"here and there", strings.Join(breaks, "; "))
+				n.Logger().Warn("cluster: another member has an incompatible version of a service, so calls may fail; "+
+					"give changed methods a new name and changed fields a new number", "kind", kind, "member", m.ID, "address", m.Address,
+					"conflicts", strings.Join(breaks, "; "))
 			}
 		}
 	}
 }
 
-// contractBreaks are the terms that both have and that differ.
+// contractBreaks describes the terms that both contracts define differently.
 func contractBreaks(here, there map[string]string) (breaks []string) {
 	for _, key := range slices.Sorted(maps.Keys(here)) {
 		if other, both := there[key]; both && other != here[key] {
-			breaks = append(breaks, fmt.Sprintf("%s %s, and %s", key, here[key], other))
+			breaks = append(breaks, fmt.Sprintf("%s %s here, but %s there", key, here[key], other))
 		}
 	}
 	return breaks
 }
 
-// contractOf is what a service means to its callers: the messages of each method, and how
-// each field of these is encoded.
+// contractOf returns what callers of a service depend on: the message types of each
+// method and the encoding of their fields. Members compare the resulting strings, so they
+// must not change.
 func contractOf(service protoreflect.ServiceDescriptor) map[string]string {
 	terms := map[string]string{}
 	for i := range service.Methods().Len() {
@@ -99,7 +101,7 @@ func contractOf(service protoreflect.ServiceDescriptor) map[string]string {
 	return terms
 }
 
-// addFields adds the fields of a message, which are known by their numbers.
+// addFields adds a term for each field of message, keyed by field number.
 func addFields(terms map[string]string, prefix string, message protoreflect.MessageDescriptor, depth int) {
 	for i := range message.Fields().Len() {
 		f := message.Fields().Get(i)
@@ -114,7 +116,8 @@ func addFields(terms map[string]string, prefix string, message protoreflect.Mess
 	}
 }
 
-// encodingOf is the same for types that can take each other's place.
+// encodingOf returns a name for the encoding of f. Wire-compatible types have the same
+// name.
 func encodingOf(f protoreflect.FieldDescriptor) string {
 	encoding := f.Kind().String()
 	switch f.Kind() {

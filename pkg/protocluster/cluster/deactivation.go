@@ -7,16 +7,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// Kinds with an idle timeout or a cap keep their activations in a heap, least
-// recently used first. A message only stamps its activation; the heap learns
-// of that when the activation comes to its top.
+// A kind with an idle timeout or an activation limit keeps its activations in a heap,
+// least recently used first. Handling a message only updates a timestamp. The heap is
+// corrected lazily, when the activation reaches the top.
 
-// limited reports whether activations of the kind are deactivated when they are idle or
-// too many.
+// limited reports whether the kind has an idle timeout or an activation limit.
 func (k *hosted) limited() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
 
-// push adds a to those that may be deactivated, and returns who has to go for it.
-// Callers hold activations.mu, as for all methods here.
+// push makes a eligible for deactivation, and returns the activations that must be
+// evicted to stay within the limit. Like the other methods of hosted in this file, it
+// requires activations.mu to be held.
 func (k *hosted) push(a *activation) (those []*activation) {
 	if k.limited() {
 		k.used.Push(&a.Item, a)
@@ -34,17 +34,18 @@ func endingAll(those []*activation) []*activation {
 	return those
 }
 
-// drop takes a out of those that may be deactivated.
+// drop makes a ineligible for deactivation.
 func (k *hosted) drop(a *activation) { k.used.Remove(&a.Item) }
 
-// sweep deactivates what is idle for too long, until ctx ends. While there is
-// nothing to deactivate it sleeps for the shortest timeout of all kinds.
+// sweep deactivates idle activations until ctx is done. When there are no candidates, it
+// sleeps for the shortest idle timeout of any kind.
 func (t *activations) sweep(ctx context.Context) {
 	for background.Sleep(ctx, max(t.deactivateIdle(time.Since(t.began)), time.Millisecond)) {
 	}
 }
 
-// deactivateIdle deactivates what is due at now and returns how long nothing will be.
+// deactivateIdle ends the activations whose idle timeout has expired at now. It returns
+// the time until the next one can expire.
 func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 	pause = time.Hour
 	var those []*activation
@@ -54,7 +55,8 @@ func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 			idle, oldest := k.used.Until(now-k.IdleTimeout, now)
 			pause = min(pause, oldest+k.IdleTimeout-now)
 			for _, a := range idle {
-				if a.pins.Load() > 0 || t.node.system.Busy(a.pid) { // with what it does, or waits for
+				// pinned, handling a message or waiting for a continuation
+				if a.pins.Load() > 0 || t.node.system.Busy(a.pid) {
 					a.Use(now)
 					k.used.Push(&a.Item, a)
 					continue

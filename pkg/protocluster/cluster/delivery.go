@@ -11,22 +11,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// delivery is one call on its way: it finds the activation and hands over the message, and
-// does both again, after a pause, while that was definitely not done.
+// delivery is one call in progress. It locates the activation and delivers the message,
+// and retries both with backoff as long as the message is known not to have been
+// executed.
 type delivery struct {
 	*node
 	call   *Call
 	id     Identity
-	until  time.Time     // zero if a context sees to that
-	direct bool          // the next try may be a direct request
-	failed *RequestError // what was tried
+	until  time.Time     // deadline; zero if the context has one
+	direct bool          // the next attempt may be a direct request
+	failed *RequestError // the failed attempts so far
 }
 
 func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *delivery {
 	return &delivery{node: n, call: call, id: call.ID, until: n.until(ctx, began), failed: &RequestError{ID: call.ID, began: began}}
 }
 
-// send hands the message over, and waits for nothing.
+// send delivers the message without waiting for a reply.
 func (d *delivery) send(ctx context.Context) (any, error) {
 	e := actor.Envelope{Message: d.call.outbound()}
 	if d.call.header != nil || d.call.Method != "" {
@@ -35,7 +36,8 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return nil, d.system.TrySendEnvelope(pid, e) })
 }
 
-// ask asks, after a try with pid that came to err, unless pid is nil.
+// ask delivers the message and waits for the reply. If pid is not nil, a first attempt
+// was sent to pid and failed with err.
 func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply any, why error) {
 	defer d.stats.calls.end(d.id.Kind, d.failed.began, &why)
 	if pid == nil {
@@ -48,7 +50,8 @@ func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply an
 	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return d.system.AskWith(ctx, d.until, pid, message, meta) })
 }
 
-// deliver delivers to id, again while that was definitely not done, until ctx ends.
+// deliver locates the activation and calls to with its PID. It retries transient failures
+// until ctx is done.
 func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, error)) (any, error) {
 	if err := cmp.Or(d.config.checkIdentity(d.id), d.id.Validate()); err != nil {
 		return nil, err
@@ -67,7 +70,7 @@ func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, er
 		}
 		if err == nil {
 			return reply, nil
-		} else if away, ok := err.(*turnedAway); ok { //nolint:errorlint // it is not wrapped
+		} else if away, ok := err.(*turnedAway); ok { //nolint:errorlint // the error is never wrapped
 			try = away.in(ctx)
 			continue
 		}
@@ -78,8 +81,9 @@ func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, er
 	}
 }
 
-// fail takes note of a try that came to err, with pid if that was found. It returns
-// nil after a pause if there is to be another, or why the call ends.
+// fail records an attempt that failed with err. The PID is nil if the lookup failed. If
+// the call should be retried, fail backs off and returns nil. Otherwise it returns the
+// call's final error.
 func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	if pid != nil {
 		if _, own := errors.AsType[*actor.ReplyError](err); own {
@@ -101,10 +105,10 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	return nil
 }
 
-// pause waits until another try is worth while after one that came to err, or says why
-// there is none. If a host was missing it waits for one, unless this node leaves and none is
-// about to join; else for a moment, or until there is another view, in which it may go
-// elsewhere.
+// pause waits until a retry after err is worthwhile, or returns an error if there should
+// be none. If no member hosts the kind, it waits for one, unless this node is leaving and
+// no host is joining. Otherwise it backs off, but retries early when the view changes,
+// since the identity may have moved.
 func (d *delivery) pause(ctx context.Context, err error) error {
 	hosted := func(v *View) bool { return len(v.Hosts(d.id.Kind)) > 0 }
 	joins := func(m Member) bool { return m.Status == Joining && m.Hosts(d.id.Kind) }
@@ -119,13 +123,13 @@ func (d *delivery) pause(ctx context.Context, err error) error {
 		case hosted(view):
 			return nil
 		case d.node.Self().Status == Leaving && !slices.ContainsFunc(view.Members, joins):
-			return err // members that leave together would wait for each other
+			return err // members leaving together would otherwise wait for each other
 		}
 	}
 	return ctx.Err()
 }
 
-// transient reports whether another try may end otherwise, and is allowed.
+// transient reports whether a retry is both safe and able to succeed.
 func (e *RequestError) transient(idempotent bool) bool {
 	_, failed := errors.AsType[*ActivationError](e.Err)
 	_, cycle := errors.AsType[*actor.CycleError](e.Err)

@@ -12,28 +12,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/patience"
 )
 
-// A direct request is a first one that takes one trip instead of two: it goes to the
-// member where the identity belongs, which activates it and hands it the message. Where
-// that cannot be done soon it is turned away unhandled, and its asker looks the identity
-// up: all long waits are those of a look-up.
+// A direct request saves a round trip when the PID is not cached. It goes straight to the
+// identity's owner, which activates the identity and delivers the message. If the owner
+// cannot do that promptly, it bounces the request unhandled, and the caller falls back to
+// a lookup. All long waits therefore happen in lookups.
 
-// leastForDirect is the least time that a request has if it goes directly: one that is
-// turned away late can still be looked up.
+// leastForDirect is the minimum timeout for a direct request. It leaves time for a lookup
+// if the request is bounced late.
 const leastForDirect = 2 * patience.Most
 
-// errTurnedAway says that a direct request came to nothing.
-var errTurnedAway = fmt.Errorf("cluster: it cannot be activated at once: %w", actor.ErrNotDelivered)
+// errTurnedAway reports that a direct request was bounced.
+var errTurnedAway = fmt.Errorf("cluster: the actor cannot be activated immediately: %w", actor.ErrNotDelivered)
 
-// turnedAway is errTurnedAway as its asker gets it. The look-up that follows has it in its
-// context: it still waits for the start that was under way, and learns if that has failed.
+// turnedAway is errTurnedAway as the caller receives it. The lookup that follows carries
+// it in its context, so that the lookup observes the failure of a start that was already
+// in progress.
 type turnedAway struct {
-	by       string // the address of a member
-	failures uint64 // what its startFailures.now returned then; 0 if it did not say so
+	by       string // address of the member that bounced the request
+	failures uint64 // that member's startFailures.now at the time; 0 if unknown
 }
 
 func (*turnedAway) Error() string { return errTurnedAway.Error() }
 
-// in returns ctx with e, if that says anything.
+// in returns a context that carries e, or ctx itself if e has no failure mark.
 func (e *turnedAway) in(ctx context.Context) context.Context {
 	if e.failures == 0 {
 		return ctx
@@ -48,7 +49,8 @@ func awayOf(ctx context.Context) *turnedAway {
 	return e
 }
 
-// asked is since when ctx waits for an activation here, by failures.now.
+// asked returns the failure mark (see startFailures.now) from when the caller began
+// waiting for an activation on this node.
 func (t *activations) asked(ctx context.Context) uint64 {
 	if away := awayOf(ctx); away != nil && away.by == t.node.system.Address() {
 		return away.failures
@@ -56,7 +58,8 @@ func (t *activations) asked(ctx context.Context) uint64 {
 	return t.failures.now()
 }
 
-// direct is where a direct request for id goes; nil if nobody knows.
+// direct returns the destination of a direct request for id, or nil if the owner is
+// unknown.
 func (n *node) direct(id Identity) *actor.PID {
 	if n.router != nil {
 		if owner, ok := n.router.Route(id); ok {
@@ -66,8 +69,8 @@ func (n *node) direct(id Identity) *actor.PID {
 	return nil
 }
 
-// directReply returns what came of a direct request that went to that PID, and the PID of
-// the activation, if it came to that.
+// directReply interprets the result of a direct request that was sent to the given PID.
+// It also returns the PID of the activation, if the request reached one.
 func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*actor.PID, any, error) {
 	name, _ := strings.CutPrefix(to.ID, grains.Direct)
 	failures := uint64(0)
@@ -76,7 +79,7 @@ func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*a
 		_, err = n.verdictOf(Member{Address: to.Address}, id, v)
 	}
 	_, failed := errors.AsType[*ActivationError](err)
-	_, busy := errors.AsType[*actor.RejectedError](err) // it is there, and says so
+	_, busy := errors.AsType[*actor.RejectedError](err) // the actor exists, and rejected the message itself
 	_, cycle := errors.AsType[*actor.CycleError](err)
 	if !failed && errors.Is(err, actor.ErrPermanent) {
 		return to, nil, err
@@ -94,11 +97,11 @@ func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*a
 	return pid, reply, err
 }
 
-// takeDirect takes a direct request, or turns it away.
+// takeDirect accepts or bounces an incoming direct request.
 func (n *node) takeDirect(name string, e actor.Envelope) (taken bool) {
 	grain := name[len(grains.Direct):]
 	id, ok := parseGrain(grain)
-	if !ok || n.cluster.node.Load() != n { // it was this system's node before
+	if !ok || n.cluster.node.Load() != n { // n may be left over from an earlier, failed Join
 		return false
 	}
 	asked := n.activations.failures.now()
@@ -108,18 +111,19 @@ func (n *node) takeDirect(name string, e actor.Envelope) (taken bool) {
 	return true
 }
 
-// owns reports whether id belongs here.
+// owns reports whether this member is the owner of id.
 func (n *node) owns(id Identity) bool {
 	owner, ok := n.router.Route(id)
 	return ok && owner.ID == n.Self().ID
 }
 
-// turnAway tells the askers that their direct requests were not handled, and why. Those who
-// are to look the identity up have asked since then, by failures.now; 0 for others.
+// turnAway notifies callers that their direct requests were not handled. If they should
+// fall back to a lookup, asked is the failure mark from when they began waiting.
+// Otherwise it is 0.
 func (n *node) turnAway(id Identity, es []actor.Envelope, why error, asked uint64) {
 	for i, e := range es {
 		if e.Sender.IsFuture() && (actor.FutureOf(e.Sender) == nil || asked != 0) {
-			refusal := n.refusal(why) // which tells an ActivationError from other errors
+			refusal := n.refusal(why) // this form distinguishes an ActivationError from other errors
 			refusal.Failures = asked
 			_ = n.system.TrySend(e.Sender, refusal)
 			continue
@@ -128,8 +132,9 @@ func (n *node) turnAway(id Identity, es []actor.Envelope, why error, asked uint6
 	}
 }
 
-// takeDirect hands e to the activation of id, which the message calls grain, or begins one;
-// false if neither can be done at once.
+// takeDirect delivers e to the activation of id, creating it if necessary. The argument
+// grain is the actor ID as the message spells it. takeDirect returns false if it would
+// have to wait.
 func (t *activations) takeDirect(id Identity, grain string, asked uint64, e actor.Envelope) bool {
 	if t.mustWait(id) {
 		return false
@@ -138,18 +143,18 @@ func (t *activations) takeDirect(id Identity, grain string, asked uint64, e acto
 	if err != nil || ending {
 		return false
 	}
-	taken := t.attach(a, e) // before it can fail to start, of which who is attached is told
+	taken := t.attach(a, e) // attach before spawning, so that the caller is notified if the start fails
 	if !began {
 		return taken
 	}
 	t.spawnAs(a, grain)
-	if !a.kind.strict && !t.node.owns(id) { // it moved meanwhile, and the Update that moved it may not have seen it
+	if !a.kind.strict && !t.node.owns(id) { // it has moved, and the Update that moved it may have missed this activation
 		t.node.Retain(t.node.owns)
 	}
 	return taken
 }
 
-// attach hands e to an activation, if need be as soon as it has started.
+// attach delivers e to the activation, or buffers it until the activation has started.
 func (t *activations) attach(a *activation, e actor.Envelope) bool {
 	t.mu.Lock()
 	pid := a.pid
@@ -163,18 +168,18 @@ func (t *activations) attach(a *activation, e actor.Envelope) bool {
 	t.mu.Unlock()
 	switch {
 	case taken && pid != nil:
-		_ = t.node.system.SendEnvelope(pid, e) // a full mailbox refuses it
+		_ = t.node.system.SendEnvelope(pid, e) // a full mailbox notifies the sender
 	case taken && hook != nil:
 		hook.OnBehalf(e)
 	}
 	return taken
 }
 
-// turnAwayWaiting turns away who waits for those to start, for too long or in vain, and who
-// comes to wait from now on.
+// turnAwayWaiting bounces the direct requests that are waiting for the given activations
+// to start, and any that arrive before they have started.
 func (t *activations) turnAwayWaiting(those []*activation) {
 	for _, a := range those {
-		asked := t.failures.now() // before it can fail
+		asked := t.failures.now() // take the mark before the start can fail
 		t.mu.Lock()
 		waiting := a.waiting
 		a.waiting, a.slow = nil, true

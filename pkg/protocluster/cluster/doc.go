@@ -1,111 +1,125 @@
-// Package cluster makes actors reachable by identity: "user/123" lives on one of
-// the members, is started there by the first message to it, and the sender does
-// not know where.
+// Package cluster implements virtual actors. A virtual actor is addressed by an
+// [Identity], such as "user/123". The first message sent to it activates it on one of the
+// cluster's members, and the sender does not need to know which.
 //
-// # What it promises
+// Describe each type of actor with [NewKind], create a node with [Configure] and [New],
+// and call [Cluster.Join]. Then use [Request] and [Cluster.Send] to call actors.
 //
-//   - A message sent by Send or Request arrives at most once. While an activation lasts,
-//     it gets the messages of one node in their order.
-//   - Many first messages make one activation.
-//   - A message that meets a deactivation, a hand-over or a leaving member is served by
-//     the next activation.
-//   - Each error says whether the message was executed. What was definitely not is tried
-//     again, what may have been is not. While nobody hosts a kind, its callers wait for a
-//     member that does, as long as they have time.
+// # Guarantees
 //
-// It does not promise that a message arrives which was handed to a connection: only a
-// reply shows that. Nor does it promise an order across two activations, or state that
-// survives one.
+//   - A message is delivered at most once, unless the call is marked [Idempotent]. An
+//     activation receives the messages from any one node in the order they were sent.
+//   - Concurrent first messages create a single activation.
+//   - A message that arrives during a deactivation or a handoff, or while its member is
+//     leaving, is delivered to the next activation.
+//   - Every error indicates whether the message may have been executed. Transient
+//     failures are retried automatically if the message is known not to have been. While
+//     no member hosts a kind, calls wait for one until they time out.
 //
-// # The life of an activation
+// A message that has been written to a connection can still be lost. Only a reply proves
+// that it arrived. Order is not guaranteed across activations, and state does not survive
+// an activation unless it is stored (see package state).
 //
-// An activation begins after the one before has ended, and so has saved its state in
-// *actor.Stopping. If that one is on another member, which lives and can be asked, it is
-// waited for. It has 10 s; then one of an eventual kind is dropped, without saving. An
-// actor that goes on after a ReenterAfter is not idle. It may finish that, for 30 s at most
-// before it is deactivated or its member leaves, and within the 10 s before it moves. One of a
-// strict kind has the 10 s when its member leaves, too; then the Context of its handler is done.
+// # Activation lifecycle
 //
-// An activation that cannot start says why: its handler of *actor.Started responds with
-// the error and stops, or panics with it. It saves nothing, and its callers get an
-// *ActivationError. The identity is tried again after a pause that all callers share:
-// 10 ms, then twice as long each time, a second at most. An actor that was restarted after a
-// panic, and could not start again, saves nothing either: it gets no *actor.Stopping.
+// An activation starts only after the previous one has stopped, and has therefore had the
+// chance to save its state in [actor.Stopping]. If the previous activation is on another
+// member that is still reachable, the new owner waits up to 10 seconds for it. After
+// that, an activation of an eventual kind is dropped without saving.
 //
-// A member that was out of the others' view, because it stood still or was cut off,
-// begins its activations anew, without saving, for others have gone on with them. If the
-// members were in two parts, the smaller part does so; of two as large, the one that no
-// client talked to. What callers in that part were told meanwhile may be lost. With strict
-// kinds that cannot happen.
+// An actor with a pending ReenterAfter continuation is not idle. It has up to 30 seconds
+// to finish when it is deactivated or its member leaves, and 10 seconds when it moves. An
+// actor of a strict kind also has only 10 seconds when its member leaves. After that, its
+// handler's context is canceled.
+//
+// An actor that cannot start should respond to [actor.Started] with an error and stop, or
+// panic. It saves nothing, and its callers receive an [*ActivationError]. Further
+// attempts to start that identity back off exponentially, from 10 milliseconds to 1
+// second. An actor that fails to start again after a panic does not receive Stopping, so
+// it saves nothing either.
+//
+// A member that returns after a pause or a network partition drops its activations
+// without saving, because other members have served those identities in the meantime. If
+// the cluster was split in two, the smaller side drops its activations. In a tie, the
+// side that no client contacted does. Changes acknowledged on that side may be lost. This
+// cannot happen with strict kinds.
 //
 // # Strict and eventual kinds
 //
-// The lookup says how many activations of an identity there may be. With disthash there may
-// be two for a while, and one of them ends as soon as the members see each other: kinds
-// are eventual. If the lookup's Locator is a Placer, as partition's is, kinds are strict
-// unless they are Eventual: at any instant at most one member can hand a message to an
-// activation of an identity.
+// The identity lookup determines the default guarantee. With package disthash, kinds are
+// eventual: an identity may briefly have two activations, one of which ends as soon as
+// the members can reach each other. With package partition, or any [Locator] that is a
+// [Placer], kinds are strict unless they are marked [Eventual]: at any instant, at most
+// one member can deliver messages to a given identity.
 //
-// For that a member needs a lease. Without one it lets messages wait, and goes on with its
-// state intact when the lease comes back. A reply leaves only if there still is a lease after
-// the handler has returned. A member that was evicted drops what it has, without saving, and
-// joins again as another. The context of a handler is cancelled when the lease ends, but the
-// handler is not stopped: what it writes elsewhere needs actor.Context.Fence. All that takes
-// a provider with a ViewStore, and clocks whose rates are off by 1 % at most.
+// A member needs a lease to run strict kinds. While its lease is expired, messages wait.
+// If the lease is renewed, the actors resume with their state intact. A reply is sent
+// only if the lease is still valid after the handler returns. A member that has been
+// removed from the cluster drops its activations without saving and rejoins under a new
+// ID.
 //
-// # The way to an activation
+// When the lease expires, the context of a running handler is canceled, but the handler
+// itself cannot be stopped. Its writes to external systems must carry the fencing token
+// from [actor.Context.Fence].
 //
-// A node remembers where identities live, and sends messages there. If it does not know,
-// there are three ways. All begin the activation in one place, activations.claim.
+// Strict kinds require a provider that is a [ViewStore], and clocks whose rates are
+// accurate to within 1%.
 //
-//   - A first request is direct, in one trip: it goes to the member where the identity
-//     belongs, which activates it and hands it the message. That takes a lookup whose
-//     Locator is a Router, and a request that has time left.
-//   - A look-up asks the Locator for the activation, and the message follows. It serves
-//     Send and Locate, and requests that cannot be direct, or that were turned away because
-//     the activation cannot begin yet or takes long to start. So all long waits are here.
-//     Callers share the look-up of an identity. What belongs to the node itself begins before
-//     that, and mostly needs none.
-//   - A message is parked if it comes to a member whose activation has just ended, or has
-//     moved. That member looks the identity up, and hands the message on.
+// # Routing
+//
+// Each node caches the PIDs of the activations that it has called. A message reaches an
+// activation by one of three other routes when the PID is missing or stale:
+//
+//   - A direct request goes to the identity's owner, which activates the identity and
+//     delivers the message in a single round trip. This requires a [Router] and enough
+//     time before the deadline.
+//   - A lookup asks the [Locator] for the PID, and the message is sent afterward. Send
+//     and Locate use lookups, as do requests that cannot be direct or that the owner
+//     bounced because the activation was slow to start. Concurrent callers share one
+//     lookup.
+//   - A message that reaches a member after the activation has stopped or moved is
+//     parked. That member looks up the identity and forwards the message.
 //
 // # Blocking and goroutines
 //
-// All methods may be called concurrently. Join, Leave, Locate, Send and Request block until
-// their context ends at most. View, Self, Ready, Loads and Stats do not block.
+// All methods of [Cluster] are safe for concurrent use. Join, Locate, Send and Request
+// block no longer than their context allows, and Leave at most a few seconds more. View,
+// Self, Ready, Loads and Stats never block.
 //
-// A node starts goroutines for its provider, its view, its gossip and what is idle, a
-// client one that connects to members as they come, and short ones for look-ups, for
-// answers to other nodes, for first requests that wait and for messages between two
-// activations. Leave and Close end them all and wait for them. If a handler calls Leave or
-// Close, that starts one more, for which the next Leave or Close waits.
+// A node runs goroutines for its provider, its view, gossip and idle deactivation, and a
+// client runs one to connect to new members. Short-lived goroutines perform lookups,
+// answer other nodes, time out direct requests and forward parked messages. Leave and
+// Close stop them all and wait for them. Calling Leave or Close from a handler starts one
+// more goroutine, which the next Leave or Close waits for.
 //
 // # Errors
 //
-//   - ErrNotJoined, ErrJoined, ErrClosed and ErrStranded are about the node.
-//   - *MixedKindError is about a kind that is strict on some members only.
-//   - *actor.ReplyError is the virtual actor's own error.
-//   - *RequestError tells who was tried, when, and why that failed. It Is
-//     actor.ErrNotDelivered or actor.ErrUnknownOutcome. It wraps the last reason, which may be
-//     one of those that follow.
-//   - *NoHostError: no member that is up hosts the kind.
-//   - *ActivationError: the actor could not be started.
-//   - *UnansweredError, *MovedError, *FencedError: a member did not take the message; others
-//     may, or the same one later.
-//   - *actor.CycleError: the virtual actor waits for whoever asks it.
+//   - [ErrNotJoined], [ErrJoined], [ErrClosed] and [ErrStranded] describe the state of
+//     the node.
+//   - [ErrInvalidIdentity] means that an identity is malformed or too long.
+//   - [*MixedKindError] means that a kind is strict on only some members.
+//   - [*actor.ReplyError] wraps an error that the virtual actor responded with.
+//   - [*RequestError] means that there was no reply. It matches [actor.ErrNotDelivered]
+//     or [actor.ErrUnknownOutcome], and also [actor.ErrPermanent] if a retry cannot
+//     succeed.
+//
+// A RequestError wraps the error of the last attempt, which may be one of these:
+//
+//   - [*NoHostError]: no member that is up hosts the kind.
+//   - [*ActivationError]: the actor failed to start.
+//   - [*UnansweredError], [*MovedError] or [*FencedError]: a member did not accept the
+//     message, but a retry may succeed.
+//   - [*actor.CycleError]: the request would deadlock.
 //
 // # Reading the code
 //
-//   - The words: identity.go, kind.go, view.go.
-//   - The way of a message: request.go, call.go, filter.go, delivery.go, locate.go, direct.go,
-//     activations.go, activation.go, parking.go.
-//   - The life of a node: cluster.go, node.go, follow.go, retired.go, ready.go,
-//     introduction.go.
-//   - What can be exchanged: provider.go, lookup.go.
-//   - Strict kinds: strict.go, keep.go, handover.go. Eventual ones: succession.go, absence.go.
-//
-// Packages below internal can be taken on trust: membership keeps a member in sealed
-// views, singleflight has callers share a look-up, pidcache remembers what it found,
-// absence says whose memory is old, patience ends waits, lru finds what is idle, and
-// gossip spreads the members' loads. The package's Example is a cluster of two nodes.
+//   - Basic types: identity.go, kind.go, view.go.
+//   - The path of a message: request.go, call.go, filter.go, delivery.go, locate.go,
+//     direct.go, activations.go, activation.go, parking.go. Every route creates its
+//     activation in activations.claim.
+//   - The lifecycle of a node: cluster.go, node.go, follow.go, departures.go, ready.go,
+//     connect.go.
+//   - Extension points: provider.go, lookup.go, viewstore.go.
+//   - Strict kinds: strict.go, keep.go, handoff.go.
+//   - Eventual kinds: eventual.go, absence.go.
 package cluster

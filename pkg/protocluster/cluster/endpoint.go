@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// endpointName is the actor by which the nodes of a cluster talk.
+// endpointName is the name of the actor through which nodes exchange cluster messages.
 const endpointName = "cluster"
 
 // Ask implements Host.
@@ -24,19 +24,20 @@ func (n *node) Ask(ctx context.Context, member Member, id Identity) (*actor.PID,
 	}
 	reply, err := actor.Ask[*clusterpb.LocateReply](ctx, n.system, to, request)
 	switch {
-	case errors.Is(err, remote.ErrTooLarge): // and will be
-		return nil, fmt.Errorf("cluster: an identity of %d bytes does not fit into a message; use a shorter one: %w", len(id.Identity), err)
+	case errors.Is(err, remote.ErrTooLarge): // a retry would fail too
+		return nil, fmt.Errorf("cluster: an identity of %d bytes does not fit in a message; use a shorter one: %w", len(id.Identity), err)
 	case err != nil:
 		return nil, &UnansweredError{Member: member, Err: err}
 	}
 	return n.verdictOf(member, id, reply)
 }
 
-// verdictOf is what a member has said of id.
+// verdictOf converts a member's LocateReply into a PID or an error.
 func (n *node) verdictOf(member Member, id Identity, reply *clusterpb.LocateReply) (*actor.PID, error) {
 	switch reply.GetOutcome() {
 	case clusterpb.LocateReply_ACTIVE:
-		address := unique.Make(reply.GetAddress()).Value() // all PIDs share one, which is then in the processor's cache
+		// interned, so that all PIDs share one string that stays in the CPU cache
+		address := unique.Make(reply.GetAddress()).Value()
 		return actor.NewPID(address, id.grain()), nil
 	case clusterpb.LocateReply_MOVED:
 		owner := Member{ID: reply.GetOwner(), Address: reply.GetAddress()}
@@ -52,8 +53,7 @@ func (n *node) verdictOf(member Member, id Identity, reply *clusterpb.LocateRepl
 	}
 }
 
-// receive handles what other nodes send. It answers later where that may take
-// time.
+// receive handles messages from other nodes. Slow requests are answered asynchronously.
 func (n *node) receive(ctx actor.Context) {
 	from := ""
 	if sender := ctx.Sender(); sender != nil {
@@ -91,7 +91,7 @@ func (n *node) receive(ctx actor.Context) {
 	}
 }
 
-// answer responds to ctx with what f returns, on a goroutine of its own.
+// answer runs f on a new goroutine and responds with its result.
 func (n *node) answer(ctx actor.Context, f func(ctx context.Context) any) {
 	work := func(task context.Context) {
 		if deadline, ok := ctx.Deadline(); ok {
@@ -106,11 +106,11 @@ func (n *node) answer(ctx actor.Context, f func(ctx context.Context) any) {
 	}
 }
 
-// serve has the locator answer another member's Ask.
+// serve passes another node's lookup to the locator.
 func (n *node) serve(ctx context.Context, grain string) *clusterpb.LocateReply {
 	id, ok := parseGrain(grain)
 	if !ok {
-		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_FAILED, Reason: "that is no identity"}
+		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_FAILED, Reason: "invalid identity"}
 	}
 	pid, err := n.locator.Serve(ctx, id)
 	if err == nil {
@@ -119,7 +119,7 @@ func (n *node) serve(ctx context.Context, grain string) *clusterpb.LocateReply {
 	return n.refusal(err)
 }
 
-// refusal is why an identity was not activated, for another member.
+// refusal encodes for another node why an identity was not activated.
 func (n *node) refusal(err error) *clusterpb.LocateReply {
 	if moved, ok := errors.AsType[*MovedError](err); ok {
 		owner := moved.Owner

@@ -12,13 +12,16 @@ import (
 )
 
 var (
-	// ErrNoCluster says that the *Cluster is nil, as FromContext's is outside of virtual actors.
-	ErrNoCluster = errors.New("cluster: the *Cluster is nil; FromContext has one only for virtual actors: hand others that of their node")
-	// ErrNotJoined says that the node has not joined or connected yet.
+	// ErrNoCluster is returned for a call on a nil *Cluster. [FromContext] returns nil
+	// outside a virtual actor.
+	ErrNoCluster = errors.New("cluster: the *Cluster is nil; FromContext works only in virtual actors, so pass the " +
+		"*Cluster to other code explicitly")
+	// ErrNotJoined is returned if the node has not joined or connected yet.
 	ErrNotJoined = errors.New("cluster: not joined; call Join or Connect first")
-	// ErrJoined says that the node has joined or connected before.
-	ErrJoined = errors.New("cluster: joined already; make another node with New for another part in the cluster")
-	// ErrClosed says that the node has left.
+	// ErrJoined is returned by Join and Connect if the node has already joined or
+	// connected.
+	ErrJoined = errors.New("cluster: already joined; call New to create another node")
+	// ErrClosed is returned once the node has left the cluster.
 	ErrClosed = errors.New("cluster: closed; this node has left")
 )
 
@@ -42,64 +45,68 @@ func invalidIdentity(err error) error {
 // Unwrap includes the sentinel because, unlike an Is method, that lets it reach other nodes.
 func (e invalidIdentityError) Unwrap() []error { return []error{ErrInvalidIdentity, e.error} }
 
-// ErrStranded says that the provider gave up, so that the node hears no more of the
-// members. It does not mend itself: start the node anew. It is what a liveness probe
-// looks for in the error of Ready.
-var ErrStranded = errors.New("cluster: nothing more is heard of the members; start this node anew")
+// ErrStranded matches the error from [Cluster.Ready] when the provider has failed
+// permanently and the node no longer receives membership updates. The node cannot recover
+// and must be restarted, so a liveness probe should check for this error.
+var ErrStranded = errors.New("cluster: membership updates stopped; restart this node")
 
-// strandedError is an ErrStranded that says why.
+// strandedError is an ErrStranded with its cause.
 type strandedError struct{ error }
 
 func (e strandedError) Is(target error) bool { return target == ErrStranded }
 
 func (e strandedError) Unwrap() error { return e.error }
 
-// ErrConflict says that a record has been written since it was read.
+// ErrConflict is returned by [Store.Write] if the record has changed since it was read.
 var ErrConflict = errors.New("cluster: the view store's record has changed")
 
-// ErrDenied says that the view store does not permit this node what it needs,
-// which its error names. Join and Connect end with it at once.
-var ErrDenied = errors.New("cluster: the view store refuses this node")
+// ErrDenied indicates that this node lacks a permission in the view store. The error that
+// wraps it names the permission. Join and Connect fail immediately with it.
+var ErrDenied = errors.New("cluster: the view store denied access")
 
-// RequestError says that a virtual actor did not answer, who was tried, when
-// and why that failed. Is tells what became of the message: ErrNotDelivered or
-// ErrUnknownOutcome of package actor, and context.DeadlineExceeded if the time
-// was up.
+// A RequestError is returned when a call gets no reply from its virtual actor. It lists
+// the attempts that were made and why each one failed.
+//
+// Use [errors.Is] to learn what happened to the message. The error matches
+// [actor.ErrNotDelivered] if the message was not executed, and [actor.ErrUnknownOutcome]
+// if it may have been. It also matches [actor.ErrPermanent] if a retry cannot succeed,
+// and [context.DeadlineExceeded] if the call timed out.
 type RequestError struct {
 	ID       Identity
-	Tries    int           // how often it was tried
-	After    time.Duration // from the first to the end of the last
-	Attempts []Attempt     // the last 16 that differ from the one before
-	Err      error         // why it ended
+	Tries    int           // total number of attempts
+	After    time.Duration // time from the start of the call until it failed
+	Attempts []Attempt     // the last 16 distinct attempts
+	Err      error         // the final error
 
 	began   time.Time
-	unknown bool // a try may have been executed
+	unknown bool // some attempt may have been executed
 }
 
-// Attempt is one try, or several in a row that failed in the same way.
+// An Attempt describes one failed attempt, or several consecutive attempts that failed in
+// the same way.
 type Attempt struct {
-	Member      string        // its ID; "" if it was not known where to go
-	Address     string        // where it is
-	First, Last time.Duration // when the first and last of them ended, since the request began
+	Member      string        // ID of the member; "" if there was no destination
+	Address     string        // address of the member
+	First, Last time.Duration // when the first and last attempts ended, relative to the start of the call
 	Tries       int
 	Err         error
 }
 
 func (e *RequestError) Error() string {
-	what := "was not reached"
+	what := "not delivered"
 	switch {
 	case errors.Is(e.Err, context.DeadlineExceeded):
-		what = fmt.Sprintf("did not answer within %v", e.After.Round(time.Millisecond))
+		what = fmt.Sprintf("timed out after %v", e.After.Round(time.Millisecond))
 	case errors.Is(e.Err, actor.ErrUnknownOutcome):
-		what = "did not answer"
+		what = "got no reply"
 	}
-	return fmt.Sprintf("cluster: %s %s: %v", e.ID.text(), what, e.Err) + attemptsText(e.Attempts, e.Err)
+	return fmt.Sprintf("cluster: request to %s %s: %v", e.ID.text(), what, e.Err) + attemptsText(e.Attempts, e.Err)
 }
 
-// Unwrap returns why the request ended.
+// Unwrap returns the final error.
 func (e *RequestError) Unwrap() error { return e.Err }
 
-// because adds why no further try is made.
+// because finalizes e with err as the reason for giving up.
 func (e *RequestError) because(err error) *RequestError {
 	e.After = time.Since(e.began)
 	if !errors.Is(e.Err, err) {
@@ -108,7 +115,7 @@ func (e *RequestError) because(err error) *RequestError {
 	return e.final()
 }
 
-// final has Err say what became of the message in all tries, of which no further is made.
+// final makes e.Err reflect the outcome of all attempts, not just the last one.
 func (e *RequestError) final() *RequestError {
 	if e.unknown && !errors.Is(e.Err, actor.ErrUnknownOutcome) {
 		e.Err = &earlierError{e.Err}
@@ -116,12 +123,13 @@ func (e *RequestError) final() *RequestError {
 	return e
 }
 
-// earlierError is why a request ended of which an earlier try may have been executed. It matches
-// what the reason matches, except ErrNotDelivered, which is about the last try alone.
+// earlierError is the final error of a request when an earlier attempt may have been
+// executed. It matches whatever the last error matches, except ErrNotDelivered and
+// ErrPermanent, which would claim that the message never ran.
 type earlierError struct{ err error }
 
 func (e *earlierError) Error() string {
-	return "an earlier try may have been executed: " + e.err.Error()
+	return "an earlier attempt may have been executed: " + e.err.Error()
 }
 
 func (e *earlierError) Is(target error) bool {
@@ -130,10 +138,10 @@ func (e *earlierError) Is(target error) bool {
 
 func (e *earlierError) As(target any) bool { return errors.As(e.err, target) }
 
-// NoHostError says that no member that is up hosts a kind.
+// A NoHostError reports that no member that is up hosts the requested kind.
 type NoHostError struct {
 	ID      Identity
-	Members []Member // all of the view, none of which is up and hosts ID.Kind
+	Members []Member // all members of the view
 }
 
 func (e *NoHostError) Error() string {
@@ -144,21 +152,21 @@ func (e *NoHostError) Error() string {
 		}
 	}
 	if hosts > 0 {
-		return fmt.Sprintf("cluster: none of the %d members that host kind %q is up: they are leaving, or have yet to join",
+		return fmt.Sprintf("cluster: none of the %d members that host kind %q is up; they are leaving or still joining",
 			hosts, e.ID.Kind)
 	}
 	if len(e.Members) == 0 {
-		return fmt.Sprintf("cluster: there is no member; start one that hosts kind %q", e.ID.Kind)
+		return fmt.Sprintf("cluster: the cluster has no members; start one that hosts kind %q", e.ID.Kind)
 	}
 	hint := ""
 	if e.swapped() {
-		hint = fmt.Sprintf("; arguments swapped? %q is a kind, and the kind comes first", e.ID.Identity)
+		hint = fmt.Sprintf("; are the arguments swapped? %q is a kind, and the kind comes first", e.ID.Identity)
 	}
 	return fmt.Sprintf("cluster: none of %d members hosts kind %q; add it with WithKinds (or WithClusterKind) on one of them%s",
 		len(e.Members), e.ID.Kind, hint)
 }
 
-// swapped reports whether the identity is a kind, and the kind is none.
+// swapped reports whether the caller appears to have swapped the kind and the identity.
 func (e *NoHostError) swapped() bool {
 	hosted := func(kind string) bool {
 		return slices.ContainsFunc(e.Members, func(m Member) bool { return m.Hosts(kind) })
@@ -166,93 +174,96 @@ func (e *NoHostError) swapped() bool {
 	return hosted(e.ID.Identity) && !hosted(e.ID.Kind)
 }
 
-// Is makes a NoHostError an actor.ErrNotDelivered.
+// Is reports whether target is [actor.ErrNotDelivered].
 func (e *NoHostError) Is(target error) bool { return target == actor.ErrNotDelivered }
 
-// ActivationError says that the actor of an identity could not be started: its
-// producer panicked, or its handler of *Started did, or responded with an error and
-// stopped. It gets no *Stopping, so it saves nothing. Nothing was executed; it is
-// not retried, because it would most likely fail again. It matches what the
-// reason matches, except ErrUnknownOutcome.
+// An ActivationError reports that a virtual actor failed to start: its producer or its
+// *Started handler panicked, or that handler responded with an error and stopped the
+// actor. The actor receives no *Stopping, so it saves nothing.
+//
+// The message was not executed. The call is not retried, because the start would most
+// likely fail again. The error matches whatever its cause matches, except
+// [actor.ErrUnknownOutcome].
 type ActivationError struct {
 	ID  Identity
-	Err error // *actor.PanicError if it happened on this node
+	Err error // the cause; an *actor.PanicError after a panic
 }
 
 func (e *ActivationError) Error() string {
 	return fmt.Sprintf("cluster: activation of %s failed: %v", e.ID.text(), e.Err)
 }
 
-// Is makes an ActivationError an actor.ErrNotDelivered.
+// Is reports whether target is [actor.ErrNotDelivered] or matches the cause.
 func (e *ActivationError) Is(target error) bool {
 	return target == actor.ErrNotDelivered || target != actor.ErrUnknownOutcome && errors.Is(e.Err, target)
 }
 
-// As finds target in the reason.
+// As calls [errors.As] on the cause.
 func (e *ActivationError) As(target any) bool { return errors.As(e.Err, target) }
 
-// UnansweredError says that a member did not activate an identity when asked:
-// it could not be reached in time, or it refused for now.
+// An UnansweredError reports that a member did not activate an identity, because it could
+// not be reached in time or temporarily rejected the lookup.
 type UnansweredError struct {
 	Member Member
 	Err    error
 }
 
 func (e *UnansweredError) Error() string {
-	return fmt.Sprintf("cluster: member %s at %s did not activate it: %v", e.Member.ID, e.Member.Address, e.Err)
+	return fmt.Sprintf("cluster: member %s at %s did not activate the actor: %v", e.Member.ID, e.Member.Address, e.Err)
 }
 
-// Is makes an UnansweredError an actor.ErrNotDelivered, whatever its reason is:
-// to ask again is safe.
+// Is reports whether target is [actor.ErrNotDelivered]. Whatever the cause, the message
+// was not sent, so a retry is safe.
 func (e *UnansweredError) Is(target error) bool { return target == actor.ErrNotDelivered }
 
-// MovedError says that an identity belongs to another member in a view that
-// the asked member has. It is definitely not executed, and is retried.
+// A MovedError reports that, in the view of the member that was asked, the identity
+// belongs to another member. The message was not executed, and the call is retried.
 type MovedError struct {
 	ID    Identity
 	Owner Member // zero if no member hosts the kind
-	Epoch uint64 // of the view that says so
+	Epoch uint64 // epoch of that view
 }
 
 func (e *MovedError) Error() string {
 	if e.Owner.ID == "" {
-		return fmt.Sprintf("cluster: %s has no member to live on in epoch %d", e.ID, e.Epoch)
+		return fmt.Sprintf("cluster: no member can host %s in epoch %d", e.ID, e.Epoch)
 	}
 	return fmt.Sprintf("cluster: %s moved to %s at %s in epoch %d", e.ID, e.Owner.ID, e.Owner.Address, e.Epoch)
 }
 
-// Is makes a MovedError an actor.ErrNotDelivered.
+// Is reports whether target is [actor.ErrNotDelivered].
 func (e *MovedError) Is(target error) bool { return target == actor.ErrNotDelivered }
 
-// FencedError says that a member may not act for an identity at the moment: it
-// has no lease, or has yet to hear that all who owned the identity before have
-// let go. Nothing was executed, and it is retried.
+// A FencedError reports that a member cannot serve an identity yet, because it has no
+// lease or because a previous owner has not released the identity. The message was not
+// executed, and the call is retried.
 type FencedError struct {
 	ID     Identity
 	Member Member
-	Epoch  uint64   // of the view that the member goes by; 0 before it has one
-	Owing  []string // the IDs of the members that have to let go; none: there is no lease
+	Epoch  uint64   // epoch of the member's view; 0 if it has none yet
+	Owing  []string // IDs of the members that have yet to release the identity; empty if the lease is missing
 
 	claim membership.Claimed
 }
 
 func (e *FencedError) Error() string {
 	if len(e.Owing) > 0 {
-		return fmt.Sprintf("cluster: %s waits on %s, in epoch %d, for %v to let go of it", e.ID.text(), e.Member.Address, e.Epoch, e.Owing)
+		return fmt.Sprintf("cluster: %s is waiting on %s in "+
+			"epoch %d for %v to release it", e.ID.text(), e.Member.Address, e.Epoch, e.Owing)
 	}
-	return fmt.Sprintf("cluster: %s waits on %s, which has no lease in epoch %d", e.ID.text(), e.Member.Address, e.Epoch)
+	return fmt.Sprintf("cluster: %s is waiting on %s, which has no lease in epoch %d", e.ID.text(), e.Member.Address, e.Epoch)
 }
 
-// Is makes a FencedError an actor.ErrNotDelivered.
+// Is reports whether target is [actor.ErrNotDelivered].
 func (e *FencedError) Is(target error) bool { return target == actor.ErrNotDelivered }
 
-// MixedKindError is Join's, of a member that would host a kind strictly which
-// another hosts eventually, or the other way round: one that goes by no lease
-// would keep the other from being the only one.
+// A MixedKindError is returned by [Cluster.Join] if a kind is strict on this member and
+// eventual on another, or vice versa. The eventual member would ignore leases and so
+// break the single-activation guarantee.
 type MixedKindError struct {
 	Kind   string
-	Strict bool   // here
-	Member Member // that does otherwise
+	Strict bool   // whether the kind is strict on this member
+	Member Member // the member that disagrees
 }
 
 func (e *MixedKindError) Error() string {
@@ -260,6 +271,6 @@ func (e *MixedKindError) Error() string {
 	if e.Strict {
 		here, there = there, here
 	}
-	return fmt.Sprintf("cluster: kind %q is %s here and %s on member %s at %s; give it the same Consistency on all members, and them"+
-		" the same lookup; to change it, stop them all first", e.Kind, here, there, e.Member.ID, e.Member.Address)
+	return fmt.Sprintf("cluster: kind %q is %s here but %s on member %s at %s; use the same Consistency and lookup on "+
+		"all members, and stop all of them before changing either", e.Kind, here, there, e.Member.ID, e.Member.Address)
 }

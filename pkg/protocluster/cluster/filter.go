@@ -10,59 +10,70 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// CallFunc makes a call and returns the reply, or the error; or it handles one. A filter
-// gets the next, calls it or not, and may change what goes in and what comes out.
+// A CallFunc performs or handles a call and returns its reply.
 type CallFunc func(ctx context.Context, call *Call) (reply any, err error)
 
-// Filter wraps a CallFunc. It is called once for each node, the CallFunc that it returns
-// for each call, by many goroutines at once.
+// A Filter is middleware for calls. It returns a [CallFunc] that may inspect or change
+// the call, pass it on to next or reject it, and change the result. The Filter itself is
+// called once per node. The CallFunc is called for every call and must be safe for
+// concurrent use.
+//
+// Filters never see the library's own control messages. A message published to a topic
+// appears as a call to that topic, and again as a call to each subscribed virtual actor.
+// Filters can reject a published message, but cannot replace it.
 type Filter = func(next CallFunc) CallFunc
 
-// WithOutgoingFilters wraps each Request, Send and Do of the node, with all tries of it;
-// the first filter wraps all others. Until next is called, Call may be changed.
+// WithOutgoingFilters adds filters that wrap each Request, Send and Do on this node. A
+// filter runs once per call, around all of its attempts, and may modify the [Call] before
+// calling next. The first filter is the outermost.
 func WithOutgoingFilters(filters ...Filter) Option {
 	return func(c *Config) { c.Outgoing = append(slices.Clip(c.Outgoing), filters...) }
 }
 
-// WithIncomingFilters wraps the handling of each message that a virtual actor of the node
-// gets, but for those of its own life; the first filter wraps all others.
+// WithIncomingFilters adds filters that wrap the handlers of this node's virtual actors,
+// for all messages except lifecycle messages. The first filter is the outermost.
 //
-// Next returns what the handler has responded by its end, nil if nothing; called again, it has
-// the message handled again. A kind with state.Keep saves once the filters have returned, and
-// only then their reply leaves: that it could not save, they do not see. An error that a
-// filter returns is the reply, also without a call of next; a panic of the handler goes
-// through it. The handler's Context has the values of the ctx that next got, which must be made
-// from the filter's own; it does not end with that. Of Call, next heeds Message alone.
+// Calling next runs the handler and returns the reply that it sent before returning, or
+// nil if it sent none. Calling next again runs the handler again. A panic in the handler
+// propagates through the filters. An error returned by a filter becomes the reply,
+// whether or not the filter called next.
+//
+// The context passed to next must be derived from the filter's own. The handler sees its
+// values, but not its deadline or cancellation. Of the changes made to the [Call], only a
+// new Message reaches the handler.
+//
+// A kind that uses state.Keep saves its state after the filters have returned, and sends
+// the reply after that. Filters therefore do not see a failed save.
 func WithIncomingFilters(filters ...Filter) Option {
 	return func(c *Config) { c.Incoming = append(slices.Clip(c.Incoming), filters...) }
 }
 
-// filtered is last within filters; nil if there are none.
+// filtered returns last wrapped in filters, or nil if there are no filters.
 func filtered(filters []Filter, last CallFunc) CallFunc {
 	if len(filters) == 0 {
 		return nil
 	}
 	for _, f := range slices.Backward(filters) {
-		if f != nil { // Join says so
+		if f != nil { // Join reports nil filters
 			last = f(last)
 		}
 	}
 	return last
 }
 
-// handling is one message on its way through the incoming filters.
+// handling is the state of one message as it passes through the incoming filters.
 type handling struct {
 	ctx  actor.Context
 	next actor.ReceiveFunc
 
 	mu      sync.Mutex
-	replies []any // of the handler
-	over    bool  // replies are not kept any more
+	replies []any // buffered replies from the handler
+	over    bool  // replies are no longer buffered
 }
 
 type handlingKey struct{}
 
-// filterIncoming is the middleware that has the filters wrap the handler.
+// filterIncoming returns the options that wrap an actor's handler in filters.
 func filterIncoming(filters []Filter) []actor.PropsOption {
 	through := filtered(filters, handle)
 	if through == nil {
@@ -80,7 +91,7 @@ func filterIncoming(filters []Filter) []actor.PropsOption {
 	return []actor.PropsOption{actor.WithOuterSenderMiddleware(keepReplies), actor.WithReceiverMiddleware(wrap)}
 }
 
-// ofLife reports whether message is one of an actor's own life.
+// ofLife reports whether message is a lifecycle message.
 func ofLife(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
@@ -92,7 +103,7 @@ func ofLife(message any) bool {
 func (h *handling) run(through CallFunc) {
 	returned := false
 	defer func() {
-		if !returned { // what was said before a panic was said
+		if !returned { // replies sent before a panic still count
 			h.release()
 		}
 	}()
@@ -124,7 +135,7 @@ func (h *handling) run(through CallFunc) {
 	h.release()
 }
 
-// release has replies leave at once from now on, after those that were kept.
+// release sends the buffered replies and stops buffering.
 func (h *handling) release() {
 	h.mu.Lock()
 	replies := h.replies
@@ -135,7 +146,7 @@ func (h *handling) release() {
 	}
 }
 
-// keep takes a reply, unless the filters have returned.
+// keep buffers a reply. It returns false if the filters have already returned.
 func (h *handling) keep(reply any) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -145,7 +156,7 @@ func (h *handling) keep(reply any) bool {
 	return !h.over
 }
 
-// keepReplies is the middleware that shows the filters what the handler responds.
+// keepReplies is sender middleware that captures the handler's replies for the filters.
 func keepReplies(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		if to != nil && to == from.Sender() {
@@ -157,17 +168,17 @@ func keepReplies(next actor.SendFunc) actor.SendFunc {
 	}
 }
 
-var errForeignContext = errors.New("cluster: an incoming filter has called next with a context that was not made from its own;" +
-	" pass on what it got")
+var errForeignContext = errors.New("cluster: an incoming filter called next with an unrelated context; pass the " +
+	"filter's own context or one derived from it")
 
-// handle is what the incoming filters wrap.
+// handle is the innermost CallFunc of the incoming filters. It runs the handler.
 func handle(ctx context.Context, call *Call) (reply any, err error) {
 	h, ok := ctx.Value(handlingKey{}).(*handling)
 	if !ok {
 		return nil, errForeignContext
 	}
 	h.mu.Lock()
-	h.replies = nil // of the call before, if a filter tries again
+	h.replies = nil // discard replies from an earlier call to next
 	h.mu.Unlock()
 	h.next(h.ctx.WithValues(ctx).WithMessage(call.outbound()))
 	h.mu.Lock()

@@ -8,15 +8,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// report is the membership as the provider knows it.
+// report is the membership according to the provider.
 type report struct {
 	members []Member // nil before the first report
-	view    *View    // instead, if it is a sealed one
+	view    *View    // set instead of members for a sealed view
 }
 
-// follow turns reports into views, until ctx ends. It alone replaces the view.
+// follow turns the provider's reports into views until ctx is done. No other goroutine
+// replaces the view.
 func (n *node) follow(ctx context.Context) {
-	joined := make(map[string]bool) // members whose MemberJoined was published
+	joined := make(map[string]bool) // members for which MemberJoined has been published
 	passed := func() {}
 	defer func() { passed() }()
 	for {
@@ -27,7 +28,7 @@ func (n *node) follow(ctx context.Context) {
 				n.system.Rename(self)
 			}
 			n.install(view, joined)
-			passed() // what was to be released in the view before is so in this
+			passed() // the new view's release supersedes the previous one
 			passed = n.strict.release(view)
 		}
 		select {
@@ -39,8 +40,8 @@ func (n *node) follow(ctx context.Context) {
 	}
 }
 
-// next is the view that a report makes: the present one if nothing changes. Another
-// look is worth while when again yields.
+// next returns the view that results from a report, or the current view if nothing has
+// changed. The channel signals when the report should be evaluated again.
 func (n *node) next(r report) (view *View, again <-chan struct{}) {
 	switch view = n.View(); {
 	case r.members != nil:
@@ -52,10 +53,10 @@ func (n *node) next(r report) (view *View, again <-chan struct{}) {
 	return view, n.absences.again
 }
 
-// install makes view the current one and tells everybody who has to know.
+// install makes view the current view and notifies the components that depend on it.
 func (n *node) install(view *View, joined map[string]bool) {
 	old := n.View()
-	n.locator.Update(view) // first, so that nothing of the old placement is cached as the new view's
+	n.locator.Update(view) // update first, so that no stale placement is cached under the new epoch
 	n.cluster.view.Store(view)
 	n.gossip.Retain(func(id string) bool { _, in := view.Member(id); return in })
 	for _, m := range view.Members {
@@ -71,7 +72,7 @@ func (n *node) install(view *View, joined map[string]bool) {
 		id := m.ID
 		_, restarted := view.At(m.Address)
 		if !restarted || view.stamp.Epoch > 0 {
-			id = "" // it may come back: the same process, in a sealed view as another member
+			id = "" // the same process may return, under a new member ID if views are sealed
 		}
 		why := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
 		if m.Status == Leaving && !restarted {
@@ -90,14 +91,15 @@ func (n *node) install(view *View, joined map[string]bool) {
 	}
 }
 
-// goodbye is how long a member that has left may take to answer what has reached it, and to
-// hang up.
+// goodbye is how long a departed member has to answer its remaining requests and close
+// its connections.
 const goodbye = 2 * time.Second
 
-// awaitGoodbye gives a member up that has left by itself, unless it is back by then.
+// awaitGoodbye disconnects from a member that left gracefully after a grace period,
+// unless its address has rejoined by then.
 func (n *node) awaitGoodbye(m Member, why error) {
-	n.remote.Redirect(m.Address, why) // what has not reached it goes elsewhere
-	n.tasks.Go("await goodbye", func(ctx context.Context) {
+	n.remote.Redirect(m.Address, why) // reroute messages that have not reached it yet
+	n.tasks.Go("delayed disconnect", func(ctx context.Context) {
 		if !background.Sleep(ctx, goodbye) {
 			return
 		}

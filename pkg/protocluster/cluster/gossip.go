@@ -12,16 +12,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gossip"
 )
 
-// Load is what a member tells of itself. Nothing decides by it.
+// Load is a member's own report of how busy it is. It is informational only.
 type Load struct {
-	Heartbeat   uint64         // grows with each round
-	Activations map[string]int // per kind
-	Pressure    float64        // goroutines that wait for a processor, per processor
+	Heartbeat   uint64         // increases with each gossip round
+	Activations map[string]int // number of activations by kind
+	Pressure    float64        // runnable goroutines per processor
 }
 
-// Loads returns what this node has heard of the members' loads, by their IDs;
-// news reach all members within a few intervals. A member that has just joined
-// may be missing.
+// Loads returns the latest known load of each member, keyed by member ID. Updates take a
+// few gossip intervals to spread, so a member that has just joined may be missing.
 func (c *Cluster) Loads() map[string]Load {
 	n := c.node.Load()
 	if n == nil {
@@ -38,7 +37,8 @@ func (c *Cluster) Loads() map[string]Load {
 	return loads
 }
 
-// spread gossips until ctx ends: a member tells others, a client asks one.
+// spread gossips until ctx is done. A member pushes loads to its peers, and a client
+// polls a random member.
 func (n *node) spread(ctx context.Context) {
 	interval := n.config.gossipInterval()
 	for background.Sleep(ctx, interval-interval/8+rand.N(interval/4)) {
@@ -51,14 +51,15 @@ func (n *node) spread(ctx context.Context) {
 				n.system.Send(actor.NewPID(view.Members[i].Address, endpointName), m)
 			}
 		case len(view.Members) > 0:
-			if m := view.Members[rand.IntN(len(view.Members))]; n.remote.Connected(m.Address) { // or it has just left
+			// an unconnected member may have just left
+			if m := view.Members[rand.IntN(len(view.Members))]; n.remote.Connected(m.Address) {
 				n.inquire(ctx, m, interval)
 			}
 		}
 	}
 }
 
-// inquire asks a member for what it has heard.
+// inquire fetches the loads known to m.
 func (n *node) inquire(ctx context.Context, m Member, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -68,7 +69,7 @@ func (n *node) inquire(ctx context.Context, m Member, within time.Duration) {
 	}
 }
 
-// interesting tells the members of which this node wants to hear.
+// interesting reports whether this node accepts gossip about the member.
 func (n *node) interesting(member string) bool {
 	_, in := n.View().Member(member)
 	return in && member != n.Self().ID

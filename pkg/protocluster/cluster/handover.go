@@ -14,18 +14,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// A strict identity that moved is activated once the members that held it before have
-// let go of it. They are asked for that one identity, ahead of the barriers by which they
-// let go of everything that moved.
+// When a strict identity moves, it can be activated only after its previous owners have
+// released it. Each owner eventually sends a barrier, which releases everything that
+// moved in a view. To avoid waiting for that, the new owner asks them to release the one
+// identity that it needs.
 
-// awaitHandover waits until another claim of an identity may do better: those who are
-// owing are asked for it. The first wait is made; the caller closes it.
+// awaitHandover asks the previous owners to release an identity, and waits until another
+// claim may succeed. If w is nil, it starts a new wait, which the caller must close.
 func (t *strictKinds) awaitHandover(ctx context.Context, w *handover, why *FencedError) (*handover, error) {
 	if w == nil {
 		w = t.handovers.begin(why.ID)
 	}
 	if w == nil {
-		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d look-ups wait already for %s to be handed over: %w",
+		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
 			mostHandovers, why.ID.text(), actor.ErrNotDelivered)}
 	}
 	if err := w.wait(ctx, why.claim); err != nil {
@@ -34,7 +35,7 @@ func (t *strictKinds) awaitHandover(ctx context.Context, w *handover, why *Fence
 	return w, nil
 }
 
-// askFor has a member let go of id in the view of a stamp.
+// askFor asks a member to release id in the given view, and reports whether it did.
 func (t *strictKinds) askFor(ctx context.Context, id Identity, member string, view sealedview.Stamp) bool {
 	m, ok := t.installed().Member(member)
 	if !ok {
@@ -45,8 +46,9 @@ func (t *strictKinds) askFor(ctx context.Context, id Identity, member string, vi
 	return err == nil && reply.GetReleased()
 }
 
-// releaseStrict answers a member that waits for an identity in the view of that stamp:
-// true says that this node goes by it, and holds the identity no more.
+// releaseStrict handles a request to release an identity in the view with the given
+// stamp. It reports whether this node has installed that view and no longer hosts the
+// identity.
 func (n *node) releaseStrict(ctx context.Context, grain string, stamp sealedview.Stamp) bool {
 	id, ok := parseGrain(grain)
 	t := n.strict
@@ -57,13 +59,13 @@ func (n *node) releaseStrict(ctx context.Context, grain string, stamp sealedview
 	if view := n.View(); err != nil || view.stamp != stamp || !t.gone(view, id) {
 		return false
 	}
-	// An activation of an older view is in the table by now, and this view
-	// allows none.
+	// Any activation from an older view is in the table by now, and this view allows no
+	// new one.
 	return n.activations.without(ctx, n.activations.only(id, true)) && t.installed().stamp == stamp
 }
 
-// release tells the others once nothing is left here that view gives to them,
-// unless cancel is called before.
+// release sends this member's barrier for view once every strict activation that the view
+// assigns elsewhere has stopped, unless cancel is called first.
 func (t *strictKinds) release(view *View) (cancel func()) {
 	s := t.membership.Load()
 	if s == nil || view.stamp.Epoch == 0 {
@@ -83,33 +85,35 @@ func (t *strictKinds) release(view *View) (cancel func()) {
 }
 
 const (
-	// handoverTimeout is how long a look-up waits for an identity that others held.
+	// handoverTimeout is how long a lookup waits for previous owners to release an
+	// identity.
 	handoverTimeout = 5 * time.Second
-	// mostHandovers is how many look-ups wait for one identity.
+	// mostHandovers is the maximum number of lookups that may wait for one identity.
 	mostHandovers = 64
 )
 
-// errHandoverTooLong says that a wait has lasted for handoverTimeout.
-var errHandoverTooLong = errors.New("it took too long")
+// errHandoverTooLong reports that handoverTimeout has passed.
+var errHandoverTooLong = errors.New("the handoff timed out")
 
-// handovers are what the look-ups of a node wait for. Make them with newHandovers. Their
-// methods may be called concurrently.
+// handovers tracks the lookups on this node that are waiting for a handoff. It is safe
+// for concurrent use.
 type handovers struct {
-	tasks *background.Tasks // one for each member that is asked
+	tasks *background.Tasks // runs one task per release request
 	ask   askToRelease
 
 	mu      sync.Mutex
 	waiting map[Identity]int
 }
 
-// askToRelease has a member let go of id in a view, and reports whether it has.
+// askToRelease asks a member to release id in a view, and reports whether it did.
 type askToRelease func(ctx context.Context, id Identity, member string, view sealedview.Stamp) bool
 
 func newHandovers(tasks *background.Tasks, ask askToRelease) *handovers {
 	return &handovers{tasks: tasks, ask: ask, waiting: make(map[Identity]int)}
 }
 
-// begin begins a wait for id, which close ends; nil if too many wait for it.
+// begin starts a wait for id, which the caller must close. It returns nil if too many
+// lookups are already waiting for id.
 func (hs *handovers) begin(id Identity) *handover {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
@@ -130,15 +134,15 @@ func (hs *handovers) end(id Identity) {
 	}
 }
 
-// handover is the wait of one look-up for one identity. It is for one goroutine; nil has
-// not begun.
+// handover is one lookup's wait for one identity. It is not safe for concurrent use. A
+// nil value means that the wait has not started.
 type handover struct {
 	all      *handovers
 	id       Identity
 	deadline time.Time
-	stamp    sealedview.Stamp    // of the view in which
-	asked    map[string]bool     // these members were asked
-	got      []membership.Answer // what they said so far
+	stamp    sealedview.Stamp    // the view that the next two fields refer to
+	asked    map[string]bool     // members that have been asked
+	got      []membership.Answer // confirmations received so far
 	answers  chan membership.Answer
 	over     chan struct{}
 }
@@ -151,7 +155,7 @@ func (h *handover) close() {
 	}
 }
 
-// said is what members have said of the identity.
+// said returns the release confirmations received so far.
 func (h *handover) said() []membership.Answer {
 	if h == nil {
 		return nil
@@ -159,8 +163,8 @@ func (h *handover) said() []membership.Answer {
 	return h.got
 }
 
-// wait asks those who are owing by a claim that was not held, and returns nil when
-// another is worth while; or errHandoverTooLong, or why ctx ended.
+// wait sends a release request to each member that blocked the claim c. It returns nil
+// when the claim should be retried, or an error if the handoff times out or ctx is done.
 func (h *handover) wait(ctx context.Context, c membership.Claimed) error {
 	if h.stamp != c.Stamp {
 		h.stamp, h.asked, h.got = c.Stamp, make(map[string]bool), nil
@@ -185,9 +189,10 @@ func (h *handover) wait(ctx context.Context, c membership.Claimed) error {
 	return nil
 }
 
-// send asks a member. If that fails, its barrier is waited for.
+// send sends a release request to one member. If the request fails, the lookup falls back
+// to waiting for that member's barrier.
 func (h *handover) send(a membership.Answer) {
-	h.all.tasks.Go("hand over", func(ctx context.Context) {
+	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		defer cancel()
 		if !h.all.ask(ctx, h.id, a.Member, a.View) {

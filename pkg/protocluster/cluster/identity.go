@@ -10,16 +10,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// Identity addresses a virtual actor: "user/123" has kind "user" and identity
-// "123". The identity may be any non-empty string, slashes included; the kind
-// is a name of one segment.
+// An Identity addresses a virtual actor. For example, "user/123" has the kind "user" and
+// the identity "123". The kind must not contain a slash. The identity can be any
+// non-empty string, subject to [WithMaxIdentityBytes].
 type Identity struct {
 	Kind     string
 	Identity string
 }
 
-// ParseIdentity reads "kind/identity"; everything after the first slash
-// belongs to the identity.
+// ParseIdentity parses a string of the form "kind/identity". Everything after the first
+// slash is the identity.
 func ParseIdentity(s string) (Identity, error) {
 	kind, name, _ := strings.Cut(s, "/")
 	id := Identity{Kind: kind, Identity: name}
@@ -28,30 +28,31 @@ func ParseIdentity(s string) (Identity, error) {
 
 func (id Identity) String() string { return id.Kind + "/" + id.Identity }
 
-// Validate reports what is wrong with id, or nil.
+// Validate returns an error that matches [ErrInvalidIdentity] if id is malformed.
 func (id Identity) Validate() error {
 	kind := validateKind(id.Kind)
 	if id.Identity != "" {
 		return invalidIdentity(kind)
 	}
-	return invalidIdentity(errors.Join(kind, fmt.Errorf("cluster: identity %q has no part after the kind; write it as kind/identity, such as user/123", id)))
+	return invalidIdentity(errors.Join(kind, fmt.Errorf("cluster: identity %q has nothing after the kind; use the form "+
+		"kind/identity, such as user/123", id)))
 }
 
-// grain is the id of the actor behind id.
+// grain returns the actor ID for id.
 func (id Identity) grain() string { return grains.ID(id.Kind, id.Identity) }
 
-// isAt reports whether pid has the id of the actor behind id.
+// isAt reports whether pid refers to an activation of id.
 func (id Identity) isAt(pid *actor.PID) bool { return grains.Is(pid.ID, id.Kind, id.Identity) }
 
-// parseGrain is the inverse of grain; false for all other ids.
+// parseGrain is the inverse of Identity.grain. It returns false if s is not the ID of a
+// virtual actor.
 func parseGrain(s string) (Identity, bool) {
 	kind, name, ok := grains.Parse(s)
 	id := Identity{Kind: kind, Identity: name}
 	return id, ok && id.Validate() == nil
 }
 
-// text is how an identity is written in errors, where one of a megabyte would
-// help nobody.
+// text formats id for error messages, truncating it if it is long.
 func (id Identity) text() string {
 	const most = 100
 	if s := id.String(); len(s) <= most {
@@ -60,8 +61,8 @@ func (id Identity) text() string {
 	return fmt.Sprintf("%.*s… (%d bytes)", most, id.String(), len(id.String()))
 }
 
-// IdentityOf returns the identity of the virtual actor whose handler got ctx, or
-// a context made from that; false outside of one.
+// IdentityOf returns the identity of the current virtual actor. It returns false unless
+// ctx is, or is derived from, the context of a virtual actor's handler.
 func IdentityOf(ctx context.Context) (Identity, bool) {
 	if a := activationOf(ctx); a != nil {
 		return a.id, true
@@ -69,9 +70,9 @@ func IdentityOf(ctx context.Context) (Identity, bool) {
 	return Identity{}, false
 }
 
-// FromContext returns the cluster of the virtual actor whose handler got ctx, or
-// a context made from that. It is nil for others, such as plain actors: hand them the
-// Cluster that joined.
+// FromContext returns the node that hosts the current virtual actor. It returns nil
+// unless ctx is, or is derived from, the context of a virtual actor's handler. Plain
+// actors and other code must be given the [Cluster] explicitly.
 func FromContext(ctx context.Context) *Cluster {
 	if a := activationOf(ctx); a != nil {
 		return a.node.cluster
@@ -81,7 +82,7 @@ func FromContext(ctx context.Context) *Cluster {
 
 type activationKey = grains.ActivationKey
 
-// activationOf is nil outside of one.
+// activationOf returns the current activation, or nil outside a virtual actor.
 func activationOf(ctx context.Context) *activation {
 	a, _ := ctx.Value(activationKey{}).(*activation)
 	return a

@@ -7,23 +7,23 @@ import (
 )
 
 const (
-	// introduceWithin is how long a member may take to answer a client that has just come.
+	// introduceWithin is how long a new client waits for a member's first reply.
 	introduceWithin = 250 * time.Millisecond
-	// introduceAgain is how often a client looks whether it is still connected. Who was so at
-	// the last look may be leaving, and gone from the view at the next.
+	// introduceAgain is how often a client checks its connections. It skips one check
+	// before redialing, because a member that has just disconnected may be leaving.
 	introduceAgain = time.Second
 )
 
-// introduce has a client connect to each member as soon as it knows of it, and again after it
-// was cut off, until ctx ends. Only members to which a client has connected can send to its
-// actors, and the virtual actor that is told of one may live on any of them. Done is closed once
-// those of the first view have answered, or were given the time to.
+// introduce keeps a client connected to every member until ctx is done. A member can send
+// to a client's actors only over a connection that the client opened, and a virtual actor
+// that holds such a PID may be on any member. It closes done once every member of the
+// first view has replied or timed out.
 func (n *node) introduce(ctx context.Context, done chan<- struct{}) {
 	first := sync.OnceFunc(func() { close(done) })
 	defer first()
 	again := time.NewTicker(introduceAgain)
 	defer again.Stop()
-	met := make(map[string]time.Time) // when members were connected or asked last, by their IDs
+	met := make(map[string]time.Time) // when each member was last connected or dialed, by ID
 	for {
 		view, changed := n.cluster.view.Load()
 		now := make(map[string]time.Time, len(view.Members))

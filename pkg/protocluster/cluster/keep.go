@@ -13,38 +13,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// With a view store a node goes by its views, whether it has strict kinds or not: package
-// membership reads and writes them, and what is here translates between that and the node.
+// If the provider has a view store, the node takes its views from that store, whether or
+// not it hosts strict kinds. Package membership reads and writes the views, and this file
+// connects it to the node.
 
-// Keep has the node go by the views of a store until ctx ends; it is the Run of
-// a ViewStore, and closes the store. A member then leaves the view, and returns
-// within seconds. Its errors are those that waiting does not mend.
+// Keep runs the membership protocol against store until ctx is done. A [ViewStore] calls
+// it from its Run method. When ctx is done, Keep removes the member from the view, closes
+// the store and returns within a few seconds. It retries transient failures itself, and
+// returns only errors that waiting cannot fix.
 func Keep(ctx context.Context, self Node, store Store) error {
 	n, ok := self.(*node)
 	if !ok {
-		return errors.New("cluster: Keep takes the Node that Run was given")
+		return errors.New("cluster: Keep must be called with the Node that was passed to Run")
 	}
 	keep := n.strict.keep
 	if n.client {
 		keep = n.strict.watch
 	}
 	err := keep(ctx, store)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // what is left there runs out by itself
+	// any entries left behind expire on their own
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	if err := store.Close(ctx); err != nil {
-		n.Logger().Warn("cluster: the view store keeps what it has of this node for a while", "error", err)
+		n.Logger().Warn("cluster: failed to close the view store; this node's entries will remain until they expire", "error", err)
 	}
 	return err
 }
 
-// keep has the node be a member.
+// keep runs the membership protocol for a member.
 func (t *strictKinds) keep(ctx context.Context, store Store) error {
 	n := t.node
 	self := n.Self()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	strict := slices.Sorted(slices.Values(t.kinds))
-	processes, _ := n.Network().(membership.Processes) // a simulated network knows those of its hosts
+	processes, _ := n.Network().(membership.Processes) // a simulated network provides its own process table
 	_, tcp := n.Network().(remote.TCP)
 	parent := family.Find()
 	defer parent.Close()
@@ -63,12 +66,14 @@ func (t *strictKinds) keep(ctx context.Context, store Store) error {
 	if err != nil {
 		return err
 	}
-	t.incarnation.Store(&incarnation{strict: t, membership: s}) // before the membership, which says that there is one
+	// set before membership, whose presence implies an incarnation
+	t.incarnation.Store(&incarnation{strict: t, membership: s})
 	t.membership.Store(s)
 	return refused(ctx, s.Run(ctx))
 }
 
-// refused is why the store did not permit the join, or members do not, or else err.
+// refused returns the reason why the store or the other members rejected the join, if
+// they did, and err otherwise.
 func refused(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	if _, mixed := errors.AsType[*MixedKindError](cause); mixed || errors.Is(cause, ErrDenied) {
@@ -77,7 +82,7 @@ func refused(ctx context.Context, err error) error {
 	return err
 }
 
-// watch has a client see the views.
+// watch follows the stored views for a client.
 func (t *strictKinds) watch(ctx context.Context, store Store) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -87,8 +92,8 @@ func (t *strictKinds) watch(ctx context.Context, store Store) error {
 	return refused(ctx, nil)
 }
 
-// noting has what goes wrong with the store kept, and a join end that the store
-// does not permit.
+// noting wraps store to record its latest error, and to abort a join when access is
+// denied.
 func (t *strictKinds) noting(store Store, fail context.CancelCauseFunc) membership.Store {
 	return membership.Noting{Store: store, Note: func(err error) {
 		switch {
@@ -103,8 +108,8 @@ func (t *strictKinds) noting(store Store, fail context.CancelCauseFunc) membersh
 	}}
 }
 
-// takeover is how long this node has to wait before it can take the place of members
-// that do not answer; 0 if it does not wait for that.
+// takeover returns how long this node must still wait before it can replace unresponsive
+// members, or 0 if it is not waiting for that.
 func (t *strictKinds) takeover() time.Duration {
 	if s := t.membership.Load(); s != nil {
 		return s.Takeover()
@@ -112,22 +117,22 @@ func (t *strictKinds) takeover() time.Duration {
 	return 0
 }
 
-// explain adds to the error of a Join that ran out of time what it was waiting for.
+// explain adds the likely cause to the error of a Join that timed out.
 func (t *strictKinds) explain(err error) error {
 	if left := t.takeover(); left > 0 {
-		err = fmt.Errorf("%w; no member of the view answers, and this node can take their place in %v:"+
-			" start it again, and it goes on from there", err, left.Round(time.Second))
+		err = fmt.Errorf("%w; no member of the view is responding, and this node can replace them in %v: restart it to "+
+			"resume the wait", err, left.Round(time.Second))
 	}
 	if trouble := t.trouble.Load(); trouble != nil && !errors.Is(err, *trouble) {
-		return fmt.Errorf("%w; the view store: %w", err, *trouble)
+		return fmt.Errorf("%w; view store: %w", err, *trouble)
 	}
 	return err
 }
 
-// mostViews are far more than are in use at a time.
+// mostViews limits the number of cached views. Far fewer are in use at any time.
 const mostViews = 256
 
-// view is a sealed view as this package has it; the same one for the same stamp.
+// view converts a sealed view to a View. It returns the same pointer for the same stamp.
 func (t *strictKinds) view(v *sealedview.View) *View { return t.views.Get(v) }
 
 func stampOf(v *sealedview.View) sealedview.Stamp { return v.Stamp }
@@ -145,7 +150,7 @@ func viewOf(v *sealedview.View) *View {
 	return view
 }
 
-// installed is the view that the membership goes by, or an empty one.
+// installed returns the membership service's current view, or an empty view.
 func (t *strictKinds) installed() *View {
 	if s := t.membership.Load(); s != nil {
 		if _, v := s.View(); v != nil {
@@ -155,7 +160,7 @@ func (t *strictKinds) installed() *View {
 	return new(View)
 }
 
-// membershipHost is what the membership tells its node.
+// membershipHost receives the membership service's callbacks for a node.
 type membershipHost struct {
 	*strictKinds
 
@@ -167,20 +172,20 @@ func (t membershipHost) Installed(self string, v *sealedview.View) {
 	n, view := t.node, t.view(v)
 	me, _ := view.Member(self)
 	if n.rename(self) {
-		n.activations.anew() // what callers on this node had activated since it was out
+		n.activations.anew() // drop what local callers activated while the node was out of the view
 	}
 	n.reported.Store(report{view: view})
 	n.tasks.Go("show", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 		defer cancel()
 		if err := t.store.Show(ctx, me); err != nil && ctx.Err() == nil {
-			n.Logger().Warn("cluster: people may not see this member in the store for now", "error", err)
+			n.Logger().Warn("cluster: failed to list this member in the store; it may be missing from the store's UI "+
+				"for now", "error", err)
 		}
 	})
 }
 
-// rename gives the node the ID that it has as a member, and reports whether that is
-// another one.
+// rename sets the node's member ID and reports whether it changed.
 func (n *node) rename(id string) bool {
 	n.selfMu.Lock()
 	defer n.selfMu.Unlock()
@@ -193,28 +198,30 @@ func (n *node) rename(id string) bool {
 	return true
 }
 
-// Evicted implements membership.Host: all that this member has activated is dropped.
+// Evicted implements membership.Host. It drops all of this member's activations.
 func (t membershipHost) Evicted(_ string, v *sealedview.View) {
 	t.incarnation.Swap(&incarnation{strict: t.strictKinds, membership: t.membership.Load()}).over.Store(true)
 	t.node.activations.anew()
 	t.node.reported.Store(report{view: t.view(v)})
 }
 
-// Lapsed implements membership.Host: handlers are told to come to an end.
+// Lapsed implements membership.Host. It cancels the contexts of the running handlers of
+// strict kinds.
 func (t membershipHost) Lapsed() {
 	for _, a := range t.node.activations.strict() {
 		t.node.system.Suspend(t.node.here(a.id))
 	}
 }
 
-// Regained implements membership.Host: those go on who wait for the lease.
+// Regained implements membership.Host. It resumes the actors that were waiting for the
+// lease.
 func (t membershipHost) Regained() {
 	for _, pid := range t.held.Take() {
 		t.node.system.Resume(pid)
 	}
 }
 
-// count adds what the membership has to tell.
+// count adds the membership service's statistics to to.
 func (t *strictKinds) count(to *Stats) {
 	s := t.membership.Load()
 	if s == nil {

@@ -13,57 +13,58 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Kind is a promise of what a member can host: a name and how to make the
-// actors of that name.
+// A Kind is a type of virtual actor that a member can host. It consists of a name and the
+// [actor.Props] used to create its actors.
 type Kind struct {
 	Name  string
 	Props *actor.Props
-	// IdleTimeout deactivates an activation that has had nothing to do for so long:
-	// no message, and nothing to go on with after a ReenterAfter; 0 means never.
+	// IdleTimeout is how long an activation may be idle before it is deactivated. An
+	// activation is idle when it has no messages and no pending continuations. Zero means
+	// no timeout.
 	IdleTimeout time.Duration
-	// MaxActive is how many activations a member keeps; one more deactivates
-	// the least recently used. 0 means any number.
+	// MaxActive limits the number of activations on each member. When another one has
+	// started, the least recently used is deactivated. Zero means no limit.
 	MaxActive int
-	// Consistency is how many activations of an identity there may be; the
-	// default is what the lookup keeps. It is the same on all members that
-	// host the kind: where the provider has a view store, Join fails with a
-	// MixedKindError otherwise.
+	// Consistency selects the guarantee on duplicate activations. The default depends on
+	// the lookup. It must be the same on every member that hosts the kind. If the
+	// provider has a view store, Join checks this and fails with a [MixedKindError].
 	Consistency Consistency
-	// Service describes what its virtual actors can do, if that is known: what package
-	// grain makes has it. Members compare it, and others can offer it.
+	// Service describes the methods of a typed grain, and is nil for other kinds. Package
+	// grain sets it. Members use it to detect incompatible versions, and the gateway uses
+	// it to expose the service.
 	Service protoreflect.ServiceDescriptor
 
-	background *func(ctx context.Context, c *Cluster) // a pointer, so that kinds can be compared
-	fault      error                                  // of its options
+	background *func(ctx context.Context, c *Cluster) // a pointer, so that Kind is comparable
+	fault      error                                  // errors from options
 }
 
-// Consistency says how many activations of one identity there may be at a time.
+// Consistency is a kind's guarantee about duplicate activations of an identity.
 type Consistency uint8
 
-// The consistencies of kinds.
+// The consistency levels.
 const (
-	// OfLookup is OneAtMost where the lookup's Locator is a Placer, as
-	// partition's is, and OneInTheEnd otherwise.
+	// OfLookup, the default, means [OneAtMost] if the lookup's [Locator] is a [Placer],
+	// as in package partition, and [OneInTheEnd] otherwise.
 	OfLookup Consistency = iota
-	// OneAtMost is never two, whatever crashes, pauses or loses its network:
-	// messages wait while the member that hosts the identity has no lease.
-	// Join refuses it where the lookup cannot keep it.
+	// OneAtMost makes a kind strict: an identity never has two activations, even during
+	// crashes, pauses and network partitions. Messages wait while the identity's host has
+	// no lease. Join fails if the lookup cannot provide this guarantee.
 	OneAtMost
-	// OneInTheEnd may be two for a while, until the members agree on where it
-	// lives; no message waits for a lease.
+	// OneInTheEnd makes a kind eventual: an identity may have two activations until the
+	// members agree on its owner. Messages never wait for a lease.
 	OneInTheEnd
 )
 
-// KindOption sets one property of a Kind.
+// A KindOption configures a [Kind].
 type KindOption func(*Kind)
 
-// NewKind returns the kind of that name, whose actors are made from props. The
-// cluster sets actor.WithLifecycle and WithAfterStop itself, in place of what props have.
+// NewKind returns a kind with the given name whose actors are created from props. The
+// cluster overrides any [actor.WithLifecycle] and [actor.WithAfterStop] options in props.
 func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	k := Kind{Name: name, Props: props}
 	for _, opt := range opts {
 		if opt == nil {
-			k.fault = fmt.Errorf("cluster: kind %q has an option that is nil; leave it out", name)
+			k.fault = fmt.Errorf("cluster: kind %q has a nil option; remove it", name)
 			continue
 		}
 		opt(&k)
@@ -71,42 +72,45 @@ func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	return k
 }
 
-// WithIdleTimeout sets after how long an idle activation is deactivated; 0 means never.
+// WithIdleTimeout deactivates an activation once it has been idle for d. Zero, the
+// default, means no timeout.
 func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.IdleTimeout = d } }
 
-// WithMaxActive sets how many activations a member keeps; 0 means any number.
+// WithMaxActive limits each member to n activations of the kind by deactivating the least
+// recently used. Activations that are still starting or already stopping do not count.
+// Zero, the default, means no limit.
 func WithMaxActive(n int) KindOption { return func(k *Kind) { k.MaxActive = n } }
 
-// WithBackground has f run on each member that hosts the kind, from when it is up until it
-// leaves: ctx ends then, and Leave waits until f has returned.
+// WithBackground runs f in its own goroutine on each member that hosts the kind, once the
+// member is up. The context is canceled when the member leaves, and [Cluster.Leave] waits
+// for f to return.
 func WithBackground(f func(ctx context.Context, c *Cluster)) KindOption {
 	return func(k *Kind) { k.background = &f }
 }
 
-// Strict sets Kind.Consistency to OneAtMost.
+// Strict sets the kind's consistency to [OneAtMost].
 func Strict() KindOption { return func(k *Kind) { k.Consistency = OneAtMost } }
 
-// Eventual sets Kind.Consistency to OneInTheEnd.
+// Eventual sets the kind's consistency to [OneInTheEnd].
 func Eventual() KindOption { return func(k *Kind) { k.Consistency = OneInTheEnd } }
 
-// Refuse has Validate, and so Join, report err. It is for the options of other packages
-// that cannot do what they are asked to.
+// Refuse records a configuration error for [Kind.Validate], and therefore Join, to
+// report. It lets a [KindOption] defined in another package reject its arguments.
 func (k *Kind) Refuse(err error) { k.fault = errors.Join(k.fault, err) }
 
-// ID returns the identity of this kind with that name.
+// ID returns the [Identity] with this kind and the given name.
 func (k Kind) ID(identity string) Identity { return Identity{Kind: k.Name, Identity: identity} }
 
-// Validate reports everything that is wrong with k, or nil.
+// Validate returns all errors in k, joined, or nil if there are none.
 func (k Kind) Validate() error {
 	faults := []error{validateKind(k.Name), k.fault}
 	if k.Props == nil && k.Service != nil {
-		faults = append(faults, fmt.Errorf("cluster: kind %q has no function that makes its virtual actors;"+
-			" give its constructor one", k.Name))
+		faults = append(faults, fmt.Errorf("cluster: kind %q has no factory function; pass one to its constructor", k.Name))
 	} else if err := k.Props.Validate(); err != nil {
 		faults = append(faults, fmt.Errorf("cluster: kind %q has %w", k.Name, err))
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
-		faults = append(faults, fmt.Errorf("cluster: kind %q has a negative idle timeout or cap; 0 means none", k.Name))
+		faults = append(faults, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))
 	}
 	return errors.Join(faults...)
 }
@@ -116,9 +120,9 @@ func validateKind(name string) error {
 	case name == "":
 		return errors.New("cluster: a kind has no name; give it one, such as \"user\"")
 	case strings.Contains(name, "/"):
-		return fmt.Errorf("cluster: kind %q contains a slash, which separates kind and identity; use a name of one segment", name)
+		return fmt.Errorf("cluster: kind %q contains a slash, which separates kind and identity; use a name without one", name)
 	case !utf8.ValidString(name):
-		return fmt.Errorf("cluster: kind %q is not valid UTF-8; use a name that is", name)
+		return fmt.Errorf("cluster: kind %q is not valid UTF-8", name)
 	}
 	return nil
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
-// KindStats counts the requests that a node made to virtual actors of one kind.
+// KindStats counts the requests that a node has made to virtual actors of one kind.
 type KindStats struct {
-	Requests uint64  // calls of Request that have ended
-	Failures uint64  // of these that ended with an error, be it the virtual actor's own
-	Unknown  uint64  // of those after which nobody knows what became of the message
-	Latency  Latency // of all of these
+	Requests uint64  // completed requests
+	Failures uint64  // requests that returned an error, including the actor's own
+	Unknown  uint64  // failed requests whose outcome is unknown
+	Latency  Latency // latency of all completed requests
 }
 
-// KindStats returns the counts since New, by kind. Together under "" are the failures of
-// kinds to which no request has gone well yet, which may not exist, and all requests to
-// kinds after the first hundred.
+// KindStats returns the request counts by kind since the node was created. The key ""
+// collects failed requests to kinds that have never had a successful one, since those
+// kinds may not exist, and all requests to kinds beyond the first 100.
 func (c *Cluster) KindStats() map[string]KindStats {
 	stats := make(map[string]KindStats)
 	for kind, calls := range c.stats.calls.all() {
@@ -33,28 +33,30 @@ func (c *Cluster) KindStats() map[string]KindStats {
 	return stats
 }
 
-// mostKinds are told apart, as nobody watches more, and who mistypes them makes many.
+// mostKinds limits the number of kinds counted separately, which keeps the number of
+// metric series small.
 const mostKinds = 100
 
-// kindCalls counts the calls of each kind. The zero value has none. Its methods may be
-// called concurrently; they block only for a kind's first call.
+// kindCalls counts calls by kind. The zero value is ready to use. It is safe for
+// concurrent use, and takes a lock only for the first call of a kind.
 type kindCalls struct {
-	kinds atomic.Pointer[map[string]*callStats] // replaced whole
-	other callStats                             // under ""
+	kinds atomic.Pointer[map[string]*callStats] // copy-on-write
+	other callStats                             // reported under ""
 
-	mu sync.Mutex // held to replace kinds
+	mu sync.Mutex // held while replacing kinds
 }
 
-// known counts a call that took so long and ended well, without a look-up.
+// known counts a successful call that used a cached PID.
 func (k *kindCalls) known(kind string, took time.Duration) { k.of(kind, true).known(took) }
 
-// end counts a call that began then and ends now, with *err or nil: it is for defer.
+// end counts a call that started at began and ends now. It takes a pointer to the error
+// so that it can be deferred.
 func (k *kindCalls) end(kind string, began time.Time, err *error) {
 	k.of(kind, *err == nil).end(began, *err)
 }
 
-// of returns where kind is counted. If it is not yet, it gets a place of its own if there
-// is one, and if the call went well.
+// of returns the counters for kind. A new kind gets its own counters only if the call
+// succeeded and the limit has not been reached.
 func (k *kindCalls) of(kind string, well bool) *callStats {
 	if kinds := k.kinds.Load(); kinds != nil {
 		if s := (*kinds)[kind]; s != nil {
@@ -87,7 +89,7 @@ func (k *kindCalls) add(kind string) *callStats {
 	return s
 }
 
-// all returns what is counted, by kind.
+// all returns the counters by kind.
 func (k *kindCalls) all() map[string]*callStats {
 	all := map[string]*callStats{"": &k.other}
 	if kinds := k.kinds.Load(); kinds != nil {
@@ -96,20 +98,20 @@ func (k *kindCalls) all() map[string]*callStats {
 	return all
 }
 
-// callStats count calls that have ended. The zero value is empty. Its methods may be
-// called concurrently, and do not block.
+// callStats counts completed calls. The zero value is ready to use. It is safe for
+// concurrent use and never blocks.
 type callStats struct {
-	_ [64]byte // each call writes what follows, and reads what is before: they share no cache line
+	_ [64]byte // keeps the frequently written fields below off the cache line of the read-only data before them
 
 	failures, unknown atomic.Uint64
 	quick, took       tally.Durations
 }
 
-// known counts a call that took so long and ended well, without a look-up: so most
-// do, and this costs less than a counter of them beside end.
+// known counts a successful call that used a cached PID. This is the common case, and a
+// separate histogram is cheaper than updating an extra counter.
 func (c *callStats) known(took time.Duration) { c.quick.Add(took) }
 
-// end counts a call that began then and ends now, with err or nil.
+// end counts a call that started at began and ends now with err, which may be nil.
 func (c *callStats) end(began time.Time, err error) {
 	c.took.Add(time.Since(began))
 	if err == nil {
@@ -121,8 +123,8 @@ func (c *callStats) end(began time.Time, err error) {
 	}
 }
 
-// counts returns how long they took, how many known has counted, how many ended with
-// an error, and how many of these with an unknown outcome.
+// counts returns the latency histogram and the numbers of cached, failed and
+// unknown-outcome calls.
 func (c *callStats) counts() (took tally.Counts, known, failures, unknown uint64) {
 	quick := c.quick.Counts()
 	return c.took.Counts().And(quick), quick.Total(), c.failures.Load(), c.unknown.Load()

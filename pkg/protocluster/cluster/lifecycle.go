@@ -6,21 +6,21 @@ import (
 	"sync"
 )
 
-// lifecycle has one of Join, Connect, Leave and Close happen at a time, until nothing
-// more is to begin. Make it with newLifecycle. Its methods may be called concurrently.
+// lifecycle serializes Join, Connect, Leave and Close, and lets Close interrupt the
+// others. It is safe for concurrent use.
 type lifecycle struct {
-	turn chan struct{} // held by whoever has the turn
+	turn chan struct{} // semaphore held by the running operation
 
 	mu        sync.Mutex
 	over      bool
-	interrupt context.CancelCauseFunc // ends the context of who has the turn, or nil
+	interrupt context.CancelCauseFunc // cancels the running operation; nil if there is none
 }
 
 func newLifecycle() *lifecycle { return &lifecycle{turn: make(chan struct{}, 1)} }
 
-// begin waits for a turn until ctx ends; the error wraps the cause of that. The context
-// that it returns ends with ctx and with cutShort; release must be called. One that begins
-// after close has ended already, with ErrClosed.
+// begin waits until no other operation is running. If ctx is done first, the error wraps
+// its cause. The returned context is derived from ctx and is also canceled by cutShort.
+// After close, it is already canceled with ErrClosed. The caller must call release.
 func (l *lifecycle) begin(ctx context.Context) (_ context.Context, release func(), err error) {
 	select {
 	case l.turn <- struct{}{}:
@@ -28,7 +28,7 @@ func (l *lifecycle) begin(ctx context.Context) (_ context.Context, release func(
 		select {
 		case l.turn <- struct{}{}:
 		case <-ctx.Done():
-			return nil, nil, fmt.Errorf("cluster: another Join or Leave is under way: %w", context.Cause(ctx))
+			return nil, nil, fmt.Errorf("cluster: another Join or Leave is in progress: %w", context.Cause(ctx))
 		}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -47,15 +47,15 @@ func (l *lifecycle) begin(ctx context.Context) (_ context.Context, release func(
 	}, nil
 }
 
-// cutShort is close, and ends the context of who has the turn.
+// cutShort calls close and cancels the running operation.
 func (l *lifecycle) cutShort() {
 	if interrupt := l.close(); interrupt != nil {
 		interrupt(ErrClosed)
 	}
 }
 
-// close has turns begin interrupted from now on. It returns what interrupts the present
-// one, or nil.
+// close makes future operations start with a canceled context. It returns the function
+// that cancels the running operation, or nil.
 func (l *lifecycle) close() context.CancelCauseFunc {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -63,7 +63,7 @@ func (l *lifecycle) close() context.CancelCauseFunc {
 	return l.interrupt
 }
 
-// closed reports whether close or cutShort was called.
+// closed reports whether close or cutShort has been called.
 func (l *lifecycle) closed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

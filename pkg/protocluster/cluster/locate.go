@@ -10,19 +10,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// errClosed ends look-ups when the node leaves: nothing was executed.
+// errClosed fails lookups when the node leaves. The message has not been executed.
 var errClosed = fmt.Errorf("%w: %w", actor.ErrNotDelivered, ErrClosed)
 
-// known returns the PID of id's activation, if it is cached in the current view.
+// known returns the PID of id's activation if it is cached for the current view, or nil.
 func (n *node) known(id Identity) *actor.PID { return n.cache.Get(id, n.View().Epoch) }
 
-// near is known for calls that go there at once. It knows nothing where there are filters:
-// so nobody else pays for them.
+// near is like known, for the fast path. If the node has outgoing filters, it always
+// returns nil, so nodes without filters need no extra check.
 func (n *node) near(id Identity) *actor.PID { return n.front.Get(id, n.View().Epoch) }
 
-// locate returns the PID of id's activation, from the cache if it is known in
-// the current view; else where a direct request goes, if it may be one, or by a look-up
-// until then.
+// locate returns the PID of id's activation. It tries the cache first. On a miss, it
+// returns the destination of a direct request if one is allowed, and otherwise performs a
+// lookup with the given deadline.
 func (n *node) locate(ctx context.Context, until time.Time, id Identity, may bool) (pid *actor.PID, direct bool, err error) {
 	if pid := n.known(id); pid != nil {
 		n.stats.hits.Add(1)
@@ -56,15 +56,15 @@ func (n *node) locate(ctx context.Context, until time.Time, id Identity, may boo
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("cluster: %s: %w", id.text(), err)
 		if _, why := n.activations.failures.last(id); why != nil {
-			err = fmt.Errorf("%w, after it failed to start: %v", err, why) //nolint:errorlint // this try came to nothing for want of time
+			err = fmt.Errorf("%w; the last start failed: %v", err, why) //nolint:errorlint // this attempt failed because it timed out
 		}
 	}
 	return pid, false, err
 }
 
-// atOnce returns the activation of id if it belongs to this node, which it begins if need be.
-// It lets others run while that starts: mostly that is all, and the look-up needs no
-// goroutine. Else it returns nil, and the look-up waits for whatever is in the way.
+// atOnce returns the activation of id if this node owns it, creating it if necessary. It
+// yields while the activation starts, which is usually enough, so that the lookup needs
+// no goroutine. It returns nil if a full lookup is required.
 func (n *node) atOnce(ctx context.Context, id Identity) *activation {
 	asked := n.activations.asked(ctx)
 	if n.router == nil || n.client || !n.owns(id) || n.activations.mustWait(id) {
@@ -72,7 +72,7 @@ func (n *node) atOnce(ctx context.Context, id Identity) *activation {
 	}
 	a, ending, began, err := n.activations.claim(id, asked, nil)
 	if err != nil || ending {
-		return nil // the look-up says so, if it is still true
+		return nil // the full lookup reports the error if it persists
 	}
 	if began {
 		n.activations.spawn(a)
@@ -81,12 +81,12 @@ func (n *node) atOnce(ctx context.Context, id Identity) *activation {
 	return a
 }
 
-// outcome returns what came of the start of a; nothing if that is not over, or if a
-// belongs elsewhere by now.
+// outcome returns the result of starting a. Both results are nil if a is still starting
+// or has moved to another member.
 func (n *node) outcome(a *activation) (*actor.PID, error) {
 	epoch := n.View().Epoch
 	switch {
-	case !n.owns(a.id): // the Update that moved it may not have seen it
+	case !n.owns(a.id): // the Update that moved it may have missed this activation
 		n.Retain(n.owns)
 		return nil, nil
 	case !a.started.IsOpen():
@@ -98,13 +98,13 @@ func (n *node) outcome(a *activation) (*actor.PID, error) {
 	return a.pid, nil
 }
 
-// lookUpAfter is a look-up that waits for the start of a first. Without that it might find
-// that a has ended, and begin another.
+// lookUpAfter returns a lookup that first waits for a to start. Otherwise the lookup
+// could find that a has already failed, and start another activation.
 func (n *node) lookUpAfter(a *activation) singleflight.LookUp[sought] {
 	return func(ctx context.Context, s sought) (*actor.PID, error) {
 		if n.owns(a.id) {
 			if a.started.Wait(ctx) != nil {
-				return nil, errClosed // or nobody waits any more
+				return nil, errClosed // or all callers have given up
 			}
 			if pid, err := n.outcome(a); pid != nil || err != nil {
 				return pid, err
@@ -114,15 +114,16 @@ func (n *node) lookUpAfter(a *activation) singleflight.LookUp[sought] {
 	}
 }
 
-// sought is what a look-up is for. A handler's is its own: whoever starts the actor
-// has to know that it waits.
+// sought is the key under which lookups are shared. Lookups from different handlers are
+// not shared, because deadlock detection needs to know which handler is waiting.
 type sought struct {
 	id     Identity
 	behalf string    // see grains.Waiting
-	until  time.Time // the handler waits; zero without one
+	until  time.Time // the handler's deadline; zero outside a handler
 }
 
-// lookUp asks the locator. What it finds counts for the view in which it began.
+// lookUp calls the locator and caches the result under the epoch in which the lookup
+// began.
 func (n *node) lookUp(ctx context.Context, s sought) (*actor.PID, error) {
 	id, epoch := s.id, n.View().Epoch
 	within, cancel := timers.Bound(ctx, s.until)
@@ -130,12 +131,12 @@ func (n *node) lookUp(ctx context.Context, s sought) (*actor.PID, error) {
 	pid, err := n.locator.Locate(onBehalf(within, s.behalf), id)
 	switch {
 	case ctx.Err() != nil:
-		return nil, errClosed // or nobody waits any more
+		return nil, errClosed // or all callers have given up
 	case err != nil:
 		return nil, err
 	}
 	if _, member := n.View().At(pid.Address); !member {
-		return nil, fmt.Errorf("cluster: %s was found at %s, which is no member's address: %w",
+		return nil, fmt.Errorf("cluster: %s was located at %s, which is not a member's address: %w",
 			id.text(), pid.Address, actor.ErrNotDelivered)
 	}
 	n.cache.Put(id, pid, epoch)

@@ -6,66 +6,66 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// IdentityLookup decides where an identity lives. A value holds no state of a
-// node: what a node learns lives in the Locator that Bind returns.
+// An IdentityLookup decides which member hosts each identity. It holds no per-node state.
+// That belongs in the [Locator] that Bind returns for each node.
 type IdentityLookup interface {
 	Bind(host Host) (Locator, error)
 }
 
-// Locator finds or makes the activation of an identity for one node. All
-// methods but Close may be called concurrently.
+// A Locator finds or creates activations on behalf of one node. All methods except Close
+// must be safe for concurrent use.
 type Locator interface {
-	// Locate returns the PID of the identity's activation, activating it
-	// where it belongs if need be.
+	// Locate returns the PID of id's activation, first activating it on its owner if
+	// necessary.
 	Locate(ctx context.Context, id Identity) (*actor.PID, error)
-	// Serve answers another member's Host.Ask: it activates id here, or
-	// returns a *MovedError if id does not belong here.
+	// Serve handles a [Host.Ask] from another node. It activates id on this member, or
+	// returns a [*MovedError] if this member does not own id.
 	Serve(ctx context.Context, id Identity) (*actor.PID, error)
-	// Update tells of a new view, before requests are routed by it. It
-	// does not block.
+	// Update is called with each new view before any request is routed by it. It must not
+	// block.
 	Update(view *View)
-	// Close ends what Bind began; the activations are stopped by the host.
+	// Close releases the resources acquired by Bind. The host stops the activations.
 	Close(ctx context.Context) error
 }
 
-// Placer is what a Locator may also be, whose placement depends on the view
-// alone. The node then keeps kinds to one activation at most, unless they are
-// Eventual: it activates an identity only where Owner says, under a lease, and
-// once all who owned it before have let go. That takes a ViewStore.
+// Placer is an optional interface for a [Locator] whose placement depends only on the
+// view. It makes kinds strict unless they are marked [Eventual]: the node activates an
+// identity only if Owner selects it, it holds a lease, and all previous owners have
+// released the identity. The provider must be a [ViewStore].
 type Placer interface {
-	// Owner returns the member that hosts id in view, or false if none does.
-	// It is the same on every node, does not block, and may be called
-	// concurrently, also for views that have passed.
+	// Owner returns the member that owns id in view, or false if there is none. It must
+	// return the same result on every node, must not block, and must be safe for
+	// concurrent use. It is also called for past views.
 	Owner(view *View, id Identity) (Member, bool)
 }
 
-// Router is what a Locator may also be that knows, without asking anybody, where
-// it would Locate an identity. A first request then goes there at once, where the
-// Host activates the identity if its own Router says that it belongs there, and
-// neither Locate nor Serve is asked. Nor is Locate for what belongs to the node itself,
-// if that starts soon.
+// Router is an optional interface for a [Locator] that can compute an identity's owner
+// locally. A first request then goes straight to the owner, which activates the identity
+// if its own Router agrees. Neither Locate nor Serve is called for such a request. Locate
+// is also skipped for an identity that the calling node owns, provided that it starts
+// quickly.
 type Router interface {
-	// Route returns the member that id belongs to in the view of the last
-	// Update, or false if there is none. It does not block.
+	// Route returns the owner of id in the view last passed to Update, or false if there
+	// is none. It must not block.
 	Route(id Identity) (Member, bool)
 }
 
-// Host is what a Locator may do on its node. All methods may be called
-// concurrently.
+// A Host gives a [Locator] access to its node. It is safe for concurrent use.
 type Host interface {
 	Self() Member
 	View() *View
-	// Activate returns the one activation of id on this node, starting it
-	// if there is none, and returns once it has started, which waits for the
-	// end of one that another member had. Callers that come meanwhile share
-	// the outcome; after a failure the next start waits for a moment. If id moves
-	// away meanwhile, by the Router, the error is a *MovedError. An identity of a
-	// strict kind is activated if this member may; else the error is that or a
-	// *FencedError.
+	// Activate returns the PID of id's activation on this node, starting it if necessary.
+	// It first waits for any activation on a previous owner to stop, and returns once the
+	// new one has started. Concurrent callers share the result. After a failed start, the
+	// next one is delayed briefly.
+	//
+	// If the [Router] moves id to another member in the meantime, the error is a
+	// [*MovedError]. If id is of a strict kind and this member may not activate it, the
+	// error is a [*MovedError] or a [*FencedError].
 	Activate(ctx context.Context, id Identity) (*actor.PID, error)
-	// Ask has the Locator of another member Serve id.
+	// Ask calls [Locator.Serve] on another member.
 	Ask(ctx context.Context, member Member, id Identity) (*actor.PID, error)
-	// Retain deactivates every activation on this node for which keep is false:
-	// each finishes what is queued, then stops. It does not block.
+	// Retain deactivates the activations of eventual kinds for which keep returns false.
+	// Each handles its queued messages and then stops. Retain does not block.
 	Retain(keep func(Identity) bool)
 }

@@ -23,21 +23,21 @@ import (
 )
 
 const (
-	// leaveNotice bounds how long a leaving member waits until the others know
-	// of it.
+	// leaveNotice is how long a departing member waits for the others to acknowledge its
+	// departure.
 	leaveNotice = 2 * time.Second
-	// forwardFor is how long it then goes on handing on what was sent to it
-	// before they knew.
+	// forwardFor is how long it then keeps forwarding messages that were already in
+	// flight.
 	forwardFor = 100 * time.Millisecond
-	// refuseFor is how long it refuses what still comes once it is out of the view. After
-	// that it hangs up, and nobody would know what became of it.
+	// refuseFor is how long it keeps rejecting late messages after it has left the view.
+	// Once it has disconnected, their outcome would be unknown to their senders.
 	refuseFor = 50 * time.Millisecond
-	// mostPIDs is how many identities a node remembers the places of.
+	// mostPIDs is the capacity of the PID cache.
 	mostPIDs = 100_000
 )
 
-// node is one part that a Cluster takes, from Join or Connect to its end. It is
-// the Node of the provider and the Host of the locator.
+// node is the running state of a Cluster, from Join or Connect until it leaves. It
+// implements Node for the provider and Host for the locator.
 type node struct {
 	cluster  *Cluster
 	config   *Config
@@ -46,18 +46,18 @@ type node struct {
 	client   bool
 	remote   *remote.Remote
 	locator  Locator
-	router   Router // the locator, or nil
+	router   Router // the locator if it is a Router, otherwise nil
 	endpoint *actor.PID
 
-	selfMu   sync.Mutex // held to change the status in self
+	selfMu   sync.Mutex // held while modifying self
 	self     *latest.Value[Member]
 	reported *latest.Value[report]
 	strict   *strictKinds
-	forsaken atomic.Pointer[error] // why the provider reports no more; nil: it does
+	forsaken atomic.Pointer[error] // the provider's fatal error; nil while it is running
 
 	cache       *pidcache.Cache[Identity]
-	front       *pidcache.Cache[Identity] // the same, or without anything if there are outgoing filters
-	outgoing    CallFunc                  // nil: there are no filters
+	front       *pidcache.Cache[Identity] // cache for the fast path; always empty if there are outgoing filters
+	outgoing    CallFunc                  // nil if there are no outgoing filters
 	lookUps     *singleflight.Group[sought]
 	activations *activations
 	parking     *parking
@@ -69,10 +69,10 @@ type node struct {
 
 	misaddressed throttle // limits warnings about application messages sent to the endpoint
 
-	handedOver bool                  // it leaves in peace
-	calls      *background.Turnstile // requests, sends and look-ups of this node's user
-	announcing *background.Tasks     // the provider
-	tasks      *background.Tasks     // all others, beside parking.tasks
+	handedOver bool                  // the member is leaving gracefully
+	calls      *background.Turnstile // the application's requests, sends and lookups in flight
+	announcing *background.Tasks     // runs the provider
+	tasks      *background.Tasks     // all other tasks, except those of parking
 }
 
 func newNode(ctx context.Context, c *Cluster, client bool) *node {
@@ -94,7 +94,7 @@ func newNode(ctx context.Context, c *Cluster, client bool) *node {
 	return n
 }
 
-// start does what Join promises; after an error the caller calls stop.
+// start implements Join and Connect. If it fails, the caller must call stop.
 func (n *node) start(ctx context.Context) error {
 	if err := n.open(ctx); err != nil {
 		return err
@@ -108,9 +108,9 @@ func (n *node) start(ctx context.Context) error {
 	defer fail(nil)
 	n.announcing.Go("provider", func(ctx context.Context) {
 		if err := n.config.Provider.Run(ctx, n); err != nil {
-			err = fmt.Errorf("the provider gave up: %w", err)
+			err = fmt.Errorf("the provider failed: %w", err)
 			n.forsaken.Store(&err)
-			n.Logger().Error("cluster: the membership stays as it is", "cluster", n.config.Name, "error", err)
+			n.Logger().Error("cluster: membership updates stopped; restart this node", "cluster", n.config.Name, "error", err)
 			fail(err)
 		}
 	})
@@ -122,11 +122,11 @@ func (n *node) start(ctx context.Context) error {
 		}
 		met := make(chan struct{})
 		if n.tasks.Go("introduction", func(ctx context.Context) { n.introduce(ctx, met) }) == nil {
-			return nil // it is ending already
+			return nil // the node is already shutting down
 		}
 		select {
 		case <-met:
-		case <-ctx.Done(): // it knows members, which is all that was promised
+		case <-ctx.Done(): // a member is up, which is all that Connect guarantees
 		}
 		return nil
 	}
@@ -149,8 +149,8 @@ func (n *node) start(ctx context.Context) error {
 	return nil
 }
 
-// open checks the configuration, listens, and makes whatever does not depend on
-// the provider.
+// open validates the configuration, starts listening and sets up everything that does not
+// depend on the provider.
 func (n *node) open(ctx context.Context) (err error) {
 	c := n.config
 	faults := []error{c.Validate()}
@@ -182,7 +182,7 @@ func (n *node) open(ctx context.Context) (err error) {
 	n.self.Store(self)
 	switch n.locator, err = c.Lookup.Bind(n); {
 	case err != nil:
-		return fmt.Errorf("bind the lookup: %w", err)
+		return fmt.Errorf("bind the identity lookup: %w", err)
 	case n.locator == nil:
 		return fmt.Errorf("cluster: %T.Bind returned neither a Locator nor an error", c.Lookup)
 	}
@@ -196,14 +196,15 @@ func (n *node) open(ctx context.Context) (err error) {
 	return err
 }
 
-// awaitView waits for a view; if ctx ends first, the error says what was missing.
+// awaitView waits for a view that satisfies the predicate. If ctx is done first, the
+// error begins with missing.
 func (n *node) awaitView(ctx context.Context, missing string, is func(*View) bool) error {
 	for view := range n.cluster.Views(ctx) {
 		if is(view) {
 			return nil
 		}
 	}
-	err := fmt.Errorf("%s, the view has %d members: %w", missing, len(n.View().Members), context.Cause(ctx))
+	err := fmt.Errorf("%s (the view has %d members): %w", missing, len(n.View().Members), context.Cause(ctx))
 	err = n.strict.explain(err)
 	if why := n.reach.obstacle(); why != nil {
 		err = fmt.Errorf("%w; %w", err, why)
@@ -211,7 +212,8 @@ func (n *node) awaitView(ctx context.Context, missing string, is func(*View) boo
 	return err
 }
 
-// seen tells whether a view shows this member in one of those statuses.
+// seen returns a predicate that reports whether a view shows this member with one of the
+// given statuses.
 func (n *node) seen(statuses ...Status) func(*View) bool {
 	return func(v *View) bool {
 		m, ok := v.Member(n.Self().ID)
@@ -219,7 +221,7 @@ func (n *node) seen(statuses ...Status) func(*View) bool {
 	}
 }
 
-// become changes where this member stands, unless it is leaving.
+// become sets this member's status, unless it is already leaving.
 func (n *node) become(s Status) {
 	n.selfMu.Lock()
 	m := n.Self()
@@ -237,7 +239,7 @@ func (n *node) become(s Status) {
 	}
 }
 
-// handOver hands over what a member hosts, and finishes the work.
+// handOver hands off a member's identities and waits for work in progress to finish.
 func (n *node) handOver(ctx context.Context) error {
 	var errs []error
 	if !n.client {
@@ -248,14 +250,15 @@ func (n *node) handOver(ctx context.Context) error {
 	return errors.Join(append(errs, n.parking.tasks.Finish(ctx), n.calls.Finish(ctx))...)
 }
 
-// tellLeave tells that this member leaves, and waits until the others send it
-// nothing new. Who does not answer is probably gone as well.
+// tellLeave announces this member's departure and waits until the other members have
+// stopped routing messages to it. A member that does not reply is probably gone too, and
+// is ignored.
 func (n *node) tellLeave(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaveNotice)
 	defer cancel()
 	n.become(Leaving)
 	up := n.seen(Up, Joining)
-	err := n.awaitView(ctx, "the provider has not told of the leave", func(v *View) bool { return !up(v) })
+	err := n.awaitView(ctx, "the provider has not reported this member as leaving", func(v *View) bool { return !up(v) })
 	var answers []*actor.Future
 	for _, m := range n.View().Members {
 		if m.ID != n.Self().ID {
@@ -269,7 +272,7 @@ func (n *node) tellLeave(ctx context.Context) error {
 	return err
 }
 
-// stop ends all that start began; every step is taken.
+// stop undoes start. It performs every step even if an earlier one fails.
 func (n *node) stop(ctx context.Context) error {
 	errs := n.endWork(context.WithoutCancel(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
@@ -281,10 +284,10 @@ func (n *node) stop(ctx context.Context) error {
 		background.Sleep(ctx, refuseFor)
 	}
 	if n.remote != nil {
-		errs = append(errs, n.remote.Stop(ctx)) // what it still has to say is not heard from who is no member
+		errs = append(errs, n.remote.Stop(ctx)) // flush first, because peers disconnect from a member once it has withdrawn
 	}
 	errs = append(errs, n.announcing.Stop(ctx))
-	n.system.HandleMissing(grains.Prefix, nil) // after a failed Join the system goes on
+	n.system.HandleMissing(grains.Prefix, nil) // the system keeps running after a failed Join
 	n.system.HandleMissing(grains.Direct, nil)
 	if n.endpoint != nil {
 		errs = append(errs, n.system.StopAndWait(ctx, n.endpoint))
@@ -292,7 +295,8 @@ func (n *node) stop(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// endWork ends the work, and leaves a sealed view while leases still go on.
+// endWork stops the node's tasks. With sealed views it also leaves the view, while leases
+// can still be renewed.
 func (n *node) endWork(ctx context.Context) []error {
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
@@ -351,10 +355,10 @@ func (n *node) Retain(keep func(Identity) bool) {
 	n.stats.displaced.Add(uint64(n.activations.retain(keep)))
 }
 
-// mayDial keeps the node from being sent to addresses that are no member's.
+// mayDial is the dial filter. It prevents connections to addresses outside the view.
 func (n *node) mayDial(address string) error {
 	if !n.isMember(address) {
-		return fmt.Errorf("cluster: %s is no member's address in epoch %d of %q", address, n.View().Epoch, n.config.Name)
+		return fmt.Errorf("cluster: %s is not a member's address in epoch %d of %q", address, n.View().Epoch, n.config.Name)
 	}
 	return nil
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// parkingLimit is how many messages wait for an identity, beside those that an
-// activation gave back.
+// parkingLimit is the maximum number of parked messages per identity, not counting those
+// returned by an activation.
 const parkingLimit = 1024
 
-// parking keeps the messages for actors that have just ended, or that live
-// elsewhere by now, until they reach the identity's next activation.
+// parking buffers messages for actors that have just stopped or moved, and forwards them
+// to the identity's next activation.
 type parking struct {
 	*queues
 
@@ -29,25 +29,25 @@ func newParking(n *node, tasks *background.Tasks) *parking {
 	return p
 }
 
-// missing takes a message for an actor of this node that is not there.
+// missing parks a message addressed to a virtual actor that is not active on this node.
 func (p *parking) missing(grain string, e actor.Envelope) (taken bool) {
 	id, ok := parseGrain(grain)
 	if !ok {
 		return false
 	}
 	if _, pill := e.Message.(*actor.PoisonPill); pill {
-		return true // it is meant for the actor that has ended
+		return true // it was meant for the activation that has already stopped
 	}
 	p.node.cache.Remove(id, p.node.here(id))
 	if pause, why := p.node.activations.failures.last(id); pause > 0 && e.Sender.IsFuture() {
-		p.node.refuse(id, []actor.Envelope{e}, why) // whoever asks can wait better than here
+		p.node.refuse(id, []actor.Envelope{e}, why) // the caller can back off and retry by itself
 		return true
 	}
 	return p.add(id, e)
 }
 
-// requeue takes what an activation left behind; it goes ahead of what came
-// since.
+// requeue parks the messages that a stopped activation left unhandled, ahead of any that
+// arrived later.
 func (p *parking) requeue(id Identity, es []actor.Envelope, progress bool) {
 	back, many := nextHop(es, progress)
 	p.node.refuse(id, many, errTooManyHops)
@@ -56,7 +56,7 @@ func (p *parking) requeue(id Identity, es []actor.Envelope, progress bool) {
 	}
 }
 
-// deliver delivers the messages of id that wait.
+// deliver forwards the messages parked for id.
 func (p *parking) deliver(ctx context.Context, id Identity) {
 	_, err := p.node.call(ctx, id, func(pid *actor.PID) (any, error) {
 		for _, e := range p.take(id) {
@@ -69,8 +69,9 @@ func (p *parking) deliver(ctx context.Context, id Identity) {
 	}
 }
 
-// forward sends e to where id lives. An asker of another node is told to ask
-// again there, so that it knows what becomes of its request.
+// forward sends e to the activation at pid. A request from another node is not forwarded
+// to a third. It is rejected instead, so that the caller retries on the new host and can
+// track the outcome.
 func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 	n, here, made := p.node, p.node.system.Address(), hopsOf(e)
 	if pid.Address != here {
@@ -82,11 +83,11 @@ func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 	case pid.Address != here && e.Sender.IsFuture() && e.Sender.Address != here:
 		n.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.text(), pid.Address))
 	default:
-		_ = n.system.SendEnvelope(pid, withHops(e, made)) // what is refused there is told to whom it concerns
+		_ = n.system.SendEnvelope(pid, withHops(e, made)) // a rejection is reported to the sender
 	}
 }
 
-// refuse tells whoever should know that messages for id were not delivered.
+// refuse reports messages for id as not delivered, to their callers or as dead letters.
 func (n *node) refuse(id Identity, es []actor.Envelope, why error) {
 	if !errors.Is(why, actor.ErrNotDelivered) {
 		why = fmt.Errorf("%w: %w", actor.ErrNotDelivered, why)
@@ -96,23 +97,23 @@ func (n *node) refuse(id Identity, es []actor.Envelope, why error) {
 	}
 }
 
-// here is the PID that id has if it lives on this node.
+// here returns the PID that id has when it is active on this node.
 func (n *node) here(id Identity) *actor.PID { return actor.NewPID(n.system.Address(), id.grain()) }
 
-// A message that is handed on counts in its header how often, so that nodes whose views
-// differ do not do so for ever.
+// A forwarded message carries a hop count in its header, so that nodes with different
+// views cannot forward it forever.
 
 const (
-	// mostHops is how many nodes hand a message on, and how many activations that end
-	// before they served anything.
+	// mostHops limits how often a message is forwarded between nodes, or returned by an
+	// activation that stopped without handling anything.
 	mostHops   = 16
 	hopsHeader = "protocluster-hops"
 )
 
-// errTooManyHops is why a message with more than mostHops goes no further.
-var errTooManyHops = errors.New("cluster: handed on too often, or each activation ended before it served anything")
+// errTooManyHops is the error for a message that has exceeded mostHops.
+var errTooManyHops = errors.New("cluster: message forwarded too many times, or every activation stopped before handling a message")
 
-// hopsOf returns the hops of e; 0 if nothing that can be read says how many.
+// hopsOf returns the hop count of e, or 0 if it is missing or malformed.
 func hopsOf(e actor.Envelope) int {
 	if e.Meta == nil {
 		return 0
@@ -121,7 +122,7 @@ func hopsOf(e actor.Envelope) int {
 	return n
 }
 
-// withHops returns e with n hops. The Meta of e is not changed.
+// withHops returns e with its hop count set to n. It does not modify e.Meta.
 func withHops(e actor.Envelope, n int) actor.Envelope {
 	if hopsOf(e) == n {
 		return e
@@ -136,8 +137,8 @@ func withHops(e actor.Envelope, n int) actor.Envelope {
 	return e
 }
 
-// nextHop returns es with a hop more, or with none after progress, and those that then
-// have too many.
+// nextHop increments the hop counts of es, or resets them if the activation made
+// progress. It returns the messages that exceed the limit separately.
 func nextHop(es []actor.Envelope, progress bool) (next, many []actor.Envelope) {
 	next = es[:0]
 	for _, e := range es {

@@ -8,28 +8,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// ClusterConfig is Config.
+// ClusterConfig is Proto.Actor's name for [Config].
 type ClusterConfig = Config
 
-// ClusterIdentity is Identity.
+// ClusterIdentity is Proto.Actor's name for [Identity].
 type ClusterIdentity = Identity
 
-// NewClusterIdentity returns the identity of that kind and name.
+// NewClusterIdentity returns the [Identity] with the given kind and name.
 func NewClusterIdentity(kind, identity string) Identity { return Identity{kind, identity} }
 
-// WithClusterKind returns a copy of c that also hosts the kind of that name.
+// WithClusterKind returns a copy of c that also hosts the named kind.
 func (c *Config) WithClusterKind(name string, props *actor.Props) *Config {
 	return c.With(WithKinds(NewKind(name, props)))
 }
 
-// StartMember is Join, for 30 s at most; or for up to a minute and a half, if the members
-// that the cluster had are gone and may still live for all that is known.
+// StartMember calls [Cluster.Join] with a timeout of 30 seconds. The timeout extends to
+// about 90 seconds if all previous members are unresponsive and the node must wait before
+// it can replace them. A failure is logged as well as returned.
 func (c *Cluster) StartMember() error { return c.logStartFailure("StartMember", c.joinInTheEnd()) }
 
-// StartClient is Connect, for 30 s at most.
+// StartClient calls [Cluster.Connect] with a timeout of 30 seconds. A failure is logged
+// as well as returned.
 func (c *Cluster) StartClient() error { return c.logStartFailure("StartClient", patiently(c.Connect)) }
 
-// Shutdown is Leave, for 30 s at most, or, if it is not to be graceful, Close.
+// Shutdown calls [Cluster.Leave] with a timeout of 30 seconds if graceful is true, and
+// [Cluster.Close] otherwise.
 func (c *Cluster) Shutdown(graceful bool) error {
 	if !graceful {
 		return c.Close()
@@ -43,22 +46,23 @@ func patiently(do func(ctx context.Context) error) error {
 	return do(ctx)
 }
 
-// Root is the system, from which messages are sent.
+// Root returns the actor system, which takes the place of Proto.Actor's root context.
 func (c *Cluster) Root() *actor.System { return c.system.Root }
 
-// Get is Locate without an error: it returns nil if there is one, which it logs.
+// Get is like [Cluster.Locate], but logs any error and returns nil.
 func (c *Cluster) Get(kind, identity string) *actor.PID {
 	pid, err := c.Locate(context.Background(), NewClusterIdentity(kind, identity))
 	if err != nil {
-		c.system.Logger().Warn("cluster: get failed", "error", err)
+		c.system.Logger().Warn("cluster: Get failed", "error", err)
 	}
 	return pid
 }
 
-// RequestFuture is Request, with a future; 0 as time-out means Config.RequestTimeout. Requests
-// under way at once may arrive in any order: who needs one waits for each reply.
+// RequestFuture is like [Cluster.Request], but returns a future instead of blocking. A
+// timeout of zero means [Config.RequestTimeout]. Concurrent requests may arrive in any
+// order. To preserve order, wait for each reply before sending the next request.
 func (c *Cluster) RequestFuture(id Identity, message any, timeout time.Duration) *actor.Future {
-	f := c.system.NewFuture(0) // the request ends it in time, and knows better why
+	f := c.system.NewFuture(0) // the request times out by itself, with a more informative error
 	n, err := c.enter()
 	if err != nil {
 		f.Fail(err)

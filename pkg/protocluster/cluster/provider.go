@@ -7,40 +7,40 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Provider says who the members of a cluster are. A value holds no state of a
-// node: one may serve several nodes of a process at once.
+// A Provider discovers the members of a cluster. It holds no per-node state, so several
+// nodes in a process can share one.
 type Provider interface {
-	// Run announces node.Self until ctx ends, then withdraws it and returns
-	// nil. Meanwhile it reports every membership it learns of, the first
-	// including the node itself unless that is a client. Run returns an
-	// error only for what waiting does not mend.
+	// Run announces node.Self until ctx is done, then withdraws it and returns nil. In
+	// the meantime it calls node.Report with each change of membership. The first report
+	// must include the node itself, unless it is a client. Run must retry transient
+	// failures, and return an error only if waiting cannot help.
 	Run(ctx context.Context, node Node) error
 }
 
-// Checker is what a Provider may also be: Check finds the faults of its
-// configuration before anything is announced, all at once.
+// Checker is an optional interface for a [Provider]. Check is called before the node is
+// announced, and returns all errors in the provider's configuration.
 type Checker interface {
 	Check(ctx context.Context, network remote.Network) error
 }
 
-// Node is what a Provider sees of the node it serves. Its methods may be
-// called concurrently.
+// A Node gives a [Provider] access to the node that it serves. It is safe for concurrent
+// use.
 type Node interface {
-	// ClusterName is the name that only members of one cluster share.
+	// ClusterName returns the name of the cluster.
 	ClusterName() string
-	// Self is this node as it wants to be announced now.
+	// Self returns the member that the provider should currently announce.
 	Self() Member
-	// Client says that the node watches the membership without being in it.
+	// Client reports whether the node only watches the membership without joining it.
 	Client() bool
-	// Changed is closed when Self differs from what it was at the call.
+	// Changed returns a channel that is closed the next time Self changes.
 	Changed() <-chan struct{}
-	// Report replaces the membership as this node knows it. The provider
-	// does not modify members afterwards.
+	// Report replaces the node's list of members. The provider must not modify members
+	// afterward.
 	Report(members []Member)
-	// Network is what the node's own connections use.
+	// Network returns the network that the node uses for its own connections.
 	Network() remote.Network
 	Logger() *slog.Logger
-	// Strict says that the node keeps kinds to one activation, for which a
-	// ViewStore has to Keep it.
+	// Strict reports whether the node enforces single activation, which requires a
+	// [ViewStore] that calls [Keep].
 	Strict() bool
 }

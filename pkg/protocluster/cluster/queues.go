@@ -8,25 +8,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// queues keep messages for identities in order until one task for each identity has
-// delivered them. Make them with newQueues.
+// queues holds a FIFO queue of messages for each identity, and runs one task per queue to
+// drain it.
 type queues struct {
 	tasks *background.Tasks
 	empty func(ctx context.Context, id Identity)
 	limit int
 
 	mu      sync.Mutex
-	waiting map[Identity][]actor.Envelope // each has a task that empties it
+	waiting map[Identity][]actor.Envelope // each entry has a running task
 }
 
-// newQueues returns queues without messages. Whenever something waits for an identity,
-// one task calls empty until nothing does; empty should take what waits. A queue has
-// room for limit messages beside those that were put back.
+// newQueues returns an empty set of queues. While an identity has messages, a task
+// repeatedly calls empty, which should remove them with take. Each queue holds up to
+// limit messages, not counting those added by putBack.
 func newQueues(tasks *background.Tasks, limit int, empty func(ctx context.Context, id Identity)) *queues {
 	return &queues{tasks: tasks, empty: empty, limit: limit, waiting: make(map[Identity][]actor.Envelope)}
 }
 
-// add has e wait behind all others; false if there is no room, or no more tasks.
+// add appends e to the queue of id. It returns false if the queue is full or the tasks
+// have been stopped.
 func (q *queues) add(id Identity, e actor.Envelope) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -38,7 +39,8 @@ func (q *queues) add(id Identity, e actor.Envelope) bool {
 	return true
 }
 
-// putBack has es wait ahead of all others; false if there are no more tasks.
+// putBack inserts es at the front of the queue of id. It returns false if the tasks have
+// been stopped.
 func (q *queues) putBack(id Identity, es []actor.Envelope) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -49,7 +51,7 @@ func (q *queues) putBack(id Identity, es []actor.Envelope) bool {
 	return true
 }
 
-// take returns what waits for id, which waits no more.
+// take removes and returns the messages queued for id.
 func (q *queues) take(id Identity) []actor.Envelope {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -60,7 +62,7 @@ func (q *queues) take(id Identity) []actor.Envelope {
 	return es
 }
 
-// attend makes sure that a task empties the queue of id; q.mu is held.
+// attend ensures that a task is draining the queue of id. q.mu must be held.
 func (q *queues) attend(id Identity) bool {
 	if _, busy := q.waiting[id]; busy {
 		return true
@@ -76,7 +78,8 @@ func (q *queues) attend(id Identity) bool {
 	return true
 }
 
-// occupied reports whether something waits for id, or closes the queue.
+// occupied reports whether id has queued messages. If it has none, occupied deletes the
+// queue.
 func (q *queues) occupied(id Identity) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -14,26 +14,28 @@ import (
 )
 
 const (
-	// settling is how long others have to agree that they cannot dial a member
-	// before it believes them.
+	// settling is how long other members must consistently report that they cannot dial a
+	// member before it acts on that.
 	settling = 250 * time.Millisecond
-	// firstRest is how long a member that stepped aside stays there at least. It
-	// doubles each time, up to longestRest, unless the member was well for that long.
+	// firstRest is the minimum time for which an unreachable member steps aside. It
+	// doubles on each recurrence up to longestRest, and resets once the member has been
+	// healthy for that long.
 	firstRest   = 5 * time.Second
 	longestRest = 2 * time.Minute
-	// dialWithin is how long a member that leaves may take to be connected to.
+	// dialWithin is the time allowed for connecting to a departing member.
 	dialWithin = time.Second
-	// witnesses are how many members have to say whether they can dial a new one.
+	// witnesses is the number of members that are asked to dial a joining member.
 	witnesses = 3
 )
 
-// reachability is whether the others can dial this member, and what comes of it if not.
+// reachability monitors whether other members can dial this one, and reacts when they
+// cannot.
 type reachability struct{ node *node }
 
-// watch has a member that the others cannot dial step aside, so that what it hosts
-// goes to those who can be reached, and come back when it can be dialled. It may well
-// reach the others, and answer over the connections that are open; but whoever needs a
-// new one, such as a client, does not find what lives there.
+// watch makes this member step aside while the others cannot dial it, so that its
+// identities move to reachable members. Such a member may still work over outgoing and
+// established connections, but a node that needs a new connection, such as a new client,
+// could not reach its actors.
 func (r *reachability) watch(ctx context.Context) {
 	n := r.node
 	n.tasks.Go("redirect", r.redirect)
@@ -45,25 +47,25 @@ func (r *reachability) watch(ctx context.Context) {
 		if time.Since(back) > longestRest {
 			rest = firstRest
 		}
-		n.Logger().Warn("cluster: others cannot reach this member; until they can, its actors live elsewhere",
+		n.Logger().Warn("cluster: other members cannot reach this member; moving its actors elsewhere until they can",
 			"address", n.Self().Address, "cause", why)
 		r.stepAside(ctx)
 		if !background.Sleep(ctx, rest) {
 			return
 		}
-		_ = r.verdict(ctx, false) // which is nil now
+		_ = r.verdict(ctx, false) // always nil when waiting for recovery
 		if r.prove(ctx) != nil {
-			return // ctx has ended
+			return // ctx is done
 		}
 		r.stepBack()
 		back, rest = time.Now(), min(2*rest, longestRest)
-		n.Logger().Info("cluster: this member takes part again", "address", n.Self().Address)
+		n.Logger().Info("cluster: this member is reachable again and has resumed hosting actors", "address", n.Self().Address)
 	}
 }
 
-// redirect has messages that wait for a connection to a member that stepped aside go to
-// where their identities live now. In sealed views such a member looks as one does that
-// leaves, and that one can be dialled: so it is given the time.
+// redirect reroutes messages that are waiting for a connection to a member that has
+// stepped aside. In a sealed view, such a member is indistinguishable from a departing
+// one, which can still be dialed, so redirect allows time for the dial first.
 func (r *reachability) redirect(ctx context.Context) {
 	n := r.node
 	before := new(View)
@@ -81,7 +83,7 @@ func (r *reachability) redirect(ctx context.Context) {
 					return
 				}
 				if now, in := n.View().Member(m.ID); in && now.Status == Leaving {
-					n.remote.Redirect(m.Address, errors.New("the member leaves"))
+					n.remote.Redirect(m.Address, errors.New("the member is leaving"))
 				}
 			})
 		}
@@ -89,8 +91,9 @@ func (r *reachability) redirect(ctx context.Context) {
 	}
 }
 
-// verdict waits until the others say that they cannot dial this node, or can, and
-// returns why not. It returns nil when ctx ends.
+// verdict waits until the other members report that they cannot dial this node and
+// returns the reason. If against is false, it waits until they can. It returns nil when
+// ctx is done.
 func (r *reachability) verdict(ctx context.Context, against bool) error {
 	n := r.node
 	for ctx.Err() == nil {
@@ -110,9 +113,9 @@ func (r *reachability) verdict(ctx context.Context, against bool) error {
 	return nil
 }
 
-// stepAside has others host what this member does. Where there is a view store, it returns
-// once nothing is hosted here any more: until then the member stays in the view, so that
-// others wait for it. It is not done with handlers of strict kinds that never return.
+// stepAside hands this member's identities to other members. With a view store, the
+// member stays in the view until all of its activations have stopped, so that the new
+// owners wait for them. A strict handler that never returns therefore blocks stepAside.
 func (r *reachability) stepAside(ctx context.Context) {
 	n := r.node
 	n.become(Joining)
@@ -122,7 +125,7 @@ func (r *reachability) stepAside(ctx context.Context) {
 	}
 	s.StepAside()
 	if n.awaitView(ctx, "", func(v *View) bool { return !n.seen(Up, Joining)(v) }) != nil || !n.seen(Leaving)(n.View()) {
-		return // it has ended, or the others have given this member up
+		return // the node is stopping, or the others have already removed it
 	}
 	if !n.activations.displace(ctx) {
 		return
@@ -141,8 +144,8 @@ func (r *reachability) stepBack() {
 	n.become(Up)
 }
 
-// prove returns once another member has dialled this one, as all others will have to,
-// or there is no other. Where there is a view store, the members see to that.
+// prove waits until another member has successfully dialed this one, or there are no
+// other members. With a view store, the membership protocol performs this check instead.
 func (r *reachability) prove(ctx context.Context) error {
 	n := r.node
 	if n.strict.membership.Load() != nil {
@@ -157,13 +160,13 @@ func (r *reachability) prove(ctx context.Context) error {
 			last = err
 		}
 		if !background.Sleep(ctx, settling) {
-			return fmt.Errorf("the others would not reach this member: %w: %w", last, context.Cause(ctx))
+			return fmt.Errorf("other members cannot reach this member: %w: %w", last, context.Cause(ctx))
 		}
 	}
 }
 
-// proven asks some members, and is content with one that has dialled this one, or if
-// nobody answers: older versions do not.
+// proven asks a few members to dial this one. It succeeds if any of them does, or if none
+// answers, since older versions do not support the request.
 func (r *reachability) proven(ctx context.Context) error {
 	n := r.node
 	others := slices.DeleteFunc(slices.Clone(n.View().Members), func(m Member) bool { return m.ID == n.Self().ID || m.Status != Up })
@@ -193,7 +196,7 @@ func (r *reachability) proven(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
-// obstacle is what keeps this node and others from reaching each other, or nil.
+// obstacle returns the current connectivity problem between this node and others, or nil.
 func (r *reachability) obstacle() error {
 	n := r.node
 	if n.remote == nil {

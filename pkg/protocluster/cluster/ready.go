@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Self returns the member that this node is in its view. It is none, and the second
-// result false, before it has joined and after it has left, while others have gone
-// on without it, and if it is a client. Who comes back after that has another ID, as has
-// its System, so ask anew each time.
+// Self returns this node's entry in its own view. It returns false for a client, before
+// the node has joined, after it has left, and while it is removed from the cluster. A
+// removed member rejoins under a new ID, which also becomes the ID of its actor system,
+// so do not cache the result.
 func (c *Cluster) Self() (Member, bool) {
 	n := c.node.Load()
 	if n == nil {
@@ -20,14 +20,15 @@ func (c *Cluster) Self() (Member, bool) {
 	return n.View().Member(n.Self().ID)
 }
 
-// Ready returns nil while this node can do its part, and else an error that says in
-// words what is missing: what a readiness probe asks for. A member is ready while it
-// is up in its own view and, if it hosts strict kinds, has a lease; a client while it
-// knows a member that is up. Before Join and after Leave the error is ErrNotJoined or
-// ErrClosed. Ready neither blocks nor asks anybody.
+// Ready returns nil if the node can serve requests, and otherwise an error that explains
+// why not. It is intended for readiness probes, and never blocks or uses the network.
 //
-// It is no liveness probe: who is not ready will be again, by itself, unless the error is
-// an ErrStranded.
+// A member is ready if it is up in its own view and, if it hosts strict kinds, holds a
+// lease. A client is ready if at least one member is up. The error is [ErrNotJoined]
+// before the node has joined, and [ErrClosed] after it has left.
+//
+// Do not use every error from Ready as a liveness failure. A running node recovers by
+// itself unless the error matches [ErrStranded].
 func (c *Cluster) Ready() error {
 	switch n := c.node.Load(); {
 	case n != nil:
@@ -41,11 +42,11 @@ func (c *Cluster) Ready() error {
 	return ErrNotJoined
 }
 
-// lookAgain is how soon AwaitReady sees that there is a lease.
+// lookAgain is how often AwaitReady polls for a lease.
 const lookAgain = 100 * time.Millisecond
 
-// AwaitReady returns when Ready is nil. If ctx ends first or the node leaves, the
-// error says what was missing.
+// AwaitReady blocks until [Cluster.Ready] returns nil. If ctx is done or the node leaves
+// first, the error explains why the node is not ready.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
 	for {
 		_, changed := c.view.Load()
@@ -66,40 +67,40 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 	}
 }
 
-// unready is why the node cannot do its part at this instant.
+// unready returns the reason why the node is not ready, or nil.
 func (n *node) unready() error {
 	view := n.View()
 	me, in := view.Member(n.Self().ID)
 	switch why := n.forsaken.Load(); {
 	case why != nil:
-		return strandedError{fmt.Errorf("%w; start this node anew", *why)}
+		return strandedError{fmt.Errorf("%w; restart this node", *why)}
 	case n.client && !slices.ContainsFunc(view.Members, func(m Member) bool { return m.Status == Up }):
 		return n.because("no member is up")
 	case n.client:
 		return nil
 	case !in && n.strict.membership.Load() != nil && view.Epoch > 0:
-		return n.because("epoch %d goes without this member, which joins again", view.Epoch)
+		return n.because("this member was removed in epoch %d and is rejoining", view.Epoch)
 	case !in:
 		return n.because("this member has not joined yet")
 	case me.Status != Up:
 		return n.because("this member is %s", me.Status)
 	case !n.strict.leased():
-		return n.because("this member has no lease in epoch %d, so messages to strict kinds wait", view.Epoch)
+		return n.because("this member has no lease in epoch %d, so messages to strict kinds are waiting", view.Epoch)
 	}
 	return nil
 }
 
-// leased tells whether the strict kinds that this member hosts, if any, may act.
+// leased reports whether this member holds a lease or does not need one.
 func (t *strictKinds) leased() bool {
 	s := t.membership.Load()
 	return len(t.kinds) == 0 || s != nil && s.Serves()
 }
 
-// because adds what may be the reason: the view store, or the way to others.
+// because formats an error and appends any current view store or connectivity problem.
 func (n *node) because(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	if trouble := n.strict.trouble.Load(); trouble != nil {
-		err = fmt.Errorf("%w; the view store: %w", err, *trouble)
+		err = fmt.Errorf("%w; view store: %w", err, *trouble)
 	}
 	if why := n.reach.obstacle(); why != nil {
 		err = fmt.Errorf("%w; %w", err, why)

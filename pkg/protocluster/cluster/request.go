@@ -10,15 +10,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
 )
 
-// Request sends message to the virtual actor id and returns its reply of type
-// R. It lasts until ctx ends, for Config.RequestTimeout if ctx has no deadline.
+// Request sends message to the virtual actor id and returns its reply, which must be of
+// type R. It waits until ctx is done. If ctx has no deadline, the request times out after
+// [Config.RequestTimeout].
 //
-// What was definitely not executed is tried again meanwhile, wherever the
-// identity lives by then, also while nobody hosts its kind yet. Without an answer the error is a *RequestError; it Is
-// actor.ErrUnknownOutcome if the message may have been executed, which is not
-// tried again unless the call is Idempotent. The virtual actor's own error is
-// returned as it is. A virtual actor of this node gets message itself, not a copy: do
-// not modify it after that.
+// Until then, Request retries any transient failure that is known not to have executed
+// the message, following the identity if it has moved. It also retries while no member
+// hosts the kind yet.
+//
+// If no reply arrives, the error is a [*RequestError]. It matches
+// [actor.ErrUnknownOutcome] if the message may have been executed; such a request is
+// retried only if it is marked [Idempotent]. An error from the virtual actor itself is
+// returned as an [*actor.ReplyError].
+//
+// If the actor is on this node, it receives message itself rather than a copy, so the
+// caller must not modify message after calling Request.
 func Request[R any](ctx context.Context, c *Cluster, id Identity, message any, opts ...CallOption) (R, error) {
 	reply, err := c.request(ctx, nil, id, message, opts)
 	r, ok := reply.(R)
@@ -28,19 +34,22 @@ func Request[R any](ctx context.Context, c *Cluster, id Identity, message any, o
 	return r, err
 }
 
-// wrongReply is apart from Request, which has what it takes on no caller's stack.
+// wrongReply returns the error for a reply of an unexpected type. It is a separate
+// function so that formatting the error adds nothing to Request's stack frame.
 func wrongReply(id Identity, message, reply any, want reflect.Type) error {
 	return fmt.Errorf("cluster: %s replied to %T with %T, want %v", id.text(), message, reply, want)
 }
 
-// Request is the function Request for replies of any type.
+// Request is like the package-level [Request], but accepts a reply of any type.
 func (c *Cluster) Request(ctx context.Context, id Identity, message any, opts ...CallOption) (any, error) {
 	return c.request(ctx, nil, id, message, opts)
 }
 
-// request is Request, which has entered n, or is to enter. While it is known where id
-// lives, nothing is on the stack that only another try needs: the stacks of many
-// callers do not fit a processor's cache.
+// request implements Request. If the caller has already called c.enter, n is the node it
+// returned. Otherwise n is nil, and c.enter is called here.
+//
+// The fast path, where the PID of id is cached, keeps no retry state on the stack. With
+// many concurrent callers, their stacks would not fit in the CPU cache.
 func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any, opts []CallOption) (reply any, err error) {
 	if len(opts) > 0 {
 		return c.do(ctx, n, newCall(ctx, id, message, opts))
@@ -50,7 +59,7 @@ func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any
 			return nil, err
 		}
 	}
-	began := n.activations.began.Add(time.Since(n.activations.began)) // time.Now looks at two clocks
+	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	pid := n.near(id)
 	if pid != nil {
@@ -63,27 +72,30 @@ func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any
 	return n.again(ctx, id, message, began, pid, err)
 }
 
-// again is where request goes on after a try with pid that came to err, unless pid is nil.
+// again is the slow path of request. If pid is not nil, a first attempt was sent to pid
+// and failed with err.
 func (n *node) again(ctx context.Context, id Identity, message any, began time.Time, pid *actor.PID, err error) (any, error) {
 	return n.throughFilters(ctx, &Call{ID: id, Message: message}, began, pid, err)
 }
 
-// until is when a call ends that began then; zero if ctx sees to that.
+// until returns the default deadline for a call that started at began, or the zero time
+// if ctx has a deadline of its own.
 func (n *node) until(ctx context.Context, began time.Time) time.Time {
 	return timers.Unless(ctx, began.Add(n.config.requestTimeout()))
 }
 
-// Send sends message to the virtual actor id and returns nil once it was handed
-// to the actor or to the connection to its node. Until then it is tried again
-// as with Request. What is lost after that is lost.
+// Send sends message to the virtual actor id without waiting for a reply. It returns nil
+// once the message has been handed to the actor or to the connection to the actor's node.
+// Up to that point, Send retries in the same way as [Request]. A message that is lost
+// after that point is not resent.
 func (c *Cluster) Send(ctx context.Context, id Identity, message any) error {
 	_, err := c.Do(ctx, &Call{ID: id, Message: message, OneWay: true})
 	return err
 }
 
-// Locate returns the PID of the activation of id, activating it where it belongs
-// if need be. The PID is good until the activation ends or moves: prefer Send
-// and Request, which find out.
+// Locate returns the PID of id's activation, first activating it on its owner if
+// necessary. The PID is valid only until the activation stops or moves. Prefer
+// [Cluster.Send] and [Request], which detect a stale PID.
 func (c *Cluster) Locate(ctx context.Context, id Identity) (*actor.PID, error) {
 	pid, err := c.call(ctx, id, func(pid *actor.PID) (any, error) { return pid, nil })
 	found, _ := pid.(*actor.PID)
@@ -99,7 +111,7 @@ func (c *Cluster) call(ctx context.Context, id Identity, deliver func(pid *actor
 	return n.call(ctx, id, deliver)
 }
 
-// call finds id and delivers to it.
+// call locates id and calls deliver with its PID.
 func (n *node) call(ctx context.Context, id Identity, deliver func(pid *actor.PID) (any, error)) (any, error) {
 	return newDelivery(ctx, n, &Call{ID: id}, time.Now()).deliver(ctx, deliver)
 }

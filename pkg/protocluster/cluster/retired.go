@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// retired are the members that have told this node that they leave. A provider may say so
-// later, and before that even that they are up, if they were so for a moment only. The zero
-// value is ready; its methods may be called concurrently.
+// retired is the set of members that have announced their departure directly to this
+// node. The provider may report the departure later, and may even report a short-lived
+// member as up after its announcement. The zero value is ready to use, and it is safe for
+// concurrent use.
 type retired struct {
 	mu  sync.Mutex
 	all map[departure]time.Time // when each was announced
@@ -20,7 +21,7 @@ type retired struct {
 // came from that member's own address.
 type departure struct{ id, from string }
 
-// retiredFor is how long it is remembered. By then providers have told it as well.
+// retiredFor is how long an announcement is kept. Providers have caught up by then.
 const retiredFor = time.Minute
 
 func (r *retired) add(d departure) {
@@ -33,7 +34,8 @@ func (r *retired) add(d departure) {
 	r.all[d] = time.Now()
 }
 
-// mark returns the members of a report, of whom those are leaving who have said so.
+// mark returns members with the status Leaving set on those that have announced their
+// departure.
 func (r *retired) mark(members []Member) []Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,8 +51,8 @@ func (r *retired) mark(members []Member) []Member {
 	return members
 }
 
-// retire returns when this node sends nothing new to a member that leaves, and what it has sent
-// is on its way, or ctx ends.
+// retire records a member's departure. It returns once this node has stopped routing
+// messages to that member and has flushed those already sent, or when ctx is done.
 func (n *node) retire(ctx context.Context, id, from string) {
 	n.retired.add(departure{id, from})
 	n.absences.lookAgain()

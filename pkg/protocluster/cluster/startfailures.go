@@ -12,33 +12,34 @@ import (
 
 const (
 	firstStartPause   = 10 * time.Millisecond
-	longestStartPause = time.Second // between two tries; twice that after a try, what failed before is forgotten
+	longestStartPause = time.Second // maximum backoff; a record expires twice this long after its backoff ends
 
 	// maxStartFailures bounds the records, since callers can invent identities
 	// faster than records expire. Dropping a record only allows an earlier retry.
 	maxStartFailures = 10_000
 )
 
-// startFailures space the starts of activations that have just failed, however many ask
-// for them. The zero value has none. Its methods may be called concurrently.
+// startFailures applies a backoff to identities that have recently failed to start,
+// shared by all callers. The zero value is ready to use, and it is safe for concurrent
+// use.
 type startFailures struct {
-	count atomic.Uint64 // of all of them; those is empty before the first
+	count atomic.Uint64 // total number of failures; lets readers skip the lock while it is 0
 
 	mu    sync.Mutex
 	those map[Identity]startFailure
-	sweep int // the size at which those that are over are dropped
+	sweep int // map size at which expired records are next removed
 }
 
 type startFailure struct {
 	times  int
-	until  time.Time // nothing is tried
+	until  time.Time // end of the backoff
 	why    error
-	number uint64 // it is the node's how many-th
+	number uint64 // sequence number of the failure on this node
 }
 
 func (s *startFailure) over(now time.Time) bool { return now.Sub(s.until) > 2*longestStartPause }
 
-// add notes that id has failed.
+// add records a failed start of id.
 func (s *startFailures) add(id Identity, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,11 +66,12 @@ func (s *startFailures) add(id Identity, why error) {
 	s.count.Store(last.number)
 }
 
-// now is what since takes later. It is not 0.
+// now returns a mark to pass to since. A mark is never 0.
 func (s *startFailures) now() uint64 { return s.count.Load() + 1 }
 
-// since returns why id could not start after now returned asked; nil if that did not
-// happen. Whoever waits since then is to learn it, and not to have it tried again.
+// since returns the error of a start of id that failed after the given mark was taken, or
+// nil if there was none. A caller that was already waiting then gets that error instead
+// of triggering another start.
 func (s *startFailures) since(id Identity, asked uint64) error {
 	if s.now() == asked {
 		return nil
@@ -77,14 +79,14 @@ func (s *startFailures) since(id Identity, asked uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := s.those[id]
-	if last.number < asked || last.why == errInVain || last.over(time.Now()) { //nolint:errorlint // it is not wrapped
+	if last.number < asked || last.why == errInVain || last.over(time.Now()) { //nolint:errorlint // the error is never wrapped
 		return nil
 	}
 	return last.why
 }
 
-// last returns how long id is not to be tried, and why it failed last; nil if that was
-// long ago.
+// last returns the remaining backoff for id and its most recent start error. The error is
+// nil if there was no recent failure.
 func (s *startFailures) last(id Identity) (pause time.Duration, why error) {
 	if s.count.Load() == 0 {
 		return 0, nil
@@ -98,8 +100,8 @@ func (s *startFailures) last(id Identity) (pause time.Duration, why error) {
 	return max(0, last.until.Sub(now)), last.why
 }
 
-// wait returns nil when id may be tried. It returns why it failed last if it has been
-// tried since now returned asked, or if ctx ends before.
+// wait waits for the backoff of id to end. It returns the last start error if a start has
+// failed since the given mark, or if ctx would be done first.
 func (s *startFailures) wait(ctx context.Context, id Identity, asked uint64) error {
 	if why := s.since(id, asked); why != nil {
 		return why
@@ -117,7 +119,7 @@ func (s *startFailures) wait(ctx context.Context, id Identity, asked uint64) err
 	return nil
 }
 
-// len is how many it remembers.
+// len returns the number of records.
 func (s *startFailures) len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,45 +7,45 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
-// Stats counts what a node did since New.
+// Stats holds a node's counters, accumulated since it was created.
 type Stats struct {
-	Requests    uint64  // calls of Request that have ended
-	Failures    uint64  // of these that ended with an error, be it the virtual actor's own
-	Unknown     uint64  // of those after which nobody knows what became of the message
-	Latency     Latency // of all of these
-	Retries     uint64  // tries after the first, of requests, sends and look-ups
-	CacheHits   uint64  // look-ups that the cache of PIDs was enough for; a Request's counts once that has ended
+	Requests    uint64  // completed requests
+	Failures    uint64  // requests that returned an error, including the actor's own
+	Unknown     uint64  // failed requests whose outcome is unknown
+	Latency     Latency // latency of all completed requests
+	Retries     uint64  // retried attempts of requests, sends and lookups
+	CacheHits   uint64  // lookups served from the PID cache; a request is counted when it completes
 	CacheMisses uint64
-	Activations uint64 // begun on this node
-	Displaced   uint64 // ended because placement gave them to another member; until then eventual ones may have had a duplicate there
+	Activations uint64 // activations started on this node
+	Displaced   uint64 // activations ended because their identity moved; eventual ones may have had a duplicate until then
 
-	// With a view store, on a member:
-	Lapses      uint64        // times that the lease ended in a view: messages of strict kinds waited
-	Evictions   uint64        // views that did without this member, which had not left
-	Barred      time.Time     // until when it was last kept from joining again, voted out more than once within minutes; zero: never
-	Violations  uint64        // of the protocol's invariants: a bug, or a clock that is off by more than 1 %
-	StoreErrors uint64        // calls to the store that failed
-	StoreWrites uint64        // that this member made
-	StoreAge    time.Duration // of the newest evidence that the store shows the view; negative: none
-	StoreOut    time.Time     // since when the store has not answered; zero: it does
-	Lease       time.Duration // what is left of the lease, unless it is renewed; 0: there is none
+	// The remaining fields are set only on a member whose provider has a view store.
+	Lapses      uint64        // times the lease expired, making messages to strict kinds wait
+	Evictions   uint64        // times this member was removed from the cluster without having left
+	Barred      time.Time     // end of the latest ban on rejoining, imposed after repeated removals; zero if never banned
+	Violations  uint64        // protocol invariant violations, caused by a bug or a clock rate off by more than 1%
+	StoreErrors uint64        // failed calls to the store
+	StoreWrites uint64        // writes to the store by this member
+	StoreAge    time.Duration // time since the store was last seen to hold the view; negative if never
+	StoreOut    time.Time     // when the store stopped responding; zero if it is responding
+	Lease       time.Duration // time left on the lease; 0 if there is none
 }
 
-// Latency counts durations by size:
+// Latency is a histogram of durations. It has these methods:
 //
-//	Total() uint64                    // how many there are
-//	Quantile(q float64) time.Duration // what the part q of them did not exceed; 0 if there are none
-//	Since(before Latency) Latency     // those that came after an earlier Latency
-//	And(more Latency) Latency         // those of both
+//	Total() uint64                    // number of samples
+//	Quantile(q float64) time.Duration // approximate q-quantile; 0 if empty
+//	Since(before Latency) Latency     // samples added since an earlier snapshot
+//	And(more Latency) Latency         // sum of two histograms
 type Latency = tally.Counts
 
 type counters struct {
 	retries, hits, misses, activations, displaced atomic.Uint64
 
-	calls kindCalls // of Request; each that the PID in the cache was enough for is a hit as well
+	calls kindCalls // requests; each one on the fast path also counts as a cache hit
 }
 
-// Stats returns the counts so far.
+// Stats returns a snapshot of the node's counters.
 func (c *Cluster) Stats() Stats {
 	s := &c.stats
 	stats := Stats{

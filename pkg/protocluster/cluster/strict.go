@@ -14,22 +14,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// strictKinds keep what a node hosts to one activation of an identity: they go by sealed
-// views, in which package membership keeps the node, and by the lease that comes with
-// them. With a view store, nodes without strict kinds go by its views as well.
+// strictKinds enforces the single-activation guarantee on a node. It relies on sealed
+// views, which are views committed to the view store, and on the leases granted in them.
+// Package membership maintains both. A node with a view store uses sealed views even if
+// it hosts no strict kinds.
 type strictKinds struct {
 	node        *node
-	placer      Placer   // nil: no kind is strict
-	kinds       []string // that are
+	placer      Placer   // nil if the lookup does not support strict kinds
+	kinds       []string // names of the strict kinds
 	service     *membership.Service
-	membership  atomic.Pointer[membership.Membership] // nil before Keep
-	incarnation atomic.Pointer[incarnation]           // the present one, likewise
+	membership  atomic.Pointer[membership.Membership] // nil until Keep is called
+	incarnation atomic.Pointer[incarnation]           // the current incarnation; nil until Keep is called
 	tokens      atomic.Uint64
 	handovers   *handovers
-	trouble     atomic.Pointer[error] // with the store, at present
+	trouble     atomic.Pointer[error] // the current store error, or nil
 
 	views *memo.Memo[*sealedview.View, sealedview.Stamp, *View]
-	held  mpsc.List[*actor.PID] // actors whose next message waits for the lease
+	held  mpsc.List[*actor.PID] // actors that are waiting for the lease
 }
 
 func newStrictKinds(n *node) *strictKinds {
@@ -38,8 +39,8 @@ func newStrictKinds(n *node) *strictKinds {
 	return t
 }
 
-// endAll ends what is left of the strict kinds, for a moment at most: what
-// it hosted then goes to others at once.
+// endAll stops the remaining strict activations, waiting at most a second, so that other
+// members can take them over immediately.
 func (t *strictKinds) endAll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -47,7 +48,7 @@ func (t *strictKinds) endAll(ctx context.Context) {
 	t.node.activations.displace(ctx)
 }
 
-// owner tells package sealedview whom views assign id to.
+// owner returns a function that gives the ID of id's owner in a sealed view.
 func (t *strictKinds) owner(id Identity) func(*sealedview.View) string {
 	return func(v *sealedview.View) string {
 		m, _ := t.placer.Owner(t.view(v), id)
@@ -55,14 +56,14 @@ func (t *strictKinds) owner(id Identity) func(*sealedview.View) string {
 	}
 }
 
-// gone reports whether view gives id to another member, or to none.
+// gone reports whether view does not assign id to this member.
 func (t *strictKinds) gone(view *View, id Identity) bool {
 	owner, _ := t.placer.Owner(view, id)
 	return owner.ID != t.node.Self().ID
 }
 
-// claim begins the activation of id by hold, or says why it may not begin now.
-// No view is installed while hold runs, so it must not block.
+// claim calls hold to register an activation of id, or returns why this member may not
+// activate it now. No view can be installed while hold runs, so hold must not block.
 func (t *strictKinds) claim(id Identity, answers []membership.Answer, hold func(of *incarnation, token actor.Token)) error {
 	s := t.membership.Load()
 	if s == nil {
@@ -81,32 +82,34 @@ func (t *strictKinds) claim(id Identity, answers []membership.Answer, hold func(
 	return &FencedError{ID: id, Member: t.node.Self(), Epoch: c.Epoch, Owing: c.Owing, claim: c}
 }
 
-// incarnation is the time for which a node is one and the same member; after an eviction
-// it joins as another. It is the guard of all that this member has activated: one place in
-// memory, which is at hand.
+// incarnation is the period during which a node has one member ID. A node that is removed
+// from the cluster rejoins as a new incarnation. All strict activations of an incarnation
+// share it as their guard, so the check before each message reads memory that is likely
+// to be cached.
 type incarnation struct {
 	strict     *strictKinds
 	membership *membership.Membership
-	over       atomic.Bool // the member was evicted; set before the node is another
+	over       atomic.Bool // the member was removed; set before the node gets its new ID
 }
 
-// serves reports whether activations of this incarnation may act now.
+// serves reports whether this incarnation's activations may handle messages now.
 func (i *incarnation) serves() bool { return i.membership.Serves() && !i.over.Load() }
 
-// Admit implements actor.Guard. After a no the actor is resumed as soon as there is
-// a lease again.
+// Admit implements actor.Guard. An actor that is not admitted is resumed when the lease
+// is regained.
 func (i *incarnation) Admit(self *actor.PID) bool {
 	if i.serves() {
 		return true
 	}
 	i.strict.held.Push(self)
-	if i.serves() { // again: Regained may have looked before
+	if i.serves() { // check again, in case Regained ran before the Push
 		i.strict.node.system.Resume(self)
 	}
 	return false
 }
 
-// applyConsistency gives strict kinds their rules, or says why this node cannot keep them.
+// applyConsistency determines which kinds are strict. It returns an error if the lookup
+// or the provider cannot support them.
 func (n *node) applyConsistency() error {
 	placer, _ := n.locator.(Placer)
 	n.strict.placer = placer
@@ -116,15 +119,17 @@ func (n *node) applyConsistency() error {
 		switch {
 		case placer == nil && k.Consistency == OneAtMost:
 			faults = append(faults, fmt.Errorf(
-				"cluster: kind %q is Strict, which %T cannot keep; use partition.New() as the lookup", name, n.config.Lookup))
+				"cluster: kind %q is Strict, but %T cannot guarantee a single activation; use partition.New() as the "+
+					"lookup", name, n.config.Lookup))
 		case placer != nil && k.Consistency != OneInTheEnd:
 			k.strict = true
 			n.strict.kinds = append(n.strict.kinds, name)
 		}
 	}
 	if placer != nil && !stores {
-		faults = append(faults, fmt.Errorf("cluster: %T keeps identities to one activation, which takes a provider with a view store,"+
-			" such as consul.New() or test.NewTestProvider(agent); %T only observes the members; or use disthash.New()",
+		faults = append(faults, fmt.Errorf("cluster: %T guarantees a single activation, which requires a provider with "+
+			"a view store, such as consul.New() or test.NewTestProvider(agent), but %T has none; change the "+
+			"provider or use disthash.New()",
 			n.config.Lookup, n.config.Provider))
 	}
 	return errors.Join(faults...)

@@ -16,31 +16,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gossip"
 )
 
-// An eventual kind's activation waits until the one before has ended, and so saved,
-// where that lives and can be asked: on members that had the identity in the view
-// before. One that takes too long is dropped, so that it does not save old state over
-// that of the next. For strict kinds handover.go sees to that, and to more.
+// This file implements the handoff of eventual kinds. A new activation waits until the
+// previous one has stopped, and therefore saved its state, provided that the previous
+// owner is still reachable. A previous activation that takes too long is dropped, so that
+// it cannot overwrite newer state. Strict kinds have a stronger protocol; see handoff.go.
 
 const (
-	releaseTimeout = time.Second        // how long a member takes at most to say that it is busy yet
-	answerTimeout  = 2 * releaseTimeout // who has not answered by then cannot be asked
+	releaseTimeout = time.Second        // how long a member waits before replying that it is still busy
+	answerTimeout  = 2 * releaseTimeout // a member that has not replied by then counts as unreachable
 
-	// endTimeout is how long a member that has taken identities over lets those end their
-	// activations who had them before, and can be asked.
+	// endTimeout is how long a new owner lets reachable previous owners end their
+	// activations gracefully.
 	endTimeout = 10 * time.Second
-	// askFormers is how long it asks them at all.
+	// askFormers is how long it keeps asking them before it gives up.
 	askFormers = 4 * endTimeout
 )
 
-// succession is what this node takes over from others, and others from it, of the
-// eventual kinds.
+// succession handles both sides of the handoff of eventual kinds.
 type succession struct {
 	node    *node
-	formers formerOwners // may have activations of what is this member's by now
+	formers formerOwners // members that may still host identities that this member now owns
 }
 
-// prepare notes from whom what a view that is about to be installed gives to this
-// member: from all others when it is up itself, and from each that leaves or steps aside.
+// prepare records which members this one takes identities from in view, which is about to
+// be installed. These are all other members if this one is coming up, and otherwise those
+// that are leaving or stepping aside.
 func (s *succession) prepare(view *View) {
 	n := s.node
 	old, self := n.View(), n.Self().ID
@@ -52,7 +52,8 @@ func (s *succession) prepare(view *View) {
 	var from []Member
 	for _, m := range view.Members {
 		before, _ := old.Member(m.ID)
-		gives := m.Status == Leaving && before.Status != Leaving || m.Status == Joining && before.Status == Up // it steps aside
+		// stepping aside
+		gives := m.Status == Leaving && before.Status != Leaving || m.Status == Joining && before.Status == Up
 		if gives || is.Status == Up && was.Status != Up {
 			from = append(from, m)
 		}
@@ -61,9 +62,9 @@ func (s *succession) prepare(view *View) {
 	s.takeOver(from)
 }
 
-// takeOver has activations wait for those of these members, until they have none left
-// that is this member's. Without an eventual kind here there are none, and nobody is asked:
-// that would take a connection to each.
+// takeOver makes new activations wait for the given members, until those have released
+// everything that this member now owns. It does nothing if this node hosts no eventual
+// kind, which avoids a connection to every member.
 func (s *succession) takeOver(from []Member) {
 	n := s.node
 	if !n.activations.hostEventual() {
@@ -78,7 +79,7 @@ func (s *succession) takeOver(from []Member) {
 	if len(ids) == 0 {
 		return
 	}
-	if !s.formers.add(ids) { // who asks those before asks these as well
+	if !s.formers.add(ids) { // the running task will ask these members too
 		return
 	}
 	n.tasks.Go("await release", func(ctx context.Context) {
@@ -91,13 +92,13 @@ func (s *succession) takeOver(from []Member) {
 	})
 }
 
-// askAll asks each former owner once. Who has nothing left that is this member's is none from
-// then on.
+// askAll asks each previous owner once to release everything that this member owns, and
+// stops tracking those that have done so.
 func (s *succession) askAll(ctx context.Context) {
 	n := s.node
 	question, began := &clusterpb.ReleaseRequest{Heir: n.Self().ID}, time.Now()
 	done := s.canvass(ctx, question, s.unasked(nil))
-	s.formers.released(done, began) // at once, as others may still save
+	s.formers.released(done, began) // record these right away, since the others may still be saving
 	answers := make(map[string]*actor.Future)
 	for _, m := range s.unasked(done) {
 		answers[m.GetId()] = n.system.RequestFuture(actor.NewPID(m.GetAddress(), endpointName), question, answerTimeout)
@@ -110,13 +111,13 @@ func (s *succession) askAll(ctx context.Context) {
 	s.formers.released(done, began)
 }
 
-// awaitRelease waits until no member that may still have an activation of a grain has one, or
-// until ctx ends. Who cannot be asked is not waited for.
+// awaitRelease waits until no previous owner has an activation of grain, or until ctx is
+// done. It does not wait for unreachable members.
 func (s *succession) awaitRelease(ctx context.Context, grain string) {
 	n := s.node
 	question := &clusterpb.ReleaseRequest{Grain: grain, Heir: n.Self().ID}
 	began := time.Now()
-	asked := s.canvass(ctx, question, s.unasked(nil)) // with success, or in vain
+	asked := s.canvass(ctx, question, s.unasked(nil)) // members that need not be asked again
 	for ctx.Err() == nil {
 		answers, insists := make(map[string]*actor.Future), make(map[string]bool)
 		for _, m := range s.unasked(asked) {
@@ -133,9 +134,10 @@ func (s *succession) awaitRelease(ctx context.Context, grain string) {
 			reply, err := f.Wait(ctx)
 			r, _ := reply.(*clusterpb.ReleaseReply)
 			m, _ := n.View().Member(id)
-			hopeless := err != nil && (time.Since(began) > answerTimeout || m.Status == Joining) // who steps aside cannot be dialled
+			// a member that has stepped aside cannot be dialed
+			hopeless := err != nil && (time.Since(began) > answerTimeout || m.Status == Joining)
 			asked[id] = err == nil && (!r.GetBusy() || insists[id]) || hopeless
-			again = again || err != nil && !asked[id] // the connection may have to be made anew
+			again = again || err != nil && !asked[id] // the connection may need to be reestablished
 		}
 		if again {
 			background.Sleep(ctx, releaseTimeout/50)
@@ -143,8 +145,8 @@ func (s *succession) awaitRelease(ctx context.Context, grain string) {
 	}
 }
 
-// unasked are the former owners in the view that were not asked yet, from the one behind this
-// member on.
+// unasked returns the previous owners that are in the view and not in asked, in ring
+// order starting after this member.
 func (s *succession) unasked(asked map[string]bool) (those []*clusterpb.Neighbour) {
 	n := s.node
 	left, members := s.formers.left(), n.View().Members
@@ -158,9 +160,9 @@ func (s *succession) unasked(asked map[string]bool) (those []*clusterpb.Neighbou
 	return those
 }
 
-// canvass asks members once, by way of each other, and returns who has said within
-// releaseTimeout that nothing is left there. If they are few, there is nothing to gain by
-// that, and nobody is asked.
+// canvass sends a release request to the given members through a relay tree, and returns
+// those that confirmed within releaseTimeout. If there are only a few members, a tree
+// gains nothing, and canvass asks none of them.
 func (s *succession) canvass(ctx context.Context, question *clusterpb.ReleaseRequest, those []*clusterpb.Neighbour) (gone map[string]bool) {
 	gone = make(map[string]bool)
 	if len(those) <= gossip.Peers {
@@ -172,8 +174,9 @@ func (s *succession) canvass(ctx context.Context, question *clusterpb.ReleaseReq
 	return gone
 }
 
-// pass has the fingers among those ask the ones behind them, and returns who has said in time
-// that nothing is left there.
+// pass sends the request to a few of the given members (see gossip.Fingers), each of
+// which relays it to the members that follow it. It returns the members that confirmed in
+// time.
 func (s *succession) pass(
 	ctx context.Context, question *clusterpb.ReleaseRequest, those []*clusterpb.Neighbour, limit time.Duration,
 ) (gone []string) {
@@ -200,20 +203,24 @@ func (s *succession) pass(
 	return gone
 }
 
-// release answers the heir of an identity, or of all that it has taken over if the grain
-// is none, once nothing of it is left here, and for the others that it is to ask.
+// release handles a request from the new owner of an identity, or of all moved identities
+// if the request names none. It replies once the activations here have stopped, and
+// includes the confirmations of the members that it was asked to relay to. The request
+// came from the address from.
 func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply {
 	n := s.node
 	limit := releaseTimeout
 	if deadline, limited := ctx.Deadline(); limited {
-		limit = min(limit, time.Until(deadline)*7/8) // the answer takes time as well
+		limit = min(limit, time.Until(deadline)*7/8) // leave time for the reply to travel
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	id, one := parseGrain(m.GetGrain())
 	taken := func(v *View) bool {
 		heir, _ := v.Member(m.GetHeir())
-		self, _ := v.Member(n.Self().ID) // which is up no more, perhaps, as the heir may know before
+		// the new owner may have learned before this view did that this member is no
+		// longer up
+		self, _ := v.Member(n.Self().ID)
 		return heir.Status == Up && (self.Status == Up) == (n.Self().Status == Up) && (!one || n.router == nil || !n.owns(id))
 	}
 	if n.awaitView(ctx, "", taken) != nil {
@@ -221,7 +228,7 @@ func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, f
 	}
 	var also []string
 	var asking sync.WaitGroup
-	if len(m.GetOthers()) > 0 { // who see the heir by now, as this member does
+	if len(m.GetOthers()) > 0 { // by now they probably see the new owner too
 		asking.Go(func() { also = s.pass(ctx, m, m.GetOthers(), limit*7/8) })
 	}
 	var those []*activation
@@ -238,7 +245,8 @@ func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, f
 	return &clusterpb.ReleaseReply{Released: gone, Busy: !gone, Also: also}
 }
 
-// gone waits until those have ended that are ending now; false if ctx ends first.
+// gone waits for those of the given activations that are ending to stop. It returns false
+// if ctx is done first.
 func (t *activations) gone(ctx context.Context, those []*activation) bool {
 	t.mu.Lock()
 	those = slices.DeleteFunc(those, func(a *activation) bool { return !a.ending })
@@ -246,8 +254,8 @@ func (t *activations) gone(ctx context.Context, those []*activation) bool {
 	return ended(ctx, those)
 }
 
-// awaitVacancy waits until id may be activated here: until it is not long ago any more that
-// this failed, and until the activation before has ended elsewhere.
+// awaitVacancy waits until id may be activated here: the backoff after a failed start has
+// passed, and any activation on a previous owner has stopped.
 func (t *activations) awaitVacancy(ctx context.Context, id Identity, asked uint64) error {
 	if why := t.failures.wait(ctx, id, asked); why != nil {
 		return why
@@ -262,17 +270,17 @@ func (t *activations) awaitVacancy(ctx context.Context, id Identity, asked uint6
 		return moved
 	}
 	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("cluster: %s waits on %s for its activation on another member to end: %w (%w)",
+		return fmt.Errorf("cluster: %s is waiting on %s for its activation on another member to stop: %w (%w)",
 			id.text(), t.node.Self().Address, err, actor.ErrNotDelivered)
 	}
 	return nil
 }
 
-// whileHere returns a context that ends when id, which belongs to this member, belongs to
-// another: that has no reason to give it up. The cause is a MovedError then. Call done.
+// whileHere returns a context that is canceled with a MovedError if id moves away from
+// this member, since the new owner would never release it. The caller must call done.
 func (t *activations) whileHere(ctx context.Context, id Identity) (here context.Context, done func()) {
 	self := t.node.Self().ID
-	if t.place(id).ID != self { // who asks for it may know a newer view
+	if t.place(id).ID != self { // the caller may have a newer view
 		return ctx, func() {}
 	}
 	here, cancel := context.WithCancelCause(ctx)
@@ -291,8 +299,9 @@ func (t *activations) whileHere(ctx context.Context, id Identity) (here context.
 	}
 }
 
-// place is where id of an eventual kind belongs now, as the router says; zero if there is none.
-// Strict ones have their claim.
+// place returns the current owner of id according to the router. It returns the zero
+// Member if there is none, or if the kind is strict, since strictKinds.claim checks
+// those.
 func (t *activations) place(id Identity) (owner Member) {
 	if kind := t.kinds[id.Kind]; t.node.router != nil && kind != nil && !kind.strict {
 		owner, _ = t.node.router.Route(id)
@@ -300,7 +309,7 @@ func (t *activations) place(id Identity) (owner Member) {
 	return owner
 }
 
-// disputed reports whether another member may still have an activation of id.
+// disputed reports whether a previous owner may still have an activation of id.
 func (t *activations) disputed(id Identity) bool {
 	if t.node.succession.formers.left() == nil {
 		return false
@@ -309,23 +318,22 @@ func (t *activations) disputed(id Identity) bool {
 	return a == nil && kind != nil && !kind.strict
 }
 
-// mustWait reports whether an activation of id cannot begin at once.
+// mustWait reports whether activating id would have to wait.
 func (t *activations) mustWait(id Identity) bool {
 	pause, _ := t.failures.last(id)
 	return pause > 0 || t.disputed(id)
 }
 
-// formerOwners are the members that may still have an activation of what is this node's by
-// now. The zero value has none. Its methods may be called concurrently.
+// formerOwners is the set of members that may still host identities that this node now
+// owns. The zero value is ready to use, and it is safe for concurrent use.
 type formerOwners struct {
-	some atomic.Bool // since is not empty
+	some atomic.Bool // whether since has any entries
 
 	mu    sync.Mutex
-	since map[string]time.Time // by ID
+	since map[string]time.Time // when each member was added, by ID
 }
 
-// add has those members count from now on, for a while, and reports whether there were none
-// before.
+// add adds members to the set, and reports whether it was empty before.
 func (f *formerOwners) add(members []string) (first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -340,8 +348,8 @@ func (f *formerOwners) add(members []string) (first bool) {
 	return first
 }
 
-// released has members count no more who have said since then that they have nothing left.
-// What they have given up later, they were not asked for.
+// released removes the members that confirmed a request sent at the given time. It keeps
+// any that were added again later, since the request did not cover the newer handoff.
 func (f *formerOwners) released(those map[string]bool, asked time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -349,7 +357,7 @@ func (f *formerOwners) released(those map[string]bool, asked time.Time) {
 	f.some.Store(len(f.since) > 0)
 }
 
-// late reports whether a member has had more than endTimeout.
+// late reports whether member has been in the set for longer than endTimeout.
 func (f *formerOwners) late(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -357,7 +365,8 @@ func (f *formerOwners) late(member string) bool {
 	return counts && time.Since(since) > endTimeout
 }
 
-// drop has the members for which is holds count no more.
+// drop removes the members that satisfy the predicate, and those whose entries have
+// expired.
 func (f *formerOwners) drop(is func(member string) bool) {
 	if !f.some.Load() {
 		return
@@ -368,10 +377,10 @@ func (f *formerOwners) drop(is func(member string) bool) {
 	f.some.Store(len(f.since) > 0)
 }
 
-// left returns the IDs of those that still count.
+// left returns the sorted IDs of the members in the set.
 func (f *formerOwners) left() []string {
 	if !f.some.Load() {
-		return nil // in nearly every case
+		return nil // the common case
 	}
 	f.drop(func(string) bool { return false })
 	f.mu.Lock()

@@ -10,12 +10,12 @@ import (
 
 const (
 	startTimeout = 30 * time.Second
-	// takeoverMargin is for the join after a takeover.
+	// takeoverMargin is the extra time allowed for joining after a takeover.
 	takeoverMargin = 10 * time.Second
 )
 
-// joinInTheEnd is Join, for startTimeout, or until this node has taken the place of
-// members that do not answer.
+// joinInTheEnd calls Join with a timeout of startTimeout, which it extends while the node
+// is waiting to replace unresponsive members.
 func (c *Cluster) joinInTheEnd() error {
 	ctx, cancel := context.WithCancelCause(context.Background()) //nolint:forbidigo // StartMember takes no context
 	var clock sync.WaitGroup
@@ -32,7 +32,8 @@ func (c *Cluster) joinInTheEnd() error {
 	return c.Join(ctx)
 }
 
-// takeover is how long that still takes; 0 if it is not what the node waits for.
+// takeover returns how long the node must still wait before it can replace unresponsive
+// members, or 0 if it is not waiting for that.
 func (c *Cluster) takeover() time.Duration {
 	if n := c.node.Load(); n != nil {
 		return n.strict.takeover()

@@ -8,61 +8,62 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Status says where a member stands between its start and its end.
+// Status is a member's stage in its lifecycle.
 type Status uint8
 
-// The statuses in the order in which a member passes them.
+// The statuses, in lifecycle order.
 const (
-	Joining Status = iota // announced, hosts nothing yet
-	Up                    // hosts the identities that placement gives it
-	Leaving               // hosts nothing new, hands over what it has
-	Down                  // gone for good; a restart is a new member
+	Joining Status = iota // announced, but not hosting actors yet
+	Up                    // hosting the identities placed on it
+	Leaving               // handing off its identities and accepting no new ones
+	Down                  // permanently gone; a restarted node is a new member
 )
 
 func (s Status) String() string {
 	return [...]string{"joining", "up", "leaving", "down"}[min(s, Down)]
 }
 
-// Member is one node that belongs to the cluster. Its ID is new at each start,
-// so a restarted node is another member at the same address.
+// A Member is a node that belongs to the cluster. It gets a new ID each time it starts,
+// so a restarted node is a different member at the same address.
 type Member struct {
 	ID      string
-	Address string // where its remote listens, host:port
+	Address string // the host:port that it listens on
 	Kinds   []string
 	Status  Status
-	Weight  float64 // its share of identities, in proportion to others'; 0 means 1
+	Weight  float64 // its relative share of identities; 0 means 1
 }
 
 // Hosts reports whether the member can host actors of kind.
 func (m Member) Hosts(kind string) bool { return slices.Contains(m.Kinds, kind) }
 
-// View is an immutable snapshot of the membership as one node knows it. Epoch
-// grows with each change. Members are sorted by ID; they and their kinds must
-// not be modified.
+// A View is an immutable snapshot of the membership as seen by one node. Epoch increases
+// with each change. Members is sorted by ID. Neither it nor the members' Kinds may be
+// modified.
 type View struct {
 	Epoch   uint64
 	Members []Member
 
-	stamp sealedview.Stamp // of a sealed view; else zero
+	stamp sealedview.Stamp // identifies a sealed view; zero for other views
 }
 
-// MemberJoined is the event of a member that became Up.
+// MemberJoined is published on the event stream when a member becomes [Up].
 type MemberJoined struct {
 	Member Member
 	Epoch  uint64
 }
 
-// MemberLeft is the event of a member that had joined and is gone for good; its
-// status is Down.
+// MemberLeft is published on the event stream when a member that had joined leaves the
+// view. Its status is [Down].
 type MemberLeft struct {
 	Member Member
 	Epoch  uint64
-	// Lost says that it had not told that it leaves: it crashed, stood still or was
-	// cut off. A node that was away itself may take a leave that it missed for that.
+	// Lost is true if the member did not leave gracefully: it crashed, was paused or was
+	// partitioned. It can also be true if this node was itself unreachable and missed the
+	// announcement.
 	Lost bool
 }
 
-// Member returns the member with that id.
+// Member returns the member with the given ID.
 func (v *View) Member(id string) (Member, bool) {
 	i, ok := slices.BinarySearchFunc(v.Members, id, func(m Member, id string) int { return cmp.Compare(m.ID, id) })
 	if !ok {
@@ -71,7 +72,7 @@ func (v *View) Member(id string) (Member, bool) {
 	return v.Members[i], true
 }
 
-// At returns the member whose address that is.
+// At returns the member with the given address.
 func (v *View) At(address string) (Member, bool) {
 	i := slices.IndexFunc(v.Members, func(m Member) bool { return m.Address == address })
 	if i < 0 {
@@ -91,9 +92,9 @@ func (v *View) Hosts(kind string) []Member {
 	return hosts
 }
 
-// next returns the view that a report makes of v on the node self: v if that
-// changes nothing. An address has one member, the one reported last, for a
-// restarted node may appear before its former self has gone.
+// next returns the view that follows v on the node self after a report, or v itself if
+// nothing has changed. If several members have the same address, the last one reported
+// wins, because a restarted node can appear before its old entry has gone.
 func (v *View) next(report []Member, self Member) *View {
 	known, byAddress := make(map[string]Member), make(map[string]string)
 	for _, m := range slices.Backward(report) {

@@ -6,51 +6,53 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
-// ViewStore is what a Provider may also be: it keeps one record for the
-// cluster, linearizably, which is what it takes to have activations that are
-// never two at a time. Its Run opens the store and calls Keep.
+// ViewStore is an optional interface for a [Provider] that can store one linearizable
+// record per cluster, which the single-activation guarantee requires. Its Run method must
+// open the store and call [Keep].
 type ViewStore interface {
 	Provider
-	// OpenStore begins the node's use of the store. It does no more than
-	// needs no answer from it.
+	// OpenStore returns the node's connection to the store. It must not wait for the
+	// store to respond.
 	OpenStore(node Node) (Store, error)
 }
 
-// Store is one node's connection to a view store. Every call ends with its
-// context; all but Close may be called concurrently. An error names the store's
-// address, and what to do if that is known; a call that failed may still have
-// had its effect, or have it later, unless its error says otherwise.
+// A Store is one node's connection to a view store. Every method must return when its
+// context is done, and all except Close must be safe for concurrent use.
+//
+// Errors should include the store's address and, if known, the remedy. Unless the error
+// states otherwise, a failed call may have taken effect or may still do so.
 type Store interface {
-	// Read returns the record and who has announced itself, as they are at
-	// some instant after the call began.
+	// Read returns the record and the current announcements, as they were at some instant
+	// after the call began.
 	Read(ctx context.Context) (Record, error)
-	// Write replaces the record if its version is still that, 0 meaning that
-	// there is none, and returns its new version. It fails with ErrConflict
-	// if it did nothing for that reason; after another error it may have
-	// happened or may yet happen.
+	// Write replaces the record if it still has the given version, and returns the new
+	// version. Version 0 means that no record exists. If the version does not match,
+	// Write changes nothing and returns [ErrConflict]. After any other error, the write
+	// may have happened or may still happen.
 	Write(ctx context.Context, data []byte, version uint64) (uint64, error)
-	// Wait returns when the record or the announcements may differ from
-	// what the Read showed that returned since, of which only Revision
-	// counts. It misses nothing, but may return too often, and after a
-	// minute it does. After an error it takes its time, so that it can be
-	// called again and again.
+	// Wait blocks until the record or the announcements may have changed since the Read
+	// that returned since. Only since.Revision is used. Wait must not miss a change, but
+	// may return spuriously, and returns after a minute at the latest. It backs off after
+	// an error, so it is safe to call in a loop.
 	Wait(ctx context.Context, since Record) error
-	// Announce tells the members that a node wants to join, until Withdraw
-	// or until the node has not been heard of for a while. It replaces what
-	// was announced here before.
+	// Announce publishes the node's request to join, replacing any earlier one. The
+	// announcement lasts until Withdraw is called or the node has been unreachable for a
+	// while.
 	Announce(ctx context.Context, id string, data []byte) error
-	// Withdraw takes Announce back; if it fails, call it again, or let the
-	// announcement run out.
+	// Withdraw removes the announcement. If it fails, the caller can retry or let the
+	// announcement expire.
 	Withdraw(ctx context.Context) error
-	// Show makes the node visible to people, where the store has a place for
-	// that, and goes on trying to after an error. Nothing decides by it.
+	// Show lists the member where operators can see it, such as in a service catalog, if
+	// the store has such a place. It keeps retrying after an error. The listing is
+	// informational only.
 	Show(ctx context.Context, m Member) error
-	// Close ends what the node began there, within ctx, and may be called
-	// again. Nothing else is called then.
+	// Close releases the node's resources in the store. It may be called more than once,
+	// but no other method is called during or after it.
 	Close(ctx context.Context) error
 }
 
-// Record is what a Store holds: Data, nil if there is none, with its Version, which is
-// another after each write and 0 without Data; Joiners, what was announced, in no order; and
-// Revision, which is for Wait, of both together.
+// Record is the content of a [Store]. Data is the stored view, or nil if there is none.
+// Version changes with each write, and is 0 if there is no data. Joiners holds the
+// announcements in no particular order. Revision covers both the data and the
+// announcements, and is used by [Store.Wait].
 type Record = membership.Record

@@ -21,13 +21,13 @@ import (
 
 const scope = "github.com/protocluster/workshop/pkg/protocluster/cluster/otelcluster"
 
-// What the semantic conventions have no attribute for.
+// Attributes that the semantic conventions do not cover.
 const (
 	identityKey = attribute.Key("protocluster.identity")
 	triesKey    = attribute.Key("protocluster.tries")
 )
 
-// Option sets one property of WithTracing.
+// An Option configures [WithTracing].
 type Option func(*tracing)
 
 type tracing struct {
@@ -36,20 +36,21 @@ type tracing struct {
 	tracer      trace.Tracer
 }
 
-// WithTracerProvider sets what makes the spans; nil means otel.GetTracerProvider().
+// WithTracerProvider sets the provider that creates spans. The default, nil, means
+// [otel.GetTracerProvider].
 func WithTracerProvider(p trace.TracerProvider) Option {
 	return func(t *tracing) { t.provider = p }
 }
 
-// WithPropagators sets how a trace crosses from one node to another, which must be the same
-// on all of them; nil means otel.GetTextMapPropagator().
+// WithPropagators sets the propagators that carry traces between nodes. They must be the
+// same on all nodes. The default, nil, means [otel.GetTextMapPropagator].
 func WithPropagators(p propagation.TextMapPropagator) Option {
 	return func(t *tracing) { t.propagators = p }
 }
 
-// WithTracing has a node make a span of each call that it makes, and of each message that its
-// virtual actors handle. It is for members and clients alike. The spans cover the filters that
-// are configured after it.
+// WithTracing creates a span for each call that the node makes and for each message that
+// its virtual actors handle. Use it on both members and clients. The spans include the
+// filters that are configured after it.
 func WithTracing(opts ...Option) cluster.Option {
 	var t tracing
 	for _, opt := range opts {
@@ -70,7 +71,7 @@ func WithTracing(opts ...Option) cluster.Option {
 	}
 }
 
-// outgoing is the filter around a call with all its tries.
+// outgoing is the filter that traces a call, including its retries.
 func (t *tracing) outgoing(next cluster.CallFunc) cluster.CallFunc {
 	return func(ctx context.Context, call *cluster.Call) (any, error) {
 		kind := trace.SpanKindClient
@@ -95,7 +96,7 @@ func (t *tracing) outgoing(next cluster.CallFunc) cluster.CallFunc {
 	}
 }
 
-// incoming is the filter around a handler.
+// incoming is the filter that traces a handler.
 func (t *tracing) incoming(next cluster.CallFunc) cluster.CallFunc {
 	return func(ctx context.Context, call *cluster.Call) (reply any, err error) {
 		kind := trace.SpanKindServer
@@ -110,7 +111,7 @@ func (t *tracing) incoming(next cluster.CallFunc) cluster.CallFunc {
 			}
 		}
 		ctx, span := t.start(ctx, call, kind, at...)
-		defer span.End() // itself, as it takes note of a panic then
+		defer span.End() // deferred directly so that it can record a panic
 		returned := false
 		defer func() {
 			if !returned {
@@ -134,8 +135,8 @@ func (t *tracing) start(
 		semconv.RPCSystemNameKey.String("protocluster"), semconv.RPCMethod(method), identityKey.String(valid(call.ID.Identity))))
 }
 
-// methodOf is "shop.Cart/Add", or where no method is called, "user/userpb.Record" by the
-// type of the message.
+// methodOf returns the span name for call, such as "shop.Cart/Add". If the call has no
+// method, the name uses the message type, as in "user/userpb.Record".
 func methodOf(call *cluster.Call) string {
 	method := call.Method
 	if method == "" {
@@ -144,7 +145,7 @@ func methodOf(call *cluster.Call) string {
 	return call.ID.Kind + "/" + method
 }
 
-// server tells of the member at address.
+// server returns the attributes for the member at address.
 func server(address string) []attribute.KeyValue {
 	host, service, err := net.SplitHostPort(address)
 	if err != nil {
@@ -162,7 +163,8 @@ func fail(span trace.Span, errorType attribute.KeyValue, text string) {
 	span.SetStatus(codes.Error, valid(text))
 }
 
-// callErrorType says which of three things happened; other errors are of the call itself.
+// callErrorType classifies a call's error by its outcome, or by its Go type if it has
+// none of the three outcomes.
 func callErrorType(err error) attribute.KeyValue {
 	_, replied := errors.AsType[*actor.ReplyError](err)
 	switch {
@@ -176,6 +178,6 @@ func callErrorType(err error) attribute.KeyValue {
 	return semconv.ErrorType(err)
 }
 
-// valid is text that can be exported: identities are any bytes, and spans are sent in batches, of
-// which all is lost if one has a text that is no UTF-8.
+// valid replaces invalid UTF-8 in text. Identities can contain arbitrary bytes, and one
+// invalid string would cause a whole batch of spans to be rejected.
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }

@@ -1,27 +1,42 @@
-// Package pubsub publishes messages to topics: a topic is a virtual actor that
-// sends what it is handed to all who subscribed, wherever they are.
+// Package pubsub implements publish/subscribe on a cluster. A topic is a virtual actor
+// that forwards each published message to its subscribers, which can be plain actors on
+// any node or other virtual actors.
 //
-// It promises that what one caller publishes reaches each subscriber in order and
-// at most once, and that a subscription outlives its topic's actor: the node where
-// it was made tells the topic again when the membership changes and every five
-// seconds. So that nothing is lost when members come and leave, what is published
-// to a topic that begins within five seconds after such a change waits there for a
-// quarter of a second. It does not promise that everything arrives: not what is
-// under way when a member crashes, nor what is published before a node that knows
-// of the change late has told the topic, or while that node and the topic's member cannot
-// reach each other for seconds. A subscriber that ends is forgotten, one whose node leaves
-// or falls silent within fifteen seconds: what it is sent meanwhile becomes dead letters.
+// At least one member must register [Kind]. Otherwise calls fail with a
+// [*cluster.NoHostError].
 //
-// A message crosses to a node once, however many of its actors have subscribed there: they
-// share it, so none may change it. A virtual actor is sent its own. The topic waits until
-// it is on its way there, a second at most: one that takes longer to start, or whose member was
-// killed, misses the message, and the log warns of it. After a move the first message waits for a
-// tenth of a second, so that it does not overtake those that the member before hands on.
+// # Delivery
 //
-// It starts one goroutine on each node that has subscribed, which watches the
-// membership and ends with the node, and none that outlasts a message beside. Members
-// that host topics register Kind; a cluster without one answers *cluster.NoHostError.
+// Each subscriber receives the messages from any one publisher in order and at most once.
+// A message crosses the network once per node, and the plain actors on that node share
+// it, so they must not modify it. Each virtual actor is sent its own copy. The topic
+// forwards the publisher's encoding unchanged, so fields that its member does not know
+// are preserved.
 //
-// The package's Example is a topic with both sorts of subscribers. Read pubsub.go, then
-// topic.go, hub.go, relay.go and members.go.
+// Delivery is best effort. A message can be lost if a member crashes while it is in
+// flight, if a node is late in renewing its subscriptions after the topic has moved, or
+// if that node and the topic cannot reach each other for several seconds.
+//
+// Each virtual actor has its own queue, so one that is slow to start does not delay other
+// subscribers. [Publish] waits up to a second for it. A message is dropped if it cannot
+// be sent within five seconds, or if 4,096 others are already queued, and a warning is
+// logged. After a virtual actor has moved, the next message is delayed by 100ms so that
+// it does not overtake those that the previous member is forwarding.
+//
+// # Subscriptions
+//
+// A subscription belongs to the node that made it, and survives the topic's activation.
+// The node renews it every five seconds and whenever the membership changes. A topic that
+// starts within five seconds of such a change holds publications for 250ms to give the
+// renewals time to arrive.
+//
+// A plain actor is unsubscribed when it stops. If a node leaves or becomes unreachable,
+// its subscriptions expire within 15 seconds, and messages sent to its actors in the
+// meantime become dead letters.
+//
+// # Goroutines
+//
+// Each node that subscribes or hosts topics runs a goroutine that watches the membership
+// until the node stops. A topic also runs one goroutine for each virtual actor that has
+// messages queued.
 package pubsub

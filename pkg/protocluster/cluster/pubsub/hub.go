@@ -15,62 +15,63 @@ import (
 
 const (
 	hubName = "pubsub"
-	// renewal is how often a node tells its topics of its subscribers again,
-	// beside each change of the membership.
+	// renewal is how often a node renews its subscriptions, in addition to after each
+	// membership change.
 	renewal = 5 * time.Second
 )
 
-// hub is the actor that knows the subscribers of one node. Topics forget; it
-// tells them again.
+// hub is the actor that owns the subscriptions made on one node. Topics keep
+// subscriptions only for a limited time, so the hub renews them.
 type hub struct {
 	c       *cluster.Cluster
-	id      string // of the node to its topics, as long as it lives
+	id      string // identifies this node to topics; fixed for the hub's lifetime
 	topics  map[string]*subscribers
-	follows map[subscriber]map[string]*subscription // of a subscriber that is watched, by their topics
-	version uint64                                  // that was given last, to whichever topic
-	unwatch func()                                  // ends watch
+	follows map[subscriber]map[string]*subscription // subscriptions of each watched actor, by topic
+	version uint64                                  // the last version issued, across all topics
+	unwatch func()                                  // stops the goroutine started by watch
 }
 
-// subscribers are those of one topic.
+// subscribers holds this node's subscriptions to one topic.
 type subscribers struct {
-	own    *audience // actors of this node: the topic knows their relay alone
+	own    *audience // actors on this node; the topic sees only their relay
 	others map[subscriber]*group
-	groups []*group // the first has the relay as well
-	former bool     // an older member hosts the topic, which has to be told of each actor itself
+	groups []*group // the first group also includes the relay
+	former bool     // the topic is on an older member, which needs every actor listed individually
 }
 
-// group is a part of the others that the topic is told of at a time, as if it were of a node
-// of its own: who has thousands does not tell of all for each that comes.
+// group is a batch of subscribers that is registered with the topic as if it were a
+// separate node. A new subscription then resends one batch rather than thousands of
+// subscribers.
 type group struct {
 	node    string
-	version uint64 // of the last change
+	version uint64 // version of the last change
 	all     map[subscriber]bool
 }
 
 const groupSize = 128
 
-// subscription asks the hub for one more or one less.
+// subscription asks the hub to add or remove a subscriber.
 type subscription struct {
 	topic string
 	to    subscriber
-	watch *actor.PID // whose end is its end; may be nil
+	watch *actor.PID // the subscription ends when this actor stops; may be nil
 	on    bool
-	lost  error // why watch can no longer be reached
+	lost  error // why the watched actor became unreachable
 }
 
-// renew asks the hub to tell its topics again.
+// renew asks the hub to renew all subscriptions.
 type renew struct{}
 
-// hubOf returns the hub of a node, which the first call starts.
+// hubOf returns the PID of a node's hub, starting it on first use.
 func hubOf(c *cluster.Cluster) *actor.PID {
-	id := c.System().ID() // which is another once the node was voted out
+	id := c.System().ID() // captured once, because the ID changes if the member is removed and rejoins
 	props := actor.PropsFromProducer(func() actor.Actor {
 		return &hub{c: c, id: id, topics: make(map[string]*subscribers), follows: make(map[subscriber]map[string]*subscription)}
 	})
 	if pid, err := c.System().SpawnNamed(props, hubName); err == nil {
 		return pid
 	}
-	return actor.NewPID("", hubName) // it is there, or Ask says that the system has stopped
+	return actor.NewPID("", hubName) // the hub already exists, or else Ask will report that the system has stopped
 }
 
 // Receive implements actor.Actor.
@@ -103,8 +104,8 @@ func (h *hub) Receive(ctx actor.Context) {
 	}
 }
 
-// watch has the topics told whenever the view changes, for that may move them. A member
-// that begins to leave is enough.
+// watch renews the subscriptions on every view change, since topics may have moved. Even
+// a member that starts to leave moves its topics.
 func (h *hub) watch(ctx actor.Context) {
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var ended sync.WaitGroup
@@ -119,7 +120,7 @@ func (h *hub) watch(ctx actor.Context) {
 	}
 }
 
-// change notes a subscription and responds once the topic knows.
+// change applies a subscription change and responds once the topic has acknowledged it.
 func (h *hub) change(ctx actor.Context, m *subscription) {
 	s := h.topics[m.topic]
 	if s == nil {
@@ -131,7 +132,8 @@ func (h *hub) change(ctx actor.Context, m *subscription) {
 	h.follow(ctx, m)
 	g := s.groups[0]
 	if m.to.own() {
-		if s.own.set(m.to.id, m.on); !m.on && known && !s.own.empty() && !s.former { // the topic need not know
+		// the relay stays subscribed, so the topic is unaffected
+		if s.own.set(m.to.id, m.on); !m.on && known && !s.own.empty() && !s.former {
 			respond(ctx, nil)
 			return
 		}
@@ -143,8 +145,8 @@ func (h *hub) change(ctx actor.Context, m *subscription) {
 	h.confirm(ctx, m, s, g, time.Now().Add(renewal))
 }
 
-// confirm tells the topic of a group, until a time again if its host ends, and responds to who
-// asked for the change m with what came of that.
+// confirm sends a group to the topic and responds to the caller that requested the change
+// m. If the topic's host fails, it retries until the given time.
 func (h *hub) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
 	ctx.ReenterAfter(h.tell(m.topic, s, g), func(reply any, err error) {
 		known, _ := reply.(*clusterpb.Subscriptions)
@@ -155,19 +157,20 @@ func (h *hub) confirm(ctx actor.Context, m *subscription, s *subscribers, g *gro
 			h.confirm(ctx, m, s, s.groups[0], until)
 			return
 		case errors.Is(err, actor.ErrUnknownOutcome) && time.Now().Before(until):
-			h.confirm(ctx, m, s, g, until) // its member has ended, and to be told twice does no harm
+			h.confirm(ctx, m, s, g, until) // the host failed; the update is idempotent, so retry it
 			return
-		case m.on && errors.Is(err, remote.ErrTooLarge): // nor would be who subscribes next
+		// drop the subscriber, or it would make every later update of its group fail
+		case m.on && errors.Is(err, remote.ErrTooLarge):
 			s.set(g, m.to, false)
 			g.version = h.next()
 		case err == nil && errors.Is(m.lost, remote.ErrUnreachable):
-			err = fmt.Errorf("pubsub: %v cannot be reached from here; subscribe it on its own node: %w", m.watch, m.lost)
+			err = fmt.Errorf("pubsub: %v is not reachable from this node; subscribe it on its own node: %w", m.watch, m.lost)
 		}
 		respond(ctx, err)
 	})
 }
 
-// groupOf is the group that a subscriber is in, or has room in.
+// groupOf returns the group that contains a subscriber, or else one with room for it.
 func (s *subscribers) groupOf(node string, to subscriber) *group {
 	if g := s.others[to]; g != nil {
 		return g
@@ -185,7 +188,7 @@ func (s *subscribers) groupOf(node string, to subscriber) *group {
 	return g
 }
 
-// set has a subscriber be in a group or in none.
+// set adds a subscriber to g, or removes it if on is false.
 func (s *subscribers) set(g *group, to subscriber, on bool) {
 	delete(s.others, to)
 	if delete(g.all, to); on {
@@ -193,7 +196,7 @@ func (s *subscribers) set(g *group, to subscriber, on bool) {
 	}
 }
 
-// lastWith is how many groups there are up to the last that has anybody.
+// lastWith returns the length of groups without its trailing empty groups.
 func lastWith(groups []*group) int {
 	n := len(groups)
 	for n > 0 && len(groups[n-1].all) == 0 {
@@ -202,7 +205,7 @@ func lastWith(groups []*group) int {
 	return n
 }
 
-// follow watches an actor that subscribes, and notes to what.
+// follow watches a subscribing actor and records its topics.
 func (h *hub) follow(ctx actor.Context, m *subscription) {
 	topics := h.follows[m.to]
 	switch {
@@ -220,7 +223,7 @@ func (h *hub) follow(ctx actor.Context, m *subscription) {
 	}
 }
 
-// respond tells who asked for a change how it went.
+// respond sends the result of a change to the caller, if there is one.
 func respond(ctx actor.Context, err error) {
 	switch {
 	case ctx.Sender() == nil:
@@ -231,8 +234,8 @@ func respond(ctx actor.Context, err error) {
 	}
 }
 
-// next is a version later than all before, also after the clock was set back: a topic
-// ignores an older one.
+// next returns a version greater than all previous ones, even if the clock has been set
+// back. Topics ignore updates with older versions.
 func (h *hub) next() uint64 {
 	h.version = max(h.version+1, uint64(time.Now().UnixNano()))
 	return h.version

@@ -8,15 +8,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// members knows when the membership changed last, and topics may have moved.
-type members struct{ views sync.Map } // by *cluster.Cluster, as several of a process may share a Kind
+// members records when the membership last changed, which is when topics may have moved.
+type members struct{ views sync.Map } // keyed by *cluster.Cluster, since nodes in one process can share a Kind
 
 type since struct {
 	epoch uint64
 	at    time.Time
 }
 
-// watch notes the views of a node until ctx ends.
+// watch records the time of each view change on a node until ctx is done.
 func (m *members) watch(ctx context.Context, c *cluster.Cluster) {
 	defer m.views.Delete(c)
 	for view := range c.Views(ctx) {
@@ -24,8 +24,8 @@ func (m *members) watch(ctx context.Context, c *cluster.Cluster) {
 	}
 }
 
-// changedLately reports whether a topic that begins on a node may have subscribers who
-// have not told it yet.
+// changedLately reports whether a topic starting on c may have subscriptions that have
+// not been renewed yet.
 func (m *members) changedLately(c *cluster.Cluster) bool {
 	last, _ := m.views.Load(c)
 	s, ok := last.(since)

@@ -11,20 +11,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// kindName is the kind of the virtual actors behind topics.
+// kindName is the kind of the virtual actors that implement topics.
 const kindName = "pubsub.topic"
 
-var errNobody = errors.New("pubsub: the subscriber is nil; give the PID of an actor")
+var errNobody = errors.New("pubsub: the subscriber is nil; pass the PID of an actor")
 
-// Kind is what members register to host topics:
+// Kind returns the kind that hosts topics. Register it on members with
 // cluster.WithKinds(pubsub.Kind()).
 func Kind() cluster.Kind {
 	m := new(members)
 	return cluster.NewKind(kindName, actor.PropsFromProducer(func() actor.Actor { return newTopic(m) }), cluster.WithBackground(m.watch))
 }
 
-// Publish hands message to a topic and returns once that has sent it to all of
-// its subscribers; none is no error. Its errors are those of cluster.Request.
+// Publish sends message to a topic. It returns once the topic has sent the message to
+// each subscriber, or queued it for a virtual actor that is not ready. A topic without
+// subscribers is not an error.
+//
+// The message must be of a type that can be sent between nodes. Errors are those of
+// [cluster.Request].
 func Publish(ctx context.Context, c *cluster.Cluster, topic string, message any) error {
 	r, err := remoteOf(c)
 	if err != nil {
@@ -38,17 +42,18 @@ func Publish(ctx context.Context, c *cluster.Cluster, topic string, message any)
 	return err
 }
 
-// Subscribe has an actor sent what is published to a topic from now on, until
-// Unsubscribe or its end. To subscribe twice is to subscribe once. A client's actor is
-// subscribed on that client: other nodes may not reach it.
+// Subscribe subscribes a plain actor to a topic until it stops or [Unsubscribe] is
+// called. Subscribing again has no effect. A client's actor must be subscribed on that
+// client, because other nodes may be unable to reach it.
 //
-// An error other than that of an argument does not take the subscription back: the node goes on
-// telling the topic of it. Subscribe again to know when that has heard, or Unsubscribe.
+// Unless the error is about an invalid argument, a failed Subscribe still takes effect,
+// and the node keeps trying to register it. Call Subscribe again to wait for
+// confirmation, or Unsubscribe to cancel.
 func Subscribe(ctx context.Context, c *cluster.Cluster, topic string, to *actor.PID) error {
 	return changeActor(ctx, c, topic, to, true)
 }
 
-// Unsubscribe takes Subscribe back, on the same node.
+// Unsubscribe cancels a subscription made with [Subscribe] on the same node.
 func Unsubscribe(ctx context.Context, c *cluster.Cluster, topic string, to *actor.PID) error {
 	return changeActor(ctx, c, topic, to, false)
 }
@@ -67,10 +72,12 @@ func changeActor(ctx context.Context, c *cluster.Cluster, topic string, to *acto
 	return change(ctx, c, topic, s)
 }
 
-// SubscribeIdentity is Subscribe for a virtual actor, which each message
-// activates if need be. The subscription lasts as long as this node, wherever the actor
-// moves. So have each member subscribe it, in the function of cluster.WithBackground: then it
-// lasts as long as one of them, and each message still comes once.
+// SubscribeIdentity is like [Subscribe], but for a virtual actor. Each message activates
+// the actor if necessary, wherever it is placed.
+//
+// The subscription lasts only as long as this node. To keep it for the life of the
+// cluster, subscribe on every member with [cluster.WithBackground]. The actor still
+// receives each message once.
 func SubscribeIdentity(ctx context.Context, c *cluster.Cluster, topic string, id cluster.Identity) error {
 	if err := id.Validate(); err != nil {
 		return err
@@ -78,25 +85,26 @@ func SubscribeIdentity(ctx context.Context, c *cluster.Cluster, topic string, id
 	return change(ctx, c, topic, &subscription{to: toIdentity(id), on: true})
 }
 
-// UnsubscribeIdentity takes SubscribeIdentity back, on the same node.
+// UnsubscribeIdentity cancels a subscription made with [SubscribeIdentity] on the same
+// node.
 func UnsubscribeIdentity(ctx context.Context, c *cluster.Cluster, topic string, id cluster.Identity) error {
 	return change(ctx, c, topic, &subscription{to: toIdentity(id)})
 }
 
-// change has the node's hub note a subscription, and waits until the topic
-// knows of it.
+// change sends a subscription change to the node's hub and waits for the topic to
+// acknowledge it.
 func change(ctx context.Context, c *cluster.Cluster, topic string, s *subscription) error {
 	if _, err := remoteOf(c); err != nil {
 		return err
 	}
 	if s.topic = topic; topic == "" {
-		return errors.New("pubsub: the topic has no name; give it one, such as \"news\"")
+		return errors.New("pubsub: the topic name is empty; use a name such as \"news\"")
 	}
 	_, err := c.System().Ask(ctx, hubOf(c), s)
 	return err
 }
 
-// remoteOf says what is missing if a node cannot talk to others.
+// remoteOf returns the transport of c, or an error if c is nil or has not joined.
 func remoteOf(c *cluster.Cluster) (*remote.Remote, error) {
 	if c == nil {
 		return nil, cluster.ErrNoCluster
@@ -109,10 +117,10 @@ func remoteOf(c *cluster.Cluster) (*remote.Remote, error) {
 
 func topicID(topic string) cluster.Identity { return cluster.Identity{Kind: kindName, Identity: topic} }
 
-// subscriber is a clusterpb.Subscriber that can be compared.
+// subscriber is a comparable form of clusterpb.Subscriber.
 type subscriber struct {
-	address, kind, id string // an actor of this node has neither of the first two
-	relay             bool   // of all actors of its node that have subscribed there
+	address, kind, id string // address and kind are empty for an actor on this node
+	relay             bool   // it is the relay for the subscribers on its node
 }
 
 func (s subscriber) own() bool { return s.address == "" && s.kind == "" }

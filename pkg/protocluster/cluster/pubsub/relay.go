@@ -9,8 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// audience are the actors of one node that have subscribed to a topic. What is published
-// crosses to their node once, to their relay. Its methods may be called concurrently.
+// audience is the set of actors on one node that subscribe to a topic. Each message is
+// sent to the node once, to a relay actor that fans it out. It is safe for concurrent
+// use.
 type audience struct {
 	c     *cluster.Cluster
 	relay *actor.PID
@@ -19,15 +20,15 @@ type audience struct {
 	all map[string]*actor.PID // by ID
 }
 
-// newAudience starts a relay as a child of the hub. Its name is a new one, as the topic may
-// know that of a process which had this one's address before.
+// newAudience starts a relay as a child of the hub. The relay gets a random name, because
+// the topic may still list a relay from an earlier process at the same address.
 func newAudience(ctx actor.Context, c *cluster.Cluster) *audience {
 	a := &audience{c: c, all: make(map[string]*actor.PID)}
-	a.relay, _ = ctx.SpawnNamed(actor.PropsFromFunc(a.receive), rand.Text()) // which nobody has
+	a.relay, _ = ctx.SpawnNamed(actor.PropsFromFunc(a.receive), rand.Text()) // a random name cannot be taken
 	return a
 }
 
-// set has an actor belong to it or not.
+// set adds an actor to the audience, or removes it if on is false.
 func (a *audience) set(id string, on bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -42,7 +43,8 @@ func (a *audience) empty() bool {
 	return len(a.all) == 0
 }
 
-// subscribers are what the topic is told of: the relay, or each actor.
+// subscribers returns what to register with the topic: every actor if each is true, and
+// otherwise just the relay.
 func (a *audience) subscribers(each bool) (all []*clusterpb.Subscriber) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -59,7 +61,7 @@ func (a *audience) subscribers(each bool) (all []*clusterpb.Subscriber) {
 	return all
 }
 
-// receive is the relay: it passes on all that the topic sends.
+// receive is the relay's handler. It forwards the topic's messages to the audience.
 func (a *audience) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting:
@@ -82,12 +84,14 @@ func (a *audience) passToAll(ctx actor.Context, message any) {
 	}
 }
 
-// passTo sends a message to actors whom other nodes have subscribed, unless they get it as
-// they are here. What would end the relay comes in this way as well, for all who are here.
+// passTo delivers a publication to the listed actors, which other nodes subscribed,
+// skipping those that already receive it as part of the audience. If none are listed, it
+// delivers to the whole audience. The topic uses that form for messages that would stop
+// the relay itself.
 func (a *audience) passTo(ctx actor.Context, m *clusterpb.Publication) {
 	message, err := a.c.Remote().Types().Decode(m.GetType(), m.GetPayload())
 	if err != nil {
-		return // the topic has told the publisher
+		return // this node does not know the type
 	}
 	if len(m.GetTo()) == 0 {
 		a.passToAll(ctx, message)

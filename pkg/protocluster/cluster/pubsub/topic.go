@@ -12,34 +12,33 @@ import (
 )
 
 const (
-	// lifetime is how long a topic keeps the subscribers of a node that it
-	// does not hear of.
+	// lifetime is how long a topic keeps a node's subscriptions without a renewal.
 	lifetime = 3 * renewal
-	// patience bounds what one virtual actor may hold a topic up.
+	// patience is the longest that a publisher waits for a slow subscriber.
 	patience = time.Second
-	// settling is how long publications wait at a topic that may have lived elsewhere, until
-	// all nodes have told it of their subscribers.
+	// settling is how long a topic that may have just moved holds publications, so that
+	// all nodes can renew their subscriptions first.
 	settling = 250 * time.Millisecond
 )
 
-// topic is the virtual actor of a topic.
+// topic is the virtual actor behind a topic.
 type topic struct {
 	grains.Private
 
 	members  *members
-	settling bool // publications wait
+	settling bool // publications are being stashed
 	nodes    map[string]*nodeSubscribers
 	outboxes *outboxes
 }
 
-// settled says that the publications need not wait any longer.
+// settled tells the topic to release the stashed publications.
 type settled struct{}
 
 type nodeSubscribers struct {
 	version uint64
 	until   time.Time
 	all     []subscriber
-	seen    bool // its process was a member of the view
+	seen    bool // the node has appeared in the view
 }
 
 func newTopic(m *members) *topic {
@@ -60,7 +59,7 @@ func (t *topic) Receive(ctx actor.Context) {
 	case *actor.Stopped, *actor.Restarting:
 		t.outboxes.close()
 	case *actor.ReceiveTimeout:
-		ctx.Stop(ctx.Self()) // there is neither a subscriber nor a publisher
+		ctx.Stop(ctx.Self()) // no subscriptions or publications for a while
 	case *clusterpb.Subscriptions:
 		t.note(m, cluster.FromContext(ctx).View())
 		ctx.Respond(&clusterpb.Subscriptions{Node: m.GetNode()})
@@ -86,7 +85,7 @@ func (t *topic) note(m *clusterpb.Subscriptions, view *cluster.View) {
 	t.nodes[m.GetNode()] = s
 }
 
-// publish sends a message to each subscriber once, however many nodes name it.
+// publish sends a message to each subscriber once, even if several nodes subscribed it.
 func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 	c := cluster.FromContext(ctx)
 	r := c.Remote()
@@ -101,9 +100,9 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 	}
 	toRelay := message
 	switch message.(type) {
-	case *actor.PoisonPill, *actor.Stop: // it would end the relay
+	case *actor.PoisonPill, *actor.Stop: // sent unwrapped, it would stop the relay
 		from := ctx.Sender()
-		if from == nil { // Publish always asks
+		if from == nil { // Publish always sets a sender
 			return
 		}
 		if err := r.MayStop(from.Address); err != nil {
@@ -113,7 +112,7 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		toRelay = &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload()}
 	}
 	all := t.subscribers(c.View())
-	relays := make(map[string][]subscriber) // by their address: a node that was restarted has had another
+	relays := make(map[string][]subscriber) // by address; a restarted node can have more than one
 	for to := range all {
 		if to.relay {
 			relays[to.address] = append(relays[to.address], to)
@@ -127,7 +126,7 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		case to.relay:
 		case to.kind != "":
 			virtual = append(virtual, to)
-		case len(there) > 0: // the relay that lives knows whether it has had the message
+		case len(there) > 0: // the live relay knows whether the actor already receives the message
 			for _, relay := range there {
 				pass(ctx, relay, &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload(), To: [][]byte{[]byte(to.id)}})
 			}
@@ -143,8 +142,8 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 	ctx.ReenterAfter(sent, func(any, error) { ctx.Respond(&clusterpb.Publication{}) })
 }
 
-// pass sends a message to a relay. If that is on this node, its subscribers have the message
-// when it returns, as if they had been sent it by themselves.
+// pass sends a message to a relay. For a local relay, it waits until the subscribers have
+// been sent the message, just as if the topic had sent it to them directly.
 func pass(ctx actor.Context, relay subscriber, message any) {
 	pid := actor.NewPID(relay.address, relay.id)
 	if relay.address != ctx.System().Address() {
@@ -153,7 +152,7 @@ func pass(ctx actor.Context, relay subscriber, message any) {
 	}
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	_, _ = ctx.System().Ask(waiting, pid, message) // it may have ended since, with all its subscribers
+	_, _ = ctx.System().Ask(waiting, pid, message) // the relay may have stopped, along with its subscriptions
 }
 
 func (t *topic) subscribers(view *cluster.View) map[subscriber]bool {
@@ -172,14 +171,15 @@ func (t *topic) subscribers(view *cluster.View) map[subscriber]bool {
 	return all
 }
 
-// outlived reports whether to is a relay whose node was restarted: another process has its
-// address by now. As long as the view is behind, it has not shown the relay's own process.
+// outlived reports whether to is a relay whose node has restarted, so that another
+// process now has its address. A node that has never appeared in the view does not count,
+// since the view may be stale.
 func (s *nodeSubscribers) outlived(node string, to subscriber, view *cluster.View) bool {
 	if !to.relay {
 		return false
 	}
 	_, there := view.Member(node)
-	if !there { // or under another ID
+	if !there { // the same process may have rejoined under a new ID
 		m, in := view.At(to.address)
 		if !in {
 			return false

@@ -1,8 +1,8 @@
-// Package absence tracks who was out of a node's view for a while. Of two nodes that did
-// without each other it says which begins its activations anew: the one whose memory is
-// older than what was done on the other's side.
+// Package absence tracks the members that were temporarily missing from a node's view.
+// When two nodes meet again after a partition or a pause, it decides which of them has
+// stale state and must reset its activations.
 //
-// It does no I/O and starts no goroutine.
+// It performs no I/O and starts no goroutines.
 package absence
 
 import (
@@ -12,46 +12,47 @@ import (
 	"time"
 )
 
-// Grace is how long one who is missing in a report still counts as up: providers that
-// go by gossip take nodes for dead now and then that can say at once that they are not.
+// Grace is how long a member that is missing from reports still counts as up.
+// Gossip-based providers occasionally declare a node dead that immediately refutes it.
 const Grace = 200 * time.Millisecond
 
-// most is how many that are away are remembered; hardly any of them comes back under
-// the ID that it had.
+// most limits the number of absent members that are tracked. Very few of them ever return
+// under the same ID.
 const most = 1000
 
-// Tracker is what one node knows of absences. Make it with New. Its methods may be called
-// concurrently.
+// A Tracker records the absences that one node has observed. Create one with New. It is
+// safe for concurrent use.
 type Tracker struct {
 	quiet time.Duration
 
 	mu     sync.Mutex
-	up     map[string]bool      // who counted as up in the last report
-	doubt  map[string]time.Time // since when some of them are missing in it
-	away   map[string]*absent   // who did once, and does not any more
-	beaten map[string]time.Time // when others began anew, this node's side having been right
-	anew   time.Time            // when this node did, last
-	right  []string             // whose side was right then
-	heard  time.Time            // when another member was heard of, last
-	cut    time.Time            // when the last silence ended that was longer than quiet
+	up     map[string]bool      // members that counted as up in the last report
+	doubt  map[string]time.Time // when members in their grace period went missing
+	away   map[string]*absent   // members that were up and are now absent
+	beaten map[string]time.Time // when other members reset because this node's side won
+	anew   time.Time            // when this node last reset
+	right  []string             // the side that won at that time
+	heard  time.Time            // when this node last heard from another
+	cut    time.Time            // when the last silence longer than quiet ended
 }
 
-// absent is since when one is out of the view, and who was up in it meanwhile.
+// absent describes the absence of one member.
 type absent struct {
 	since time.Time
-	word  time.Time // the first from anybody since then
-	side  []string  // sorted
-	back  time.Time // zero: not yet
+	word  time.Time // when this node first heard from any other node during the absence
+	side  []string  // sorted IDs of the members that were up in the meantime
+	back  time.Time // when the member returned; zero if it has not
 }
 
-// Absence is how long a node was out of another's view, as that one tells it.
+// An Absence describes one node's absence from another's view, as observed by the latter.
 type Absence struct {
 	Missing time.Duration
-	Side    []string // who was up in the view meanwhile
-	Heard   bool     // and it heard from others than who was missing
+	Side    []string // the members that were up in the observer's view
+	Heard   bool     // the observer heard from other nodes in the meantime
 }
 
-// echo is how soon one that is back may have been heard of before it is seen.
+// echo is how long a returning member's messages may precede its reappearance in a
+// report.
 const echo = 300 * time.Millisecond
 
 func (s *absent) heard() bool {
@@ -62,8 +63,8 @@ func (s *absent) heard() bool {
 	return !s.word.IsZero() && s.word.Before(end.Add(-echo))
 }
 
-// New returns the book of a node that has seen nobody. It was cut off if it heard
-// nothing for longer than quiet.
+// New returns an empty Tracker. The node counts as having been partitioned if it hears
+// from no other node for longer than quiet.
 func New(quiet time.Duration) *Tracker {
 	return &Tracker{
 		quiet: quiet, heard: time.Now(), up: make(map[string]bool), doubt: make(map[string]time.Time),
@@ -71,9 +72,10 @@ func New(quiet time.Duration) *Tracker {
 	}
 }
 
-// Look takes note of a report, which says by ID who is up, and who is something else.
-// It returns those who are back, who do not count as up before Settle, and those who are
-// missing and still do: then another Look is due after Grace.
+// Look processes a report, which maps each member's ID to whether it is up. It returns
+// the members that are back, which do not count as up until Settle is called, and those
+// that are missing but still in their grace period. If any are missing, call Look again
+// after Grace.
 func (b *Tracker) Look(report map[string]bool) (back, missing []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,8 +104,8 @@ func (b *Tracker) Look(report map[string]bool) (back, missing []string) {
 	return back, missing
 }
 
-// miss has those be away whom the report has not had for Grace, and returns those whom
-// it has not had for less.
+// miss marks members as absent once they have been missing for Grace, and returns those
+// that have been missing for less.
 func (b *Tracker) miss(report map[string]bool) (missing []string) {
 	now := time.Now()
 	for id := range b.up {
@@ -124,7 +126,7 @@ func (b *Tracker) miss(report map[string]bool) (missing []string) {
 	return missing
 }
 
-// forget drops the oldest of m while they are too many.
+// forget removes the oldest entries of m until it is within the limit.
 func forget[V any](m map[string]V, age func(V) time.Time) {
 	for len(m) > most {
 		oldest := ""
@@ -137,7 +139,7 @@ func forget[V any](m map[string]V, age func(V) time.Time) {
 	}
 }
 
-// Hear takes note of a word from another member, or from a client.
+// Hear records that a message arrived from another member or a client.
 func (b *Tracker) Hear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -153,7 +155,7 @@ func (b *Tracker) Hear() {
 	}
 }
 
-// Of tells of the absence of one who is back.
+// Of returns the absence of a member that is back.
 func (b *Tracker) Of(id string) Absence {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -163,26 +165,28 @@ func (b *Tracker) Of(id string) Absence {
 	return Absence{}
 }
 
-// Verdict is what comes of an absence for who was missing.
+// A Verdict is the consequence of an absence for the node that was missing.
 type Verdict struct {
-	Anew   bool // it has begun anew since, or does so now
-	Beaten bool // because the asking side is right
-	Now    bool // it is to do so now
+	Anew   bool // the node has reset since the absence began, or is about to
+	Beaten bool // the reset is due to the observer's side winning
+	Now    bool // the node must reset now
 }
 
-// Judge is asked by a node in whose view this one was missing.
+// Judge decides whether this node must reset, given another node's report that it was
+// absent.
 //
-// Who was not missed by this node in turn has taken over from it, and is right unless
-// fewer than those whom this node was with: then it is they who were cut off. If both
-// missed each other, the larger side is right, or that which others talked to, or that
-// of the smallest ID.
+// If the absence was one-sided, the observer has taken over this node's identities. The
+// observer's side then wins, unless it is smaller than this node's side, which means that
+// the observer was the one cut off. If each node missed the other, the larger side wins.
+// Ties go to the side that heard from other nodes, and then to the side with the smallest
+// ID.
 func (b *Tracker) Judge(s Absence) Verdict {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	began := time.Now().Add(-s.Missing)
 	switch {
 	case len(s.Side) == 0:
-		return Verdict{} // it was alone, and hosts nothing
+		return Verdict{} // the observer saw no members and hosts nothing
 	case !b.anew.Before(began):
 		return Verdict{Anew: true, Beaten: slices.ContainsFunc(s.Side, func(id string) bool { return slices.Contains(b.right, id) })}
 	case slices.ContainsFunc(s.Side, func(id string) bool { return b.beaten[id].After(began) }), !b.wrong(began, s):
@@ -192,7 +196,7 @@ func (b *Tracker) Judge(s Absence) Verdict {
 	return Verdict{Anew: true, Beaten: true, Now: true}
 }
 
-// wrong reports whether the other side is right, and not this node's.
+// wrong reports whether this node's side loses to the other.
 func (b *Tracker) wrong(began time.Time, other Absence) bool {
 	if i := slices.IndexFunc(other.Side, func(id string) bool { return b.away[id] != nil }); i >= 0 {
 		own := b.away[other.Side[i]]
@@ -202,8 +206,8 @@ func (b *Tracker) wrong(began time.Time, other Absence) bool {
 	return cut || len(other.Side) >= len(without(slices.Sorted(maps.Keys(b.up)), other.Side))
 }
 
-// beats reports whether the side a is right, and not b, of which each heard from others
-// or not.
+// beats reports whether side a wins against side b, given whether each heard from other
+// nodes.
 func beats(a []string, aHeard bool, b []string, bHeard bool) bool {
 	switch {
 	case len(a) != len(b):
@@ -214,7 +218,7 @@ func beats(a []string, aHeard bool, b []string, bHeard bool) bool {
 	return slices.Compare(a, b) < 0
 }
 
-// without returns those of a that are not in b.
+// without returns the elements of a that are not in b.
 func without(a, b []string) (rest []string) {
 	for _, id := range a {
 		if !slices.Contains(b, id) {
@@ -224,8 +228,8 @@ func without(a, b []string) (rest []string) {
 	return rest
 }
 
-// Wrong is told that one who is back is right, and not this node. It reports whether
-// this node has to begin anew for that.
+// Wrong records that the side of a returning member has won. It reports whether this node
+// must reset now.
 func (b *Tracker) Wrong(id string) (now bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -237,8 +241,8 @@ func (b *Tracker) Wrong(id string) (now bool) {
 	return true
 }
 
-// Settle has one who is back count as up from the next Look on. It was beaten by this
-// node's side, or not.
+// Settle makes a returning member count as up from the next Look. The argument beaten
+// records whether it lost to this node's side.
 func (b *Tracker) Settle(id string, beaten bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

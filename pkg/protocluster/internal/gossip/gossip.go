@@ -1,5 +1,5 @@
-// Package gossip is what a node knows of everybody's load: a state machine
-// without I/O, whose rounds are bounded however many members there are.
+// Package gossip spreads each member's load to all nodes. It is a state machine without
+// I/O, and the cost of a round does not depend on the size of the cluster.
 package gossip
 
 import (
@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// Peers is how many members a member tells in a round.
+	// Peers is the number of members to gossip to in each round.
 	Peers = 3
-	// Most is how many members it tells of in a round, those with the
-	// freshest news.
+	// Most is the maximum number of loads in one message. The most recently updated are
+	// sent.
 	Most = 64
 )
 
-// Fingers are how far behind a member those are, in the order of a view, with whom it keeps
-// a connection: 1, 4, 16 and so on of n members, or all if they are few. So it keeps log n
-// connections instead of n, and still reaches all others by way of few (the fingers of Chord;
-// Stoica et al., SIGCOMM 2001).
+// Fingers returns the ring offsets of the peers that a member stays connected to in a
+// view of n members: 1, 4, 16 and so on, or all offsets if n is small. Each member thus
+// keeps O(log n) connections and can reach any other in a few hops. See the finger tables
+// of Chord (Stoica et al., SIGCOMM 2001).
 func Fingers(n int) []int {
 	var distances []int
 	for distance := 1; distance < n; {
@@ -37,10 +37,10 @@ func Fingers(n int) []int {
 	return distances
 }
 
-// Round picks whom the member at index self tells in a round, of n in the order of
-// a view; nobody if self is negative. It picks among its fingers, of which more would be
-// told less often. Who they are changes with the view, so nobody is told in the first round
-// of one.
+// Round returns the indexes of the members that the member at index self gossips to in
+// this round, chosen at random from its fingers in a view of n members. It returns none
+// if self is negative. It also returns none in the first round of each view, because the
+// fingers change with the view.
 func (s *State) Round(epoch uint64, self, n int) []int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,22 +56,22 @@ func (s *State) Round(epoch uint64, self, n int) []int {
 	return picks[:min(len(picks), Peers)]
 }
 
-// State is what a node has heard. The zero value has heard nothing. Its methods
-// may be called concurrently.
+// State holds the loads known to one node. The zero value is ready to use, and it is safe
+// for concurrent use.
 type State struct {
 	mu    sync.Mutex
 	round uint64
-	epoch uint64            // of the view in that round
-	news  map[string]rumour // by member
+	epoch uint64            // epoch of the view in the last round
+	news  map[string]rumour // by member ID
 }
 
 type rumour struct {
 	load  *clusterpb.Load
-	round uint64 // of this node, when it heard
+	round uint64 // the local round in which the load was received
 }
 
-// Tell begins a round and returns what to tell in it. own is the load of this
-// member, self, and becomes the package's; nil on a client.
+// Tell starts a round and returns the message to send. It takes ownership of own, the
+// load of the local member self, which is nil on a client.
 func (s *State) Tell(self string, own *clusterpb.Load) *clusterpb.Gossip {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,8 +95,8 @@ func (s *State) note(l *clusterpb.Load) {
 	s.news[l.GetMember()] = rumour{l, s.round}
 }
 
-// Hear takes in what is newer than what it knows, of the members that are of
-// interest; a node is not of interest to itself.
+// Hear merges the newer loads from m, for the members that interesting accepts. The
+// function should reject the local member.
 func (s *State) Hear(m *clusterpb.Gossip, interesting func(member string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,14 +107,14 @@ func (s *State) Hear(m *clusterpb.Gossip, interesting func(member string) bool) 
 	}
 }
 
-// Retain forgets the members for which keep is false.
+// Retain removes the members for which keep returns false.
 func (s *State) Retain(keep func(member string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.news, func(id string, _ rumour) bool { return !keep(id) })
 }
 
-// All returns what it has heard, a load for each member.
+// All returns the latest known load of each member.
 func (s *State) All() []*clusterpb.Load {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,8 +125,8 @@ func (s *State) All() []*clusterpb.Load {
 	return all
 }
 
-// Pressure is how many goroutines of this process wait for a processor, for each
-// processor that it may use.
+// Pressure returns the number of runnable goroutines in this process divided by
+// GOMAXPROCS.
 func Pressure() float64 {
 	sample := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/gomaxprocs:threads"}}
 	metrics.Read(sample)

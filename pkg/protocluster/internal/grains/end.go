@@ -1,20 +1,21 @@
 package grains
 
-// End is why an activation ends.
+// End is the reason why an activation ends.
 type End uint8
 
-// The ends of activations.
+// The reasons why an activation ends.
 const (
-	Itself  End = iota // nobody told it to
-	Idle               // not used for a while, or less than others
-	Moved              // it belongs to another member
-	Leaving            // its member leaves the cluster
+	Itself  End = iota // it stopped itself
+	Idle               // it was idle or least recently used
+	Moved              // its identity moved to another member
+	Leaving            // its member is leaving the cluster
 )
 
-// ActivationKey is the key, in the Context of a virtual actor, of what package grain wants
-// to know of it.
+// ActivationKey is the context key under which package grain finds a virtual actor's
+// activation.
 type ActivationKey struct{}
 
-// Failed is the key, in the Context of *actor.Stopping and *actor.Stopped, of whether the actor
-// ends because it has failed, or had when it was told to end: a bool.
+// Failed is a context key for the *actor.Stopping and *actor.Stopped handlers. Its value
+// is a bool that reports whether the actor is stopping because it failed, or had failed
+// when it was told to stop.
 type Failed struct{}

@@ -1,4 +1,5 @@
-// Package grains names the actors behind identities, which Orleans calls grains.
+// Package grains defines the actor IDs, headers and context keys that the library's
+// packages share for virtual actors, which Orleans calls grains.
 package grains
 
 import (
@@ -6,26 +7,25 @@ import (
 	"strings"
 )
 
-// Prefix begins the ids of the actors behind identities.
+// Prefix is the prefix of every virtual actor's ID.
 const Prefix = "grain/"
 
-// Direct goes before the id of such an actor in a request that has it activated if it is
-// not there yet. What is sent to either name keeps its order with what is sent to the other.
-const Direct = "hail!" // as nodes of all versions spell it
+// Direct is prepended to a virtual actor's ID in a request that should activate the actor
+// if necessary. Messages stay in order whether or not they use the prefix.
+const Direct = "hail!" // part of the wire protocol
 
-// Callers is the header in which a request to another node has the actors that wait for
-// its reply.
+// Callers is the header in which a remote request lists the actors waiting for its reply.
 const Callers = "protocluster-callers"
 
-// Waiting is the key under which the Context of a handler that is at work has the value
-// of that header, for whoever waits while the handler does.
+// Waiting is the context key under which a running handler provides the value of the
+// Callers header: the handler's own actor and the actors waiting for it.
 type Waiting struct{}
 
-// ID is the id of the actor behind an identity. What could not be told from the
-// name of an actor's child, or not be sent, is escaped.
+// ID returns the actor ID for an identity. The name is escaped, so that the ID is valid
+// UTF-8 and cannot be mistaken for the ID of a child actor.
 func ID(kind, name string) string { return Prefix + kind + "/" + url.PathEscape(name) }
 
-// Parse is the inverse of ID; false for most other ids.
+// Parse is the inverse of ID. It returns false if id does not have that form.
 func Parse(id string) (kind, name string, ok bool) {
 	rest, ok := strings.CutPrefix(id, Prefix)
 	kind, escaped, _ := strings.Cut(rest, "/")
@@ -33,8 +33,8 @@ func Parse(id string) (kind, name string, ok bool) {
 	return kind, name, ok && err == nil && !strings.Contains(escaped, "/")
 }
 
-// Is reports whether id is ID(kind, name). It allocates nothing for a name that
-// is not escaped.
+// Is reports whether id equals ID(kind, name). It does not allocate unless name needs
+// escaping.
 func Is(id, kind, name string) bool {
 	n := len(Prefix) + len(kind)
 	return len(id) > n && id[n] == '/' && id[len(Prefix):n] == kind && id[:len(Prefix)] == Prefix && id[n+1:] == url.PathEscape(name)

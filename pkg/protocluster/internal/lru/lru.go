@@ -1,5 +1,5 @@
-// Package lru keeps items in a heap, least recently used first. To use an item
-// only stamps it; the heap learns of that when the item comes to its top.
+// Package lru implements a heap ordered by least recent use. Using an item only updates
+// its timestamp. The heap is corrected lazily, when the item reaches the top.
 package lru
 
 import (
@@ -8,39 +8,39 @@ import (
 	"time"
 )
 
-// Item is what a Heap keeps of one V: embed it. Use may be called concurrently with
-// everything; all else is for the heap's owner.
+// An Item is the heap entry for one V, and is meant to be embedded in it. Use is safe for
+// concurrent use. Everything else must be synchronized by the heap's owner.
 type Item[V any] struct {
 	value V
 	used  atomic.Int64
-	seen  int64 // used as the heap knows it
-	place int   // in the heap, from 1 on; 0: not in it
+	seen  int64 // the value of used that the heap is ordered by
+	place int   // 1-based index in the heap; 0 if not in it
 }
 
-// Use stamps the item with the instant of its last use.
+// Use records now as the time of the item's last use.
 func (i *Item[V]) Use(now time.Duration) { i.used.Store(int64(now)) }
 
-// Heap is such a heap. The zero value is empty.
+// A Heap holds items, least recently used first. The zero value is an empty heap.
 type Heap[V any] struct{ items items[V] }
 
-// Len is how many items the heap keeps.
+// Len returns the number of items.
 func (h *Heap[V]) Len() int { return len(h.items) }
 
-// Push has the heap keep v's item.
+// Push adds the item i with the value v.
 func (h *Heap[V]) Push(i *Item[V], v V) {
 	i.value, i.seen = v, i.used.Load()
 	heap.Push(&h.items, i)
 }
 
-// Remove takes an item out, if it is in.
+// Remove removes i if it is in the heap.
 func (h *Heap[V]) Remove(i *Item[V]) {
 	if i.place > 0 {
 		heap.Remove(&h.items, i.place-1)
 	}
 }
 
-// Oldest returns the least recently used, and when that was; false if there is
-// none.
+// Oldest returns the least recently used value and the time of its last use. It returns
+// false if the heap is empty.
 func (h *Heap[V]) Oldest() (v V, used time.Duration, ok bool) {
 	for len(h.items) > 0 {
 		i := h.items[0]
@@ -54,7 +54,7 @@ func (h *Heap[V]) Oldest() (v V, used time.Duration, ok bool) {
 	return v, 0, false
 }
 
-// Beyond takes out the least recently used, until at most that many are left.
+// Beyond removes and returns the least recently used values that exceed the given limit.
 func (h *Heap[V]) Beyond(most int) (those []V) {
 	for h.Len() > most {
 		v, _, _ := h.Oldest()
@@ -64,8 +64,8 @@ func (h *Heap[V]) Beyond(most int) (those []V) {
 	return those
 }
 
-// Until takes out those that were not used after that instant, and returns when the
-// least recently used of the others was, or the instant now if there is none.
+// Until removes and returns the values last used at or before instant. It also returns
+// the oldest time of use among the remaining values, or now if there are none.
 func (h *Heap[V]) Until(instant, now time.Duration) (those []V, oldest time.Duration) {
 	for {
 		v, used, ok := h.Oldest()
@@ -80,7 +80,7 @@ func (h *Heap[V]) Until(instant, now time.Duration) (those []V, oldest time.Dura
 	}
 }
 
-// items is a heap.Interface by Item.seen.
+// items implements heap.Interface, ordered by Item.seen.
 type items[V any] []*Item[V]
 
 func (s items[V]) Len() int           { return len(s) }
@@ -90,14 +90,14 @@ func (s items[V]) Swap(i, j int) {
 	s[i].place, s[j].place = i+1, j+1
 }
 
-// Push appends x, an *Item.
+// Push appends x, which must be an *Item.
 func (s *items[V]) Push(x any) {
 	i := x.(*Item[V])
 	*s = append(*s, i)
 	i.place = len(*s)
 }
 
-// Pop removes the last.
+// Pop removes and returns the last item.
 func (s *items[V]) Pop() any {
 	last := len(*s) - 1
 	i := (*s)[last]

@@ -1,10 +1,10 @@
-// Package memo remembers what was made of something, for a few things at a time.
+// Package memo implements a small memoization cache.
 package memo
 
 import "sync"
 
-// Memo makes a V of an S, and the same V of all that have the same key. Make it with
-// New. Get may be called concurrently.
+// A Memo caches a function from S to V, and returns the same V for all inputs with the
+// same key. Create one with New. It is safe for concurrent use.
 type Memo[S any, K comparable, V any] struct {
 	most    int
 	key     func(S) K
@@ -14,13 +14,12 @@ type Memo[S any, K comparable, V any] struct {
 	known map[K]V
 }
 
-// New returns a Memo that forgets everything rather than remember more than that
-// many.
+// New returns a Memo with the given capacity. When the cache is full, it is cleared.
 func New[S any, K comparable, V any](most int, key func(S) K, produce func(S) V) *Memo[S, K, V] {
 	return &Memo[S, K, V]{most: most, key: key, produce: produce, known: make(map[K]V)}
 }
 
-// Get returns what was made of s, or makes it.
+// Get returns the cached value for s, computing it if necessary.
 func (m *Memo[S, K, V]) Get(s S) V {
 	k := m.key(s)
 	m.mu.RLock()

@@ -1,5 +1,5 @@
-// Package patience tells what has lasted for long, without a timer for each of what
-// mostly does not.
+// Package patience detects slow operations with one shared timer instead of a timer for
+// each operation.
 package patience
 
 import (
@@ -10,28 +10,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// Most is how long the patience with a value lasts; half of it is the least.
+// Most is the longest time before a value is reported. The shortest is half of that.
 const Most = 100 * time.Millisecond
 
-// Patience is for values of type V. Make it with New. Its methods may be called
-// concurrently, and do not block.
+// Patience reports values of type V after a delay. Create one with New. It is safe for
+// concurrent use and never blocks.
 type Patience[V any] struct {
 	tasks *background.Tasks
 	over  func(those []V)
 
 	mu         sync.Mutex
 	young, old []V
-	awake      bool // a task looks after them
+	awake      bool // the timer task is running
 }
 
-// New returns the patience that calls over with those for which it has ended,
-// whether they matter any more or not. It calls by one task, which runs as long as
-// there are any.
+// New returns a detector that calls over with the values whose delay has passed, whether
+// or not their operations have finished. The calls come from a single task, which runs
+// only while values are pending.
 func New[V any](tasks *background.Tasks, over func(those []V)) *Patience[V] {
 	return &Patience[V]{tasks: tasks, over: over}
 }
 
-// With begins the patience with v, which lasts for ever once there are no more tasks.
+// With starts the delay for v. If the tasks have been stopped, v is never reported.
 func (p *Patience[V]) With(v V) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -58,7 +58,7 @@ func (p *Patience[V]) run(ctx context.Context) {
 	}
 }
 
-// turn makes the young old, and returns who was, and whether there is more.
+// turn advances by one generation. It returns the expired values, and whether any remain.
 func (p *Patience[V]) turn() (those []V, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,10 +1,10 @@
-// Package pidcache remembers where identities live. An entry counts only in the
-// view in which its look-up began, so a member that left is never served from it,
-// and a new view needs no scan. At its bound it forgets entries at random.
+// Package pidcache caches the PIDs of virtual actors. An entry is valid only in the view
+// in which its lookup began, so the cache never returns a departed member, and a view
+// change needs no scan. A full cache evicts random entries.
 //
-// Who asks takes no lock, and finds the PID one place in memory away; a map by
-// identity is five or six places, each of them a wait for memory if it was not asked
-// for lately.
+// Reads take no lock and reach the PID with one memory access. A Go map keyed by identity
+// needs five or six, each of them a likely cache miss for an entry that has not been used
+// recently.
 package pidcache
 
 import (
@@ -19,26 +19,27 @@ import (
 // it holds fewer entries, which bounds its memory.
 const bytesPerEntry = 128
 
-// Cache is such a memory, by identities of type K. Make it with New. Its methods
-// may be called concurrently.
+// A Cache maps identities of type K to PIDs. Create one with New. It is safe for
+// concurrent use.
 type Cache[K comparable] struct {
 	size  int
 	is    func(id K, pid *actor.PID) bool
 	seed  maphash.Seed
-	table atomic.Pointer[table] // replaced when it is full, and in a new view
+	table atomic.Pointer[table] // replaced when it is full or the view changes
 
-	mu sync.Mutex // held to change the table
+	mu sync.Mutex // held while modifying the table
 }
 
-// New returns a cache that knows nothing, and size entries at most. Is reports whether id can be at pid, by
-// the PID's ID: only one identity can, and none at the zero PID. It must not block.
+// New returns an empty cache that holds at most size entries. The function is reports
+// whether pid has the actor ID of id. It must match at most one identity per PID, never
+// match the zero PID, and not block.
 func New[K comparable](size int, is func(id K, pid *actor.PID) bool) *Cache[K] {
 	c := &Cache[K]{size: size, is: is, seed: maphash.MakeSeed()}
 	c.table.Store(newTable(0, 0))
 	return c
 }
 
-// Get returns what is known of id in the view of that epoch, or nil.
+// Get returns the PID cached for id in the given epoch, or nil.
 func (c *Cache[K]) Get(id K, epoch uint64) *actor.PID {
 	t := c.table.Load()
 	if t.epoch != epoch {
@@ -50,7 +51,7 @@ func (c *Cache[K]) Get(id K, epoch uint64) *actor.PID {
 
 func (c *Cache[K]) hash(id K) uint64 { return maphash.Comparable(c.seed, id) }
 
-// find returns the slot of id with its PID, or the one that it may get and nil.
+// find returns the slot of id and its PID, or a free slot and nil.
 func (c *Cache[K]) find(t *table, hash uint64, id K) (*slot, *actor.PID) {
 	for i := hash; ; i++ {
 		s := t.slot(i)
@@ -61,8 +62,8 @@ func (c *Cache[K]) find(t *table, hash uint64, id K) (*slot, *actor.PID) {
 	}
 }
 
-// Put remembers what a look-up that began in the view of that epoch found, unless
-// id cannot be there.
+// Put caches the result of a lookup that began in the given epoch. It ignores a PID that
+// does not match id.
 func (c *Cache[K]) Put(id K, pid *actor.PID, epoch uint64) {
 	hash := c.hash(id)
 	c.mu.Lock()
@@ -90,7 +91,7 @@ func (c *Cache[K]) Put(id K, pid *actor.PID, epoch uint64) {
 	c.table.Store(t)
 }
 
-// Remove forgets that id lives at pid, and nothing newer.
+// Remove deletes the entry for id if it still refers to pid.
 func (c *Cache[K]) Remove(id K, pid *actor.PID) {
 	hash := c.hash(id)
 	c.mu.Lock()

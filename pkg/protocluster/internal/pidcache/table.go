@@ -6,31 +6,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// least is how many slots a table has at least.
+// least is the minimum number of slots in a table.
 const least = 8
 
-// table is a hash table with open addressing, of one view. It is read while it is
-// changed: a slot that has a hash keeps it, and whoever finds a PID there asks
-// whether it is the right one.
+// table is an open-addressing hash table for one view. It is read concurrently with
+// writes. A slot's hash never changes once it is set, and readers verify the PID that
+// they find.
 type table struct {
 	epoch uint64
-	slots []slot // a power of two of them, of which a quarter at least never had a PID
+	slots []slot // the length is a power of two, and at least a quarter have never been used
 
-	used, live int // slots that have or had a PID, and those that have one; guarded by Cache.mu
+	used, live int // number of slots ever used and currently in use; guarded by Cache.mu
 	bytes      int // total length of the IDs of live PIDs; guarded by Cache.mu
 }
 
 type slot struct {
 	hash atomic.Uint64
-	pid  atomic.Pointer[actor.PID] // nil at first
+	pid  atomic.Pointer[actor.PID] // nil if the slot has never been used
 }
 
-// nobody is in the place of a PID that was forgotten, for the sake of what was put
-// behind it.
-var nobody = new(actor.PID) //nolint:gochecknoglobals // a mark that never changes
+// nobody marks a deleted entry, so that probing continues past it.
+var nobody = new(actor.PID) //nolint:gochecknoglobals // an immutable sentinel
 
-// newTable returns an empty table that is not full before it has n PIDs, and half
-// as many more.
+// newTable returns an empty table with room for at least 1.5n entries.
 func newTable(epoch uint64, n int) *table {
 	size := least
 	for size < 2*n {
@@ -43,7 +41,7 @@ func (t *table) slot(i uint64) *slot { return &t.slots[i&uint64(len(t.slots)-1)]
 
 func (t *table) full() bool { return t.used >= len(t.slots)/4*3 }
 
-// again returns a copy that is not full, without what was forgotten.
+// again returns a copy of t with free space and without deleted entries.
 func (t *table) again() *table {
 	to := newTable(t.epoch, t.live+1)
 	for i := range t.slots {
@@ -63,8 +61,8 @@ func (t *table) again() *table {
 	return to
 }
 
-// forget forgets the first PID from slot i on: a random one, if i is the hash of
-// another.
+// forget evicts the first entry at or after slot i. Passing another key's hash selects a
+// random entry.
 func (t *table) forget(i uint64) {
 	for pid := t.slot(i).pid.Load(); pid == nil || pid == nobody; pid = t.slot(i).pid.Load() {
 		i++

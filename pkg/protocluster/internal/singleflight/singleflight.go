@@ -1,5 +1,6 @@
-// Package singleflight has everybody who looks for the same actor share one look-up. That
-// of golang.org/x/sync cannot cancel what nobody waits for any more.
+// Package singleflight coalesces concurrent lookups of the same actor. Unlike
+// golang.org/x/sync/singleflight, it cancels a lookup once all of its callers have given
+// up.
 package singleflight
 
 import (
@@ -11,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// Group is the look-ups under way, one for each K, which everybody who asks for
-// it shares. A look-up ends early only when nobody waits for it. Make it with New.
-// Its methods may be called concurrently.
+// A Group runs at most one lookup per key at a time and shares the result among its
+// callers. A lookup is canceled only when no caller is waiting for it. Create a Group
+// with New. It is safe for concurrent use.
 type Group[K comparable] struct {
 	system *actor.System
 	tasks  *background.Tasks
@@ -22,23 +23,23 @@ type Group[K comparable] struct {
 	running map[K]*call
 }
 
-// LookUp finds the actor of id.
+// A LookUp returns the PID for id.
 type LookUp[K comparable] func(ctx context.Context, id K) (*actor.PID, error)
 
 type call struct {
-	result  *actor.Future // so that a handler that waits frees its worker
+	result  *actor.Future // a Future, so that a waiting handler releases its worker
 	waiting int           // guarded by Group.mu
 	cancel  context.CancelFunc
 }
 
-// New returns a Group whose look-ups are tasks.
+// New returns a Group that runs its lookups in tasks.
 func New[K comparable](system *actor.System, tasks *background.Tasks) *Group[K] {
 	return &Group[K]{system: system, tasks: tasks, running: make(map[K]*call)}
 }
 
-// Do waits for the look-up of id under way, or begins one, until ctx ends. The
-// error is the look-up's, or closed once tasks begin nothing more; one of ctx is
-// an actor.ErrNotDelivered.
+// Do starts a lookup of id or joins the one in flight, and waits for the result. It
+// returns closed if the tasks have been stopped. If ctx is done first, the error matches
+// actor.ErrNotDelivered.
 func (g *Group[K]) Do(ctx context.Context, id K, closed error, lookUp LookUp[K]) (*actor.PID, error) {
 	c := g.join(id, lookUp)
 	if c == nil {
@@ -50,12 +51,13 @@ func (g *Group[K]) Do(ctx context.Context, id K, closed error, lookUp LookUp[K])
 	case err == nil:
 		return pid.(*actor.PID), nil
 	case ctx.Err() != nil:
-		return nil, fmt.Errorf("look-up: %w (%w)", ctx.Err(), actor.ErrNotDelivered)
+		return nil, fmt.Errorf("lookup: %w (%w)", ctx.Err(), actor.ErrNotDelivered)
 	}
 	return nil, err
 }
 
-// join finds or begins the call; nil if there can be none.
+// join returns the call for id, starting it if necessary. It returns nil if the tasks
+// have been stopped.
 func (g *Group[K]) join(id K, lookUp LookUp[K]) *call {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -95,7 +97,7 @@ func (g *Group[K]) finish(id K, c *call) {
 	g.forget(id, c)
 }
 
-// forget has the next caller begin anew; g.mu is held.
+// forget makes the next caller start a new lookup. g.mu must be held.
 func (g *Group[K]) forget(id K, c *call) {
 	if g.running[id] == c {
 		delete(g.running, id)

@@ -1,4 +1,4 @@
-// Package tally counts durations by size.
+// Package tally implements a latency histogram.
 package tally
 
 import (
@@ -8,27 +8,29 @@ import (
 	"time"
 )
 
-// Buckets is how many sizes of durations are told apart.
+// Buckets is the number of buckets in a histogram.
 const Buckets = 54
 
-// longest is the first microsecond of the last bucket, which has no end: 67 s.
+// longest is the lower bound of the last bucket in microseconds, about 67 seconds. That
+// bucket has no upper bound.
 const longest = 1 << 26
 
-// Durations counts durations by size, two buckets to an octave. The zero value is
-// empty. Its methods may be called concurrently, and do not block.
+// Durations is a histogram with two buckets per power of two. The zero value is empty. It
+// is safe for concurrent use and never blocks.
 type Durations struct{ counts [Buckets]atomic.Uint64 }
 
-// Add counts one more; a negative one is none at all.
+// Add records a duration. A negative duration counts as zero.
 func (d *Durations) Add(took time.Duration) { d.counts[bucket(took)].Add(1) }
 
-// bucket is 0 below a microsecond, else i for those of 2^((i-1)/2) µs up to the
-// next: the binary length of the square.
+// bucket returns 0 for durations below a microsecond, and otherwise the i for which the
+// duration is at least 2^((i-1)/2) µs and less than 2^(i/2) µs. That is the bit length of
+// its square.
 func bucket(took time.Duration) int {
 	us := uint64(min(max(took.Microseconds(), 0), longest))
 	return bits.Len64(us * us)
 }
 
-// Counts returns how many there are in each bucket.
+// Counts returns a snapshot of the histogram.
 func (d *Durations) Counts() Counts {
 	var c Counts
 	for i := range d.counts {
@@ -37,10 +39,10 @@ func (d *Durations) Counts() Counts {
 	return c
 }
 
-// Counts is how many durations there are in each bucket.
+// Counts holds the number of samples in each bucket.
 type Counts [Buckets]uint64
 
-// Total is how many there are.
+// Total returns the number of samples.
 func (c Counts) Total() (n uint64) {
 	for _, count := range c {
 		n += count
@@ -48,7 +50,7 @@ func (c Counts) Total() (n uint64) {
 	return n
 }
 
-// Since returns those that came after before, which was counted earlier.
+// Since returns the samples added since the earlier snapshot before.
 func (c Counts) Since(before Counts) Counts {
 	for i := range c {
 		c[i] -= min(c[i], before[i])
@@ -56,7 +58,7 @@ func (c Counts) Since(before Counts) Counts {
 	return c
 }
 
-// And returns those of both.
+// And returns the sum of c and more.
 func (c Counts) And(more Counts) Counts {
 	for i := range c {
 		c[i] += more[i]
@@ -64,8 +66,7 @@ func (c Counts) And(more Counts) Counts {
 	return c
 }
 
-// Quantile returns the duration that the part q of all does not exceed, within a
-// fifth or so; 0 if there are none.
+// Quantile returns the q-quantile, accurate to about 20%, or 0 if there are no samples.
 func (c Counts) Quantile(q float64) time.Duration {
 	rank := q * float64(c.Total())
 	for i, count := range c {
@@ -79,7 +80,7 @@ func (c Counts) Quantile(q float64) time.Duration {
 	return 0
 }
 
-// bound is where bucket i begins, in microseconds.
+// bound returns the lower bound of bucket i in microseconds.
 func bound(i int) float64 {
 	if i == 0 {
 		return 0

@@ -9,20 +9,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/placement"
 )
 
-// Lookup places identities by rendezvous hashing over the members of the view.
+// Lookup is a [cluster.IdentityLookup] that places identities by rendezvous hashing over
+// the members of the view.
 type Lookup struct{}
 
-// New returns the lookup, for any number of nodes.
+// New returns a [Lookup]. Any number of nodes can share it.
 func New() *Lookup { return &Lookup{} }
 
-// Bind implements cluster.IdentityLookup.
+// Bind implements [cluster.IdentityLookup].
 func (*Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	l := &locator{host: host}
 	l.placement.Store(placement.Of(host.View()))
 	return l, nil
 }
 
-// locator is the lookup on one node.
+// locator is the lookup's state on one node.
 type locator struct {
 	host      cluster.Host
 	placement atomic.Pointer[placement.Placement]
@@ -63,8 +64,8 @@ func (l *locator) Update(view *cluster.View) {
 // Close implements cluster.Locator.
 func (l *locator) Close(context.Context) error { return nil }
 
-// activate starts id here and undoes that if it moved meanwhile, which the
-// Update that moved it could not.
+// activate activates id on this node. If id moved in the meantime, activate ends the new
+// activation, which the Update that moved id may have missed.
 func (l *locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	pid, err := l.host.Activate(ctx, id)
 	if err != nil {
@@ -77,7 +78,7 @@ func (l *locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID
 	return pid, nil
 }
 
-// refuse returns a *cluster.MovedError unless id belongs here.
+// refuse returns a *cluster.MovedError unless this member owns id.
 func (l *locator) refuse(id cluster.Identity) error {
 	p := l.placement.Load()
 	owner, ok := p.Owner(id)

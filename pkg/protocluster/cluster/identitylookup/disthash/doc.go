@@ -1,18 +1,25 @@
-// Package disthash places each identity on the member that wins a rendezvous of
-// hashes among those that host its kind.
+// Package disthash places each identity on one of the members that host its kind, chosen
+// by rendezvous hashing.
 //
-// It promises that members with the same view agree on the owner of every
-// identity, that identities spread evenly (within 5 % of the mean), and that a
-// change of the view moves only what a leaver owned or a joiner wins. Members
-// learn of a new view at different times. Meanwhile, and after a partition for
-// as long as the provider shows two halves, an identity may have an activation on
-// the old owner and one on the new: placement is eventual. Each node ends those
-// activations that its current view gives to another, which cluster.Stats counts
-// as Displaced; the new owner waits for that before it loads. Where two at a time are one too many, use package partition.
+// Members with the same view agree on the owner of every identity. Identities are spread
+// evenly, to within 5% of the mean. A view change moves only the identities that a
+// departing member owned or that a joining member takes over.
 //
-// It starts no goroutines. Its errors are those that cluster.Locator names:
-// *cluster.NoHostError where no member that is up hosts a kind,
-// *cluster.MovedError where a member is asked for what it does not own.
+// # Consistency
 //
-// Read disthash.go: Locate, Serve, Update.
+// Placement is eventually consistent. Members learn of a new view at different times, so
+// an identity can briefly be active on both its old and its new owner. During a network
+// partition, this lasts as long as the provider reports two separate groups.
+//
+// Each member ends the activations that its current view assigns elsewhere, and counts
+// them in [cluster.Stats.Displaced]. If the new owner can reach the old one, it waits for
+// the old activation to stop before starting the new one. Use package partition if an
+// identity must never be active twice.
+//
+// # Errors
+//
+// A lookup fails with a [*cluster.NoHostError] if no member that is up hosts the kind,
+// and with a [*cluster.MovedError] if it reaches a member that does not own the identity.
+//
+// The package starts no goroutines.
 package disthash

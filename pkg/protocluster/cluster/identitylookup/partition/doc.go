@@ -1,22 +1,26 @@
-// Package partition places identities as package disthash does, and keeps each
-// of them to one activation at a time: through crashes, pauses, partitions and
-// restarts. Its kinds are strict, unless they are cluster.Eventual.
+// Package partition places identities like package disthash, and also guarantees that
+// each has at most one activation at a time, even during crashes, pauses, network
+// partitions and restarts. Kinds are strict unless they are marked [cluster.Eventual].
 //
-// It promises what package cluster promises of a lookup whose Locator is a
-// cluster.Placer: a member activates an identity only under a lease, only in the
-// view that assigns it there, and only once every member that owned it before
-// has let go; while the lease has lapsed, messages wait and no reply leaves; a
-// member that was evicted drops what it has and comes back as another. The
-// protocol is that of package internal/sealedview. It needs a provider with a
-// linearizable view store, such as consul or test; Join refuses any other.
+// A member activates an identity only while it holds a lease, only if its view assigns
+// the identity to it, and only after all previous owners have released the identity.
+// While a member's lease is expired, messages wait and no replies are sent. A member that
+// has been removed from the cluster drops its activations and rejoins under a new ID.
 //
-// What that costs: nothing in a request but the check of a lease, a round trip
-// four times a second to one to three other members, and after a crash the
-// wait for a lease, about a second. An eventual kind of the same lookup costs
-// nothing, and is found without a lease.
+// The lookup requires a provider that is a [cluster.ViewStore], such as consul, etcd or
+// test. Join fails with any other provider.
 //
-// It starts no goroutines. Errors, beside those of disthash: *cluster.FencedError
-// where a member has no lease, which is retried.
+// # Cost
 //
-// Read partition.go.
+// Each request checks the lease locally. Each member renews its lease four times a
+// second, with a round trip to between one and three other members. After a crash, the
+// member's identities are unavailable until its lease has expired, which takes about a
+// second. Eventual kinds need no lease and have none of these costs.
+//
+// # Errors
+//
+// In addition to the errors of package disthash, a lookup fails with a
+// [*cluster.FencedError] while the owner has no lease. The call is then retried.
+//
+// The package starts no goroutines.
 package partition

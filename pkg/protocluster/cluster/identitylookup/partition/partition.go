@@ -7,22 +7,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/memo"
 )
 
-// Lookup places identities by rendezvous hashing over the members of sealed
-// views.
+// Lookup is a [cluster.IdentityLookup] that places identities by rendezvous hashing and
+// guarantees at most one activation of each.
 type Lookup struct{}
 
-// New returns the lookup, for any number of nodes.
+// New returns a [Lookup]. Any number of nodes can share it.
 func New() *Lookup { return &Lookup{} }
 
-// Bind implements cluster.IdentityLookup.
+// Bind implements [cluster.IdentityLookup].
 func (*Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	finds, err := disthash.New().Bind(host)
 	router, _ := finds.(cluster.Router)
 	return &locator{Locator: finds, Router: router, placements: memo.New(mostPlacements, same, placement.Of)}, err
 }
 
-// locator is the lookup on one node: it finds as disthash does, and whether an
-// identity may be activated is up to its host, as it is a cluster.Placer.
+// locator is the lookup's state on one node. It locates identities as disthash does.
+// Because it is also a cluster.Placer, the node enforces the single-activation rules.
 type locator struct {
 	cluster.Locator
 	cluster.Router
@@ -32,8 +32,8 @@ type locator struct {
 
 var _ cluster.Placer = (*locator)(nil)
 
-// mostPlacements bounds those that are kept; the views that matter at a time are
-// fewer.
+// mostPlacements limits the number of cached placements. Far fewer views are in use at
+// any time.
 const mostPlacements = 128
 
 // Owner implements cluster.Placer.

@@ -1,8 +1,8 @@
-// Package placement says which member of a view hosts an identity: the winner
-// of a weighted rendezvous among the members that are up and host its kind. It is what
-// the lookups of this library have in common.
+// Package placement computes which member of a view owns an identity, using weighted
+// rendezvous hashing over the members that are up and host its kind. The disthash and
+// partition lookups share it.
 //
-// It starts no goroutine and never blocks; all of it may be used concurrently.
+// The package starts no goroutines, never blocks and is safe for concurrent use.
 package placement
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/rendezvous"
 )
 
-// Placement says who owns what in one view. It does not change.
+// A Placement maps identities to their owners in one view. It is immutable.
 type Placement struct {
 	view  *cluster.View
 	kinds map[string]hosts
@@ -18,10 +18,10 @@ type Placement struct {
 
 type hosts struct {
 	members []cluster.Member
-	table   rendezvous.Table // of the members' addresses, which outlive a restart
+	table   rendezvous.Table // keyed by address, which survives a restart
 }
 
-// Of is the placement in view.
+// Of returns the placement for view.
 func Of(view *cluster.View) *Placement {
 	p := &Placement{view: view, kinds: make(map[string]hosts)}
 	for _, m := range view.Members {
@@ -41,10 +41,10 @@ func Of(view *cluster.View) *Placement {
 	return p
 }
 
-// View is the view of the placement.
+// View returns the view that p was built from.
 func (p *Placement) View() *cluster.View { return p.view }
 
-// Owner returns the member that hosts id; false if none does.
+// Owner returns the member that owns id, or false if no member can host it.
 func (p *Placement) Owner(id cluster.Identity) (cluster.Member, bool) {
 	h := p.kinds[id.Kind]
 	if i := h.table.Owner(rendezvous.Key(id)); i >= 0 {
