@@ -39,7 +39,7 @@ func TestActivation_ConcurrentFirstRequestsMakeOne(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// lateLookup is disthash whose look-ups take two seconds to get to an activation.
+// lateLookup is disthash with a two-second delay before each lookup.
 type lateLookup struct{ *disthash.Lookup }
 
 type lateLocator struct {
@@ -58,14 +58,14 @@ func (l lateLocator) Locate(ctx context.Context, id cluster.Identity) (*actor.PI
 	return l.Locator.Locate(ctx, id)
 }
 
-// A look-up on the member where the identity belongs starts it once, however long that
-// takes and whatever comes of it.
+// A lookup on the identity's owner starts the actor exactly once, however long the start
+// takes and whatever its result.
 func TestActivation_LocateStartsOnce(t *testing.T) {
 	for _, takes := range []time.Duration{0, time.Second} {
 		for name, then := range map[string]func(ctx actor.Context){
-			"and lives":        func(actor.Context) {},
-			"and stops itself": func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
-			"in vain":          func(actor.Context) { panic("no database") },
+			"keeps running":  func(actor.Context) {},
+			"stops itself":   func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
+			"fails to start": func(actor.Context) { panic("no database") },
 		} {
 			t.Run(fmt.Sprint(takes, " ", name), func(t *testing.T) {
 				var starts atomic.Int64
@@ -80,7 +80,7 @@ func TestActivation_LocateStartsOnce(t *testing.T) {
 					began := time.Now()
 					pid, err := c.Node(0).Locate(t.Context(), kind.ID("123"))
 					_, failed := errors.AsType[*cluster.ActivationError](err)
-					assert.Equal(t, name == "in vain", failed, "%v", err)
+					assert.Equal(t, name == "fails to start", failed, "%v", err)
 					assert.Equal(t, failed, pid == nil)
 					assert.Equal(t, takes, time.Since(began))
 					assert.EqualValues(t, 1, starts.Load(), "starts")
@@ -116,7 +116,7 @@ func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		props *actor.Props
-		most  int64 // tries for one request
+		most  int64 // maximum start attempts per request
 	}{{"in Started", inStarted, 1}, {"in the producer", inProducer, 11}} {
 		t.Run(row.name, func(t *testing.T) {
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -132,19 +132,19 @@ func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
 						}
 						wantFault(t, err, "no database")
 						if errors.Is(err, actor.ErrUnknownOutcome) {
-							t.Errorf("error %v has an unknown outcome, want none: nothing was executed", err)
+							t.Errorf("error %v has an unknown outcome, but nothing was executed", err)
 						}
 						if got := tries.Load() - before; got < 1 || got > row.most {
-							t.Errorf("%d tries, want 1 to %d", got, row.most)
+							t.Errorf("got %d start attempts, want 1 to %d", got, row.most)
 						}
 						if err := n.Send(t.Context(), id, "x"); err == nil {
-							t.Errorf("Send succeeded, want the failed activation told")
+							t.Errorf("Send succeeded, want the activation error")
 						}
 					}
 					broken.Store(false)
-					testkit.Advance(time.Second) // a start that was under way still fails
+					testkit.Advance(time.Second) // let any start in progress fail
 					if got := ask(t, n, id, "x"); got != "fine" {
-						t.Errorf("reply = %v once the cause is gone", got)
+						t.Errorf("reply after recovery = %v, want fine", got)
 					}
 				}
 			}, testkit.WithKinds(cluster.NewKind("user", row.props)))
@@ -152,8 +152,7 @@ func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
 	}
 }
 
-// A panic later than in *Started is the supervisor's business: the activation
-// and its PID stay.
+// A panic after *Started is handled by the supervisor, so the activation keeps its PID.
 func TestActivation_RestartsKeepIt(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -163,16 +162,16 @@ func TestActivation_RestartsKeepIt(t *testing.T) {
 				t.Errorf("Request = nil, want the panic")
 			}
 			if got := ask(t, c.Node(0), id, "who"); got != id.String() {
-				t.Errorf("after a restart it is %v, want %v", got, id)
+				t.Errorf("identity after a restart = %v, want %v", got, id)
 			}
 		}
 		if got := c.Node(0).Stats().Activations + c.Node(1).Stats().Activations; got != uint64(len(l.started)) {
-			t.Errorf("%d activations of %d identities", got, len(l.started))
+			t.Errorf("got %d activations for %d identities, want one each", got, len(l.started))
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// A grain that is slow to start keeps its callers waiting, and nobody else.
+// An actor that is slow to start delays only its own callers.
 func TestActivation_SlowStart(t *testing.T) {
 	slow := actor.PropsFromFunc(func(ctx actor.Context) {
 		id, _ := cluster.IdentityOf(ctx)
@@ -195,21 +194,21 @@ func TestActivation_SlowStart(t *testing.T) {
 			ask(t, c.Node(i%3), user(fmt.Sprint(i)), "x")
 		}
 		if took := time.Since(begin); took > 2*time.Second {
-			t.Errorf("others took %v beside a slow one", took)
+			t.Errorf("requests to other actors took %v, want no delay from the slow one", took)
 		}
 		if got := ask(t, c.Node(1), user("slow"), "x"); got != "ready" || time.Since(begin) > 21*time.Second {
-			t.Errorf("reply = %v after %v, want it once the one activation is ready", got, time.Since(begin))
+			t.Errorf("reply = %v after %v, want it as soon as the first activation has started", got, time.Since(begin))
 		}
 	}, testkit.WithKinds(cluster.NewKind("user", slow)))
 }
 
-// counting is a lookup that counts what its locators are asked, and checks when
-// they are told of a view.
+// counting is a lookup that counts calls to Locate and checks that Update precedes each
+// view.
 type counting struct {
 	cluster.IdentityLookup
 	t       *testing.T
 	locates atomic.Int64
-	during  func() // each Locate
+	during  func() // called during each Locate
 }
 
 func (l *counting) Bind(host cluster.Host) (cluster.Locator, error) {
@@ -234,12 +233,12 @@ func (l countingLocator) Locate(ctx context.Context, id cluster.Identity) (*acto
 
 func (l countingLocator) Update(view *cluster.View) {
 	if now := l.host.View().Epoch; now >= view.Epoch {
-		l.lookup.t.Errorf("told of epoch %d when requests are routed by epoch %d already", view.Epoch, now)
+		l.lookup.t.Errorf("Update called for epoch %d when requests were already routed by epoch %d", view.Epoch, now)
 	}
 	l.Locator.Update(view)
 }
 
-// What a look-up found in a view that was replaced meanwhile does not count.
+// The result of a lookup is discarded if the view changed during the lookup.
 func TestLocate_StartsAgainInAnotherView(t *testing.T) {
 	l, lookup := newLedger(), &counting{IdentityLookup: disthash.New(), t: t}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -256,12 +255,12 @@ func TestLocate_StartsAgainInAnotherView(t *testing.T) {
 		before := lookup.locates.Load()
 		pid, err := client.Locate(within(t, time.Minute), far)
 		if err != nil || pid.Address != testkit.NodeAddress(0) || lookup.locates.Load()-before != 2 {
-			t.Errorf("Locate = %v, %v after %d look-ups, want the one in the new view", pid, err, lookup.locates.Load()-before)
+			t.Errorf("Locate = %v, %v after %d lookups, want the PID from a second lookup in the new view", pid, err, lookup.locates.Load()-before)
 		}
 	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup))
 }
 
-// Callers on one node share a look-up.
+// Concurrent callers on one node share a lookup.
 func TestLocate_IsAskedOnceForAll(t *testing.T) {
 	l, lookup := newLedger(), &counting{IdentityLookup: disthash.New(), t: t}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -275,13 +274,13 @@ func TestLocate_IsAskedOnceForAll(t *testing.T) {
 		}
 		callers.Wait()
 		if got := lookup.locates.Load() - before; got != 1 {
-			t.Errorf("%d look-ups for 100 first requests, want one", got)
+			t.Errorf("got %d lookups for 100 concurrent requests, want 1", got)
 		}
 	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup))
 }
 
-// lagging is disthash, but for one look at the placement of a view that has passed: where
-// everything belonged to node 0.
+// lagging is disthash, except that one call to Route returns a stale placement in which
+// node 0 owns everything.
 type lagging struct {
 	*disthash.Lookup
 
@@ -308,14 +307,14 @@ func (l laggingLocator) Route(id cluster.Identity) (cluster.Member, bool) {
 	return l.Router.Route(id)
 }
 
-// An activation that has just begun when its identity moves ends, however long it takes to
-// start: the Update that moved it may not have seen it.
+// An activation is ended if its identity moves just as it is created, even though the
+// Update that moved it may have missed it.
 func TestActivation_MovesAsItBegins(t *testing.T) {
 	for _, start := range []time.Duration{0, time.Second} {
 		t.Run(start.String(), func(t *testing.T) {
 			l, once := newLedger(), new(atomic.Bool)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-				testkit.Advance(time.Minute) // until nobody asks node 1 what it had before
+				testkit.Advance(time.Minute) // let the handoff from node 1 finish
 				var starts int
 				for _, id := range users(10) {
 					once.Store(true)
@@ -325,17 +324,17 @@ func TestActivation_MovesAsItBegins(t *testing.T) {
 					assert.Equal(t, 1, l.alive(id), "activations of %s", id)
 					starts += l.starts(id)
 				}
-				assert.Greater(t, starts, 10, "some began at node 0, and belong to node 1")
+				assert.Greater(t, starts, 10, "some identities should start on node 0 and then on node 1")
 			}, testkit.WithKinds(l.slowly(start)), testkit.WithLookup(lagging{disthash.New(), once}))
 		})
 	}
 }
 
-// One whose state cannot be loaded again after a panic has nothing to save.
+// An actor that fails to reload its state after a panic must not save.
 func TestActivation_SavesNothingThatARestartHasNotLoaded(t *testing.T) {
 	for name, fail := range map[string]func(ctx actor.Context){
 		"panic": func(actor.Context) { panic(errDown) },
-		"an answer, and a stop": func(ctx actor.Context) {
+		"error response and stop": func(ctx actor.Context) {
 			ctx.Respond(errDown)
 			ctx.Stop(ctx.Self())
 		},
@@ -373,10 +372,10 @@ func TestActivation_SavesNothingThatARestartHasNotLoaded(t *testing.T) {
 				require.Error(t, err)
 				testkit.Advance(time.Second)
 				down.Store(false)
-				assert.EqualValues(t, 7, stored.Load(), "what is stored")
+				assert.EqualValues(t, 7, stored.Load(), "stored balance")
 				assert.EqualValues(t, 7, ask(t, c.Node(0), id, "balance"))
 			}, testkit.WithKinds(kind))
-			assert.EqualValues(t, 7, stored.Load(), "what is stored in the end")
+			assert.EqualValues(t, 7, stored.Load(), "stored balance after shutdown")
 		})
 	}
 }

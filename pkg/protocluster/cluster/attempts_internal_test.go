@@ -19,9 +19,9 @@ func TestAddAttempt(t *testing.T) {
 	add("a:1", time.Second, "full")
 	add("a:1", 2*time.Second, "full")
 	add("", 3*time.Second, "gone")
-	want := "; tried: a:1 (2 times from 1s to 2s: full), to find it (at 3s)"
-	if got := attemptsText(all, fmt.Errorf("the end: %w", errors.New("gone"))); len(all) != 2 || got != want {
-		t.Errorf("%d attempts: %q; want two: %q", len(all), got, want)
+	want := "; attempts: a:1 (2 times from 1s to 2s: full), lookup (at 3s)"
+	if got := attemptsText(all, fmt.Errorf("final: %w", errors.New("gone"))); len(all) != 2 || got != want {
+		t.Errorf("got %d attempts: %q; want 2: %q", len(all), got, want)
 	}
 	for i := range 100 {
 		add("a:1", time.Minute, fmt.Sprint(i))
@@ -31,14 +31,14 @@ func TestAddAttempt(t *testing.T) {
 	}
 }
 
-// Who mistakes the identity for the kind is told at once; who names a kind that a member hosts
-// has not done that, though nobody is up who could serve it.
+// A call with the kind and identity swapped fails immediately. A call to a kind whose
+// only host is still joining is retried, even if its identity is the name of a kind.
 func TestRequestError_WaitsForAHostThatJoins(t *testing.T) {
 	members := []Member{{ID: "a", Kinds: []string{"user"}, Status: Up}, {ID: "b", Kinds: []string{"stats"}, Status: Joining}}
 	for id, want := range map[Identity]bool{{"stats", "user"}: true, {"42", "user"}: false, {"42", "43"}: true} {
 		e := RequestError{ID: id, Err: &NoHostError{ID: id, Members: members}}
 		if got := e.transient(false); got != want {
-			t.Errorf("another try for %s: %v, want %v: %v", id, got, want, &e)
+			t.Errorf("transient for %s = %v, want %v: %v", id, got, want, &e)
 		}
 	}
 }
@@ -49,15 +49,15 @@ func TestPauseAfter(t *testing.T) {
 		name        string
 		tries       int
 		err         error
-		until       time.Duration // 0: nothing ends it
+		until       time.Duration // 0 means no deadline
 		least, most time.Duration
 		why         error
 	}{
-		{"the first", 1, actor.ErrNoActor, 0, 2500 * time.Microsecond, 5 * time.Millisecond, nil},
-		{"the fourth", 4, actor.ErrNoActor, 0, 20 * time.Millisecond, 40 * time.Millisecond, nil},
-		{"a late one", 100, actor.ErrNoActor, time.Second, 125 * time.Millisecond, 250 * time.Millisecond, nil},
-		{"who was asked says when", 1, fmt.Errorf("busy: %w", busy), 0, time.Minute, time.Minute, nil},
-		{"the time is up first", 1, busy, time.Second, time.Second, time.Second, context.DeadlineExceeded},
+		{"first attempt", 1, actor.ErrNoActor, 0, 2500 * time.Microsecond, 5 * time.Millisecond, nil},
+		{"fourth attempt", 4, actor.ErrNoActor, 0, 20 * time.Millisecond, 40 * time.Millisecond, nil},
+		{"maximum backoff", 100, actor.ErrNoActor, time.Second, 125 * time.Millisecond, 250 * time.Millisecond, nil},
+		{"RetryAfter is honored", 1, fmt.Errorf("busy: %w", busy), 0, time.Minute, time.Minute, nil},
+		{"deadline comes first", 1, busy, time.Second, time.Second, time.Second, context.DeadlineExceeded},
 	}
 	for _, row := range rows {
 		synctest.Test(t, func(t *testing.T) {
@@ -74,6 +74,6 @@ func TestPauseAfter(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if why := pauseAfter(ended, time.Time{}, 100, actor.ErrNoActor, nil); !errors.Is(why, context.Canceled) {
-		t.Errorf("a pause of who gave up = %v", why)
+		t.Errorf("pauseAfter with a canceled context = %v, want context.Canceled", why)
 	}
 }

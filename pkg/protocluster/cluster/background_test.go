@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// What a kind does in the background runs while its members are up, and on no client.
+// A kind's background function runs on each member while it is up, and never on a client.
 func TestWithBackground(t *testing.T) {
 	var running, up atomic.Int32
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(actor.Context) {}), cluster.WithBackground(func(ctx context.Context, c *cluster.Cluster) {

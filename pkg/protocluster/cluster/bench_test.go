@@ -16,14 +16,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Requests of one of three nodes over loopback TCP to identities that are
-// active, of which half live on another node; without leases and with.
+// BenchmarkClusterRequest measures requests from one of three nodes over loopback TCP,
+// with and without leases. The identities are already active, half of them on other
+// nodes.
 func BenchmarkClusterRequest(b *testing.B) {
 	b.Run("disthash", func(b *testing.B) { benchmarkRequests(b, disthash.New()) })
 	b.Run("partition", func(b *testing.B) { benchmarkRequests(b, partition.New()) })
 }
 
-// benchNodes starts three nodes that see each other.
+// benchNodes starts a cluster of three members.
 func benchNodes(b *testing.B, lookup cluster.IdentityLookup, kind cluster.Kind) []*cluster.Cluster {
 	b.Helper()
 	config := cluster.Configure("bench", test.NewTestProvider(test.NewInMemAgent()), lookup, remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind))
@@ -42,8 +43,7 @@ func benchNodes(b *testing.B, lookup cluster.IdentityLookup, kind cluster.Kind) 
 	return nodes
 }
 
-// warm are identities that are active, of which half live on the first of the
-// nodes.
+// warm is a set of active identities, half of which are hosted on the calling node.
 type warm struct {
 	node             *cluster.Cluster
 	near, far, mixed []cluster.Identity
@@ -75,7 +75,7 @@ func newWarm(b *testing.B, lookup cluster.IdentityLookup) *warm {
 	return w
 }
 
-// crowd has callers make n requests each, and returns how long all took.
+// crowd runs concurrent callers that make n requests each, and returns the elapsed time.
 func (w *warm) crowd(b *testing.B, callers, n int, ids []cluster.Identity) time.Duration {
 	b.Helper()
 	ctx := b.Context()
@@ -94,11 +94,11 @@ func (w *warm) crowd(b *testing.B, callers, n int, ids []cluster.Identity) time.
 	return time.Since(began)
 }
 
-// BenchmarkLeases is the same requests without leases and with, in turns of some
-// milliseconds, and the median of the ratios of the time that they take: what
-// makes a machine faster or slower does so for both. Of each there are two
-// clusters, made in the order A B B A, and asked in turn A B B A and B A A B: the
-// one that was made later is a few per cent slower than another of its kind.
+// BenchmarkLeases measures the overhead of leases. It alternates between clusters with
+// and without them every few milliseconds and reports the median time ratio, so that
+// machine noise affects both equally. A cluster created later is a few percent slower
+// than an identical earlier one. To cancel that out, there are two of each, created in
+// the order ABBA and measured alternately as ABBA and BAAB.
 func BenchmarkLeases(b *testing.B) {
 	clusters := []*warm{newWarm(b, disthash.New()), newWarm(b, partition.New()), newWarm(b, partition.New()), newWarm(b, disthash.New())}
 	turns := func(name string, callers, n int, ids func(w *warm) []cluster.Identity) {
@@ -123,8 +123,8 @@ func BenchmarkLeases(b *testing.B) {
 	turns("many at a time, all here", 256, 40, near)
 }
 
-// Activations of identities by one of three nodes, of which two thirds live on
-// another; without leases and with.
+// BenchmarkActivation measures activations requested by one of three nodes, with and
+// without leases. Two thirds of the identities belong to other nodes.
 func BenchmarkActivation(b *testing.B) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		b.Run(name, func(b *testing.B) {

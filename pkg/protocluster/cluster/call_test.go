@@ -18,7 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// headers responds to "tell" with what its message carries, and asks another for "ask".
+// headers returns a kind that responds to "tell" with the message's method and headers,
+// and forwards "tell" to another actor for "pass all" and "pass tenant".
 func headers() cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m, _ := ctx.Message().(string); m {
@@ -34,21 +35,21 @@ func headers() cluster.Kind {
 				ctx.Respond(err)
 				return
 			}
-			ctx.Respond(reply[:strings.LastIndex(reply, "|")]) // without who waits, which other nodes alone are told
+			ctx.Respond(reply[:strings.LastIndex(reply, "|")]) // drop the callers header, which is only sent between nodes
 		}
 	}))
 }
 
 func TestRequest_Headers(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		for i := range 20 { // on both nodes
+		for i := range 20 { // cover both nodes
 			id := user(fmt.Sprint(i))
-			for _, again := range []bool{false, true} { // by a look-up, and when its place is known
+			for _, again := range []bool{false, true} { // first uncached, then with a cached PID
 				ctx := within(t, time.Minute)
 				reply, err := cluster.Request[string](ctx, c.Node(0).Cluster, id, "tell",
 					cluster.WithHeader("tenant", "acme"), cluster.WithHeader("trace", "7"))
 				require.NoError(t, err)
-				assert.Equal(t, "|acme|7|", reply, "again: %v", again)
+				assert.Equal(t, "|acme|7|", reply, "cached: %v", again)
 
 				call := &cluster.Call{ID: id, Message: "tell", Method: "Tell"}
 				call.SetHeader("trace", "8")
@@ -73,12 +74,12 @@ func TestPassHeaders(t *testing.T) {
 			}
 		}
 		_, err := c.Node(0).Request(within(t, time.Minute), user("1"), "tell", cluster.PassHeaders("tenant"))
-		assert.NoError(t, err, "outside of a handler there is nothing to pass")
+		assert.NoError(t, err, "PassHeaders outside a handler should be a no-op")
 	}, testkit.WithKinds(headers()))
 }
 
 func TestSend_Headers(t *testing.T) {
-	var got chan string // of the bubble, or else its clock stands still while a test waits for it
+	var got chan string // created inside the bubble, so that waiting on it advances the fake clock
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
 			got <- ctx.Header("tenant") + ctx.Method()
@@ -97,7 +98,7 @@ func TestSend_Headers(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// journal notes what filters see.
+// journal records what filters see.
 type journal struct {
 	mu    sync.Mutex
 	lines []string
@@ -117,7 +118,7 @@ func (j *journal) take() []string {
 	return lines
 }
 
-// filter notes each call, before and after.
+// filter returns a filter that records each call and its result.
 func (j *journal) filter(name string) cluster.Filter {
 	return func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
@@ -132,7 +133,7 @@ func (j *journal) filter(name string) cluster.Filter {
 func TestFilters_WrapTheCall(t *testing.T) {
 	var j journal
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		for range 2 { // also when its place is known
+		for range 2 { // the second call uses a cached PID
 			assert.Equal(t, "hello", ask(t, c.Node(0), user("1"), "hello"))
 			assert.Equal(t, []string{
 				"out1 user/1 hello", "out2 user/1 hello", "in1 user/1 hello", "in2 user/1 hello",
@@ -147,7 +148,7 @@ func TestFilters_WrapTheCall(t *testing.T) {
 	}))
 }
 
-// What a kind does to the messages that its actors send, it does once to a reply.
+// Sender middleware applies to a reply exactly once, after the filters.
 func TestFilters_AreWithinWhatSends(t *testing.T) {
 	var j journal
 	louder := func(next actor.SendFunc) actor.SendFunc {
@@ -167,7 +168,7 @@ func TestFilters_AreWithinWhatSends(t *testing.T) {
 	}))
 }
 
-// A filter may call next again, and gets the reply to that.
+// A filter can call next again, and then gets the second reply.
 func TestFilters_TryAgain(t *testing.T) {
 	var tries atomic.Int64
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -199,7 +200,7 @@ func TestFilters_TryAgain(t *testing.T) {
 
 type traceKey struct{}
 
-// What a tracer does: the trace goes through all that a call leads to.
+// Filters can propagate a context value through a chain of calls, as a tracer does.
 func TestFilters_CarryValuesOn(t *testing.T) {
 	trace := func(ctx context.Context) string { s, _ := ctx.Value(traceKey{}).(string); return s }
 	out := func(next cluster.CallFunc) cluster.CallFunc {
@@ -240,10 +241,10 @@ func TestFilters_CarryValuesOn(t *testing.T) {
 	}))
 }
 
-// Who may call what: the handler never sees what a filter refuses, nor the filter's
-// caller what it hides.
+// A filter can reject a call before it reaches the handler, and can change the message or
+// the reply.
 func TestFilters_RefuseAndChange(t *testing.T) {
-	errDenied := errors.New("you may not")
+	errDenied := errors.New("permission denied")
 	in := func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
 			switch call.Message {
@@ -270,7 +271,7 @@ func TestFilters_RefuseAndChange(t *testing.T) {
 			assert.Zero(t, l.count("secret"))
 			assert.Equal(t, id.String(), ask(t, c.Node(0), id, "alias"))
 			_, err = c.Node(0).Request(within(t, time.Minute), id, "astray")
-			assert.ErrorContains(t, err, "pass on what it got")
+			assert.ErrorContains(t, err, "pass the filter's own context")
 			_, err = c.Node(0).Request(within(t, time.Minute), id, "panic")
 			assert.ErrorContains(t, err, "out of order")
 			assert.Equal(t, "after", ask(t, c.Node(0), id, "after"))
@@ -280,7 +281,7 @@ func TestFilters_RefuseAndChange(t *testing.T) {
 	}))
 }
 
-// An outgoing filter sees one call, however often it is tried.
+// An outgoing filter runs once per call, however many attempts it takes.
 func TestFilters_SeeTries(t *testing.T) {
 	tries := make(chan int, 1)
 	count := func(next cluster.CallFunc) cluster.CallFunc {
@@ -310,6 +311,6 @@ func TestFilters_SeeTries(t *testing.T) {
 func TestJoin_RefusesAFilterThatIsNil(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		err := c.New(cluster.WithOutgoingFilters(nil)).Join(within(t, time.Minute))
-		assert.ErrorContains(t, err, "a filter is nil; leave it out")
+		assert.ErrorContains(t, err, "a filter is nil; remove it")
 	})
 }

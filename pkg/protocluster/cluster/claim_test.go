@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A system has one node; another that is given the same leaves it alone, also when it
-// is closed.
+// An actor system belongs to one node. A second node that is given the same system cannot
+// join, and closing it does not affect the first.
 func TestJoin_SystemOfAnotherNode(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -25,19 +25,19 @@ func TestJoin_SystemOfAnotherNode(t *testing.T) {
 		} {
 			second := cluster.New(c.Node(0).System(), config)
 			if begin != nil {
-				wantFault(t, begin(second, t.Context()), "belongs to another node")
+				wantFault(t, begin(second, t.Context()), "is in use by another node")
 			}
 			if err := second.Close(); err != nil {
 				t.Errorf("Close after %s = %v", name, err)
 			}
 			if got := ask(t, c.Node(0), elsewhere, "where"); got != testkit.NodeAddress(1) {
-				t.Errorf("after %s of a second node the first hears %v", name, got)
+				t.Errorf("after %s on a second node, the first got reply %v", name, got)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// Who gives up a node that could not join may make another of the same system.
+// The actor system of a node that failed to join can be reused by a new node.
 func TestJoin_SystemOfANodeThatFailed(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		good := c.New()
@@ -49,7 +49,8 @@ func TestJoin_SystemOfANodeThatFailed(t *testing.T) {
 	})
 }
 
-// What is nil is told with all other faults, and the fix.
+// Join reports nil arguments together with all other configuration errors, and suggests
+// fixes.
 func TestJoin_Nil(t *testing.T) {
 	var provider *test.Provider
 	var lookup *disthash.Lookup
@@ -77,7 +78,7 @@ func TestJoin_Nil(t *testing.T) {
 	wantFault(t, c.Close(), "")
 }
 
-// nowhere is a lookup that forgot to return something.
+// nowhere is a lookup whose Bind returns a nil Locator.
 type nowhere struct{}
 
 func (nowhere) Bind(cluster.Host) (cluster.Locator, error) { return nil, nil }

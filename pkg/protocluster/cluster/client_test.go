@@ -10,7 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A virtual actor that is told of a client's actor may live on any member.
+// Every member must be able to send to a client's actor, since a virtual actor that holds
+// its PID can be on any of them.
 func TestConnect_EveryMemberReachesTheClient(t *testing.T) {
 	testkit.Run(t, 5, func(t *testing.T, c *testkit.Cluster) {
 		members := c.Nodes()
@@ -26,13 +27,13 @@ func TestConnect_EveryMemberReachesTheClient(t *testing.T) {
 			for _, m := range members {
 				address := m.System().Address()
 				if err := m.System().TrySend(actor.NewPID(page.Address, page.ID), address); err != nil {
-					t.Errorf("%s tells the client's actor: %v", address, err)
+					t.Errorf("send from %s to the client's actor: %v", address, err)
 				}
 			}
 			testkit.Advance(100 * time.Millisecond)
 			for _, m := range members {
 				if got := heard[m.System().Address()]; got != 1 {
-					t.Errorf("the client's actor heard %s %d times, want once", m.System().Address(), got)
+					t.Errorf("the client's actor received the message from %s %d times, want once", m.System().Address(), got)
 				}
 			}
 		}
@@ -44,7 +45,7 @@ func TestConnect_EveryMemberReachesTheClient(t *testing.T) {
 		tell(later)
 
 		clear(heard)
-		c.Network.Isolate(hostOf(5)) // where the client is
+		c.Network.Isolate(hostOf(5)) // the client's host
 		testkit.Advance(30 * time.Second)
 		c.Network.HealAll()
 		testkit.Advance(4 * time.Second)
@@ -60,7 +61,7 @@ func TestConnect_WaitsNotLongForAMemberThatIsGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("Connect took %v while one of three members did not answer", took)
+			t.Errorf("Connect took %v with one unresponsive member, want at most 1s", took)
 		}
 		c.Network.Resume("10.0.0.3")
 	})
@@ -73,16 +74,16 @@ func TestConnect_EndsWithItsContext(t *testing.T) {
 		defer cancel()
 		client, began := c.New(), time.Now()
 		if err := client.Connect(ctx); err != nil {
-			t.Errorf("members are up, and Connect = %v", err)
+			t.Errorf("Connect = %v, want nil because members are up", err)
 		}
 		if took := time.Since(began); took > 100*time.Millisecond {
-			t.Errorf("Connect took %v, and its context 100ms", took)
+			t.Errorf("Connect took %v, want at most its 100ms timeout", took)
 		}
 		c.Network.Resume("10.0.0.3")
 	})
 }
 
-// A client does not look for who has just left, and has no reason to complain then.
+// A client does not redial a member that has just left, so it logs no warnings.
 func TestConnect_ALeaveIsQuiet(t *testing.T) {
 	out := new(logs)
 	often := func(node int, c *cluster.Config) *cluster.Config {
@@ -99,7 +100,7 @@ func TestConnect_ALeaveIsQuiet(t *testing.T) {
 		c.Leave(2)
 		testkit.Advance(10 * time.Second)
 		if lines := out.lines("level=WARN"); len(lines) > 0 {
-			t.Errorf("the log has %q", lines)
+			t.Errorf("unexpected warnings: %q", lines)
 		}
 	}, testkit.WithConfig(often), testkit.WithClusterLogger(out.logger()))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Members that nobody asks anything have connections with the council, if there is one, and
-// with the few that each gossips with, also those who were that when there were fewer members.
+// An idle member connects only to the monitors, if there are any, and to its current and
+// former gossip peers.
 func TestConnectionsOfIdleMembers(t *testing.T) {
 	const members = 16
 	for _, row := range []struct {

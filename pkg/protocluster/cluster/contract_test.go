@@ -19,7 +19,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// service is one with a method for each request, whose field is of that type.
+// service returns a service descriptor with one method per map entry. Each method's
+// request has a single field of the given type.
 func service(t testing.TB, reply string, methods map[string]descriptorpb.FieldDescriptorProto_Type) protoreflect.ServiceDescriptor {
 	t.Helper()
 	file := &descriptorpb.FileDescriptorProto{
@@ -41,7 +42,7 @@ func service(t testing.TB, reply string, methods map[string]descriptorpb.FieldDe
 
 type fields = map[string]descriptorpb.FieldDescriptorProto_Type
 
-// Who joins is told of members with which calls would fail, and of no others.
+// A joining member warns about incompatible services, and only about those.
 func TestJoin_WarnsOfContracts(t *testing.T) {
 	const (
 		number = descriptorpb.FieldDescriptorProto_TYPE_INT64
@@ -53,23 +54,23 @@ func TestJoin_WarnsOfContracts(t *testing.T) {
 		has   fields
 		want  string
 	}{
-		"the same":             {"A", fields{"Add": number}, ""},
-		"one method more":      {"A", fields{"Add": number, "Remove": text}, ""},
-		"none in common":       {"A", fields{"Remove": text}, ""},
-		"encoded the same way": {"A", fields{"Add": other}, ""},
-		"a field changed":      {"A", fields{"Add": text}, "x.AddRequest field 1 is string, and is number"},
-		"a reply changed":      {"B", fields{"Add": number}, "Add takes x.AddRequest and returns x.B, and takes x.AddRequest and returns x.A"},
+		"identical":               {"A", fields{"Add": number}, ""},
+		"added method":            {"A", fields{"Add": number, "Remove": text}, ""},
+		"no common methods":       {"A", fields{"Remove": text}, ""},
+		"compatible field type":   {"A", fields{"Add": other}, ""},
+		"incompatible field type": {"A", fields{"Add": text}, "x.AddRequest field 1 is string here, but is number there"},
+		"different reply type":    {"B", fields{"Add": number}, "Add takes x.AddRequest and returns x.B here, but takes x.AddRequest and returns x.A there"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			kind := newLedger().kind("user")
 			kind.Service = service(t, "A", fields{"Add": number})
 			log := new(logged)
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				assert.Empty(t, log.text(), "with itself")
+				assert.Empty(t, log.text(), "a single member should log nothing")
 				c.Add(func(c *cluster.Config) { c.Kinds[0].Service = service(t, row.reply, row.has) })
 				testkit.Advance(time.Second)
 				if row.want == "" {
-					assert.NotContains(t, log.text(), "another version of a service")
+					assert.NotContains(t, log.text(), "incompatible version of a service")
 				} else {
 					assert.Contains(t, log.text(), row.want)
 				}
@@ -78,7 +79,7 @@ func TestJoin_WarnsOfContracts(t *testing.T) {
 	}
 }
 
-// Who joins many is not told of each.
+// A member that joins a large cluster compares its services with only a few members.
 func TestJoin_WarnsOfAFewMembers(t *testing.T) {
 	has := fields{"Add": descriptorpb.FieldDescriptorProto_TYPE_INT64}
 	kind := newLedger().kind("user")
@@ -88,11 +89,11 @@ func TestJoin_WarnsOfAFewMembers(t *testing.T) {
 		testkit.Advance(time.Second)
 		c.Add(func(c *cluster.Config) { c.Kinds[0].Service = service(t, "B", has) })
 		testkit.Advance(time.Second)
-		assert.Equal(t, 5, strings.Count(log.text(), "another version of a service"))
+		assert.Equal(t, 5, strings.Count(log.text(), "incompatible version of a service"))
 	}, testkit.WithKinds(kind), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
 }
 
-// logged is what nodes have logged.
+// logged collects the log output of several nodes.
 type logged struct {
 	mu  sync.Mutex
 	all bytes.Buffer

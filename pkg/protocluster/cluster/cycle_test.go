@@ -17,8 +17,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// relay asks the first user that its message names to ask the next, and so on, and
-// hands back what comes of it.
+// relay sends a request to the first user named in its message, passing on the remaining
+// names, and responds with the result.
 func relay(ctx actor.Context) {
 	plan, ok := ctx.Message().(string)
 	if !ok {
@@ -29,14 +29,14 @@ func relay(ctx actor.Context) {
 	switch {
 	case next == "":
 		ctx.Respond("the end")
-	case next[0] == '~': // goes on without waiting
+	case next[0] == '~': // use a continuation instead of blocking
 		ctx.ReenterAfter(c.RequestFuture(user(next[1:]), rest, 0), func(reply any, err error) {
 			if err != nil {
 				reply = err
 			}
 			ctx.Respond(reply)
 		})
-	case next[0] == '!': // answers first
+	case next[0] == '!': // respond before making the request
 		ctx.Respond("soon")
 		_, _ = c.Request(ctx, user(next[1:]), rest)
 	default:
@@ -48,13 +48,13 @@ func relay(ctx actor.Context) {
 	}
 }
 
-// Virtual actors that would wait for each other learn that at once, wherever they
-// live, by first requests as by later ones.
+// A request cycle is detected immediately, wherever the actors are hosted and whether or
+// not they are already active.
 func TestRequest_InACycle(t *testing.T) {
 	for _, lookup := range []cluster.IdentityLookup{disthash.New(), partition.New()} {
 		for _, nodes := range []int{1, 3} {
 			testkit.Run(t, nodes, func(t *testing.T, c *testkit.Cluster) {
-				ask(t, c.Node(0), user("any"), "") // which may have to wait until the members agree
+				ask(t, c.Node(0), user("any"), "") // may wait for the members to agree on a view
 				for i := range 8 {
 					x, y, z := fmt.Sprint("x", i), fmt.Sprint("y", i), fmt.Sprint("z", i)
 					for _, row := range []struct{ plan, want string }{
@@ -81,7 +81,7 @@ func TestRequest_InACycle(t *testing.T) {
 	}
 }
 
-// Who has answered is waited for no more, and may ask whoever has asked it.
+// An actor that has already responded can send a request back to its caller.
 func TestRequest_BackAfterTheReply(t *testing.T) {
 	handled := newLedger()
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -100,8 +100,8 @@ func TestRequest_BackAfterTheReply(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// unrouted is a lookup that knows no way without asking: all first requests look the
-// identity up, as those do that find the members of two minds.
+// unrouted hides a lookup's Router, so that every first request performs a lookup, as it
+// does when members disagree about the view.
 type unrouted struct{ cluster.IdentityLookup }
 
 func (u unrouted) Bind(host cluster.Host) (cluster.Locator, error) {
@@ -115,20 +115,21 @@ func (u unrouted) Bind(host cluster.Host) (cluster.Locator, error) {
 	return struct{ cluster.Locator }{l}, err
 }
 
-// Whoever asks an actor that is not there waits for its start. If that asks back, it
-// learns so at once, whoever has begun the start, and whichever of the two asks first.
+// A caller waits for its target to start. If the *Started handler calls back to that
+// caller, the deadlock is detected immediately, regardless of what triggered the start
+// and which request comes first.
 func TestRequest_InACycleWithAStart(t *testing.T) {
-	const soon, slow = 10 * time.Millisecond, 300 * time.Millisecond // a hail is turned away before slow
+	const soon, slow = 10 * time.Millisecond, 300 * time.Millisecond // a direct request is bounced before slow has passed
 	for _, row := range []struct {
 		name         string
-		cart, user   time.Duration // after which each asks the other
-		other, hasty bool          // another asks for the cart before; the user gives up before it is asked
+		cart, user   time.Duration // delay before each sends its request to the other
+		other, hasty bool          // a third party starts the cart; the user times out before the cart calls it
 	}{
-		{"the asker has it started", 0, 0, false, false},
-		{"the asker has it started, which takes time", slow, 0, false, false},
-		{"another has it started", slow, soon, true, false},
-		{"the start asks first", soon, slow, true, false},
-		{"the asker has given up", slow, 0, false, true},
+		{"caller triggers the start", 0, 0, false, false},
+		{"caller triggers a slow start", slow, 0, false, false},
+		{"third party triggers the start", slow, soon, true, false},
+		{"Started calls first", soon, slow, true, false},
+		{"caller has timed out", slow, 0, false, true},
 	} {
 		for _, lookup := range []cluster.IdentityLookup{disthash.New(), unrouted{disthash.New()}, unrouted{partition.New()}} {
 			t.Run(fmt.Sprintf("%s, %T", row.name, lookup), func(t *testing.T) {
@@ -165,7 +166,7 @@ func TestRequest_InACycleWithAStart(t *testing.T) {
 					found = make(chan error, 1)
 					for i := range 6 {
 						began, name := time.Now(), fmt.Sprint(i)
-						ask(t, c.Node(0), user(name), "") // it is there
+						ask(t, c.Node(0), user(name), "") // activate the user
 						if row.other {
 							go func() { _, _ = c.Node(1).Request(t.Context(), carts.ID(name), "") }()
 						}
@@ -186,7 +187,7 @@ func TestRequest_InACycleWithAStart(t *testing.T) {
 	}
 }
 
-// Several may wait for a start, and whoever it asks may ask each of them.
+// A cycle is detected through any of several callers that are waiting for a start.
 func TestRequest_InACycleBehindAStart(t *testing.T) {
 	for _, lookup := range []cluster.IdentityLookup{disthash.New(), unrouted{disthash.New()}} {
 		t.Run(fmt.Sprintf("%T", lookup), func(t *testing.T) {

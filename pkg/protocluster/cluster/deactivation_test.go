@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// alive is how many actors of id run in the cluster.
+// alive returns the number of running actors for id across the cluster.
 func (l *ledger) alive(id cluster.Identity) (n int) {
 	synctest.Wait()
 	l.note(func(l *ledger) { n = l.running[id.String()] })
@@ -29,7 +29,7 @@ func TestDeactivation_IsOffByDefault(t *testing.T) {
 		ask(t, c.Node(0), user("1"), "who")
 		testkit.Advance(10 * time.Minute)
 		if got := l.alive(user("1")); got != 1 {
-			t.Errorf("%d activations after ten minutes, want the one", got)
+			t.Errorf("got %d activations after ten minutes, want 1", got)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
@@ -41,7 +41,7 @@ func TestDeactivation_ByReceiveTimeoutAndPoisonPill(t *testing.T) {
 			ask(t, n, id, "sleep")
 			testkit.Advance(59 * time.Second)
 			if l.alive(id) != 1 {
-				t.Errorf("deactivated before its time")
+				t.Errorf("actor was deactivated before its timeout")
 			}
 			testkit.Advance(2 * time.Second)
 		},
@@ -61,7 +61,7 @@ func TestDeactivation_ByReceiveTimeoutAndPoisonPill(t *testing.T) {
 					starts := l.starts(id)
 					deactivate(t, c.Node(0), id)
 					if got := l.alive(id); got != 0 {
-						t.Errorf("%s still runs", id)
+						t.Errorf("%s is still running", id)
 					}
 					if got := ask(t, c.Node(0), id, "who"); got != id.String() {
 						t.Errorf("reply = %v", got)
@@ -85,16 +85,16 @@ func TestDeactivation_ByIdleTimeout(t *testing.T) {
 		}
 		testkit.Advance(59 * time.Second)
 		if l.alive(user("busy")) != 1 || l.alive(user("calm")) != 1 {
-			t.Errorf("deactivated within their idle timeout")
+			t.Errorf("an actor was deactivated before its idle timeout")
 		}
 		ask(t, c.Node(0), user("busy"), "who")
 		testkit.Advance(2 * time.Second)
 		if l.alive(user("busy")) != 1 || l.alive(user("calm")) != 0 {
-			t.Errorf("%d busy and %d calm run, want only the busy one", l.alive(user("busy")), l.alive(user("calm")))
+			t.Errorf("got %d busy and %d calm activations, want 1 and 0", l.alive(user("busy")), l.alive(user("calm")))
 		}
 		testkit.Advance(time.Minute)
 		if got := l.alive(user("busy")); got != 0 {
-			t.Errorf("the busy one still runs after a minute without messages")
+			t.Errorf("the busy actor is still running after a minute without messages")
 		}
 		if got := ask(t, c.Node(1), user("calm"), "who"); got != "user/calm" {
 			t.Errorf("reply = %v", got)
@@ -116,16 +116,17 @@ func TestDeactivation_ByCap(t *testing.T) {
 				want = 1
 			}
 			if got := l.alive(user(fmt.Sprint(i))); got != want {
-				t.Errorf("%d of identity %d run, want %d: the least recently used go", got, i, want)
+				t.Errorf("got %d activations of identity %d, want %d", got, i, want)
 			}
 		}
 		if l.alive(user("often")) != 1 || l.starts(user("often")) != 1 {
-			t.Errorf("what is used most was deactivated")
+			t.Errorf("the most recently used actor was deactivated")
 		}
 	}, testkit.WithKinds(l.kind("user", cluster.WithMaxActive(4))))
 }
 
-// Whatever deactivates, and however often, each message is served once.
+// Each message is handled exactly once, however often and for whatever reason actors are
+// deactivated.
 func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 	t.Parallel()
 	const senders = 12
@@ -136,7 +137,7 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		opts []cluster.KindOption
-		hurt func(t *testing.T, c *testkit.Cluster, id cluster.Identity) // sent now and then
+		hurt func(t *testing.T, c *testkit.Cluster, id cluster.Identity) // called at random intervals
 	}{
 		{"poison pills", nil, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
 			if err := c.Node(rand.IntN(3)).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
@@ -148,11 +149,11 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 				t.Error(err)
 			}
 		}},
-		{"cap of one", []cluster.KindOption{cluster.WithMaxActive(1)}, nil},
+		{"limit of one", []cluster.KindOption{cluster.WithMaxActive(1)}, nil},
 		{"idle timeout", []cluster.KindOption{cluster.WithIdleTimeout(time.Millisecond)}, func(*testing.T, *testkit.Cluster, cluster.Identity) {
 			<-time.After(time.Millisecond)
 		}},
-		{"all of it", []cluster.KindOption{cluster.WithMaxActive(2), cluster.WithIdleTimeout(time.Millisecond)}, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
+		{"all combined", []cluster.KindOption{cluster.WithMaxActive(2), cluster.WithIdleTimeout(time.Millisecond)}, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
 			for _, m := range []any{&actor.PoisonPill{}, "stop"} {
 				if err := c.Node(rand.IntN(3)).Send(t.Context(), id, m); err != nil {
 					t.Error(err)
@@ -187,12 +188,12 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 				testkit.Advance(10 * time.Second)
 				for m := range int64(senders * each) {
 					if got := l.count(m); got != 1 {
-						t.Errorf("message %d was served %d times, want once", m, got)
+						t.Errorf("message %d was handled %d times, want once", m, got)
 					}
 				}
 				for id, most := range l.most {
 					if most > 1 {
-						t.Errorf("%d activations of %s at a time, want one", most, id)
+						t.Errorf("got %d concurrent activations of %s, want 1", most, id)
 					}
 				}
 				t.Logf("%d activations", c.Node(0).Stats().Activations+c.Node(1).Stats().Activations+c.Node(2).Stats().Activations)
@@ -201,8 +202,8 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 	}
 }
 
-// An actor that stops before it handles anything does not keep its messages
-// going round for ever.
+// Messages to an actor that always stops before handling anything are not requeued
+// forever.
 func TestDeactivation_BeforeAnythingIsServed(t *testing.T) {
 	var starts atomic.Int64
 	hopeless := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -223,7 +224,7 @@ func TestDeactivation_BeforeAnythingIsServed(t *testing.T) {
 		}
 		testkit.Advance(time.Minute)
 		if letters.Load() != 1 || starts.Load() > 200 {
-			t.Errorf("%d dead letters after %d starts, want one letter after some tries", letters.Load(), starts.Load())
+			t.Errorf("got %d dead letters after %d starts, want 1 after a bounded number of starts", letters.Load(), starts.Load())
 		}
 		if _, err := c.Node(0).Request(within(t, time.Second), user("1"), "asked"); err == nil {
 			t.Errorf("Request = nil, want an error")
@@ -231,7 +232,7 @@ func TestDeactivation_BeforeAnythingIsServed(t *testing.T) {
 	}, testkit.WithKinds(cluster.NewKind("user", hopeless)))
 }
 
-// An activation that ends is not handed out: who asks gets the next one.
+// Locate does not return an activation that is stopping. It waits for the next one.
 func TestDeactivation_LocateWaitsForTheNext(t *testing.T) {
 	l := newLedger()
 	works := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -247,16 +248,16 @@ func TestDeactivation_LocateWaitsForTheNext(t *testing.T) {
 			t.Fatal(err)
 		}
 		testkit.Advance(time.Millisecond)
-		ask(t, c.Node(1), ids[1], "who") // has the other one deactivated once it has worked
+		ask(t, c.Node(1), ids[1], "who") // evicts the first actor once it has finished its work
 		starts, client := l.starts(ids[0]), c.AddClient()
 		if _, err := client.Locate(t.Context(), ids[0]); err != nil || l.starts(ids[0]) != starts+1 {
-			t.Errorf("Locate returned %v with the activation that ends", err)
+			t.Errorf("Locate returned %v without waiting for the next activation", err)
 		}
 	}, testkit.WithKinds(works))
 }
 
-// The first messages after a deactivation come in their order, though they have the next one
-// begin and go on while it starts.
+// Messages sent after a deactivation stay in order, including those that arrive while the
+// next activation is starting.
 func TestDeactivation_KeepsTheOrderOfWhatFollows(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {

@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A first request takes one trip to the owner and back, and later ones know where
-// to go.
+// A first request takes a single round trip to the owner, and caches the PID for later
+// requests.
 func TestDirect_TakesOneTrip(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		t.Run(name, func(t *testing.T) {
@@ -25,10 +25,10 @@ func TestDirect_TakesOneTrip(t *testing.T) {
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
 				ids := ownedBy(t, c, 1, users(60))
-				c.Leave(1) // where those were
+				c.Leave(1) // deactivates ids
 				c.AwaitMembers(2)
 				testkit.Advance(5 * time.Second)
-				for _, id := range users(200)[60:] { // so that everybody is connected
+				for _, id := range users(200)[60:] { // establish all connections
 					ask(t, c.Node(0), id, "where")
 					ask(t, client, id, "where")
 				}
@@ -45,7 +45,7 @@ func TestDirect_TakesOneTrip(t *testing.T) {
 							t.Errorf("a first request took %v, want %v", took, want)
 						}
 						if got := ask(t, n, id, "where"); got != home || l.starts(id) != 2 {
-							t.Errorf("it lives at %v after %d starts, want it at %v after two", got, l.starts(id), home)
+							t.Errorf("actor is at %v after %d starts, want %v after 2", got, l.starts(id), home)
 						}
 						s := n.Stats()
 						if hits, misses, retries := s.CacheHits-before.CacheHits, s.CacheMisses-before.CacheMisses, s.Retries-before.Retries; hits != 1 ||
@@ -59,8 +59,7 @@ func TestDirect_TakesOneTrip(t *testing.T) {
 	}
 }
 
-// stray is disthash, whose nodes but for the last take the last member for the
-// owner of everything.
+// stray is disthash, except that all other nodes route every identity to the last member.
 type stray struct{ *disthash.Lookup }
 
 type strayLocator struct {
@@ -84,8 +83,8 @@ func (l strayLocator) Route(id cluster.Identity) (cluster.Member, bool) {
 	return l.Router.Route(id)
 }
 
-// A direct request that comes to another than the owner is turned away, and its asker looks
-// the identity up: nobody else notices.
+// A direct request that reaches the wrong member is bounced, and the caller falls back to
+// a lookup without any visible error.
 func TestDirect_GoesAstray(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -98,7 +97,7 @@ func TestDirect_GoesAstray(t *testing.T) {
 		for _, id := range users(20) {
 			home := ask(t, c.Node(0), id, "where")
 			if got := c.NodeOf(c.Node(2), id); home != testkit.NodeAddress(got) || l.starts(id) != 1 {
-				t.Errorf("%s lives at %v after %d starts, want it started at node %d", id, home, l.starts(id), got)
+				t.Errorf("%s is at %v after %d starts, want one start on node %d", id, home, l.starts(id), got)
 			}
 		}
 		s := c.Node(0).Stats()
@@ -106,18 +105,18 @@ func TestDirect_GoesAstray(t *testing.T) {
 			t.Errorf("counted %d retries, %d misses, %d dead letters; want 20 misses and nothing else", s.Retries, s.CacheMisses, letters)
 		}
 		if rejected := c.Node(2).Remote().Rejected(); len(rejected) != 0 {
-			t.Errorf("node 2 counts %v as rejected, want nothing", rejected)
+			t.Errorf("node 2 rejected %v, want nothing", rejected)
 		}
 		c.Leave(2)
 		for _, id := range users(20) {
 			if home := ask(t, c.Node(1), id, "where"); home == testkit.NodeAddress(2) {
-				t.Errorf("%s lives on a member that left", id)
+				t.Errorf("%s is on a member that has left", id)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(stray{disthash.New()}))
 }
 
-// slowly is a kind whose actors take that long to start, and then note what they do.
+// slowly returns a recording kind whose actors take d to start.
 func (l *ledger) slowly(d time.Duration, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
@@ -127,7 +126,8 @@ func (l *ledger) slowly(d time.Duration, opts ...cluster.KindOption) cluster.Kin
 	}), opts...)
 }
 
-// failing is a kind whose actors take a while to start, and fail. It counts that.
+// failing returns a kind whose actors fail to start after a delay. It counts the attempts
+// in starts.
 func failing(starts *atomic.Int64) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
@@ -138,8 +138,8 @@ func failing(starts *atomic.Int64) cluster.Kind {
 	}))
 }
 
-// Who was turned away because a start takes long learns that it has failed, also if it does so
-// before the look-up comes: nothing is begun again for that.
+// A caller that was bounced by a slow start gets that start's error, even if the start
+// fails before the caller's lookup arrives. The lookup does not trigger another start.
 func TestDirect_StartFailsBeforeTheLookUp(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		t.Run(name, func(t *testing.T) {
@@ -150,7 +150,7 @@ func TestDirect_StartFailsBeforeTheLookUp(t *testing.T) {
 				for i, id := range users(3) {
 					_, err := client.Request(t.Context(), id, "x")
 					if _, failed := errors.AsType[*cluster.ActivationError](err); !failed || starts.Load() != int64(i+1) {
-						t.Errorf("Request = %v after %d starts in all, want an ActivationError after one for each", err, starts.Load())
+						t.Errorf("Request = %v after %d starts in total, want an ActivationError and one start per identity", err, starts.Load())
 					}
 				}
 			}, testkit.WithKinds(failing(&starts)), testkit.WithLookup(lookup))
@@ -158,8 +158,8 @@ func TestDirect_StartFailsBeforeTheLookUp(t *testing.T) {
 	}
 }
 
-// held is a context that keeps whoever asks it for the handlers that wait, as each look-up
-// does, until an instant.
+// held is a context that delays lookups. After from, reading the waiting callers, which
+// every lookup does, blocks until until.
 type held struct {
 	context.Context
 	from, until time.Time
@@ -172,7 +172,8 @@ func (c held) Value(key any) any {
 	return c.Context.Value(key)
 }
 
-// So does who asks on the member itself, also if the pause after the failure is over by then.
+// A local caller also gets the error of the start that it was waiting for, even if the
+// backoff has expired by the time of its lookup.
 func TestDirect_StartFailsLongBeforeTheLookUp(t *testing.T) {
 	var starts atomic.Int64
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -185,8 +186,8 @@ func TestDirect_StartFailsLongBeforeTheLookUp(t *testing.T) {
 	}, testkit.WithKinds(failing(&starts)))
 }
 
-// Direct requests wait for a start that takes a moment; a longer one is waited for by a
-// look-up. Either way there is one activation, and one answer for each.
+// Direct requests wait for a quick start, and fall back to a lookup for a slow one.
+// Either way, there is one activation and one reply per request.
 func TestDirect_WaitsForTheStart(t *testing.T) {
 	for _, start := range []time.Duration{10 * time.Millisecond, 3 * time.Second} {
 		t.Run(start.String(), func(t *testing.T) {
@@ -200,7 +201,7 @@ func TestDirect_WaitsForTheStart(t *testing.T) {
 				}
 				askers.Wait()
 				if took := time.Since(begin); took < start || took > start+50*time.Millisecond {
-					t.Errorf("it took %v, want the %v of the start and little more", took, start)
+					t.Errorf("requests took %v, want just over the start time of %v", took, start)
 				}
 				for _, id := range ids {
 					if l.starts(id) != 1 {
@@ -214,7 +215,7 @@ func TestDirect_WaitsForTheStart(t *testing.T) {
 				}
 				for i := range 3 {
 					if retries := c.Node(i).Stats().Retries; retries != 0 {
-						t.Errorf("node %d counts %d retries, want none", i, retries)
+						t.Errorf("node %d counted %d retries, want none", i, retries)
 					}
 				}
 			}, testkit.WithKinds(l.slowly(start)))
@@ -222,24 +223,24 @@ func TestDirect_WaitsForTheStart(t *testing.T) {
 	}
 }
 
-// What ends before its identity has started was not delivered, and is not handled
-// after that.
+// A request that times out before its actor has started is reported as not delivered, and
+// is never handled.
 func TestDirect_EndsBeforeTheStart(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		for _, id := range users(8) { // of both nodes
+		for _, id := range users(8) { // cover both nodes
 			for i, ctx := range []context.Context{within(t, 10*time.Millisecond), within(t, 300*time.Millisecond), within(t, 2*time.Second)} {
 				_, err := c.Node(0).Request(ctx, id, int64(i))
 				if _, ok := errors.AsType[*cluster.RequestError](err); !ok || !errors.Is(err, actor.ErrNotDelivered) ||
 					!errors.Is(err, context.DeadlineExceeded) || errors.Is(err, actor.ErrUnknownOutcome) {
-					t.Errorf("Request %d = %v, want a time-out, not delivered", i, err)
+					t.Errorf("Request %d = %v, want a timeout that matches ErrNotDelivered", i, err)
 				}
 			}
 		}
 		testkit.Advance(time.Minute)
 		for i := range 3 {
 			if got := l.count(int64(i)); got != 0 {
-				t.Errorf("message %d was handled %d times after its request had ended", i, got)
+				t.Errorf("message %d was handled %d times after its request had timed out", i, got)
 			}
 		}
 		for _, id := range users(8) {
@@ -250,8 +251,8 @@ func TestDirect_EndsBeforeTheStart(t *testing.T) {
 	}, testkit.WithKinds(l.slowly(10*time.Second)))
 }
 
-// While an activation starts its member leaves the placement: what waits for it is
-// served once, by it or by the next.
+// If a member leaves while an activation is starting, each waiting request is handled
+// exactly once, by that activation or the next.
 func TestDirect_MovesWhileItWaits(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		for _, start := range []time.Duration{60 * time.Millisecond, time.Second} {
@@ -276,10 +277,10 @@ func TestDirect_MovesWhileItWaits(t *testing.T) {
 					}
 					for _, id := range ids {
 						if l.alive(id) > 1 {
-							t.Errorf("%d activations of %s, want one at most", l.alive(id), id)
+							t.Errorf("got %d activations of %s, want at most 1", l.alive(id), id)
 						}
-						if name == "partition" && l.most[id.String()] > 1 { // less if one was told to end before it could start
-							t.Errorf("%d activations of %s at a time, want one", l.most[id.String()], id)
+						if name == "partition" && l.most[id.String()] > 1 { // can be 0 if it was ended before it started
+							t.Errorf("got %d concurrent activations of %s, want 1", l.most[id.String()], id)
 						}
 					}
 				}, testkit.WithKinds(l.slowly(start)), testkit.WithLookup(lookup))
@@ -288,8 +289,8 @@ func TestDirect_MovesWhileItWaits(t *testing.T) {
 	}
 }
 
-// A member without a lease turns a direct request away; the identity is served once it has
-// one, or elsewhere.
+// A member without a lease bounces direct requests. They succeed once it regains the
+// lease or the identity moves.
 func TestDirect_MeetsNoLease(t *testing.T) {
 	for _, pause := range []time.Duration{700 * time.Millisecond, 20 * time.Second} {
 		t.Run(pause.String(), func(t *testing.T) {
@@ -304,7 +305,7 @@ func TestDirect_MeetsNoLease(t *testing.T) {
 						other := user(id.Identity + "+")
 						_, err := c.Node(i%2).Request(within(t, 10*time.Second), other, "visit", cluster.Idempotent())
 						if err != nil {
-							t.Errorf("Request = %v, want an answer", err)
+							t.Errorf("Request = %v, want a reply", err)
 						}
 					})
 				}
@@ -316,7 +317,8 @@ func TestDirect_MeetsNoLease(t *testing.T) {
 	}
 }
 
-// A full mailbox, and an actor that refuses, are heard by whoever asked first, too.
+// A rejection by the actor itself is reported to the caller of a direct request, not
+// treated as a bounce.
 func TestDirect_IsRefusedByTheActor(t *testing.T) {
 	refuses := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
@@ -328,7 +330,7 @@ func TestDirect_IsRefusedByTheActor(t *testing.T) {
 			_, err := c.Node(0).Request(within(t, 500*time.Millisecond), id, "x")
 			failed, ok := errors.AsType[*cluster.RequestError](err)
 			if !ok || failed.Tries != 1 || len(failed.Attempts) != 1 || failed.Attempts[0].Address == "" || !errors.Is(err, actor.ErrMailboxFull) {
-				t.Errorf("Request = %v, want one try that tells of the full mailbox", err)
+				t.Errorf("Request = %v, want one attempt that fails with ErrMailboxFull", err)
 			}
 		}
 	}, testkit.WithKinds(refuses))

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A readiness probe, such as that of Kubernetes, asks over HTTP.
+// This example serves a readiness probe, such as the one that Kubernetes uses, over HTTP.
 func ExampleCluster_Ready() {
 	node := cluster.New(actor.NewSystem(), cluster.Configure("shop", automanaged.New(), disthash.New(), remote.Configure("127.0.0.1", 0)))
 	defer node.Close()

@@ -12,7 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A virtual actor is there when somebody asks it something.
+// This example starts a member and a client. The client's first request activates the
+// virtual actor.
 func Example() {
 	users := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if name, ok := ctx.Message().(string); ok {
@@ -20,7 +21,7 @@ func Example() {
 			ctx.Respond(fmt.Sprintf("hello %s, this is %s", name, id))
 		}
 	}))
-	agent := test.NewInMemAgent() // where the members of this process meet
+	agent := test.NewInMemAgent() // in-process membership, for tests and examples
 	config := cluster.Configure("shop", test.NewTestProvider(agent), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(users))
 

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// on returns identities that live on node i, which are activated.
+// on returns count active identities that are hosted on node i.
 func on(t testing.TB, c *testkit.Cluster, i, count int) (ids []cluster.Identity) {
 	t.Helper()
 	for n := 0; len(ids) < count; n++ {
@@ -35,12 +35,12 @@ func TestFailover_CrashAndKill(t *testing.T) {
 					for _, id := range ids {
 						got, err := n.Request(within(t, 10*time.Second), id, "where", cluster.Idempotent())
 						if err != nil || got == testkit.NodeAddress(2) {
-							t.Errorf("Request(%s) after the %s = %v, %v, want it to live elsewhere", id, name, got, err)
+							t.Errorf("Request(%s) after the %s = %v, %v, want a reply from another member", id, name, got, err)
 						}
 					}
 				}
 				if took := time.Since(begin); took > 5*time.Second {
-					t.Errorf("failover took %v, want the time to live of 3s and little more", took)
+					t.Errorf("failover took %v, want just over the 3s TTL", took)
 				}
 				c.AwaitMembers(2)
 			}, testkit.WithKinds(l.kind("user")), testkit.WithTTL(3*time.Second))
@@ -48,8 +48,8 @@ func TestFailover_CrashAndKill(t *testing.T) {
 	}
 }
 
-// Beside three members that have crashed the fourth answers for all as soon as their time
-// to live is over, and the grace that a report gives.
+// When three of four members crash, the survivor serves all identities as soon as the TTL
+// and the grace period have passed.
 func TestFailover_ThreeOfFour(t *testing.T) {
 	const ttl, grace = 3 * time.Second, 200 * time.Millisecond
 	testkit.Run(t, 4, func(t *testing.T, c *testkit.Cluster) {
@@ -69,12 +69,12 @@ func TestFailover_ThreeOfFour(t *testing.T) {
 		}
 		all.Wait()
 		if took := time.Since(begin); took > ttl+grace+20*time.Millisecond {
-			t.Errorf("all answer after %v, want %v and little more", took, ttl+grace)
+			t.Errorf("failover took %v, want just over %v", took, ttl+grace)
 		}
 	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithTTL(ttl))
 }
 
-// A request that a crashed member may have executed is not made again.
+// A request that a crashed member may have executed is not retried.
 func TestFailover_UnknownOutcome(t *testing.T) {
 	l := newLedger()
 	hangs := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -91,7 +91,7 @@ func TestFailover_UnknownOutcome(t *testing.T) {
 			t.Errorf("Request = %v, want ErrUnknownOutcome", err)
 		}
 		if took := time.Since(begin); took > 10*time.Second {
-			t.Errorf("it took %v to know, want no wait for the deadline", took)
+			t.Errorf("Request took %v to fail, want well before its deadline", took)
 		}
 		c.Crash(2)
 	}, testkit.WithKinds(hangs))
@@ -104,26 +104,26 @@ func TestLeave_HandsOver(t *testing.T) {
 		begin := time.Now()
 		c.Leave(2)
 		if took := time.Since(begin); took > time.Second {
-			t.Errorf("Leave took %v, want well below the time to live", took)
+			t.Errorf("Leave took %v, want much less than the TTL", took)
 		}
 		for _, n := range c.Nodes() {
 			for _, id := range ids {
 				if got := ask(t, n, id, "where"); got == testkit.NodeAddress(2) {
-					t.Errorf("%s still lives on the member that left", id)
+					t.Errorf("%s is still on the member that left", id)
 				}
 				if l.starts(id) != 2 || l.most[id.String()] != 1 {
-					t.Errorf("%s was started %d times, %d at a time, want twice, one after the other", id, l.starts(id), l.most[id.String()])
+					t.Errorf("%s was started %d times with %d concurrent activations, want 2 and 1", id, l.starts(id), l.most[id.String()])
 				}
 			}
 		}
 		if took := time.Since(begin); took > 2*time.Second {
-			t.Errorf("the identities of a leaver were away for %v", took)
+			t.Errorf("the departed member's identities were unavailable for %v", took)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// sender sends through node, from number first on by the step, until it fails
-// or stop is closed; sent has what was taken, maybe what failed.
+// sender sends numbered messages through a node until a call fails or it is stopped.
+// Accepted messages are recorded in sent, and the one that failed in maybe.
 type sender struct{ sent, maybe []int64 }
 
 func (s *sender) run(t *testing.T, node *testkit.Node, first, step int64, stop <-chan struct{}) {
@@ -152,8 +152,8 @@ func (s *sender) run(t *testing.T, node *testkit.Node, first, step int64, stop <
 	}
 }
 
-// While members are replaced one after the other, every message is served once,
-// whoever sends.
+// During a rolling restart, every message from members and clients is handled exactly
+// once.
 func TestLeave_RollingRestartLosesNothing(t *testing.T) {
 	t.Parallel()
 	latencies := []time.Duration{0, time.Millisecond, 10 * time.Millisecond}
@@ -193,12 +193,12 @@ func TestLeave_RollingRestartLosesNothing(t *testing.T) {
 				for _, s := range senders {
 					for _, m := range s.sent {
 						if got := l.count(m); got != 1 {
-							t.Errorf("message %x was served %d times, want once", m, got)
+							t.Errorf("message %x was handled %d times, want once", m, got)
 						}
 					}
 					for _, m := range s.maybe {
 						if got := l.count(m); got > 1 {
-							t.Errorf("message %x was served %d times, want once at most", m, got)
+							t.Errorf("message %x was handled %d times, want at most once", m, got)
 						}
 					}
 					total += len(s.sent)
@@ -209,14 +209,14 @@ func TestLeave_RollingRestartLosesNothing(t *testing.T) {
 	}
 }
 
-// A virtual actor may use the cluster while it is drained.
+// A virtual actor can make calls while its member is draining.
 func TestLeave_GrainsTalkWhileTheyAreDrained(t *testing.T) {
 	l := newLedger()
 	talks := cluster.NewKind("talker", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message().(type) {
 		case *actor.Stopping:
 			id, _ := cluster.IdentityOf(ctx)
-			if _, err := cluster.FromContext(ctx).Request(ctx, user("archive"), "bye of "+id.Identity); err != nil && !errors.Is(err, cluster.ErrClosed) {
+			if _, err := cluster.FromContext(ctx).Request(ctx, user("archive"), "goodbye from "+id.Identity); err != nil && !errors.Is(err, cluster.ErrClosed) {
 				t.Errorf("Request in Stopping: %v", err)
 			}
 		case string:
@@ -231,13 +231,12 @@ func TestLeave_GrainsTalkWhileTheyAreDrained(t *testing.T) {
 		byes := 0
 		l.note(func(l *ledger) { byes = len(l.handled) })
 		if byes == 0 || byes == 20 {
-			t.Errorf("%d of 20 said good-bye, want those of the leaver", byes)
+			t.Errorf("%d of 20 actors sent a goodbye, want only those on the departing member", byes)
 		}
 	}, testkit.WithKinds(talks, l.kind("user")))
 }
 
-// A PID of a member that left is never served from the cache, however warm it
-// was.
+// The cache never returns a PID on a member that has left.
 func TestCache_ForgetsMembersThatLeft(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -247,7 +246,7 @@ func TestCache_ForgetsMembersThatLeft(t *testing.T) {
 			ask(t, c.Node(0), id, "where")
 		}
 		if hits := c.Node(0).Stats().CacheHits - before.CacheHits; hits != 20 {
-			t.Errorf("%d of 20 look-ups came from the cache, want all", hits)
+			t.Errorf("got %d cache hits for 20 requests, want 20", hits)
 		}
 		gone := c.Node(2).System().ID()
 		c.Crash(2)
@@ -259,13 +258,13 @@ func TestCache_ForgetsMembersThatLeft(t *testing.T) {
 		for _, id := range ids {
 			pid, err := c.Node(0).Locate(t.Context(), id)
 			if err != nil || pid.Address == testkit.NodeAddress(2) {
-				t.Errorf("Locate(%s) = %v, %v, want it elsewhere", id, pid, err)
+				t.Errorf("Locate(%s) = %v, %v, want a PID on another member", id, pid, err)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// A member that the provider lost for a while comes back and is talked to.
+// A member that the provider temporarily lost gets its identities back when it resumes.
 func TestFailover_PausedMemberComesBack(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -274,7 +273,7 @@ func TestFailover_PausedMemberComesBack(t *testing.T) {
 		testkit.Advance(30 * time.Second)
 		for _, id := range ids {
 			if got := ask(t, c.Node(0), id, "where"); got == testkit.NodeAddress(2) {
-				t.Errorf("%s lives on a member that is paused", id)
+				t.Errorf("%s is on the paused member", id)
 			}
 		}
 		c.Resume(2)
@@ -283,19 +282,19 @@ func TestFailover_PausedMemberComesBack(t *testing.T) {
 		for _, n := range c.Nodes() {
 			for _, id := range ids {
 				if got := ask(t, n, id, "where"); got != testkit.NodeAddress(2) {
-					t.Errorf("%s lives at %v, want the member that came back", id, got)
+					t.Errorf("%s is at %v, want the resumed member", id, got)
 				}
 			}
 		}
 		for _, id := range ids {
 			if got := l.alive(id); got != 1 {
-				t.Errorf("%d activations of %s, want the duplicate to be gone", got, id)
+				t.Errorf("got %d activations of %s, want 1", got, id)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// A pause that is shorter than the time to live costs nothing but time.
+// A pause shorter than the TTL only delays requests.
 func TestFailover_ShortPause(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -304,14 +303,14 @@ func TestFailover_ShortPause(t *testing.T) {
 		time.AfterFunc(time.Second, func() { c.Resume(2) })
 		for _, id := range ids {
 			if got := ask(t, c.Node(0), id, "where"); got != testkit.NodeAddress(2) {
-				t.Errorf("%s lives at %v, want it where it was", id, got)
+				t.Errorf("%s moved to %v, want it to stay", id, got)
 			}
 			if got := l.starts(id); got != 1 {
 				t.Errorf("%s was started %d times, want once", id, got)
 			}
 		}
 		if epoch := c.Node(0).View(); len(epoch.Members) != 3 {
-			t.Errorf("members = %v, want all", epoch.Members)
+			t.Errorf("members = %v, want all three", epoch.Members)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }

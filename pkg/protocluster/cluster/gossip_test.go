@@ -20,11 +20,11 @@ func TestGossip_ConvergesOnMembersAndClients(t *testing.T) {
 		for _, n := range append(c.Nodes(), client) {
 			loads := n.Loads()
 			if len(loads) != 7 {
-				t.Errorf("%s has heard of %d members, want 7", n.System().Address(), len(loads))
+				t.Errorf("%s has loads for %d members, want 7", n.System().Address(), len(loads))
 			}
 			for id, load := range loads {
 				if got := load.Activations["user"]; got != want[id] {
-					t.Errorf("%s has heard that %s hosts %d, want %d", n.System().Address(), id, got, want[id])
+					t.Errorf("%s reports that %s hosts %d activations, want %d", n.System().Address(), id, got, want[id])
 				}
 				if load.Heartbeat == 0 || load.Pressure < 0 {
 					t.Errorf("load of %s = %+v", id, load)
@@ -49,7 +49,7 @@ func TestGossip_ForgetsWhoLeft(t *testing.T) {
 		testkit.Advance(time.Minute)
 		for _, n := range c.Nodes() {
 			if _, known := n.Loads()[gone]; known || len(n.Loads()) != 2 {
-				t.Errorf("loads = %v, want those of the two that are left", n.Loads())
+				t.Errorf("loads = %v, want only the two remaining members", n.Loads())
 			}
 		}
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// counter counts by name, concurrently.
+// counter is a set of named counters that is safe for concurrent use.
 type counter struct{ sync.Map }
 
 func (c *counter) add(name string) {
@@ -27,7 +27,8 @@ func (c *counter) of(name string) int64 {
 	return n.(*atomic.Int64).Load()
 }
 
-// theirs are handovers whose members answer after a second, if their name is not "deaf".
+// theirs returns a handoff tracker whose members confirm a release after a second, except
+// for the member "deaf".
 func theirs(t *testing.T, asked *counter) *handovers {
 	t.Helper()
 	tasks := background.NewTasks(t.Context())
@@ -64,7 +65,7 @@ func TestHandover_AsksEachOwingMemberOnce(t *testing.T) {
 		want := sealedview.Stamp{Epoch: 7, Seal: "seal"}
 		for _, answer := range w.said() {
 			if answer.View != want || answer.Member != "a" && answer.Member != "b" {
-				t.Errorf("answer %+v, want one of a and b in epoch 7", answer)
+				t.Errorf("got answer %+v, want one from a or b in epoch 7", answer)
 			}
 		}
 		if asked.of("a") != 1 || asked.of("b") != 1 {
@@ -86,7 +87,7 @@ func TestHandover_AnotherViewAsksAgain(t *testing.T) {
 			}
 		}
 		if len(w.said()) != 1 || asked.of("a") != 2 {
-			t.Errorf("said %+v, asked %d times; want the answer of the newer view alone", w.said(), asked.of("a"))
+			t.Errorf("got answers %+v after %d requests, want only the answer for the newer view", w.said(), asked.of("a"))
 		}
 	})
 }
@@ -101,7 +102,7 @@ func TestHandover_EndsByChangeTimeAndContext(t *testing.T) {
 		c := claimed(1, "deaf")
 		c.Changed = changed
 		if err := w.wait(t.Context(), c); err != nil {
-			t.Errorf("after a change wait = %v, want nil", err)
+			t.Errorf("wait after a view change = %v, want nil", err)
 		}
 		begin := time.Now()
 		if err := w.wait(t.Context(), claimed(1, "deaf")); !errors.Is(err, errHandoverTooLong) || time.Since(begin) != handoverTimeout {
@@ -112,7 +113,7 @@ func TestHandover_EndsByChangeTimeAndContext(t *testing.T) {
 		other := d.begin(Identity{"user", "2"})
 		defer other.close()
 		if err := other.wait(ctx, claimed(1, "deaf")); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("wait with a context that ends = %v, want its error", err)
+			t.Errorf("wait past the deadline = %v, want context.DeadlineExceeded", err)
 		}
 	})
 }
@@ -125,12 +126,12 @@ func TestHandovers_BoundsTheWaitForOneIdentity(t *testing.T) {
 			waits = append(waits, d.begin(Identity{"user", "1"}))
 		}
 		if d.begin(Identity{"user", "1"}) != nil {
-			t.Errorf("more than %d wait for one identity", mostHandovers)
+			t.Errorf("more than %d lookups are waiting for one identity", mostHandovers)
 		}
 		waits[0].close()
 		other, again := d.begin(Identity{"user", "2"}), d.begin(Identity{"user", "1"})
 		if other == nil || again == nil {
-			t.Error("a wait for another identity, or after one has ended, was refused")
+			t.Error("begin failed for another identity or after a wait was closed")
 		}
 		for _, w := range append(waits[1:], other, again) {
 			w.close()

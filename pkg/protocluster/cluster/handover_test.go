@@ -13,11 +13,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// clinic has virtual actors that are busy for as long as they are told, whatever
-// happens, and notes who was at work when.
+// clinic provides virtual actors that stay busy for the duration in their message,
+// ignoring cancellation. It records when and where each handler ran.
 type clinic struct {
 	mu    sync.Mutex
-	busy  int // handlers at work
+	busy  int // number of running handlers
 	shift map[string][]shift
 }
 
@@ -44,7 +44,7 @@ func (c *clinic) receive(ctx actor.Context) {
 	ctx.Respond(s.address)
 }
 
-// count adds to the handlers at work, and returns how many there are.
+// count adds n to the number of running handlers and returns the result.
 func (c *clinic) count(n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,8 +52,8 @@ func (c *clinic) count(n int) int {
 	return c.busy
 }
 
-// await waits until so many handlers are at work. Where all workers of a member
-// block, the next handler begins after 1 to 21 ms, by what the machine does.
+// await waits until n handlers are running. When all of a member's workers are blocked,
+// the next handler starts after 1 to 21 ms, depending on the machine.
 func (c *clinic) await(t testing.TB, n int) {
 	t.Helper()
 	for range 1000 {
@@ -62,10 +62,11 @@ func (c *clinic) await(t testing.TB, n int) {
 		}
 		testkit.Advance(time.Millisecond)
 	}
-	t.Fatalf("%d handlers are at work after a second, want %d", c.count(0), n)
+	t.Fatalf("%d handlers are running after a second, want %d", c.count(0), n)
 }
 
-// overlap returns two shifts of one identity at two places at a time.
+// overlap describes a case of one identity running on two members at once, or returns ""
+// if there was none.
 func (c *clinic) overlap() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +74,7 @@ func (c *clinic) overlap() string {
 		for i, a := range shifts {
 			for _, b := range shifts[:i] {
 				if a.address != b.address && a.from.Before(b.to) && b.from.Before(a.to) {
-					return fmt.Sprintf("%s was at work on %s from %v and on %s from %v", id, a.address, a.from, b.address, b.from)
+					return fmt.Sprintf("%s ran on %s from %v and concurrently on %s from %v", id, a.address, a.from, b.address, b.from)
 				}
 			}
 		}
@@ -81,8 +82,8 @@ func (c *clinic) overlap() string {
 	return ""
 }
 
-// An identity that moves is activated where it moves to only when the handler
-// that is at work where it was has returned; others do not wait for that.
+// A moved identity is activated on its new owner only after its running handler on the
+// old owner has returned. Other identities do not wait for that handler.
 func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
 	work := &clinic{shift: map[string][]shift{}}
 	kind := cluster.NewKind("user", actor.PropsFromFunc(work.receive))
@@ -107,7 +108,7 @@ func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
 			ask(t, c.Node(0), id, "1ms")
 		}
 		if took := time.Since(begin); took > time.Second {
-			t.Errorf("those who are not busy answer within %v, want no wait for those who are", took)
+			t.Errorf("idle actors took %v to reply, want no wait for the busy ones", took)
 		}
 		moved := 0
 		for _, id := range ids[:20] {
@@ -116,7 +117,7 @@ func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
 			}
 		}
 		if took := time.Since(begin); moved == 0 || took < 2*time.Second || took > 4*time.Second {
-			t.Errorf("%d of those who are busy for 3s have moved after %v, want some, after that", moved, took)
+			t.Errorf("%d busy actors had moved after %v, want some, and only after their 3s handlers", moved, took)
 		}
 		busy.Wait()
 		if fault := work.overlap(); fault != "" {
@@ -125,7 +126,7 @@ func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
 }
 
-// Whoever waits for too long is told, and nothing was executed.
+// A request that times out waiting for a handoff is reported as not delivered.
 func TestHandover_IsBounded(t *testing.T) {
 	work := &clinic{shift: map[string][]shift{}}
 	kind := cluster.NewKind("user", actor.PropsFromFunc(work.receive))
@@ -144,12 +145,12 @@ func TestHandover_IsBounded(t *testing.T) {
 			if fenced, ok := errors.AsType[*cluster.FencedError](err); ok || errors.Is(err, actor.ErrNotDelivered) {
 				refused++
 				if ok && len(fenced.Owing) == 0 {
-					t.Errorf("%v does not say who has to let go", err)
+					t.Errorf("%v does not name the previous owner", err)
 				}
 			}
 		}
 		if refused == 0 {
-			t.Error("nobody waits for a busy identity that moved")
+			t.Error("no request waited for a busy identity that moved")
 		}
 		busy.Wait()
 		if fault := work.overlap(); fault != "" {

@@ -12,12 +12,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// ledger notes what virtual actors of all nodes of a test do.
+// ledger records what the virtual actors on all nodes of a test do.
 type ledger struct {
 	mu      sync.Mutex
 	started map[string]int // by identity
 	running map[string]int
-	most    map[string]int // at one time
+	most    map[string]int // maximum concurrent activations
 	handled map[any]int    // by message
 	order   []any
 }
@@ -42,9 +42,9 @@ func (l *ledger) starts(id cluster.Identity) (n int) {
 	return n
 }
 
-// receive answers "where" with its address, "who" with its identity, "fail"
-// with an error, "panic" not at all, "stop" by stopping, and echoes other
-// messages after it has counted them.
+// receive counts each message. It responds to "where" with the member's address, to "who"
+// with the identity and to "fail" with an error. It panics on "panic", stops on "stop"
+// and echoes anything else.
 func (l *ledger) receive(ctx actor.Context) {
 	id, _ := cluster.IdentityOf(ctx)
 	switch m := ctx.Message().(type) {
@@ -90,14 +90,15 @@ func (l *ledger) reply(ctx actor.Context, id cluster.Identity, m any) {
 	}
 }
 
-// kind is a kind whose actors note what they do.
+// kind returns a kind whose actors record their activity in l.
 func (l *ledger) kind(name string, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromFunc(l.receive), opts...)
 }
 
 func user(name string) cluster.Identity { return cluster.Identity{Kind: "user", Identity: name} }
 
-// ask requests with a deadline of a minute and fails the test on an error.
+// ask makes a request with a one-minute timeout and fails the test if it returns an
+// error.
 func ask(t testing.TB, n *testkit.Node, id cluster.Identity, message any) any {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -116,7 +117,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 	return ctx
 }
 
-// briefly is a provider that gives up after half a minute.
+// briefly is a provider that fails permanently after 30 seconds.
 type briefly struct{ cluster.Provider }
 
 func (p briefly) Run(ctx context.Context, node cluster.Node) error {

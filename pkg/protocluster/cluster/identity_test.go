@@ -17,8 +17,8 @@ func TestParseIdentity(t *testing.T) {
 	}{
 		{"plain", "user/123", cluster.Identity{Kind: "user", Identity: "123"}, ""},
 		{"slashes belong to the identity", "file//etc/hosts", cluster.Identity{Kind: "file", Identity: "/etc/hosts"}, ""},
-		{"no identity", "user", cluster.Identity{Kind: "user"}, "no part after the kind"},
-		{"empty identity", "user/", cluster.Identity{Kind: "user"}, "no part after the kind"},
+		{"no identity", "user", cluster.Identity{Kind: "user"}, "nothing after the kind"},
+		{"empty identity", "user/", cluster.Identity{Kind: "user"}, "nothing after the kind"},
 		{"no kind", "/123", cluster.Identity{Identity: "123"}, "a kind has no name"},
 		{"nothing", "", cluster.Identity{}, "a kind has no name"},
 	} {
@@ -32,11 +32,11 @@ func TestParseIdentity(t *testing.T) {
 	}
 }
 
-// wantFault checks that err mentions text, or is nil if text is empty.
+// wantFault checks that err contains text, or is nil if text is empty.
 func wantFault(t testing.TB, err error, text string) {
 	t.Helper()
 	if (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
-		t.Errorf("error = %v, want one with %q", err, text)
+		t.Errorf("error = %v, want one containing %q", err, text)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestIdentity_MayBeAnyString(t *testing.T) {
 			for _, n := range c.Nodes() {
 				home := ask(t, n, id, "where")
 				if owner := ask(t, c.Node(0), id, "where"); home != owner {
-					t.Errorf("%.20q lives at %v and %v", name, home, owner)
+					t.Errorf("%.20q is on both %v and %v", name, home, owner)
 				}
 			}
 			if got := l.starts(id); got != 1 {
@@ -71,17 +71,17 @@ func TestIdentity_EmptyPartsAreRefused(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for _, id := range []cluster.Identity{{}, {Kind: "user"}, {Identity: "1"}, {Kind: "us/er", Identity: "1"}} {
 			if _, err := c.Node(0).Request(t.Context(), id, "x"); err == nil {
-				t.Errorf("Request(%q) succeeded, want it refused", id)
+				t.Errorf("Request(%q) succeeded, want an error", id)
 			}
 			if err := c.Node(0).Send(t.Context(), id, "x"); err == nil {
-				t.Errorf("Send(%q) succeeded, want it refused", id)
+				t.Errorf("Send(%q) succeeded, want an error", id)
 			}
 		}
 	})
 }
 
-// A child of a grain has an id that looks like that of another grain with a
-// slash in its identity.
+// The ID of a virtual actor's child must not be mistaken for an identity that contains a
+// slash.
 func TestIdentity_IsNoChildOfAnother(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -92,7 +92,7 @@ func TestIdentity_IsNoChildOfAnother(t *testing.T) {
 		c.Node(0).System().Send(actor.NewPID(pid.Address, pid.ID+"/child"), "to nobody")
 		testkit.Advance(0)
 		if l.count("to nobody") != 0 || l.starts(user("1/child")) != 0 {
-			t.Errorf("a message to a child that does not exist started a grain")
+			t.Errorf("a message to a nonexistent child activated a virtual actor")
 		}
 		if got := ask(t, c.Node(0), user("1/child"), "who"); got != "user/1/child" {
 			t.Errorf("IdentityOf = %v", got)

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// What a program forgot to set is told by Join, with what to do about it.
+// Join reports invalid kinds and suggests a fix.
 func TestJoin_RefusesWhatIsNil(t *testing.T) {
 	fine := actor.PropsFromFunc(func(actor.Context) {})
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
@@ -23,7 +23,7 @@ func TestJoin_RefusesWhatIsNil(t *testing.T) {
 			`kind "a" has no Props; make them`:          cluster.NewKind("a", nil),
 			`kind "g" has Props without a function`:     cluster.NewKind("g", actor.PropsFromProducer(nil)),
 			`kind "h" has Props with a nil option`:      cluster.NewKind("h", fine.With(nil)),
-			`kind "b" has an option that is nil`:        cluster.NewKind("b", fine, nil, cluster.WithMaxActive(1)),
+			`kind "b" has a nil option`:                 cluster.NewKind("b", fine, nil, cluster.WithMaxActive(1)),
 			`kind "c" has a negative idle timeout`:      cluster.NewKind("c", fine, cluster.WithIdleTimeout(-1)),
 			`kind "d/e" contains a slash`:               cluster.NewKind("d/e", fine),
 			`cluster: kind "f" is registered twice; re`: cluster.NewKind("f", fine),
@@ -34,21 +34,21 @@ func TestJoin_RefusesWhatIsNil(t *testing.T) {
 	})
 }
 
-// A kind is strict on all members or on none: who would have it otherwise is told
-// so at once, and the others go on.
+// A kind must be strict on all members or on none. A member that disagrees fails to join
+// immediately, and the others are unaffected.
 func TestJoin_RefusesAKindThatIsStrictElsewhere(t *testing.T) {
 	strictly(t, func(t *testing.T, c *testkit.Cluster) {
 		start := time.Now()
 		err := c.New(func(c *cluster.Config) { c.Kinds[0].Consistency = cluster.OneInTheEnd }).Join(within(t, time.Minute))
 		mixed, ok := errors.AsType[*cluster.MixedKindError](err)
 		if !ok || mixed.Kind != "user" || mixed.Strict || time.Since(start) > 3*time.Second {
-			t.Fatalf("Join = %v after %v, want a MixedKindError about user at once", err, time.Since(start))
+			t.Fatalf("Join = %v after %v, want an immediate MixedKindError for user", err, time.Since(start))
 		}
-		if want := `kind "user" is eventual here and strict on member ` + mixed.Member.ID; !strings.Contains(err.Error(), want) {
-			t.Errorf("%q does not say %q", err, want)
+		if want := `kind "user" is eventual here but strict on member ` + mixed.Member.ID; !strings.Contains(err.Error(), want) {
+			t.Errorf("%q does not contain %q", err, want)
 		}
 		if _, err := c.Node(0).Request(within(t, time.Second), users(1)[0], "visit"); err != nil {
-			t.Errorf("afterwards: %v", err)
+			t.Errorf("Request after the failed Join: %v", err)
 		}
 	})
 }
@@ -60,7 +60,7 @@ func TestJoin_RefusesAKindThatIsEventualElsewhere(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		err := c.New(func(c *cluster.Config) { c.Kinds = []cluster.Kind{r.kind("user")} }).Join(within(t, time.Minute))
 		if mixed, ok := errors.AsType[*cluster.MixedKindError](err); !ok || mixed.Kind != "user" || !mixed.Strict {
-			t.Errorf("Join = %v, want that user is strict here only", err)
+			t.Errorf("Join = %v, want a MixedKindError with user strict here", err)
 		}
 		other := c.New(func(c *cluster.Config) { c.Kinds = []cluster.Kind{r.kind("cart")} })
 		if err := other.Join(within(t, time.Minute)); err != nil {
@@ -69,7 +69,7 @@ func TestJoin_RefusesAKindThatIsEventualElsewhere(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(eventual))
 }
 
-// Of two that start at once, before either has seen the other, one gets in.
+// When two members that disagree about a kind join concurrently, exactly one succeeds.
 func TestJoin_OneOfTwoThatDiffer(t *testing.T) {
 	r := newReferee()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -83,7 +83,7 @@ func TestJoin_OneOfTwoThatDiffer(t *testing.T) {
 		}
 		first, second := <-errs, <-errs
 		if _, mixed := errors.AsType[*cluster.MixedKindError](errors.Join(first, second)); !mixed || first != nil && second != nil {
-			t.Errorf("Join = %v and %v, want one to be refused", first, second)
+			t.Errorf("Join = %v and %v, want exactly one MixedKindError", first, second)
 		}
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }

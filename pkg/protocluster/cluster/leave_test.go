@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// late is a provider whose reports come late.
+// late is a provider whose reports are delayed.
 type late struct {
 	cluster.Provider
 	by time.Duration
@@ -38,8 +38,8 @@ func lateBy(d time.Duration) cluster.Option {
 	return func(c *cluster.Config) { c.Provider = late{c.Provider, d} }
 }
 
-// Members, and clients, that learn late of a leave go on sending to the leaver:
-// what they send is served.
+// Members and clients that learn of a departure late keep sending to the departing
+// member. Those messages are still handled.
 func TestLeave_WaitsForWhoLearnsLate(t *testing.T) {
 	for _, row := range []struct {
 		name string
@@ -69,7 +69,7 @@ func TestLeave_WaitsForWhoLearnsLate(t *testing.T) {
 				testkit.Advance(10 * time.Second)
 				for i := range 100 {
 					if got := l.count(int64(i)); got != 1 {
-						t.Errorf("message %d was served %d times, want once", i, got)
+						t.Errorf("message %d was handled %d times, want once", i, got)
 					}
 				}
 			}, testkit.WithKinds(l.kind("user")))
@@ -77,11 +77,11 @@ func TestLeave_WaitsForWhoLearnsLate(t *testing.T) {
 	}
 }
 
-// Of many members some leave together, while all of their virtual actors are asked: each
-// request is answered, also where the answer arrives after the view without that member.
+// When several members leave together under load, every request gets its reply, even if
+// the reply arrives after the view has dropped its sender.
 func TestLeave_ManyTogetherUnderLoad(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes a second of processor time")
+		t.Skip("takes a second of CPU time")
 	}
 	kind := newLedger().kind("user")
 	testkit.Run(t, 20, func(t *testing.T, c *testkit.Cluster) {
@@ -105,8 +105,8 @@ func TestLeave_ManyTogetherUnderLoad(t *testing.T) {
 	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 }
 
-// What is queued behind a member's last messages waits for activations that
-// start slowly elsewhere.
+// A departing member waits until it has forwarded its remaining messages, even if the new
+// activations are slow to start.
 func TestLeave_WaitsForSlowSuccessors(t *testing.T) {
 	l := newLedger()
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -131,20 +131,20 @@ func TestLeave_WaitsForSlowSuccessors(t *testing.T) {
 		leave.Go(func() { c.Leave(1) })
 		testkit.Advance(500 * time.Millisecond)
 		pid := actor.NewPID(testkit.NodeAddress(1), "grain/"+id.String())
-		for i := range 10 { // behind the pill
+		for i := range 10 { // queued behind the poison pill
 			c.Node(0).System().Send(pid, int64(i))
 		}
 		leave.Wait()
 		testkit.Advance(10 * time.Second)
 		for i := range 10 {
 			if got := l.count(int64(i)); got != 1 {
-				t.Errorf("message %d was served %d times, want once", i, got)
+				t.Errorf("message %d was handled %d times, want once", i, got)
 			}
 		}
 	}, testkit.WithKinds(slow))
 }
 
-// The calls of a node's own user end before it leaves.
+// Leave waits for the node's own calls in flight.
 func TestLeave_WaitsForItsUsersCalls(t *testing.T) {
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "work" {
@@ -159,7 +159,7 @@ func TestLeave_WaitsForItsUsersCalls(t *testing.T) {
 			var work sync.WaitGroup
 			work.Go(func() {
 				if reply, err := n.Request(t.Context(), ids[i], "work"); err != nil || reply != "done" {
-					t.Errorf("Request of a node that leaves = %v, %v", reply, err)
+					t.Errorf("Request from a departing node = %v, %v, want done", reply, err)
 				}
 			})
 			testkit.Advance(time.Second)
@@ -169,8 +169,8 @@ func TestLeave_WaitsForItsUsersCalls(t *testing.T) {
 	}, testkit.WithKinds(slow))
 }
 
-// All members leave together while virtual actors call others. Those have no member to go
-// to any more, and nobody waits for one.
+// When all members leave together, calls between their actors fail promptly instead of
+// waiting for a host.
 func TestLeave_AllTogether(t *testing.T) {
 	var kind cluster.Kind
 	var mu sync.Mutex
@@ -198,7 +198,7 @@ func TestLeave_AllTogether(t *testing.T) {
 		}
 		all.Wait()
 		if took := time.Since(begin); took > 2*time.Second {
-			t.Errorf("it took %v", took)
+			t.Errorf("took %v", took)
 		}
 		for _, err := range said {
 			if !strings.Contains(err, `none of the 3 members that host kind "user" is up`) {
@@ -206,13 +206,13 @@ func TestLeave_AllTogether(t *testing.T) {
 			}
 		}
 		if len(said) != 20 {
-			t.Errorf("%d handlers were told, want 20", len(said))
+			t.Errorf("%d handlers got an error, want 20", len(said))
 		}
 	}, testkit.WithKinds(kind))
 }
 
-// A member that leaves soon after it came up may have said so to others before they hear that it
-// was up. They send it nothing then.
+// A member that leaves right after joining may announce its departure before others have
+// seen it as up. They must not route messages to it.
 func TestLeave_SoonAfterJoin(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -235,11 +235,12 @@ func TestLeave_SoonAfterJoin(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// What others have asked a member is served although they still connect to it when it leaves.
+// Requests to a member are handled even if the caller is still connecting when the member
+// leaves.
 func TestLeave_WaitsForWhoConnects(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		c.Network.Shape(testkit.Link{Latency: 50 * time.Millisecond}) // a connection takes several trips
+		c.Network.Shape(testkit.Link{Latency: 50 * time.Millisecond}) // connecting takes several round trips
 		c.Add()
 		var all sync.WaitGroup
 		for i := range 200 {

@@ -9,33 +9,35 @@ import (
 	"time"
 )
 
-// Turns come one after the other, and who waits gives up with its context.
+// Operations run one at a time, and a waiting operation gives up when its context is
+// done.
 func TestTurnsOfLifecycle_OneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newLifecycle()
 		ctx, release, err := all.begin(t.Context())
 		if err != nil || ctx.Err() != nil {
-			t.Fatalf("begin = %v, its context %v; want a turn", err, ctx.Err())
+			t.Fatalf("begin = %v with context error %v, want nil and nil", err, ctx.Err())
 		}
 		hasty, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, _, err := all.begin(hasty); !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "cluster: another Join or Leave is under way: ") {
-			t.Errorf("a second begin = %v, want to wait in vain", err)
+		if _, _, err := all.begin(hasty); !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "cluster: another Join or Leave is in progress: ") {
+			t.Errorf("second begin = %v, want a timeout", err)
 		}
 		time.AfterFunc(time.Second, release)
 		begin := time.Now()
 		_, next, err := all.begin(t.Context())
 		if err != nil || time.Since(begin) != time.Second {
-			t.Fatalf("the next begin = %v after %v, want it when the first is over", err, time.Since(begin))
+			t.Fatalf("third begin = %v after %v, want nil once the first is released", err, time.Since(begin))
 		}
 		if ctx.Err() == nil {
-			t.Error("the context of a turn outlives it")
+			t.Error("context is not canceled after release")
 		}
 		next()
 	})
 }
 
-// cutShort ends the turn under way, close none; either ends those to come.
+// cutShort cancels the running operation, and close does not. Both cancel later
+// operations.
 func TestTurnsOfLifecycle_Interrupt(t *testing.T) {
 	for name, interrupt := range map[string]bool{"close": false, "cutShort": true} {
 		all := newLifecycle()
@@ -48,15 +50,15 @@ func TestTurnsOfLifecycle_Interrupt(t *testing.T) {
 		} else {
 			all.close()
 		}
-		if interrupted := context.Cause(ctx) == ErrClosed; interrupted != interrupt || !all.closed() { //nolint:errorlint // it is not wrapped
-			t.Errorf("%s: the turn under way ends: %t, closed %t", name, interrupted, all.closed())
+		if interrupted := context.Cause(ctx) == ErrClosed; interrupted != interrupt || !all.closed() { //nolint:errorlint // the error is never wrapped
+			t.Errorf("%s: running operation canceled = %t, closed = %t", name, interrupted, all.closed())
 		}
 		release()
 		ctx, release, err = all.begin(t.Context())
 		if err != nil || !errors.Is(context.Cause(ctx), ErrClosed) {
-			t.Errorf("%s: a later begin = %v, its context %v; want one that has ended", name, err, context.Cause(ctx))
+			t.Errorf("%s: later begin = %v with context cause %v, want ErrClosed as the cause", name, err, context.Cause(ctx))
 		}
 		release()
-		all.cutShort() // nobody has the turn
+		all.cutShort() // no operation is running
 	}
 }

@@ -76,7 +76,8 @@ func TestStatesOfANode(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// A plain actor has no cluster in its context, and is told so.
+// Calls on the nil Cluster that FromContext returns outside a virtual actor fail with
+// ErrNoCluster.
 func TestFromContext_OfAPlainActor(t *testing.T) {
 	none := cluster.FromContext(t.Context())
 	_, request := cluster.Request[string](t.Context(), none, user("1"), "x")
@@ -99,15 +100,15 @@ func TestLeave_ConcurrentCallsWaitForOne(t *testing.T) {
 					end = func() error { return c.Node(2).Leave(t.Context()) }
 				}
 				if err := end(); err != nil && (i%2 != 0 || !errors.Is(err, cluster.ErrClosed)) {
-					t.Errorf("Leave or Close: %v, want nil, or that Close cut Leave short", err)
+					t.Errorf("Leave or Close = %v, want nil, or ErrClosed from an interrupted Leave", err)
 				}
 				if c.Node(2).System().Spawn(actor.PropsFromFunc(func(actor.Context) {})) != nil {
-					t.Errorf("the actor system still runs after Leave")
+					t.Errorf("the actor system is still running after Leave")
 				}
 			})
 		}
 		callers.Wait()
-		c.Kill(2) // it has gone already
+		c.Kill(2) // it has already left
 		c.AwaitMembers(2)
 	})
 }
@@ -131,11 +132,11 @@ func TestClose_CutsLeaveShort(t *testing.T) {
 		var leave sync.WaitGroup
 		leave.Go(func() {
 			if err := n.Leave(t.Context()); err == nil {
-				t.Errorf("Leave = nil, want an error that says what was not finished")
+				t.Errorf("Leave = nil, want an error about the unfinished work")
 			}
 		})
 		testkit.Advance(time.Second)
-		_ = n.Close() // tells the same
+		_ = n.Close() // returns the same error
 		leave.Wait()
 		if took := time.Since(begin); took > 15*time.Second {
 			t.Errorf("Leave and Close took %v", took)
@@ -157,7 +158,7 @@ func TestJoin_TellsAllFaultsAtOnce(t *testing.T) {
 		c := cluster.New(actor.NewSystem(), config)
 		err = c.Join(t.Context())
 		for _, want := range []string{
-			"the cluster has no name", "no lookup", "kind \"user\" is registered twice", "kind \"a/b\" contains a slash",
+			"the cluster has no name", "no identity lookup", "kind \"user\" is registered twice", "kind \"a/b\" contains a slash",
 			"kind \"order\" has no Props", "is the port in use", "seed 10.0.0.9:7946 cannot be reached",
 		} {
 			wantFault(t, err, want)
@@ -192,7 +193,7 @@ func TestJoin_NilConfig(t *testing.T) {
 	wantFault(t, c.Close(), "")
 }
 
-// unreachable is a provider that cannot begin.
+// unreachable is a provider that fails both Check and Run.
 type unreachable struct{}
 
 func (unreachable) Run(context.Context, cluster.Node) error { return errors.New("out of order") }
@@ -200,7 +201,8 @@ func (unreachable) Check(context.Context, remote.Network) error {
 	return errors.New("seed 10.0.0.9:7946 cannot be reached; start it or name another")
 }
 
-// absent is a provider that reports nobody, or after a while an error.
+// absent is a provider that never reports the local member. If err is set, Run returns
+// it.
 type absent struct{ err error }
 
 func (p absent) Run(ctx context.Context, node cluster.Node) error {
@@ -212,12 +214,12 @@ func (p absent) Run(ctx context.Context, node cluster.Node) error {
 	return nil
 }
 
-// goroutines returns the stacks of those in the bubble of whoever asks, without the
-// workers of actor systems: how many there are is up to chance. So is whether the runtime
-// is calling a finalizer, which runs in no bubble.
+// goroutines returns the stacks of the goroutines in the caller's bubble. It omits actor
+// system workers, whose number varies, and goroutines outside the bubble, such as the
+// runtime's finalizer goroutine.
 func goroutines() (stacks []string) {
 	all := make([]byte, 4<<20)
-	all = all[:runtime.Stack(all, true)] // its own first
+	all = all[:runtime.Stack(all, true)] // the caller's stack comes first
 	_, bubble, _ := strings.Cut(strings.SplitN(string(all), "\n", 2)[0], "synctest bubble ")
 	for stack := range strings.SplitSeq(string(all), "\n\n") {
 		if strings.Contains(stack, "synctest bubble "+bubble) && !strings.Contains(stack, "dispatch.(*Pool).hire") {
@@ -236,7 +238,7 @@ func TestJoin_FailsAndMayBeTriedAgain(t *testing.T) {
 		})
 		err := n.Join(within(t, 10*time.Second))
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "has not reported this member") {
-			t.Errorf("Join = %v, want what was missing when the time was up", err)
+			t.Errorf("Join = %v, want a timeout that explains what it was waiting for", err)
 		}
 		wantFault(t, n.Join(within(t, 10*time.Second)), "no quorum")
 		synctest.Wait()
@@ -244,7 +246,7 @@ func TestJoin_FailsAndMayBeTriedAgain(t *testing.T) {
 			t.Errorf("%d goroutines after a failed Join, want %d:\n%s", len(got), len(before), strings.Join(got, "\n\n"))
 		}
 		if err := n.System().TrySend(actor.NewPID("", "grain/user/1"), &actor.PoisonPill{}); !errors.Is(err, actor.ErrNoActor) {
-			t.Errorf("a message for a virtual actor = %v after a failed Join, want that no node takes it", err)
+			t.Errorf("send to a virtual actor after a failed Join = %v, want ErrNoActor", err)
 		}
 		if err := n.Join(within(t, 10*time.Second)); err != nil {
 			t.Errorf("third Join: %v", err)
@@ -253,7 +255,7 @@ func TestJoin_FailsAndMayBeTriedAgain(t *testing.T) {
 	})
 }
 
-// sometimes is another provider for each Run, and in the end the real one.
+// sometimes runs the providers in first, one per call to Run, and then the real provider.
 type sometimes struct {
 	cluster.Provider
 	first []cluster.Provider
@@ -312,17 +314,17 @@ func TestConnect_ClientSendsAndHostsNothing(t *testing.T) {
 			homes[ask(t, client, user(id), "where")] = true
 		}
 		if len(homes) != 2 {
-			t.Errorf("identities live at %v, want both members", homes)
+			t.Errorf("identities are on %v, want both members", homes)
 		}
 		if err := client.Send(t.Context(), user("1"), "told"); err != nil {
 			t.Errorf("Send: %v", err)
 		}
 		testkit.Advance(time.Second)
 		if got := l.count("told"); got != 1 {
-			t.Errorf("the message of a client came %d times, want once", got)
+			t.Errorf("the client's message was handled %d times, want once", got)
 		}
 		if host, _, err := net.SplitHostPort(client.System().Address()); err == nil {
-			t.Errorf("the client listens at %s, want it not to", host)
+			t.Errorf("the client is listening on %s", host)
 		}
 		c.Leave(2)
 	}, testkit.WithKinds(l.kind("user")))
@@ -356,9 +358,9 @@ func TestLeave_EndsWithItsContext(t *testing.T) {
 		begin := time.Now()
 		err := c.Node(home).Leave(within(t, time.Second))
 		if took := time.Since(begin); err == nil || took > 15*time.Second {
-			t.Errorf("Leave of a member with a stuck handler = %v after %v, want an error soon after its context ended", err, took)
+			t.Errorf("Leave with a stuck handler = %v after %v, want an error soon after the deadline", err, took)
 		}
-		wantFault(t, err, "1 activations have not finished")
+		wantFault(t, err, "1 activations still have queued messages")
 		c.Node(1-home).System().Send(actor.NewPID("", "nobody"), 1)
 		ctx := within(t, time.Minute)
 		for view := range c.Node(1 - home).Views(ctx) {
@@ -366,11 +368,11 @@ func TestLeave_EndsWithItsContext(t *testing.T) {
 				return
 			}
 		}
-		t.Errorf("the other member sees %v, want the one that left to be gone", c.Node(1-home).View())
+		t.Errorf("the other member's view is %v, want it without the departed member", c.Node(1-home).View())
 	}, testkit.WithKinds(cluster.NewKind("user", blocks)))
 }
 
-// One value of the configuration serves several nodes, as the chapter has it.
+// The With methods copy the Config, so several nodes can derive theirs from one value.
 func TestConfig_IsShared(t *testing.T) {
 	base := cluster.Configure("shop", nil, nil, nil)
 	one, other := base.WithClusterKind("user", nil), base.WithClusterKind("order", nil)
@@ -381,11 +383,11 @@ func TestConfig_IsShared(t *testing.T) {
 		return names
 	}
 	if len(base.Kinds) != 0 || !slices.Equal(names(one), []string{"user"}) || !slices.Equal(names(other), []string{"order"}) {
-		t.Errorf("kinds = %v, %v, %v: With… changed what it was called on", names(base), names(one), names(other))
+		t.Errorf("kinds = %v, %v, %v: WithClusterKind modified its receiver", names(base), names(one), names(other))
 	}
 }
 
-// The bubble fails the test if one goroutine of a thousand clusters is left.
+// The bubble fails the test if any of the clusters leaks a goroutine.
 func TestCycles_LeaveNothingBehind(t *testing.T) {
 	t.Parallel()
 	cycles := 1000

@@ -17,17 +17,17 @@ func TestWithHops(t *testing.T) {
 		}
 		two := withHops(withHops(e, 1), 2)
 		if hopsOf(two) != 2 || two.Message != "m" {
-			t.Errorf("with two hops: %d of %v", hopsOf(two), two.Message)
+			t.Errorf("got %d hops and message %v, want 2 and m", hopsOf(two), two.Message)
 		}
 		if back := withHops(two, 0); hopsOf(back) != 0 {
-			t.Errorf("hops set back = %d, want 0", hopsOf(back))
+			t.Errorf("hops after reset = %d, want 0", hopsOf(back))
 		}
 		if e.Meta != nil && (!two.Meta.Deadline.Equal(deadline) || two.Meta.Header["trace"] != "t") {
-			t.Errorf("with two hops its meta is %+v, and was %+v", two.Meta, e.Meta)
+			t.Errorf("withHops changed Meta to %+v, was %+v", two.Meta, e.Meta)
 		}
 	}
 	if !maps.Equal(meta.Header, map[string]string{"trace": "t"}) {
-		t.Errorf("the header of the first envelope became %v", meta.Header)
+		t.Errorf("withHops modified the original header: %v", meta.Header)
 	}
 }
 
@@ -44,9 +44,9 @@ func TestNextHop(t *testing.T) {
 	}
 	next, many := nextHop(envelopes(), false)
 	if len(next) != 2 || hopsOf(next[0]) != 1 || next[1].Message != "c" || len(many) != 1 || many[0].Message != "b" {
-		t.Errorf("next %v, too many %v; want a and c with one hop, and b", next, many)
+		t.Errorf("nextHop = %v, %v; want a and c with one hop, and b over the limit", next, many)
 	}
 	if next, many := nextHop(envelopes(), true); len(next) != 3 || hopsOf(next[1]) != 0 || many != nil {
-		t.Errorf("after progress next %v, too many %v; want all, without hops", next, many)
+		t.Errorf("nextHop after progress = %v, %v; want all messages with zero hops", next, many)
 	}
 }

@@ -9,8 +9,8 @@ func (n *node) parted(m Member, view *View) {
 	case m.Status == Leaving:
 		n.Logger().Info("cluster: member left", about...)
 	case restarted:
-		n.Logger().Warn("cluster: member lost; a new member started at its address", about...)
+		n.Logger().Warn("cluster: member lost because a new member started at its address", about...)
 	default:
-		n.Logger().Warn("cluster: member lost; it stopped responding", about...)
+		n.Logger().Warn("cluster: member lost because it stopped responding", about...)
 	}
 }

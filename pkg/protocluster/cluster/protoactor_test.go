@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// One configuration, provider and lookup serve two clusters of a process, by
-// the names of Proto.Actor.
+// Several nodes in one process can share a configuration, provider and lookup, using the
+// Proto.Actor API.
 func TestProtoActorSpelling(t *testing.T) {
 	l := newLedger()
 	synctest.Test(t, func(t *testing.T) {
@@ -46,10 +46,10 @@ func TestProtoActorSpelling(t *testing.T) {
 			}
 			pid := c.Get("hello", "user123")
 			if got, err := c.Root().RequestFuture(pid, "who", 5*time.Second).Result(); err != nil || got != "hello/user123" {
-				t.Errorf("request to the PID of Get = %v, %v", got, err)
+				t.Errorf("request to the PID from Get = %v, %v", got, err)
 			}
 			if c.Get("user123", "hello") != nil {
-				t.Errorf("Get with its arguments swapped is not nil")
+				t.Errorf("Get with swapped arguments returned a PID, want nil")
 			}
 		}
 		for _, c := range []*cluster.Cluster{client, one} {

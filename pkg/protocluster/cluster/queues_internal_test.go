@@ -34,13 +34,13 @@ func TestQueues_KeepOrderAndEmptyOneAtATime(t *testing.T) {
 			got = append(got, messages(q.take(id))...)
 		})
 		if !q.add(a, envelopes(3)[0]) || !q.add(a, envelopes(4)[0]) || q.add(a, envelopes(5)[0]) {
-			t.Error("add: want room for two")
+			t.Error("add: want exactly two messages to fit")
 		}
 		if !q.putBack(a, envelopes(1, 2)) {
-			t.Error("putBack: want room for what comes back")
+			t.Error("putBack failed on a full queue")
 		}
 		if !q.add(b, envelopes(9)[0]) {
-			t.Error("add: want room for another")
+			t.Error("add failed for another identity")
 		}
 		if waits := messages(q.take(b)); !slices.Equal(waits, []int{9}) || q.take(b) != nil {
 			t.Errorf("take = %v, want 9 once", waits)
@@ -48,13 +48,13 @@ func TestQueues_KeepOrderAndEmptyOneAtATime(t *testing.T) {
 		close(begin)
 		synctest.Wait()
 		if want := []int{1, 2, 3, 4}; !slices.Equal(got, want) {
-			t.Errorf("emptied %v, want %v", got, want)
+			t.Errorf("drained %v, want %v", got, want)
 		}
 		if err := tasks.Stop(t.Context()); err != nil {
 			t.Error(err)
 		}
 		if q.add(c, envelopes(1)[0]) || q.putBack(c, envelopes(1)) {
-			t.Error("something waits that nobody will deliver")
+			t.Error("a message was queued after the tasks had stopped")
 		}
 	})
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// gate is a network of which one address can be shut: whoever has a connection keeps
-// it, and nobody gets another.
+// gate is a network that can block new connections to one address. Established
+// connections keep working.
 type gate struct {
 	remote.Network
 	shut *shut
@@ -32,8 +32,8 @@ type gate struct {
 
 type shut struct {
 	address atomic.Pointer[string]
-	silent  bool   // who dials it gets no answer, or else is refused
-	only    string // the host from which it is shut; "": from all
+	silent  bool   // dials hang instead of being refused
+	only    string // block only dials from this host; "" blocks all
 }
 
 func (g gate) Dial(ctx context.Context, address string) (net.Conn, error) {
@@ -52,7 +52,7 @@ func (s *shut) close(i int) {
 	s.address.Store(&a)
 }
 
-// behind has all nodes go through a gate.
+// behind puts all nodes on a gate network.
 func behind(s *shut) testkit.ClusterOption {
 	return testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 		d := *c
@@ -61,11 +61,11 @@ func behind(s *shut) testkit.ClusterOption {
 	})
 }
 
-// hostOf is where the node of that number runs.
+// hostOf returns the host of node i.
 func hostOf(i int) string { return fmt.Sprintf("10.0.0.%d", i+1) }
 
-// answer asks all identities of a kind at once, and fails the test unless all answer
-// within that time.
+// answer sends concurrent requests to 30 identities of a kind, and fails the test unless
+// all reply in time.
 func answer(t *testing.T, who string, n *testkit.Node, kind string, within time.Duration) {
 	t.Helper()
 	var all sync.WaitGroup
@@ -76,32 +76,32 @@ func answer(t *testing.T, who string, n *testkit.Node, kind string, within time.
 			defer cancel()
 			id := cluster.Identity{Kind: kind, Identity: fmt.Sprint(i)}
 			if _, err := n.Request(ctx, id, "where"); err != nil {
-				t.Errorf("%s asks %s: after %v: %v", who, id, time.Since(begin), err)
+				t.Errorf("request from %s to %s failed after %v: %v", who, id, time.Since(begin), err)
 			}
 		})
 	}
 	all.Wait()
 }
 
-// A member that nobody can dial any more is replaced, although it reaches the others,
-// and stays out until it can be dialled.
+// A member that cannot be dialed stops hosting actors, even though it can reach the
+// others, and resumes only when it can be dialed again.
 func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 	for _, row := range []struct {
 		name         string
 		lookup       cluster.IdentityLookup
-		silent, kept bool // dials get no answer; the connections of before go on
+		silent, kept bool // dials hang; established connections survive
 		others       int
 	}{
 		{"strict, refused", partition.New(), false, false, 2},
-		{"strict, no answer", partition.New(), true, false, 2},
-		{"strict, connections go on", partition.New(), false, true, 2},
+		{"strict, dials hang", partition.New(), true, false, 2},
+		{"strict, connections survive", partition.New(), false, true, 2},
 		{"strict, one of two", partition.New(), false, false, 1},
 		{"strict, one of six", partition.New(), false, false, 5},
-		{"observed, refused", disthash.New(), false, false, 2},
-		{"observed, no answer", disthash.New(), true, false, 2},
-		{"observed, connections go on", disthash.New(), false, true, 2},
-		{"observed, one of two", disthash.New(), false, false, 1},
-		{"observed, one of six", disthash.New(), false, false, 5},
+		{"eventual, refused", disthash.New(), false, false, 2},
+		{"eventual, dials hang", disthash.New(), true, false, 2},
+		{"eventual, connections survive", disthash.New(), false, true, 2},
+		{"eventual, one of two", disthash.New(), false, false, 1},
+		{"eventual, one of six", disthash.New(), false, false, 5},
 	} {
 		if testing.Short() && row.others != 2 {
 			continue
@@ -123,7 +123,7 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 					for i := range row.others + 2 {
 						c.Network.Reset(hostOf(lost), hostOf(i))
 					}
-					testkit.Advance(time.Millisecond) // so that no request is under way over what has just ended
+					testkit.Advance(time.Millisecond) // let the nodes notice the reset before the next request
 				}
 				var all sync.WaitGroup
 				for who, n := range askers {
@@ -131,25 +131,25 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 					all.Go(func() { answer(t, who, n, "loose", 3*time.Second) })
 				}
 				all.Wait()
-				for range 60 { // it does not come and go
+				for range 60 { // it must not flap
 					testkit.Advance(time.Second)
 					if hosts := c.Node(0).View().Hosts("user"); slices.ContainsFunc(hosts, func(m cluster.Member) bool {
 						return m.Address == testkit.NodeAddress(lost)
 					}) {
-						t.Fatalf("it hosts again: %v", hosts)
+						t.Fatalf("the unreachable member is hosting again: %v", hosts)
 					}
 				}
 				s.address.Store(nil)
 				testkit.Advance(30 * time.Second)
 				c.AwaitMembers(row.others + 1)
-				answer(t, "the member that came back", c.Node(lost), "user", time.Second)
+				answer(t, "the recovered member", c.Node(lost), "user", time.Second)
 			}, testkit.WithKinds(l.kind("user"), l.kind("loose", cluster.Eventual())), testkit.WithLookup(row.lookup), behind(s))
 		})
 	}
 }
 
-// A member that steps aside waits for slow handlers of strict kinds, and is back once it can
-// be dialled.
+// A member that steps aside waits for slow handlers of strict kinds, and returns once it
+// can be dialed.
 func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
 	l, s := newLedger(), new(shut)
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -167,20 +167,21 @@ func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
 		s.close(2)
 		testkit.Advance(5 * time.Second)
 		if m, in := c.Node(0).View().At(testkit.NodeAddress(2)); !in || m.Status != cluster.Leaving {
-			t.Errorf("after 5 s it is %v in the view: %v", m.Status, in)
+			t.Errorf("after 5s, status = %v and in view = %v; want leaving and true", m.Status, in)
 		}
 		testkit.Advance(10 * time.Second)
 		s.address.Store(nil)
 		c.AwaitMembers(3)
 		if l.most[id.String()] > 1 {
-			t.Errorf("%d activations at a time", l.most[id.String()])
+			t.Errorf("got %d concurrent activations, want 1", l.most[id.String()])
 		}
 	}, testkit.WithKinds(slow), testkit.WithLookup(partition.New()), behind(s))
 }
 
-// What else such a member hosts is elsewhere soon, however long one of its handlers takes.
+// When a member steps aside, one slow handler does not delay the handoff of its other
+// identities.
 func TestReach_BesideASlowHandler(t *testing.T) {
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l, s := newLedger(), new(shut)
 			slow := cluster.NewKind("slow", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -191,7 +192,7 @@ func TestReach_BesideASlowHandler(t *testing.T) {
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
 				answer(t, "a client", client, "user", time.Second)
-				for i := range 10 { // some of them there
+				for i := range 10 { // some of these are on node 2
 					if err := client.Send(t.Context(), slow.ID(fmt.Sprint(i)), "work"); err != nil {
 						t.Fatal(err)
 					}
@@ -209,9 +210,10 @@ func TestReach_BesideASlowHandler(t *testing.T) {
 	}
 }
 
-// A node that nobody can dial is not let in, and says why; who is asked says so too.
+// A node that cannot be dialed fails to join. Both it and the existing members report
+// why.
 func TestReach_Join(t *testing.T) {
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l, s, out := newLedger(), new(shut), new(logs)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -220,21 +222,21 @@ func TestReach_Join(t *testing.T) {
 				err := n.Join(within(t, 5*time.Second))
 				for _, want := range []string{"dial this node at 10.0.0.3:8090", "connection refused"} {
 					if err == nil || !strings.Contains(strings.ReplaceAll(err.Error(), "this one", "this node"), want) {
-						t.Errorf("Join = %v, want it to say %q", err, want)
+						t.Errorf("Join = %v, want an error containing %q", err, want)
 					}
 				}
 				if lines := out.lines("level=WARN", "peer=10.0.0.3:8090", "connection refused"); len(lines) == 0 {
-					t.Error("the members do not say whom they cannot dial")
+					t.Error("the members did not log the address they cannot dial")
 				}
 				if lines := out.lines("level=WARN", "peer=10.0.0.1:8090", "10.0.0.3:8090", "connection refused"); len(lines) == 0 {
-					t.Error("the node does not say who cannot dial it")
+					t.Error("the joining node did not log which member cannot dial it")
 				}
 				if hosts := c.Node(0).View().Hosts("user"); len(hosts) != 2 {
-					t.Errorf("the hosts are %v", hosts)
+					t.Errorf("hosts = %v, want 2", hosts)
 				}
 				s.address.Store(nil)
 				if err := n.Join(within(t, 10*time.Second)); err != nil {
-					t.Errorf("Join of a node that can be dialled by now = %v", err)
+					t.Errorf("Join after the node became reachable = %v", err)
 				}
 				c.AwaitMembers(3)
 			}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup), behind(s), testkit.WithClusterLogger(out.logger()))
@@ -242,8 +244,8 @@ func TestReach_Join(t *testing.T) {
 	}
 }
 
-// On each machine 127.0.0.1 is itself: who joins under that address hears which one does
-// not answer, or is somebody else's as well.
+// When nodes on different machines advertise 127.0.0.1, the Join error names the address
+// that is unreachable or duplicated.
 func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -254,8 +256,8 @@ func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
 	}{
 		{"strict", []int{8090, 8091}, partition.New(), nil, []string{"127.0.0.1:8090", "connection refused"}},
 		{"strict, one port", []int{8090, 8090}, partition.New(), nil, []string{"127.0.0.1:8090", "give each"}},
-		{"observed", []int{8090, 8091}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "connection refused"}},
-		{"observed, one port", []int{8090, 8090}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "give each"}},
+		{"eventual", []int{8090, 8091}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "connection refused"}},
+		{"eventual, one port", []int{8090, 8090}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "give each"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			out := new(logs)
@@ -273,16 +275,16 @@ func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
 					wantFault(t, err, want)
 				}
 				if lines := out.lines("level=WARN", "127.0.0.1:809"); len(lines) == 0 {
-					t.Error("no line of the log says so")
+					t.Error("no warning names the address")
 				}
 			}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(row.lookup), testkit.WithConfig(config), testkit.WithClusterLogger(out.logger()))
 		})
 	}
 }
 
-// Nobody is missed who leaves by himself.
+// A graceful leave causes no warnings.
 func TestReach_ALeaveIsQuiet(t *testing.T) {
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l, out := newLedger(), new(logs)
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -292,14 +294,14 @@ func TestReach_ALeaveIsQuiet(t *testing.T) {
 				answer(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(10 * time.Second)
 				if lines := out.lines("level=WARN"); len(lines) > 0 {
-					t.Errorf("the log has %q", lines)
+					t.Errorf("unexpected warnings: %q", lines)
 				}
 			}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup), testkit.WithClusterLogger(out.logger()))
 		})
 	}
 }
 
-// The log tells a member that vanished from one that left by itself.
+// The log distinguishes a lost member from one that left gracefully.
 func TestLog_HowMembersPart(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{
 		"disthash":    nil,
@@ -311,21 +313,21 @@ func TestLog_HowMembersPart(t *testing.T) {
 			testkit.Run(t, 4, func(t *testing.T, c *testkit.Cluster) {
 				c.Leave(3)
 				c.AwaitMembers(3)
-				testkit.Advance(time.Second) // who has the view logs it next
+				testkit.Advance(time.Second) // logging follows the view change
 				if lines := out.lines("level=INFO", "a member has left", "address=10.0.0.4:8090"); len(lines) != 3 {
-					t.Errorf("of the one that left the log has %q", out.lines("10.0.0.4"))
+					t.Errorf("unexpected log lines for the departed member: %q", out.lines("10.0.0.4"))
 				}
 				c.Kill(2)
 				testkit.Advance(20 * time.Second)
 				if lines := out.lines("level=WARN", "because", "address=10.0.0.3:8090"); len(lines) != 2 {
-					t.Errorf("of the one that vanished the log has %q", out.lines("10.0.0.3"))
+					t.Errorf("unexpected log lines for the lost member: %q", out.lines("10.0.0.3"))
 				}
 			}, append(opts, testkit.WithKinds(newLedger().kind("user")), testkit.WithClusterLogger(out.logger()))...)
 		})
 	}
 }
 
-// logs keeps what all nodes log.
+// logs collects the log output of all nodes.
 type logs struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -339,7 +341,7 @@ func (l *logs) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
-// lines are those with all of the texts in them.
+// lines returns the log lines that contain all of the given strings.
 func (l *logs) lines(texts ...string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -348,10 +350,10 @@ func (l *logs) lines(texts ...string) []string {
 	})
 }
 
-// What one member alone cannot dial it reaches over the connection that the other has
-// opened, and nobody is replaced.
+// If only one member cannot dial another, it uses the connection that the other opened,
+// and the view does not change.
 func TestReach_TwoMembersOnly(t *testing.T) {
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l, s := newLedger(), new(shut)
 			s.only = "10.0.0.1"
@@ -362,13 +364,13 @@ func TestReach_TwoMembersOnly(t *testing.T) {
 				s.close(2)
 				c.Network.Reset("10.0.0.1", "10.0.0.3")
 				testkit.Advance(time.Millisecond)
-				answer(t, "who cannot dial it", c.Node(0), "user", time.Second)
+				answer(t, "the member that cannot dial", c.Node(0), "user", time.Second)
 				for range 30 {
 					testkit.Advance(time.Second)
-					answer(t, "who cannot dial it", c.Node(0), "user", time.Second)
+					answer(t, "the member that cannot dial", c.Node(0), "user", time.Second)
 				}
 				if now := c.Node(1).View(); now.Epoch != before.Epoch {
-					t.Errorf("the view has changed from %v to %v", before, now)
+					t.Errorf("the view changed from %v to %v", before, now)
 				}
 			}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup), behind(s))
 		})

@@ -26,8 +26,8 @@ type issuer struct {
 	key  *ecdsa.PrivateKey
 }
 
-// issue returns a certificate for a host that runs out after that time; the issuer's
-// own if it has none yet.
+// issue returns a certificate for host that is valid for the given duration. The first
+// call creates the issuer's own CA certificate.
 func (i *issuer) issue(host string, valid time.Duration) (raw []byte, key *ecdsa.PrivateKey) {
 	i.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -45,7 +45,7 @@ func (i *issuer) issue(host string, valid time.Duration) (raw []byte, key *ecdsa
 	return raw, key
 }
 
-// secured has each node show a certificate that is valid for that long.
+// secured enables TLS, giving each node a certificate with the specified lifetime.
 func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOption {
 	t.Helper()
 	i := &issuer{TB: t}
@@ -53,7 +53,7 @@ func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOp
 	return testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 		if i.cert == nil {
 			raw, _ := i.issue("the issuer", 24*time.Hour)
-			i.cert, _ = x509.ParseCertificate(raw) // which has just been made
+			i.cert, _ = x509.ParseCertificate(raw) // it was just created, so it parses
 			trusted.AddCert(i.cert)
 		}
 		raw, key := i.issue("node.example", valid(node))
@@ -65,13 +65,13 @@ func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOp
 	})
 }
 
-// A member whose certificate has run out gets no connections, and others none to it:
-// it is replaced.
+// A member whose certificate has expired can neither make nor accept connections, so its
+// identities move to other members.
 func TestReach_OneCertificateRunsOut(t *testing.T) {
 	if testing.Short() {
-		t.Skip("handshakes take seconds of processor time")
+		t.Skip("handshakes take seconds of CPU time")
 	}
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger()
 			valid := func(node int) time.Duration {
@@ -93,20 +93,20 @@ func TestReach_OneCertificateRunsOut(t *testing.T) {
 				answer(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(time.Minute)
 				if hosts := c.Node(0).View().Hosts("user"); len(hosts) != 2 {
-					t.Errorf("the hosts are %v", hosts)
+					t.Errorf("hosts = %v, want 2", hosts)
 				}
 			}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup), secured(t, valid))
 		})
 	}
 }
 
-// If all certificates have run out, the connections that are there are all there is:
-// nobody gives his place up, to whom should it go?
+// If all certificates have expired, only established connections work. No member steps
+// aside, since no other member would be more reachable.
 func TestReach_AllCertificatesRunOut(t *testing.T) {
 	if testing.Short() {
-		t.Skip("handshakes take seconds of processor time")
+		t.Skip("handshakes take seconds of CPU time")
 	}
-	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger()
 			valid := func(int) time.Duration { return 20 * time.Second }
@@ -118,16 +118,17 @@ func TestReach_AllCertificatesRunOut(t *testing.T) {
 				before := c.Node(2).View()
 				c.Network.Reset(hostOf(0), hostOf(1))
 				testkit.Advance(time.Minute)
-				answer(t, "who has all connections", c.Node(2), "user", time.Second)
+				answer(t, "the fully connected member", c.Node(2), "user", time.Second)
 				if now := c.Node(2).View(); len(now.Hosts("user")) != len(before.Hosts("user")) {
-					t.Errorf("the view has changed from %v to %v", before, now)
+					t.Errorf("the view changed from %v to %v", before, now)
 				}
 			}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(lookup), secured(t, valid))
 		})
 	}
 }
 
-// Whatever keeps a node out, its Join says so, and the log of both sides, within 5 s.
+// Whatever prevents a node from joining, the cause appears within 5 seconds in the Join
+// error and in the logs on both sides.
 func TestReach_JoinSaysWhy(t *testing.T) {
 	expired := func(node int) time.Duration {
 		if node == 2 {
@@ -147,16 +148,16 @@ func TestReach_JoinSaysWhy(t *testing.T) {
 		name         string
 		silent       bool
 		opts         []testkit.ClusterOption
-		join, others string // what they say, any of the texts
+		join, others string // expected in the Join error (a regexp) and in the members' log
 	}{
 		{"no answer", true, nil, "no answer|says: deadline exceeded", "no answer"},
-		{"its certificate has expired", false, []testkit.ClusterOption{secured(t, expired)}, "expired", "certificate has expired"},
-		{"plain text meets TLS", false, []testkit.ClusterOption{secured(t, func(int) time.Duration { return time.Hour }), plain}, "TLS", "TLS"},
+		{"expired certificate", false, []testkit.ClusterOption{secured(t, expired)}, "expired", "certificate has expired"},
+		{"plaintext against TLS", false, []testkit.ClusterOption{secured(t, func(int) time.Duration { return time.Hour }), plain}, "TLS", "TLS"},
 	} {
 		if testing.Short() && row.opts != nil {
-			continue // handshakes take seconds of processor time
+			continue // handshakes take seconds of CPU time
 		}
-		for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "observed": disthash.New()} {
+		for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 			t.Run(row.name+", "+name, func(t *testing.T) {
 				s, out := &shut{silent: row.silent}, new(logs)
 				testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -165,10 +166,10 @@ func TestReach_JoinSaysWhy(t *testing.T) {
 					}
 					assert.Regexp(t, row.join, c.New().Join(within(t, 5*time.Second)))
 					if lines := out.lines("level=WARN", "peer=10.0.0.3", row.others); len(lines) == 0 {
-						t.Errorf("the members do not say why; the log has %q", out.lines("level=WARN"))
+						t.Errorf("the members did not log the cause; warnings: %q", out.lines("level=WARN"))
 					}
 					if lines := out.lines("level=WARN", "peer=10.0.0.1", "cause="); len(lines) == 0 {
-						t.Errorf("the node does not say why; the log has %q", out.lines("level=WARN"))
+						t.Errorf("the joining node did not log the cause; warnings: %q", out.lines("level=WARN"))
 					}
 				}, append(row.opts, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(lookup), behind(s), testkit.WithClusterLogger(out.logger()))...)
 			})

@@ -11,15 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A member knows which one it is, and whether it can do its part, from before its
-// join to after its leave.
+// Self and Ready track a member from before Join until after Leave.
 func TestReady_OverALife(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"eventual": disthash.New(), "strict": partition.New()} {
 		t.Run(name, func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				n := c.New()
 				if _, in := n.Self(); in || !errors.Is(n.Ready(), cluster.ErrNotJoined) {
-					t.Errorf("before Join: Self says %t, Ready = %v", in, n.Ready())
+					t.Errorf("before Join: Self ok = %t, Ready = %v", in, n.Ready())
 				}
 				if err := n.Join(t.Context()); err != nil {
 					t.Fatal(err)
@@ -33,14 +32,15 @@ func TestReady_OverALife(t *testing.T) {
 				}
 				c.Leave(1)
 				if _, in := n.Self(); in || !errors.Is(n.Ready(), cluster.ErrClosed) || !errors.Is(n.AwaitReady(t.Context()), cluster.ErrClosed) {
-					t.Errorf("after Leave: Self says %t, Ready = %v", in, n.Ready())
+					t.Errorf("after Leave: Self ok = %t, Ready = %v", in, n.Ready())
 				}
 			}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(lookup))
 		})
 	}
 }
 
-// Who was taken for dead says so, and finds itself when it is back as another member.
+// A member that was removed during a pause is not ready, and reports its new ID after it
+// rejoins.
 func TestReady_Evicted(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(2)
@@ -51,25 +51,25 @@ func TestReady_Evicted(t *testing.T) {
 		wantFault(t, n.AwaitReady(within(t, time.Second)), "no lease")
 		c.Resume(2)
 		if err := n.AwaitReady(within(t, time.Minute)); err != nil {
-			t.Fatalf("a minute after the pause: %v", err)
+			t.Fatalf("AwaitReady after resuming: %v", err)
 		}
 		after, in := n.Self()
 		if !in || after.ID == before.ID || after.ID != n.System().ID() || after.Address != before.Address || after.Status != cluster.Up {
-			t.Errorf("Self = %+v, %t, after a pause; it was %+v", after, in, before)
+			t.Errorf("Self after a pause = %+v, %t; want a new ID for %+v", after, in, before)
 		}
 	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(partition.New()))
 }
 
-// Who is voted out once is none the worse for it; if that goes on, the operator is told.
+// A single removal has no penalty. Repeated removals delay rejoining and log an error.
 func TestReady_EvictedAgainAndAgain(t *testing.T) {
 	out := new(logs)
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 3 {
 			if lines := out.lines("level=ERROR"); len(lines) > 0 {
-				t.Errorf("after %d times the log has %q", i, lines)
+				t.Errorf("unexpected errors after %d removals: %q", i, lines)
 			}
 			if barred := c.Node(2).Stats().Barred; barred.IsZero() != (i < 2) || barred.After(time.Now()) {
-				t.Errorf("after %d times, now at %v, it was kept from joining until %v", i, time.Now(), barred)
+				t.Errorf("after %d removals, at %v, Barred = %v", i, time.Now(), barred)
 			}
 			c.Pause(2)
 			testkit.Advance(5 * time.Second)
@@ -79,7 +79,7 @@ func TestReady_EvictedAgainAndAgain(t *testing.T) {
 			}
 		}
 		if lines := out.lines("level=ERROR", "voted out again and again", "times=3"); len(lines) != 1 {
-			t.Errorf("after 3 times the log has %q", out.lines("level=ERROR"))
+			t.Errorf("errors after 3 removals = %q, want one about repeated removals", out.lines("level=ERROR"))
 		}
 	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(out.logger()))
 }
@@ -88,7 +88,7 @@ func TestReady_Client(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		if _, in := client.Self(); in || client.Ready() != nil {
-			t.Errorf("a client: Self says %t, Ready = %v, want false and nil", in, client.Ready())
+			t.Errorf("client: Self ok = %t, Ready = %v, want false and nil", in, client.Ready())
 		}
 		c.Leave(0)
 		testkit.Advance(10 * time.Second)
@@ -96,7 +96,7 @@ func TestReady_Client(t *testing.T) {
 	})
 }
 
-// Whose provider has given up does not know the others any more.
+// A node whose provider has failed reports ErrStranded.
 func TestReady_ProviderGaveUp(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New(func(c *cluster.Config) { c.Provider = briefly{c.Provider} })
@@ -104,9 +104,9 @@ func TestReady_ProviderGaveUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		testkit.Advance(time.Minute)
-		wantFault(t, n.Ready(), "out of paper; start this node anew")
+		wantFault(t, n.Ready(), "out of paper; restart this node")
 		if !errors.Is(n.Ready(), cluster.ErrStranded) || errors.Is(c.Node(0).Ready(), cluster.ErrStranded) {
-			t.Errorf("Ready = %v, and of a node that is well %v; want only the first to be an ErrStranded", n.Ready(), c.Node(0).Ready())
+			t.Errorf("Ready = %v, and %v on a healthy node; want only the first to match ErrStranded", n.Ready(), c.Node(0).Ready())
 		}
 	})
 }

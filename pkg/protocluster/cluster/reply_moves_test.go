@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A member has no lease for the moment in which the view changes. What a handler replies
-// then arrives all the same, though its identity moves to the new member.
+// A member briefly has no lease while the view changes. A reply sent at that moment still
+// arrives, even if its identity moves to the new member.
 func TestHandover_LosesNoReply(t *testing.T) {
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if n, ok := ctx.Message().(string); ok {
@@ -33,7 +33,7 @@ func TestHandover_LosesNoReply(t *testing.T) {
 					began := time.Now()
 					_, err := c.Node(i%2).Request(within(t, 10*time.Second), kind.ID(fmt.Sprint(i)), strings.Repeat("x", 5+i%10))
 					if took := time.Since(began); err != nil || took > time.Second {
-						t.Errorf("a request for 5 to 15 ms took %v: %v", took, err)
+						t.Errorf("a request with a 5 to 15 ms handler took %v: %v", took, err)
 					}
 				}
 			})

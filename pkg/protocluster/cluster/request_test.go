@@ -25,7 +25,7 @@ func TestRequest_ReachesOneActivationFromEverywhere(t *testing.T) {
 			home := ask(t, c.Node(0), id, "where")
 			for _, n := range c.Nodes() {
 				if got := ask(t, n, id, "where"); got != home {
-					t.Errorf("%s lives at %v, want %v", id, got, home)
+					t.Errorf("%s is at %v, want %v", id, got, home)
 				}
 			}
 			if got, want := ask(t, c.Node(1), id, "who"), id.String(); got != want {
@@ -37,12 +37,12 @@ func TestRequest_ReachesOneActivationFromEverywhere(t *testing.T) {
 			homes[home]++
 		}
 		if len(homes) != 3 {
-			t.Errorf("30 identities live on %v, want on three members", homes)
+			t.Errorf("30 identities are on %v, want three members", homes)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// local and far return an identity that lives on node 0 and one that does not.
+// local returns one identity that is hosted on node 0 and one that is not.
 func local(t testing.TB, c *testkit.Cluster) (local, far cluster.Identity) {
 	t.Helper()
 	for i := range 100 {
@@ -57,7 +57,7 @@ func local(t testing.TB, c *testkit.Cluster) (local, far cluster.Identity) {
 			return local, far
 		}
 	}
-	t.Fatal("100 identities live on one node")
+	t.Fatal("all 100 identities are on one node")
 	return local, far
 }
 
@@ -67,7 +67,7 @@ func TestRequest_Outcomes(t *testing.T) {
 		request func(ctx context.Context, n *testkit.Node, id cluster.Identity) error
 		is, not []error
 		text    string
-		own     bool // the grain's own error, not wrapped
+		own     bool // not wrapped in a RequestError
 	}
 	slow := func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -81,7 +81,7 @@ func TestRequest_Outcomes(t *testing.T) {
 			begin := time.Now()
 			_, err := n.Request(ctx, id, "slow")
 			if took := time.Since(begin); took != 5*time.Second {
-				err = fmt.Errorf("it took %v", took)
+				err = fmt.Errorf("took %v", took)
 			}
 			return err
 		}, []error{actor.ErrUnknownOutcome, context.DeadlineExceeded}, nil, "", false},
@@ -91,18 +91,18 @@ func TestRequest_Outcomes(t *testing.T) {
 			_, err := n.Request(ctx, id, "slow")
 			return err
 		}, []error{actor.ErrUnknownOutcome, context.Canceled}, []error{context.DeadlineExceeded}, "", false},
-		{"own error", func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
+		{"actor's error", func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
 			_, err := n.Request(ctx, id, "fail")
 			return err
 		}, nil, []error{actor.ErrNotDelivered, actor.ErrUnknownOutcome}, "the account is empty", true},
-		{"own error about another message", func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
+		{"actor's error wraps ErrNotDelivered", func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
 			_, err := n.Request(ctx, id, "fail not delivered")
 			return err
 		}, nil, []error{actor.ErrNotDelivered}, "not delivered", true},
 		{"panic", func(ctx context.Context, n *testkit.Node, id cluster.Identity) error {
 			_, err := n.Request(ctx, id, "panic")
 			if _, ok := errors.AsType[*actor.PanicError](err); !ok {
-				return fmt.Errorf("%w is no PanicError", err)
+				return fmt.Errorf("%w is not a PanicError", err)
 			}
 			return err
 		}, nil, []error{actor.ErrNotDelivered}, "out of order", true},
@@ -129,16 +129,16 @@ func TestRequest_Outcomes(t *testing.T) {
 					before := c.Node(0).Stats().Retries
 					err := row.request(t.Context(), c.Node(0), id)
 					if err == nil || !strings.Contains(err.Error(), row.text) {
-						t.Errorf("error = %v, want one with %q", err, row.text)
+						t.Errorf("error = %v, want one containing %q", err, row.text)
 					}
 					for _, want := range row.is {
 						if !errors.Is(err, want) {
-							t.Errorf("error %v is no %v", err, want)
+							t.Errorf("error %v does not match %v", err, want)
 						}
 					}
 					for _, not := range row.not {
 						if errors.Is(err, not) {
-							t.Errorf("error %v is a %v", err, not)
+							t.Errorf("error %v unexpectedly matches %v", err, not)
 						}
 					}
 					if _, wrapped := errors.AsType[*cluster.RequestError](err); wrapped == row.own {
@@ -153,20 +153,20 @@ func TestRequest_Outcomes(t *testing.T) {
 	}
 }
 
-// A message of a type that nobody named crosses to no other node, and is not tried again;
-// on its own node it need not cross.
+// A message of an unregistered type cannot be sent to another node, and is not retried.
+// It can still be sent locally.
 func TestRequest_MessageThatCannotBeSent(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		near, far := local(t, c)
 		message := struct{ private int }{1}
 		if got, err := c.Node(0).Request(t.Context(), near, message); err != nil || got != message {
-			t.Errorf("on its own node the reply is %v, %v, want the message", got, err)
+			t.Errorf("local reply = %v, %v, want the message", got, err)
 		}
 		before := c.Node(0).Stats().Retries
 		_, err := c.Node(0).Request(t.Context(), far, message)
 		if _, ok := errors.AsType[*cluster.RequestError](err); !ok || !errors.Is(err, remote.ErrUnknownType) || !strings.Contains(err.Error(), "struct") {
-			t.Errorf("error = %v, want a RequestError that is an ErrUnknownType and names the type", err)
+			t.Errorf("error = %v, want a RequestError that matches ErrUnknownType and names the type", err)
 		}
 		if got := c.Node(0).Stats().Retries - before; got != 0 {
 			t.Errorf("%d retries, want none", got)
@@ -174,7 +174,8 @@ func TestRequest_MessageThatCannotBeSent(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// What cannot be named to another node is refused at once, and not tried until the end.
+// An identity that is too long is rejected immediately instead of being retried until the
+// deadline.
 func TestRequest_IdentityThatIsTooLong(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -188,7 +189,7 @@ func TestRequest_IdentityThatIsTooLong(t *testing.T) {
 			}
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("it took %v, want no time", took)
+			t.Errorf("calls took %v, want an immediate failure", took)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
@@ -220,10 +221,10 @@ func TestRequest_NobodyHostsTheKind(t *testing.T) {
 			want string
 		}{
 			{
-				"unknown kind", cluster.Identity{Kind: "cart", Identity: "42"}, 5 * time.Second, "cart/42 did not answer within 5s",
+				"unknown kind", cluster.Identity{Kind: "cart", Identity: "42"}, 5 * time.Second, "request to cart/42 timed out after 5s",
 				"none of 2 members hosts kind \"cart\"; add it with WithKinds",
 			},
-			{"swapped", cluster.Identity{Kind: "42", Identity: "user"}, 0, "42/user was not reached: ", "arguments swapped?"},
+			{"swapped", cluster.Identity{Kind: "42", Identity: "user"}, 0, "request to 42/user not delivered: ", "arguments swapped?"},
 		} {
 			begin := time.Now()
 			_, err := c.Node(0).Request(t.Context(), row.id, "x")
@@ -233,18 +234,18 @@ func TestRequest_NobodyHostsTheKind(t *testing.T) {
 			wantFault(t, err, row.says)
 			wantFault(t, err, row.want)
 			if took := time.Since(begin); took > row.most {
-				t.Errorf("%s: it took %v, want %v at most", row.name, took, row.most)
+				t.Errorf("%s: took %v, want at most %v", row.name, took, row.most)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// Nothing can be added to a member where there is none.
+// With no members, the error suggests starting one rather than adding the kind.
 func TestNoHostError_WithoutMembers(t *testing.T) {
-	wantFault(t, &cluster.NoHostError{ID: user("1")}, `there is no member; start one that hosts kind "user"`)
+	wantFault(t, &cluster.NoHostError{ID: user("1")}, `the cluster has no members; start one that hosts kind "user"`)
 }
 
-// Whoever has the time waits for the first host of a kind, which may be a while.
+// A request with a long enough deadline waits for the first host of its kind to join.
 func TestRequest_WaitsForAHostThatJoins(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -252,15 +253,16 @@ func TestRequest_WaitsForAHostThatJoins(t *testing.T) {
 		time.AfterFunc(30*time.Second, func() { go c.Add(cluster.WithKinds(l.kind("cart"))) })
 		got := ask(t, c.Node(0), cluster.Identity{Kind: "cart", Identity: "42"}, "where")
 		if got != testkit.NodeAddress(2) {
-			t.Errorf("the cart lives at %v, want %s", got, testkit.NodeAddress(2))
+			t.Errorf("the cart is at %v, want %s", got, testkit.NodeAddress(2))
 		}
 		if took := time.Since(begin); took > 30100*time.Millisecond {
-			t.Errorf("it took %v, want an answer as soon as the host has joined", took)
+			t.Errorf("Request took %v, want a reply as soon as the host has joined", took)
 		}
 	})
 }
 
-// Who hosts the identity is cut off; the provider goes on to see it.
+// The error lists the attempts when the identity's host is partitioned from the caller
+// but still in the view.
 func TestRequest_TellsWhoWasTried(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -274,29 +276,29 @@ func TestRequest_TellsWhoWasTried(t *testing.T) {
 		_, err := c.Node(0).Request(within(t, 8*time.Second), fresh, "x")
 		failed, ok := errors.AsType[*cluster.RequestError](err)
 		if !ok || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrNotDelivered) {
-			t.Fatalf("error = %v, want a RequestError at the deadline that says that nothing was executed", err)
+			t.Fatalf("error = %v, want a RequestError that matches DeadlineExceeded and ErrNotDelivered", err)
 		}
 		if took := time.Since(begin); took != 8*time.Second {
-			t.Errorf("it took %v, want all of 8s", took)
+			t.Errorf("Request took %v, want the full 8s", took)
 		}
 		id := c.Node(1).System().ID()
 		if !slices.ContainsFunc(failed.Attempts, func(a cluster.Attempt) bool { return a.Member == id && a.Address == testkit.NodeAddress(1) }) {
 			t.Errorf("attempts = %+v, want one at %s", failed.Attempts, testkit.NodeAddress(1))
 		}
 		if failed.Tries < 2 || len(failed.Attempts) > 16 || failed.ID != fresh {
-			t.Errorf("%d tries with %d attempts, want several tries and 16 attempts at most", failed.Tries, len(failed.Attempts))
+			t.Errorf("got Tries = %d and %d Attempts, want at least 2 and at most 16", failed.Tries, len(failed.Attempts))
 		}
 		wantFault(t, err, "at "+testkit.NodeAddress(1))
 		c.Heal(0, 1)
 		testkit.Advance(5 * time.Second)
 		if got := ask(t, c.Node(0), fresh, "where"); got != testkit.NodeAddress(1) {
-			t.Errorf("after the heal it lives at %v, want %s", got, testkit.NodeAddress(1))
+			t.Errorf("after healing, the actor is at %v, want %s", got, testkit.NodeAddress(1))
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// What was definitely not executed is tried again, and what may have been is
-// not, unless the call allows it.
+// A request is retried if it was not executed. If it may have been, it is retried only
+// when marked idempotent.
 func TestRequest_RetriesByOutcome(t *testing.T) {
 	var l *ledger
 	var refuse atomic.Int64
@@ -318,7 +320,7 @@ func TestRequest_RetriesByOutcome(t *testing.T) {
 					t.Errorf("reply = %v, want %v", got, id)
 				}
 				if took := time.Since(begin); took < 2*time.Second || took > 3*time.Second {
-					t.Errorf("two refusals that ask for a second each took %v", took)
+					t.Errorf("two rejections with RetryAfter of 1s took %v, want 2s to 3s", took)
 				}
 			}
 		}, testkit.WithKinds(kind))
@@ -344,17 +346,17 @@ func TestRequest_RetriesByOutcome(t *testing.T) {
 				_, err := c.Node(0).Request(within(t, 10*time.Second), far, "hang once", opts...)
 				switch {
 				case idempotent && (err != nil || handled.Load() != 2):
-					t.Errorf("an idempotent request = %v after %d times, want it tried again", err, handled.Load())
+					t.Errorf("idempotent Request = %v after %d executions, want success after 2", err, handled.Load())
 				case !idempotent && (!errors.Is(err, actor.ErrUnknownOutcome) || handled.Load() != 1):
-					t.Errorf("a request = %v after %d times, want ErrUnknownOutcome and no second try", err, handled.Load())
+					t.Errorf("Request = %v after %d executions, want ErrUnknownOutcome after 1", err, handled.Load())
 				}
 			}, testkit.WithKinds(hangs))
 		})
 	}
 }
 
-// The first try is handled, and later ones reach nobody. That the last was not delivered does not
-// mean that nothing was executed.
+// If the first attempt is handled and later ones are not delivered, the outcome of the
+// request is still unknown.
 func TestRequest_OutcomeOfAllTries(t *testing.T) {
 	var handled atomic.Int64
 	hangs := cluster.NewKind("order", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -369,19 +371,20 @@ func TestRequest_OutcomeOfAllTries(t *testing.T) {
 		id := cluster.Identity{Kind: "order", Identity: "1"}
 		_, err := c.Node(0).Request(within(t, 10*time.Second), id, "hang", cluster.Idempotent())
 		if !errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("error = %v, want one at the deadline that is an ErrUnknownOutcome and no ErrNotDelivered", err)
+			t.Errorf("error = %v, want DeadlineExceeded and ErrUnknownOutcome, but not ErrNotDelivered", err)
 		}
 		if _, ok := errors.AsType[*cluster.NoHostError](err); !ok || handled.Load() != 1 {
-			t.Errorf("error = %v after %d times, want the reason of the last try, and one time", err, handled.Load())
+			t.Errorf("error = %v after %d executions, want a NoHostError after 1", err, handled.Load())
 		}
-		wantFault(t, err, "an earlier try may have been executed")
+		wantFault(t, err, "an earlier attempt may have been executed")
 		if got := c.Node(0).KindStats()[""]; got.Unknown != 1 || got.Failures != 1 {
 			t.Errorf("counts = %+v, want one failure with an unknown outcome", got)
 		}
 	})
 }
 
-// Whoever waits for a start when its node closes is told that nothing was executed.
+// A request that is waiting for a start when its node closes is reported as not
+// delivered.
 func TestRequest_ClosedWhileItWaits(t *testing.T) {
 	slow := cluster.NewKind("order", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
@@ -397,7 +400,7 @@ func TestRequest_ClosedWhileItWaits(t *testing.T) {
 				_, err := c.Node(asker).Request(within(t, time.Minute), cluster.Identity{Kind: "order", Identity: "1"}, "x")
 				_, ok := errors.AsType[*cluster.RequestError](err)
 				if !ok || !errors.Is(err, cluster.ErrClosed) || !errors.Is(err, actor.ErrNotDelivered) {
-					t.Errorf("error = %v, want a RequestError that is an ErrClosed and an ErrNotDelivered", err)
+					t.Errorf("error = %v, want a RequestError that matches ErrClosed and ErrNotDelivered", err)
 				}
 				testkit.Advance(time.Minute)
 			})
@@ -416,13 +419,13 @@ func TestSend(t *testing.T) {
 		testkit.Advance(time.Second)
 		for i := range 300 {
 			if got := l.count(int64(i)); got != 1 {
-				t.Errorf("message %d came %d times, want once", i, got)
+				t.Errorf("message %d was handled %d times, want once", i, got)
 			}
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// Messages of one node to one identity keep their order.
+// Messages from one node to one identity arrive in order.
 func TestSend_KeepsOrder(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -436,7 +439,7 @@ func TestSend_KeepsOrder(t *testing.T) {
 		}
 		testkit.Advance(time.Second)
 		if !slices.Equal(l.order, want) {
-			t.Errorf("1000 messages came out of order")
+			t.Errorf("messages arrived out of order")
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
@@ -463,14 +466,14 @@ func TestRequest_FromWithinAGrain(t *testing.T) {
 			t.Errorf("reply through a chain of 50 grains = %v, want 50", got)
 		}
 		if took := time.Since(begin); took > time.Second {
-			t.Errorf("a chain of 50 grains took %v: they wait for each other's workers", took)
+			t.Errorf("a chain of 50 grains took %v; they may be starved of workers", took)
 		}
 	}, testkit.WithKinds(cluster.NewKind("user", chain)))
 }
 
 func TestIdentityOf_OutsideOfAGrain(t *testing.T) {
 	if id, ok := cluster.IdentityOf(t.Context()); ok || cluster.FromContext(t.Context()) != nil {
-		t.Errorf("IdentityOf = %v outside of a grain", id)
+		t.Errorf("IdentityOf outside a virtual actor = %v", id)
 	}
 }
 
@@ -486,7 +489,7 @@ func TestKinds_LiveWhereTheyAreRegistered(t *testing.T) {
 				homes[ask(t, c.Node(0), cluster.Identity{Kind: kind, Identity: fmt.Sprint(i)}, "where")] = true
 			}
 			if len(homes) != want || homes[testkit.NodeAddress(0)] {
-				t.Errorf("%q lives at %v, want %d members that host it", kind, homes, want)
+				t.Errorf("%q is on %v, want the %d members that host it", kind, homes, want)
 			}
 		}
 	})

@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Nobody who asks notices that members come and leave: no request fails, or takes long, over
-// networks and stores that take their time, with handlers that do as well.
+// Members joining and leaving are invisible to callers. No request fails or stalls, even
+// with a slow network, store and handlers.
 func TestRolling(t *testing.T) {
 	seeds := uint64(5)
 	if testing.Short() {
@@ -24,7 +24,7 @@ func TestRolling(t *testing.T) {
 	}
 	for name, how := range map[string]testkit.ClusterOption{
 		"strict":   testkit.WithLookup(partition.New()),
-		"observed": testkit.WithLookup(disthash.New()),
+		"eventual": testkit.WithLookup(disthash.New()),
 		"gossip":   testkit.WithConfig(gossiping),
 	} {
 		for seed := range seeds {
@@ -37,7 +37,7 @@ func TestRolling(t *testing.T) {
 	}
 }
 
-// busy is a kind whose handlers take up to 40 ms.
+// busy returns a kind whose handlers take up to 40 ms.
 func busy(name string, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromFunc(func(ctx actor.Context) {
 		if ms, ok := ctx.Message().(int64); ok {
@@ -47,13 +47,13 @@ func busy(name string, opts ...cluster.KindOption) cluster.Kind {
 	}), opts...)
 }
 
-// roll has members join and leave while all others, and a client, go on asking.
+// roll adds and removes members while all members and a client keep making requests.
 func roll(t *testing.T, c *testkit.Cluster, rng *rand.Rand) {
 	latency := time.Duration(rng.Int64N(int64(5 * time.Millisecond)))
-	t.Logf("%d members, %v to each other", len(c.Nodes()), latency)
+	t.Logf("%d members, latency %v", len(c.Nodes()), latency)
 	c.Network.Shape(testkit.Link{Latency: latency, Jitter: latency})
 	c.Agent.Store().Delay(time.Duration(rng.Int64N(int64(60 * time.Millisecond))))
-	stop := make(map[int]func()) // by member that may leave: the first, which is the seed, stays
+	stop := make(map[int]func()) // for each member that may leave; the first is the seed and stays
 	size := len(c.Nodes())
 	defer goOnAsking(t, c.Node(0))()
 	defer goOnAsking(t, c.AddClient())()
@@ -76,8 +76,8 @@ func roll(t *testing.T, c *testkit.Cluster, rng *rand.Rand) {
 	}
 }
 
-// goOnAsking has a node ask both kinds until the returned function is called, which waits for
-// the last answers.
+// goOnAsking makes requests to both kinds from n until the returned function is called.
+// That function waits for the last replies.
 func goOnAsking(t *testing.T, n *testkit.Node) (end func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var work sync.WaitGroup
@@ -89,7 +89,7 @@ func goOnAsking(t *testing.T, n *testkit.Node) (end func()) {
 				asked := time.Now()
 				_, err := n.Request(within(t, 5*time.Second), id, i%40)
 				if took := time.Since(asked); err != nil || took > time.Second {
-					t.Errorf("%s asks %s: after %v: %v", n.System().Address(), id, took, err)
+					t.Errorf("request from %s to %s failed after %v: %v", n.System().Address(), id, took, err)
 				}
 			}
 		})

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// An operator's message tells a node to go; its handler would wait for itself.
+// A handler can shut down its own node without deadlocking.
 func TestLeave_ByAHandler(t *testing.T) {
 	ends := map[string]func(ctx actor.Context, c *cluster.Cluster) error{
 		"Leave with the handler's context": func(ctx actor.Context, c *cluster.Cluster) error { return c.Leave(ctx) },
@@ -26,9 +26,9 @@ func TestLeave_ByAHandler(t *testing.T) {
 			defer cancel()
 			return c.Leave(ctx)
 		},
-		"Shutdown":          func(_ actor.Context, c *cluster.Cluster) error { return c.Shutdown(true) },
-		"Shutdown, at once": func(_ actor.Context, c *cluster.Cluster) error { return c.Shutdown(false) },
-		"Close, at once":    func(_ actor.Context, c *cluster.Cluster) error { return c.Close() },
+		"Shutdown":            func(_ actor.Context, c *cluster.Cluster) error { return c.Shutdown(true) },
+		"Shutdown, immediate": func(_ actor.Context, c *cluster.Cluster) error { return c.Shutdown(false) },
+		"Close, immediate":    func(_ actor.Context, c *cluster.Cluster) error { return c.Close() },
 	}
 	for name, end := range ends {
 		t.Run(name, func(t *testing.T) {
@@ -36,7 +36,7 @@ func TestLeave_ByAHandler(t *testing.T) {
 				if ctx.Message() == "go" {
 					began := time.Now()
 					if err := end(ctx, cluster.FromContext(ctx)); err != nil || time.Since(began) > time.Second {
-						t.Errorf("it returned %v after %v", err, time.Since(began))
+						t.Errorf("shutdown returned %v after %v, want nil promptly", err, time.Since(began))
 					}
 					ctx.Respond("gone")
 				}
@@ -49,12 +49,12 @@ func TestLeave_ByAHandler(t *testing.T) {
 				}
 				began := time.Now()
 				_, err := c.Node(0).Request(within(t, time.Minute), id, "go")
-				if graceful := !strings.Contains(name, "at once"); graceful && err != nil {
-					t.Errorf("the handler that had its node leave was not heard: %v", err)
+				if graceful := !strings.Contains(name, "immediate"); graceful && err != nil {
+					t.Errorf("no reply from the handler that called Leave: %v", err)
 				}
-				c.Leave(1) // waits for the same
+				c.Leave(1) // waits for the shutdown that the handler started
 				if took := time.Since(began); took > 5*time.Second {
-					t.Errorf("the node has left after %v", took)
+					t.Errorf("leaving took %v", took)
 				}
 				c.AwaitMembers(1)
 			}, testkit.WithKinds(kind, newLedger().kind("user")))
@@ -62,7 +62,7 @@ func TestLeave_ByAHandler(t *testing.T) {
 	}
 }
 
-// The message by which an actor hears of its own end is no exception.
+// Leave can also be called from the *Stopping and *Stopped handlers.
 func TestLeave_ByTheLastHandler(t *testing.T) {
 	for _, when := range []string{"*actor.Stopping", "*actor.Stopped"} {
 		t.Run(when, func(t *testing.T) {
@@ -86,7 +86,8 @@ func TestLeave_ByTheLastHandler(t *testing.T) {
 	}
 }
 
-// So would who is told of an event, on the goroutine that the node publishes it on.
+// An event subscriber can call Close, although it runs on one of the node's own
+// goroutines.
 func TestClose_ByAnEvent(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(0)
@@ -105,7 +106,7 @@ func TestClose_ByAnEvent(t *testing.T) {
 	})
 }
 
-// Whatever handlers do, who waits for a leave hears of its end soon after the context's.
+// Leave returns soon after its deadline even if a handler hangs.
 func TestLeave_EndsThoughAHandlerHangs(t *testing.T) {
 	var stuck chan struct{}
 	hang := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -126,9 +127,9 @@ func TestLeave_EndsThoughAHandlerHangs(t *testing.T) {
 		}
 		synctest.Wait()
 		began := time.Now()
-		wantFault(t, c.Node(0).Leave(t.Context()), "1 activations have not finished")
+		wantFault(t, c.Node(0).Leave(t.Context()), "1 activations still have queued messages")
 		if took := time.Since(began); took > 45*time.Second {
-			t.Errorf("the leave that a handler began took %v, want some 30 s and what it takes to give up", took)
+			t.Errorf("Leave called from a handler took %v, want just over 30s", took)
 		}
 	}, testkit.WithKinds(cluster.NewKind("user", hang)))
 }

@@ -18,13 +18,13 @@ import (
 
 var errDown = errors.New("the storage is down")
 
-// account loads its state when it starts, and saves it when it stops.
+// account is a kind that loads its state when it starts and saves it when it stops.
 type account struct {
 	loads, saves atomic.Int64
 	down         atomic.Bool
 }
 
-// kind is one whose actors do that when their state cannot be loaded.
+// kind returns a kind whose actors call fail if their state cannot be loaded.
 func (a *account) kind(fail func(ctx actor.Context)) cluster.Kind {
 	return cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message().(type) {
@@ -40,12 +40,12 @@ func (a *account) kind(fail func(ctx actor.Context)) cluster.Kind {
 	}))
 }
 
-// An activation that cannot load its state tells why to all who ask, saves nothing, and
-// is tried again after pauses, however many ask.
+// An activation that cannot load its state reports the cause to every caller and saves
+// nothing. Starts are retried with backoff, however many callers there are.
 func TestStart_FailsWithTheReason(t *testing.T) {
 	for name, fail := range map[string]func(ctx actor.Context){
 		"panic": func(actor.Context) { panic(errDown) },
-		"an answer, and a stop": func(ctx actor.Context) {
+		"error response and stop": func(ctx actor.Context) {
 			ctx.Respond(errDown)
 			ctx.Stop(ctx.Self())
 		},
@@ -55,7 +55,7 @@ func TestStart_FailsWithTheReason(t *testing.T) {
 			kind := a.kind(fail)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				a.down.Store(true)
-				for i := range 6 { // some are near and some far
+				for i := range 6 { // cover local and remote identities
 					id := kind.ID(fmt.Sprint(i))
 					before, begin := a.loads.Load(), time.Now()
 					_, err := c.Node(0).Request(t.Context(), id, "pay")
@@ -77,16 +77,17 @@ func TestStart_FailsWithTheReason(t *testing.T) {
 					})
 				}
 				askers.Wait()
-				assert.Less(t, a.loads.Load()-before, int64(20), "loads while 100 ask for 5 s")
+				assert.Less(t, a.loads.Load()-before, int64(20), "loads during 5s of requests from 100 callers")
 				a.down.Store(false)
 				assert.Equal(t, "paid", ask(t, c.Node(0), kind.ID("7"), "pay"))
-				assert.Zero(t, a.saves.Load(), "saves of what was not loaded")
+				assert.Zero(t, a.saves.Load(), "saves of state that was never loaded")
 			}, testkit.WithKinds(kind))
 		})
 	}
 }
 
-// One that stops without a word is no reason to start it five hundred times.
+// An actor that stops in *Started without giving a reason is restarted with backoff, not
+// in a tight loop.
 func TestStart_EndsAtOnce(t *testing.T) {
 	a := new(account)
 	a.down.Store(true)
@@ -96,7 +97,7 @@ func TestStart_EndsAtOnce(t *testing.T) {
 			before := a.loads.Load()
 			_, err := n.Request(t.Context(), kind.ID("1"), "pay")
 			require.ErrorIs(t, err, actor.ErrNotDelivered)
-			assert.ErrorContains(t, err, "stopped itself before it had served anything")
+			assert.ErrorContains(t, err, "stopped itself before handling any message")
 			assert.Less(t, a.loads.Load()-before, int64(20), "loads for one request")
 		}
 	}, testkit.WithKinds(kind))

@@ -26,22 +26,22 @@ func TestStartFailures(t *testing.T) {
 			return n
 		}
 		if got := tries(5 * time.Second); got < 8 || got > 14 {
-			t.Errorf("%d tries in 5 s, want a pause that grows to a second", got)
+			t.Errorf("got %d attempts in 5s, want a backoff that grows to 1s", got)
 		}
 		if pause, why := s.last(Identity{"user", "b"}); pause != 0 || why != nil {
-			t.Errorf("last of another = %v, %v, want nothing", pause, why)
+			t.Errorf("last for another identity = %v, %v, want 0, nil", pause, why)
 		}
 		<-time.After(time.Minute)
 		if pause, why := s.last(Identity{"user", "a"}); pause != 0 || why != nil {
-			t.Errorf("last after a minute = %v, %v, want nothing", pause, why)
+			t.Errorf("last after a minute = %v, %v, want 0, nil", pause, why)
 		}
 		if got := tries(100 * time.Millisecond); got < 3 {
-			t.Errorf("%d tries in 0.1 s after a minute without, want short pauses again", got)
+			t.Errorf("got %d attempts in 100ms after a quiet minute, want the backoff to have been reset", got)
 		}
 	})
 }
 
-// Of many who wait one tries, and the others learn what came of it.
+// Of several waiting callers, one attempts the start and the others get its result.
 func TestStartFailures_AreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s startFailures
@@ -60,12 +60,13 @@ func TestStartFailures_AreShared(t *testing.T) {
 			}()
 		}
 		if first, second := <-outcomes, <-outcomes; (first == nil) == (second == nil) {
-			t.Errorf("wait = %v and %v, want one to try and one to be told", first, second)
+			t.Errorf("wait = %v and %v, want one nil and one error", first, second)
 		}
 	})
 }
 
-// Who cannot wait for the next try learns at once why the last one failed.
+// A caller whose deadline is before the end of the backoff gets the last error
+// immediately.
 func TestStartFailures_WaitTellsTheReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s startFailures
@@ -74,7 +75,7 @@ func TestStartFailures_WaitTellsTheReason(t *testing.T) {
 		defer cancel()
 		begin := time.Now()
 		if err := s.wait(ctx, Identity{"user", "a"}, s.now()); !errors.Is(err, errDown) || time.Since(begin) > 0 {
-			t.Errorf("wait = %v after %v, want the reason at once", err, time.Since(begin))
+			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(begin))
 		}
 	})
 }
@@ -87,12 +88,13 @@ func TestStartFailures_ForgetsWhatIsOver(t *testing.T) {
 			<-time.After(100 * time.Millisecond)
 		}
 		if got := s.len(); got > 200 {
-			t.Errorf("it remembers %d, want only the last few", got)
+			t.Errorf("kept %d records, want only the most recent", got)
 		}
 	})
 }
 
-// Who asked before a start failed learns why, and causes none. For others it is tried again.
+// A caller that was waiting before a start failed gets that error and triggers no new
+// start. A later caller does trigger one.
 func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		id, other := Identity{"user", "a"}, Identity{"user", "b"}
@@ -106,23 +108,23 @@ func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
 			asked uint64
 			want  error
 		}{{id, before, errDown}, {id, after, nil}, {other, before, nil}, {other, after, nil}} {
-			if got := all.failures.since(row.id, row.asked); got != row.want { //nolint:errorlint // it is that one
-				t.Errorf("%s failed since %d with %v, want %v", row.id, row.asked, got, row.want)
+			if got := all.failures.since(row.id, row.asked); got != row.want { //nolint:errorlint // the exact error is expected
+				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.asked, got, row.want)
 			}
 		}
 		began := time.Now()
 		if err := all.failures.wait(t.Context(), id, before); !errors.Is(err, errDown) || time.Since(began) > 0 {
-			t.Errorf("wait = %v after %v, want the reason at once", err, time.Since(began))
+			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(began))
 		}
 		if _, _, began, err := all.begin(id, before, kind, nil, actor.Token{}); began || !errors.Is(err, errDown) {
-			t.Errorf("begin = %v, %v, want the reason", began, err)
+			t.Errorf("begin = %v, %v, want the start error", began, err)
 		}
 		if _, _, began, err := all.begin(id, after, kind, nil, actor.Token{}); !began || err != nil {
-			t.Errorf("begin for who asked later = %v, %v, want a try", began, err)
+			t.Errorf("begin for a later caller = %v, %v, want a new start", began, err)
 		}
 		all.failures.add(other, errInVain)
 		if err := all.failures.since(other, after); err != nil {
-			t.Errorf("it failed with %v, want no failure: it had started", err)
+			t.Errorf("since = %v, want nil because the actor did start", err)
 		}
 	})
 }

@@ -18,10 +18,10 @@ func TestCallStats_CountsHowTheyEnded(t *testing.T) {
 	c.known(time.Hour)
 	took, known, failures, unknown := c.counts()
 	if failures != 2 || unknown != 1 || known != 1 || took.Total() != 4 {
-		t.Errorf("%d calls, %d known, %d failures, %d unknown; want 4, 1, 2, 1", took.Total(), known, failures, unknown)
+		t.Errorf("got %d calls, %d cached, %d failures, %d unknown; want 4, 1, 2, 1", took.Total(), known, failures, unknown)
 	}
 	if longest := took.Quantile(1); longest < time.Minute {
-		t.Errorf("the longest took %v, want the hour of the known one", longest)
+		t.Errorf("maximum latency = %v, want it to include the one-hour cached call", longest)
 	}
 }
 

@@ -20,22 +20,23 @@ func TestStats_CountHowRequestsEnd(t *testing.T) {
 		n := c.Node(0)
 		ask(t, n, user("1"), "who")
 		if _, err := n.Request(within(t, time.Second), user("1"), "fail"); err == nil {
-			t.Fatal("the virtual actor's error is not returned")
+			t.Fatal("Request did not return the actor's error")
 		}
 		if _, err := n.Request(within(t, time.Second), user("1"), "stop"); err != nil {
 			t.Fatal(err)
 		}
-		_, err := n.Request(within(t, 3*time.Second), user("1"), new(actor.Stopping)) // which nobody answers
+		_, err := n.Request(within(t, 3*time.Second), user("1"), new(actor.Stopping)) // the actor never replies to this
 		if !errors.Is(err, actor.ErrUnknownOutcome) {
-			t.Fatalf("the error is %v, want one of an unknown outcome", err)
+			t.Fatalf("error = %v, want ErrUnknownOutcome", err)
 		}
 		s := n.Stats()
 		if s.Requests != 4 || s.Failures != 2 || s.Unknown != 1 || s.Latency.Total() != 4 {
-			t.Errorf("the stats are %d requests, %d failures, %d unknown, %d latencies; want 4, 2, 1, 4",
+			t.Errorf("got %d requests, %d failures, %d unknown, %d latencies; want 4, 2, 1, 4",
 				s.Requests, s.Failures, s.Unknown, s.Latency.Total())
 		}
-		if longest := s.Latency.Quantile(1); longest < 2*time.Second || longest > 5*time.Second { // within its bucket
-			t.Errorf("the longest took %v, want about 3 s", longest)
+		// allow for the bucket width
+		if longest := s.Latency.Quantile(1); longest < 2*time.Second || longest > 5*time.Second {
+			t.Errorf("maximum latency = %v, want about 3s", longest)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
@@ -45,16 +46,16 @@ func TestStats_TellWhatIsLeftOfTheLease(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(time.Second)
 		if left := c.Node(0).Stats().Lease; left <= 0 || left > time.Second {
-			t.Errorf("the lease is %v, want up to a second", left)
+			t.Errorf("Lease = %v, want between 0 and 1s", left)
 		}
 		client := c.AddClient()
 		if left := client.Stats().Lease; left != 0 {
-			t.Errorf("a client has a lease of %v", left)
+			t.Errorf("Lease on a client = %v, want 0", left)
 		}
 		c.Pause(0)
 		testkit.Advance(5 * time.Second)
 		if left := c.Node(0).Stats().Lease; left != 0 {
-			t.Errorf("a member that heard nobody for 5 s has a lease of %v", left)
+			t.Errorf("Lease after 5s of isolation = %v, want 0", left)
 		}
 		c.Resume(0)
 	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(partition.New()))
@@ -78,7 +79,7 @@ func TestKindStats(t *testing.T) {
 			assert.Equal(t, want, [2]uint64{s.Requests, s.Failures}, "requests and failures of %q", kind)
 			assert.Equal(t, want[0], s.Latency.Total())
 		}
-		assert.Len(t, stats, 3, "what is mistyped has no place of its own")
+		assert.Len(t, stats, 3, "a misspelled kind should not get its own entry")
 		assert.Equal(t, uint64(5), n.Stats().Requests)
 	}, testkit.WithKinds(l.kind("user"), l.kind("cart")))
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// storage is where counters have their state, which outlives them.
+// storage holds the persistent state of counter actors.
 type storage struct {
 	mu    sync.Mutex
 	saved map[string]int
-	acked map[string]int // visits that were answered
-	takes time.Duration  // to save when an actor stops
+	acked map[string]int // acknowledged visits
+	takes time.Duration  // time to save in *Stopping
 }
 
 func newStorage() *storage {
@@ -40,7 +40,8 @@ func (s *storage) save(id string, n int) {
 	s.saved[id] = n
 }
 
-// kind is one whose actors count visits, and save them at each or when they stop.
+// kind returns a kind whose actors count visits. They save when they stop, and also after
+// every visit if atOnce is set.
 func (s *storage) kind(atOnce bool, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("counter", actor.PropsFromProducer(func() actor.Actor {
 		visits := 0
@@ -63,7 +64,7 @@ func (s *storage) kind(atOnce bool, opts ...cluster.KindOption) cluster.Kind {
 	}), opts...)
 }
 
-// visit has n visit some counters, and notes who answered.
+// visit sends a visit from n to each of 30 counters and records the acknowledgments.
 func (s *storage) visit(t *testing.T, n *testkit.Node, kind cluster.Kind) {
 	t.Helper()
 	for i := range 30 {
@@ -80,7 +81,7 @@ func (s *storage) visit(t *testing.T, n *testkit.Node, kind cluster.Kind) {
 	}
 }
 
-// check fails the test if a visit that was answered does not count any more.
+// check fails the test if any acknowledged visit has been lost.
 func (s *storage) check(t *testing.T, n *testkit.Node, kind cluster.Kind) {
 	t.Helper()
 	lost := 0
@@ -92,17 +93,17 @@ func (s *storage) check(t *testing.T, n *testkit.Node, kind cluster.Kind) {
 		lost += max(0, acked+1-int(visits))
 	}
 	if lost > 0 {
-		t.Errorf("%d visits that were acknowledged are lost", lost)
+		t.Errorf("%d acknowledged visits were lost", lost)
 	}
 }
 
-// gossiping has nodes find each other by automanaged.
+// gossiping configures a node to use the automanaged provider.
 func gossiping(_ int, c *cluster.Config) *cluster.Config {
 	c.Provider = automanaged.New("10.0.0.1:6330")
 	return c
 }
 
-// keeping has nodes go by sealed views, as with consul, whatever their lookup.
+// keeping configures a node to use sealed views with any lookup, as it would with Consul.
 func keeping(_ int, c *cluster.Config) *cluster.Config {
 	c.Provider = keeper{c.Provider.(cluster.ViewStore)}
 	return c
@@ -118,8 +119,8 @@ func (k keeper) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, store)
 }
 
-// Who was out of the view, because it stood still or was cut off, comes back to find
-// that others have gone on with its identities: what it remembers is too old.
+// A member that returns after a pause or partition must not overwrite the state that
+// other members have saved in the meantime.
 func TestAbsence_OldMemoryNeverWins(t *testing.T) {
 	for _, row := range []struct {
 		name   string
@@ -158,7 +159,7 @@ func TestAbsence_OldMemoryNeverWins(t *testing.T) {
 						c.Resume(i)
 					}
 					s.visit(t, client, kind)
-					c.AwaitMembers(row.nodes) // until then one who asks there asks another cluster
+					c.AwaitMembers(row.nodes) // until then, the resumed member is effectively a separate cluster
 					s.visit(t, c.Node(row.paused[0]), kind)
 					s.visit(t, client, kind)
 				}
@@ -168,21 +169,22 @@ func TestAbsence_OldMemoryNeverWins(t *testing.T) {
 	}
 }
 
-// An activation that moves has saved before the next one loads. Many members ask by way of
-// each other, also where some of them cannot.
+// A moving activation saves its state before the next one loads it. In a large cluster,
+// release requests are relayed between members, even if some of them are partitioned from
+// each other.
 func TestSuccession_WaitsForTheOneBefore(t *testing.T) {
 	for _, row := range []struct {
 		name    string
 		lookup  cluster.IdentityLookup
 		members int
 		takes   time.Duration
-		cut     [][2]int // who is cut from whom
+		cut     [][2]int // pairs of partitioned members
 	}{
 		{"disthash", disthash.New(), 3, 100 * time.Millisecond, nil},
 		{"partition", partition.New(), 3, 100 * time.Millisecond, nil},
 		{"many members", disthash.New(), 12, 100 * time.Millisecond, nil},
 		{"many members that save slowly", disthash.New(), 12, 3 * time.Second, nil},
-		{"many members, some apart", disthash.New(), 12, 3 * time.Second, [][2]int{{0, 1}, {0, 2}, {1, 2}, {4, 5}, {4, 6}, {4, 8}}},
+		{"many members, some partitioned", disthash.New(), 12, 3 * time.Second, [][2]int{{0, 1}, {0, 2}, {1, 2}, {4, 5}, {4, 6}, {4, 8}}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s := newStorage()

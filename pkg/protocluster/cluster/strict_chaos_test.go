@@ -14,9 +14,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// TestStrict_Chaos lets every fault of the network, the store and the nodes
-// happen at random while all nodes ask, and has the referee watch. The faults are
-// those of the seed; the order of goroutines is not.
+// TestStrict_Chaos injects random network, store and node faults while all nodes make
+// requests, and checks the single-activation guarantee. The seed determines the faults,
+// but not the scheduling of goroutines.
 func TestStrict_Chaos(t *testing.T) {
 	seeds, torments := 3, 10
 	if testing.Short() {
@@ -63,20 +63,20 @@ func rampage(t *testing.T, c *testkit.Cluster, r *referee, rng *rand.Rand, torme
 	for _, n := range c.Nodes() {
 		for _, id := range ids {
 			if _, err := n.Request(within(t, 3*time.Second), id, "visit", cluster.Idempotent()); err != nil {
-				t.Errorf("Request(%s) after all is well again: %v", id, err)
+				t.Errorf("Request(%s) after recovery: %v", id, err)
 			}
 		}
 		if stats := n.Stats(); stats.Violations > 0 {
-			t.Errorf("a node counts %d violations of the protocol", stats.Violations)
+			t.Errorf("a node counted %d protocol violations", stats.Violations)
 		}
 	}
 	if answers.Load() < int64(20*torments) {
-		t.Errorf("%d answers and %d refusals, want most of the time an answer", answers.Load(), refusals.Load())
+		t.Errorf("got %d replies and %d errors, want more replies", answers.Load(), refusals.Load())
 	}
 	r.check(t)
 }
 
-// torment breaks something for a while and mends it.
+// torment injects one random fault, waits, and repairs it.
 func torment(c *testkit.Cluster, rng *rand.Rand) {
 	i, j := rng.IntN(5), rng.IntN(5)
 	span := time.Duration(100+rng.IntN(5000)) * time.Millisecond

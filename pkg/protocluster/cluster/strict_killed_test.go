@@ -26,14 +26,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// fleet is members that are killed and started again, each on its machine. They meet
-// at a view store.
+// fleet is a set of members, each on its own machine, that share a view store and can be
+// killed and restarted.
 type fleet struct {
 	testing.TB
 	network *testkit.Network
 	lookup  cluster.IdentityLookup
 	store   func(node string) cluster.Provider
-	crash   func(node string) // the store hears no more of it
+	crash   func(node string) // disconnects the node from the store
 	starts  int
 	names   []string
 	running []*cluster.Cluster
@@ -41,7 +41,7 @@ type fleet struct {
 	ending  sync.WaitGroup
 }
 
-// syncBuffer takes the lines of several nodes.
+// syncBuffer is a buffer that is safe for concurrent use.
 type syncBuffer struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -65,7 +65,7 @@ func (b *syncBuffer) Reset() {
 	b.text.Reset()
 }
 
-// hosting has the nodes meet at a store; end ends that.
+// hosting sets up a view store for a fleet and returns a function that shuts it down.
 type hosting func(f *fleet) (end func())
 
 func inMemory(f *fleet) func() {
@@ -81,11 +81,12 @@ func onConsul(f *fleet) func() {
 	server := &http.Server{Handler: consultest.NewServer()}
 	f.ending.Go(func() { _ = server.Serve(listener) })
 	f.store = func(string) cluster.Provider { return consul.New(consul.WithAddress("consul:8500")) }
-	f.crash = func(string) {} // it is cut off with its machine
+	f.crash = func(string) {} // killing the machine already disconnects it
 	return func() { _ = server.Close() }
 }
 
-// eachFleet runs f in a bubble with so many members, on each store and with each lookup.
+// eachFleet calls run in a bubble with a fleet of the given size, once for each
+// combination of store and lookup.
 func eachFleet(t *testing.T, members int, run func(f *fleet)) {
 	stores := map[string]hosting{"in memory": inMemory, "on Consul": onConsul}
 	if testing.Short() {
@@ -113,7 +114,7 @@ func eachFleet(t *testing.T, members int, run func(f *fleet)) {
 	}
 }
 
-// start makes the node of that number anew, on the machine that it had.
+// start creates a new node i on that node's machine.
 func (f *fleet) start(i int) *cluster.Cluster {
 	f.starts++
 	f.names[i] = fmt.Sprint("start ", f.starts)
@@ -138,7 +139,8 @@ func (f *fleet) kill(nodes ...int) {
 	}
 }
 
-// startAll starts nodes at once and returns when all have joined and are answered.
+// startAll starts the given nodes concurrently, and checks that they join and that every
+// node can make a request.
 func (f *fleet) startAll(nodes ...int) {
 	f.Helper()
 	var joining sync.WaitGroup
@@ -176,14 +178,14 @@ func TestKilled_SomeAreBackAtOnce(t *testing.T) {
 				testkit.Advance(pause)
 				began := time.Now()
 				f.startAll(killed...)
-				assert.Less(f, time.Since(began), 2*time.Second, "%v were killed, and started after %v", killed, pause)
+				assert.Less(f, time.Since(began), 2*time.Second, "%v were killed and restarted after %v", killed, pause)
 			})
 		}
 	}
 }
 
-// Who was killed does not object to another lookup, which keeps the kinds otherwise; who
-// lives does.
+// A live member prevents a restart with a lookup that changes a kind's consistency, but a
+// killed member does not.
 func TestKilled_AllAreBackWithAnotherLookup(t *testing.T) {
 	eachFleet(t, 3, func(f *fleet) {
 		if _, strict := f.lookup.(*partition.Lookup); strict {
@@ -194,7 +196,7 @@ func TestKilled_AllAreBackWithAnotherLookup(t *testing.T) {
 		f.kill(0)
 		began := time.Now()
 		_, mixed := errors.AsType[*cluster.MixedKindError](f.start(0).StartMember())
-		assert.True(f, mixed, "two members live")
+		assert.True(f, mixed, "two members are still alive")
 		assert.Less(f, time.Since(began), time.Second)
 		f.kill(0, 1, 2)
 		began = time.Now()
@@ -204,8 +206,8 @@ func TestKilled_AllAreBackWithAnotherLookup(t *testing.T) {
 	})
 }
 
-// The power fails on all machines. No process can tell what was before that, for all
-// it knows its predecessors run elsewhere.
+// After a power failure on all machines, the new processes cannot tell whether the old
+// members are still running elsewhere, so they must wait for them to time out.
 func TestKilled_WithTheirMachinesTheyAreBackInOneStart(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		eachFleet(t, members, func(f *fleet) {
@@ -219,10 +221,10 @@ func TestKilled_WithTheirMachinesTheyAreBackInOneStart(t *testing.T) {
 			began := time.Now()
 			f.startAll(all...)
 			took := time.Since(began)
-			assert.Greater(f, took, 73*time.Second, "which is how long they may have served")
+			assert.Greater(f, took, 73*time.Second, "the old members could have kept serving for that long")
 			assert.Less(f, took, 90*time.Second)
 			for line := range strings.Lines(f.log.String()) {
-				if strings.Contains(line, "this one's address") { // the old process's, for all that is known
+				if strings.Contains(line, "this one's address") { // presumably the old process
 					assert.Contains(f, line, "before a restart")
 				}
 			}
@@ -230,7 +232,8 @@ func TestKilled_WithTheirMachinesTheyAreBackInOneStart(t *testing.T) {
 	}
 }
 
-// Whoever waits is ended before the time is up, and started again.
+// A node that is restarted while it waits to take over resumes the wait instead of
+// starting again.
 func TestKilled_WaitingGoesOnInTheNextStart(t *testing.T) {
 	eachFleet(t, 1, func(f *fleet) {
 		f.kill(0)
@@ -243,7 +246,7 @@ func TestKilled_WaitingGoesOnInTheNextStart(t *testing.T) {
 			cancel()
 			if err != nil {
 				require.ErrorIs(f, err, context.DeadlineExceeded)
-				assert.Regexp(f, `no member of the view answers, and this node can take their place in \d+s`, err)
+				assert.Regexp(f, `no member of the view is responding, and this node can replace them in \d+s`, err)
 				f.kill(0)
 			}
 		}
@@ -252,7 +255,7 @@ func TestKilled_WaitingGoesOnInTheNextStart(t *testing.T) {
 	})
 }
 
-// The others say who is gone, and why.
+// The remaining members log which member is gone, and why.
 func TestKilled_OthersSayWhoIsGone(t *testing.T) {
 	eachFleet(t, 3, func(f *fleet) {
 		told := func(line string, i int) {

@@ -15,19 +15,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// strictly runs f with three members whose kind "user" is strict, and has the
-// referee check what happened.
+// strictly runs f on three members that host the strict kind "user", then checks the
+// single-activation guarantee.
 func strictly(t *testing.T, f func(t *testing.T, c *testkit.Cluster)) {
 	t.Helper()
 	r := newReferee()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
-		testkit.Advance(2 * time.Second) // the store is trusted after a while
+		testkit.Advance(2 * time.Second) // the store is trusted only after a delay
 		f(t, c)
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-// visitAll asks all ids from all nodes and returns the errors.
+// visitAll sends a request from every node to every identity and returns the errors.
 func visitAll(t *testing.T, c *testkit.Cluster, ids []cluster.Identity, patience time.Duration) (errs []error) {
 	t.Helper()
 	for _, n := range c.Nodes() {
@@ -46,17 +46,17 @@ func TestStrict_StoreLostForAMinuteStopsNobody(t *testing.T) {
 		c.Agent.Store().Stall()
 		for end := time.Now().Add(65 * time.Second); time.Now().Before(end); testkit.Advance(time.Second) {
 			if errs := visitAll(t, c, ids, time.Second); len(errs) > 0 {
-				t.Fatalf("without the store: %v", errs[0])
+				t.Fatalf("request during the store outage: %v", errs[0])
 			}
 		}
 		if out := c.Node(0).Stats().StoreOut; out.IsZero() {
-			t.Error("Stats do not say that the store is out")
+			t.Error("Stats.StoreOut is zero during the outage")
 		}
 		c.Agent.Store().Heal()
 		testkit.Advance(2 * time.Second)
 		stats := c.Node(0).Stats()
 		if !stats.StoreOut.IsZero() || stats.Lapses > 0 || stats.Evictions > 0 {
-			t.Errorf("Stats = %+v, want a store that is back, and no lapse or eviction", stats)
+			t.Errorf("Stats = %+v, want a recovered store and no lapses or removals", stats)
 		}
 	})
 }
@@ -70,36 +70,35 @@ func TestStrict_StoreLostForLongerFencesUntilItIsBack(t *testing.T) {
 		c.Agent.Store().Stall()
 		testkit.Advance(80 * time.Second)
 		if errs := visitAll(t, c, ids, 300*time.Millisecond); len(errs) != 3*len(ids) {
-			t.Errorf("%d of %d requests failed although nobody has had evidence of the view for 80s", len(errs), 3*len(ids))
+			t.Errorf("%d of %d requests failed, want all after 80s without a view confirmation", len(errs), 3*len(ids))
 		}
 		c.Agent.Store().Heal()
 		testkit.Advance(3 * time.Second)
 		for _, err := range visitAll(t, c, ids, 3*time.Second) {
-			t.Errorf("after the store is back: %v", err)
+			t.Errorf("request after the store recovered: %v", err)
 		}
 		if lapses := c.Node(0).Stats().Lapses; lapses == 0 {
-			t.Error("Stats count no lapse")
+			t.Error("Stats.Lapses = 0, want at least 1")
 		}
 	})
 }
 
-// A store that is out when a node ends makes no error of that: what it keeps of the node
-// runs out.
+// A store outage during shutdown is only a warning, because the node's entries expire by
+// themselves.
 func TestStrict_StoreLostAtTheEnd(t *testing.T) {
 	var log syncBuffer
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.Agent.Store().Stall()
 		_ = c.Node(2).Close()
 		testkit.Advance(time.Second)
-		if text := log.String(); strings.Contains(text, "level=ERROR") || !strings.Contains(text, "the view store keeps") {
-			t.Errorf("the log says\n%s\nwant a warning and no error", text)
+		if text := log.String(); strings.Contains(text, "level=ERROR") || !strings.Contains(text, "failed to close the view store") {
+			t.Errorf("got log:\n%s\nwant a warning and no error", text)
 		}
 		c.Agent.Store().Heal()
 	}, testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
 }
 
-// What somebody does to the record by hand, and whether the cluster has to have
-// mended it by itself.
+// The cluster repairs its record after an operator has deleted or corrupted it.
 func TestStrict_RecordSpoiltByHand(t *testing.T) {
 	rows := []struct {
 		name  string
@@ -108,10 +107,10 @@ func TestStrict_RecordSpoiltByHand(t *testing.T) {
 		{"deleted", func(s *testkit.ViewStore, _ cluster.Record) { s.Overwrite("testkit", nil) }},
 		{"garbage", func(s *testkit.ViewStore, _ cluster.Record) { s.Overwrite("testkit", []byte("\x00{no view")) }},
 		{"empty", func(s *testkit.ViewStore, _ cluster.Record) { s.Overwrite("testkit", []byte{}) }},
-		{"another cluster's", func(s *testkit.ViewStore, before cluster.Record) {
+		{"record of another cluster", func(s *testkit.ViewStore, before cluster.Record) {
 			s.Overwrite("testkit", []byte(strings.Replace(string(before.Data), `"cluster":"`, `"cluster":"x`, 1)))
 		}},
-		{"an older view, as a backup has it", func(s *testkit.ViewStore, before cluster.Record) { s.Restore("testkit", before) }},
+		{"older view from a backup", func(s *testkit.ViewStore, before cluster.Record) { s.Restore("testkit", before) }},
 		{"all state lost", func(s *testkit.ViewStore, _ cluster.Record) { s.Reset() }},
 	}
 	rounds := 50
@@ -136,7 +135,7 @@ func TestStrict_RecordSpoiltByHand(t *testing.T) {
 				testkit.Advance(10 * time.Second)
 				c.AwaitMembers(4)
 				for _, err := range visitAll(t, c, ids, 3*time.Second) {
-					t.Errorf("after the record was spoilt and mended: %v", err)
+					t.Errorf("request after the record was repaired: %v", err)
 				}
 			})
 		})
@@ -150,16 +149,16 @@ func TestStrict_UnreachableStoreIsNamedByJoin(t *testing.T) {
 			start := time.Now()
 			err := begin(c.New().Cluster, within(t, 5*time.Second))
 			if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(fmt.Sprint(err), "memstore: ") {
-				t.Errorf("%s = %v, want the end of the context and what the store said", name, err)
+				t.Errorf("%s = %v, want a timeout that includes the store's error", name, err)
 			}
 			if took := time.Since(start); took < 5*time.Second {
-				t.Errorf("%s gave up after %v, want it to go on trying", name, took)
+				t.Errorf("%s gave up after %v, want it to retry until the deadline", name, took)
 			}
 		}
 	}, testkit.WithLookup(partition.New()))
 }
 
-// A store that does not permit a node what it needs ends the join at once.
+// A permission error from the store fails the join immediately.
 func TestStrict_DeniedJoinEndsAtOnce(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		for name, begin := range map[string]func(*cluster.Cluster, context.Context) error{"Join": (*cluster.Cluster).Join, "Connect": (*cluster.Cluster).Connect} {
@@ -167,13 +166,13 @@ func TestStrict_DeniedJoinEndsAtOnce(t *testing.T) {
 			n := c.New(func(config *cluster.Config) { config.Provider = denies{config.Provider.(*test.Provider)} })
 			err := begin(n.Cluster, within(t, time.Minute))
 			if !errors.Is(err, cluster.ErrDenied) || time.Since(start) > 3*time.Second {
-				t.Errorf("%s = %v after %v, want ErrDenied at once", name, err, time.Since(start))
+				t.Errorf("%s = %v after %v, want ErrDenied immediately", name, err, time.Since(start))
 			}
 		}
 	}, testkit.WithLookup(partition.New()))
 }
 
-// denies is a view store that permits nothing.
+// denies is a view store that denies access.
 type denies struct{ *test.Provider }
 
 func (d denies) OpenStore(node cluster.Node) (cluster.Store, error) {

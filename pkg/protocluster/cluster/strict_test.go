@@ -15,8 +15,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// referee sees every message that an activation is given, and what is wrong with
-// it: once an activation of an identity was given one, none of an older token may.
+// referee checks the single-activation guarantee: once an activation has received a
+// message, no activation of the same identity with an older fencing token may receive
+// one.
 type referee struct {
 	mu     sync.Mutex
 	newest map[string]actor.Token
@@ -33,13 +34,13 @@ func (r *referee) saw(id cluster.Identity, token actor.Token) {
 	defer r.mu.Unlock()
 	switch newest := r.newest[id.String()]; token.Compare(newest) {
 	case -1:
-		r.faults = append(r.faults, fmt.Sprintf("%s was given a message under token %v after one under %v", id, token, newest))
+		r.faults = append(r.faults, fmt.Sprintf("%s received a message with token %v after one with token %v", id, token, newest))
 	case 1:
 		r.newest[id.String()] = token
 	}
 }
 
-// check fails the test for what the referee has seen.
+// check fails the test for each recorded violation.
 func (r *referee) check(t testing.TB) {
 	t.Helper()
 	r.mu.Lock()
@@ -49,14 +50,14 @@ func (r *referee) check(t testing.TB) {
 	}
 }
 
-// visited is the answer of a virtual actor that counts visits.
+// visited is the parsed reply of an actor that counts visits.
 type visited struct {
 	address string
 	visits  int
 	token   actor.Token
 }
 
-// kind is one whose actors count their visits and tell the referee.
+// kind returns a kind whose actors count visits and report each message to r.
 func (r *referee) kind(name string, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromProducer(func() actor.Actor {
 		visits := 0
@@ -77,7 +78,7 @@ func (r *referee) kind(name string, opts ...cluster.KindOption) cluster.Kind {
 	}), opts...)
 }
 
-// visit asks id and returns its answer.
+// visit sends a visit to id and returns the parsed reply.
 func visit(t testing.TB, n *testkit.Node, id cluster.Identity) visited {
 	t.Helper()
 	return parseVisit(t, ask(t, n, id, "visit"))
@@ -98,7 +99,7 @@ func users(n int) (ids []cluster.Identity) {
 	return ids
 }
 
-// ownedBy returns those of ids that live at node i.
+// ownedBy returns the identities in ids that are hosted on node i.
 func ownedBy(t testing.TB, c *testkit.Cluster, i int, ids []cluster.Identity) (owned []cluster.Identity) {
 	t.Helper()
 	for _, id := range ids {
@@ -116,7 +117,7 @@ func TestStrict_OneActivationForEverybody(t *testing.T) {
 			for i, n := range c.Nodes() {
 				v := visit(t, n, id)
 				if v.visits != i+1 || v.token.Epoch == 0 {
-					t.Errorf("visit %d of %s = %+v, want one activation to count them, with a token", i+1, id, v)
+					t.Errorf("visit %d of %s = %+v, want a single activation with a fencing token", i+1, id, v)
 				}
 			}
 		}
@@ -138,15 +139,15 @@ func TestStrict_CrashIsSurvivedAfterTheLease(t *testing.T) {
 				t.Fatalf("Request(%s) after the crash: %v", id, err)
 			}
 			if v := parseVisit(t, reply); v.address == testkit.NodeAddress(2) {
-				t.Errorf("%s answers from the crashed member", id)
+				t.Errorf("%s replied from the crashed member", id)
 			}
 		}
 		took := time.Since(begin)
 		if took < 700*time.Millisecond || took > 1600*time.Millisecond {
-			t.Errorf("all answer again after %v, want a lease of 1s and little more", took)
+			t.Errorf("failover took %v, want about the 1s lease", took)
 		}
 		if after := visit(t, c.Node(0), lost[0]); after.token.Compare(before.token) <= 0 {
-			t.Errorf("the token of %s went from %v to %v, want it to grow", lost[0], before.token, after.token)
+			t.Errorf("the token of %s went from %v to %v, want an increase", lost[0], before.token, after.token)
 		}
 		c.AwaitMembers(2)
 		r.check(t)
@@ -163,7 +164,7 @@ func TestStrict_ShortCutKeepsTheState(t *testing.T) {
 		c.Resume(2)
 		after := visit(t, c.Node(0), id)
 		if after.token != before.token || after.visits != before.visits+1 {
-			t.Errorf("a cut of 400ms changed %+v to %+v, want the same activation", before, after)
+			t.Errorf("a 400ms pause changed %+v to %+v, want the same activation", before, after)
 		}
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
@@ -177,24 +178,24 @@ func TestStrict_WhoWasEvictedComesBackAsAnother(t *testing.T) {
 		before := visit(t, c.Node(2), id)
 		old := c.Node(2).View()
 		c.Pause(2)
-		testkit.Advance(1100 * time.Millisecond) // more than a lease
+		testkit.Advance(1100 * time.Millisecond) // longer than the lease
 		late := make(chan error, 1)
 		ctx := within(t, 2*time.Second)
 		go func() { _, err := c.Node(2).Request(ctx, id, "visit"); late <- err }()
 		testkit.Advance(10 * time.Second)
 		if err := <-late; !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("a request on the member that is cut off = %v, want no answer in time", err)
+			t.Errorf("request on the isolated member = %v, want a timeout", err)
 		}
 		elsewhere := visit(t, c.Node(0), id)
 		if elsewhere.address == before.address || elsewhere.visits != 1 {
-			t.Errorf("%s answers %+v while its member is cut off, want a new activation elsewhere", id, elsewhere)
+			t.Errorf("%s replied %+v while its member was isolated, want a new activation elsewhere", id, elsewhere)
 		}
 		c.Resume(2)
 		testkit.Advance(3 * time.Second)
 		c.AwaitMembers(3)
 		now, ok := c.Node(2).View().At(testkit.NodeAddress(2))
 		if was, _ := old.At(testkit.NodeAddress(2)); !ok || now.ID == was.ID {
-			t.Errorf("the member came back as %q, want a new id", now.ID)
+			t.Errorf("the member rejoined as %q, want a new ID", now.ID)
 		}
 		for _, id := range ids {
 			visit(t, c.Node(2), id)
@@ -218,11 +219,11 @@ func TestStrict_JoinAndLeaveHandOverAtOnce(t *testing.T) {
 			if v.address == testkit.NodeAddress(2) {
 				moved++
 			} else if v.visits != 2 {
-				t.Errorf("%s stayed and was activated anew", id)
+				t.Errorf("%s was reactivated although it did not move", id)
 			}
 		}
 		if took := time.Since(begin); moved < 15 || took > time.Second {
-			t.Errorf("%d of 100 moved to the joiner, within %v; want about a third, without a wait for leases", moved, took)
+			t.Errorf("%d of 100 identities moved in %v, want about a third, without waiting for a lease", moved, took)
 		}
 		begin = time.Now()
 		c.Leave(2)
@@ -230,7 +231,7 @@ func TestStrict_JoinAndLeaveHandOverAtOnce(t *testing.T) {
 			visit(t, c.Node(0), id)
 		}
 		if took := time.Since(begin); took > time.Second {
-			t.Errorf("after a leave all answer within %v, want no wait for leases", took)
+			t.Errorf("requests after Leave took %v, want no wait for a lease", took)
 		}
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
@@ -246,7 +247,7 @@ func TestStrict_WeightsShareOutIdentities(t *testing.T) {
 			hosts[visit(t, c.Node(0), id).address]++
 		}
 		if heavy := hosts[testkit.NodeAddress(2)]; heavy < 170 || heavy > 230 {
-			t.Errorf("the member of weight 4 beside two of weight 1 hosts %d of 300, want about 200", heavy)
+			t.Errorf("with weights 1, 1 and 4, the last member hosts %d of 300, want about 200", heavy)
 		}
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
@@ -260,11 +261,11 @@ func TestStrict_NoAnswerWithoutALease(t *testing.T) {
 		ctx := within(t, 30*time.Second)
 		go func() { _, err := c.Node(2).Request(ctx, id, "slow"); answers <- err }()
 		testkit.Advance(100 * time.Millisecond)
-		c.Pause(2) // the handler goes on, and ends after the lease
+		c.Pause(2) // the handler keeps running and returns after the lease has expired
 		testkit.Advance(5 * time.Second)
 		select {
 		case err := <-answers:
-			t.Errorf("a member without a lease answered its own request: %v", err)
+			t.Errorf("a local request completed on a member without a lease: %v", err)
 		default:
 		}
 		c.Resume(2)
@@ -272,17 +273,17 @@ func TestStrict_NoAnswerWithoutALease(t *testing.T) {
 		select {
 		case err := <-answers:
 			if err == nil || errors.Is(err, actor.ErrNotDelivered) {
-				t.Errorf("a request whose answer was dropped = %v, want an unknown outcome", err)
+				t.Errorf("request with a dropped reply = %v, want an unknown outcome", err)
 			}
 		case <-time.After(30 * time.Second):
-			t.Error("a request whose answer was dropped has no outcome after its deadline")
+			t.Error("a request with a dropped reply did not return by its deadline")
 		}
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-// A reply that was given under a lease, and arrives when the caller goes by a
-// view without its author, is not taken for an answer.
+// A reply is discarded if it arrives after the caller's view has dropped its sender, even
+// though it was sent under a valid lease.
 func TestStrict_LateReplyOfAnEvictedMemberIsNoAnswer(t *testing.T) {
 	r := newReferee()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -297,7 +298,7 @@ func TestStrict_LateReplyOfAnEvictedMemberIsNoAnswer(t *testing.T) {
 			t.Errorf("Request = %v, %v after %v; want an unknown outcome once the member has left the view", reply, err, time.Since(begin))
 		}
 		if again := visit(t, c.Node(0), id); again.address == testkit.NodeAddress(2) {
-			t.Errorf("%s still answers from the evicted member", id)
+			t.Errorf("%s still replies from the removed member", id)
 		}
 		r.check(t)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
@@ -316,7 +317,7 @@ func TestStrict_EventualKindsNeedNoLease(t *testing.T) {
 		c.Pause(2)
 		testkit.Advance(2 * time.Second)
 		if got := ask(t, c.Node(2), id, "where"); got != testkit.NodeAddress(2) {
-			t.Errorf("an eventual kind answers %v on the member that is cut off, want it to go on there", got)
+			t.Errorf("an eventual kind replied from %v, want it to keep running on the isolated member", got)
 		}
 		c.Resume(2)
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user"), l.kind("page", cluster.Eventual())))
@@ -335,10 +336,10 @@ func TestStrict_IsRefusedWhereItCannotBeKept(t *testing.T) {
 		n := c.New(func(config *cluster.Config) { config.Provider = onlyObserves{config.Provider} })
 		err := n.Join(within(t, time.Minute))
 		if err == nil || !strings.Contains(err.Error(), "consul.New()") {
-			t.Errorf("Join with partition and a provider that only observes = %v, want an error that names a view store", err)
+			t.Errorf("Join with partition and no view store = %v, want an error that suggests one", err)
 		}
 	}, testkit.WithLookup(partition.New()))
 }
 
-// onlyObserves hides that a provider is a view store.
+// onlyObserves hides a provider's ViewStore methods.
 type onlyObserves struct{ cluster.Provider }

@@ -16,14 +16,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// overlaps notes where an activation begins before the one before has ended.
+// overlaps detects activations that start before their predecessor has stopped.
 type overlaps struct {
 	mu     sync.Mutex
-	active map[string]string // where, by identity
+	active map[string]string // host address by identity
 	faults []string
 }
 
-// kind is one whose activations take as long to end as a member of that address takes.
+// kind returns a kind whose actors take takes(address) to stop on the member at address.
 func (o *overlaps) kind(takes func(address string) time.Duration) cluster.Kind {
 	o.active = make(map[string]string)
 	return cluster.NewKind("thing", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -34,7 +34,7 @@ func (o *overlaps) kind(takes func(address string) time.Duration) cluster.Kind {
 			o.mu.Lock()
 			defer o.mu.Unlock()
 			if there := o.active[id.Identity]; there != "" {
-				o.faults = append(o.faults, fmt.Sprintf("%s begins at %s, and lives at %s", id, here, there))
+				o.faults = append(o.faults, fmt.Sprintf("%s started on %s while still active on %s", id, here, there))
 			}
 			o.active[id.Identity] = here
 		case *actor.Stopping:
@@ -57,7 +57,8 @@ func (o *overlaps) check(t *testing.T) {
 	}
 }
 
-// Members that come and go while others still save have activations wait for all of them.
+// If the view changes again while previous owners are still saving, new activations wait
+// for all of them.
 func TestSuccession_ViewsThatFollowEachOther(t *testing.T) {
 	for name, next := range map[string]func(c *testkit.Cluster){
 		"leave": func(c *testkit.Cluster) { c.Leave(1) },
@@ -97,7 +98,8 @@ func TestSuccession_ViewsThatFollowEachOther(t *testing.T) {
 	}
 }
 
-// Who has nothing left is not asked again while others still save.
+// A previous owner that has released everything is not asked again while others are still
+// saving.
 func TestSuccession_AsksOnlyWhoSaves(t *testing.T) {
 	const latency = 20 * time.Millisecond
 	var o overlaps
@@ -121,7 +123,7 @@ func TestSuccession_AsksOnlyWhoSaves(t *testing.T) {
 			id, asked := kind.ID(fmt.Sprint("new ", i)), time.Now()
 			ask(t, next, id, "there?")
 			if took := time.Since(asked); c.NodeOf(next, id) == 12 {
-				assert.Equal(t, 2*latency, took, "one trip there and back")
+				assert.Equal(t, 2*latency, took, "one round trip")
 				began++
 			}
 		}
@@ -132,10 +134,10 @@ func TestSuccession_AsksOnlyWhoSaves(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// A member that others cannot dial steps aside, and can still be asked over the connections
-// that it has: its activations are waited for as well.
+// A member that steps aside because it cannot be dialed is still reachable over
+// established connections, so new owners wait for its activations too.
 func TestSuccession_AMemberThatStepsAside(t *testing.T) {
-	for name, lookup := range map[string]cluster.IdentityLookup{"observed": disthash.New(), "sealed views": partition.New()} {
+	for name, lookup := range map[string]cluster.IdentityLookup{"eventual": disthash.New(), "sealed views": partition.New()} {
 		t.Run(name, func(t *testing.T) {
 			var o overlaps
 			kind := o.kind(func(string) time.Duration { return 2 * time.Second })
@@ -164,8 +166,8 @@ func TestSuccession_AMemberThatStepsAside(t *testing.T) {
 	}
 }
 
-// Two members come, one just after the other. What the first is asked for at once, and
-// belongs to the second a moment later, is not waited for until that gives it up.
+// When two members join in quick succession, a request to the first does not stall on an
+// identity that immediately moves to the second.
 func TestSuccession_MembersThatComeTogether(t *testing.T) {
 	for after := range 8 {
 		var o overlaps
@@ -183,7 +185,7 @@ func TestSuccession_MembersThatComeTogether(t *testing.T) {
 				all.Go(func() {
 					asked := time.Now()
 					ask(t, first, kind.ID(fmt.Sprint(i)), "there?")
-					assert.Less(t, time.Since(asked), 500*time.Millisecond, "asked for %d", i)
+					assert.Less(t, time.Since(asked), 500*time.Millisecond, "request to %d", i)
 				})
 			}
 			all.Wait()

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// events notes what is told of members on a node.
+// events records the membership events on a node.
 type events struct {
 	mu    sync.Mutex
 	lines []string
@@ -20,7 +20,7 @@ type events struct {
 
 func eventsOf(n *testkit.Node) *events {
 	e := new(events)
-	synctest.Wait() // events come after the view that they are about
+	synctest.Wait() // events are published after the view is installed
 	n.System().Events().Subscribe(func(event any) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
@@ -97,12 +97,12 @@ func TestViews_ShowTheStatusesInOrder(t *testing.T) {
 			t.Error(err)
 		}
 		watch.Wait()
-		// Views may skip one that was replaced at once.
+		// Views can skip a view that was replaced immediately.
 		if !slices.Equal(seen, []string{"joining", "up", "leaving"}) && !slices.Equal(seen, []string{"up", "leaving"}) {
 			t.Errorf("statuses = %q, want them in order", seen)
 		}
 		if !slices.IsSorted(epochs) || len(slices.Compact(epochs)) != len(epochs) {
-			t.Errorf("epochs = %v, want them to grow", epochs)
+			t.Errorf("epochs = %v, want them strictly increasing", epochs)
 		}
 	})
 }
@@ -138,13 +138,13 @@ func TestView_AgreesOnAllMembers(t *testing.T) {
 		}
 		testkit.Advance(time.Minute)
 		if epoch := c.Node(0).View().Epoch; epoch > 6 {
-			t.Errorf("epoch = %d, want no view that changes nothing", epoch)
+			t.Errorf("epoch = %d, want at most 6 because nothing else changed", epoch)
 		}
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-// A crashed node that is started again is another member at the same address,
-// which may be seen before its former self has expired.
+// A restarted node is a new member at the same address, and replaces its old entry even
+// if that has not expired yet.
 func TestView_HasOneMemberAtAnAddress(t *testing.T) {
 	l := newLedger()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -154,7 +154,7 @@ func TestView_HasOneMemberAtAnAddress(t *testing.T) {
 		testkit.Advance(time.Millisecond)
 		for _, node := range c.Nodes() {
 			if _, ok := node.View().Member(old); ok {
-				t.Errorf("the view has the former self of a restarted member: %v", node.View().Members)
+				t.Errorf("the view still has the restarted member's old entry: %v", node.View().Members)
 			}
 			for i := range 20 {
 				ask(t, node, user(fmt.Sprint(i)), "where")

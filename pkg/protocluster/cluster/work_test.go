@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// later is a kind whose actors answer after a while, without waiting for that.
+// later returns a kind whose actors reply from a continuation after a delay.
 func later(after time.Duration, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("later", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
@@ -27,19 +27,19 @@ func later(after time.Duration, opts ...cluster.KindOption) cluster.Kind {
 	}), opts...)
 }
 
-// An actor that goes on later is not idle meanwhile.
+// An actor with a pending continuation is not idle.
 func TestEviction_WaitsForWorkThatGoesOn(t *testing.T) {
 	kind := later(5*time.Second, cluster.WithIdleTimeout(2*time.Second))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.Equal(t, "done", ask(t, c.Node(0), kind.ID("1"), "work"))
 		assert.EqualValues(t, 1, c.Node(0).Loads()[c.Node(0).View().Members[0].ID].Activations[kind.Name])
 		testkit.Advance(5 * time.Second)
-		assert.Zero(t, c.Node(0).Loads()[c.Node(0).View().Members[0].ID].Activations[kind.Name], "it is idle now")
+		assert.Zero(t, c.Node(0).Loads()[c.Node(0).View().Members[0].ID].Activations[kind.Name], "activations after the idle timeout")
 	}, testkit.WithKinds(kind))
 }
 
-// Members that come and go move activations that have something to go on with, or whose
-// handlers wait for somebody: who asked gets the answer.
+// An activation that moves first finishes its continuations and blocked handlers, so
+// callers get their replies.
 func TestMoves_WaitForWorkThatGoesOn(t *testing.T) {
 	waiting := cluster.NewKind("waiting", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
@@ -76,7 +76,8 @@ func TestMoves_WaitForWorkThatGoesOn(t *testing.T) {
 	}
 }
 
-// However often the view changes, a strict activation that moves has the same time to finish.
+// A moving strict activation has the same time limit to finish, however often the view
+// changes.
 func TestMoves_BoundedWhileMembersCome(t *testing.T) {
 	took := make(chan time.Duration, 100)
 	var leaves time.Time
@@ -111,8 +112,8 @@ func TestMoves_BoundedWhileMembersCome(t *testing.T) {
 	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 }
 
-// One that does not end in time is dropped: what it would save is older than what the next
-// one has done since.
+// An activation that does not stop in time is dropped without saving, because its state
+// is older than that of the next activation.
 func TestSuccession_WaitsForABoundedTime(t *testing.T) {
 	s := newStorage()
 	kind := cluster.NewKind("counter", actor.PropsFromProducer(func() actor.Actor {
@@ -153,7 +154,7 @@ func TestSuccession_WaitsForABoundedTime(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// Two that ask each other learn so at once.
+// A deadlock between two actors is detected immediately.
 func TestRequest_InACircle(t *testing.T) {
 	kind := cluster.NewKind("game", actor.PropsFromFunc(func(ctx actor.Context) {
 		if with, ok := ctx.Message().(string); ok {

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Spans are collected in memory here; a program would send them to a collector.
+// This example collects spans in memory. A real program would export them to a collector.
 func ExampleWithTracing() {
 	spans := tracetest.NewInMemoryExporter()
 	provider := sdktrace.NewTracerProvider(sdktrace.WithSyncer(spans))

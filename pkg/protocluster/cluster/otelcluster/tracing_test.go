@@ -32,7 +32,7 @@ import (
 
 var headers = propagation.TraceContext{}
 
-// collector is where all nodes of a test send their spans.
+// collector receives the spans from all nodes of a test.
 type collector struct {
 	*tracetest.InMemoryExporter
 	provider trace.TracerProvider
@@ -43,7 +43,7 @@ func newCollector() collector {
 	return collector{spans, sdktrace.NewTracerProvider(sdktrace.WithSyncer(spans))}
 }
 
-// traced configures all nodes of a cluster.
+// traced enables tracing on all nodes of a cluster.
 func (c collector) traced() testkit.ClusterOption {
 	return testkit.WithConfig(func(_ int, config *cluster.Config) *cluster.Config {
 		return config.With(otelcluster.WithTracing(otelcluster.WithTracerProvider(c.provider), otelcluster.WithPropagators(headers)))
@@ -59,7 +59,7 @@ func value(s tracetest.SpanStub, key attribute.Key) string {
 	return ""
 }
 
-// tree draws all spans, each below its parent.
+// tree renders the spans as an indented tree.
 func (c collector) tree() string {
 	spans := c.GetSpans()
 	slices.SortStableFunc(spans, func(a, b tracetest.SpanStub) int { return a.StartTime.Compare(b.StartTime) })
@@ -75,7 +75,7 @@ func (c collector) tree() string {
 				fmt.Fprintf(&b, " on %s:%s", at, value(s, "server.port"))
 			}
 			if value(s, "protocluster.tries") != "" {
-				b.WriteString(", tried again")
+				b.WriteString(", retried")
 			}
 			if s.Status.Code == codes.Error {
 				b.WriteString(", failed: " + cmp.Or(value(s, "error.type"), "no type"))
@@ -88,7 +88,7 @@ func (c collector) tree() string {
 	return b.String()
 }
 
-// shop serves HTTP by asking the order in the path to be placed.
+// shop returns an HTTP handler that places the order named in the path.
 func (c collector) shop(node *cluster.Cluster) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx := headers.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
@@ -106,7 +106,7 @@ func (c collector) shop(node *cluster.Cluster) http.Handler {
 	})
 }
 
-// order reserves something from the stock that its message names.
+// order reserves an item from the stock named in its message.
 func order(ctx actor.Context) {
 	stock, ok := ctx.Message().(string)
 	if !ok {
@@ -123,7 +123,7 @@ func order(ctx actor.Context) {
 	ctx.Respond(reply)
 }
 
-// on returns the name of an identity that the node of that number hosts.
+// on returns the name of an identity that is hosted on the given node.
 func on(c *testkit.Cluster, node int, kind string) string {
 	for i := 0; ; i++ {
 		id := cluster.Identity{Kind: kind, Identity: fmt.Sprint(i)}
@@ -144,7 +144,7 @@ func TestWithTracing_HTTPToAFailoverAndBack(t *testing.T) {
 				return
 			}
 			select {
-			case <-reserving: // the first time, the member ends before the handler does
+			case <-reserving: // on the first attempt, the member is killed during the handler
 				close(killing)
 				<-ctx.Done()
 			default:
@@ -175,7 +175,7 @@ func TestWithTracing_HTTPToAFailoverAndBack(t *testing.T) {
   server POST /orders
     client order/string
       server order/string on 10.0.0.1:8090
-        client stock/Reserve, tried again
+        client stock/Reserve, retried
           server stock/Reserve on 10.0.0.2:8090
           server stock/Reserve on 10.0.0.1:8090
 `, spans.tree())
@@ -200,8 +200,8 @@ func TestWithTracing_TellsHowItEnded(t *testing.T) {
 	rows := []struct {
 		name string
 		call cluster.Call
-		want string // the tree
-		text string // of the call's error
+		want string // the span tree
+		text string // substring of the call's error
 	}{
 		{"a reply", cluster.Call{Message: "hello"}, "client account/string\n  server account/string on 10.0.0.1:8090\n", ""},
 		{"one way", cluster.Call{Message: "hello", OneWay: true}, "producer account/string\n  consumer account/string on 10.0.0.1:8090\n", ""},
@@ -217,14 +217,14 @@ func TestWithTracing_TellsHowItEnded(t *testing.T) {
 		},
 		{
 			"no reply", cluster.Call{Message: "?"},
-			"client account/string, failed: unknown_outcome\n  server account/string on 10.0.0.1:8090\n", "did not answer",
+			"client account/string, failed: unknown_outcome\n  server account/string on 10.0.0.1:8090\n", "got no reply",
 		},
 		{
 			"no identity", cluster.Call{ID: cluster.Identity{Kind: "account"}, Message: "hello"},
-			"client account/string, failed: *errors.joinError\n", "has no part after the kind",
+			"client account/string, failed: not_delivered\n", "has nothing after the kind",
 		},
 		{
-			"nobody there", cluster.Call{ID: cluster.Identity{Kind: "shop", Identity: "1"}, Message: "hello"},
+			"no host", cluster.Call{ID: cluster.Identity{Kind: "shop", Identity: "1"}, Message: "hello"},
 			"client shop/string, failed: not_delivered\n", "none of 1 members hosts kind",
 		},
 	}
@@ -244,7 +244,7 @@ func TestWithTracing_TellsHowItEnded(t *testing.T) {
 			assert.Equal(t, row.want, spans.tree())
 			for _, s := range spans.GetSpans() {
 				if s.Parent.IsValid() {
-					assert.Equal(t, "\uFFFD1", value(s, "protocluster.identity"), "no exporter takes other bytes than UTF-8")
+					assert.Equal(t, "\uFFFD1", value(s, "protocluster.identity"), "exporters accept only valid UTF-8")
 				} else {
 					assert.Contains(t, s.Status.Description, row.text)
 				}
@@ -253,11 +253,12 @@ func TestWithTracing_TellsHowItEnded(t *testing.T) {
 	}
 }
 
-// ofProgram is the collector of a program that sets OpenTelemetry up for all its
-// packages, which works once: what was made before goes there for good.
+// ofProgram is the collector behind the global tracer provider. It is shared, because
+// tracers created before the global provider is first set stay bound to that provider.
 var ofProgram = sync.OnceValue(newCollector)
 
-// Programs often set OpenTelemetry up after they have made their configuration.
+// Programs often set the global provider after they have built the cluster's
+// configuration.
 func TestWithTracing_Defaults(t *testing.T) {
 	tracing := otelcluster.WithTracing(nil, otelcluster.WithTracerProvider(nil), otelcluster.WithPropagators(nil))
 	spans := ofProgram()

@@ -13,7 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A team is a virtual actor that its member has subscribed, a page an actor of a client.
+// This example has two subscribers: a virtual actor, subscribed by a member, and a plain
+// actor on a client.
 func Example() {
 	heard := make(chan string)
 	teams := cluster.NewKind("team", actor.PropsFromFunc(func(ctx actor.Context) {

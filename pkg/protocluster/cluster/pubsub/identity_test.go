@@ -18,7 +18,7 @@ func TestSubscribeIdentity(t *testing.T) {
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(i.receive))
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		id := cluster.Identity{Kind: "reader", Identity: "\xff/1"}
-		for _, n := range c.Nodes() { // it is sent each message once all the same
+		for _, n := range c.Nodes() { // it still receives each message only once
 			if err := pubsub.SubscribeIdentity(t.Context(), n.Cluster, "news", id); err != nil {
 				t.Fatal(err)
 			}
@@ -41,8 +41,8 @@ func TestSubscribeIdentity(t *testing.T) {
 	}, hosting, testkit.WithKinds(reader))
 }
 
-// A virtual actor may subscribe itself when it starts, also if it is a publication that
-// starts it: that does not wait, and arrives.
+// A virtual actor can subscribe itself in *Started, even if a publication is what started
+// it. The publication is not delayed or lost.
 func TestSubscribeIdentity_AtItsStart(t *testing.T) {
 	i := new(inbox)
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -63,13 +63,13 @@ func TestSubscribeIdentity_AtItsStart(t *testing.T) {
 		publish(t, c.Node(0), "news", "1")
 		publish(t, c.Node(0), "news", "2")
 		if took := time.Since(began); took > 50*time.Millisecond {
-			t.Errorf("to publish took %v, want no wait for each other", took)
+			t.Errorf("publishing took %v, want no delay", took)
 		}
 		i.expect(t, "1", "2")
 	}, hosting, testkit.WithKinds(reader))
 }
 
-// What each member subscribes stays subscribed while members are replaced one after another.
+// A subscription made on every member survives a rolling restart.
 func TestSubscribeIdentity_OnEachMember(t *testing.T) {
 	i := new(inbox)
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(i.receive), cluster.WithIdleTimeout(time.Second),
@@ -92,7 +92,7 @@ func TestSubscribeIdentity_OnEachMember(t *testing.T) {
 	}, hosting, testkit.WithKinds(reader))
 }
 
-// Whom a node has subscribed the topic is told of in groups.
+// A node registers a large number of subscribers in several groups.
 func TestSubscribeIdentity_Many(t *testing.T) {
 	i := new(inbox)
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(i.receive))
@@ -111,7 +111,7 @@ func TestSubscribeIdentity_Many(t *testing.T) {
 			for range 2 {
 				publish(t, client, "news", "1")
 				if got := len(i.take()); got != want {
-					t.Errorf("%d subscribers got it, want %d", got, want)
+					t.Errorf("%d subscribers received the message, want %d", got, want)
 				}
 				testkit.Advance(20 * time.Second)
 			}
@@ -127,7 +127,7 @@ func TestSubscribeIdentity_Many(t *testing.T) {
 	}, hosting, testkit.WithKinds(reader))
 }
 
-// A virtual actor that moves while messages come gets all of them, in their order.
+// A virtual actor that moves during publishing receives every message in order.
 func TestSubscribeIdentity_KeepsOrderAsItMoves(t *testing.T) {
 	i := new(inbox)
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(i.receive))
@@ -157,13 +157,13 @@ func TestSubscribeIdentity_KeepsOrderAsItMoves(t *testing.T) {
 		for _, m := range i.take() {
 			var k, n int
 			if _, err := fmt.Sscan(m.(string), &k, &n); err != nil || n != next[k] {
-				t.Errorf("topic %d: %d came, want %d", k, n, next[k])
+				t.Errorf("topic %d: got message %d, want %d", k, n, next[k])
 			}
 			next[k] = n + 1
 		}
 		for k := range 50 {
 			if next[k] != 300 {
-				t.Errorf("topic %d: %d came last, want 299", k, next[k]-1)
+				t.Errorf("topic %d: last message was %d, want 299", k, next[k]-1)
 			}
 		}
 	}, hosting, testkit.WithKinds(reader))

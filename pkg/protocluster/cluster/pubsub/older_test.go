@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// formerTopic does what the topics of members did that know no relays.
+// formerTopic imitates the topic of an older member that does not support relays.
 func formerTopic() actor.Actor {
 	nodes := make(map[string]*clusterpb.Subscriptions)
 	return receiver(func(ctx actor.Context) {
@@ -42,8 +42,8 @@ type receiver func(ctx actor.Context)
 
 func (r receiver) Receive(ctx actor.Context) { r(ctx) }
 
-// An older member may host the topic: who is subscribed on several nodes gets each message
-// once all the same, and what ends actors leaves the node its ears.
+// When an older member hosts the topic, an actor subscribed on several nodes still
+// receives each message once, and a published poison pill does not stop a node's relay.
 func TestSubscribe_AtAnOlderMember(t *testing.T) {
 	kinds := func(node int, c *cluster.Config) *cluster.Config {
 		if node < 3 {
@@ -72,7 +72,7 @@ func TestSubscribe_AtAnOlderMember(t *testing.T) {
 		one.expect(t, "2")
 		other.expect(t)
 
-		c.Add() // all members are replaced by new ones
+		c.Add() // move the topic toward a current member
 		for _, k := range []int{2, 1} {
 			c.Leave(k)
 		}

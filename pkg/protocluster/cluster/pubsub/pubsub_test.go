@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// inbox is an actor that keeps what it is sent.
+// inbox is an actor that records the strings it receives.
 type inbox struct {
 	mu  sync.Mutex
 	got []any
@@ -30,7 +30,7 @@ func (i *inbox) receive(ctx actor.Context) {
 	}
 }
 
-// take returns what came so far, and forgets it.
+// take waits briefly, then returns and clears the recorded messages.
 func (i *inbox) take() []any {
 	testkit.Advance(100 * time.Millisecond)
 	i.mu.Lock()
@@ -122,12 +122,12 @@ func TestSubscribe_EndsWithItsActorOrUnsubscribe(t *testing.T) {
 		publish(t, c.Node(0), "news", "3")
 		one.expect(t)
 		if letters != 0 {
-			t.Errorf("%d dead letters, want none for a subscriber that has ended", letters)
+			t.Errorf("got %d dead letters for a stopped subscriber, want none", letters)
 		}
 	}, hosting)
 }
 
-// An actor may be subscribed on any node, also on several.
+// An actor can be subscribed from any node, or from several.
 func TestSubscribe_OnAnotherNode(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		both, _ := subscribe(t, c.Node(0), "news")
@@ -143,15 +143,16 @@ func TestSubscribe_OnAnotherNode(t *testing.T) {
 			publish(t, c.Node(1), "news", "1")
 			both.expect(t, "1")
 			other.expect(t, "1")
-			if err := pubsub.Subscribe(t.Context(), c.Node(0).Cluster, "news", pid); err != nil { // there as well
+			// also subscribe it on its own node
+			if err := pubsub.Subscribe(t.Context(), c.Node(0).Cluster, "news", pid); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}, hosting)
 }
 
-// What was published on the node of the topic is with the subscribers there once Publish
-// returns: who is stopped then has it first.
+// When Publish returns, subscribers on the topic's own node already have the message, so
+// it is ahead of a later poison pill.
 func TestPublish_ThenStop(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		var inboxes []*inbox
@@ -173,8 +174,8 @@ func TestPublish_ThenStop(t *testing.T) {
 	}, hosting)
 }
 
-// What ends actors can be published. It is for the subscribers, and who subscribes later hears
-// of what follows.
+// Publishing a message that stops actors stops only the subscribers. Later subscribers
+// still receive messages.
 func TestPublish_WhatEndsActors(t *testing.T) {
 	for _, end := range []any{&actor.PoisonPill{}, &actor.Stop{}} {
 		t.Run(fmt.Sprintf("%T", end), func(t *testing.T) {
@@ -203,18 +204,18 @@ func TestPublish_WhatEndsActors(t *testing.T) {
 	}
 }
 
-// A client that may not stop a member's actors may not do it by way of a topic.
+// A client that may not stop a member's actors cannot do so through a topic either.
 func TestPublish_WhatEndsActorsFromAClient(t *testing.T) {
 	for _, may := range []bool{false, true} {
 		testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 			in, _ := subscribe(t, c.Node(0), "news")
 			err := pubsub.Publish(t.Context(), c.AddClient().Cluster, "news", &actor.PoisonPill{})
 			if errors.Is(err, remote.ErrForbidden) == may {
-				t.Errorf("Publish where clients may stop actors is %v = %v", may, err)
+				t.Errorf("with ClientsMayStop = %v, Publish = %v", may, err)
 			}
 			publish(t, c.Node(0), "news", "1")
 			if got := len(in.take()) == 0; got != may {
-				t.Errorf("the subscriber has ended: %v, want %v", got, may)
+				t.Errorf("subscriber stopped = %v, want %v", got, may)
 			}
 		}, hosting, testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 			c = c.With()
@@ -225,7 +226,7 @@ func TestPublish_WhatEndsActorsFromAClient(t *testing.T) {
 	}
 }
 
-// Subscribers are not forgotten where others come and go all the time.
+// A subscription keeps being renewed while others are constantly added and removed.
 func TestSubscribe_ComingAndGoing(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		one, _ := subscribe(t, c.Node(0), "news")
@@ -239,7 +240,8 @@ func TestSubscribe_ComingAndGoing(t *testing.T) {
 	}, hosting)
 }
 
-// A subscriber whose name is too long for a message to the topic is refused, and only that one.
+// A subscriber whose identity does not fit in a message is rejected without affecting
+// others.
 func TestSubscribe_NameThatIsTooLong(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
@@ -253,8 +255,8 @@ func TestSubscribe_NameThatIsTooLong(t *testing.T) {
 	}, hosting)
 }
 
-// Who hosts a topic may crash or leave: its successor knows the subscribers of
-// all other nodes as soon as these know of it.
+// When a topic's host crashes or leaves, the new host gets the subscriptions as soon as
+// the other nodes see the change.
 func TestTopic_FailsOver(t *testing.T) {
 	for name, end := range map[string]func(*testkit.Cluster, int){
 		"leave": (*testkit.Cluster).Leave, "crash": (*testkit.Cluster).Crash, "kill": (*testkit.Cluster).Kill,
@@ -292,7 +294,7 @@ func TestTopic_FailsOver(t *testing.T) {
 	}
 }
 
-// To subscribe does not fail because the member that hosts the topic is killed meanwhile.
+// Subscribe succeeds even if the topic's host is killed during the call.
 func TestSubscribe_WhileTheHostIsKilled(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
@@ -307,7 +309,7 @@ func TestSubscribe_WhileTheHostIsKilled(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		testkit.Advance(50 * time.Millisecond) // it is on its way
+		testkit.Advance(50 * time.Millisecond) // the subscription is in flight
 		c.Kill(host)
 		subscribing.Wait()
 		c.Network.Shape(testkit.Link{})
@@ -316,19 +318,20 @@ func TestSubscribe_WhileTheHostIsKilled(t *testing.T) {
 	}, hosting)
 }
 
-// A client's actor can be subscribed only where the client is connected to: its own node is best.
+// A client's actor cannot be subscribed from another client, which has no connection to
+// it.
 func TestSubscribe_ActorOfAnotherClient(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		one, other := c.AddClient(), c.AddClient()
 		pid := actor.NewPID(one.System().Address(), one.System().Spawn(actor.PropsFromFunc(new(inbox).receive)).ID)
 		err := pubsub.Subscribe(t.Context(), other.Cluster, "news", pid)
 		if err == nil || !strings.Contains(err.Error(), "its own node") {
-			t.Errorf("Subscribe = %v, want an error that names its own node", err)
+			t.Errorf("Subscribe = %v, want an error that suggests the actor's own node", err)
 		}
 	}, hosting)
 }
 
-// Subscribers of a node that fell silent are forgotten.
+// The subscriptions of a crashed node expire.
 func TestTopic_ForgetsSilentNodes(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		one, _ := subscribe(t, c.Node(0), "news")
@@ -344,12 +347,13 @@ func TestTopic_ForgetsSilentNodes(t *testing.T) {
 		publish(t, c.Node(0), "news", "1")
 		one.expect(t, "1")
 		if letters != 0 {
-			t.Errorf("%d dead letters, want none for a node that is gone", letters)
+			t.Errorf("got %d dead letters for a crashed node, want none", letters)
 		}
 	}, hosting)
 }
 
-// A plain actor has no cluster in its context.
+// Outside a virtual actor, FromContext returns a nil Cluster, which every function
+// rejects.
 func TestErrors_NoCluster(t *testing.T) {
 	none := cluster.FromContext(t.Context())
 	id := cluster.Identity{Kind: "reader", Identity: "1"}
@@ -370,19 +374,19 @@ func TestErrors(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		pid := actor.NewPID("", "somebody")
 		if err := pubsub.Publish(t.Context(), c.Node(0).Cluster, "news", struct{ private int }{}); err == nil {
-			t.Error("Publish of what cannot be sent succeeded")
+			t.Error("Publish of an unencodable message succeeded")
 		}
 		if _, ok := errors.AsType[*cluster.NoHostError](pubsub.Publish(t.Context(), c.Node(0).Cluster, "news", "1")); !ok {
-			t.Error("Publish where nobody hosts topics is no NoHostError")
+			t.Error("Publish without a topic host did not return a NoHostError")
 		}
 		if err := pubsub.Subscribe(t.Context(), c.Node(0).Cluster, "news", pid); err == nil {
-			t.Error("Subscribe where nobody hosts topics succeeded")
+			t.Error("Subscribe without a topic host succeeded")
 		}
 		if err := pubsub.Subscribe(t.Context(), c.Node(0).Cluster, "", pid); err == nil {
-			t.Error("Subscribe to a topic without a name succeeded")
+			t.Error("Subscribe with an empty topic name succeeded")
 		}
 		if err := pubsub.SubscribeIdentity(t.Context(), c.Node(0).Cluster, "news", cluster.Identity{}); err == nil {
-			t.Error("SubscribeIdentity of nobody succeeded")
+			t.Error("SubscribeIdentity with an empty identity succeeded")
 		}
 		n := c.New()
 		if err := pubsub.Publish(t.Context(), n.Cluster, "news", "1"); !errors.Is(err, cluster.ErrNotJoined) {
@@ -394,7 +398,7 @@ func TestErrors(t *testing.T) {
 	})
 }
 
-// Members are replaced one after another while somebody publishes. Nothing is lost.
+// No published message is lost during a rolling restart.
 func TestTopic_RollingRestart(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
@@ -430,14 +434,14 @@ func TestTopic_RollingRestart(t *testing.T) {
 		publishing.Wait()
 		for i, in := range inboxes {
 			if got := len(in.take()); got != sent[i] {
-				t.Errorf("topic %d: %d of %d", i, got, sent[i])
+				t.Errorf("topic %d: received %d of %d messages", i, got, sent[i])
 			}
 		}
 	}, hosting)
 }
 
-// A node that was restarted has another relay than before, or none yet. Its topics may know the
-// one before as well.
+// A restarted node has a new relay or none yet, while its topics may still list the old
+// one.
 func TestSubscribe_OnAnotherNodeThatWasRestarted(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 10 {

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/absence"
 )
 
-// nodes are members that look at each other's reports.
+// nodes is a simulated cluster of trackers, keyed by member ID.
 type nodes map[string]*absence.Tracker
 
 func members(ids ...string) nodes {
@@ -22,7 +22,7 @@ func members(ids ...string) nodes {
 	return all
 }
 
-// see has those members see each other, and nobody else.
+// see gives each of the members a report that contains only those members.
 func (ns nodes) see(ids ...string) {
 	report := map[string]bool{}
 	for _, id := range ids {
@@ -36,7 +36,7 @@ func (ns nodes) see(ids ...string) {
 	}
 }
 
-// gossip has those members hear of each other for so long.
+// gossip makes the members hear from each other for the duration d.
 func (ns nodes) gossip(d time.Duration, ids ...string) {
 	for range d / time.Second {
 		<-time.After(time.Second)
@@ -46,8 +46,8 @@ func (ns nodes) gossip(d time.Duration, ids ...string) {
 	}
 }
 
-// meet has ns see each other again and settle, as cluster does; it returns who began
-// anew.
+// meet reunites all members and reconciles them as package cluster does. It returns the
+// members that had to reset.
 func (ns nodes) meet(t *testing.T) (anew []string) {
 	t.Helper()
 	report := map[string]bool{}
@@ -69,7 +69,7 @@ func (ns nodes) meet(t *testing.T) (anew []string) {
 	}
 	for id, book := range ns {
 		if back, _ := book.Look(report); len(back) > 0 {
-			t.Errorf("%s goes on asking %v", id, back)
+			t.Errorf("%s has not settled with %v", id, back)
 		}
 	}
 	slices.Sort(anew)
@@ -81,27 +81,27 @@ func TestBook(t *testing.T) {
 		name    string
 		all     []string
 		happens func(all nodes)
-		want    []string // who begins anew
+		want    []string // members that must reset
 	}{
 		{"nothing", []string{"a", "b", "c"}, func(nodes) {}, nil},
-		{"one stood still", []string{"a", "b", "c"}, func(all nodes) {
+		{"one paused", []string{"a", "b", "c"}, func(all nodes) {
 			all.see("b", "c")
 			all.gossip(5*time.Second, "b", "c")
 		}, []string{"a"}},
-		{"one of two stood still", []string{"a", "b"}, func(all nodes) {
+		{"one of two paused", []string{"a", "b"}, func(all nodes) {
 			all.see("b")
 			<-time.After(5 * time.Second)
 		}, []string{"a"}},
-		{"most stood still", []string{"a", "b", "c"}, func(all nodes) {
+		{"majority paused", []string{"a", "b", "c"}, func(all nodes) {
 			all.see("c")
 			<-time.After(5 * time.Second)
 		}, []string{"a", "b"}},
-		{"one was cut off", []string{"a", "b", "c"}, func(all nodes) {
+		{"one partitioned", []string{"a", "b", "c"}, func(all nodes) {
 			all.see("a")
 			all.see("b", "c")
 			all.gossip(5*time.Second, "b", "c")
 		}, []string{"a"}},
-		{"one was cut off, and only that one noticed", []string{"a", "b", "c", "d"}, func(all nodes) {
+		{"one partitioned, unnoticed by the others", []string{"a", "b", "c", "d"}, func(all nodes) {
 			all.see("a")
 			all.gossip(2*time.Second, "b", "c", "d")
 		}, []string{"a"}},
@@ -110,7 +110,7 @@ func TestBook(t *testing.T) {
 			all.see("a", "d")
 			all.gossip(time.Minute, "a", "b", "c", "d")
 		}, []string{"b", "c"}},
-		{"one of two, which a client talks to", []string{"a", "b"}, func(all nodes) {
+		{"two halves, one with a client", []string{"a", "b"}, func(all nodes) {
 			all.see("a")
 			all.see("b")
 			all.gossip(5*time.Second, "b")
@@ -124,17 +124,17 @@ func TestBook(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			for range 20 { // in which they meet in any order
+			for range 20 { // cover different map iteration orders
 				synctest.Test(t, func(t *testing.T) {
 					all := members(row.all...)
 					<-time.After(time.Second)
 					row.happens(all)
 					if got := all.meet(t); !slices.Equal(got, row.want) {
-						t.Errorf("%v begin anew, want %v", got, row.want)
+						t.Errorf("%v reset, want %v", got, row.want)
 					}
 					<-time.After(time.Second)
 					if got := all.meet(t); got != nil {
-						t.Errorf("%v begin anew once more", got)
+						t.Errorf("%v reset a second time", got)
 					}
 				})
 			}
@@ -142,7 +142,7 @@ func TestBook(t *testing.T) {
 	}
 }
 
-// look has b see a report for long enough to believe it.
+// look gives b the same report until the grace period has passed.
 func look(b *absence.Tracker, ids ...string) (back []string) {
 	report := map[string]bool{}
 	for _, id := range ids {
@@ -154,19 +154,20 @@ func look(b *absence.Tracker, ids ...string) (back []string) {
 	return back
 }
 
-// A client has nothing to remember: it tells whom it missed, and with whom.
+// A client has no state to reset, but reports which members were absent and which were
+// up.
 func TestBook_OfAClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, client := members("a", "b"), absence.New(time.Second)
 		look(client, "a", "b")
-		look(client) // it was cut off itself
+		look(client) // the client itself is partitioned
 		back := look(client, "a", "b")
 		if len(back) != 2 {
 			t.Errorf("%v are back, want both", back)
 		}
 		for _, id := range back {
 			if v := all[id].Judge(client.Of(id)); v.Anew {
-				t.Errorf("%s begins anew because a client was cut off", id)
+				t.Errorf("%s reset because a client was partitioned", id)
 			}
 			client.Settle(id, false)
 		}
@@ -175,12 +176,12 @@ func TestBook_OfAClient(t *testing.T) {
 		<-time.After(time.Second)
 		look(client, "a", "b")
 		if v := all["a"].Judge(client.Of("a")); !v.Now {
-			t.Error("a goes on though b took over, as the client saw")
+			t.Error("a did not reset although the client saw b take over")
 		}
 	})
 }
 
-// Who can say at once that it is not dead was never out of the view.
+// A member that reappears within the grace period was never absent.
 func TestBook_ForgivesAMoment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := absence.New(time.Second)
@@ -190,7 +191,7 @@ func TestBook_ForgivesAMoment(t *testing.T) {
 		}
 		<-time.After(absence.Grace / 2)
 		if back, missing := b.Look(map[string]bool{"a": true, "b": true}); back != nil || missing != nil {
-			t.Errorf("Look = %v, %v, want nothing to have happened", back, missing)
+			t.Errorf("Look = %v, %v, want nil, nil", back, missing)
 		}
 	})
 }
@@ -202,7 +203,7 @@ func TestBook_ForgetsWhoDoesNotComeBack(t *testing.T) {
 			look(b, fmt.Sprint(i))
 		}
 		if got := look(b, "0"); got != nil {
-			t.Errorf("%v is back after 3000 others", got)
+			t.Errorf("%v is still tracked after 3000 other absences", got)
 		}
 	})
 }

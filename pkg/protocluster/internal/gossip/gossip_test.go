@@ -9,17 +9,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gossip"
 )
 
-// A round is bounded however many members there are, always tells of oneself,
-// and everybody is told of in the end.
+// A round's message has a bounded size and always includes the sender's own load, and
+// every load eventually reaches every member.
 func TestState_RoundsAreBounded(t *testing.T) {
 	const members = 100
 	nodes := make([]gossip.State, members)
 	name := func(i int) string { return fmt.Sprintf("member-%03d", i) }
-	for round := range 31 { // nobody is told in the first
+	for round := range 31 { // the first round sends nothing
 		for i := range nodes {
 			m := nodes[i].Tell(name(i), &clusterpb.Load{})
 			if len(m.Loads) > gossip.Most || m.Loads[0].Heartbeat != uint64(round+1) {
-				t.Fatalf("round tells of %d members, first of %v; want %d at most and itself first", len(m.Loads), m.Loads[0], gossip.Most)
+				t.Fatalf("message has %d loads starting with %v; want at most %d, starting with the sender's", len(m.Loads), m.Loads[0], gossip.Most)
 			}
 			for _, peer := range nodes[i].Round(1, i, members) {
 				nodes[peer].Hear(m, func(member string) bool { return member != name(peer) })
@@ -28,12 +28,12 @@ func TestState_RoundsAreBounded(t *testing.T) {
 	}
 	for i := range nodes {
 		if got := len(nodes[i].All()); got != members {
-			t.Errorf("%s has heard of %d members, want %d", name(i), got, members)
+			t.Errorf("%s has loads for %d members, want %d", name(i), got, members)
 		}
 	}
 }
 
-// Whom a member tells are few and always the same, and never itself.
+// A member gossips to a small, fixed set of peers that excludes itself.
 func TestState_Round(t *testing.T) {
 	rows := []struct {
 		self, n int
@@ -46,7 +46,7 @@ func TestState_Round(t *testing.T) {
 		var s gossip.State
 		for _, epoch := range []uint64{1, 2} {
 			if first := s.Round(epoch, row.self, row.n); first != nil {
-				t.Errorf("the first round of a view tells %v", first)
+				t.Errorf("first Round of a view = %v, want nil", first)
 			}
 		}
 		for range 100 {
@@ -80,10 +80,10 @@ func TestState_IgnoresStrangersAndOldNews(t *testing.T) {
 		got[l.GetMember()] = l.GetHeartbeat()
 	}
 	if len(got) != 2 || got["you"] != 5 || got["me"] != 1 {
-		t.Errorf("knows %v, want me 1 and you 5", got)
+		t.Errorf("heartbeats = %v, want me:1 and you:5", got)
 	}
 	s.Retain(func(member string) bool { return member == "me" })
 	if all := s.All(); len(all) != 1 || all[0].GetMember() != "me" {
-		t.Errorf("knows %v after the other has gone, want itself alone", all)
+		t.Errorf("loads after Retain = %v, want only the local one", all)
 	}
 }

@@ -23,7 +23,7 @@ func TestID(t *testing.T) {
 		if kind, name, ok := grains.Parse(id); kind != row.kind || name != row.name || !ok {
 			t.Errorf("Parse(%q) = %q, %q, %v", id, kind, name, ok)
 		}
-		for _, other := range rows { // no two share an id
+		for _, other := range rows { // IDs are unique
 			if got, want := grains.Is(id, other.kind, other.name), other == row; got != want {
 				t.Errorf("Is(%q, %q, %q) = %v, want %v", id, other.kind, other.name, got, want)
 			}
@@ -34,11 +34,11 @@ func TestID(t *testing.T) {
 func TestParse_RefusesOthers(t *testing.T) {
 	for _, id := range []string{"", "user/1", "grain/user/a/b", "grain/user/%2", "$future-1"} {
 		if kind, name, ok := grains.Parse(id); ok {
-			t.Errorf("Parse(%q) = %q, %q, want that it is none", id, kind, name)
+			t.Errorf("Parse(%q) = %q, %q, true; want false", id, kind, name)
 		}
 	}
 	if grains.Is("", "", "") || grains.Is("grain/user/A", "user", "%41") || grains.Is("grain/user/%41", "user", "A") {
-		t.Error("Is holds for an id that ID does not make")
+		t.Error("Is matched an ID that is not in canonical form")
 	}
 }
 

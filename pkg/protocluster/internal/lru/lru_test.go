@@ -15,7 +15,7 @@ type thing struct {
 	in   bool
 }
 
-// The heap agrees with a search through everything, whatever happens.
+// The heap agrees with a linear search under random operations.
 func TestHeap_KnowsTheOldest(t *testing.T) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	things := make([]*thing, 50)

@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/lru"
 )
 
-// What is taken out is what was not used for longest, and what is left goes on.
+// Beyond and Until remove the least recently used items and keep the rest.
 func TestHeap_TakesTheOldest(t *testing.T) {
 	var h lru.Heap[int]
 	items := make([]lru.Item[int], 10)
@@ -24,13 +24,13 @@ func TestHeap_TakesTheOldest(t *testing.T) {
 	got, oldest := h.Until(5, 100)
 	slices.Sort(got)
 	if !slices.Equal(got, []int{3, 4, 5}) || oldest != 6 {
-		t.Errorf("Until(5) = %v, and %v is the next; want 3, 4 and 5, and 6", got, oldest)
+		t.Errorf("Until(5) = %v, %v; want [3 4 5], 6", got, oldest)
 	}
 	if got, oldest := h.Until(50, 100); len(got) != 5 || got[4] != 0 || oldest != 100 || h.Len() != 0 {
-		t.Errorf("Until(50) = %v, and %v is the next; want all others, 0 last, and 100", got, oldest)
+		t.Errorf("Until(50) = %v, %v; want the remaining items with 0 last, and 100", got, oldest)
 	}
 	if got := h.Beyond(0); got != nil {
 		t.Errorf("Beyond of an empty heap = %v", got)
 	}
-	h.Remove(&items[0]) // does nothing
+	h.Remove(&items[0]) // no-op
 }

@@ -13,14 +13,14 @@ func TestMemo(t *testing.T) {
 	m := memo.New(2, strings.ToLower, func(s string) *string { made++; return &s })
 	a := m.Get("A")
 	if m.Get("a") != a || *a != "A" || made != 1 {
-		t.Errorf("%q was made %d times, want A once", *a, made)
+		t.Errorf("got %q after %d calls, want A after 1", *a, made)
 	}
 	b := m.Get("b")
 	if m.Get("A") != a || m.Get("B") != b || made != 2 {
-		t.Errorf("%d were made, want 2", made)
+		t.Errorf("got %d calls, want 2", made)
 	}
 	if m.Get("c"); m.Get("a") == a || made != 4 {
-		t.Errorf("%d were made, want 4: two are remembered", made)
+		t.Errorf("got %d calls, want 4 with a capacity of 2", made)
 	}
 }
 
@@ -34,7 +34,7 @@ func TestMemo_TheSameForAll(t *testing.T) {
 	wg.Wait()
 	for _, p := range got {
 		if p != got[0] {
-			t.Error("two were made of one thing")
+			t.Error("concurrent calls to Get returned different values")
 		}
 	}
 }

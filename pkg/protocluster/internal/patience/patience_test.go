@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/patience"
 )
 
-// Whatever is waited for is told once, in time, and no task is left.
+// Each value is reported once and on time, and the task exits afterward.
 func TestPatience(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tasks := background.NewTasks(t.Context())
@@ -20,7 +20,7 @@ func TestPatience(t *testing.T) {
 			for _, since := range those {
 				took := time.Since(begin) - since
 				if took < patience.Most/2 || took > patience.Most {
-					t.Errorf("patience lasted for %v, want %v at most, and half of it at least", took, patience.Most)
+					t.Errorf("reported after %v, want between half of %v and all of it", took, patience.Most)
 				}
 			}
 			told = append(told, those...)
@@ -29,25 +29,25 @@ func TestPatience(t *testing.T) {
 		for i := range 50 {
 			<-time.After(7 * time.Millisecond)
 			if i%20 > 15 {
-				<-time.After(3 * patience.Most) // until none are left
+				<-time.After(3 * patience.Most) // let all pending values expire
 			}
 			want = append(want, time.Since(begin))
 			p.With(time.Since(begin))
 		}
 		if err := tasks.Finish(context.WithoutCancel(t.Context())); err != nil {
-			t.Errorf("a task is left: %v", err)
+			t.Errorf("a task is still running: %v", err)
 		}
 		if !slices.Equal(told, want) {
-			t.Errorf("told %v, want %v", told, want)
+			t.Errorf("reported %v, want %v", told, want)
 		}
-		p.With(0) // does nothing after the end
+		p.With(0) // no-op once the tasks have finished
 	})
 }
 
 func TestPatience_StopsWithItsTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tasks := background.NewTasks(t.Context())
-		p := patience.New(tasks, func([]int) { t.Error("told after the end") })
+		p := patience.New(tasks, func([]int) { t.Error("reported a value after Stop") })
 		p.With(1)
 		if err := tasks.Stop(t.Context()); err != nil {
 			t.Error(err)

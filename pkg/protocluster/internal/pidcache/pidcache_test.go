@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/pidcache"
 )
 
-// newCache returns a cache of that many identities, which are the IDs of their PIDs.
+// newCache returns a cache of the given size whose keys are actor IDs.
 func newCache(size int) *pidcache.Cache[string] {
 	return pidcache.New(size, func(id string, pid *actor.PID) bool { return pid.ID == id })
 }
@@ -29,7 +29,7 @@ func TestCache_IsBounded(t *testing.T) {
 		}
 	}
 	if kept > size || kept < size*9/10 {
-		t.Errorf("%d of %d entries are kept, want %d at most and little less", kept, 2*size, size)
+		t.Errorf("kept %d of %d entries, want %d or slightly fewer", kept, 2*size, size)
 	}
 }
 
@@ -38,37 +38,37 @@ func TestCache_CountsInOneViewOnly(t *testing.T) {
 	const id = "grain/user/1"
 	old, now := actor.NewPID("10.0.0.1:8090", id), actor.NewPID("10.0.0.2:8090", id)
 	if got := c.Get(id, 0); got != nil {
-		t.Errorf("Get of a new cache = %v", got)
+		t.Errorf("Get on an empty cache = %v, want nil", got)
 	}
 	c.Put(id, now, 2)
-	c.Put(id, old, 1) // a look-up that began before the view changed ends late
+	c.Put(id, old, 1) // a late result from a lookup in the previous view
 	c.Remove(id, old)
 	if got := c.Get(id, 2); got != now {
 		t.Errorf("Get = %v, want %v", got, now)
 	}
 	for _, epoch := range []uint64{0, 1, 3} {
 		if got := c.Get(id, epoch); got != nil {
-			t.Errorf("Get in epoch %d = %v, want nothing of epoch 2", epoch, got)
+			t.Errorf("Get in epoch %d = %v, want nil", epoch, got)
 		}
 	}
 	c.Remove(id, actor.NewPID("10.0.0.2:8090", id))
 	if got := c.Get(id, 2); got != nil {
-		t.Errorf("Get after remove = %v", got)
+		t.Errorf("Get after Remove = %v, want nil", got)
 	}
 }
 
-// A PID that cannot be an identity's is not kept as such.
+// Put ignores a PID that does not match its key.
 func TestCache_KeepsNoOtherID(t *testing.T) {
 	c := newCache(100_000)
 	c.Put("grain/user/1", actor.NewPID("10.0.0.1:8090", "grain/user/2"), 1)
 	for _, id := range []string{"grain/user/1", "grain/user/2", ""} {
 		if got := c.Get(id, 1); got != nil {
-			t.Errorf("Get(%q) = %v, want nothing", id, got)
+			t.Errorf("Get(%q) = %v, want nil", id, got)
 		}
 	}
 }
 
-// The cache agrees with a map, whatever happens.
+// The cache agrees with a map under random operations.
 func TestCache_IsAMap(t *testing.T) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	c, want, epoch := newCache(100_000), map[string]*actor.PID{}, uint64(0)
@@ -99,7 +99,7 @@ func TestCache_IsAMap(t *testing.T) {
 	}
 }
 
-// What is kept is found, and nothing else, while others come and go.
+// Readers find every stable entry, and never a wrong one, during concurrent writes.
 func TestCache_Race(t *testing.T) {
 	c := newCache(100_000)
 	id := func(i int) string { return fmt.Sprint("grain/user/", i) }

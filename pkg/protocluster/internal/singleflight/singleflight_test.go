@@ -14,8 +14,7 @@ import (
 
 var errGone = errors.New("gone")
 
-// fly runs f in a bubble with Flights whose look-ups take a second and count
-// themselves.
+// fly runs f in a bubble with a Group whose lookups take a second and are counted.
 func fly(t *testing.T, f func(t *testing.T, join func(ctx context.Context) (*actor.PID, error), began, cancelled *int, tasks *background.Tasks)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -49,7 +48,7 @@ func TestGroup_OneLookUpForAll(t *testing.T) {
 			go func() {
 				pid, err := join(t.Context())
 				if err == nil && pid.ID != "user/1" {
-					err = errors.New("another's PID")
+					err = errors.New("wrong PID")
 				}
 				answers <- err
 			}()
@@ -60,10 +59,10 @@ func TestGroup_OneLookUpForAll(t *testing.T) {
 			}
 		}
 		if *began != 1 {
-			t.Errorf("%d look-ups began, want 1", *began)
+			t.Errorf("started %d lookups, want 1", *began)
 		}
 		if _, err := join(t.Context()); err != nil || *began != 2 {
-			t.Errorf("a later look-up = %v, the %d. in all; want the second", err, *began)
+			t.Errorf("later Do = %v with %d lookups in total, want nil and 2", err, *began)
 		}
 	})
 }
@@ -75,17 +74,17 @@ func TestGroup_EndOnlyWhenNobodyWaits(t *testing.T) {
 		patient := make(chan error)
 		go func() { _, err := join(t.Context()); patient <- err }()
 		if _, err := join(hasty); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrNotDelivered) {
-			t.Errorf("Do whose context ends = %v, want DeadlineExceeded, not delivered", err)
+			t.Errorf("Do past its deadline = %v, want DeadlineExceeded and ErrNotDelivered", err)
 		}
 		if err := <-patient; err != nil || *cancelled != 0 {
-			t.Errorf("who waits on = %v, %d look-ups cancelled; want an answer", err, *cancelled)
+			t.Errorf("remaining caller got %v with %d lookups canceled, want nil and 0", err, *cancelled)
 		}
 		alone, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		_, _ = join(alone)
 		synctest.Wait()
 		if *began != 2 || *cancelled != 1 {
-			t.Errorf("%d began, %d cancelled; want the second to be given up", *began, *cancelled)
+			t.Errorf("started %d lookups and canceled %d, want 2 and 1", *began, *cancelled)
 		}
 	})
 }
@@ -96,7 +95,7 @@ func TestGroup_NoneAfterTheEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := join(t.Context()); !errors.Is(err, errGone) {
-			t.Errorf("Do after the end = %v, want %v", err, errGone)
+			t.Errorf("Do after Stop = %v, want %v", err, errGone)
 		}
 	})
 }

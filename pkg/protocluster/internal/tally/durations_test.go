@@ -30,7 +30,7 @@ func TestDurations_QuantilesAreCloseToTheExactOnes(t *testing.T) {
 func TestDurations_Edges(t *testing.T) {
 	rows := []struct {
 		took     time.Duration
-		from, to time.Duration // of what Quantile(1) may be
+		from, to time.Duration // allowed range of Quantile(1)
 	}{
 		{-time.Second, 0, time.Microsecond},
 		{0, 0, time.Microsecond},
@@ -48,7 +48,7 @@ func TestDurations_Edges(t *testing.T) {
 		}
 	}
 	if got := (tally.Counts{}).Quantile(0.5); got != 0 {
-		t.Errorf("Quantile of nothing = %v, want 0", got)
+		t.Errorf("Quantile of an empty histogram = %v, want 0", got)
 	}
 }
 
@@ -59,12 +59,12 @@ func TestCounts_SinceAndAnd(t *testing.T) {
 	d.Add(time.Second)
 	later := d.Counts().Since(before)
 	if got := later.Quantile(1); later.Total() != 1 || got < 700*time.Millisecond {
-		t.Errorf("since then %d, of %v at most, want the one of a second", later.Total(), got)
+		t.Errorf("Since has %d samples with maximum %v, want one of about 1s", later.Total(), got)
 	}
 	if got := before.And(later); got != d.Counts() {
-		t.Errorf("before and since = %v, want all", got)
+		t.Errorf("before.And(later) = %v, want the full histogram", got)
 	}
-	if got := (tally.Counts{}).Since(before).Total(); got != 0 { // a node that counts anew
-		t.Errorf("since a higher count: %d, want 0", got)
+	if got := (tally.Counts{}).Since(before).Total(); got != 0 { // as after a node restart
+		t.Errorf("Since a larger snapshot has %d samples, want 0", got)
 	}
 }

@@ -15,7 +15,7 @@ func TestLookup(t *testing.T) {
 	testkit.TestLookup(t, func(testing.TB) cluster.IdentityLookup { return disthash.New() })
 }
 
-// following asks the next owner itself when an identity has moved meanwhile.
+// following is a lookup that follows a MovedError by asking the new owner.
 type following struct{ cluster.IdentityLookup }
 
 func (f following) Bind(host cluster.Host) (cluster.Locator, error) {
