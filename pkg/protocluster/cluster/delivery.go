@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // delivery is one call in progress. It locates the activation and delivers the message,
@@ -33,7 +34,15 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 	if d.call.header != nil || d.call.Method != "" {
 		e.Meta = &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
 	}
-	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return nil, d.system.TrySendEnvelope(pid, e) })
+	return d.deliver(ctx, func(pid *actor.PID) (_ any, err error) {
+		e := e
+		if raw, ok := e.Message.(*wire.Raw); ok && pid.Address == d.system.Address() { // no other node will decode it
+			if e.Message, err = d.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
+				return nil, err
+			}
+		}
+		return nil, d.system.TrySendEnvelope(pid, e)
+	})
 }
 
 // ask delivers the message and waits for the reply. If pid is not nil, a first attempt

@@ -5,6 +5,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // This file decides what call filters see of the library's own traffic. Control
@@ -38,6 +39,9 @@ func (n *node) unwrap(call *Call) (err error) {
 	case *clusterpb.Publication:
 		call.carrier = m
 		call.Message, err = n.remote.Types().Decode(m.GetType(), m.GetPayload())
+	case *wire.Raw:
+		call.carrier = m
+		call.Message, err = n.remote.Types().Decode(m.Type, m.Payload)
 	}
 	return err
 }

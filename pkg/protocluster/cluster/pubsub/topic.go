@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 const (
@@ -98,7 +99,16 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		ctx.Respond(err)
 		return
 	}
-	toRelay := message
+	// Other nodes get the publisher's encoding. Encoding message again would drop the
+	// fields that this member's version of its type lacks.
+	raw := &wire.Raw{Type: m.GetType(), Payload: m.GetPayload()}
+	messageFor := func(to subscriber) any {
+		if to.address == ctx.System().Address() {
+			return message
+		}
+		return raw
+	}
+	forRelay := messageFor
 	switch message.(type) {
 	case *actor.PoisonPill, *actor.Stop: // sent unwrapped, it would stop the relay
 		from := ctx.Sender()
@@ -109,14 +119,14 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 			ctx.Respond(err)
 			return
 		}
-		toRelay = &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload()}
+		forRelay = func(subscriber) any { return &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload()} }
 	}
 	all := t.subscribers(c.View())
 	relays := make(map[string][]subscriber) // by address; a restarted node can have more than one
 	for to := range all {
 		if to.relay {
 			relays[to.address] = append(relays[to.address], to)
-			pass(ctx, to, toRelay)
+			pass(ctx, to, forRelay(to))
 		}
 	}
 	var virtual []subscriber
@@ -131,10 +141,10 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 				pass(ctx, relay, &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload(), To: [][]byte{[]byte(to.id)}})
 			}
 		default:
-			ctx.Send(actor.NewPID(to.address, to.id), message)
+			ctx.Send(actor.NewPID(to.address, to.id), messageFor(to))
 		}
 	}
-	sent := t.outboxes.send(ctx, virtual, message)
+	sent := t.outboxes.send(ctx, virtual, raw)
 	if sent == nil {
 		ctx.Respond(&clusterpb.Publication{})
 		return

@@ -22,7 +22,7 @@ func TestDurations_QuantilesAreCloseToTheExactOnes(t *testing.T) {
 	for _, q := range []float64{0.01, 0.5, 0.9, 0.99, 0.999} {
 		got, want := d.Counts().Quantile(q), all[int(q*float64(len(all)))]
 		if off := float64(got-want) / float64(want); off < -0.2 || off > 0.2 {
-			t.Errorf("Quantile(%v) = %v, want %v within a fifth", q, got, want)
+			t.Errorf("Quantile(%v) = %v, want within 20%% of %v", q, got, want)
 		}
 	}
 }
