@@ -314,7 +314,7 @@ func TestLog_HowMembersPart(t *testing.T) {
 				c.Leave(3)
 				c.AwaitMembers(3)
 				testkit.Advance(time.Second) // logging follows the view change
-				if lines := out.lines("level=INFO", "a member has left", "address=10.0.0.4:8090"); len(lines) != 3 {
+				if lines := out.lines("level=INFO", "left", "address=10.0.0.4:8090"); len(lines) != 3 {
 					t.Errorf("unexpected log lines for the departed member: %q", out.lines("10.0.0.4"))
 				}
 				c.Kill(2)

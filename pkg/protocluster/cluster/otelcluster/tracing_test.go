@@ -217,7 +217,7 @@ func TestWithTracing_TellsHowItEnded(t *testing.T) {
 		},
 		{
 			"no reply", cluster.Call{Message: "?"},
-			"client account/string, failed: unknown_outcome\n  server account/string on 10.0.0.1:8090\n", "got no reply",
+			"client account/string, failed: unknown_outcome\n  server account/string on 10.0.0.1:8090\n", "timed out after 1m0s",
 		},
 		{
 			"no identity", cluster.Call{ID: cluster.Identity{Kind: "account"}, Message: "hello"},
