@@ -1,5 +1,5 @@
-// Package remoteask is exercise 3.4: a question to another node, and what one knows when
-// there is no answer.
+// Package remoteask is exercise 3.4: request-response over a network, where a request
+// that gets no reply has an unknown outcome.
 package remoteask
 
 import (
@@ -8,39 +8,40 @@ import (
 	"github.com/protocluster/workshop/chapters/todo"
 )
 
-// Table knows who waits for an answer from another node. Its methods may be called
-// concurrently.
+// Table tracks the requests that are waiting for a reply from another node. It is safe
+// for concurrent use.
 type Table struct {
 	send func(number uint64, message any) error
-	// Your fields.
+	// Add your fields here.
 }
 
-// New returns a Table of questions that go out by send, which does not wait. An error of it
-// says that the question has not left. The answer comes by Reply with the same number,
-// and may be there before send returns.
+// New returns a Table that sends requests by calling send. The send function does not
+// block, and an error from it means that the request was not sent. The reply is later
+// passed to Reply with the same number, possibly before send returns.
 func New(send func(number uint64, message any) error) *Table {
 	return &Table{send: send}
 }
 
-// Ask sends message under a number that no question had before, and returns the answer. If
-// the question has not left, as when ctx had ended before, the error is
-// actor.ErrNotDelivered and the reason. If it has, and ctx ends or the node is lost before
-// there is an answer, it is actor.ErrUnknownOutcome and the reason.
+// Ask sends message with a number that has never been used before, and returns the reply.
+//
+// If the request is not sent, because send fails or ctx is already done, the error wraps
+// [actor.ErrNotDelivered] and the cause. If it is sent, but ctx is done or the node is
+// lost before the reply arrives, the error wraps [actor.ErrUnknownOutcome] and the cause.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	return nil, todo.Error("3.4")
 }
 
-// Reply hands an answer to whoever asked under that number, and does not wait. If nobody
-// waits for it any more, it is dropped.
+// Reply delivers reply to the request with the given number, without blocking. If that
+// request is no longer waiting, the reply is dropped.
 func (t *Table) Reply(number uint64, reply any) {
 }
 
-// Lost says that no answer comes any more to what has been asked, and why. What is asked
-// after that is not concerned.
+// Lost fails every pending request with [actor.ErrUnknownOutcome] and reason, because no
+// reply will arrive. It does not affect later requests.
 func (t *Table) Lost(reason error) {
 }
 
-// Waiting returns how many questions the Table has in it.
+// Waiting returns the number of pending requests.
 func (t *Table) Waiting() int {
 	return 0
 }

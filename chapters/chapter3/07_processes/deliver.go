@@ -11,15 +11,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// questionPrefix begins the ids to which actors answer questions of other nodes.
+// questionPrefix starts the ID of a PID that stands for a remote caller's pending
+// request.
 const questionPrefix = "question/"
 
-// Deliver posts a message for an actor of another node. It implements actor.Transport.
+// Deliver queues a message for an actor on another node. It implements actor.Transport.
 func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 	number, isAnswer := strings.CutPrefix(to.ID, questionPrefix)
 	message, err := r.encode(e.Message)
 	if err != nil && isAnswer {
-		message, err = r.encode(err) // or whoever asked would wait in vain
+		message, err = r.encode(err) // reply with the error, so that the caller does not wait for a timeout
 	}
 	if err != nil {
 		return fmt.Errorf("processes: %w: %w", actor.ErrNotDelivered, err)
@@ -46,7 +47,8 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 	return r.post(p, l)
 }
 
-// known is a PID as other nodes know it: one that was made before Start has no address.
+// known returns pid in a form that other nodes can use. A PID created before Start has no
+// network address.
 func (r *Remote) known(pid *actor.PID) *actor.PID {
 	if pid.Address == "" || pid.Address == "local" {
 		return actor.NewPID(r.address, pid.ID)
@@ -54,11 +56,12 @@ func (r *Remote) known(pid *actor.PID) *actor.PID {
 	return pid
 }
 
-// post encodes a letter, and leaves it to the endpoint.
+// post encodes l and queues it on the peer's endpoint.
 func (r *Remote) post(p *peer, l letter) error {
 	data, err := r.types.Encode(l)
 	if len(data) > frames.Limit {
-		err = fmt.Errorf("%w: %d bytes", frames.ErrTooLarge, len(data)) // the endpoint could tell nobody
+		// checked here, because the endpoint cannot report it to the sender
+		err = fmt.Errorf("%w: %d bytes", frames.ErrTooLarge, len(data))
 	}
 	if err == nil {
 		err = p.endpoint.Post(data)
@@ -69,17 +72,18 @@ func (r *Remote) post(p *peer, l letter) error {
 	return nil
 }
 
-// question is what the table of a peer sends.
+// question is a request that is sent through a peer's table.
 type question struct {
 	letter
-	left chan error // gets what becomes of it, and at last what Ask returns
+	left chan error // receives the result of queuing the request, and later the error from Ask
 }
 
-// ask has the table ask, and future get the answer. It returns when the question has been
-// posted, so that it keeps its place among messages.
+// ask sends a request through the peer's table and completes future with the reply. It
+// returns once the request has been queued, which preserves its order relative to other
+// messages.
 func (r *Remote) ask(p *peer, l letter, future *actor.Future) error {
 	if !future.MarkSent() {
-		return fmt.Errorf("processes: %w: nobody waits any more", actor.ErrNotDelivered)
+		return fmt.Errorf("processes: %w: the caller is no longer waiting", actor.ErrNotDelivered)
 	}
 	left := make(chan error, 2)
 	err := r.start(func() {
@@ -88,7 +92,7 @@ func (r *Remote) ask(p *peer, l letter, future *actor.Future) error {
 		r.running.Go(func() {
 			defer cancel()
 			select {
-			case <-future.Done(): // whoever asked has given up
+			case <-future.Done(): // the caller has given up
 			case <-ctx.Done():
 			}
 		})
@@ -106,7 +110,7 @@ func (r *Remote) ask(p *peer, l letter, future *actor.Future) error {
 	return <-left
 }
 
-// sendTo returns how the table of a peer sends.
+// sendTo returns the send function for a peer's table.
 func (r *Remote) sendTo(p *peer) func(number uint64, message any) error {
 	return func(number uint64, message any) error {
 		q, _ := message.(question)

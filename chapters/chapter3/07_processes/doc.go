@@ -1,24 +1,25 @@
-// Package processes is chapter 3 in one piece: a remote made of what the learner wrote.
+// Package processes assembles your solutions from chapter 3 into a remote transport.
 //
-// Its names are those of package remote, and mean the same. So a program that keeps to them
-// runs on either, and only its import changes:
+// Its API is a subset of package remote's, with the same meaning. A program that uses
+// only that subset runs on either transport by changing one import:
 //
 //	import remote "github.com/protocluster/workshop/chapters/chapter3/07_processes"
 //
-// A Remote gives an actor.System an address, and carries what its actors send to PIDs of
-// other nodes: encoded as in 3.1, in frames (3.2), by one endpoint for each node (3.3). Whoever
-// asks waits as in 3.4. Spawn asks again until there is an answer, as in 3.5, and starts
-// one actor (3.6); Do has the same for any request, and an actor made by PropsOnce.
+// A [Remote] gives an actor.System a network address and delivers messages to PIDs on
+// other nodes. Messages are encoded (3.1), framed (3.2), and sent through one endpoint
+// per node (3.3). Replies are matched to requests as in 3.4. [Remote.Spawn] retries until
+// it gets a reply (3.5) and starts only one actor (3.6). [Remote.Do] provides the same
+// deduplicated retries for any request to an actor created with [PropsOnce].
 //
-// It promises what those exercises test, and that a watcher is told when the actor has
-// ended, or its node was not heard of for Config.DeadAfter. It does not promise what package
-// remote does beyond that, which README.md lists.
+// The package guarantees what those exercises test. It also notifies a watcher when the
+// watched actor stops, or when that actor's node has been silent for Config.DeadAfter.
+// README.md describes what package remote provides beyond that.
 //
-// Each node has a goroutine that listens and one that beats, one for each node that it
-// sends to, one for each connection that it was dialled, and two for each question under
-// way. Stop ends them all, and waits. As long as an exercise is not written, Ready and Start
-// return a *todo.UnwrittenError.
+// Each node runs one goroutine to accept connections, one to send heartbeats, one per
+// peer, one per incoming connection, and two per request in flight. [Remote.Stop] stops
+// them all and waits for them. Until every exercise is implemented, [Ready] and
+// [Remote.Start] return a *todo.UnwrittenError.
 //
-// Read remote.go, then deliver.go, receive.go, peer.go, watch.go, once.go, letter.go and
-// unfinished.go.
+// Start reading at remote.go, followed by deliver.go, receive.go, peer.go, watch.go,
+// once.go, letter.go and unfinished.go.
 package processes

@@ -12,31 +12,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// letter is what one node sends another, in a frame of its own.
+// letter is the envelope that nodes exchange, one per frame.
 type letter struct {
-	From    string        // the address of the node that sends it
-	To      string        // the id of an actor; "" is the node itself
-	Sender  *actor.PID    // who gets an answer as a message; nil: nobody
-	Number  uint64        // one more than that of the question that this is, or that it answers; 0: neither
-	Answer  bool          // it answers a question
-	Wait    time.Duration // how long whoever asks waits; 0: nobody has said
-	Message []byte        // encoded
+	From    string        // the sending node's address
+	To      string        // the target actor's ID, or "" for the node itself
+	Sender  *actor.PID    // the actor that expects a reply message, or nil
+	Number  uint64        // the request number plus one, or 0 if this is neither a request nor a reply
+	Answer  bool          // whether this is a reply
+	Wait    time.Duration // the caller's remaining timeout, or 0 if it has none
+	Message []byte        // the encoded message
 }
 
-// failure is an error as a message.
+// failure is the wire form of an error.
 type failure struct {
 	Text        string
-	Undelivered bool // it says that a message was not executed
+	Undelivered bool // whether the error matches actor.ErrNotDelivered
 }
 
-// numbered is a once.Request, whose message is encoded.
+// numbered is the wire form of a once.Request.
 type numbered struct {
 	Client         string
 	Number, Oldest uint64
 	Message        []byte
 }
 
-// newTypes returns the types that cross: those of this package, some of Go's, and values'.
+// newTypes returns a registry of this package's wire types, some basic Go types, and the
+// types of values.
 func newTypes(values []any) (*codec.Registry, error) {
 	types := codec.New()
 	var faults []error
@@ -45,7 +46,7 @@ func newTypes(values []any) (*codec.Registry, error) {
 		"", false, 0, int64(0), uint64(0), 0.0, []byte(nil),
 	}, values...) {
 		name := fmt.Sprintf("%T", v)
-		name = name[strings.LastIndex(name, ".")+1:] // a type may move to another package
+		name = name[strings.LastIndex(name, ".")+1:] // omit the package, so that the type can move
 		if err := types.Register(name, codec.JSON(v)); err != nil {
 			faults = append(faults, err)
 		}
@@ -53,7 +54,7 @@ func newTypes(values []any) (*codec.Registry, error) {
 	return types, errors.Join(faults...)
 }
 
-// encode encodes a message, and what has a message in it.
+// encode encodes a message, first converting an error or a once.Request to its wire form.
 func (r *Remote) encode(message any) ([]byte, error) {
 	switch m := message.(type) {
 	case error:
@@ -68,7 +69,8 @@ func (r *Remote) encode(message any) ([]byte, error) {
 	return r.types.Encode(message)
 }
 
-// decode is the reverse of encode. Of an error the text is left, and its class.
+// decode reverses encode. A decoded error keeps only its text and whether it matches
+// actor.ErrNotDelivered.
 func (r *Remote) decode(data []byte) (any, error) {
 	message, err := r.types.Decode(data)
 	if err != nil {
@@ -87,10 +89,10 @@ func (r *Remote) decode(data []byte) (any, error) {
 	return message, nil
 }
 
-// undelivered is an actor.ErrNotDelivered of another node.
+// undelivered is an error from another node that matches actor.ErrNotDelivered.
 type undelivered struct{ text string }
 
 func (u undelivered) Error() string { return u.text }
 
-// Unwrap says what class of error it is.
+// Unwrap returns actor.ErrNotDelivered.
 func (u undelivered) Unwrap() error { return actor.ErrNotDelivered }

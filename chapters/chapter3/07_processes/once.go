@@ -11,18 +11,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// tryFor is how long one try of a request waits for an answer.
+// tryFor is the timeout for each attempt of a request.
 const tryFor = 250 * time.Millisecond
 
-// errand is a message of a once.Client, and whom it is for.
+// errand pairs a message with its target, for passing through a once.Client.
 type errand struct {
 	to      *actor.PID
 	message any
 }
 
-// Do sends a request to an actor made by PropsOnce until there is an answer or ctx ends.
-// However often it has to be sent, it is executed once at most. An error that the actor
-// answers is returned as the error.
+// Do sends a request to an actor created with [PropsOnce], and retries until it gets a
+// reply or ctx is done. The request is executed at most once, no matter how often it is
+// sent. If the actor replies with an error, Do returns it as its error result.
 func (r *Remote) Do(ctx context.Context, to *actor.PID, message any) (any, error) {
 	reply, err := r.client.Do(ctx, errand{to, message})
 	if refusal, ok := reply.(error); ok {
@@ -31,7 +31,8 @@ func (r *Remote) Do(ctx context.Context, to *actor.PID, message any) (any, error
 	return reply, err
 }
 
-// try is one try of a request. What the actor answers is an answer, also if it is an error.
+// try makes one attempt. An error from the actor is returned as a reply, so that it is
+// not retried.
 func (r *Remote) try(ctx context.Context, request once.Request) (any, error) {
 	e, _ := request.Message.(errand)
 	if spawn, ok := e.message.(remotespawn.Request); ok {
@@ -50,8 +51,9 @@ func (r *Remote) try(ctx context.Context, request once.Request) (any, error) {
 	return reply, err
 }
 
-// PropsOnce returns the Props of actors that answer each request of Do, and execute it once.
-// Start makes what executes the requests of one actor, one at a time.
+// PropsOnce returns Props for an actor that deduplicates the requests sent by
+// [Remote.Do]. It calls start once per actor instance to obtain the function that
+// executes requests, one at a time.
 func PropsOnce(start func() (execute func(message any) any)) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor {
 		window, execute := once.NewWindow(), start()

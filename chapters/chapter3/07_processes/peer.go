@@ -13,21 +13,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// queue is how many letters may wait for a node.
+// queue is the capacity of each peer's send queue.
 const queue = 4096
 
-// peer is another node, as long as it is heard of.
+// peer is the state kept for another node until that node is considered dead.
 type peer struct {
 	address   string
 	endpoint  *endpoint.Endpoint
 	questions *remoteask.Table
 	giveUp    context.CancelCauseFunc
 
-	heard   time.Time          // guarded by Remote.mu: when it sent something last
-	watches map[watch]struct{} // guarded by Remote.mu: what actors here want to know
+	heard   time.Time          // when the node last sent anything; guarded by Remote.mu
+	watches map[watch]struct{} // local actors' watches on that node; guarded by Remote.mu
 }
 
-// connection is an endpoint.Connection.
+// connection implements endpoint.Connection.
 type connection struct {
 	net.Conn
 	patience time.Duration
@@ -41,7 +41,7 @@ func (c connection) Send(message []byte) error {
 	return frames.Write(c.Conn, message)
 }
 
-// peer returns the node at address, to which an endpoint runs from then on.
+// peer returns the peer at address, creating it and starting its endpoint if necessary.
 func (r *Remote) peer(address string) (*peer, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -80,18 +80,18 @@ func (r *Remote) peer(address string) (*peer, error) {
 	return p, nil
 }
 
-// heard notes that a node lives.
+// heard records that the peer is alive.
 func (r *Remote) heard(p *peer) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p.heard = time.Now()
 }
 
-// errSilent says why a node was given up.
-var errSilent = errors.New("processes: the node was not heard of for too long")
+// errSilent is the reason for giving up on a node that has stopped sending heartbeats.
+var errSilent = errors.New("processes: heartbeat timeout")
 
-// beat tells all nodes, again and again, that this one lives, and what it watches there. It
-// gives up those that say nothing.
+// beat periodically sends every peer a heartbeat, which lists the actors watched there.
+// It gives up on peers that have been silent for too long.
 func (r *Remote) beat() {
 	ticker := time.NewTicker(r.config.Heartbeat)
 	defer ticker.Stop()
@@ -117,8 +117,8 @@ func (r *Remote) beat() {
 	}
 }
 
-// lost is what becomes of a node whose endpoint has ended: whoever waits for something from
-// there is told. If the node is there again, it is another peer.
+// lost removes a peer whose endpoint has stopped, fails its pending requests, and
+// notifies its watchers. If the node comes back, it gets a new peer.
 func (r *Remote) lost(p *peer, reason error) {
 	r.mu.Lock()
 	if r.peers[p.address] == p {

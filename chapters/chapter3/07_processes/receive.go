@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// accept takes connections until the listener is closed.
+// accept accepts connections until the listener is closed.
 func (r *Remote) accept(listener net.Listener) {
 	for {
 		conn, err := listener.Accept()
@@ -27,7 +27,7 @@ func (r *Remote) accept(listener net.Listener) {
 	}
 }
 
-// read takes letters from a connection until that ends, or has something else in it.
+// read reads letters from conn until it is closed or delivers invalid data.
 func (r *Remote) read(conn net.Conn) {
 	defer func() {
 		_ = conn.Close()
@@ -44,14 +44,14 @@ func (r *Remote) read(conn net.Conn) {
 		message, err := r.types.Decode(data)
 		l, ok := message.(letter)
 		if err != nil || !ok {
-			r.system.Logger().Warn("no letter", "from", conn.RemoteAddr(), "error", err)
+			r.system.Logger().Warn("closing connection after invalid data", "from", conn.RemoteAddr(), "error", err)
 			return
 		}
 		r.receive(l)
 	}
 }
 
-// receive hands a letter to whom it is for.
+// receive dispatches an incoming letter.
 func (r *Remote) receive(l letter) {
 	p, err := r.peer(l.From)
 	if err != nil {
@@ -71,16 +71,16 @@ func (r *Remote) receive(l letter) {
 	}
 }
 
-// mostWait is how long an actor has for an answer if whoever asked has not said.
+// mostWait is how long to wait for an actor's reply if the caller set no deadline.
 const mostWait = time.Minute
 
-// hand gives a message to an actor. If it asks for an answer, a future takes that, and
-// passes it on.
+// hand delivers a message to a local actor. For a request, it creates a future that
+// forwards the reply to the calling node.
 func (r *Remote) hand(l letter, message any, err error) {
 	e := actor.Envelope{Message: message, Sender: l.Sender}
 	var answer *actor.Future
 	if l.Number != 0 {
-		answer = r.system.NewFuture(cmp.Or(l.Wait, mostWait) + r.config.DeadAfter) // whoever asked is gone by then
+		answer = r.system.NewFuture(cmp.Or(l.Wait, mostWait) + r.config.DeadAfter) // by then, the caller has given up
 		answer.PipeTo(actor.NewPID(l.From, questionPrefix+strconv.FormatUint(l.Number, 10)))
 		e.Sender = answer.PID()
 	}

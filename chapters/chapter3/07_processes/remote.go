@@ -18,29 +18,29 @@ import (
 )
 
 type (
-	// Config is the library's. Of its fields Host, Port, Network, Kinds, Types, Heartbeat and
-	// DeadAfter count.
+	// Config is an alias for [remote.Config]. Only the fields Host, Port, Network, Kinds,
+	// Types, Heartbeat and DeadAfter are used.
 	Config = remote.Config
-	// Option is the library's.
+	// Option is an alias for [remote.Option].
 	Option = remote.Option
-	// Instance is the library's.
+	// Instance is an alias for [remote.Instance].
 	Instance = remote.Instance
 )
 
-// Configure returns the Config of a node that listens at host and port; port 0 picks a free
-// one.
+// Configure returns the Config for a node that listens on host and port. Port 0 selects a
+// free port.
 func Configure(host string, port int, opts ...Option) *Config {
 	return remote.Configure(host, port, opts...)
 }
 
-// WithTypes adds the types of values. Of two that have the same name in different packages
-// only one can be added.
+// WithTypes registers the types of values. Type names must be unique, even across
+// packages.
 func WithTypes(values ...any) Option { return remote.WithTypes(values...) }
 
-// WithKinds sets what others may spawn here.
+// WithKinds sets the kinds that other nodes may spawn on this one.
 func WithKinds(kinds map[string]*actor.Props) Option { return remote.WithKinds(kinds) }
 
-// Remote is what a node has of the network. Its methods may be called concurrently.
+// Remote connects an actor system to the network. It is safe for concurrent use.
 type Remote struct {
 	system    *actor.System
 	config    Config
@@ -49,22 +49,22 @@ type Remote struct {
 	address   string // set by Start
 	activator *actor.PID
 
-	ctx     context.Context //nolint:containedctx // of all goroutines, which Stop ends
+	ctx     context.Context //nolint:containedctx // governs all goroutines; canceled by Stop
 	end     context.CancelFunc
 	running sync.WaitGroup
 
 	mu      sync.Mutex
-	peers   map[string]*peer      // guarded by mu, by address
-	accepts map[net.Conn]struct{} // guarded by mu: connections that others have opened
+	peers   map[string]*peer      // keyed by address; guarded by mu
+	accepts map[net.Conn]struct{} // incoming connections; guarded by mu
 }
 
-// The defaults of a Config.
+// Defaults for Config.
 const (
 	heartbeat = 100 * time.Millisecond
 	deadAfter = time.Second
 )
 
-// New returns a Remote for system, which Start connects.
+// New returns a Remote for system. Call [Remote.Start] to connect it.
 func New(system *actor.System, config *Config) *Remote {
 	r := &Remote{system: system, config: *config, peers: map[string]*peer{}, accepts: map[net.Conn]struct{}{}}
 	if r.config.Network == nil {
@@ -76,8 +76,8 @@ func New(system *actor.System, config *Config) *Remote {
 	return r
 }
 
-// Start listens, and gives the system its address. It is called once. ctx bounds the start
-// and nothing after it.
+// Start starts listening and gives the system its address. It must be called only once.
+// The context applies only to starting.
 func (r *Remote) Start(ctx context.Context) error {
 	if err := Ready(); err != nil {
 		return err
@@ -103,14 +103,14 @@ func (r *Remote) Start(ctx context.Context) error {
 	return nil
 }
 
-// Address is where other nodes reach this one.
+// Address returns the address at which other nodes reach this one.
 func (r *Remote) Address() string { return r.address }
 
-// Stop closes every connection, and waits until all that was started has ended, or ctx has.
-// What is under way is lost.
+// Stop closes every connection and waits until all goroutines have exited or ctx is done.
+// Messages in flight are lost.
 func (r *Remote) Stop(ctx context.Context) error {
 	if r.ctx == nil {
-		return nil // it was not started
+		return nil // never started
 	}
 	r.mu.Lock()
 	r.end()
@@ -120,7 +120,7 @@ func (r *Remote) Stop(ctx context.Context) error {
 	r.mu.Unlock()
 	r.system.Stop(r.activator)
 	ended := make(chan struct{})
-	go func() { // ends when all others have
+	go func() { // exits after all the others
 		r.running.Wait()
 		close(ended)
 	}()
@@ -128,11 +128,12 @@ func (r *Remote) Stop(ctx context.Context) error {
 	case <-ended:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("processes: not all has ended: %w", ctx.Err())
+		return fmt.Errorf("processes: waiting for goroutines to exit: %w", ctx.Err())
 	}
 }
 
-// start runs f on a goroutine that Stop waits for, unless that was called.
+// start runs f in a goroutine that Stop waits for. It fails if Stop has already been
+// called.
 func (r *Remote) start(f func()) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,13 +144,13 @@ func (r *Remote) start(f func()) error {
 	return nil
 }
 
-// Spawn starts an actor on another node, or on this one, and returns its PID. It asks until
-// there is an answer or ctx ends, and starts one actor.
+// Spawn starts an actor on any node, including this one, and returns its PID. It retries
+// until it gets a reply or ctx is done, and starts at most one actor.
 func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 	reply, err := r.Do(ctx, actor.NewPID(i.Address, activatorName), remotespawn.Request{Kind: i.Kind, Name: i.Name})
 	pid, ok := reply.(*actor.PID)
 	if err == nil && !ok {
-		err = fmt.Errorf("%T is no PID", reply)
+		err = fmt.Errorf("reply has type %T, want a PID", reply)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("processes: spawn %q at %s: %w", i.Kind, i.Address, err)
@@ -157,7 +158,7 @@ func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 	return pid, nil
 }
 
-// activatorName is the id of the actor that starts others for other nodes.
+// activatorName is the ID of the actor that handles spawn requests from other nodes.
 const activatorName = "remote"
 
 func (r *Remote) activatorProps() *actor.Props {

@@ -47,5 +47,5 @@ func Ready() error {
 	return nil
 }
 
-// errProbe says that nothing is sent.
-var errProbe = errors.New("processes: a probe")
+// errProbe is returned by the fake send functions in Ready.
+var errProbe = errors.New("processes: readiness probe")

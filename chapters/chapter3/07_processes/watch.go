@@ -6,23 +6,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Messages from node to node.
+// Control messages between nodes.
 type (
-	// watch is that an actor wants to know of the end of one on another node.
+	// watch records that a local actor is watching an actor on another node.
 	watch struct{ Watcher, Who string }
-	// watching comes with each beat, so a watch that is lost is there again soon. To watch
-	// twice is to watch once.
+	// watching is the heartbeat. It repeats all current watches, so a lost one is soon
+	// restored. This is safe because watching is idempotent.
 	watching struct{ Watches []watch }
-	// ended says that a watched actor has. If it is lost, the next beat asks again.
+	// ended reports that a watched actor has stopped. If it is lost, the next heartbeat
+	// triggers it again.
 	ended struct {
 		Watch  watch
 		Reason string
 	}
-	// stop ends an actor.
+	// stop stops an actor.
 	stop struct{ Who string }
 )
 
-// DeliverSystem sends what is no message. It implements actor.Transport.
+// DeliverSystem sends a system message, such as a watch or a stop. It implements
+// actor.Transport.
 func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 	p, err := r.peer(to.Address)
 	if err != nil {
@@ -32,7 +34,7 @@ func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 	case *actor.Watch:
 		w := watch{r.system.Publish(m.Watcher), to.ID}
 		if !r.enter(p, w) {
-			r.terminated(p, w, actor.ErrNotDelivered) // the node was given up just now
+			r.terminated(p, w, actor.ErrNotDelivered) // the peer was just removed
 			return
 		}
 		r.tell(p, watching{[]watch{w}})
@@ -49,14 +51,14 @@ func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 	}
 }
 
-// tell sends a message to the node itself, if that is possible.
+// tell sends a control message to the peer, on a best-effort basis.
 func (r *Remote) tell(p *peer, message any) {
 	if data, err := r.types.Encode(message); err == nil {
 		_ = r.post(p, letter{From: r.address, Message: data})
 	}
 }
 
-// control does what another node has told this one.
+// control handles a control message from a peer.
 func (r *Remote) control(p *peer, message any) {
 	switch m := message.(type) {
 	case watching:
@@ -76,12 +78,12 @@ func (r *Remote) control(p *peer, message any) {
 	}
 }
 
-// terminated tells a watcher here.
+// terminated notifies a local watcher.
 func (r *Remote) terminated(p *peer, w watch, reason error) {
 	r.system.ReceiveSystem(w.Watcher, &actor.Terminated{Who: actor.NewPID(p.address, w.Who), Reason: reason})
 }
 
-// enter remembers a watch as long as the node is heard of; false if it is not any more.
+// enter records a watch. It returns false if the peer has already been removed.
 func (r *Remote) enter(p *peer, w watch) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -92,7 +94,7 @@ func (r *Remote) enter(p *peer, w watch) bool {
 	return true
 }
 
-// leave forgets a watch, and reports whether there was one.
+// leave removes a watch and reports whether it existed.
 func (r *Remote) leave(p *peer, w watch) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// tally is a connection on which everything has arrived. It counts how often it is read.
+// tally is a connection whose data has already arrived. It counts calls to Read.
 type tally struct {
 	bytes.Buffer
 	reads int
@@ -23,27 +23,29 @@ func (c *tally) Read(p []byte) (int, error) {
 }
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "A hundred frames of 100 bytes arrive, and a hundred of 64 KiB. Each call of Read is one of the system, about a microsecond.",
+	price.Tag(t, "Read 100 frames of 100 bytes and 100 frames of 64 KiB. On a real connection, each read is a system "+
+		"call that takes about a microsecond.",
 		func(_ *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			return []price.Cost{reads(s, "100 bytes", 100), reads(s, "64 KiB", 64<<10)}
 		})
 }
 
-// reads counts how often a hundred frames of that size have the connection read.
+// reads counts the reads needed for a hundred frames of the given size.
 func reads(s *story.Story, size string, payload int) price.Cost {
 	const number, each = 100, 2
 	c := new(tally)
 	for range number {
-		s.Need(frames.Write(c, make([]byte, payload)), story.Failure{Happened: "A frame could not be written."})
+		s.Need(frames.Write(c, make([]byte, payload)), story.Failure{Happened: "Write failed."})
 		_, err := frames.Read(c)
-		s.Need(err, story.Failure{Happened: "A frame could not be read."})
+		s.Need(err, story.Failure{Happened: "Read failed."})
 	}
 	cost := price.Cost{
-		What: "calls of Read, frames of " + size, Is: int64(c.reads), Least: number * each,
-		Why: "The head says how long the payload is, and no byte after the frame may be taken: one call for each of the two.",
+		What: "reads for frames of " + size, Is: int64(c.reads), Least: number * each,
+		Why: "Without reading past the frame, you need one read for the header and one for the payload.",
 	}
 	if more := c.reads/number - 1; more > 1 {
-		cost.Source = fmt.Sprintf("Each payload came in %d pieces, into a buffer that grew with it. The head has said how long it is: there could be room for all at once.", more)
+		cost.Source = fmt.Sprintf("Each payload was read in %d pieces, into a growing buffer. The header gives the "+
+			"length, so you could allocate the whole buffer up front.", more)
 	}
 	return cost
 }

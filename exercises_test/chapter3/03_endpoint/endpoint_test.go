@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// all are the names of messages.
+// all returns the names of the messages numbered first through last.
 func all(first, last int) []string {
 	var names []string
 	for n := first; n <= last; n++ {
@@ -26,7 +26,7 @@ func all(first, last int) []string {
 }
 
 func TestRun_OneConnection(t *testing.T) {
-	story.Bubble(t, "All messages for a node go over one connection, in the order in which they were posted.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Messages are sent in order over a single connection.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		for n := range 3 {
 			w.post(5*n+1, 5*n+5)
@@ -34,20 +34,20 @@ func TestRun_OneConnection(t *testing.T) {
 		}
 		got := w.after(0)
 		if !slices.Equal(got.got, all(1, 15)) {
-			s.Fatal(story.Failure{Happened: "Fifteen messages were posted, and the network was well.", Got: got.got, Want: all(1, 15), Lesson: "Who sends \"open\" and then \"pay in\" means it in that order.", Read: "one-after-another"})
+			s.Fatal(story.Failure{Happened: "Fifteen messages were posted over a healthy network.", Got: got.got, Want: all(1, 15), Lesson: "A sender of \"open\" and then \"deposit\" relies on that order.", Read: "ordering"})
 		}
 		if got.dials != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "a-connection-for-each-message",
 				Happened:      "Fifteen messages were sent.", Got: fmt.Sprint(got.dials, " connections"), Want: 1,
-				Lesson: "Two connections are two ways, and what went first may arrive last. What else does a connection cost each time?", Read: "one-connection",
+				Lesson: "Messages on different connections can overtake each other, and each new connection costs a handshake. Reuse the connection.", Read: "reusing-the-connection",
 			})
 		}
 	})
 }
 
 func TestPost_TheQueueIsBounded(t *testing.T) {
-	story.Bubble(t, "While a node is away, a bounded number of messages waits for it, and nobody who posts does.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "While the node is down, the queue is bounded and Post never blocks.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
 		testkit.Advance(travel)
@@ -65,47 +65,47 @@ func TestPost_TheQueueIsBounded(t *testing.T) {
 		default:
 			s.Fatal(story.Failure{
 				Misconception: "waits-for-room",
-				Happened:      fmt.Sprintf("The other node is away. %d messages wait, and whoever posts one more stands still.", queue),
-				Lesson:        "He is an actor of this node, and has other messages to handle. What has he to do with a node that is away?", Read: "the-queue",
+				Happened:      fmt.Sprintf("The node is down and %d messages are queued. The next call to Post blocked.", queue),
+				Lesson:        "The caller is a local actor with other messages to handle. An unreachable node must not block it.", Read: "backpressure",
 			})
 		}
-		s.Note("", "%d more messages are posted; then: %v", taken, refused)
+		s.Note("", "%d more messages are posted, then: %v", taken, refused)
 		if !errors.Is(refused, endpoint.ErrFull) || taken > queue+1 {
 			s.Fatal(story.Failure{
 				Misconception: "an-endless-queue",
-				Happened:      "The other node is away, and everybody goes on sending to it.", Got: fmt.Sprintf("%d more messages were taken, then: %v", taken, refused), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
-				Lesson: "It is away for an hour. How much memory has this node?", Read: "the-queue",
+				Happened:      "The node is down, and senders keep posting messages for it.", Got: fmt.Sprintf("%d more messages accepted, then: %v", taken, refused), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
+				Lesson: "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.", Read: "backpressure",
 			})
 		}
 	})
 }
 
 func TestRun_InOrderOnceItIsBack(t *testing.T) {
-	story.Bubble(t, "What waited for a node arrives in order once the node is there.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Queued messages arrive in order once the node is reachable.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 5)
 		testkit.Advance(3 * pause)
 		w.set(true)
-		s.Note("node", "is there")
+		s.Note("node", "comes up")
 		if got := w.after(patience); !slices.Equal(got.got, all(1, 5)) {
 			s.Fatal(story.Failure{
 				Misconception: "reorders-when-it-reconnects",
-				Happened:      "Five messages were posted while the other node was away. Then it came.", Got: got.got, Want: all(1, 5),
-				Lesson: "A message was taken out of the queue, and could not be sent. Where is its place?", Read: "one-after-another",
+				Happened:      "Five messages were posted while the node was down, and then it came up.", Got: got.got, Want: all(1, 5),
+				Lesson: "If you dequeue a message and can't connect, hold on to it. Putting it back moves it to the end of the queue.", Read: "ordering",
 			})
 		}
 	})
 }
 
 func TestRun_WhatMayHaveArrived(t *testing.T) {
-	story.Bubble(t, "A message whose sending has failed is not sent again: it may have arrived.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A message is not resent after Send fails, because it may have arrived.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.breaks = 3
 		w.post(1, 5)
 		if got := w.after(patience); !slices.Equal(got.got, all(1, 5)) {
-			f := story.Failure{Happened: "The third message arrived, and then the connection broke.", Got: got.got, Want: all(1, 5), Lesson: "The others still wait to be sent.", Read: "after-a-break"}
+			f := story.Failure{Happened: "The third message arrived, and then the connection broke.", Got: got.got, Want: all(1, 5), Lesson: "The remaining messages must still be sent.", Read: "reconnecting"}
 			if len(got.got) > 0 && slices.Index(got.got, "3") != lastIndex(got.got, "3") {
-				f.Misconception, f.Lesson = "sends-it-again", "Send has failed. What does that say about the message? If it was \"pay 100\", what has happened?"
+				f.Misconception, f.Lesson = "sends-it-again", "An error from Send doesn't mean that the message was lost. If you resend \"pay 100\", it may be paid twice."
 			}
 			s.Fatal(f)
 		}
@@ -122,7 +122,7 @@ func lastIndex(names []string, name string) int {
 }
 
 func TestRun_ABreakIsNoEnd(t *testing.T) {
-	story.Bubble(t, "A connection that breaks is made again, and nobody is told of an end.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The endpoint reconnects after a broken connection, without calling Ended.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.breaks = 1
 		w.post(1, 3)
@@ -130,18 +130,19 @@ func TestRun_ABreakIsNoEnd(t *testing.T) {
 		if len(got.ends) > 0 || len(got.got) != 3 {
 			s.Fatal(story.Failure{
 				Misconception: "every-break-is-an-end",
-				Happened:      "A connection broke, and the other node was there all the time.", Got: fmt.Sprintf("%d ends told, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no end",
-				Lesson: "Whoever hears of an end starts the actors of that node elsewhere. How often does a connection break, and how often a node?", Read: "the-end",
+				Happened:      "A connection broke, but the node stayed up.", Got: fmt.Sprintf("%d calls to Ended, %d of 3 messages sent", len(got.ends), len(got.got)), Want: "no call to Ended, 3 messages sent",
+				Lesson: "Ended tells watchers that the node is dead, so they may restart its actors elsewhere. " +
+					"Connections fail far more often than nodes do.", Read: "giving-up",
 			})
 		}
 		if got.open != 1 {
-			s.Fatal(story.Failure{Happened: "A connection broke, and another one was made.", Got: fmt.Sprint(got.open, " are open"), Want: 1, Lesson: "A broken connection is closed, too.", Read: "after-a-break"})
+			s.Fatal(story.Failure{Happened: "A connection broke, and the endpoint opened a new one.", Got: fmt.Sprint(got.open, " open connections"), Want: 1, Lesson: "Close a broken connection, or it leaks.", Read: "reconnecting"})
 		}
 	})
 }
 
 func TestRun_GivesUpOnce(t *testing.T) {
-	story.Bubble(t, "A node that cannot be reached for long is given up, and that is told once.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The endpoint gives up on an unreachable node and calls Ended once.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)
 		testkit.Advance(time.Hour)
@@ -149,59 +150,59 @@ func TestRun_GivesUpOnce(t *testing.T) {
 		s.Note("node", "is killed")
 		w.post(2, 5)
 		if early := w.after(patience / 2); len(early.ends) > 0 {
-			s.Fatal(story.Failure{Happened: "The other node was away for half of Patience, and was given up.", Got: patience / 2, Want: patience, Lesson: "It may be restarting. Since when has it been away?", Read: "the-end"})
+			s.Fatal(story.Failure{Happened: "The endpoint gave up after the node had been down for only half of Patience.", Got: patience / 2, Want: patience, Lesson: "The node may be restarting. Measure Patience from the start of the current outage.", Read: "giving-up"})
 		}
 		got := w.after(10 * patience)
 		switch {
 		case len(got.ends) == 0:
 			s.Fatal(story.Failure{
 				Misconception: "tries-for-ever",
-				Happened:      "The other node was killed eleven seconds ago, and will not come back.", Got: "nobody was told", Want: fmt.Sprintf("its end, after %v", patience),
-				Lesson: "Somebody watches an actor there, and waits for news. When does he get it?", Read: "the-end",
+				Happened:      "The node was killed eleven seconds ago and will not come back.", Got: "Ended was not called", Want: fmt.Sprintf("a call to Ended after %v", patience),
+				Lesson: "Actors that watch that node are waiting for a notification. If you retry forever, they never get it.", Read: "giving-up",
 			})
 		case len(got.ends) > 1:
-			s.Fatal(story.Failure{Happened: "The other node was killed once.", Got: fmt.Sprint(len(got.ends), " ends told"), Want: 1, Lesson: "For each end somebody starts a successor.", Read: "the-end"})
+			s.Fatal(story.Failure{Happened: "The node was killed once.", Got: fmt.Sprint(len(got.ends), " calls to Ended"), Want: 1, Lesson: "Each call may cause a watcher to start a replacement.", Read: "giving-up"})
 		case !errors.Is(got.ends[0], errRefused):
-			s.Fatal(story.Failure{Happened: "The other node could not be reached.", Got: got.ends[0], Want: errRefused, Lesson: "Dial has said why.", Read: "the-end"})
+			s.Fatal(story.Failure{Happened: "The endpoint gave up on an unreachable node.", Got: got.ends[0], Want: errRefused, Lesson: "Pass the error from Dial to Ended.", Read: "giving-up"})
 		}
 	})
 }
 
 func TestPost_AfterTheEnd(t *testing.T) {
-	story.Bubble(t, "After the end no message is taken, since nobody would send it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Post returns ErrEnded once the endpoint has stopped.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
-		for range 8 { // before the end and after it; there is room for them
+		for range 8 { // both before and after the endpoint gives up; the queue has room
 			<-time.After(patience / 4)
 			_ = w.Post([]byte("another"))
 		}
 		if err := s.Did("Post(2)", w.Post([]byte("2"))); !errors.Is(err, endpoint.ErrEnded) {
 			s.Fatal(story.Failure{
 				Misconception: "takes-what-nobody-sends",
-				Happened:      "The endpoint has ended, and was given one more message.", Got: err, Want: endpoint.ErrEnded,
-				Lesson: "Whoever posted it believes that it is under way. Who could tell him otherwise?", Read: "the-end",
+				Happened:      "A message was posted after the endpoint had stopped.", Got: err, Want: endpoint.ErrEnded,
+				Lesson: "Nothing will ever send this message, and Post is your only chance to tell the caller.", Read: "giving-up",
 			})
 		}
 	})
 }
 
 func TestRun_PausesBetweenTries(t *testing.T) {
-	story.Bubble(t, "A node that is away is asked now and then, and not all the time.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The endpoint backs off between attempts to connect.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
 		const most = int(patience/pause) + 2
 		if got := w.after(patience + pause); got.dials > most || got.dials < most/2 {
 			s.Fatal(story.Failure{
 				Misconception: "dials-without-a-pause",
-				Happened:      fmt.Sprintf("The other node was away for %v.", patience), Got: fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one each %v: some %d", pause, most-2),
-				Lesson: "It is starting again, and a hundred nodes knock at its door. What do they do between two knocks?", Read: "after-a-break",
+				Happened:      fmt.Sprintf("The node was down for %v.", patience), Got: fmt.Sprint(got.dials, " dials"), Want: fmt.Sprintf("one every %v, about %d in total", pause, most-2),
+				Lesson: "A restarting node would be overwhelmed by a hundred peers dialing in a tight loop. Wait for Pause after each failed attempt.", Read: "reconnecting",
 			})
 		}
 	})
 }
 
 func TestRun_TheEndIsToldWhenItIs(t *testing.T) {
-	s := story.Begin(t, "Who is told of the end can rely on it: no message is taken any more.")
+	s := story.Begin(t, "By the time Ended is called, Post already returns ErrEnded.")
 	var e *endpoint.Endpoint
 	var late error
 	e = endpoint.New(endpoint.Config{
@@ -209,28 +210,28 @@ func TestRun_TheEndIsToldWhenItIs(t *testing.T) {
 		Queue: 10, Pause: time.Hour, Patience: time.Hour,
 		Ended: func(error) { late = e.Post([]byte("2")) },
 	})
-	s.Need(s.Did("Post(1)", e.Post([]byte("1"))), story.Failure{Happened: "A new endpoint refused a message.", Lesson: "There is room.", Read: "the-queue"})
+	s.Need(s.Did("Post(1)", e.Post([]byte("1"))), story.Failure{Happened: "A new endpoint rejected a message.", Lesson: "The queue has room.", Read: "backpressure"})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.Returns(func() { e.Run(ctx) }, story.Failure{
 		Misconception: "tells-it-under-its-lock",
-		Happened:      "ctx had ended. Whoever was told of the end called Post, and Run does not return.",
-		Lesson:        "Ended is somebody else's code, which may call you. Which lock do you hold at that moment?", Read: "the-end",
+		Happened:      "The Ended callback called Post, and Run never returned.",
+		Lesson:        "Ended may call back into the endpoint. If you hold your lock while you call it, that is a deadlock.", Read: "giving-up",
 	})
 	s.Note("", "Ended calls Post(2): %v", late)
 	if !errors.Is(late, endpoint.ErrEnded) {
 		s.Fatal(story.Failure{
 			Misconception: "tells-it-too-early",
-			Happened:      "Whoever was told of the end called Post at once.", Got: late, Want: endpoint.ErrEnded,
-			Lesson: "He was told that it has ended. First let it be so.", Read: "the-end",
+			Happened:      "The Ended callback called Post.", Got: late, Want: endpoint.ErrEnded,
+			Lesson: "Mark the endpoint as stopped before you call Ended.", Read: "giving-up",
 		})
 	}
 }
 
 func TestRun_EndsWithItsContext(t *testing.T) {
-	story.Bubble(t, "When this node stops, the endpoint closes its connection, and tells its end once.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "When ctx is canceled, the endpoint closes its connection and calls Ended once.", func(t *testing.T, s *story.Story) {
 		for _, up := range []bool{true, false} {
-			s.Note("node", "is there: %v", up)
+			s.Note("node", "is up: %v", up)
 			w := newWorld(t, s, up)
 			w.post(1, 1)
 			testkit.Advance(pause / 2)
@@ -240,12 +241,12 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 			select {
 			case <-w.over:
 			default:
-				s.Fatal(story.Failure{Happened: "ctx has ended, and Run goes on.", Got: "Run", Want: "its return", Lesson: "Whatever takes time in there has to look at ctx.", Read: "the-end"})
+				s.Fatal(story.Failure{Happened: "ctx was canceled, but Run did not return.", Got: "still running", Want: "returned", Lesson: "Every wait must also select on ctx.Done().", Read: "giving-up"})
 			}
 			if got.open != 0 || len(got.ends) != 1 || !errors.Is(got.ends[0], context.Canceled) {
 				s.Fatal(story.Failure{
-					Happened: "ctx ended, and Run returned.", Got: fmt.Sprintf("%d connections open, ends told: %v", got.open, got.ends), Want: "none, and one end, by ctx",
-					Lesson: "The other node keeps a connection that nobody closes.", Read: "the-end",
+					Happened: "Run returned after ctx was canceled.", Got: fmt.Sprintf("%d open connections, calls to Ended: %v", got.open, got.ends), Want: "no open connections, one call to Ended with ctx.Err()",
+					Lesson: "Close the connection, or it leaks on both nodes. Then call Ended with the reason.", Read: "giving-up",
 				})
 			}
 		}
@@ -253,11 +254,11 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 }
 
 func TestRun_WhateverBreaks(t *testing.T) {
-	story.Seeds(t, 50, "Whatever breaks, nothing arrives twice or out of order, and only what was under way is lost.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 50, "Under random outages, nothing is duplicated or reordered, and only messages in flight are lost.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s, true)
 		last, breaks := 0, 0
 		for range 10 {
-			if rng.IntN(2) == 0 { // away for a while, but not for long
+			if rng.IntN(2) == 0 { // an outage shorter than Patience
 				breaks++
 				w.set(false)
 				testkit.Advance(time.Duration(1+rng.IntN(int(patience/2/time.Millisecond))) * time.Millisecond)
@@ -274,19 +275,19 @@ func TestRun_WhateverBreaks(t *testing.T) {
 		for _, name := range got.got {
 			n, _ := strconv.Atoi(name)
 			if n <= next {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("%d was posted after %d, or once.", next, n), Got: strings.Join(got.got, " "), Want: "each once, in order", Lesson: "When a connection breaks: what has been sent, and what is next?", Read: "one-after-another"})
+				s.Fatal(story.Failure{Happened: fmt.Sprintf("Message %d was followed by message %d.", next, n), Got: strings.Join(got.got, " "), Want: "each message at most once, in order", Lesson: "After a connection breaks, continue with the next message in the queue.", Read: "ordering"})
 			}
 			next = n
 		}
 		if lost := last - len(got.got); lost > breaks {
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("The other node went away %d times.", breaks), Got: fmt.Sprint(lost, " messages lost"), Want: "one each time at most", Lesson: "What had not been sent yet is still to be sent.", Read: "after-a-break"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("The node went down %d times.", breaks), Got: fmt.Sprint(lost, " messages lost"), Want: "at most one per outage", Lesson: "Only the message whose Send failed may be lost. All others must still be sent.", Read: "reconnecting"})
 		}
 	})
 }
 
-// What is not guaranteed: that all that was taken arrives.
+// An accepted message may never arrive.
 func TestLedger_WhatWasUnderWay(t *testing.T) {
-	story.Seeds(t, 10, "A message that is under way when the other node goes is lost, and nobody is told.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A message that is in flight when the node goes down is lost silently.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)
 		testkit.Advance(patience)
@@ -296,6 +297,6 @@ func TestLedger_WhatWasUnderWay(t *testing.T) {
 		testkit.Advance(pause)
 		w.set(true)
 		got := w.after(patience)
-		s.Note("", "%d messages were taken, and %d have arrived", last, len(got.got))
+		s.Note("", "%d messages were accepted, and %d arrived", last, len(got.got))
 	})
 }

@@ -18,7 +18,7 @@ const (
 	queue    = 10
 	pause    = 50 * time.Millisecond
 	patience = time.Second
-	travel   = time.Millisecond // of a message, and of a dial
+	travel   = time.Millisecond // the latency of a send or a dial
 )
 
 var (
@@ -26,7 +26,7 @@ var (
 	errBroken  = errors.New("broken pipe")
 )
 
-// world is an endpoint, and the node that it sends to.
+// world is an endpoint together with a fake remote node.
 type world struct {
 	*endpoint.Endpoint
 	s    *story.Story
@@ -37,23 +37,23 @@ type world struct {
 	up     bool
 	got    []string
 	dials  int
-	open   int // connections
-	breaks int // messages until the connection breaks, at one that arrives; 0: never
+	open   int // open connections
+	breaks int // the connection breaks just after delivering this many more messages; 0 means never
 	ends   []error
 }
 
-// newWorld runs an endpoint whose other node is up or down. It ends with the test.
+// newWorld runs an endpoint until the test ends. The remote node starts out up or down.
 func newWorld(t *testing.T, s *story.Story, up bool) *world {
 	w := &world{s: s, up: up, over: make(chan struct{})}
 	w.Endpoint = endpoint.New(endpoint.Config{Dial: w.dial, Queue: queue, Pause: pause, Patience: patience, Ended: w.ended})
-	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // that would end before the Cleanup
+	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // t.Context is canceled before the cleanup runs
 	w.stop = stop
 	go func() {
 		defer close(w.over)
 		w.Run(ctx)
 	}()
 	t.Cleanup(func() {
-		w.set(true) // whoever waits for room gets it
+		w.set(true) // unblocks any Post that is waiting for room
 		testkit.Advance(time.Minute)
 		stop()
 		<-w.over
@@ -62,13 +62,13 @@ func newWorld(t *testing.T, s *story.Story, up bool) *world {
 }
 
 func (w *world) ended(reason error) {
-	w.s.Note("endpoint", "tells that it has ended: %v", reason)
+	w.s.Note("endpoint", "calls Ended: %v", reason)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ends = append(w.ends, reason)
 }
 
-// set starts or ends the other node. Its end breaks the connection.
+// set brings the remote node up or down. Taking it down breaks the connection.
 func (w *world) set(up bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -92,7 +92,8 @@ func (w *world) dial(ctx context.Context) (endpoint.Connection, error) {
 	return &connection{world: w}, nil
 }
 
-// connection is one to the other node. Only the endpoint's goroutine uses it.
+// connection is a fake connection to the remote node. Only the endpoint's goroutine uses
+// it.
 type connection struct {
 	world          *world
 	broken, closed bool
@@ -108,7 +109,7 @@ func (c *connection) Send(message []byte) error {
 		return errBroken
 	}
 	w.got = append(w.got, string(message))
-	w.s.Note("node", "gets %s", message)
+	w.s.Note("node", "receives %s", message)
 	if w.breaks--; w.breaks == 0 {
 		c.broken = true
 		w.s.Note("node", "the connection breaks")
@@ -127,25 +128,26 @@ func (c *connection) Close() error {
 	return nil
 }
 
-// post posts messages, named by numbers, all of which have to be taken.
+// post posts the messages numbered first through last, and fails the test if any is
+// rejected.
 func (w *world) post(first, last int) {
 	for n := first; n <= last; n++ {
 		err := w.Post([]byte(strconv.Itoa(n)))
 		if err != nil {
 			w.s.Note("endpoint", "Post(%d): %v", n, err)
 		}
-		w.s.Need(err, story.Failure{Happened: "There was room for a message, and it was not taken.", Lesson: "Whether the other node is there does not matter to Post.", Read: "the-queue"})
+		w.s.Need(err, story.Failure{Happened: "Post rejected a message, although the queue has room.", Lesson: "Post must queue the message whether or not the node is reachable.", Read: "backpressure"})
 	}
 }
 
-// state is what has happened until now.
+// state is a snapshot of what the world has recorded.
 type state struct {
 	got         []string
 	dials, open int
 	ends        []error
 }
 
-// after lets time pass.
+// after advances the clock by d and returns the resulting state.
 func (w *world) after(d time.Duration) state {
 	testkit.Advance(d)
 	w.mu.Lock()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "Somebody asks a thousand questions, one after another, and each is answered at once.",
+	price.Tag(t, "Send 1,000 requests in sequence, each of which gets an immediate reply.",
 		func(t *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			var table *remoteask.Table
 			table = remoteask.New(func(number uint64, message any) error {
@@ -26,7 +26,7 @@ func TestPrice(t *testing.T) {
 					failed = err
 				}
 			})
-			s.Need(failed, story.Failure{Happened: "A question was answered at once, and Ask failed."})
-			return []price.Cost{price.Allocated("allocations for a question", each, "Whoever has his answer can leave what he waited with to the next one.")}
+			s.Need(failed, story.Failure{Happened: "Ask failed, although the reply arrived immediately."})
+			return []price.Cost{price.Allocated("allocations per request", each, "A request can reuse the channel and table entry of one that has completed.")}
 		})
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func TestAsk_EachGetsHisAnswer(t *testing.T) {
-	story.Seeds(t, 5, "Of many who ask at the same time each gets the answer to his question, in whichever order they come.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 5, "Concurrent callers each receive their own reply, in whatever order the replies arrive.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		const many = 20
 		waits := make([]<-chan answer, many)
@@ -29,8 +29,8 @@ func TestAsk_EachGetsHisAnswer(t *testing.T) {
 		for n, answered := range waits {
 			if got, ok := w.hears("", answered); !ok || got.err != nil || got.reply != fmt.Sprint("answer ", n) {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("%d questions were asked, and all of them answered.", many), Got: fmt.Sprintf("to question %d: %v", n, got), Want: fmt.Sprint("answer ", n),
-					Lesson: "By what does an answer from another node find the one who asked?", Read: "numbers",
+					Happened: fmt.Sprintf("%d requests were sent, and the replies arrived in random order.", many), Got: fmt.Sprintf("for question %d: %v", n, got), Want: fmt.Sprint("answer ", n),
+					Lesson: "Use the request number to match each reply to its caller.", Read: "request-numbers",
 				})
 			}
 		}
@@ -38,76 +38,77 @@ func TestAsk_EachGetsHisAnswer(t *testing.T) {
 }
 
 func TestReply_NothingIsAnAnswer(t *testing.T) {
-	story.Bubble(t, "An answer may be nil.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A reply may be nil.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		answered := w.asks("Ann", "what do I owe?")
 		number, _ := w.number("what do I owe?")
-		s.Note("node", "answers nil")
+		s.Note("node", "replies nil")
 		w.Reply(number, nil)
 		if got, ok := w.hears("Ann", answered); !ok || got != (answer{}) {
 			s.Fatal(story.Failure{
 				Misconception: "nil-is-no-answer",
-				Happened:      "The answer to a question was nil.", Got: map[bool]any{true: got, false: "nothing: she waits"}[ok], Want: "nil, and no error",
-				Lesson: "An answer is whatever the actor has said. That there is none has to be told in another way.", Read: "the-way-back",
+				Happened:      "The reply to a request was nil.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "a nil reply and no error",
+				Lesson: "nil is a valid reply, so don't use it to mean that there was none.", Read: "delivering-replies",
 			})
 		}
 	})
 }
 
-// A bank on another node pays, and its answer is lost.
+// A bank on another node makes a payment, but its reply is lost.
 func TestAsk_ATimeOutIsNotANo(t *testing.T) {
-	story.Bubble(t, "Whoever gets no answer is told that nobody knows what became of his question.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request that times out returns ErrUnknownOutcome.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		paid := 0
 		var got answer
-		for tries := 0; tries == 0 || tries < 3 && errors.Is(got.err, actor.ErrNotDelivered); tries++ { // which says that it is safe to try again
+		// ErrNotDelivered means that a retry is safe
+		for tries := 0; tries == 0 || tries < 3 && errors.Is(got.err, actor.ErrNotDelivered); tries++ {
 			answered := w.asks("Ann", "pay 10 to Bob")
 			paid += 10
-			s.Note("node", "has paid %d, and its answer is lost", paid)
+			s.Note("node", "has paid %d in total; the reply is lost", paid)
 			testkit.Advance(patience)
 			got, _ = w.hears("Ann", answered)
 		}
 		if paid > 10 {
 			s.Fatal(story.Failure{
 				Misconception: "a-time-out-is-a-no",
-				Happened:      "Ann's node was told that the payment was not delivered. So it tried again.", Got: fmt.Sprint("Bob has ", paid), Want: 10,
-				Lesson: "There was no answer. Which of the two messages was lost, the question or the answer?", Read: "what-nobody-knows",
+				Happened:      "Ask returned ErrNotDelivered after a timeout, so Ann's node retried the payment.", Got: fmt.Sprint("Bob received ", paid), Want: 10,
+				Lesson: "After a timeout, you can't tell whether the request or the reply was lost.", Read: "unknown-outcomes",
 			})
 		}
 		if !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, context.DeadlineExceeded) {
-			s.Fatal(story.Failure{Happened: "There was no answer in time.", Got: got, Want: "actor.ErrUnknownOutcome, and ctx.Err()", Lesson: "The caller wants to know two things: why he waits no more, and what became of his question.", Read: "what-nobody-knows"})
+			s.Fatal(story.Failure{Happened: "No reply arrived before the deadline.", Got: got, Want: "an error that wraps actor.ErrUnknownOutcome and ctx.Err()", Lesson: "The caller needs to know both why the wait ended and whether the request may have been executed.", Read: "unknown-outcomes"})
 		}
 	})
 }
 
 func TestAsk_LeavesNothingBehind(t *testing.T) {
-	story.Bubble(t, "A question without an answer is forgotten when nobody waits for it any more.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request is removed from the table when its caller stops waiting.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		const many = 100
 		for n := range many {
 			w.asks("", fmt.Sprint("question ", n))
 		}
 		if got := w.Waiting(); got != many {
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d questions wait for an answer.", many), Got: got, Want: many, Lesson: "Waiting counts them.", Read: "cleaning-up"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d requests are waiting for a reply.", many), Got: got, Want: many, Lesson: "Waiting must return the number of pending requests.", Read: "cleaning-up"})
 		}
 		testkit.Advance(2 * patience)
 		if got := w.Waiting(); got != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "leaks-the-table",
-				Happened:      fmt.Sprintf("%d questions got no answer, and whoever asked has gone.", many), Got: fmt.Sprint(got, " are in the table"), Want: 0,
-				Lesson: "The answer would remove them. When does it come?", Read: "cleaning-up",
+				Happened:      fmt.Sprintf("%d requests timed out without a reply.", many), Got: fmt.Sprint(got, " entries in the table"), Want: 0,
+				Lesson: "If only Reply removes entries, every request that gets no reply is a memory leak.", Read: "cleaning-up",
 			})
 		}
 		answered := w.asks("", "one more")
 		w.replies("one more", "yes")
 		if got, _ := w.hears("", answered); got.reply != "yes" || w.Waiting() != 0 {
-			s.Fatal(story.Failure{Happened: "A question was answered.", Got: fmt.Sprintf("%v; %d wait", got, w.Waiting()), Want: "yes; 0 wait", Lesson: "Who has his answer waits no more.", Read: "cleaning-up"})
+			s.Fatal(story.Failure{Happened: "A request received its reply.", Got: fmt.Sprintf("%v; %d pending", got, w.Waiting()), Want: "yes; 0 pending", Lesson: "Remove a request from the table once it has its reply.", Read: "cleaning-up"})
 		}
 	})
 }
 
-// desk sends nothing: it hands the test the numbers of questions. It is for tests outside of
-// bubbles, since an answer that nobody takes might wait for ever.
+// desk is a Table that passes request numbers to the test instead of sending anything. It
+// is for tests outside a bubble, in which a faulty Reply might block forever.
 type desk struct {
 	*remoteask.Table
 	s       *story.Story
@@ -120,9 +121,10 @@ func newDesk(s *story.Story) *desk {
 	return d
 }
 
-// asks has somebody ask, and returns the number that left.
+// asks calls Ask in a new goroutine. It returns the request's number and a channel that
+// will receive Ask's results.
 func (d *desk) asks(ctx context.Context, message string) (number uint64, answered <-chan answer) {
-	d.s.Note("", "somebody asks: %s", message)
+	d.s.Note("", "a caller asks: %s", message)
 	ended := make(chan answer, 1)
 	go func() {
 		reply, err := d.Ask(ctx, message)
@@ -134,33 +136,33 @@ func (d *desk) asks(ctx context.Context, message string) (number uint64, answere
 		case number = <-d.numbers:
 		case early = <-ended:
 		}
-	}, story.Failure{Happened: "Somebody asked, and nothing was sent.", Lesson: "The question goes out by send.", Read: "the-way-there"})
-	d.s.Need(early.err, story.Failure{Happened: "Somebody asked, and nothing was sent.", Lesson: "His time is not over.", Read: "the-way-there"})
+	}, story.Failure{Happened: "Ask was called, but nothing was sent.", Lesson: "Ask must pass the request to send.", Read: "requests-that-were-not-sent"})
+	d.s.Need(early.err, story.Failure{Happened: "Ask was called, but nothing was sent.", Lesson: "ctx is not done, so Ask must send the request.", Read: "requests-that-were-not-sent"})
 	return number, ended
 }
 
-// asksInVain is asks of somebody who gives up.
+// asksInVain sends a request, cancels it, and returns its number.
 func (d *desk) asksInVain(t *testing.T, message string) (number uint64) {
 	ctx, cancel := context.WithCancel(t.Context())
 	number, ended := d.asks(ctx, message)
 	cancel()
-	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx has ended, and Ask goes on waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "what-nobody-knows"})
-	d.s.Note("", "he gives up")
+	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx was canceled, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "unknown-outcomes"})
+	d.s.Note("", "the caller gives up")
 	return number
 }
 
-// replies brings an answer, which does not take long.
+// replies calls Reply and fails the test if it blocks.
 func (d *desk) replies(number uint64, reply string) {
-	d.s.Note("", "an answer comes: %s", reply)
+	d.s.Note("", "a reply arrives: %s", reply)
 	d.s.Returns(func() { d.Reply(number, reply) }, story.Failure{
 		Misconception: "the-network-waits",
-		Happened:      "Somebody asked, and gave up. The answer came, and Reply does not return.",
-		Lesson:        "Reply is called by whoever reads from the connection. Who reads the next message?", Read: "the-way-back",
+		Happened:      "A reply arrived after its caller had given up, and Reply blocked.",
+		Lesson:        "Reply runs on the goroutine that reads from the connection. If it blocks, no more messages are read.", Read: "delivering-replies",
 	})
 }
 
 func TestReply_ForSomebodyWhoHasGone(t *testing.T) {
-	s := story.Begin(t, "An answer that comes late is for nobody, and not for whoever asks next.")
+	s := story.Begin(t, "A late reply is dropped, not delivered to the next caller.")
 	d := newDesk(s)
 	ann := d.asksInVain(t, "Ann's balance?")
 	bob, answered := d.asks(t.Context(), "Bob's balance?")
@@ -169,14 +171,14 @@ func TestReply_ForSomebodyWhoHasGone(t *testing.T) {
 	if got := <-answered; got.reply != "5" {
 		s.Fatal(story.Failure{
 			Misconception: "reuses-ids",
-			Happened:      "Ann asked, and gave up. Bob asked. Then the answer to Ann came.", Got: fmt.Sprint("Bob hears ", got.reply), Want: 5,
-			Lesson: "Ann's number was free again. Is anything still under way that has it?", Read: "numbers",
+			Happened:      "Ann's request was canceled, and Bob sent a new one. Then the reply to Ann arrived.", Got: fmt.Sprint("Bob received ", got.reply), Want: 5,
+			Lesson: "Never reuse a request number. A reply with that number may still be in flight.", Read: "request-numbers",
 		})
 	}
 }
 
 func TestReply_DoesNotWait(t *testing.T) {
-	s := story.Begin(t, "Whoever brings an answer goes on at once, also if it comes late or more than once.")
+	s := story.Begin(t, "Reply never blocks, even for a late or duplicate reply.")
 	d := newDesk(s)
 	number := d.asksInVain(t, "is there tea?")
 	for range 3 {
@@ -184,22 +186,22 @@ func TestReply_DoesNotWait(t *testing.T) {
 	}
 }
 
-// locked is a table that sends while it holds its lock.
+// locked is the failure for a table that holds its lock while it calls send.
 var locked = story.Failure{
 	Misconception: "sends-under-its-lock",
-	Happened:      "The other node answered before send had returned, and its answer waits for a lock.",
-	Lesson:        "Who holds that lock, and what does he wait for?", Read: "the-way-back",
+	Happened:      "The reply arrived before send returned, and Reply is blocked on a mutex.",
+	Lesson:        "Release the lock before you call send.", Read: "delivering-replies",
 }
 
 func TestAsk_TheAnswerIsFaster(t *testing.T) {
-	story.Bubble(t, "An answer that is there before send has returned is an answer.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A reply that arrives before send returns is not lost.", func(t *testing.T, s *story.Story) {
 		sending := make(chan struct{})
 		var table *remoteask.Table
 		table = remoteask.New(func(number uint64, _ any) error {
-			s.Note("table", "the question leaves")
+			s.Note("table", "the request is sent")
 			go func() {
 				table.Reply(number, "yes")
-				s.Note("node", "has answered")
+				s.Note("node", "has replied")
 			}()
 			<-sending
 			s.Note("table", "send returns")
@@ -221,31 +223,31 @@ func TestAsk_TheAnswerIsFaster(t *testing.T) {
 		if got := <-answered; got.reply != "yes" {
 			s.Need(got.err, story.Failure{
 				Misconception: "enters-after-it-sends",
-				Happened:      "The other node answered before send had returned.", Got: got, Want: "yes",
-				Lesson: "When the answer came, who was in the table?", Read: "the-way-back",
+				Happened:      "The reply arrived before send returned.", Got: got, Want: "yes",
+				Lesson: "Add the request to the table before you call send.", Read: "delivering-replies",
 			})
 		}
 	})
 }
 
 func TestAsk_WhatHasNotLeft(t *testing.T) {
-	story.Bubble(t, "Whoever asks a question that cannot be sent is told so at once, and may ask again.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request that can't be sent fails immediately with ErrNotDelivered.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.asks("Ann", "is there tea?")
-		full := errors.New("too many messages wait")
+		full := errors.New("queue full")
 		w.fail = full
 		got, ok := w.hears("Ann", w.begins("Ann", "is there milk?"))
 		if !ok || !errors.Is(got.err, actor.ErrNotDelivered) || errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, full) {
 			s.Fatal(story.Failure{
 				Misconception: "a-refusal-may-have-arrived",
-				Happened:      "The question could not be sent.", Got: got, Want: "actor.ErrNotDelivered, and the reason",
-				Lesson: "Whoever does not know what became of a payment has to call the bank. Does he have to here?", Read: "the-way-there",
+				Happened:      "send returned an error.", Got: got, Want: "an error that wraps actor.ErrNotDelivered and the error from send",
+				Lesson: "A request that was never sent can't have been executed. Tell the caller that it is safe to retry.", Read: "requests-that-were-not-sent",
 			})
 		}
 		if waiting := w.Waiting(); waiting != 1 {
 			s.Fatal(story.Failure{
-				Happened: "One question was sent, and waits for its answer. Another one could not be sent.", Got: fmt.Sprint(waiting, " in the table"), Want: 1,
-				Lesson: "No answer comes to a question that has not left. Who takes it out of the table?", Read: "cleaning-up",
+				Happened: "One request is waiting for its reply, and another could not be sent.", Got: fmt.Sprint(waiting, " in the table"), Want: 1,
+				Lesson: "A request that wasn't sent never gets a reply, so Ask must remove it from the table.", Read: "cleaning-up",
 			})
 		}
 		w.fail = nil
@@ -253,22 +255,23 @@ func TestAsk_WhatHasNotLeft(t *testing.T) {
 		cancel()
 		_, err := w.Ask(ctx, "is there sugar?")
 		if _, sent := w.number("is there sugar?"); sent || !errors.Is(err, actor.ErrNotDelivered) || !errors.Is(err, context.Canceled) {
-			s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, actor.ErrNotDelivered and ctx.Err()", Lesson: "Nobody would hear the answer.", Read: "the-way-there"})
+			s.Fatal(story.Failure{Happened: "ctx was already done when Ask was called.", Got: fmt.Sprintf("sent: %v, %v", sent, err), Want: "not sent, and an error that wraps actor.ErrNotDelivered and ctx.Err()", Lesson: "Don't send a request whose caller has already given up.", Read: "requests-that-were-not-sent"})
 		}
-		away := remoteask.New(func(uint64, any) error { return full }) // takes no note, whose lock would order those who ask
+		// no trace here, because its lock could hide a data race
+		away := remoteask.New(func(uint64, any) error { return full })
 		var all sync.WaitGroup
 		for range 50 {
 			all.Go(func() { _, _ = away.Ask(t.Context(), "is there milk?") })
 			all.Go(func() { _ = away.Waiting() })
 			all.Go(func() { away.Lost(full) })
-			all.Go(func() { away.Reply(1<<63, "yes") }) // nobody's number
+			all.Go(func() { away.Reply(1<<63, "yes") }) // an unknown number
 		}
 		all.Wait()
 	})
 }
 
 func TestLost_WhoWaitsIsTold(t *testing.T) {
-	story.Bubble(t, "When the other node is lost, all who wait for its answers are told at once.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "When the node is lost, every pending request fails immediately with ErrUnknownOutcome.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		ann, bob := w.asks("Ann", "is there tea?"), w.asks("Bob", "is there milk?")
 		killed := errors.New("node n2 is lost")
@@ -281,28 +284,28 @@ func TestLost_WhoWaitsIsTold(t *testing.T) {
 			if got, ok := w.hears(waits.who, waits.answered); !ok || !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, killed) {
 				s.Fatal(story.Failure{
 					Misconception: "nobody-tells-them",
-					Happened:      "Two had asked, and the node that was to answer was lost.", Got: map[bool]any{true: got, false: "nothing: he waits"}[ok], Want: "actor.ErrUnknownOutcome, and the reason",
-					Lesson: "He has a minute's time, and no answer will come. Who knows that?", Read: "a-lost-node",
+					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
+					Lesson: "No reply will ever arrive, so don't make the callers wait for their timeouts.", Read: "when-the-node-is-lost",
 				})
 			}
 		}
 		if waiting := w.Waiting(); waiting != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "told-and-still-there",
-				Happened:      "The node was lost, and both who had asked were told.", Got: fmt.Sprint(waiting, " in the table"), Want: 0,
-				Lesson: "If the node comes back and is lost again, who is told then?", Read: "cleaning-up",
+				Happened:      "The node was lost, and both pending requests failed.", Got: fmt.Sprint(waiting, " in the table"), Want: 0,
+				Lesson: "Remove the failed requests from the table, or the next call to Lost will find them again.", Read: "cleaning-up",
 			})
 		}
 		next := w.asks("Ann", "is there tea now?")
 		w.replies("is there tea now?", "yes")
 		if got, _ := w.hears("Ann", next); got.reply != "yes" {
-			s.Fatal(story.Failure{Happened: "The node was lost, and started again. Then somebody asked it.", Got: got, Want: "yes", Lesson: "A loss is about what had been asked.", Read: "a-lost-node"})
+			s.Fatal(story.Failure{Happened: "A request was sent after the lost node had come back.", Got: got, Want: "yes", Lesson: "Lost affects only the requests that are pending when it is called.", Read: "when-the-node-is-lost"})
 		}
 	})
 }
 
 func TestLost_AfterTheAnswer(t *testing.T) {
-	story.Bubble(t, "Whose answer was there before the node was lost has his answer.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A reply that arrived before the node was lost is still returned.", func(t *testing.T, s *story.Story) {
 		newWorld(t, s).asks("", "is there tea?")
 		const many = 50
 		numbers, sending := make(chan uint64, many), make(chan struct{})
@@ -322,7 +325,7 @@ func TestLost_AfterTheAnswer(t *testing.T) {
 				w.Reply(<-numbers, "yes")
 			}
 			w.Lost(errors.New("node n2 is lost"))
-			s.Note("node", "has answered all, and is killed")
+			s.Note("node", "replies to every request, then is killed")
 		}()
 		s.Settle(locked)
 		release()
@@ -331,24 +334,24 @@ func TestLost_AfterTheAnswer(t *testing.T) {
 			if got, ok := w.hears("", answered); !ok || got.reply != "yes" || got.err != nil {
 				s.Fatal(story.Failure{
 					Misconception: "the-loss-overtakes-the-answer",
-					Happened:      fmt.Sprintf("%d questions were answered, and then the node was lost, all before send returned.", many),
-					Got:           map[bool]any{true: got, false: "nothing: somebody waits"}[ok], Want: "yes, and no error",
-					Lesson: "Of two channels that are ready select takes any. What came first is known when it comes.", Read: "a-lost-node",
+					Happened:      fmt.Sprintf("%d replies arrived and then the node was lost, all before send returned.", many),
+					Got:           map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "yes, and no error",
+					Lesson: "When two channels are ready, select picks one at random. Decide each request's result when the first event happens.", Read: "when-the-node-is-lost",
 				})
 			}
 		}
 	})
 }
 
-// What is not guaranteed: that one finds out.
+// The caller cannot find out whether a request that timed out was executed.
 func TestLedger_NobodyKnows(t *testing.T) {
-	story.Seeds(t, 10, "Two who get the same error may have had different luck.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "The same timeout error can mean that the request was executed or that it wasn't.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		answered := w.asks("Ann", "pay 10 to Bob")
 		if rng.IntN(2) == 0 {
-			s.Note("node", "never got it")
+			s.Note("node", "never receives the request")
 		} else {
-			s.Note("node", "has paid; its answer is lost")
+			s.Note("node", "makes the payment; the reply is lost")
 		}
 		testkit.Advance(patience + time.Millisecond)
 		w.hears("Ann", answered)

@@ -12,18 +12,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience is how long whoever asks waits.
+// patience is the timeout of each request.
 const patience = time.Second
 
-// world is a table, and what left by it.
+// world is a Table that records the requests it sends.
 type world struct {
 	*remoteask.Table
 	t *testing.T
 	s *story.Story
 
 	mu   sync.Mutex
-	sent map[any]uint64 // numbers by message
-	fail error          // of send
+	sent map[any]uint64 // request numbers, keyed by message
+	fail error          // the error for send to return
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
@@ -40,7 +40,7 @@ func (w *world) send(number uint64, message any) error {
 		return w.fail
 	}
 	w.sent[message] = number
-	w.s.Note("table", "%v leaves", message)
+	w.s.Note("table", "sends %v", message)
 	return nil
 }
 
@@ -59,7 +59,8 @@ type answer struct {
 
 func (a answer) String() string { return fmt.Sprintf("%v, %v", a.reply, a.err) }
 
-// asks has somebody ask, and wants the question to leave. In a bubble only.
+// asks starts a request and fails the test unless it is sent. It must be called in a
+// bubble.
 func (w *world) asks(who, message string) <-chan answer {
 	answered := w.begins(who, message)
 	testkit.Advance(time.Microsecond)
@@ -68,14 +69,14 @@ func (w *world) asks(who, message string) <-chan answer {
 	}
 	select {
 	case a := <-answered:
-		w.s.Need(a.err, story.Failure{Happened: "Somebody asked, and nothing was sent.", Lesson: "His time is not over.", Read: "the-way-there"})
+		w.s.Need(a.err, story.Failure{Happened: "Ask was called, but nothing was sent.", Lesson: "ctx is not done, so Ask must send the request.", Read: "requests-that-were-not-sent"})
 	default:
 	}
-	w.s.Fatal(story.Failure{Happened: "Somebody asked, and nothing was sent.", Lesson: "The question goes out by send.", Read: "the-way-there"})
+	w.s.Fatal(story.Failure{Happened: "Ask was called, but nothing was sent.", Lesson: "Ask must pass the request to send.", Read: "requests-that-were-not-sent"})
 	return nil
 }
 
-// begins has somebody ask.
+// begins calls Ask in a new goroutine.
 func (w *world) begins(who, message string) <-chan answer {
 	w.s.Note(who, "asks %s", message)
 	answered := make(chan answer, 1)
@@ -88,21 +89,21 @@ func (w *world) begins(who, message string) <-chan answer {
 	return answered
 }
 
-// hears returns what somebody has by now; ok is false if he still waits.
+// hears returns the results of Ask, or false if it is still waiting.
 func (w *world) hears(who string, answered <-chan answer) (a answer, ok bool) {
 	testkit.Advance(time.Microsecond)
 	select {
 	case a := <-answered:
-		w.s.Note(who, "gets %v", a)
+		w.s.Note(who, "receives %v", a)
 		return a, true
 	default:
 		return answer{}, false
 	}
 }
 
-// replies has the other node answer a question.
+// replies delivers the remote node's reply to a request.
 func (w *world) replies(message, reply string) {
 	number, _ := w.number(message)
-	w.s.Note("node", "answers %s: %s", message, reply)
+	w.s.Note("node", "replies to %s: %s", message, reply)
 	w.Reply(number, reply)
 }

@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// ann makes a request of a client called Ann.
+// ann returns a request from the client Ann.
 func ann(number, oldest uint64, message any) once.Request {
 	return once.Request{Client: "Ann", Number: number, Oldest: oldest, Message: message}
 }
 
 func TestHandle_ACopyIsNotExecuted(t *testing.T) {
-	s := story.Begin(t, "A request that arrives three times is executed once, and answered three times.")
+	s := story.Begin(t, "A request that arrives three times is executed once and gets the same reply each time.")
 	a := newAccount(s, 100)
 	first := a.must(ann(1, 1, take(10)))
 	for range 2 {
@@ -30,36 +30,36 @@ func TestHandle_ACopyIsNotExecuted(t *testing.T) {
 		if a.executed != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "retries-without-a-memory",
-				Happened:      "Ann wanted 10. There was no answer, so her node asked again.", Got: fmt.Sprintf("%d of 100 are left", a.balance), Want: 90,
-				Lesson: "To the account the second copy looks like a second wish. By what can it tell them apart?", Read: "what-to-remember",
+				Happened:      "Ann asked to withdraw 10 and got no reply, so her client retried.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 90,
+				Lesson: "Without deduplication, a retry looks like a new request. How can the account tell them apart?", Read: "deduplicating",
 			})
 		}
 		if err != nil || again != first {
 			s.Fatal(story.Failure{
 				Misconception: "a-copy-gets-no-answer",
-				Happened:      "Ann's 10 were paid, and the answer was lost. Her node asked again.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
-				Lesson: "Why does she ask again? What ends that?", Read: "what-to-remember",
+				Happened:      "Ann's withdrawal succeeded, but the reply was lost, so her client retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
+				Lesson: "The client retries until it gets a reply, so a duplicate needs the original reply.", Read: "deduplicating",
 			})
 		}
 	}
 }
 
 func TestHandle_TwoThatLookAlike(t *testing.T) {
-	s := story.Begin(t, "Who asks for the same thing twice gets it twice.")
+	s := story.Begin(t, "Two requests with the same content are both executed.")
 	a := newAccount(s, 100)
 	a.must(ann(1, 1, take(10)))
 	a.must(ann(2, 1, take(10)))
 	if a.balance != 80 {
 		s.Fatal(story.Failure{
 			Misconception: "goes-by-content",
-			Happened:      "Ann took 10, and another 10 right after that.", Got: fmt.Sprintf("%d of 100 are left", a.balance), Want: 80,
-			Lesson: "What is the same in two copies of a request, and not in two requests?", Read: "what-to-remember",
+			Happened:      "Ann withdrew 10, then made a second request to withdraw another 10.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 80,
+			Lesson: "Identify duplicates by client and number, not by content.", Read: "deduplicating",
 		})
 	}
 }
 
 func TestHandle_EachClientCountsForItself(t *testing.T) {
-	s := story.Begin(t, "Request 1 of Bob is not request 1 of Ann.")
+	s := story.Begin(t, "Request numbers are scoped to each client.")
 	a := newAccount(s, 100)
 	a.must(ann(1, 1, take(10)))
 	a.must(ann(9, 9, take(10)))
@@ -67,103 +67,103 @@ func TestHandle_EachClientCountsForItself(t *testing.T) {
 	if _, err := a.handle(bob); err != nil || a.balance != 50 {
 		s.Fatal(story.Failure{
 			Misconception: "one-count-for-all",
-			Happened:      "Ann took 10 twice. Then Bob wanted 30: it was his first request.", Got: fmt.Sprintf("%d of 100 are left, %v", a.balance, err), Want: 50,
-			Lesson: "Both begin to count at 1, and neither knows of the other.", Read: "what-to-remember",
+			Happened:      "Ann withdrew 10 twice. Then Bob asked to withdraw 30, in his request number 1.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 50,
+			Lesson: "Every client numbers its requests from 1, independently of the others.", Read: "deduplicating",
 		})
 	}
 	a.must(ann(10, 10, take(10)))
 	if _, err := a.handle(bob); err != nil || a.balance != 40 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-for-everybody",
-			Happened:      "Bob got no answer. Ann had all of hers and asked for 10 more. Then Bob's request came again.", Got: fmt.Sprintf("%d of 100 are left, %v", a.balance, err), Want: 40,
-			Lesson: "Whose answers are over when Ann says which is her oldest?", Read: "what-to-forget",
+			Happened:      "Bob got no reply. Ann withdrew another 10, and then Bob's request arrived again.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: 40,
+			Lesson: "A request's Oldest field applies only to the client that sent it.", Read: "discarding-old-replies",
 		})
 	}
 }
 
 func TestHandle_OneOvertakesAnother(t *testing.T) {
-	s := story.Begin(t, "A request that was overtaken on its way is executed when it comes.")
+	s := story.Begin(t, "Requests that arrive out of order are all executed.")
 	a := newAccount(s, 100)
 	a.must(ann(2, 1, take(20)))
 	if reply, err := a.handle(ann(1, 1, take(10))); err != nil || a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "the-highest-so-far",
-			Happened:      "Ann sent two requests at the same time, and the second came first.", Got: fmt.Sprintf("to the first: %v, %v; %d of 100 are left", reply, err, a.balance), Want: "paid; left: 70",
-			Lesson: "A higher number was here. Does that say that this one was, too?", Read: "what-to-remember",
+			Happened:      "Ann sent two requests concurrently, and the second one arrived first.", Got: fmt.Sprintf("reply to the first: %v, %v; %d of 100 left", reply, err, a.balance), Want: "paid; left: 70",
+			Lesson: "Seeing a higher number doesn't mean that you have seen this one.", Read: "deduplicating",
 		})
 	}
 }
 
 func TestHandle_NothingIsAnAnswer(t *testing.T) {
-	s := story.Begin(t, "A request that was answered with nil has been executed.")
+	s := story.Begin(t, "A request whose reply is nil is still deduplicated.")
 	newAccount(s, 100).must(ann(1, 1, take(10)))
 	w, executed := once.NewWindow(), 0
 	for range 3 {
 		_, err := w.Handle(ann(1, 1, take(10)), func(any) any { executed++; return nil })
-		s.Note("account", "answers nil, %v", err)
+		s.Note("account", "replies nil, %v", err)
 	}
 	if executed != 1 {
 		s.Fatal(story.Failure{
 			Misconception: "nil-is-not-there",
-			Happened:      "An account pays and answers nil. Three copies of a request came.", Got: fmt.Sprintf("paid %d times", executed), Want: "once",
-			Lesson: "A map gives nil for what is not in it, and for a nil that is.", Read: "what-to-remember",
+			Happened:      "Three copies of a request arrived at an account that replies nil.", Got: fmt.Sprintf("executed %d times", executed), Want: "once",
+			Lesson: "A map lookup returns nil both for a missing key and for a stored nil. Use the two-value form.", Read: "deduplicating",
 		})
 	}
 }
 
 func TestHandle_ANoIsAnAnswer(t *testing.T) {
-	s := story.Begin(t, "Who was told no hears no again, also if it would be a yes by now.")
+	s := story.Begin(t, "A duplicate of a declined request is declined again, even if it could now succeed.")
 	a := newAccount(s, 20)
 	no := a.must(ann(1, 1, take(50)))
 	a.mu.Lock()
 	a.balance += 100
 	a.mu.Unlock()
-	s.Note("account", "somebody pays in 100")
+	s.Note("account", "receives a deposit of 100")
 	if again := a.must(ann(1, 1, take(50))); again != no || a.balance != 120 {
 		s.Fatal(story.Failure{
 			Misconception: "only-a-yes-is-remembered",
-			Happened:      "Ann wanted 50 and was told no. A second copy of her request was still under way, and came when there was money.",
+			Happened:      "Ann's request to withdraw 50 was declined. A delayed duplicate arrived after a deposit.",
 			Got:           fmt.Sprintf("%v; %d left", again, a.balance), Want: fmt.Sprintf("%v; 120 left", no),
-			Lesson: "She has the no, and has gone elsewhere for her money. Who wanted these 50?", Read: "what-to-remember",
+			Lesson: "Ann has already acted on the first reply. Cache errors just like any other reply.", Read: "deduplicating",
 		})
 	}
 }
 
 func TestHandle_ACopyThatComesLate(t *testing.T) {
-	s := story.Begin(t, "A copy that comes when all is over does nothing.")
+	s := story.Begin(t, "A duplicate that arrives after its reply was discarded is not executed.")
 	a := newAccount(s, 100)
 	a.must(ann(1, 1, take(10)))
 	a.must(ann(2, 2, take(20)))
-	s.Note("", "Ann has both answers; a second copy of her first request comes")
+	s.Note("", "Ann has both replies; a duplicate of her first request arrives")
 	_, err := a.handle(ann(1, 1, take(10)))
 	if a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-too-early",
-			Happened:      "Ann took 10, then 20. Then a copy of her first request came, which had taken the long way.", Got: fmt.Sprintf("%d of 100 are left", a.balance), Want: 70,
-			Lesson: "The answer could be forgotten. What must not be?", Read: "what-to-forget",
+			Happened:      "Ann withdrew 10, then 20. Then a delayed duplicate of her first request arrived.", Got: fmt.Sprintf("%d of 100 left", a.balance), Want: 70,
+			Lesson: "You can discard the reply, but you must remember that the request has expired.", Read: "discarding-old-replies",
 		})
 	}
 	if !errors.Is(err, once.ErrOver) {
-		s.Fatal(story.Failure{Happened: "A copy came for whose answer nobody waits.", Got: err, Want: once.ErrOver, Lesson: "There is no answer to it any more.", Read: "what-to-forget"})
+		s.Fatal(story.Failure{Happened: "A duplicate arrived for a request that the client is no longer waiting for.", Got: err, Want: once.ErrOver, Lesson: "Its reply has been discarded, so return ErrOver.", Read: "discarding-old-replies"})
 	}
 }
 
 func TestHandle_TheFirstCopyComesTooLate(t *testing.T) {
-	s := story.Begin(t, "A request that comes when its client has given up is not executed.")
+	s := story.Begin(t, "A request that arrives after its client has given up is not executed.")
 	a := newAccount(s, 100)
-	s.Note("", "Ann's first request is under way for long, and she gives up")
+	s.Note("", "Ann's first request is delayed, and she gives up on it")
 	a.must(ann(2, 2, take(20)))
 	if _, err := a.handle(ann(1, 1, take(10))); a.balance != 80 || !errors.Is(err, once.ErrOver) {
 		s.Fatal(story.Failure{
 			Misconception: "better-late-than-never",
-			Happened:      "Ann gave up her first request, which had not come. She took 20. Then it came.", Got: fmt.Sprintf("%d of 100 are left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
-			Lesson: "She has been told that there was no answer, and has acted on that. Who wants the 10 now?", Read: "what-to-forget",
+			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
+			Lesson: "Ann has moved on and no longer expects that withdrawal. Reject every request below Oldest, even one you have never seen.", Read: "discarding-old-replies",
 		})
 	}
 }
 
 func TestHandle_OneThatStillWaits(t *testing.T) {
-	s := story.Begin(t, "A request that somebody still waits for is not over, however many came after it.")
+	s := story.Begin(t, "A reply is kept while its client is waiting, no matter how many requests follow.")
 	a := newAccount(s, 1000)
 	first := a.must(ann(1, 1, take(10)))
 	for n := uint64(2); n <= 50; n++ {
@@ -171,29 +171,29 @@ func TestHandle_OneThatStillWaits(t *testing.T) {
 	}
 	if again, err := a.handle(ann(1, 1, take(10))); again != first || a.executed != 50 {
 		s.Fatal(story.Failure{
-			Happened: "The answer to Ann's first request was lost. Before she asked again, 49 others of hers were answered.", Got: fmt.Sprintf("%v, %v; %d executed", again, err, a.executed), Want: fmt.Sprintf("%v; 50 executed", first),
-			Lesson: "How long may the answer to one request be needed? Who says so?", Read: "what-to-forget",
+			Happened: "The reply to Ann's first request was lost. She completed 49 other requests before she retried it.", Got: fmt.Sprintf("%v, %v; %d executed", again, err, a.executed), Want: fmt.Sprintf("%v; 50 executed", first),
+			Lesson: "A fixed-size window isn't enough. Keep each reply until the client's Oldest has passed it.", Read: "discarding-old-replies",
 		})
 	}
 }
 
-// receipt is an answer that one can look for.
+// receipt is a reply whose garbage collection the test can observe.
 type receipt struct{ _ [64]int }
 
 func TestHandle_Forgets(t *testing.T) {
-	s := story.Begin(t, "Answers that nobody will ask for again are forgotten.")
+	s := story.Begin(t, "Replies that the client will never need again are discarded.")
 	w := once.NewWindow()
 	const many = 100
 	receipts := make([]weak.Pointer[receipt], many)
 	for n := range receipts {
 		number := uint64(n) + 1
-		oldest := number - uint64(n%10) // she sends ten at a time
+		oldest := number - uint64(n%10) // the client sends batches of ten
 		_, err := w.Handle(ann(number, oldest, take(1)), func(any) any {
 			r := new(receipt)
 			receipts[n] = weak.Make(r)
 			return r
 		})
-		s.Need(err, story.Failure{Happened: "A request was sent, and somebody waits for the answer.", Lesson: "Only a request below Oldest is over.", Read: "what-to-remember"})
+		s.Need(err, story.Failure{Happened: "Handle rejected a request that the client is still waiting for.", Lesson: "Only requests numbered below Oldest have expired.", Read: "deduplicating"})
 	}
 	runtime.GC()
 	runtime.GC()
@@ -204,18 +204,18 @@ func TestHandle_Forgets(t *testing.T) {
 		}
 	}
 	runtime.KeepAlive(w)
-	s.Note("", "%d requests are answered, ten at a time", many)
+	s.Note("", "%d requests are handled, in batches of ten", many)
 	if kept > many/2 {
 		s.Fatal(story.Failure{
 			Misconception: "never-forgets",
-			Happened:      "Ann has all her answers, but for the last ten.", Got: fmt.Sprintf("%d of %d are still kept", kept, many), Want: "10",
-			Lesson: "An account lives for ten years. Each request says which is the oldest that matters.", Read: "what-to-forget",
+			Happened:      "Ann has received all her replies except the last ten.", Got: fmt.Sprintf("%d of %d replies still in memory", kept, many), Want: "10",
+			Lesson: "A long-lived actor would leak memory. Use each request's Oldest field to discard old replies.", Read: "discarding-old-replies",
 		})
 	}
 }
 
 func TestDo_TheSameRequest(t *testing.T) {
-	story.Bubble(t, "Each try is a copy of one request, and there are as many as it takes.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Do retries the same request until it gets a reply.", func(t *testing.T, s *story.Story) {
 		const answeredAt, patience = 20, 3 * once.Pause
 		var mu sync.Mutex
 		var copies []once.Request
@@ -236,38 +236,38 @@ func TestDo_TheSameRequest(t *testing.T) {
 		if err != nil || reply != "paid" || len(copies) != answeredAt {
 			s.Need(err, story.Failure{
 				Misconception: "three-tries-are-enough",
-				Happened:      "The network was bad for a second and a half, and Ann had time.", Got: fmt.Sprintf("%v, %v after %d tries", reply, err, len(copies)), Want: fmt.Sprintf("paid, after %d", answeredAt),
-				Lesson: "Who knows for how long it is worth trying?", Read: "until-there-is-an-answer",
+				Happened:      "The network was down for a second and a half, and ctx had no deadline.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, len(copies)), Want: fmt.Sprintf("paid after %d attempts", answeredAt),
+				Lesson: "Don't limit the number of attempts. The caller uses ctx to decide how long to keep trying.", Read: "retrying",
 			})
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("The answer came at try %d.", answeredAt), Got: fmt.Sprintf("%v after %d tries", reply, len(copies)), Want: "paid", Lesson: "The answer is what send returns without an error.", Read: "until-there-is-an-answer"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("The reply arrived on attempt %d.", answeredAt), Got: fmt.Sprintf("%v after %d attempts", reply, len(copies)), Want: "paid", Lesson: "Return the reply from the first call to send that succeeds.", Read: "retrying"})
 		}
 		for _, r := range copies {
 			if r != copies[0] {
 				s.Fatal(story.Failure{
 					Misconception: "a-new-number-for-each-try",
-					Happened:      "There was no answer, and Ann's node tried again.", Got: fmt.Sprintf("request %d, then %d", copies[0].Number, r.Number), Want: "the same",
-					Lesson: "By what is the account to know that this is not another wish?", Read: "the-same-request",
+					Happened:      "An attempt got no reply, and Do retried it.", Got: fmt.Sprintf("request %d, then %d", copies[0].Number, r.Number), Want: "the same request",
+					Lesson: "The number is an idempotency key. With a new number, the account treats the retry as a new request.", Read: "idempotency-keys",
 				})
 			}
 		}
 		if took, least := time.Since(began), (answeredAt-1)*(patience+once.Pause); took < least || took > 2*least {
-			lesson := "The other node may be slow because of all that is asked of it."
+			lesson := "Back off between attempts. The other node may be slow because it is overloaded."
 			if took > least {
-				lesson = "Who waits for the answer waits for your pauses, too."
+				lesson = "Longer pauses delay the caller. Wait for exactly Pause each time."
 			}
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("%d tries were made. Of each, send said after %v that there was no answer.", answeredAt, patience),
-				Got:      took, Want: fmt.Sprintf("%v: that, and a Pause after each", least), Lesson: lesson, Read: "until-there-is-an-answer",
+				Happened: fmt.Sprintf("Do made %d attempts. Each failed attempt timed out after %v.", answeredAt, patience),
+				Got:      took, Want: fmt.Sprintf("%v, including a Pause after each failed attempt", least), Lesson: lesson, Read: "retrying",
 			})
 		}
 		if _, err := c.Do(t.Context(), take(10)); err != nil || copies[answeredAt].Number == copies[0].Number || copies[answeredAt].Oldest != copies[answeredAt].Number {
-			s.Fatal(story.Failure{Happened: "Ann had her answer, and asked for something else.", Got: fmt.Sprintf("%+v, %v", copies[answeredAt], err), Want: "a new number, and nothing older", Lesson: "begin and end go together.", Read: "the-same-request"})
+			s.Fatal(story.Failure{Happened: "Ann's first request completed, and she made a second one.", Got: fmt.Sprintf("%+v, %v", copies[answeredAt], err), Want: "a new Number, with Oldest equal to it", Lesson: "Pair every call to begin with a call to end.", Read: "idempotency-keys"})
 		}
 	})
 }
 
 func TestDo_UntilTheTimeIsOver(t *testing.T) {
-	story.Bubble(t, "Who has no more time gets an error.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Do returns an error when its context is done.", func(t *testing.T, s *story.Story) {
 		var answers atomic.Bool
 		var last atomic.Value
 		c := once.NewClient("Ann", func(_ context.Context, r once.Request) (any, error) {
@@ -284,58 +284,59 @@ func TestDo_UntilTheTimeIsOver(t *testing.T) {
 			_, err := c.Do(ctx, take(10))
 			ended <- err
 		}()
-		advance(12 * once.Pause) // who sleeps for a Pause may notice at the end of it
+		advance(12 * once.Pause) // allow for a solution that checks ctx only after sleeping for Pause
 		select {
 		case err := <-ended:
-			s.Note("Ann", "gets no answer, and gives up: %v", err)
+			s.Note("Ann", "gets no reply and gives up: %v", err)
 			if !errors.Is(err, context.DeadlineExceeded) {
-				s.Need(err, story.Failure{Happened: "There was no answer before the deadline.", Got: err, Want: "an error", Lesson: "No answer is no answer.", Read: "until-there-is-an-answer"})
-				s.Fatal(story.Failure{Happened: "There was no answer before the deadline.", Got: err, Want: context.DeadlineExceeded, Lesson: "The caller wants to know why.", Read: "until-there-is-an-answer"})
+				s.Need(err, story.Failure{Happened: "No reply arrived before the deadline.", Got: err, Want: "an error", Lesson: "Return an error that wraps ctx.Err().", Read: "retrying"})
+				s.Fatal(story.Failure{Happened: "No reply arrived before the deadline.", Got: err, Want: context.DeadlineExceeded, Lesson: "Return an error that wraps ctx.Err(), so that the caller knows why.", Read: "retrying"})
 			}
 		default:
-			answers.Store(true) // so that it ends
+			answers.Store(true) // let Do finish
 			advance(10 * once.Pause)
-			s.Fatal(story.Failure{Happened: "ctx has ended, and Do goes on.", Got: "Do", Want: "its return", Lesson: "Nobody waits for the answer any more.", Read: "until-there-is-an-answer"})
+			s.Fatal(story.Failure{Happened: "The deadline has passed, but Do is still retrying.", Got: "still running", Want: "returned", Lesson: "The caller has given up, so stop retrying.", Read: "retrying"})
 		}
 		answers.Store(true)
 		_, err := c.Do(t.Context(), take(20))
 		if r, _ := last.Load().(once.Request); err != nil || r.Oldest != r.Number {
 			s.Fatal(story.Failure{
 				Misconception: "only-an-answer-ends-it",
-				Happened:      "Ann gave up her first request, and made a second one.", Got: fmt.Sprintf("the second says that she waits for %d, %v", r.Oldest, err), Want: fmt.Sprintf("for nothing older than %d", r.Number),
-				Lesson: "What does the account do with its answers as long as she says so?", Read: "what-to-forget",
+				Happened:      "Ann gave up on her first request and made a second one.", Got: fmt.Sprintf("the second request has Oldest %d, %v", r.Oldest, err), Want: fmt.Sprintf("Oldest %d", r.Number),
+				Lesson: "Call end when you give up, too. Otherwise Oldest never advances, and the account must keep every reply.", Read: "discarding-old-replies",
 			})
 		}
 	})
 }
 
 func TestDo_ANoIsAnAnswer(t *testing.T) {
-	story.Bubble(t, "Who is told no has his answer.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Do does not retry when the reply is an error value.", func(t *testing.T, s *story.Story) {
 		var tries atomic.Int32
 		c := once.NewClient("Ann", func(context.Context, once.Request) (any, error) {
-			s.Note("account", "answers: no")
+			s.Note("account", "declines the request")
 			if tries.Add(1) > 1 {
 				return "enough", nil
 			}
-			return errors.New("no: there is 5"), nil
+			return errors.New("insufficient funds: balance is 5"), nil
 		})
 		reply, err := c.Do(t.Context(), take(10))
 		if tries.Load() == 0 {
-			s.Need(err, story.Failure{Happened: "Ann wanted 10, and nothing was sent.", Lesson: "The request goes out by send.", Read: "until-there-is-an-answer"})
+			s.Need(err, story.Failure{Happened: "Do was called, but nothing was sent.", Lesson: "Do must pass the request to send.", Read: "retrying"})
 		}
 		if tries.Load() != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "asks-until-it-is-a-yes",
-				Happened:      "Ann wanted 10, and the account answered with an error: there was not enough.", Got: fmt.Sprintf("%v, %v after %d tries", reply, err, tries.Load()), Want: "that answer, after 1",
-				Lesson: "The error of send says that there was no answer. What does an answer say that is one?", Read: "until-there-is-an-answer",
+				Happened:      "Ann asked to withdraw 10, and the account replied with an insufficient-funds error.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, tries.Load()), Want: "that reply, after 1 attempt",
+				Lesson: "Retry only when send's error result is non-nil. A reply that happens to be an error value is still a reply.", Read: "retrying",
 			})
 		}
 	})
 }
 
-// The parts together, over a network that loses, doubles and delays.
+// The client and the window run together over a network that drops, duplicates and delays
+// messages.
 func TestOnce_OneEffect(t *testing.T) {
-	story.Seeds(t, 200, "Whatever the network does to requests and answers, each payment is made once.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 200, "Each payment is made exactly once over an unreliable network.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		const each, amount, all = 4, 10, 1000
 		a := newAccount(s, all)
 		n := &network{seed: rng.Uint64(), account: a, tries: map[string]int{}}
@@ -356,31 +357,31 @@ func TestOnce_OneEffect(t *testing.T) {
 			}
 		}
 		working.Wait()
-		advance(time.Second) // late copies
+		advance(time.Second) // let delayed duplicates arrive
 		select {
 		case err := <-faults:
-			s.Need(err, story.Failure{Happened: "A payment got no answer, and there was time.", Lesson: "Try until there is one.", Read: "until-there-is-an-answer"})
+			s.Need(err, story.Failure{Happened: "Do gave up on a payment before its deadline.", Lesson: "Keep retrying until you get a reply or ctx is done.", Read: "retrying"})
 		default:
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if want := all - each*amount*len(clients); a.balance != want {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("Three clients made %d payments of %d each, over a bad network.", each, amount), Got: fmt.Sprintf("%d of %d are left", a.balance, all), Want: want,
-				Lesson: "Look for a request in the timeline that changed the balance twice, or never.", Read: "what-to-remember",
+				Happened: fmt.Sprintf("Three clients each made %d payments of %d over an unreliable network.", each, amount), Got: fmt.Sprintf("%d of %d left", a.balance, all), Want: want,
+				Lesson: "Look in the trace for a request that changed the balance twice, or never.", Read: "deduplicating",
 			})
 		}
 	})
 }
 
-// What is not guaranteed: that the window outlives its actor.
+// The window does not survive a restart of its actor.
 func TestLedger_ARestartForgets(t *testing.T) {
-	story.Seeds(t, 10, "An account that is restarted has forgotten whom it has paid.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A restarted account has lost its window, so it executes a duplicate again.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		a := newAccount(s, 100)
 		r := ann(1, 1, take(10*(1+rng.IntN(5))))
 		a.must(r)
 		a.window = once.NewWindow()
-		s.Note("account", "is restarted; its balance is on disk")
+		s.Note("account", "restarts; only its balance was saved")
 		a.must(r)
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// lossy is a network between one client and an account. Of three copies it loses one and
-// doubles one, and of three answers it loses one.
+// lossy is a network between one client and an account. On average, it drops a third of
+// the requests, duplicates a third, and drops a third of the replies.
 type lossy struct {
 	*account
 	r          *rand.Rand
@@ -44,24 +44,24 @@ func (n *lossy) send(ctx context.Context, r once.Request) (any, error) {
 }
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "Two hundred payments, one after another, over a network that loses, doubles and delays messages.",
+	price.Tag(t, "Make 200 payments in sequence over a network that drops, duplicates and delays messages.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			const payments = 200
 			n := &lossy{account: newAccount(s, payments), r: r}
 			client := once.NewClient("Ann", n.send)
 			for range payments {
 				_, err := client.Do(t.Context(), take(1))
-				s.Need(err, story.Failure{Happened: "There was time enough, and Do gave up."})
+				s.Need(err, story.Failure{Happened: "Do gave up, although ctx had no deadline."})
 			}
-			advance(time.Second) // for what is still under way
+			advance(time.Second) // let messages in flight arrive
 			return []price.Cost{
 				{
-					What: "requests sent", Is: int64(n.sent), Least: payments, Why: "Each has to be sent once.",
-					Source: "No answer came in time. Whether the request was lost or the answer, nobody knows, so it was sent again.",
+					What: "requests sent", Is: int64(n.sent), Least: payments, Why: "Each request must be sent at least once.",
+					Source: "When no reply arrives in time, the client can't tell whether the request or the reply was lost, so it retries.",
 				},
 				{
-					What: "copies of what was done already", Is: int64(n.came - n.executed), Least: 0, Why: "Nobody needs them.",
-					Source: "The network doubled them, or their answer was lost. Without the window each would be a second payment.",
+					What: "duplicates received", Is: int64(n.came - n.executed), Least: 0, Why: "A perfect network would deliver none.",
+					Source: "The network duplicated these requests, or their replies were lost. Without deduplication, each would be an extra payment.",
 				},
 			}
 		})

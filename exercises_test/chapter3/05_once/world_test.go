@@ -14,22 +14,22 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// advance lets d pass, and returns when all that happens then has happened. It is that of
-// package testkit, which would make the program that tests this four times as large.
+// advance advances the clock by d and waits for all goroutines to block. It duplicates
+// testkit.Advance, because importing testkit would quadruple the size of the test binary.
 func advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
-// take is a message to an account: it is to pay out that much.
+// take is a message that withdraws an amount from an account.
 type take int
 
-// account is an actor on another node, with the learner's window.
+// account is a fake remote actor that uses the learner's Window.
 type account struct {
 	s      *story.Story
 	window *once.Window
 
-	mu       sync.Mutex // of its mailbox: one at a time
+	mu       sync.Mutex // serializes requests, as a mailbox would
 	balance  int
 	executed int
 }
@@ -38,37 +38,38 @@ func newAccount(s *story.Story, balance int) *account {
 	return &account{s: s, window: once.NewWindow(), balance: balance}
 }
 
-// execute answers with how much is left, or that there is not enough.
+// execute makes a withdrawal and returns the new balance, or an error if the funds are
+// insufficient.
 func (a *account) execute(message any) any {
 	a.executed++
 	amount, _ := message.(take)
 	if int(amount) > a.balance {
-		return fmt.Errorf("no: there is %d", a.balance)
+		return fmt.Errorf("insufficient funds: balance is %d", a.balance)
 	}
 	a.balance -= int(amount)
 	return fmt.Sprint("paid; left: ", a.balance)
 }
 
-// handle is what the actor does with a copy of a request.
+// handle passes one copy of a request through the window.
 func (a *account) handle(r once.Request) (any, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	reply, err := a.window.Handle(r, a.execute)
-	a.s.Note("account", "%s's %d: %v; %d left", r.Client, r.Number, map[bool]any{true: reply, false: err}[err == nil], a.balance)
+	a.s.Note("account", "%s's request %d: %v; %d left", r.Client, r.Number, map[bool]any{true: reply, false: err}[err == nil], a.balance)
 	return reply, err
 }
 
-// must is handle of a request that has to be answered.
+// must is like handle, but fails the test on an error.
 func (a *account) must(r once.Request) any {
 	reply, err := a.handle(r)
-	a.s.Need(err, story.Failure{Happened: fmt.Sprintf("Request %d was sent, and somebody waits for the answer.", r.Number), Lesson: "Only a request below Oldest is over.", Read: "what-to-remember"})
+	a.s.Need(err, story.Failure{Happened: fmt.Sprintf("Handle rejected request %d, which the client is still waiting for.", r.Number), Lesson: "Only requests numbered below Oldest have expired.", Read: "deduplicating"})
 	return reply
 }
 
-var errNoAnswer = errors.New("no answer in time")
+var errNoAnswer = errors.New("timed out")
 
-// network loses, doubles and delays what goes between clients and an account. What it
-// does to a copy depends on the seed, the request and the number of the try.
+// network drops, duplicates and delays messages between the clients and an account. The
+// fate of each attempt depends only on the seed, the request and the attempt number.
 type network struct {
 	seed    uint64
 	account *account
@@ -87,7 +88,7 @@ func (n *network) send(ctx context.Context, r once.Request) (any, error) {
 	dice := rand.New(rand.NewPCG(n.seed, h.Sum64()))
 	travel := func() time.Duration { return time.Duration(1 + dice.IntN(int(10*time.Millisecond))) }
 	answers := make(chan any, 2)
-	for range dice.IntN(3) { // lost, once, or twice
+	for range dice.IntN(3) { // deliver zero, one or two copies
 		late := travel()
 		if dice.IntN(4) == 0 {
 			late += 300 * time.Millisecond

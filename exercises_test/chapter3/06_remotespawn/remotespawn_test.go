@@ -14,14 +14,14 @@ import (
 
 const address = "10.0.0.2:8081"
 
-// node is the one that others ask for actors. It implements remotespawn.System.
+// node is a fake node that receives spawn requests. It implements remotespawn.System.
 type node struct {
 	*remotespawn.Activator
 	s      *story.Story
 	kinds  map[string]*actor.Props
-	living map[string]*actor.Props // by name
-	last   *actor.PID              // that it has returned
-	count  int                     // of those that were ever started
+	living map[string]*actor.Props // running actors, keyed by name
+	last   *actor.PID              // the last PID that SpawnNamed returned
+	count  int                     // the total number of actors started
 }
 
 func newNode(s *story.Story) *node {
@@ -31,7 +31,8 @@ func newNode(s *story.Story) *node {
 	return n
 }
 
-// SpawnNamed starts an actor as an actor.System does that has no remote.
+// SpawnNamed behaves like that of an actor.System without a remote, which returns local
+// PIDs.
 func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 	if name == "" {
 		name = fmt.Sprint("$", n.count)
@@ -46,41 +47,41 @@ func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 	return n.last, nil
 }
 
-// asks sends a request.
+// asks sends a spawn request.
 func (n *node) asks(id, kind, name string) (*actor.PID, error) {
 	pid, err := n.Spawn(remotespawn.Request{ID: id, Kind: kind, Name: name})
-	n.s.Note("caller", "request %s, a %s called %q: %v, %v", id, kind, name, pid, err)
+	n.s.Note("caller", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
 	return pid, err
 }
 
-// must is asks, which has to work.
+// must is like asks, but fails the test unless it gets a PID.
 func (n *node) must(id, kind, name string) *actor.PID {
 	pid, err := n.asks(id, kind, name)
-	n.s.Need(err, story.Failure{Happened: "A node was asked for an actor of a kind that it has.", Lesson: "Nothing speaks against it.", Read: "kinds"})
+	n.s.Need(err, story.Failure{Happened: "Spawn failed for a registered kind.", Lesson: "The request is valid, so it must succeed.", Read: "kinds"})
 	if pid == nil {
-		n.s.Fatal(story.Failure{Happened: "A node was asked for an actor.", Got: "neither a PID nor an error", Want: "one of them", Lesson: "Whoever asked wants to send to it.", Read: "what-to-write"})
+		n.s.Fatal(story.Failure{Happened: "Spawn was called with a valid request.", Got: "neither a PID nor an error", Want: "a PID", Lesson: "The caller needs the PID to send messages to the new actor.", Read: "what-to-write"})
 	}
 	if n.count == 0 {
 		n.s.Fatal(story.Failure{
-			Happened: "A new node was asked for an actor, and has never started one.", Got: fmt.Sprint("the PID ", pid), Want: "one that it has started",
-			Lesson: "Each test has a node of its own, in the same process. What do yours have in common?", Read: "what-to-write",
+			Happened: "A new node returned a PID without starting any actor.", Got: fmt.Sprint("the PID ", pid), Want: "the PID of a new actor",
+			Lesson: "Each test creates its own Activator in the same process. Do yours share package-level state?", Read: "what-to-write",
 		})
 	}
 	return pid
 }
 
 func TestSpawn_TheKindSaysWhichActor(t *testing.T) {
-	s := story.Begin(t, "The kind says which actor is started, and the request how it is called.")
+	s := story.Begin(t, "Spawn starts an actor with the requested kind and name.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
 	n.must("2", "clerk", "joe")
 	if n.living["42"] != n.kinds["cart"] || n.living["joe"] != n.kinds["clerk"] || n.count != 2 {
-		s.Fatal(story.Failure{Happened: "A cart called 42 and a clerk called joe were asked for.", Got: fmt.Sprint(n.count, " actors, of other kinds"), Want: "one of each", Lesson: "Both nodes know kinds by their names.", Read: "kinds"})
+		s.Fatal(story.Failure{Happened: "The requests were for a cart named 42 and a clerk named joe.", Got: fmt.Sprint(n.count, " actors, with the wrong kinds or names"), Want: "one of each", Lesson: "Look up the Props by r.Kind, and pass r.Name to SpawnNamed.", Read: "kinds"})
 	}
 }
 
 func TestSpawn_AnUnknownKind(t *testing.T) {
-	s := story.Begin(t, "A node starts no actor of a kind that it does not have for others.")
+	s := story.Begin(t, "Spawn returns ErrUnknownKind for a kind that isn't registered.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
 	for _, kind := range []string{"admin", "Cart", "car", ""} {
@@ -88,40 +89,40 @@ func TestSpawn_AnUnknownKind(t *testing.T) {
 		if !errors.Is(err, remotespawn.ErrUnknownKind) || pid != nil || n.count != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "any-kind-will-do",
-				Happened:      fmt.Sprintf("The node has carts and clerks, and was asked for %q.", kind), Got: fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none", remotespawn.ErrUnknownKind),
-				Lesson: "Whoever can reach the node can ask. Who decides what runs on it?", Read: "kinds",
+				Happened:      fmt.Sprintf("The node has the kinds cart and clerk, and the request was for %q.", kind), Got: fmt.Sprintf("%v, %v; %d more started", pid, err, n.count-1), Want: fmt.Sprintf("%v; none started", remotespawn.ErrUnknownKind),
+				Lesson: "Anyone who can reach the node can send a request, so start only the exact kinds that it has registered.", Read: "kinds",
 			})
 		}
 		if !strings.Contains(err.Error(), kind) {
-			s.Fatal(story.Failure{Happened: "The error does not name the kind.", Got: err, Want: fmt.Sprintf("one with %q", kind), Lesson: "The one who reads it is on another node, and has a typing error to find.", Read: "kinds"})
+			s.Fatal(story.Failure{Happened: "The error doesn't name the kind.", Got: err, Want: fmt.Sprintf("an error that mentions %q", kind), Lesson: "The caller is on another node and may need to spot a typo.", Read: "kinds"})
 		}
 	}
 }
 
 func TestSpawn_ThePIDIsGoodElsewhere(t *testing.T) {
-	s := story.Begin(t, "The PID leads to the new actor from every node.")
+	s := story.Begin(t, "The returned PID is valid on every node.")
 	n := newNode(s)
 	if pid := n.must("1", "cart", "42"); pid.Address != address || pid.ID != "42" {
 		s.Fatal(story.Failure{
 			Misconception: "a-pid-with-the-callers-address",
 			Happened:      "The node at " + address + " started an actor for another node.", Got: pid, Want: address + "/42",
-			Lesson: "The caller sends to that PID. On which node is \"local\" when he does?", Read: "the-pid",
+			Lesson: "On the caller's node, \"local\" refers to that node. Return a PID with this node's network address.", Read: "returning-a-routable-pid",
 		})
 	}
 	if n.last.Address != "local" {
 		s.Fatal(story.Failure{
 			Misconception: "writes-on-the-systems-own",
-			Happened:      "The system returned the PID of its new actor, and it was changed.", Got: n.last, Want: "local/42",
-			Lesson: "That one belongs to the system, which finds its actors by it. The caller can have another.", Read: "the-pid",
+			Happened:      "Spawn modified the PID that SpawnNamed returned.", Got: n.last, Want: "local/42",
+			Lesson: "The system still uses that PID to find the actor. Create a new one for the caller.", Read: "returning-a-routable-pid",
 		})
 	}
 }
 
 func TestSpawn_ARequestThatComesTwice(t *testing.T) {
-	s := story.Begin(t, "However often a request comes, it starts one actor.")
+	s := story.Begin(t, "Duplicates of a request start only one actor.")
 	n := newNode(s)
 	first := n.must("1", "cart", "")
-	s.Note("caller", "has got no answer")
+	s.Note("caller", "receives no reply")
 	for copies := 2; copies <= 4; copies++ {
 		again := n.must("1", "cart", "")
 		if n.count == 1 && again.Equal(first) {
@@ -129,95 +130,95 @@ func TestSpawn_ARequestThatComesTwice(t *testing.T) {
 		}
 		f := story.Failure{
 			Misconception: "spawns-twice-on-retry",
-			Happened:      "The answer was lost, and the caller asked again.", Got: fmt.Sprintf("%d carts; the caller knows %v", n.count, again), Want: fmt.Sprintf("one, %v", first),
-			Lesson: "Who stops the cart that nobody knows of?", Read: "the-same-request",
+			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%d carts; the caller has %v", n.count, again), Want: fmt.Sprintf("1 cart, %v", first),
+			Lesson: "The caller doesn't know about the first cart, so nothing will ever stop it. Make Spawn idempotent.", Read: "duplicate-requests",
 		}
 		if copies > 2 {
-			f.Misconception, f.Happened = "one-repeat-is-enough", fmt.Sprintf("The request came %d times.", copies)
-			f.Lesson = "How often can an answer be lost?"
+			f.Misconception, f.Happened = "one-repeat-is-enough", fmt.Sprintf("The request arrived %d times.", copies)
+			f.Lesson = "The reply can be lost any number of times, so keep the PID after the first retry."
 		}
 		s.Fatal(f)
 	}
 }
 
 func TestSpawn_ANamedOneTwice(t *testing.T) {
-	s := story.Begin(t, "Who asks again for the actor that he was given is given it again.")
+	s := story.Begin(t, "Retrying a request for a named actor returns the same PID.")
 	n := newNode(s)
 	first := n.must("1", "cart", "42")
-	s.Note("caller", "has got no answer")
+	s.Note("caller", "receives no reply")
 	if again, err := n.asks("1", "cart", "42"); !again.Equal(first) {
 		s.Fatal(story.Failure{
 			Misconception: "a-repeat-is-a-conflict",
-			Happened:      "The answer was lost, and the caller asked again.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
-			Lesson: "The name is taken, and by whom?", Read: "the-same-request",
+			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
+			Lesson: "The name is taken by the first copy of this same request. Check for a duplicate before you spawn.", Read: "duplicate-requests",
 		})
 	}
 }
 
 func TestSpawn_ANameThatIsTaken(t *testing.T) {
-	s := story.Begin(t, "Of two who want an actor of the same name, the second is told that it is taken.")
+	s := story.Begin(t, "A different request for a name that is taken returns ErrNameTaken.")
 	n := newNode(s)
 	first := n.must("1", "cart", "42")
 	if second, err := n.asks("2", "cart", "42"); !errors.Is(err, actor.ErrNameTaken) || second != nil {
 		s.Fatal(story.Failure{
 			Misconception: "takes-over-the-namesake",
-			Happened:      "Ann started the cart 42, and then Bob wanted one of that name.", Got: fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
-			Lesson: "Both believe that it is theirs. What does Bob find in his new cart?", Read: "names",
+			Happened:      "Ann spawned a cart named 42, and then Bob requested a cart with the same name.", Got: fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
+			Lesson: "If you return the existing actor, Bob finds Ann's items in his new cart.", Read: "names",
 		})
 	}
 	if again := n.must("1", "cart", "42"); !again.Equal(first) {
-		s.Fatal(story.Failure{Happened: "Bob's request failed, and Ann repeated hers.", Got: again, Want: first, Lesson: "A request that failed has changed nothing.", Read: "names"})
+		s.Fatal(story.Failure{Happened: "Bob's request failed, and then Ann retried hers.", Got: again, Want: first, Lesson: "A failed request must not affect any other.", Read: "names"})
 	}
 }
 
 func TestSpawn_AfterAFailure(t *testing.T) {
-	s := story.Begin(t, "A request that has failed may be tried again.")
+	s := story.Begin(t, "A failed request can be retried.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
 	if _, err := n.asks("2", "cart", "42"); err == nil {
-		s.Fatal(story.Failure{Happened: "Two wanted an actor of the same name.", Got: "no error", Want: actor.ErrNameTaken, Lesson: "The name was taken.", Read: "names"})
+		s.Fatal(story.Failure{Happened: "Two different requests used the same name.", Got: "no error", Want: actor.ErrNameTaken, Lesson: "The name is taken, so return the error from SpawnNamed.", Read: "names"})
 	}
 	delete(n.living, "42")
-	s.Note("node", "42 ends")
+	s.Note("node", "42 stops")
 	if pid, err := n.asks("2", "cart", "42"); err != nil || pid == nil {
 		s.Fatal(story.Failure{
 			Misconception: "an-error-is-for-ever",
-			Happened:      "A name was taken, and then free again. The request that had failed came once more.", Got: err, Want: "the actor",
-			Lesson: "What has a failed request done that one would have to remember?", Read: "the-same-request",
+			Happened:      "A request failed because its name was taken. It was retried after the name became available.", Got: err, Want: "a PID",
+			Lesson: "A failed request has no effect, so there is nothing to deduplicate. Remember only successes.", Read: "duplicate-requests",
 		})
 	}
 }
 
 func TestSpawn_WithoutAName(t *testing.T) {
-	s := story.Begin(t, "Who does not care for the name gets an actor of his own.")
+	s := story.Begin(t, "Each request without a name gets its own actor.")
 	n := newNode(s)
 	first := n.must("1", "cart", "")
 	second, err := n.asks("2", "cart", "")
 	if err != nil || second.Equal(first) || n.count != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "one-name-for-the-unnamed",
-			Happened:      "Ann wanted a cart, and then Bob. Neither said how it was to be called.", Got: fmt.Sprintf("%v, %v", second, err), Want: "another cart",
-			Lesson: "The system has names that nobody else has. How does one get them?", Read: "names",
+			Happened:      "Ann and Bob each requested a cart without specifying a name.", Got: fmt.Sprintf("%v, %v", second, err), Want: "another cart",
+			Lesson: "Pass the empty name to SpawnNamed, and the system generates a unique one.", Read: "names",
 		})
 	}
 	n.must("3", "cart", "4")
 	if pid, err := n.asks("4", "cart", ""); err != nil {
 		s.Fatal(story.Failure{
 			Misconception: "called-after-its-request",
-			Happened:      "Ann has a cart called 4. Bob wants one, and does not say how it is to be called.", Got: fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
-			Lesson: "Who else gives names to actors here? Who knows all of them?", Read: "names",
+			Happened:      "Ann has a cart named 4. Bob requested a cart without a name, and his request ID is also 4.", Got: fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
+			Lesson: "A name that you make up may collide with one that a caller chose. Let the system generate it.", Read: "names",
 		})
 	}
 }
 
-// What is not guaranteed: that the actor still lives.
+// The returned PID may refer to an actor that has stopped.
 func TestLedger_ThePIDOfNobody(t *testing.T) {
-	story.Seeds(t, 10, "Who asks again very late is given the PID of an actor that has ended.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A very late retry returns the PID of an actor that has already stopped.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		n := newNode(s)
 		name := fmt.Sprint(1 + rng.IntN(99))
 		n.must("1", "cart", name)
 		delete(n.living, name)
-		s.Note("node", "%s ends", name)
+		s.Note("node", "%s stops", name)
 		n.must("1", "cart", name)
 	})
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// secondVariable has this program be the second process.
+// secondVariable is the environment variable that makes the test binary act as the second
+// process.
 const secondVariable = "WORKSHOP_SECOND_PROCESS"
 
 func TestMain(m *testing.M) {
@@ -36,13 +37,13 @@ func TestMain(m *testing.M) {
 
 // ready fails the test unless every exercise that the system needs is implemented.
 func ready(s *story.Story) {
-	s.Need(processes.Ready(), story.Failure{Happened: "The remote is not complete.", Lesson: "Finish the earlier exercises first."})
+	s.Need(processes.Ready(), story.Failure{Happened: "The remote transport is incomplete.", Lesson: "Finish the earlier exercises first."})
 }
 
 func quiet() *actor.System { return actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))) }
 
 func TestProcesses_OneIsKilled(t *testing.T) {
-	s := story.Begin(t, "Two processes talk over your remote, and when one is killed the other is told.")
+	s := story.Begin(t, "Two processes communicate over your transport, and one notices when the other is killed.")
 	ready(s)
 	program, err := os.Executable()
 	if err != nil {
@@ -55,21 +56,21 @@ func TestProcesses_OneIsKilled(t *testing.T) {
 	command.Env = append(os.Environ(), secondVariable+"=1")
 	command.Stderr = t.Output()
 	r, err := play.First(ctx, play.Yours, command, questions)
-	s.Need(err, story.Failure{Happened: "Ping-pong between two processes has failed.", Lesson: "The other tests of this exercise name the part.", Read: "what-runs"})
+	s.Need(err, story.Failure{Happened: "The ping-pong between two processes failed.", Lesson: "The other tests in this exercise show which part is at fault.", Read: "how-the-parts-fit-together"})
 	if r.Process == os.Getpid() || r.Process == 0 {
-		t.Fatalf("process %d answered, and this is %d", r.Process, os.Getpid())
+		t.Fatalf("got a reply from process %d, want one from a process other than %d", r.Process, os.Getpid())
 	}
-	s.Note("", "another process answers %d questions, and is killed; the watcher is told", questions)
+	s.Note("", "the second process replies to %d requests and is killed; the watcher is notified", questions)
 }
 
-// pair are two nodes in virtual time.
+// pair is two nodes on a simulated network.
 type pair struct {
 	t           *testing.T
 	here, there *play.Place
 	network     *testkit.Network
 }
 
-// open starts both, which have to be closed.
+// open starts both nodes. The caller must close them.
 func open(t *testing.T, s *story.Story, maker play.Maker, wrap func(remote.Network) remote.Network, opts ...remote.Option) *pair {
 	p := &pair{t: t, network: testkit.NewNetwork()}
 	for _, node := range []struct {
@@ -78,19 +79,19 @@ func open(t *testing.T, s *story.Story, maker play.Maker, wrap func(remote.Netwo
 	}{{"n1", &p.here}, {"n2", &p.there}} {
 		config := remote.Configure(node.name, 0, play.Types(), play.Kinds(), remote.WithNetwork(wrap(p.network.Host(node.name)))).With(opts...)
 		place, err := play.Open(t.Context(), maker, quiet(), config)
-		s.Need(err, story.Failure{Happened: "A node did not start.", Lesson: "The exercise that the error names has tests for that.", Read: "what-runs"})
+		s.Need(err, story.Failure{Happened: "A node failed to start.", Lesson: "Run the tests of the exercise that the error comes from.", Read: "how-the-parts-fit-together"})
 		*node.place = place
 	}
 	return p
 }
 
-// close ends both.
+// close stops both nodes.
 func (p *pair) close() {
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Hour)
 	defer cancel()
 	for _, place := range []*play.Place{p.here, p.there} {
 		if err := place.Close(ctx); err != nil {
-			p.t.Errorf("a node has not ended: %v", err)
+			p.t.Errorf("stopping a node: %v", err)
 		}
 	}
 }
@@ -98,7 +99,7 @@ func (p *pair) close() {
 func plain(n remote.Network) remote.Network { return n }
 
 func TestProcesses_PassTheSuiteOfPackageRemote(t *testing.T) {
-	story.Bubble(t, "Your remote keeps what the library's promises, in the parts that you have written.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Your transport passes the same conformance suite as the library.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
 		run := func(c play.Case, maker play.Maker) string {
@@ -110,22 +111,23 @@ func TestProcesses_PassTheSuiteOfPackageRemote(t *testing.T) {
 		}
 		for _, c := range play.Cases() {
 			if model := run(c, play.Library); model != c.Want {
-				t.Fatalf("package remote does not pass its own suite: %s\ngot:  %s\nwant: %s", c.Claim, model, c.Want)
+				t.Fatalf("package remote fails the conformance suite: %s\ngot:  %s\nwant: %s", c.Claim, model, c.Want)
 			}
 			got := run(c, play.Yours)
 			s.Note(c.Part, "%s", got)
 			if got != c.Want {
 				s.Fatal(story.Failure{
-					Happened: c.Claim + " Not with your remote.", Got: got, Want: c.Want,
-					Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "what-runs",
+					Happened: c.Claim + " Your transport breaks this guarantee.", Got: got, Want: c.Want,
+					Lesson: "Exercise " + c.Part + " implements it. Run that exercise's tests to narrow down the bug.", Read: "how-the-parts-fit-together",
 				})
 			}
 		}
 	})
 }
 
-// lossy is a network that loses, doubles and delays frames: each Write is one. What becomes
-// of a frame depends on the seed, the connection and the number of the frame.
+// lossy is a network that drops, duplicates and delays frames, treating each Write as one
+// frame. The fate of a frame depends only on the seed, the connection and the frame's
+// position.
 type lossy struct {
 	remote.Network
 	seed uint64
@@ -145,20 +147,20 @@ func (l *lossy) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return &badConn{Conn: conn, dice: rand.New(rand.NewPCG(l.seed, l.dials))}, nil
 }
 
-// badConn is a connection that only its endpoint writes to.
+// badConn is an unreliable connection. Only its endpoint writes to it.
 type badConn struct {
 	net.Conn
 	dice *rand.Rand
-	late []byte // a copy that is still under way
+	late []byte // a delayed duplicate
 }
 
 func (c *badConn) Write(frame []byte) (int, error) {
 	var write []byte
 	switch c.dice.IntN(6) {
-	case 0: // lost
-	case 1: // doubled
+	case 0: // drop
+	case 1: // duplicate
 		write = slices.Concat(frame, frame)
-	case 2: // arrives, and a copy of it after others
+	case 2: // deliver now, and again after later frames
 		write = slices.Concat(frame, c.late)
 		c.late = slices.Clone(frame)
 	default:
@@ -173,7 +175,7 @@ func (c *badConn) Write(frame []byte) (int, error) {
 }
 
 func TestProcesses_ABadNetwork(t *testing.T) {
-	story.Seeds(t, 20, "Over a network that loses, doubles and delays, each payment is made once, and an end is told.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 20, "Over an unreliable network, each payment is made once, and a watcher is notified when the node dies.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		s.Untimed()
 		ready(s)
 		seed := rng.Uint64()
@@ -186,16 +188,16 @@ func TestProcesses_ABadNetwork(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		pid, err := here.Spawn(ctx, remote.Instance{Address: p.there.Address(), Kind: "account"})
-		s.Need(err, story.Failure{Happened: "There was an hour to start an actor over a bad network.", Lesson: "That is what exercises 3.4 and 3.5 are about. Their tests are nearer to the fault.", Read: "what-runs"})
+		s.Need(err, story.Failure{Happened: "Spawn failed over an unreliable network, despite a one-hour deadline.", Lesson: "Exercises 3.4 and 3.5 implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		const payments = 10
 		var left any
 		for range payments {
 			left, err = here.Do(ctx, pid, 10)
-			s.Need(err, story.Failure{Happened: "There was an hour for a payment over a bad network.", Lesson: "That is what exercises 3.4 and 3.5 are about. Their tests are nearer to the fault.", Read: "what-runs"})
+			s.Need(err, story.Failure{Happened: "A payment failed over an unreliable network, despite a one-hour deadline.", Lesson: "Exercises 3.4 and 3.5 implement this. Run their tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
-		s.Note("n1", "makes %d payments of 10 out of 1000; left: %v", payments, left)
+		s.Note("n1", "makes %d payments of 10 from a balance of 1000; left: %v", payments, left)
 		if left != 1000-10*payments {
-			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made out of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "That is what exercise 3.5 is about.", Read: "what-runs"})
+			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made from a balance of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "Exercise 3.5 implements deduplication. Run its tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
 		told := make(chan string, 1)
 		p.here.System.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -211,14 +213,15 @@ func TestProcesses_ABadNetwork(t *testing.T) {
 		testkit.Advance(time.Minute)
 		select {
 		case <-told:
-			s.Note("n1", "is told that the account has ended, once n2 was killed")
+			s.Note("n1", "receives Terminated for the account after n2 is killed")
 		default:
-			s.Fatal(story.Failure{Happened: "n2 was killed a minute ago, and a watcher on n1 knows nothing.", Got: "nothing", Want: "Terminated", Lesson: "That begins with the end of an endpoint, which exercise 3.3 is about.", Read: "what-runs"})
+			s.Fatal(story.Failure{Happened: "n2 was killed a minute ago, but the watcher on n1 has not been notified.", Got: "nothing", Want: "Terminated", Lesson: "Watchers are notified when the endpoint from exercise 3.3 calls Ended.", Read: "how-the-parts-fit-together"})
 		}
 	})
 }
 
-// account pays out of 1000, and answers with what is left.
+// account returns a function that withdraws from a balance of 1000 and returns the new
+// balance.
 func account() func(message any) any {
 	left := 1000
 	return func(message any) any {

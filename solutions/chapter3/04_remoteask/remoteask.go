@@ -1,5 +1,5 @@
-// Package remoteask is exercise 3.4: a question to another node, and what one knows when
-// there is no answer.
+// Package remoteask is exercise 3.4: request-response over a network, where a request
+// that gets no reply has an unknown outcome.
 package remoteask
 
 import (
@@ -15,22 +15,22 @@ import (
 	//workshop:end
 )
 
-// Table knows who waits for an answer from another node. Its methods may be called
-// concurrently.
+// Table tracks the requests that are waiting for a reply from another node. It is safe
+// for concurrent use.
 type Table struct {
 	send func(number uint64, message any) error
 	//workshop:solution
 
 	mu      sync.Mutex
-	last    uint64                 // guarded by mu: the number given last
+	last    uint64                 // the most recent request number; guarded by mu
 	waiting map[uint64]chan answer // guarded by mu
 	//workshop:end
-	//workshop:stub // Your fields.
+	//workshop:stub // Add your fields here.
 }
 
 //workshop:solution
 
-// answer is what ends a wait. Its channel has room for it, so nobody waits to hand it over.
+// answer is the result of a request. Its channel is buffered, so sending it never blocks.
 type answer struct {
 	reply any
 	err   error
@@ -38,9 +38,9 @@ type answer struct {
 
 //workshop:end
 
-// New returns a Table of questions that go out by send, which does not wait. An error of it
-// says that the question has not left. The answer comes by Reply with the same number,
-// and may be there before send returns.
+// New returns a Table that sends requests by calling send. The send function does not
+// block, and an error from it means that the request was not sent. The reply is later
+// passed to Reply with the same number, possibly before send returns.
 func New(send func(number uint64, message any) error) *Table {
 	//workshop:solution
 	return &Table{send: send, waiting: map[uint64]chan answer{}}
@@ -48,10 +48,11 @@ func New(send func(number uint64, message any) error) *Table {
 	//workshop:stub return &Table{send: send}
 }
 
-// Ask sends message under a number that no question had before, and returns the answer. If
-// the question has not left, as when ctx had ended before, the error is
-// actor.ErrNotDelivered and the reason. If it has, and ctx ends or the node is lost before
-// there is an answer, it is actor.ErrUnknownOutcome and the reason.
+// Ask sends message with a number that has never been used before, and returns the reply.
+//
+// If the request is not sent, because send fails or ctx is already done, the error wraps
+// [actor.ErrNotDelivered] and the cause. If it is sent, but ctx is done or the node is
+// lost before the reply arrives, the error wraps [actor.ErrUnknownOutcome] and the cause.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	//workshop:solution
 	if err := ctx.Err(); err != nil {
@@ -72,8 +73,8 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	//workshop:stub return nil, todo.Error("3.4")
 }
 
-// Reply hands an answer to whoever asked under that number, and does not wait. If nobody
-// waits for it any more, it is dropped.
+// Reply delivers reply to the request with the given number, without blocking. If that
+// request is no longer waiting, the reply is dropped.
 func (t *Table) Reply(number uint64, reply any) {
 	//workshop:solution
 	if answered := t.take(number); answered != nil {
@@ -82,8 +83,8 @@ func (t *Table) Reply(number uint64, reply any) {
 	//workshop:end
 }
 
-// Lost says that no answer comes any more to what has been asked, and why. What is asked
-// after that is not concerned.
+// Lost fails every pending request with [actor.ErrUnknownOutcome] and reason, because no
+// reply will arrive. It does not affect later requests.
 func (t *Table) Lost(reason error) {
 	//workshop:solution
 	t.mu.Lock()
@@ -95,7 +96,7 @@ func (t *Table) Lost(reason error) {
 	//workshop:end
 }
 
-// Waiting returns how many questions the Table has in it.
+// Waiting returns the number of pending requests.
 func (t *Table) Waiting() int {
 	//workshop:solution
 	t.mu.Lock()
@@ -116,7 +117,8 @@ func (t *Table) enter() (number uint64, answered chan answer) {
 	return t.last, answered
 }
 
-// take removes who waits under a number, and returns his channel, or nil.
+// take removes the request with the given number and returns its channel, or nil if there
+// is none.
 func (t *Table) take(number uint64) chan answer {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -1,5 +1,6 @@
-// Command pingpong has two processes talk to each other over the learner's remote, and over
-// the library's. Then it kills one of them, and says when the other was told.
+// Command pingpong exchanges messages between two processes, first over your transport
+// and then over the library's. Each time, it kills the second process and reports how
+// long the first one took to notice.
 //
 //	go run ./chapters/chapter3/07_processes/pingpong
 package main
@@ -19,11 +20,12 @@ import (
 	"github.com/protocluster/workshop/chapters/chapter3/07_processes/play"
 )
 
-// second is the argument before the name of a remote, for the process that is killed.
+// second is the argument that makes this program act as the second process. The
+// transport's name follows it.
 const second = "second"
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt) //nolint:forbidigo // a program begins here
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt) //nolint:forbidigo // the program's root context
 	err := run(ctx, os.Args[1:], os.Stdout)
 	stop()
 	if err != nil {
@@ -51,7 +53,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
-	fmt.Fprintf(table, "\ta question\ttold of the kill after\tbecause\n")
+	fmt.Fprintf(table, "\tround trip\tkill detected after\treason\n")
 	for _, name := range []string{"yours", "library"} {
 		command := exec.CommandContext(ctx, program, second, name)
 		command.Stderr = os.Stderr

@@ -11,30 +11,30 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Case is one promise of a remote.
+// Case tests one guarantee of a remote transport.
 type Case struct {
 	Part  string // the exercise that implements the guarantee
 	Claim string
-	Want  string // what Run returns
+	Want  string // the expected result of Run
 	Run   func(ctx context.Context, here, there *Place) string
 }
 
 type (
-	// Hello is answered with a greeting.
+	// Hello requests a greeting.
 	Hello struct{ Name string }
-	// Unregistered is a type that no node knows.
+	// Unregistered is a type that no node has registered.
 	Unregistered struct{}
 )
 
-// Types are those that the nodes have to know.
+// Types returns an option that registers the message types that the cases use.
 func Types() remote.Option { return remote.WithTypes(Hello{}, Ping{}, Pong{}) }
 
-// Kinds are those that the other node has to have.
+// Kinds returns an option that registers the kinds that the cases spawn.
 func Kinds() remote.Option {
 	return remote.WithKinds(map[string]*actor.Props{"greeter": actor.PropsFromFunc(greet)})
 }
 
-// greet is a greeter, who keeps silent if he is asked to.
+// greet greets a Hello and echoes a string, but never replies to "hush".
 func greet(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case Hello:
@@ -46,23 +46,24 @@ func greet(ctx actor.Context) {
 	}
 }
 
-// Cases returns the suite. Run it in virtual time.
+// Cases returns the conformance suite. The cases must run in virtual time.
 func Cases() []Case {
 	return []Case{
 		{"3.1", "A message keeps its type.", "Hello, Ann! <nil>", greeting},
-		{"3.1", "Who sends what cannot cross is told so.", "not delivered: true", unregistered},
-		{"3.2", "A large message arrives whole.", "100000 bytes, <nil>", large},
-		{"3.2", "Who sends what is too large is told so.", "not delivered: true", tooLarge},
-		{"3.3", "The messages of one sender arrive in order.", "0 1 2 3 4 5 6 7 8 9", inOrder},
-		{"3.4", "Whoever gets no answer is told that nobody knows.", "unknown: true, late: true", silence},
-		{"3.4", "Whoever asks nobody is told so.", "not delivered: true", nobody},
-		{"3.6", "An actor is started by its kind, and is where its PID says.",
+		{"3.1", "Sending an unregistered type returns an error.", "not delivered: true", unregistered},
+		{"3.2", "A large message arrives intact.", "100000 bytes, <nil>", large},
+		{"3.2", "Sending an oversized message returns an error.", "not delivered: true", tooLarge},
+		{"3.3", "Messages from one sender arrive in order.", "0 1 2 3 4 5 6 7 8 9", inOrder},
+		{"3.4", "A request that times out has an unknown outcome.", "unknown outcome: true, timed out: true", silence},
+		{"3.4", "A request to a nonexistent actor is reported as not delivered.", "not delivered: true", nobody},
+		{"3.6", "A remotely spawned actor is reachable at the returned PID.",
 			"there, Hello, Bob!, unknown kind: true, taken: true", spawning},
-		{"3.7", "Who watches is told of the end, also if that was before.", "joe has ended, nobody has ended", watching},
+		{"3.7", "A watcher is notified when a remote actor " +
+			"stops, or if it does not exist.", "joe terminated, nobody terminated", watching},
 	}
 }
 
-// spawn starts a greeter there.
+// spawn starts a greeter on the given node.
 func spawn(there *Place, name string) *actor.PID {
 	_, err := there.System.SpawnNamed(actor.PropsFromFunc(greet), name)
 	if err != nil {
@@ -119,7 +120,8 @@ func silence(ctx context.Context, here, there *Place) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err := here.System.Ask(ctx, spawn(there, "silent"), "hush")
-	return fmt.Sprintf("unknown: %v, late: %v", errors.Is(err, actor.ErrUnknownOutcome), errors.Is(err, context.DeadlineExceeded))
+	return fmt.Sprintf("unknown outcome: %v, timed out: %v",
+		errors.Is(err, actor.ErrUnknownOutcome), errors.Is(err, context.DeadlineExceeded))
 }
 
 func nobody(ctx context.Context, here, there *Place) string {
@@ -155,7 +157,7 @@ func watching(ctx context.Context, here, there *Place) string {
 			case *actor.Started:
 				ctx.Watch(pid)
 			case *actor.Terminated:
-				heard <- m.Who.ID + " has ended"
+				heard <- m.Who.ID + " terminated"
 			}
 		}))
 	}

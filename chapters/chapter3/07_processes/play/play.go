@@ -1,9 +1,10 @@
-// Package play is what two nodes have to be able to do, on the learner's remote and on the
-// library's: a suite of small cases, and a ping-pong between two processes, one of which is
-// killed while the other watches.
+// Package play contains the scenarios that run on both your transport and the library's:
+// a small conformance suite, and a ping-pong between two processes in which one is killed
+// while the other is watching.
 //
-// First starts the other process, and returns when that has ended. What else runs are the
-// goroutines of the nodes, which are stopped. Read play.go, cases.go, then processes.go.
+// [First] starts the second process and returns after it has exited. The only goroutines
+// are those of the nodes, which are stopped too. Start reading at play.go, followed by
+// cases.go and processes.go.
 package play
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Node is what both remotes have.
+// Node is the API that both transports share.
 type Node interface {
 	Start(ctx context.Context) error
 	Stop(ctx context.Context) error
@@ -23,28 +24,28 @@ type Node interface {
 	Spawn(ctx context.Context, i remote.Instance) (*actor.PID, error)
 }
 
-// Maker makes a Node of a system.
+// Maker creates a Node for an actor system.
 type Maker func(system *actor.System, config *remote.Config) Node
 
-// Yours makes a Node of the learner's parts.
+// Yours creates a Node from your solutions.
 func Yours(system *actor.System, config *remote.Config) Node { return processes.New(system, config) }
 
-// Library makes one of package remote.
+// Library creates a Node with package remote.
 func Library(system *actor.System, config *remote.Config) Node { return remote.New(system, config) }
 
-// Place is a node and the actors that live there.
+// Place is a node together with its actor system.
 type Place struct {
 	Node
 	System *actor.System
 }
 
-// Open starts a Place.
+// Open creates and starts a Place.
 func Open(ctx context.Context, maker Maker, system *actor.System, config *remote.Config) (*Place, error) {
 	p := &Place{maker(system, config), system}
 	return p, p.Start(ctx)
 }
 
-// Close ends it.
+// Close stops the node and shuts down its actor system.
 func (p *Place) Close(ctx context.Context) error {
 	return errors.Join(p.Stop(ctx), p.System.Shutdown(ctx))
 }

@@ -16,27 +16,27 @@ import (
 )
 
 type (
-	// Ping asks for a Pong of the same number.
+	// Ping requests a Pong with the same number.
 	Ping struct{ Number int }
-	// Pong says by which process a Ping was answered.
+	// Pong is the reply to a Ping. Process is the ID of the process that replied.
 	Pong struct{ Number, Process int }
 )
 
-// How often a node says that it lives, and after which silence it is given up.
+// The heartbeat interval, and how long a node may be silent before it is considered dead.
 const (
 	heartbeat = 100 * time.Millisecond
 	deadAfter = time.Second
 )
 
-// config is that of both nodes.
+// config returns the configuration that both nodes use.
 func config(opts ...remote.Option) *remote.Config {
 	c := remote.Configure("127.0.0.1", 0, append(opts, Types())...)
 	c.Heartbeat, c.DeadAfter = heartbeat, deadAfter
 	return c
 }
 
-// Second is the process that is killed. It writes its address to out, and answers until in
-// ends, as it does when the first process is gone.
+// Second runs the process that gets killed. It writes its address to out, then serves
+// requests until in reaches EOF, which happens when the first process exits.
 func Second(ctx context.Context, maker Maker, in io.Reader, out io.Writer) error {
 	pong := actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(Ping); ok {
@@ -55,16 +55,16 @@ func Second(ctx context.Context, maker Maker, in io.Reader, out io.Writer) error
 	return err
 }
 
-// Result is what the first process has seen.
+// Result holds the measurements of the first process.
 type Result struct {
-	Process int           // the second one, by its own word
-	Asked   time.Duration // how long the questions took, one after another
-	Heard   time.Duration // from the kill until the watcher was told
-	Reason  error         // that the watcher was told
+	Process int           // the process ID that the second process reported
+	Asked   time.Duration // the total time for all requests, sent sequentially
+	Heard   time.Duration // the time from the kill until the watcher was notified
+	Reason  error         // the reason given to the watcher
 }
 
-// First starts a second process by command, which calls Second. It has an actor started
-// there, asks it as often as questions says, watches it, and kills the process.
+// First runs command, which must call [Second]. It spawns an actor in that process, sends
+// it the given number of requests, watches it, and kills the process.
 func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (r *Result, err error) {
 	place, err := Open(ctx, maker, actor.NewSystem(), config())
 	if err != nil {
@@ -80,7 +80,7 @@ func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (
 		if !killed {
 			killed = true
 			_ = command.Process.Kill()
-			_ = command.Wait() // it says that it was killed
+			_ = command.Wait() // the error only reports the kill
 		}
 	}
 	defer kill()
@@ -94,7 +94,7 @@ func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (
 	for n := range questions {
 		pong, err := actor.Ask[Pong](ctx, place.System, pid, Ping{n})
 		if err == nil && pong.Number != n {
-			err = fmt.Errorf("play: ping %d was answered with pong %d", n, pong.Number)
+			err = fmt.Errorf("play: ping %d got pong %d", n, pong.Number)
 		}
 		if err != nil {
 			return nil, err
@@ -111,12 +111,12 @@ func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (
 		r.Heard, r.Reason = time.Since(began), end.Reason
 		return r, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("play: nobody was told of the end of %v: %w", pid, ctx.Err())
+		return nil, fmt.Errorf("play: no Terminated message for %v: %w", pid, ctx.Err())
 	}
 }
 
-// watch starts an actor that watches another one, and returns when it does. What it is told
-// comes by the channel.
+// watch spawns an actor that watches pid, and returns once the watch is set up. The
+// returned channel receives the notification.
 func watch(system *actor.System, pid *actor.PID) <-chan *actor.Terminated {
 	watches, heard := make(chan struct{}), make(chan *actor.Terminated, 1)
 	system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -132,13 +132,13 @@ func watch(system *actor.System, pid *actor.PID) <-chan *actor.Terminated {
 	return heard
 }
 
-// start runs a command, and returns the address that it writes.
+// start runs command and returns the address that it prints.
 func start(command *exec.Cmd) (address string, err error) {
 	out, err := command.StdoutPipe()
 	if err != nil {
 		return "", err
 	}
-	if _, err = command.StdinPipe(); err != nil { // it ends with this process
+	if _, err = command.StdinPipe(); err != nil { // the pipe closes when this process exits
 		return "", err
 	}
 	if err = command.Start(); err != nil {
@@ -146,7 +146,7 @@ func start(command *exec.Cmd) (address string, err error) {
 	}
 	address, err = bufio.NewReader(out).ReadString('\n')
 	if err != nil {
-		return "", errors.Join(fmt.Errorf("play: the second process said %q, and ended: %w", address, err), command.Wait())
+		return "", errors.Join(fmt.Errorf("play: the second process printed %q and exited: %w", address, err), command.Wait())
 	}
 	return strings.TrimSpace(address), nil
 }

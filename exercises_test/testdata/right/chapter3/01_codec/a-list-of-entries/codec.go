@@ -14,20 +14,20 @@ import (
 const Version = 1
 
 var (
-	// ErrUnknownType says that a type is not registered.
+	// ErrUnknownType reports that a type is not registered.
 	ErrUnknownType = errors.New("codec: unknown type")
-	// ErrVersion says that the bytes are of another version.
-	ErrVersion = errors.New("codec: another version")
+	// ErrVersion reports that a message uses a different format version.
+	ErrVersion = errors.New("codec: unsupported version")
 )
 
-// Codec makes bytes of the values of one type, and such values of bytes.
+// Codec converts values of one type to and from bytes.
 type Codec struct {
 	Type      reflect.Type
 	Marshal   func(value any) ([]byte, error)
 	Unmarshal func(data []byte) (any, error)
 }
 
-// JSON returns a Codec for values of the type that example has.
+// JSON returns a Codec that encodes values of example's type as JSON.
 func JSON(example any) Codec {
 	t := reflect.TypeOf(example)
 	return Codec{Type: t, Marshal: json.Marshal, Unmarshal: func(data []byte) (any, error) {
@@ -42,10 +42,10 @@ type entry struct {
 	Codec
 }
 
-// Registry is a list.
+// Registry stores its entries in a slice.
 type Registry struct{ entries []entry }
 
-// New returns a Registry without types.
+// New returns an empty Registry.
 func New() *Registry { return new(Registry) }
 
 func (r *Registry) find(is func(e entry) bool) *entry {
@@ -58,10 +58,10 @@ func (r *Registry) find(is func(e entry) bool) *entry {
 // Register appends an entry.
 func (r *Registry) Register(name string, c Codec) error {
 	if len(name) == 0 || len(name) >= 256 {
-		return errors.New("no good name")
+		return errors.New("invalid name")
 	}
 	if e := r.find(func(e entry) bool { return e.name == name || e.Type == c.Type }); e != nil {
-		return fmt.Errorf("there is %s already", e.name)
+		return fmt.Errorf("%s is already registered", e.name)
 	}
 	r.entries = append(r.entries, entry{name, c})
 	return nil
@@ -81,7 +81,7 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 	return append(append(data, e.name...), value...), nil
 }
 
-// Decode takes it apart.
+// Decode parses the format that Encode writes.
 func (r *Registry) Decode(data []byte) (any, error) {
 	if len(data) == 0 {
 		return nil, errors.New("nothing")

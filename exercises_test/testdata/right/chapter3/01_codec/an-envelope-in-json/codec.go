@@ -12,20 +12,20 @@ import (
 const Version = 1
 
 var (
-	// ErrUnknownType says that a type is not registered.
+	// ErrUnknownType reports that a type is not registered.
 	ErrUnknownType = errors.New("codec: unknown type")
-	// ErrVersion says that the bytes are of another version.
-	ErrVersion = errors.New("codec: another version")
+	// ErrVersion reports that a message uses a different format version.
+	ErrVersion = errors.New("codec: unsupported version")
 )
 
-// Codec makes bytes of the values of one type, and such values of bytes.
+// Codec converts values of one type to and from bytes.
 type Codec struct {
 	Type      reflect.Type
 	Marshal   func(value any) ([]byte, error)
 	Unmarshal func(data []byte) (any, error)
 }
 
-// JSON returns a Codec for values of the type that example has.
+// JSON returns a Codec that encodes values of example's type as JSON.
 func JSON(example any) Codec {
 	t := reflect.TypeOf(example)
 	return Codec{Type: t, Marshal: json.Marshal, Unmarshal: func(data []byte) (any, error) {
@@ -35,12 +35,12 @@ func JSON(example any) Codec {
 	}}
 }
 
-// Registry has the codecs by name.
+// Registry stores codecs by name.
 type Registry struct{ codecs map[string]Codec }
 
 type envelope struct{ Name, Body []byte }
 
-// New returns a Registry without types.
+// New returns an empty Registry.
 func New() *Registry { return &Registry{make(map[string]Codec)} }
 
 func (r *Registry) nameOf(t reflect.Type) string {
@@ -62,11 +62,11 @@ func (r *Registry) Register(name string, c Codec) error {
 	return nil
 }
 
-// Encode puts the value into an envelope.
+// Encode wraps the value in a JSON envelope.
 func (r *Registry) Encode(message any) ([]byte, error) {
 	name := r.nameOf(reflect.TypeOf(message))
 	if name == "" {
-		return nil, fmt.Errorf("nobody knows %T: %w", message, ErrUnknownType)
+		return nil, fmt.Errorf("%T is not registered: %w", message, ErrUnknownType)
 	}
 	body, err := r.codecs[name].Marshal(message)
 	if err != nil {
@@ -76,11 +76,11 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 	return append([]byte{Version}, data...), err
 }
 
-// Decode opens it.
+// Decode unwraps the envelope.
 func (r *Registry) Decode(data []byte) (any, error) {
 	switch {
 	case len(data) == 0:
-		return nil, errors.New("nothing came")
+		return nil, errors.New("empty input")
 	case data[0] != Version:
 		return nil, fmt.Errorf("%d: %w", data[0], ErrVersion)
 	}

@@ -14,20 +14,20 @@ import (
 const Version = 1
 
 var (
-	// ErrUnknownType says that a type is not registered.
+	// ErrUnknownType reports that a type is not registered.
 	ErrUnknownType = errors.New("codec: unknown type")
-	// ErrVersion says that the bytes are of another version.
-	ErrVersion = errors.New("codec: another version")
+	// ErrVersion reports that a message uses a different format version.
+	ErrVersion = errors.New("codec: unsupported version")
 )
 
-// Codec makes bytes of the values of one type, and such values of bytes.
+// Codec converts values of one type to and from bytes.
 type Codec struct {
 	Type      reflect.Type
 	Marshal   func(value any) ([]byte, error)
 	Unmarshal func(data []byte) (any, error)
 }
 
-// JSON returns a Codec for values of the type that example has.
+// JSON returns a Codec that encodes values of example's type as JSON.
 func JSON(example any) Codec {
 	t := reflect.TypeOf(example)
 	return Codec{Type: t, Marshal: json.Marshal, Unmarshal: func(data []byte) (any, error) {
@@ -37,7 +37,7 @@ func JSON(example any) Codec {
 	}}
 }
 
-// Registry has a function for each type, and one for each name.
+// Registry stores an encoder for each type and a decoder for each name.
 type Registry struct {
 	encode map[reflect.Type]func(message any) ([]byte, error)
 	decode map[string]func(body []byte) (any, error)
@@ -48,18 +48,18 @@ type wire struct {
 	Body []byte
 }
 
-// New returns a Registry without types.
+// New returns an empty Registry.
 func New() *Registry {
 	return &Registry{make(map[reflect.Type]func(any) ([]byte, error)), make(map[string]func([]byte) (any, error))}
 }
 
-// Register makes the functions.
+// Register builds the encoder and the decoder.
 func (r *Registry) Register(name string, c Codec) error {
 	if n := len(name); n < 1 || n > 255 {
-		return errors.New("1 to 255 bytes, please")
+		return errors.New("name must be 1 to 255 bytes long")
 	}
 	if r.encode[c.Type] != nil || r.decode[name] != nil {
-		return errors.New("that is there")
+		return errors.New("already registered")
 	}
 	r.decode[name] = c.Unmarshal
 	r.encode[c.Type] = func(message any) ([]byte, error) {
@@ -74,7 +74,7 @@ func (r *Registry) Register(name string, c Codec) error {
 	return nil
 }
 
-// Encode calls the type's function.
+// Encode calls the encoder for the message's type.
 func (r *Registry) Encode(message any) ([]byte, error) {
 	if f := r.encode[reflect.TypeOf(message)]; f != nil {
 		return f(message)
@@ -82,7 +82,7 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 	return nil, fmt.Errorf("%w: %v", ErrUnknownType, reflect.TypeOf(message))
 }
 
-// Decode calls the name's function.
+// Decode calls the decoder for the message's name.
 func (r *Registry) Decode(data []byte) (any, error) {
 	in := bytes.NewReader(data)
 	if version, err := in.ReadByte(); err != nil {

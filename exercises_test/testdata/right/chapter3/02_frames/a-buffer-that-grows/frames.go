@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// Head is how many bytes say how long a payload is.
+	// Head is the size of a frame's header.
 	Head = 4
-	// Limit is how many bytes a payload may have.
+	// Limit is the maximum size of a payload, in bytes.
 	Limit = 1 << 20
 )
 
-// ErrTooLarge says that a payload has more bytes than Limit.
+// ErrTooLarge reports that a payload exceeds [Limit].
 var ErrTooLarge = errors.New("frames: payload too large")
 
-// Write makes the frame in a buffer.
+// Write builds the frame in a buffer.
 func Write(w io.Writer, payload []byte) error {
 	if len(payload) > Limit {
 		return ErrTooLarge
@@ -30,7 +30,7 @@ func Write(w io.Writer, payload []byte) error {
 	return err
 }
 
-// Read takes only the memory that it needs.
+// Read grows its buffer as the payload arrives.
 func Read(r io.Reader) ([]byte, error) {
 	var length uint32
 	if err := binary.Read(r, binary.BigEndian, &length); err != nil {

@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// Head is how many bytes say how long a payload is.
+	// Head is the size of a frame's header.
 	Head = 4
-	// Limit is how many bytes a payload may have.
+	// Limit is the maximum size of a payload, in bytes.
 	Limit = 1 << 20
 )
 
-// ErrTooLarge says that a payload has more bytes than Limit.
+// ErrTooLarge reports that a payload exceeds [Limit].
 var ErrTooLarge = errors.New("frames: payload too large")
 
-// Write shifts the length into place.
+// Write encodes the length with bit shifts.
 func Write(w io.Writer, payload []byte) error {
 	n := len(payload)
 	if n > Limit {
@@ -26,7 +26,7 @@ func Write(w io.Writer, payload []byte) error {
 	return err
 }
 
-// Read reads until it has as many bytes as it wants.
+// Read loops until it has the whole frame.
 func Read(r io.Reader) ([]byte, error) {
 	head, err := exactly(r, Head)
 	if err != nil {

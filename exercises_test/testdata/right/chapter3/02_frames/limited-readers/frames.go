@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// Head is how many bytes say how long a payload is.
+	// Head is the size of a frame's header.
 	Head = 4
-	// Limit is how many bytes a payload may have.
+	// Limit is the maximum size of a payload, in bytes.
 	Limit = 1 << 20
 )
 
-// ErrTooLarge says that a payload has more bytes than Limit.
+// ErrTooLarge reports that a payload exceeds [Limit].
 var ErrTooLarge = errors.New("frames: payload too large")
 
-// Write fills a frame that is made in one piece.
+// Write allocates the whole frame at once.
 func Write(w io.Writer, payload []byte) error {
 	if len(payload) > Limit {
 		return fmt.Errorf("%d: %w", len(payload), ErrTooLarge)
@@ -32,7 +32,7 @@ func Write(w io.Writer, payload []byte) error {
 	return nil
 }
 
-// Read reads the head, and then all that a limited reader has.
+// Read uses a limited reader for the header and another for the payload.
 func Read(r io.Reader) ([]byte, error) {
 	head, err := io.ReadAll(io.LimitReader(r, Head))
 	if err != nil {
@@ -42,7 +42,7 @@ func Read(r io.Reader) ([]byte, error) {
 		return nil, io.EOF
 	}
 	if len(head) < Head {
-		return nil, fmt.Errorf("in the head: %w", io.ErrUnexpectedEOF)
+		return nil, fmt.Errorf("reading header: %w", io.ErrUnexpectedEOF)
 	}
 	length := int64(binary.BigEndian.Uint32(head))
 	if length > Limit {

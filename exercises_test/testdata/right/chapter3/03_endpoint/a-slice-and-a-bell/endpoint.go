@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Connection carries messages to another node, in order, until it breaks.
+// Connection delivers messages to another node in order, until it breaks.
 type Connection interface {
 	Send(message []byte) error
 	Close() error
 }
 
-// Config says how an Endpoint connects.
+// Config configures an Endpoint.
 type Config struct {
 	Dial     func(ctx context.Context) (Connection, error)
 	Queue    int
@@ -24,13 +24,13 @@ type Config struct {
 }
 
 var (
-	// ErrFull says that too many messages wait.
-	ErrFull = errors.New("endpoint: too many messages wait")
-	// ErrEnded says that nobody sends any more.
+	// ErrFull reports that the queue is full.
+	ErrFull = errors.New("endpoint: queue full")
+	// ErrEnded reports that the Endpoint has stopped.
 	ErrEnded = errors.New("endpoint: ended")
 )
 
-// Endpoint has a slice of messages, and a bell that says that there are some.
+// Endpoint queues messages in a slice and wakes Run through a channel.
 type Endpoint struct {
 	config Config
 	bell   chan struct{}
@@ -40,10 +40,10 @@ type Endpoint struct {
 	over  bool
 }
 
-// New returns an Endpoint that takes messages.
+// New returns an Endpoint that accepts messages.
 func New(c Config) *Endpoint { return &Endpoint{config: c, bell: make(chan struct{}, 1)} }
 
-// Post appends a message, and rings.
+// Post appends a message and wakes Run.
 func (e *Endpoint) Post(message []byte) error {
 	e.lock.Lock()
 	defer e.lock.Unlock()
@@ -61,7 +61,7 @@ func (e *Endpoint) Post(message []byte) error {
 	return nil
 }
 
-// next takes the first message out, or returns nil.
+// next dequeues the first message, if there is one.
 func (e *Endpoint) next() (message []byte, ok bool) {
 	e.lock.Lock()
 	defer e.lock.Unlock()
@@ -72,7 +72,7 @@ func (e *Endpoint) next() (message []byte, ok bool) {
 	return message, true
 }
 
-// Run connects when there is something to send, and only then takes that.
+// Run connects when a message is queued, and dequeues it only once connected.
 func (e *Endpoint) Run(ctx context.Context) {
 	var c Connection
 	var away time.Time

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Connection carries messages to another node, in order, until it breaks.
+// Connection delivers messages to another node in order, until it breaks.
 type Connection interface {
 	Send(message []byte) error
 	Close() error
 }
 
-// Config says how an Endpoint connects.
+// Config configures an Endpoint.
 type Config struct {
 	Dial     func(ctx context.Context) (Connection, error)
 	Queue    int
@@ -24,21 +24,21 @@ type Config struct {
 }
 
 var (
-	// ErrFull says that too many messages wait.
-	ErrFull = errors.New("endpoint: too many messages wait")
-	// ErrEnded says that nobody sends any more.
+	// ErrFull reports that the queue is full.
+	ErrFull = errors.New("endpoint: queue full")
+	// ErrEnded reports that the Endpoint has stopped.
 	ErrEnded = errors.New("endpoint: ended")
 )
 
-// Endpoint goes from step to step.
+// Endpoint is a state machine whose states are functions.
 type Endpoint struct {
 	Config
-	room  chan struct{} // one for each message that may still be posted
+	room  chan struct{} // holds one token per free slot in the queue
 	mail  chan []byte
 	ended atomic.Bool
 }
 
-// New returns an Endpoint that takes messages.
+// New returns an Endpoint that accepts messages.
 func New(c Config) *Endpoint {
 	e := &Endpoint{Config: c, room: make(chan struct{}, c.Queue), mail: make(chan []byte, c.Queue)}
 	for range c.Queue {
@@ -47,7 +47,7 @@ func New(c Config) *Endpoint {
 	return e
 }
 
-// Post needs room.
+// Post takes a token and queues the message.
 func (e *Endpoint) Post(message []byte) error {
 	if e.ended.Load() {
 		return ErrEnded
@@ -61,10 +61,10 @@ func (e *Endpoint) Post(message []byte) error {
 	}
 }
 
-// step does something, and says what comes next; or an error at the end.
+// step runs one state and returns the next, or an error to stop.
 type step func(ctx context.Context) (step, error)
 
-// Run takes steps.
+// Run runs the state machine.
 func (e *Endpoint) Run(ctx context.Context) {
 	next, err := step(e.idle), error(nil)
 	for err == nil {

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Connection carries messages to another node, in order, until it breaks.
+// Connection delivers messages to another node in order, until it breaks.
 type Connection interface {
 	Send(message []byte) error
 	Close() error
 }
 
-// Config says how an Endpoint connects.
+// Config configures an Endpoint.
 type Config struct {
 	Dial     func(ctx context.Context) (Connection, error)
 	Queue    int
@@ -23,17 +23,17 @@ type Config struct {
 }
 
 var (
-	// ErrFull says that too many messages wait.
-	ErrFull = errors.New("endpoint: too many messages wait")
-	// ErrEnded says that nobody sends any more.
+	// ErrFull reports that the queue is full.
+	ErrFull = errors.New("endpoint: queue full")
+	// ErrEnded reports that the Endpoint has stopped.
 	ErrEnded = errors.New("endpoint: ended")
 )
 
-// Endpoint passes its queue around in a channel.
+// Endpoint keeps its queue in a channel, which acts as a lock.
 type Endpoint struct {
 	c     Config
 	state chan state
-	work  chan struct{} // has one element if there may be messages
+	work  chan struct{} // signaled when messages may be queued
 }
 
 type state struct {
@@ -41,14 +41,14 @@ type state struct {
 	ended    bool
 }
 
-// New returns an Endpoint that takes messages.
+// New returns an Endpoint that accepts messages.
 func New(c Config) *Endpoint {
 	e := &Endpoint{c, make(chan state, 1), make(chan struct{}, 1)}
 	e.state <- state{}
 	return e
 }
 
-// Post changes the state.
+// Post appends a message to the queue.
 func (e *Endpoint) Post(message []byte) error {
 	s := <-e.state
 	defer func() { e.state <- s }()
@@ -66,7 +66,7 @@ func (e *Endpoint) Post(message []byte) error {
 	return nil
 }
 
-// Run sends all that there is, again and again.
+// Run repeatedly drains the queue.
 func (e *Endpoint) Run(ctx context.Context) {
 	var conn Connection
 	var why error

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Table has a call for each who waits.
+// Table stores a call for each pending request.
 type Table struct {
 	send  func(number uint64, message any) error
 	lock  sync.Mutex
@@ -18,17 +18,17 @@ type Table struct {
 }
 
 type call struct {
-	over  chan struct{} // closed when there is an outcome
+	over  chan struct{} // closed when the call has a result
 	reply any
 	err   error
 }
 
-// New returns a Table of questions that go out by send.
+// New returns a Table that sends requests by calling send.
 func New(send func(number uint64, message any) error) *Table {
 	return &Table{send: send, calls: make(map[uint64]*call)}
 }
 
-// end gives a call its outcome, unless it has one.
+// end sets the result of a call, unless it already has one.
 func (t *Table) end(number uint64, reply any, err error) {
 	t.lock.Lock()
 	defer t.lock.Unlock()
@@ -39,7 +39,7 @@ func (t *Table) end(number uint64, reply any, err error) {
 	}
 }
 
-// Ask waits until its call is over, whoever ends it.
+// Ask waits until its call has a result.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	if ctx.Err() != nil {
 		return nil, errors.Join(actor.ErrNotDelivered, ctx.Err())
@@ -62,10 +62,10 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	return c.reply, c.err
 }
 
-// Reply ends one call.
+// Reply completes one call.
 func (t *Table) Reply(number uint64, reply any) { t.end(number, reply, nil) }
 
-// Lost ends all.
+// Lost fails all pending calls.
 func (t *Table) Lost(reason error) {
 	t.lock.Lock()
 	var all []uint64
@@ -78,7 +78,7 @@ func (t *Table) Lost(reason error) {
 	}
 }
 
-// Waiting counts the calls.
+// Waiting returns the number of pending calls.
 func (t *Table) Waiting() int {
 	t.lock.Lock()
 	defer t.lock.Unlock()

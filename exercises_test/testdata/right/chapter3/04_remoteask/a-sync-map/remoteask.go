@@ -10,17 +10,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Table has a channel for each number.
+// Table stores a channel for each request number.
 type Table struct {
 	send    func(number uint64, message any) error
 	last    atomic.Uint64
-	waiting sync.Map // of chan func() (any, error)
+	waiting sync.Map // the values are chan func() (any, error)
 }
 
-// New returns a Table of questions that go out by send.
+// New returns a Table that sends requests by calling send.
 func New(send func(number uint64, message any) error) *Table { return &Table{send: send} }
 
-// Ask gets a function that returns what it is to return.
+// Ask receives its results in the form of a function.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	select {
 	case <-ctx.Done():
@@ -47,12 +47,12 @@ func (t *Table) tell(number any, f func() (any, error)) {
 	}
 }
 
-// Reply tells one.
+// Reply completes one request.
 func (t *Table) Reply(number uint64, reply any) {
 	t.tell(number, func() (any, error) { return reply, nil })
 }
 
-// Lost tells all.
+// Lost fails all pending requests.
 func (t *Table) Lost(reason error) {
 	t.waiting.Range(func(number, _ any) bool {
 		t.tell(number, func() (any, error) { return nil, fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, reason) })
@@ -60,7 +60,7 @@ func (t *Table) Lost(reason error) {
 	})
 }
 
-// Waiting goes through all.
+// Waiting counts the map's entries.
 func (t *Table) Waiting() (count int) {
 	t.waiting.Range(func(any, any) bool { count++; return true })
 	return count

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Table passes its state around in a channel. Who waits does so for a context, whose cause
-// is the answer.
+// Table keeps its state in a channel. Each caller waits on a context whose cancellation
+// cause carries the result.
 type Table struct {
 	send  func(number uint64, message any) error
 	state chan map[uint64]context.CancelCauseFunc
@@ -18,9 +18,9 @@ type Table struct {
 
 type answer struct{ reply any }
 
-func (answer) Error() string { return "an answer" }
+func (answer) Error() string { return "a reply" }
 
-// New returns a Table of questions that go out by send.
+// New returns a Table that sends requests by calling send.
 func New(send func(number uint64, message any) error) *Table {
 	t := &Table{send, make(chan map[uint64]context.CancelCauseFunc, 1), make(chan uint64, 1)}
 	t.state <- map[uint64]context.CancelCauseFunc{}
@@ -28,7 +28,7 @@ func New(send func(number uint64, message any) error) *Table {
 	return t
 }
 
-// Ask waits until the context has ended.
+// Ask waits until its context is done.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
@@ -61,10 +61,10 @@ func (t *Table) end(number uint64, why error) {
 	}
 }
 
-// Reply ends the wait for one.
+// Reply completes one request.
 func (t *Table) Reply(number uint64, reply any) { t.end(number, answer{reply}) }
 
-// Lost ends the wait for all.
+// Lost fails all pending requests.
 func (t *Table) Lost(reason error) {
 	waiting := <-t.state
 	t.state <- map[uint64]context.CancelCauseFunc{}
@@ -73,7 +73,7 @@ func (t *Table) Lost(reason error) {
 	}
 }
 
-// Waiting returns how many wait.
+// Waiting returns the number of pending requests.
 func (t *Table) Waiting() int {
 	waiting := <-t.state
 	defer func() { t.state <- waiting }()

@@ -8,36 +8,38 @@ import (
 	"time"
 )
 
-// Pause is how long a Client waits after a try without an answer.
+// Pause is how long a Client backs off after an attempt that gets no reply.
 const Pause = 20 * time.Millisecond
 
-// Request is a message that may arrive more than once, and late.
+// Request is a message that may be delivered late or more than once.
 type Request struct {
-	Client  string // who sends it
-	Number  uint64 // which of his requests it is, from 1 on
-	Oldest  uint64 // the least number that he was waiting for when he made it
+	Client  string // the name of the sending client
+	Number  uint64 // the client's sequence number for this request, starting at 1
+	Oldest  uint64 // the lowest number that the client was waiting for when it created this request
 	Message any
 }
 
-// Client makes requests, and sends each until there is an answer. Its methods may be called
-// concurrently.
+// Client numbers requests and retries each one until it gets a reply. It is safe for
+// concurrent use.
 type Client struct {
 	name string
 	send func(ctx context.Context, r Request) (any, error)
 
 	mu      sync.Mutex
 	last    uint64              // guarded by mu
-	waiting map[uint64]struct{} // guarded by mu: numbers without an answer
+	waiting map[uint64]struct{} // the numbers of pending requests; guarded by mu
 }
 
-// NewClient returns a Client with a name that no other has. An error of send says that no
-// answer came, and nothing about what became of the request; send returns when ctx ends,
-// and sooner if it gives up a try.
+// NewClient returns a Client with the given name, which must be unique.
+//
+// The send function makes one attempt, and returns when it gets a reply, when the attempt
+// times out, or when ctx is done. An error means only that no reply arrived. The request
+// may still have been executed.
 func NewClient(name string, send func(ctx context.Context, r Request) (any, error)) *Client {
 	return &Client{name: name, send: send, waiting: map[uint64]struct{}{}}
 }
 
-// begin makes a request.
+// begin creates a request with the next number and marks it as pending.
 func (c *Client) begin(message any) Request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,14 +52,14 @@ func (c *Client) begin(message any) Request {
 	return Request{Client: c.name, Number: c.last, Oldest: oldest, Message: message}
 }
 
-// end says that nobody waits for an answer to r any more.
+// end marks r as no longer pending.
 func (c *Client) end(r Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.waiting, r.Number)
 }
 
-// Do tries until there is an answer.
+// Do retries until it gets a reply.
 func (c *Client) Do(ctx context.Context, message any) (any, error) {
 	request := c.begin(message)
 	defer c.end(request)
@@ -76,15 +78,16 @@ func (c *Client) Do(ctx context.Context, message any) (any, error) {
 	}
 }
 
-// ErrOver says that the client does not wait for an answer to that request any more.
-var ErrOver = errors.New("once: that request is over")
+// ErrOver reports that a request has expired, because its client is no longer waiting for
+// it.
+var ErrOver = errors.New("once: request expired")
 
 type pair struct {
 	client string
 	number uint64
 }
 
-// Window has the answers by client and number.
+// Window stores replies by client and number.
 type Window struct {
 	answers map[pair]any
 	oldest  map[string]uint64
@@ -93,7 +96,7 @@ type Window struct {
 // NewWindow returns an empty Window.
 func NewWindow() *Window { return &Window{make(map[pair]any), make(map[string]uint64)} }
 
-// Handle executes what is in neither of the two.
+// Handle executes a request that is neither cached nor expired.
 func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
 	for old := w.oldest[r.Client]; old < r.Oldest; old++ {
 		delete(w.answers, pair{r.Client, old})

@@ -8,22 +8,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Request asks a node for an actor.
+// Request asks a node to spawn an actor.
 type Request struct {
 	ID   string
 	Kind string
 	Name string
 }
 
-// ErrUnknownKind says that a node has no actors of that kind for others.
+// ErrUnknownKind reports that a kind is not registered for remote spawning.
 var ErrUnknownKind = errors.New("remotespawn: unknown kind")
 
-// System is where the actors live.
+// System starts actors.
 type System interface {
 	SpawnNamed(props *actor.Props, name string) (*actor.PID, error)
 }
 
-// Activator goes through a list.
+// Activator keeps a list of completed requests.
 type Activator struct {
 	address string
 	system  System
@@ -36,12 +36,12 @@ type done struct {
 	pid *actor.PID
 }
 
-// New returns an Activator that has started nothing.
+// New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
 	return &Activator{address: address, system: system, kinds: kinds}
 }
 
-// Spawn looks for the request first.
+// Spawn checks for a duplicate first.
 func (a *Activator) Spawn(r Request) (*actor.PID, error) {
 	for _, d := range a.done {
 		if d.id == r.ID {

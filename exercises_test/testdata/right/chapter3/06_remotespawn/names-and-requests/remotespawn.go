@@ -8,36 +8,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Request asks a node for an actor.
+// Request asks a node to spawn an actor.
 type Request struct {
 	ID   string
 	Kind string
 	Name string
 }
 
-// ErrUnknownKind says that a node has no actors of that kind for others.
+// ErrUnknownKind reports that a kind is not registered for remote spawning.
 var ErrUnknownKind = errors.New("remotespawn: unknown kind")
 
-// System is where the actors live.
+// System starts actors.
 type System interface {
 	SpawnNamed(props *actor.Props, name string) (*actor.PID, error)
 }
 
-// Activator knows by which request each name was taken, and picks names itself.
+// Activator records the name that each request took, and generates names itself.
 type Activator struct {
 	address string
 	system  System
 	kinds   map[string]*actor.Props
-	names   map[string]string // by request
+	names   map[string]string // keyed by request ID
 	count   int
 }
 
-// New returns an Activator that has started nothing.
+// New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
 	return &Activator{address, system, kinds, make(map[string]string), 0}
 }
 
-// Spawn gives a name to whoever has none.
+// Spawn generates a name if the request has none.
 func (a *Activator) Spawn(r Request) (*actor.PID, error) {
 	if _, done := a.names[r.ID]; !done {
 		props, ok := a.kinds[r.Kind]

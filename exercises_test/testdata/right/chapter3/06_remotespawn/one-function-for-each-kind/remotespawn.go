@@ -8,28 +8,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Request asks a node for an actor.
+// Request asks a node to spawn an actor.
 type Request struct {
 	ID   string
 	Kind string
 	Name string
 }
 
-// ErrUnknownKind says that a node has no actors of that kind for others.
+// ErrUnknownKind reports that a kind is not registered for remote spawning.
 var ErrUnknownKind = errors.New("remotespawn: unknown kind")
 
-// System is where the actors live.
+// System starts actors.
 type System interface {
 	SpawnNamed(props *actor.Props, name string) (*actor.PID, error)
 }
 
-// Activator has a function for each kind.
+// Activator stores a spawn function for each kind.
 type Activator struct {
 	start map[string]func(name string) (*actor.PID, error)
 	pids  map[string]*actor.PID
 }
 
-// New makes the functions.
+// New builds the spawn functions.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
 	a := &Activator{start: make(map[string]func(string) (*actor.PID, error)), pids: make(map[string]*actor.PID)}
 	for kind, props := range kinds {
@@ -44,7 +44,7 @@ func New(address string, system System, kinds map[string]*actor.Props) *Activato
 	return a
 }
 
-// Spawn calls that of the kind.
+// Spawn calls the function for the requested kind.
 func (a *Activator) Spawn(r Request) (pid *actor.PID, err error) {
 	if a.pids[r.ID] == nil {
 		start := a.start[r.Kind]

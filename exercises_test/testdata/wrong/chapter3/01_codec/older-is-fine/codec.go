@@ -1,4 +1,4 @@
-// Package codec is exercise 3.1: messages as bytes that another program reads.
+// Package codec is exercise 3.1: serializing messages for other programs to read.
 package codec
 
 import (
@@ -10,24 +10,24 @@ import (
 	"slices"
 )
 
-// Version is the first byte of each message. It says how the others are to be read.
+// Version is the format version. It is the first byte of every encoded message.
 const Version = 1
 
 var (
-	// ErrUnknownType says that a type, or the name of one, is not registered.
+	// ErrUnknownType reports that a type or a type name is not registered.
 	ErrUnknownType = errors.New("codec: unknown type")
-	// ErrVersion says that the bytes were written by the rules of another version.
-	ErrVersion = errors.New("codec: another version")
+	// ErrVersion reports that a message uses a different format version.
+	ErrVersion = errors.New("codec: unsupported version")
 )
 
-// Codec makes bytes of the values of one type, and such values of bytes.
+// Codec converts values of one type to and from bytes.
 type Codec struct {
 	Type      reflect.Type
 	Marshal   func(value any) ([]byte, error)
 	Unmarshal func(data []byte) (any, error)
 }
 
-// JSON returns a Codec for values of the type that example has.
+// JSON returns a Codec that encodes values of example's type as JSON.
 func JSON(example any) Codec {
 	t := reflect.TypeOf(example)
 	return Codec{Type: t, Marshal: json.Marshal, Unmarshal: func(data []byte) (any, error) {
@@ -37,46 +37,47 @@ func JSON(example any) Codec {
 	}}
 }
 
-// Registry knows types by their names on the wire. Register all of them first: after
-// that, Encode and Decode may be called concurrently.
+// Registry maps types to their names on the wire. Once all types have been registered,
+// Encode and Decode may be called concurrently.
 type Registry struct {
 	codecs map[string]Codec
 	names  map[reflect.Type]string
 }
 
-// New returns a Registry without types.
+// New returns an empty Registry.
 func New() *Registry {
 	return &Registry{codecs: map[string]Codec{}, names: map[reflect.Type]string{}}
 }
 
-// head is what comes before the name: the version, and how long the name is.
+// head is the size of the header before the name: the version and the name's length.
 const head = 2
 
 const longestName = 255
 
-// Register gives the type of c a name, of 1 to 255 bytes, whichever they are. It is an
-// error, and changes nothing, if the name or the type is registered already.
+// Register registers c's type under name, which may be any string of 1 to 255 bytes. If
+// the name or the type is already registered, Register returns an error and changes
+// nothing.
 func (r *Registry) Register(name string, c Codec) error {
 	if name == "" || len(name) > longestName {
-		return fmt.Errorf("codec: %q has %d bytes; a name has 1 to %d", name, len(name), longestName)
+		return fmt.Errorf("codec: name %q is %d bytes long, want 1 to %d", name, len(name), longestName)
 	}
 	if other, taken := r.codecs[name]; taken {
-		return fmt.Errorf("codec: %q is the name of %v", name, other.Type)
+		return fmt.Errorf("codec: name %q is already registered for %v", name, other.Type)
 	}
 	if other, known := r.names[c.Type]; known {
-		return fmt.Errorf("codec: %v has the name %q", c.Type, other)
+		return fmt.Errorf("codec: type %v is already registered as %q", c.Type, other)
 	}
 	r.codecs[name], r.names[c.Type] = c, name
 	return nil
 }
 
-// Encode returns message as bytes, which are the caller's. For a type that is not
-// registered the error is ErrUnknownType, and names the type; for a value that its Codec
-// refuses it is that of Marshal.
+// Encode serializes message into a new slice. If the message's type is not registered,
+// the error matches [ErrUnknownType] and names the type. If the Codec's Marshal function
+// fails, Encode returns that error.
 func (r *Registry) Encode(message any) ([]byte, error) {
 	name, known := r.names[reflect.TypeOf(message)]
 	if !known {
-		return nil, fmt.Errorf("%w: %T; Register it on both nodes", ErrUnknownType, message)
+		return nil, fmt.Errorf("%w: %T; register it on both nodes", ErrUnknownType, message)
 	}
 	body, err := r.codecs[name].Marshal(message)
 	if err != nil {
@@ -85,15 +86,15 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 	return slices.Concat([]byte{Version, byte(len(name))}, []byte(name), body), nil
 }
 
-// Decode returns the message that data was made of. The error is ErrVersion for bytes of
-// another version, ErrUnknownType for a name that is not registered, and any other for
-// bytes that are no message.
+// Decode deserializes a message produced by Encode. The error matches [ErrVersion] if
+// data has a different format version, and [ErrUnknownType] if its type name is not
+// registered. Malformed data results in some other error.
 func (r *Registry) Decode(data []byte) (any, error) {
 	if len(data) > 0 && data[0] > Version {
-		return nil, fmt.Errorf("%w: %d, and this program reads %d", ErrVersion, data[0], Version)
+		return nil, fmt.Errorf("%w: got %d, want %d", ErrVersion, data[0], Version)
 	}
 	if len(data) < head || len(data) < head+int(data[1]) {
-		return nil, fmt.Errorf("codec: %d bytes are no whole message", len(data))
+		return nil, fmt.Errorf("codec: truncated message of %d bytes", len(data))
 	}
 	name, body := string(data[head:head+int(data[1])]), data[head+int(data[1]):]
 	c, known := r.codecs[name]

@@ -1,4 +1,4 @@
-// Package frames is exercise 3.2: messages on a stream of bytes.
+// Package frames is exercise 3.2: length-prefixed framing of messages on a byte stream.
 package frames
 
 import (
@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// Head is how many bytes say how long a payload is, as a number whose greatest byte
-	// comes first.
+	// Head is the size of a frame's header, which holds the payload length in big-endian
+	// order.
 	Head = 4
-	// Limit is how many bytes a payload may have.
+	// Limit is the maximum size of a payload, in bytes.
 	Limit = 1 << 20
 )
 
-// ErrTooLarge says that a payload has more bytes than Limit.
+// ErrTooLarge reports that a payload exceeds [Limit].
 var ErrTooLarge = errors.New("frames: payload too large")
 
-// Write writes a frame: the length of payload in Head bytes, then payload. It calls w.Write
-// once, so that frames of several goroutines do not mix. One that is too large is
-// ErrTooLarge, and nothing is written.
+// Write writes one frame: the length of payload in [Head] bytes, followed by payload. It
+// makes a single call to w.Write, so that frames from concurrent writers do not
+// interleave. If payload is too large, Write returns [ErrTooLarge] and writes nothing.
 func Write(w io.Writer, payload []byte) error {
 	if len(payload) > Limit {
 		return fmt.Errorf("%w: %d bytes", ErrTooLarge, len(payload))
@@ -32,10 +32,11 @@ func Write(w io.Writer, payload []byte) error {
 	return err
 }
 
-// Read reads one frame, and not a byte more, and returns its payload, which is the
-// caller's. If r ends before a frame, the error is io.EOF; if it ends within one,
-// io.ErrUnexpectedEOF. For a frame that says that it is too large it is ErrTooLarge, and
-// takes no memory.
+// Read reads exactly one frame from r and returns its payload in a new slice.
+//
+// It returns [io.EOF] if r ends between frames, and [io.ErrUnexpectedEOF] if r ends
+// inside a frame. If the header announces a payload that is too large, Read returns
+// [ErrTooLarge] without allocating memory for it.
 func Read(r io.Reader) ([]byte, error) {
 	r = bufio.NewReader(r) // fewer system calls
 	var head [Head]byte
@@ -49,7 +50,7 @@ func Read(r io.Reader) ([]byte, error) {
 	payload := make([]byte, length)
 	_, err := io.ReadFull(r, payload)
 	if errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF // the head was there
+		err = io.ErrUnexpectedEOF // the stream ended after the header
 	}
 	return payload, err
 }

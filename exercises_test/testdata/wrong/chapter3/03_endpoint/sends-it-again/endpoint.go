@@ -1,4 +1,5 @@
-// Package endpoint is exercise 3.3: the one way from a node to another.
+// Package endpoint is exercise 3.3: an ordered, reconnecting send queue for one remote
+// node.
 package endpoint
 
 import (
@@ -8,48 +9,50 @@ import (
 	"time"
 )
 
-// Connection carries messages to another node, in order, until it breaks.
+// Connection delivers messages to another node in order, until it breaks.
 type Connection interface {
-	// Send sends a message. An error says that the connection is broken; whether the
-	// message has arrived nobody knows.
+	// Send sends a message. An error means that the connection is broken, and that the
+	// message may or may not have arrived.
 	Send(message []byte) error
-	// Close ends the connection, also a broken one.
+	// Close closes the connection. It must be called even if the connection is broken.
 	Close() error
 }
 
-// Config says how an Endpoint connects.
+// Config configures an Endpoint.
 type Config struct {
-	Dial     func(ctx context.Context) (Connection, error) // to the other node; takes its time
-	Queue    int                                           // how many messages may wait
-	Pause    time.Duration                                 // after Dial has failed, until it is called again
-	Patience time.Duration                                 // how long Dial may fail until the node is given up
-	Ended    func(reason error)                            // is told the end of the Endpoint
+	Dial     func(ctx context.Context) (Connection, error) // connects to the remote node; may block
+	Queue    int                                           // the maximum number of queued messages
+	Pause    time.Duration                                 // the backoff after a failed Dial
+	Patience time.Duration                                 // how long to keep dialing before giving up on the node
+	Ended    func(reason error)                            // called once when the Endpoint stops
 }
 
 var (
-	// ErrFull says that a message was not taken, since too many wait.
-	ErrFull = errors.New("endpoint: too many messages wait")
-	// ErrEnded says that a message was not taken, since nobody sends any more.
+	// ErrFull reports that a message was rejected because the queue is full.
+	ErrFull = errors.New("endpoint: queue full")
+	// ErrEnded reports that a message was rejected because the Endpoint has stopped.
 	ErrEnded = errors.New("endpoint: ended")
 )
 
-// Endpoint is an actor that sends what others post: it has a queue, a connection, and one
-// goroutine, which is that of Run.
+// Endpoint sends posted messages to one remote node. Like an actor, it has a queue and a
+// single goroutine, the one that calls Run, which owns the connection.
 type Endpoint struct {
 	Config
 	queue chan []byte
 
 	mu    sync.Mutex
-	ended bool // guarded by mu, as sending to queue is
+	ended bool // guarded by mu, which is also held while sending to queue
 }
 
-// New returns an Endpoint that takes messages, and sends them once it runs.
+// New returns an Endpoint. It accepts messages immediately, and sends them once Run is
+// called.
 func New(c Config) *Endpoint {
 	return &Endpoint{Config: c, queue: make(chan []byte, c.Queue)}
 }
 
-// Post leaves a message to be sent, and does not wait. It returns ErrFull if Queue messages
-// wait, and ErrEnded after the end. It may be called concurrently.
+// Post queues a message without blocking. It returns [ErrFull] if Queue messages are
+// already waiting, and [ErrEnded] if the Endpoint has stopped. It is safe for concurrent
+// use.
 func (e *Endpoint) Post(message []byte) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -64,10 +67,12 @@ func (e *Endpoint) Post(message []byte) error {
 	}
 }
 
-// Run sends what is posted, in that order, over one connection, which it makes for the
-// first message, and anew after it has broken. A message whose Send has failed is not sent
-// again. Run ends with ctx, or when Dial has failed for as long as Patience, and then
-// closes the connection, takes no more messages, and calls Ended, once.
+// Run sends the posted messages in order over a single connection. It dials when the
+// first message arrives, and again after the connection breaks. A message whose Send
+// fails is not resent.
+//
+// Run stops when ctx is done or when Dial has been failing for Patience. It then closes
+// the connection, stops accepting messages, and calls Ended once.
 func (e *Endpoint) Run(ctx context.Context) {
 	reason := e.work(ctx)
 	e.mu.Lock()
@@ -76,7 +81,7 @@ func (e *Endpoint) Run(ctx context.Context) {
 	e.Ended(reason)
 }
 
-// work sends until there is a reason to end.
+// work sends messages until the Endpoint must stop, and returns the reason.
 func (e *Endpoint) work(ctx context.Context) error {
 	var c Connection
 	for {
@@ -104,7 +109,7 @@ func (e *Endpoint) work(ctx context.Context) error {
 	}
 }
 
-// connect dials until that works, or there is no more patience.
+// connect dials until it succeeds, ctx is done, or Patience has elapsed.
 func (e *Endpoint) connect(ctx context.Context) (Connection, error) {
 	for began := time.Now(); ; {
 		c, err := e.Dial(ctx)

@@ -1,4 +1,5 @@
-// Package once is exercise 3.5: one effect, however often a request has to be sent.
+// Package once is exercise 3.5: combining retries with deduplication, so that a request
+// takes effect exactly once.
 package once
 
 import (
@@ -10,36 +11,38 @@ import (
 	"time"
 )
 
-// Pause is how long a Client waits after a try without an answer.
+// Pause is how long a Client backs off after an attempt that gets no reply.
 const Pause = 20 * time.Millisecond
 
-// Request is a message that may arrive more than once, and late.
+// Request is a message that may be delivered late or more than once.
 type Request struct {
-	Client  string // who sends it
-	Number  uint64 // which of his requests it is, from 1 on
-	Oldest  uint64 // the least number that he was waiting for when he made it
+	Client  string // the name of the sending client
+	Number  uint64 // the client's sequence number for this request, starting at 1
+	Oldest  uint64 // the lowest number that the client was waiting for when it created this request
 	Message any
 }
 
-// Client makes requests, and sends each until there is an answer. Its methods may be called
-// concurrently.
+// Client numbers requests and retries each one until it gets a reply. It is safe for
+// concurrent use.
 type Client struct {
 	name string
 	send func(ctx context.Context, r Request) (any, error)
 
 	mu      sync.Mutex
 	last    uint64              // guarded by mu
-	waiting map[uint64]struct{} // guarded by mu: numbers without an answer
+	waiting map[uint64]struct{} // the numbers of pending requests; guarded by mu
 }
 
-// NewClient returns a Client with a name that no other has. An error of send says that no
-// answer came, and nothing about what became of the request; send returns when ctx ends,
-// and sooner if it gives up a try.
+// NewClient returns a Client with the given name, which must be unique.
+//
+// The send function makes one attempt, and returns when it gets a reply, when the attempt
+// times out, or when ctx is done. An error means only that no reply arrived. The request
+// may still have been executed.
 func NewClient(name string, send func(ctx context.Context, r Request) (any, error)) *Client {
 	return &Client{name: name, send: send, waiting: map[uint64]struct{}{}}
 }
 
-// begin makes a request.
+// begin creates a request with the next number and marks it as pending.
 func (c *Client) begin(message any) Request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,15 +55,15 @@ func (c *Client) begin(message any) Request {
 	return Request{Client: c.name, Number: c.last, Oldest: oldest, Message: message}
 }
 
-// end says that nobody waits for an answer to r any more.
+// end marks r as no longer pending.
 func (c *Client) end(r Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.waiting, r.Number)
 }
 
-// Do sends message until there is an answer, with a Pause after each try, and returns the
-// answer. If ctx ends before, the error is ctx.Err().
+// Do sends message and returns the reply. It retries until a reply arrives, waiting for
+// [Pause] after each failed attempt. If ctx is done first, the error matches ctx.Err().
 func (c *Client) Do(ctx context.Context, message any) (any, error) {
 	r := c.begin(message)
 	for {
@@ -72,34 +75,37 @@ func (c *Client) Do(ctx context.Context, message any) (any, error) {
 		select {
 		case <-time.After(Pause):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("once: no answer to request %d: %w", r.Number, ctx.Err())
+			return nil, fmt.Errorf("once: no reply to request %d: %w", r.Number, ctx.Err())
 		}
 	}
 }
 
-// ErrOver says that the client does not wait for an answer to that request any more.
-var ErrOver = errors.New("once: that request is over")
+// ErrOver reports that a request has expired, because its client is no longer waiting for
+// it.
+var ErrOver = errors.New("once: request expired")
 
-// Window is what an actor remembers of the requests that it has executed. Only the actor
-// itself uses it, so there is one call at a time.
+// Window deduplicates an actor's requests by caching their replies. Only the actor uses
+// it, so it does not need to be safe for concurrent use.
 type Window struct {
 	clients map[string]*done
 }
 
-// done is what is known of a client.
+// done is the deduplication state of one client.
 type done struct {
-	oldest  uint64         // requests below that are over
-	replies map[uint64]any // by number
+	oldest  uint64         // requests with lower numbers have expired
+	replies map[uint64]any // keyed by request number
 }
 
-// NewWindow returns a Window of an actor that has executed nothing.
+// NewWindow returns an empty Window.
 func NewWindow() *Window {
 	return &Window{clients: map[string]*done{}}
 }
 
-// Handle returns the answer to r: what execute returns for its message, which is called for
-// the first copy of a request and for no other. It forgets the answers to requests below
-// r.Oldest; a copy of such a request that comes late is ErrOver, and is not executed.
+// Handle returns the reply to r. It calls execute for the first copy of a request, and
+// returns the cached reply for any duplicate.
+//
+// Handle discards the client's replies to requests numbered below r.Oldest. If such a
+// request arrives later, Handle returns [ErrOver] without executing it.
 func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
 	d := w.clients[r.Client]
 	if d == nil {

@@ -1,4 +1,4 @@
-// Package remotespawn is exercise 3.6: actors that another node has started here.
+// Package remotespawn is exercise 3.6: spawning actors on behalf of other nodes.
 package remotespawn
 
 import (
@@ -10,43 +10,45 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Request asks a node for an actor. It may arrive more than once.
+// Request asks a node to spawn an actor. It may be delivered more than once.
 type Request struct {
-	ID   string // the same in each copy of a request, and no other's
+	ID   string // unique to this request, and the same in every retry
 	Kind string
-	Name string // of the actor; "" leaves it to the node
+	Name string // the actor's name, or "" to let the node generate one
 }
 
-// ErrUnknownKind says that a node has no actors of that kind for others.
+// ErrUnknownKind reports that a kind is not registered for remote spawning.
 var ErrUnknownKind = errors.New("remotespawn: unknown kind")
 
-// System is where the actors live. An *actor.System is one.
+// System starts actors. It is implemented by *actor.System.
 type System interface {
-	// SpawnNamed starts an actor called name, or fails with actor.ErrNameTaken; "" picks a
-	// name.
+	// SpawnNamed starts an actor with the given name, or with a generated name if name is
+	// "". If the name is taken, the error matches actor.ErrNameTaken.
 	SpawnNamed(props *actor.Props, name string) (*actor.PID, error)
 }
 
-// Activator starts the actors that other nodes ask for. It belongs to an actor, so there is
-// one call at a time.
+// Activator spawns the actors that other nodes request. Only one actor uses it, so it
+// does not need to be safe for concurrent use.
 type Activator struct {
-	address string                  // at which other nodes reach this one
-	system  System                  // of this node
-	kinds   map[string]*actor.Props // what others may have started here
+	address string                  // the address at which other nodes reach this one
+	system  System                  // this node's actor system
+	kinds   map[string]*actor.Props // the kinds that other nodes may spawn
 }
 
-// New returns an Activator that has started nothing.
+// New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
 	return &Activator{address, system, kinds}
 }
 
-// Spawn starts an actor of r.Kind, and returns a PID that is good on every node. A copy of a
-// request that has started an actor gets the same PID. The error is ErrUnknownKind, and
-// names the kind, or that of the System; a request that has failed may be tried again.
+// Spawn starts an actor of kind r.Kind and returns a PID that is valid on every node.
+// Spawn is idempotent: a duplicate of a successful request returns the same PID.
+//
+// If the kind is not registered, the error matches [ErrUnknownKind] and names the kind.
+// Errors from the System are passed on. A failed request may be retried.
 func (a *Activator) Spawn(r Request) (*actor.PID, error) {
 	props, known := a.kinds[r.Kind]
 	if !known {
-		return nil, fmt.Errorf("%w %q; %s has %q", ErrUnknownKind, r.Kind, a.address, slices.Sorted(maps.Keys(a.kinds)))
+		return nil, fmt.Errorf("%w %q; %s has the kinds %q", ErrUnknownKind, r.Kind, a.address, slices.Sorted(maps.Keys(a.kinds)))
 	}
 	local, err := a.system.SpawnNamed(props, r.Name)
 	if err != nil {
