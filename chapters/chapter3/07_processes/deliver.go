@@ -11,15 +11,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// questionPrefix starts the ID of a PID that stands for a remote caller's pending
+// replyPrefix starts the ID of a PID that stands for a remote caller's pending
 // request.
-const questionPrefix = "question/"
+const replyPrefix = "question/"
 
 // Deliver queues a message for an actor on another node. It implements actor.Transport.
 func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
-	number, isAnswer := strings.CutPrefix(to.ID, questionPrefix)
+	number, isReply := strings.CutPrefix(to.ID, replyPrefix)
 	message, err := r.encode(e.Message)
-	if err != nil && isAnswer {
+	if err != nil && isReply {
 		message, err = r.encode(err) // reply with the error, so that the caller does not wait for a timeout
 	}
 	if err != nil {
@@ -30,17 +30,17 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 		return err
 	}
 	l := letter{From: r.address, To: to.ID, Message: message}
-	switch question := actor.FutureOf(e.Sender); {
-	case isAnswer:
+	switch future := actor.FutureOf(e.Sender); {
+	case isReply:
 		l.Answer = true
 		if l.Number, err = strconv.ParseUint(number, 10, 64); err != nil {
 			return fmt.Errorf("processes: %w: %w", actor.ErrNoActor, err)
 		}
-	case question != nil:
+	case future != nil:
 		if e.Meta != nil && !e.Meta.Deadline.IsZero() {
 			l.Wait = max(time.Until(e.Meta.Deadline), 1)
 		}
-		return r.ask(p, l, question)
+		return r.ask(p, l, future)
 	case e.Sender != nil:
 		l.Sender = r.known(e.Sender)
 	}
@@ -72,8 +72,8 @@ func (r *Remote) post(p *peer, l letter) error {
 	return nil
 }
 
-// question is a request that is sent through a peer's table.
-type question struct {
+// pendingRequest is a request that is sent through a peer's table.
+type pendingRequest struct {
 	letter
 	left chan error // receives the result of queuing the request, and later the error from Ask
 }
@@ -96,7 +96,7 @@ func (r *Remote) ask(p *peer, l letter, future *actor.Future) error {
 			case <-ctx.Done():
 			}
 		})
-		reply, err := p.questions.Ask(ctx, question{l, left})
+		reply, err := p.requests.Ask(ctx, pendingRequest{l, left})
 		if err != nil {
 			future.Fail(err)
 		} else {
@@ -113,7 +113,7 @@ func (r *Remote) ask(p *peer, l letter, future *actor.Future) error {
 // sendTo returns the send function for a peer's table.
 func (r *Remote) sendTo(p *peer) func(number uint64, message any) error {
 	return func(number uint64, message any) error {
-		q, _ := message.(question)
+		q, _ := message.(pendingRequest)
 		q.Number = number + 1
 		err := r.post(p, q.letter)
 		q.left <- err

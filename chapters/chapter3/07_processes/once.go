@@ -11,11 +11,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// tryFor is the timeout for each attempt of a request.
-const tryFor = 250 * time.Millisecond
+// attemptTimeout is the timeout for each attempt of a request.
+const attemptTimeout = 250 * time.Millisecond
 
-// errand pairs a message with its target, for passing through a once.Client.
-type errand struct {
+// targeted pairs a message with its target, for passing through a once.Client.
+type targeted struct {
 	to      *actor.PID
 	message any
 }
@@ -24,9 +24,9 @@ type errand struct {
 // reply or ctx is done. The request is executed at most once, no matter how often it is
 // sent. If the actor replies with an error, Do returns it as its error result.
 func (r *Remote) Do(ctx context.Context, to *actor.PID, message any) (any, error) {
-	reply, err := r.client.Do(ctx, errand{to, message})
-	if refusal, ok := reply.(error); ok {
-		return nil, refusal
+	reply, err := r.client.Do(ctx, targeted{to, message})
+	if replyErr, ok := reply.(error); ok {
+		return nil, replyErr
 	}
 	return reply, err
 }
@@ -34,7 +34,7 @@ func (r *Remote) Do(ctx context.Context, to *actor.PID, message any) (any, error
 // try makes one attempt. An error from the actor is returned as a reply, so that it is
 // not retried.
 func (r *Remote) try(ctx context.Context, request once.Request) (any, error) {
-	e, _ := request.Message.(errand)
+	e, _ := request.Message.(targeted)
 	if spawn, ok := e.message.(remotespawn.Request); ok {
 		spawn.ID = fmt.Sprintf("%s/%d", request.Client, request.Number)
 		e.message = spawn
@@ -42,7 +42,7 @@ func (r *Remote) try(ctx context.Context, request once.Request) (any, error) {
 		request.Message = e.message
 		e.message = request
 	}
-	ctx, cancel := context.WithTimeout(ctx, tryFor)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	reply, err := r.system.Ask(ctx, e.to, e.message)
 	if answer, ok := errors.AsType[*actor.ReplyError](err); ok {

@@ -18,10 +18,10 @@ const queue = 4096
 
 // peer is the state kept for another node until that node is considered dead.
 type peer struct {
-	address   string
-	endpoint  *endpoint.Endpoint
-	questions *remoteask.Table
-	giveUp    context.CancelCauseFunc
+	address  string
+	endpoint *endpoint.Endpoint
+	requests *remoteask.Table
+	giveUp   context.CancelCauseFunc
 
 	heard   time.Time          // when the node last sent anything; guarded by Remote.mu
 	watches map[watch]struct{} // local actors' watches on that node; guarded by Remote.mu
@@ -30,12 +30,12 @@ type peer struct {
 // connection implements endpoint.Connection.
 type connection struct {
 	net.Conn
-	patience time.Duration
+	timeout time.Duration
 }
 
 // Send writes a message as a frame.
 func (c connection) Send(message []byte) error {
-	if err := c.SetWriteDeadline(time.Now().Add(c.patience)); err != nil {
+	if err := c.SetWriteDeadline(time.Now().Add(c.timeout)); err != nil {
 		return err
 	}
 	return frames.Write(c.Conn, message)
@@ -53,7 +53,7 @@ func (r *Remote) peer(address string) (*peer, error) {
 	}
 	ctx, giveUp := context.WithCancelCause(r.ctx)
 	p := &peer{address: address, giveUp: giveUp, heard: time.Now(), watches: map[watch]struct{}{}}
-	p.questions = remoteask.New(r.sendTo(p))
+	p.requests = remoteask.New(r.sendTo(p))
 	p.endpoint = endpoint.New(endpoint.Config{
 		Queue: queue, Pause: r.config.Heartbeat, Patience: r.config.DeadAfter,
 		Dial: func(ctx context.Context) (endpoint.Connection, error) {
@@ -87,12 +87,12 @@ func (r *Remote) heard(p *peer) {
 	p.heard = time.Now()
 }
 
-// errSilent is the reason for giving up on a node that has stopped sending heartbeats.
-var errSilent = errors.New("processes: heartbeat timeout")
+// errHeartbeatTimeout is the reason for giving up on a node that has stopped sending heartbeats.
+var errHeartbeatTimeout = errors.New("processes: heartbeat timeout")
 
-// beat periodically sends every peer a heartbeat, which lists the actors watched there.
+// heartbeatLoop periodically sends every peer a heartbeat, which lists the actors watched there.
 // It gives up on peers that have been silent for too long.
-func (r *Remote) beat() {
+func (r *Remote) heartbeatLoop() {
 	ticker := time.NewTicker(r.config.Heartbeat)
 	defer ticker.Stop()
 	for {
@@ -105,14 +105,14 @@ func (r *Remote) beat() {
 		var living []*peer
 		for _, p := range r.peers {
 			if time.Since(p.heard) > r.config.DeadAfter {
-				p.giveUp(errSilent)
+				p.giveUp(errHeartbeatTimeout)
 				continue
 			}
 			living = append(living, p)
 		}
 		r.mu.Unlock()
 		for _, p := range living {
-			r.tell(p, r.watchesAt(p))
+			r.sendControl(p, r.watchesAt(p))
 		}
 	}
 }
@@ -127,7 +127,7 @@ func (r *Remote) lost(p *peer, reason error) {
 	watches := p.watches
 	p.watches = nil
 	r.mu.Unlock()
-	p.questions.Lost(reason)
+	p.requests.Lost(reason)
 	for w := range watches {
 		r.terminated(p, w, reason)
 	}

@@ -61,27 +61,27 @@ func (r *Remote) receive(l letter) {
 	message, err := r.decode(l.Message)
 	switch {
 	case l.Answer && err != nil:
-		p.questions.Reply(l.Number-1, err)
+		p.requests.Reply(l.Number-1, err)
 	case l.Answer:
-		p.questions.Reply(l.Number-1, message)
+		p.requests.Reply(l.Number-1, message)
 	case l.To == "":
 		r.control(p, message)
 	default:
-		r.hand(l, message, err)
+		r.deliverLocal(l, message, err)
 	}
 }
 
-// mostWait is how long to wait for an actor's reply if the caller set no deadline.
-const mostWait = time.Minute
+// maxWait is how long to wait for an actor's reply if the caller set no deadline.
+const maxWait = time.Minute
 
-// hand delivers a message to a local actor. For a request, it creates a future that
+// deliverLocal delivers a message to a local actor. For a request, it creates a future that
 // forwards the reply to the calling node.
-func (r *Remote) hand(l letter, message any, err error) {
+func (r *Remote) deliverLocal(l letter, message any, err error) {
 	e := actor.Envelope{Message: message, Sender: l.Sender}
 	var answer *actor.Future
 	if l.Number != 0 {
-		answer = r.system.NewFuture(cmp.Or(l.Wait, mostWait) + r.config.DeadAfter) // by then, the caller has given up
-		answer.PipeTo(actor.NewPID(l.From, questionPrefix+strconv.FormatUint(l.Number, 10)))
+		answer = r.system.NewFuture(cmp.Or(l.Wait, maxWait) + r.config.DeadAfter) // by then, the caller has given up
+		answer.PipeTo(actor.NewPID(l.From, replyPrefix+strconv.FormatUint(l.Number, 10)))
 		e.Sender = answer.PID()
 	}
 	if err == nil {

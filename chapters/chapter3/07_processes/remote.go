@@ -99,7 +99,7 @@ func (r *Remote) Start(ctx context.Context) error {
 	}
 	context.AfterFunc(r.ctx, func() { _ = listener.Close() })
 	r.running.Go(func() { r.accept(listener) })
-	r.running.Go(r.beat)
+	r.running.Go(r.heartbeatLoop)
 	return nil
 }
 

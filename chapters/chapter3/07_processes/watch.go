@@ -37,7 +37,7 @@ func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 			r.terminated(p, w, actor.ErrNotDelivered) // the peer was just removed
 			return
 		}
-		r.tell(p, watching{[]watch{w}})
+		r.sendControl(p, watching{[]watch{w}})
 	case *actor.Unwatch:
 		r.leave(p, watch{r.system.Publish(m.Watcher), to.ID})
 	case *actor.Terminated:
@@ -45,14 +45,14 @@ func (r *Remote) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 		if m.Reason != nil {
 			reason = m.Reason.Error()
 		}
-		r.tell(p, ended{watch{to.ID, m.Who.ID}, reason})
+		r.sendControl(p, ended{watch{to.ID, m.Who.ID}, reason})
 	case *actor.Stop:
-		r.tell(p, stop{to.ID})
+		r.sendControl(p, stop{to.ID})
 	}
 }
 
-// tell sends a control message to the peer, on a best-effort basis.
-func (r *Remote) tell(p *peer, message any) {
+// sendControl sends a control message to the peer, on a best-effort basis.
+func (r *Remote) sendControl(p *peer, message any) {
 	if data, err := r.types.Encode(message); err == nil {
 		_ = r.post(p, letter{From: r.address, Message: data})
 	}

@@ -30,8 +30,8 @@ type (
 
 var tea = order{Item: "tea", Count: 2, Notes: []string{"green", "loose"}}
 
-// known returns a registry with one type registered under name.
-func known(s *story.Story, name string, example any) *codec.Registry {
+// newRegistry returns a registry with one type registered under name.
+func newRegistry(s *story.Story, name string, example any) *codec.Registry {
 	r := codec.New()
 	register(s, r, name, example)
 	return r
@@ -40,7 +40,7 @@ func known(s *story.Story, name string, example any) *codec.Registry {
 // alive is a message whose encoding is empty.
 type alive struct{}
 
-var nothing = codec.Codec{
+var emptyCodec = codec.Codec{
 	Type:      reflect.TypeFor[alive](),
 	Marshal:   func(any) ([]byte, error) { return nil, nil },
 	Unmarshal: func([]byte) (any, error) { return alive{}, nil },
@@ -84,22 +84,22 @@ func decode(r *codec.Registry, data []byte) (message any, panicked any, err erro
 	return message, nil, err
 }
 
-// came formats the results of decode.
-func came(message, panicked any, err error) string {
+// describe formats the results of decode.
+func describe(message, panicked any, err error) string {
 	if panicked != nil {
 		return fmt.Sprint("panic: ", panicked)
 	}
 	return fmt.Sprintf("%#v, %v", message, err)
 }
 
-func TestEncode_AndBack(t *testing.T) {
+func TestEncode_RoundTrips(t *testing.T) {
 	s := story.Begin(t, "A message survives a round trip between two registries.")
-	here := known(s, "order", order{})
+	here := newRegistry(s, "order", order{})
 	register(s, here, "text", "")
-	there := known(s, "text", "")
+	there := newRegistry(s, "text", "")
 	register(s, there, "order", order{})
 	for _, r := range []*codec.Registry{here, there} {
-		for name, c := range map[string]codec.Codec{"alive": nothing, "picture": raw} {
+		for name, c := range map[string]codec.Codec{"alive": emptyCodec, "picture": raw} {
 			s.Need(r.Register(name, c), story.Failure{Happened: "Register rejected a new name for a new type.", Lesson: "Accept any Codec, not just those returned by JSON.", Read: "type-names"})
 		}
 	}
@@ -115,16 +115,16 @@ func TestEncode_AndBack(t *testing.T) {
 		got, panicked, err := decode(there, data)
 		if err != nil || panicked != nil || !reflect.DeepEqual(got, message) {
 			s.Fatal(story.Failure{
-				Happened: "A message was encoded on one node and decoded on another.", Got: came(got, panicked, err), Want: fmt.Sprintf("%#v", message),
+				Happened: "A message was encoded on one node and decoded on another.", Got: describe(got, panicked, err), Want: fmt.Sprintf("%#v", message),
 				Lesson: "The bytes are all that the other node receives. What must they contain for it to rebuild the value?", Read: "what-to-write",
 			})
 		}
 	}
 }
 
-func TestEncode_AnUnknownTypeIsTold(t *testing.T) {
+func TestEncode_RejectsUnknownType(t *testing.T) {
 	s := story.Begin(t, "Encode returns ErrUnknownType for an unregistered type.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	encode(s, r, tea)
 	data, err := r.Encode(invoice{Total: 7})
 	if !errors.Is(s.Did("Encode(invoice)", err), codec.ErrUnknownType) {
@@ -146,9 +146,9 @@ func TestEncode_AnUnknownTypeIsTold(t *testing.T) {
 	}
 }
 
-func TestEncode_AValueThatCannotCross(t *testing.T) {
+func TestEncode_ReturnsMarshalError(t *testing.T) {
 	s := story.Begin(t, "Encode returns the error from Marshal.")
-	r := known(s, "reading", 0.0)
+	r := newRegistry(s, "reading", 0.0)
 	encode(s, r, 36.6)
 	if data, err := r.Encode(math.NaN()); s.Did("Encode(NaN)", err) == nil {
 		s.Fatal(story.Failure{
@@ -158,39 +158,39 @@ func TestEncode_AValueThatCannotCross(t *testing.T) {
 	}
 }
 
-func TestDecode_AnotherProgram(t *testing.T) {
+func TestDecode_UsesRegisteredName(t *testing.T) {
 	s := story.Begin(t, "Two programs agree on the registered name, not on the Go type name.")
-	shop := known(s, "order", order{})
-	store := known(s, "order", purchase{})
+	shop := newRegistry(s, "order", order{})
+	store := newRegistry(s, "order", purchase{})
 	data := encode(s, shop, tea)
 	got, panicked, err := decode(store, data)
 	if want := purchase(tea); panicked != nil || err != nil || !reflect.DeepEqual(got, want) {
 		s.Fatal(story.Failure{
 			Misconception: "names-types-by-package-path",
 			Happened:      "One program calls the type order, and the other calls it purchase. Both registered it as \"order\".",
-			Got:           came(got, panicked, err), Want: fmt.Sprintf("%#v", want),
+			Got:           describe(got, panicked, err), Want: fmt.Sprintf("%#v", want),
 			Lesson: "A type may be renamed or moved to another package while other nodes still run the old program. Send the registered name.", Read: "type-names",
 		})
 	}
 }
 
-func TestDecode_AnUnknownName(t *testing.T) {
+func TestDecode_RejectsUnknownName(t *testing.T) {
 	s := story.Begin(t, "Decode returns ErrUnknownType for an unregistered name.")
-	here := known(s, "order", order{})
-	there := known(s, "invoice", invoice{})
+	here := newRegistry(s, "order", order{})
+	there := newRegistry(s, "invoice", invoice{})
 	got, panicked, err := decode(there, encode(s, here, tea))
 	if !errors.Is(s.Did("Decode on a node that hasn't registered order", err), codec.ErrUnknownType) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "guesses-what-it-does-not-know",
-			Happened:      "An order arrived at a node that hasn't registered that name.", Got: came(got, panicked, err), Want: codec.ErrUnknownType,
+			Happened:      "An order arrived at a node that hasn't registered that name.", Got: describe(got, panicked, err), Want: codec.ErrUnknownType,
 			Lesson: "If you guess a type, the actor's type switch won't match it, and the order will be lost silently.", Read: "unknown-types",
 		})
 	}
 }
 
-func TestDecode_AnotherVersion(t *testing.T) {
+func TestDecode_RejectsOtherVersions(t *testing.T) {
 	s := story.Begin(t, "Decode returns ErrVersion for any other format version.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	data := encode(s, r, tea)
 	if len(data) == 0 || data[0] != codec.Version {
 		s.Fatal(story.Failure{Happened: "The first byte of the encoded message is not Version.", Got: fmt.Sprintf("% x", data[:min(len(data), 4)]), Want: codec.Version, Lesson: "The reader needs the version first, to know how to interpret the rest.", Read: "the-version-byte"})
@@ -200,7 +200,7 @@ func TestDecode_AnotherVersion(t *testing.T) {
 	if !errors.Is(s.Did("Decode with version 2", err), codec.ErrVersion) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "the-version-is-for-later",
-			Happened:      "A node with a newer format version sent an order.", Got: came(got, panicked, err), Want: codec.ErrVersion,
+			Happened:      "A node with a newer format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
 			Lesson: "Check the version from the start. By the time the format changes, this program will already be deployed.", Read: "the-version-byte",
 		})
 	}
@@ -208,15 +208,15 @@ func TestDecode_AnotherVersion(t *testing.T) {
 	if got, panicked, err := decode(r, data); !errors.Is(err, codec.ErrVersion) || panicked != nil {
 		s.Fatal(story.Failure{
 			Misconception: "older-is-fine",
-			Happened:      "A node with an older format version sent an order.", Got: came(got, panicked, err), Want: codec.ErrVersion,
+			Happened:      "A node with an older format version sent an order.", Got: describe(got, panicked, err), Want: codec.ErrVersion,
 			Lesson: "This program implements only one version of the format, so it can't read an older one either.", Read: "the-version-byte",
 		})
 	}
 }
 
-func TestDecode_HalfAMessage(t *testing.T) {
+func TestDecode_RejectsTruncatedInput(t *testing.T) {
 	s := story.Begin(t, "Decode returns an error for a truncated message.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	data := encode(s, r, tea)
 	for n := range data {
 		got, panicked, err := decode(r, data[:n:n])
@@ -224,7 +224,7 @@ func TestDecode_HalfAMessage(t *testing.T) {
 			continue
 		}
 		f := story.Failure{
-			Happened: fmt.Sprintf("Only the first %d of %d bytes arrived.", n, len(data)), Got: came(got, panicked, err), Want: "an error",
+			Happened: fmt.Sprintf("Only the first %d of %d bytes arrived.", n, len(data)), Got: describe(got, panicked, err), Want: "an error",
 			Lesson: "Treat input from the network as untrusted.", Read: "untrusted-input",
 		}
 		if panicked != nil {
@@ -236,9 +236,9 @@ func TestDecode_HalfAMessage(t *testing.T) {
 	s.Note("", "every proper prefix of the message is rejected")
 }
 
-func TestEncode_BytesAreTheCallers(t *testing.T) {
+func TestEncode_DoesNotReuseBuffer(t *testing.T) {
 	s := story.Begin(t, "Encoding a message doesn't overwrite an earlier result.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	first := encode(s, r, tea)
 	before := string(first)
 	encode(s, r, order{Item: "rum", Count: 9, Notes: []string{"brown", "proof"}})
@@ -251,9 +251,9 @@ func TestEncode_BytesAreTheCallers(t *testing.T) {
 	}
 }
 
-func TestRegister_ANameMeansOneType(t *testing.T) {
+func TestRegister_RejectsDuplicates(t *testing.T) {
 	s := story.Begin(t, "Each name has one type, and each type has one name.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	for _, again := range []struct {
 		name    string
 		example any
@@ -267,7 +267,7 @@ func TestRegister_ANameMeansOneType(t *testing.T) {
 		}
 	}
 	if got, panicked, err := decode(r, encode(s, r, tea)); panicked != nil || err != nil || !reflect.DeepEqual(got, tea) {
-		s.Fatal(story.Failure{Happened: "A failed call to Register changed an existing registration.", Got: came(got, panicked, err), Want: fmt.Sprintf("%#v", tea), Lesson: "A failed call must leave the registry unchanged.", Read: "type-names"})
+		s.Fatal(story.Failure{Happened: "A failed call to Register changed an existing registration.", Got: describe(got, panicked, err), Want: fmt.Sprintf("%#v", tea), Lesson: "A failed call must leave the registry unchanged.", Read: "type-names"})
 	}
 	if _, err := r.Encode(invoice{}); !errors.Is(err, codec.ErrUnknownType) {
 		s.Fatal(story.Failure{Happened: "Encode accepts invoice, although its registration failed.", Got: err, Want: codec.ErrUnknownType, Lesson: "A failed call must leave the registry unchanged.", Read: "type-names"})
@@ -281,9 +281,9 @@ func TestRegister_ANameMeansOneType(t *testing.T) {
 	}
 }
 
-func TestRegister_TwoTypesCalledAlike(t *testing.T) {
+func TestRegister_DistinguishesTypesWithSameName(t *testing.T) {
 	s := story.Begin(t, "Two types with the same Go name can both be registered.")
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	type order struct{ Table int } // prints the same as the outer order
 	f := story.Failure{
 		Misconception: "a-type-is-what-it-is-called",
@@ -296,21 +296,21 @@ func TestRegister_TwoTypesCalledAlike(t *testing.T) {
 	}
 	for _, message := range []any{tea, order{Table: 5}} {
 		if got, panicked, err := decode(r, encode(s, r, message)); panicked != nil || err != nil || !reflect.DeepEqual(got, message) {
-			f.Got, f.Want = came(got, panicked, err), fmt.Sprintf("%#v", message)
+			f.Got, f.Want = describe(got, panicked, err), fmt.Sprintf("%#v", message)
 			s.Fatal(f)
 		}
 	}
 }
 
-func TestRegister_AnyNameWillDo(t *testing.T) {
+func TestRegister_AcceptsAnyBytesInName(t *testing.T) {
 	s := story.Begin(t, "A name may contain any bytes and be up to 255 bytes long.")
 	for _, name := range []string{"shop:order", "order/2", "a b\n", "\x00", "{", "2", "\xff\xfe", strings.Repeat("n", 255)} {
-		r := known(s, name, order{})
+		r := newRegistry(s, name, order{})
 		got, panicked, err := decode(r, encode(s, r, tea))
 		if panicked != nil || err != nil || !reflect.DeepEqual(got, tea) {
 			f := story.Failure{
 				Misconception: "a-name-ends-at-a-colon",
-				Happened:      "The type order is registered as " + short(name) + ".", Got: came(got, panicked, err), Want: fmt.Sprintf("%#v", tea),
+				Happened:      "The type order is registered as " + short(name) + ".", Got: describe(got, panicked, err), Want: fmt.Sprintf("%#v", tea),
 				Lesson: "How does Decode find the end of the name? Could your separator appear inside a name?", Read: "type-names",
 			}
 			if len(name) == 255 {
@@ -319,7 +319,7 @@ func TestRegister_AnyNameWillDo(t *testing.T) {
 			s.Fatal(f)
 		}
 	}
-	r := known(s, "order", order{})
+	r := newRegistry(s, "order", order{})
 	for _, name := range []string{"", strings.Repeat("n", 256)} {
 		if err := r.Register(name, codec.JSON(invoice{})); s.Did("Register("+short(name)+", invoice)", err) == nil {
 			s.Fatal(story.Failure{Happened: "Register accepted a name that is empty or 256 bytes long.", Got: "no error", Want: "an error", Lesson: "A name must be 1 to 255 bytes long.", Read: "type-names"})
@@ -328,10 +328,10 @@ func TestRegister_AnyNameWillDo(t *testing.T) {
 }
 
 // The receiver's type may lack fields that the sender's has.
-func TestLedger_AnOlderType(t *testing.T) {
+func TestLimitation_UnknownFieldsAreDropped(t *testing.T) {
 	story.Seeds(t, 10, "Fields that the receiver's type doesn't have are dropped silently.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		type older struct{ Item string }
-		here, there := known(s, "order", order{}), known(s, "order", older{})
+		here, there := newRegistry(s, "order", order{}), newRegistry(s, "order", older{})
 		sent := order{Item: "tea", Count: 1 + rng.IntN(9)}
 		got, _, err := decode(there, encode(s, here, sent))
 		s.Need(err, story.Failure{Happened: "Decode failed on a node whose order type has fewer fields.", Lesson: "JSON ignores unknown fields.", Read: "what-this-does-not-guarantee"})

@@ -64,7 +64,7 @@ func expect(s *story.Story, r io.Reader, want []string, f story.Failure) {
 	}
 }
 
-func TestWrite_TheFormat(t *testing.T) {
+func TestWrite_UsesLengthPrefix(t *testing.T) {
 	s := story.Begin(t, "A frame is a four-byte big-endian length followed by the payload.")
 	long := strings.Repeat("x", 0x010203)
 	for _, frame := range []struct{ head, payload string }{{"\x00\x00\x00\x03", "tea"}, {"\x00\x00\x00\x00", ""}, {"\x00\x01\x02\x03", long}} {
@@ -78,11 +78,11 @@ func TestWrite_TheFormat(t *testing.T) {
 	}
 }
 
-func TestRead_WhateverOneReadReturns(t *testing.T) {
+func TestRead_HandlesShortReads(t *testing.T) {
 	s := story.Begin(t, "Read reassembles a frame no matter how the network splits it.")
 	payloads := []string{"one", "two, which is longer", "three"}
 	data := stream(s, payloads...)
-	for _, came := range []struct {
+	for _, arrival := range []struct {
 		how string
 		r   io.Reader
 	}{
@@ -90,15 +90,15 @@ func TestRead_WhateverOneReadReturns(t *testing.T) {
 		{"one byte at a time", iotest.OneByteReader(bytes.NewReader(data))},
 		{"in halves", iotest.HalfReader(bytes.NewReader(data))},
 	} {
-		expect(s, came.r, payloads, story.Failure{
+		expect(s, arrival.r, payloads, story.Failure{
 			Misconception: "one-read-is-one-message",
-			Happened:      "Three frames arrived " + came.how + ".",
+			Happened:      "Three frames arrived " + arrival.how + ".",
 			Lesson:        "TCP preserves the order of bytes, but not message boundaries. How many bytes is one call to r.Read guaranteed to return?", Read: "reading-from-a-stream",
 		})
 	}
 }
 
-func TestRead_LeavesTheNextFrame(t *testing.T) {
+func TestRead_DoesNotReadAhead(t *testing.T) {
 	s := story.Begin(t, "Read consumes exactly one frame.")
 	data := stream(s, "one", "two", "three")
 	r := bytes.NewReader(data)
@@ -111,7 +111,7 @@ func TestRead_LeavesTheNextFrame(t *testing.T) {
 	}
 }
 
-func TestRead_TheLastFrame(t *testing.T) {
+func TestRead_ReturnsFinalFrame(t *testing.T) {
 	s := story.Begin(t, "Read returns the last frame even if io.EOF arrives with it.")
 	payloads := []string{"one", "goodbye"}
 	expect(s, iotest.DataErrReader(bytes.NewReader(stream(s, payloads...))), payloads, story.Failure{
@@ -121,7 +121,7 @@ func TestRead_TheLastFrame(t *testing.T) {
 	})
 }
 
-func TestRead_AnEmptyPayload(t *testing.T) {
+func TestRead_AcceptsEmptyPayload(t *testing.T) {
 	s := story.Begin(t, "A frame may have an empty payload.")
 	payloads := []string{"one", "", "three"}
 	expect(s, bytes.NewReader(stream(s, payloads...)), payloads, story.Failure{
@@ -131,7 +131,7 @@ func TestRead_AnEmptyPayload(t *testing.T) {
 	})
 }
 
-func TestRead_HalfAFrame(t *testing.T) {
+func TestRead_RejectsTruncatedFrame(t *testing.T) {
 	s := story.Begin(t, "Read returns io.ErrUnexpectedEOF for a truncated frame.")
 	data := stream(s, "one", "pay 100 to Ann")
 	second := len("one") + frames.Head
@@ -156,17 +156,17 @@ func TestRead_HalfAFrame(t *testing.T) {
 	s.Note("", "Read reports an error at every truncation point")
 }
 
-func TestRead_TooLarge(t *testing.T) {
+func TestRead_RejectsOversizedFrame(t *testing.T) {
 	s := story.Begin(t, "Read rejects an oversized frame without allocating memory for it.")
 	stream(s, "one")
-	const says = 256 << 20
-	head := binary.BigEndian.AppendUint32(nil, says)
+	const announced = 256 << 20
+	head := binary.BigEndian.AppendUint32(nil, announced)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	_, err := frames.Read(bytes.NewReader(append(head, "tiny"...)))
 	runtime.ReadMemStats(&after)
-	s.Note("", "a header announces %d MiB, followed by four bytes: %v", says>>20, err)
-	if after.TotalAlloc-before.TotalAlloc > says/2 {
+	s.Note("", "a header announces %d MiB, followed by four bytes: %v", announced>>20, err)
+	if after.TotalAlloc-before.TotalAlloc > announced/2 {
 		s.Fatal(story.Failure{
 			Misconception: "allocates-what-the-length-says",
 			Happened:      "A header announced a payload of 256 MiB.", Got: "256 MiB allocated", Want: "ErrTooLarge, with nothing allocated",
@@ -197,7 +197,7 @@ func TestRead_TooLarge(t *testing.T) {
 	}
 }
 
-func TestWrite_TheLimit(t *testing.T) {
+func TestWrite_EnforcesLimit(t *testing.T) {
 	s := story.Begin(t, "Write accepts a payload of exactly Limit bytes and rejects a larger one.")
 	largest := strings.Repeat("x", frames.Limit)
 	expect(s, bytes.NewReader(stream(s, largest)), []string{largest}, story.Failure{
@@ -222,7 +222,7 @@ func (c *calls) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestWrite_InOnePiece(t *testing.T) {
+func TestWrite_MakesSingleCall(t *testing.T) {
 	s := story.Begin(t, "Write makes a single call to w.Write, so concurrent frames don't interleave.")
 	stream(s, "one")
 	for _, payload := range []string{"pay 100 to Ann", strings.Repeat("x", frames.Limit)} {
@@ -258,7 +258,7 @@ type failing struct{ err error }
 
 func (f failing) Write([]byte) (int, error) { return 0, f.err }
 
-func TestRead_PayloadsAreTheCallers(t *testing.T) {
+func TestRead_DoesNotReuseBuffer(t *testing.T) {
 	s := story.Begin(t, "Reading a frame doesn't overwrite an earlier payload.")
 	r := bytes.NewReader(stream(s, "Ann", "Bob"))
 	first, err := frames.Read(r)
@@ -269,7 +269,7 @@ func TestRead_PayloadsAreTheCallers(t *testing.T) {
 }
 
 // Framing does not detect a corrupt payload.
-func TestLedger_NoChecksum(t *testing.T) {
+func TestLimitation_NoChecksum(t *testing.T) {
 	story.Seeds(t, 10, "A bit flip in the payload goes undetected.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		data := stream(s, "pay 100 to Ann")
 		data[len("pay ")+frames.Head] ^= 1 << rng.IntN(4)

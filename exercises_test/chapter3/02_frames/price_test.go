@@ -11,13 +11,13 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// tally is a connection whose data has already arrived. It counts calls to Read.
-type tally struct {
+// countingConn is a connection whose data has already arrived. It counts calls to Read.
+type countingConn struct {
 	bytes.Buffer
 	reads int
 }
 
-func (c *tally) Read(p []byte) (int, error) {
+func (c *countingConn) Read(p []byte) (int, error) {
 	c.reads++
 	return c.Buffer.Read(p)
 }
@@ -33,7 +33,7 @@ func TestPrice(t *testing.T) {
 // reads counts the reads needed for a hundred frames of the given size.
 func reads(s *story.Story, size string, payload int) price.Cost {
 	const number, each = 100, 2
-	c := new(tally)
+	c := new(countingConn)
 	for range number {
 		s.Need(frames.Write(c, make([]byte, payload)), story.Failure{Happened: "Write failed."})
 		_, err := frames.Read(c)

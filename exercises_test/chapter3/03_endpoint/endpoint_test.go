@@ -25,7 +25,7 @@ func all(first, last int) []string {
 	return names
 }
 
-func TestRun_OneConnection(t *testing.T) {
+func TestRun_ReusesConnection(t *testing.T) {
 	story.Bubble(t, "Messages are sent in order over a single connection.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		for n := range 3 {
@@ -46,20 +46,20 @@ func TestRun_OneConnection(t *testing.T) {
 	})
 }
 
-func TestPost_TheQueueIsBounded(t *testing.T) {
+func TestPost_QueueIsBounded(t *testing.T) {
 	story.Bubble(t, "While the node is down, the queue is bounded and Post never blocks.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
-		testkit.Advance(travel)
-		taken, refused := 0, error(nil)
+		testkit.Advance(latency)
+		accepted, rejection := 0, error(nil)
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			for ; taken < 100*queue && refused == nil; taken++ {
-				refused = w.Post([]byte("more"))
+			for ; accepted < 100*queue && rejection == nil; accepted++ {
+				rejection = w.Post([]byte("more"))
 			}
 		}()
-		testkit.Advance(travel)
+		testkit.Advance(latency)
 		select {
 		case <-done:
 		default:
@@ -69,18 +69,18 @@ func TestPost_TheQueueIsBounded(t *testing.T) {
 				Lesson:        "The caller is a local actor with other messages to handle. An unreachable node must not block it.", Read: "backpressure",
 			})
 		}
-		s.Note("", "%d more messages are posted, then: %v", taken, refused)
-		if !errors.Is(refused, endpoint.ErrFull) || taken > queue+1 {
+		s.Note("", "%d more messages are posted, then: %v", accepted, rejection)
+		if !errors.Is(rejection, endpoint.ErrFull) || accepted > queue+1 {
 			s.Fatal(story.Failure{
 				Misconception: "an-endless-queue",
-				Happened:      "The node is down, and senders keep posting messages for it.", Got: fmt.Sprintf("%d more messages accepted, then: %v", taken, refused), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
+				Happened:      "The node is down, and senders keep posting messages for it.", Got: fmt.Sprintf("%d more messages accepted, then: %v", accepted, rejection), Want: fmt.Sprintf("at most %d, then ErrFull", queue),
 				Lesson: "If the node stays down for an hour, an unbounded queue exhausts this node's memory. Apply backpressure by returning ErrFull.", Read: "backpressure",
 			})
 		}
 	})
 }
 
-func TestRun_InOrderOnceItIsBack(t *testing.T) {
+func TestRun_KeepsOrderAcrossOutage(t *testing.T) {
 	story.Bubble(t, "Queued messages arrive in order once the node is reachable.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 5)
@@ -97,7 +97,7 @@ func TestRun_InOrderOnceItIsBack(t *testing.T) {
 	})
 }
 
-func TestRun_WhatMayHaveArrived(t *testing.T) {
+func TestRun_DoesNotResendFailedMessage(t *testing.T) {
 	story.Bubble(t, "A message is not resent after Send fails, because it may have arrived.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.breaks = 3
@@ -121,7 +121,7 @@ func lastIndex(names []string, name string) int {
 	return -1
 }
 
-func TestRun_ABreakIsNoEnd(t *testing.T) {
+func TestRun_Reconnects(t *testing.T) {
 	story.Bubble(t, "The endpoint reconnects after a broken connection, without calling Ended.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.breaks = 1
@@ -141,7 +141,7 @@ func TestRun_ABreakIsNoEnd(t *testing.T) {
 	})
 }
 
-func TestRun_GivesUpOnce(t *testing.T) {
+func TestRun_GivesUpAfterPatience(t *testing.T) {
 	story.Bubble(t, "The endpoint gives up on an unreachable node and calls Ended once.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)
@@ -168,7 +168,7 @@ func TestRun_GivesUpOnce(t *testing.T) {
 	})
 }
 
-func TestPost_AfterTheEnd(t *testing.T) {
+func TestPost_FailsAfterStop(t *testing.T) {
 	story.Bubble(t, "Post returns ErrEnded once the endpoint has stopped.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
@@ -186,7 +186,7 @@ func TestPost_AfterTheEnd(t *testing.T) {
 	})
 }
 
-func TestRun_PausesBetweenTries(t *testing.T) {
+func TestRun_BacksOffBetweenDials(t *testing.T) {
 	story.Bubble(t, "The endpoint backs off between attempts to connect.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
@@ -201,7 +201,7 @@ func TestRun_PausesBetweenTries(t *testing.T) {
 	})
 }
 
-func TestRun_TheEndIsToldWhenItIs(t *testing.T) {
+func TestRun_RejectsPostsBeforeCallingEnded(t *testing.T) {
 	s := story.Begin(t, "By the time Ended is called, Post already returns ErrEnded.")
 	var e *endpoint.Endpoint
 	var late error
@@ -228,7 +228,7 @@ func TestRun_TheEndIsToldWhenItIs(t *testing.T) {
 	}
 }
 
-func TestRun_EndsWithItsContext(t *testing.T) {
+func TestRun_StopsWhenCanceled(t *testing.T) {
 	story.Bubble(t, "When ctx is canceled, the endpoint closes its connection and calls Ended once.", func(t *testing.T, s *story.Story) {
 		for _, up := range []bool{true, false} {
 			s.Note("node", "is up: %v", up)
@@ -253,7 +253,7 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	})
 }
 
-func TestRun_WhateverBreaks(t *testing.T) {
+func TestRun_SurvivesRandomOutages(t *testing.T) {
 	story.Seeds(t, 50, "Under random outages, nothing is duplicated or reordered, and only messages in flight are lost.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s, true)
 		last, breaks := 0, 0
@@ -266,7 +266,7 @@ func TestRun_WhateverBreaks(t *testing.T) {
 			more := 1 + rng.IntN(5)
 			w.post(last+1, last+more)
 			last += more
-			testkit.Advance(time.Duration(rng.IntN(3)) * travel)
+			testkit.Advance(time.Duration(rng.IntN(3)) * latency)
 			w.set(true)
 			testkit.Advance(2 * pause)
 		}
@@ -286,7 +286,7 @@ func TestRun_WhateverBreaks(t *testing.T) {
 }
 
 // An accepted message may never arrive.
-func TestLedger_WhatWasUnderWay(t *testing.T) {
+func TestLimitation_MessageInFlightCanBeLost(t *testing.T) {
 	story.Seeds(t, 10, "A message that is in flight when the node goes down is lost silently.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)

@@ -18,7 +18,7 @@ const (
 	queue    = 10
 	pause    = 50 * time.Millisecond
 	patience = time.Second
-	travel   = time.Millisecond // the latency of a send or a dial
+	latency  = time.Millisecond // the latency of a send or a dial
 )
 
 var (
@@ -77,7 +77,7 @@ func (w *world) set(up bool) {
 
 func (w *world) dial(ctx context.Context) (endpoint.Connection, error) {
 	select {
-	case <-time.After(travel):
+	case <-time.After(latency):
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -100,7 +100,7 @@ type connection struct {
 }
 
 func (c *connection) Send(message []byte) error {
-	<-time.After(travel)
+	<-time.After(latency)
 	w := c.world
 	w.mu.Lock()
 	defer w.mu.Unlock()

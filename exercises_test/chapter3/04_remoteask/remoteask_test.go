@@ -15,19 +15,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestAsk_EachGetsHisAnswer(t *testing.T) {
+func TestAsk_MatchesRepliesToCallers(t *testing.T) {
 	story.Seeds(t, 5, "Concurrent callers each receive their own reply, in whatever order the replies arrive.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		const many = 20
 		waits := make([]<-chan answer, many)
 		for n := range waits {
-			waits[n] = w.asks("", fmt.Sprint("question ", n))
+			waits[n] = w.startAsk("", fmt.Sprint("question ", n))
 		}
 		for _, n := range rng.Perm(many) {
-			w.replies(fmt.Sprint("question ", n), fmt.Sprint("answer ", n))
+			w.deliver(fmt.Sprint("question ", n), fmt.Sprint("answer ", n))
 		}
 		for n, answered := range waits {
-			if got, ok := w.hears("", answered); !ok || got.err != nil || got.reply != fmt.Sprint("answer ", n) {
+			if got, ok := w.poll("", answered); !ok || got.err != nil || got.reply != fmt.Sprint("answer ", n) {
 				s.Fatal(story.Failure{
 					Happened: fmt.Sprintf("%d requests were sent, and the replies arrived in random order.", many), Got: fmt.Sprintf("for question %d: %v", n, got), Want: fmt.Sprint("answer ", n),
 					Lesson: "Use the request number to match each reply to its caller.", Read: "request-numbers",
@@ -37,14 +37,14 @@ func TestAsk_EachGetsHisAnswer(t *testing.T) {
 	})
 }
 
-func TestReply_NothingIsAnAnswer(t *testing.T) {
+func TestReply_DeliversNil(t *testing.T) {
 	story.Bubble(t, "A reply may be nil.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		answered := w.asks("Ann", "what do I owe?")
+		answered := w.startAsk("Ann", "what do I owe?")
 		number, _ := w.number("what do I owe?")
 		s.Note("node", "replies nil")
 		w.Reply(number, nil)
-		if got, ok := w.hears("Ann", answered); !ok || got != (answer{}) {
+		if got, ok := w.poll("Ann", answered); !ok || got != (answer{}) {
 			s.Fatal(story.Failure{
 				Misconception: "nil-is-no-answer",
 				Happened:      "The reply to a request was nil.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "a nil reply and no error",
@@ -55,18 +55,18 @@ func TestReply_NothingIsAnAnswer(t *testing.T) {
 }
 
 // A bank on another node makes a payment, but its reply is lost.
-func TestAsk_ATimeOutIsNotANo(t *testing.T) {
+func TestAsk_TimeoutIsUnknownOutcome(t *testing.T) {
 	story.Bubble(t, "A request that times out returns ErrUnknownOutcome.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		paid := 0
 		var got answer
 		// ErrNotDelivered means that a retry is safe
-		for tries := 0; tries == 0 || tries < 3 && errors.Is(got.err, actor.ErrNotDelivered); tries++ {
-			answered := w.asks("Ann", "pay 10 to Bob")
+		for attempts := 0; attempts == 0 || attempts < 3 && errors.Is(got.err, actor.ErrNotDelivered); attempts++ {
+			answered := w.startAsk("Ann", "pay 10 to Bob")
 			paid += 10
 			s.Note("node", "has paid %d in total; the reply is lost", paid)
-			testkit.Advance(patience)
-			got, _ = w.hears("Ann", answered)
+			testkit.Advance(timeout)
+			got, _ = w.poll("Ann", answered)
 		}
 		if paid > 10 {
 			s.Fatal(story.Failure{
@@ -81,17 +81,17 @@ func TestAsk_ATimeOutIsNotANo(t *testing.T) {
 	})
 }
 
-func TestAsk_LeavesNothingBehind(t *testing.T) {
+func TestAsk_DoesNotLeakEntries(t *testing.T) {
 	story.Bubble(t, "A request is removed from the table when its caller stops waiting.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		const many = 100
 		for n := range many {
-			w.asks("", fmt.Sprint("question ", n))
+			w.startAsk("", fmt.Sprint("question ", n))
 		}
 		if got := w.Waiting(); got != many {
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d requests are waiting for a reply.", many), Got: got, Want: many, Lesson: "Waiting must return the number of pending requests.", Read: "cleaning-up"})
 		}
-		testkit.Advance(2 * patience)
+		testkit.Advance(2 * timeout)
 		if got := w.Waiting(); got != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "leaks-the-table",
@@ -99,31 +99,31 @@ func TestAsk_LeavesNothingBehind(t *testing.T) {
 				Lesson: "If only Reply removes entries, every request that gets no reply is a memory leak.", Read: "cleaning-up",
 			})
 		}
-		answered := w.asks("", "one more")
-		w.replies("one more", "yes")
-		if got, _ := w.hears("", answered); got.reply != "yes" || w.Waiting() != 0 {
+		answered := w.startAsk("", "one more")
+		w.deliver("one more", "yes")
+		if got, _ := w.poll("", answered); got.reply != "yes" || w.Waiting() != 0 {
 			s.Fatal(story.Failure{Happened: "A request received its reply.", Got: fmt.Sprintf("%v; %d pending", got, w.Waiting()), Want: "yes; 0 pending", Lesson: "Remove a request from the table once it has its reply.", Read: "cleaning-up"})
 		}
 	})
 }
 
-// desk is a Table that passes request numbers to the test instead of sending anything. It
+// recorder is a Table that passes request numbers to the test instead of sending anything. It
 // is for tests outside a bubble, in which a faulty Reply might block forever.
-type desk struct {
+type recorder struct {
 	*remoteask.Table
 	s       *story.Story
 	numbers chan uint64
 }
 
-func newDesk(s *story.Story) *desk {
-	d := &desk{s: s, numbers: make(chan uint64, 10)}
+func newRecorder(s *story.Story) *recorder {
+	d := &recorder{s: s, numbers: make(chan uint64, 10)}
 	d.Table = remoteask.New(func(number uint64, _ any) error { d.numbers <- number; return nil })
 	return d
 }
 
-// asks calls Ask in a new goroutine. It returns the request's number and a channel that
+// startAsk calls Ask in a new goroutine. It returns the request's number and a channel that
 // will receive Ask's results.
-func (d *desk) asks(ctx context.Context, message string) (number uint64, answered <-chan answer) {
+func (d *recorder) startAsk(ctx context.Context, message string) (number uint64, answered <-chan answer) {
 	d.s.Note("", "a caller asks: %s", message)
 	ended := make(chan answer, 1)
 	go func() {
@@ -141,18 +141,18 @@ func (d *desk) asks(ctx context.Context, message string) (number uint64, answere
 	return number, ended
 }
 
-// asksInVain sends a request, cancels it, and returns its number.
-func (d *desk) asksInVain(t *testing.T, message string) (number uint64) {
+// askAndCancel sends a request, cancels it, and returns its number.
+func (d *recorder) askAndCancel(t *testing.T, message string) (number uint64) {
 	ctx, cancel := context.WithCancel(t.Context())
-	number, ended := d.asks(ctx, message)
+	number, ended := d.startAsk(ctx, message)
 	cancel()
 	d.s.Returns(func() { <-ended }, story.Failure{Happened: "ctx was canceled, but Ask is still waiting.", Lesson: "Ask must wait for either the reply or ctx.Done().", Read: "unknown-outcomes"})
 	d.s.Note("", "the caller gives up")
 	return number
 }
 
-// replies calls Reply and fails the test if it blocks.
-func (d *desk) replies(number uint64, reply string) {
+// deliver calls Reply and fails the test if it blocks.
+func (d *recorder) deliver(number uint64, reply string) {
 	d.s.Note("", "a reply arrives: %s", reply)
 	d.s.Returns(func() { d.Reply(number, reply) }, story.Failure{
 		Misconception: "the-network-waits",
@@ -161,13 +161,13 @@ func (d *desk) replies(number uint64, reply string) {
 	})
 }
 
-func TestReply_ForSomebodyWhoHasGone(t *testing.T) {
+func TestReply_DropsLateReply(t *testing.T) {
 	s := story.Begin(t, "A late reply is dropped, not delivered to the next caller.")
-	d := newDesk(s)
-	ann := d.asksInVain(t, "Ann's balance?")
-	bob, answered := d.asks(t.Context(), "Bob's balance?")
-	d.replies(ann, "1,000")
-	d.replies(bob, "5")
+	d := newRecorder(s)
+	ann := d.askAndCancel(t, "Ann's balance?")
+	bob, answered := d.startAsk(t.Context(), "Bob's balance?")
+	d.deliver(ann, "1,000")
+	d.deliver(bob, "5")
 	if got := <-answered; got.reply != "5" {
 		s.Fatal(story.Failure{
 			Misconception: "reuses-ids",
@@ -177,12 +177,12 @@ func TestReply_ForSomebodyWhoHasGone(t *testing.T) {
 	}
 }
 
-func TestReply_DoesNotWait(t *testing.T) {
+func TestReply_DoesNotBlock(t *testing.T) {
 	s := story.Begin(t, "Reply never blocks, even for a late or duplicate reply.")
-	d := newDesk(s)
-	number := d.asksInVain(t, "is there tea?")
+	d := newRecorder(s)
+	number := d.askAndCancel(t, "is there tea?")
 	for range 3 {
-		d.replies(number, "yes")
+		d.deliver(number, "yes")
 	}
 }
 
@@ -193,7 +193,7 @@ var locked = story.Failure{
 	Lesson:        "Release the lock before you call send.", Read: "delivering-replies",
 }
 
-func TestAsk_TheAnswerIsFaster(t *testing.T) {
+func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 	story.Bubble(t, "A reply that arrives before send returns is not lost.", func(t *testing.T, s *story.Story) {
 		sending := make(chan struct{})
 		var table *remoteask.Table
@@ -209,7 +209,7 @@ func TestAsk_TheAnswerIsFaster(t *testing.T) {
 		})
 		answered := make(chan answer, 1)
 		go func() {
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			reply, err := table.Ask(ctx, "is there tea?")
 			answered <- answer{reply, err}
@@ -219,7 +219,7 @@ func TestAsk_TheAnswerIsFaster(t *testing.T) {
 		s.Settle(locked)
 		release()
 		release = func() {}
-		testkit.Advance(2 * patience)
+		testkit.Advance(2 * timeout)
 		if got := <-answered; got.reply != "yes" {
 			s.Need(got.err, story.Failure{
 				Misconception: "enters-after-it-sends",
@@ -230,13 +230,13 @@ func TestAsk_TheAnswerIsFaster(t *testing.T) {
 	})
 }
 
-func TestAsk_WhatHasNotLeft(t *testing.T) {
+func TestAsk_UnsentRequestIsNotDelivered(t *testing.T) {
 	story.Bubble(t, "A request that can't be sent fails immediately with ErrNotDelivered.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.asks("Ann", "is there tea?")
+		w.startAsk("Ann", "is there tea?")
 		full := errors.New("queue full")
 		w.fail = full
-		got, ok := w.hears("Ann", w.begins("Ann", "is there milk?"))
+		got, ok := w.poll("Ann", w.goAsk("Ann", "is there milk?"))
 		if !ok || !errors.Is(got.err, actor.ErrNotDelivered) || errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, full) {
 			s.Fatal(story.Failure{
 				Misconception: "a-refusal-may-have-arrived",
@@ -270,10 +270,10 @@ func TestAsk_WhatHasNotLeft(t *testing.T) {
 	})
 }
 
-func TestLost_WhoWaitsIsTold(t *testing.T) {
+func TestLost_FailsPendingRequests(t *testing.T) {
 	story.Bubble(t, "When the node is lost, every pending request fails immediately with ErrUnknownOutcome.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		ann, bob := w.asks("Ann", "is there tea?"), w.asks("Bob", "is there milk?")
+		ann, bob := w.startAsk("Ann", "is there tea?"), w.startAsk("Bob", "is there milk?")
 		killed := errors.New("node n2 is lost")
 		w.Lost(killed)
 		s.Note("node", "is killed")
@@ -281,7 +281,7 @@ func TestLost_WhoWaitsIsTold(t *testing.T) {
 			who      string
 			answered <-chan answer
 		}{{"Ann", ann}, {"Bob", bob}} {
-			if got, ok := w.hears(waits.who, waits.answered); !ok || !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, killed) {
+			if got, ok := w.poll(waits.who, waits.answered); !ok || !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, killed) {
 				s.Fatal(story.Failure{
 					Misconception: "nobody-tells-them",
 					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
@@ -296,17 +296,17 @@ func TestLost_WhoWaitsIsTold(t *testing.T) {
 				Lesson: "Remove the failed requests from the table, or the next call to Lost will find them again.", Read: "cleaning-up",
 			})
 		}
-		next := w.asks("Ann", "is there tea now?")
-		w.replies("is there tea now?", "yes")
-		if got, _ := w.hears("Ann", next); got.reply != "yes" {
+		next := w.startAsk("Ann", "is there tea now?")
+		w.deliver("is there tea now?", "yes")
+		if got, _ := w.poll("Ann", next); got.reply != "yes" {
 			s.Fatal(story.Failure{Happened: "A request was sent after the lost node had come back.", Got: got, Want: "yes", Lesson: "Lost affects only the requests that are pending when it is called.", Read: "when-the-node-is-lost"})
 		}
 	})
 }
 
-func TestLost_AfterTheAnswer(t *testing.T) {
+func TestLost_KeepsEarlierReplies(t *testing.T) {
 	story.Bubble(t, "A reply that arrived before the node was lost is still returned.", func(t *testing.T, s *story.Story) {
-		newWorld(t, s).asks("", "is there tea?")
+		newWorld(t, s).startAsk("", "is there tea?")
 		const many = 50
 		numbers, sending := make(chan uint64, many), make(chan struct{})
 		release := sync.OnceFunc(func() { close(sending) })
@@ -318,7 +318,7 @@ func TestLost_AfterTheAnswer(t *testing.T) {
 		})}
 		waits := make([]<-chan answer, many)
 		for n := range waits {
-			waits[n] = w.begins("", fmt.Sprint("question ", n))
+			waits[n] = w.goAsk("", fmt.Sprint("question ", n))
 		}
 		go func() {
 			for range many {
@@ -331,7 +331,7 @@ func TestLost_AfterTheAnswer(t *testing.T) {
 		release()
 		s.Note("table", "send returns")
 		for _, answered := range waits {
-			if got, ok := w.hears("", answered); !ok || got.reply != "yes" || got.err != nil {
+			if got, ok := w.poll("", answered); !ok || got.reply != "yes" || got.err != nil {
 				s.Fatal(story.Failure{
 					Misconception: "the-loss-overtakes-the-answer",
 					Happened:      fmt.Sprintf("%d replies arrived and then the node was lost, all before send returned.", many),
@@ -344,16 +344,16 @@ func TestLost_AfterTheAnswer(t *testing.T) {
 }
 
 // The caller cannot find out whether a request that timed out was executed.
-func TestLedger_NobodyKnows(t *testing.T) {
+func TestLimitation_OutcomeStaysUnknown(t *testing.T) {
 	story.Seeds(t, 10, "The same timeout error can mean that the request was executed or that it wasn't.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
-		answered := w.asks("Ann", "pay 10 to Bob")
+		answered := w.startAsk("Ann", "pay 10 to Bob")
 		if rng.IntN(2) == 0 {
 			s.Note("node", "never receives the request")
 		} else {
 			s.Note("node", "makes the payment; the reply is lost")
 		}
-		testkit.Advance(patience + time.Millisecond)
-		w.hears("Ann", answered)
+		testkit.Advance(timeout + time.Millisecond)
+		w.poll("Ann", answered)
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// patience is the timeout of each request.
-const patience = time.Second
+// timeout is the timeout of each request.
+const timeout = time.Second
 
 // world is a Table that records the requests it sends.
 type world struct {
@@ -59,10 +59,10 @@ type answer struct {
 
 func (a answer) String() string { return fmt.Sprintf("%v, %v", a.reply, a.err) }
 
-// asks starts a request and fails the test unless it is sent. It must be called in a
+// startAsk starts a request and fails the test unless it is sent. It must be called in a
 // bubble.
-func (w *world) asks(who, message string) <-chan answer {
-	answered := w.begins(who, message)
+func (w *world) startAsk(who, message string) <-chan answer {
+	answered := w.goAsk(who, message)
 	testkit.Advance(time.Microsecond)
 	if _, sent := w.number(message); sent {
 		return answered
@@ -76,12 +76,12 @@ func (w *world) asks(who, message string) <-chan answer {
 	return nil
 }
 
-// begins calls Ask in a new goroutine.
-func (w *world) begins(who, message string) <-chan answer {
+// goAsk calls Ask in a new goroutine.
+func (w *world) goAsk(who, message string) <-chan answer {
 	w.s.Note(who, "asks %s", message)
 	answered := make(chan answer, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+		ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 		defer cancel()
 		reply, err := w.Ask(ctx, message)
 		answered <- answer{reply, err}
@@ -89,8 +89,8 @@ func (w *world) begins(who, message string) <-chan answer {
 	return answered
 }
 
-// hears returns the results of Ask, or false if it is still waiting.
-func (w *world) hears(who string, answered <-chan answer) (a answer, ok bool) {
+// poll returns the results of Ask, or false if it is still waiting.
+func (w *world) poll(who string, answered <-chan answer) (a answer, ok bool) {
 	testkit.Advance(time.Microsecond)
 	select {
 	case a := <-answered:
@@ -101,8 +101,8 @@ func (w *world) hears(who string, answered <-chan answer) (a answer, ok bool) {
 	}
 }
 
-// replies delivers the remote node's reply to a request.
-func (w *world) replies(message, reply string) {
+// deliver delivers the remote node's reply to a request.
+func (w *world) deliver(message, reply string) {
 	number, _ := w.number(message)
 	w.s.Note("node", "replies to %s: %s", message, reply)
 	w.Reply(number, reply)

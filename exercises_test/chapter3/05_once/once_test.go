@@ -21,12 +21,12 @@ func ann(number, oldest uint64, message any) once.Request {
 	return once.Request{Client: "Ann", Number: number, Oldest: oldest, Message: message}
 }
 
-func TestHandle_ACopyIsNotExecuted(t *testing.T) {
+func TestHandle_DeduplicatesRetries(t *testing.T) {
 	s := story.Begin(t, "A request that arrives three times is executed once and gets the same reply each time.")
 	a := newAccount(s, 100)
-	first := a.must(ann(1, 1, take(10)))
+	first := a.must(ann(1, 1, withdraw(10)))
 	for range 2 {
-		again, err := a.handle(ann(1, 1, take(10)))
+		again, err := a.handle(ann(1, 1, withdraw(10)))
 		if a.executed != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "retries-without-a-memory",
@@ -44,11 +44,11 @@ func TestHandle_ACopyIsNotExecuted(t *testing.T) {
 	}
 }
 
-func TestHandle_TwoThatLookAlike(t *testing.T) {
+func TestHandle_DoesNotDeduplicateByContent(t *testing.T) {
 	s := story.Begin(t, "Two requests with the same content are both executed.")
 	a := newAccount(s, 100)
-	a.must(ann(1, 1, take(10)))
-	a.must(ann(2, 1, take(10)))
+	a.must(ann(1, 1, withdraw(10)))
+	a.must(ann(2, 1, withdraw(10)))
 	if a.balance != 80 {
 		s.Fatal(story.Failure{
 			Misconception: "goes-by-content",
@@ -58,12 +58,12 @@ func TestHandle_TwoThatLookAlike(t *testing.T) {
 	}
 }
 
-func TestHandle_EachClientCountsForItself(t *testing.T) {
+func TestHandle_NumbersArePerClient(t *testing.T) {
 	s := story.Begin(t, "Request numbers are scoped to each client.")
 	a := newAccount(s, 100)
-	a.must(ann(1, 1, take(10)))
-	a.must(ann(9, 9, take(10)))
-	bob := once.Request{Client: "Bob", Number: 1, Oldest: 1, Message: take(30)}
+	a.must(ann(1, 1, withdraw(10)))
+	a.must(ann(9, 9, withdraw(10)))
+	bob := once.Request{Client: "Bob", Number: 1, Oldest: 1, Message: withdraw(30)}
 	if _, err := a.handle(bob); err != nil || a.balance != 50 {
 		s.Fatal(story.Failure{
 			Misconception: "one-count-for-all",
@@ -71,7 +71,7 @@ func TestHandle_EachClientCountsForItself(t *testing.T) {
 			Lesson: "Every client numbers its requests from 1, independently of the others.", Read: "deduplicating",
 		})
 	}
-	a.must(ann(10, 10, take(10)))
+	a.must(ann(10, 10, withdraw(10)))
 	if _, err := a.handle(bob); err != nil || a.balance != 40 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-for-everybody",
@@ -81,11 +81,11 @@ func TestHandle_EachClientCountsForItself(t *testing.T) {
 	}
 }
 
-func TestHandle_OneOvertakesAnother(t *testing.T) {
+func TestHandle_AcceptsReorderedRequests(t *testing.T) {
 	s := story.Begin(t, "Requests that arrive out of order are all executed.")
 	a := newAccount(s, 100)
-	a.must(ann(2, 1, take(20)))
-	if reply, err := a.handle(ann(1, 1, take(10))); err != nil || a.balance != 70 {
+	a.must(ann(2, 1, withdraw(20)))
+	if reply, err := a.handle(ann(1, 1, withdraw(10))); err != nil || a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "the-highest-so-far",
 			Happened:      "Ann sent two requests concurrently, and the second one arrived first.", Got: fmt.Sprintf("reply to the first: %v, %v; %d of 100 left", reply, err, a.balance), Want: "paid; left: 70",
@@ -94,12 +94,12 @@ func TestHandle_OneOvertakesAnother(t *testing.T) {
 	}
 }
 
-func TestHandle_NothingIsAnAnswer(t *testing.T) {
+func TestHandle_CachesNilReply(t *testing.T) {
 	s := story.Begin(t, "A request whose reply is nil is still deduplicated.")
-	newAccount(s, 100).must(ann(1, 1, take(10)))
+	newAccount(s, 100).must(ann(1, 1, withdraw(10)))
 	w, executed := once.NewWindow(), 0
 	for range 3 {
-		_, err := w.Handle(ann(1, 1, take(10)), func(any) any { executed++; return nil })
+		_, err := w.Handle(ann(1, 1, withdraw(10)), func(any) any { executed++; return nil })
 		s.Note("account", "replies nil, %v", err)
 	}
 	if executed != 1 {
@@ -111,15 +111,15 @@ func TestHandle_NothingIsAnAnswer(t *testing.T) {
 	}
 }
 
-func TestHandle_ANoIsAnAnswer(t *testing.T) {
+func TestHandle_CachesErrorReply(t *testing.T) {
 	s := story.Begin(t, "A duplicate of a declined request is declined again, even if it could now succeed.")
 	a := newAccount(s, 20)
-	no := a.must(ann(1, 1, take(50)))
+	no := a.must(ann(1, 1, withdraw(50)))
 	a.mu.Lock()
 	a.balance += 100
 	a.mu.Unlock()
 	s.Note("account", "receives a deposit of 100")
-	if again := a.must(ann(1, 1, take(50))); again != no || a.balance != 120 {
+	if again := a.must(ann(1, 1, withdraw(50))); again != no || a.balance != 120 {
 		s.Fatal(story.Failure{
 			Misconception: "only-a-yes-is-remembered",
 			Happened:      "Ann's request to withdraw 50 was declined. A delayed duplicate arrived after a deposit.",
@@ -129,13 +129,13 @@ func TestHandle_ANoIsAnAnswer(t *testing.T) {
 	}
 }
 
-func TestHandle_ACopyThatComesLate(t *testing.T) {
+func TestHandle_RejectsExpiredDuplicate(t *testing.T) {
 	s := story.Begin(t, "A duplicate that arrives after its reply was discarded is not executed.")
 	a := newAccount(s, 100)
-	a.must(ann(1, 1, take(10)))
-	a.must(ann(2, 2, take(20)))
+	a.must(ann(1, 1, withdraw(10)))
+	a.must(ann(2, 2, withdraw(20)))
 	s.Note("", "Ann has both replies; a duplicate of her first request arrives")
-	_, err := a.handle(ann(1, 1, take(10)))
+	_, err := a.handle(ann(1, 1, withdraw(10)))
 	if a.balance != 70 {
 		s.Fatal(story.Failure{
 			Misconception: "forgets-too-early",
@@ -148,12 +148,12 @@ func TestHandle_ACopyThatComesLate(t *testing.T) {
 	}
 }
 
-func TestHandle_TheFirstCopyComesTooLate(t *testing.T) {
+func TestHandle_RejectsAbandonedRequest(t *testing.T) {
 	s := story.Begin(t, "A request that arrives after its client has given up is not executed.")
 	a := newAccount(s, 100)
 	s.Note("", "Ann's first request is delayed, and she gives up on it")
-	a.must(ann(2, 2, take(20)))
-	if _, err := a.handle(ann(1, 1, take(10))); a.balance != 80 || !errors.Is(err, once.ErrOver) {
+	a.must(ann(2, 2, withdraw(20)))
+	if _, err := a.handle(ann(1, 1, withdraw(10))); a.balance != 80 || !errors.Is(err, once.ErrOver) {
 		s.Fatal(story.Failure{
 			Misconception: "better-late-than-never",
 			Happened:      "Ann gave up on her first request and withdrew 20 with her second. Then the first one arrived.", Got: fmt.Sprintf("%d of 100 left, %v", a.balance, err), Want: fmt.Sprintf("80, %v", once.ErrOver),
@@ -162,14 +162,14 @@ func TestHandle_TheFirstCopyComesTooLate(t *testing.T) {
 	}
 }
 
-func TestHandle_OneThatStillWaits(t *testing.T) {
+func TestHandle_KeepsReplyWhileClientWaits(t *testing.T) {
 	s := story.Begin(t, "A reply is kept while its client is waiting, no matter how many requests follow.")
 	a := newAccount(s, 1000)
-	first := a.must(ann(1, 1, take(10)))
+	first := a.must(ann(1, 1, withdraw(10)))
 	for n := uint64(2); n <= 50; n++ {
-		a.must(ann(n, 1, take(1)))
+		a.must(ann(n, 1, withdraw(1)))
 	}
-	if again, err := a.handle(ann(1, 1, take(10))); again != first || a.executed != 50 {
+	if again, err := a.handle(ann(1, 1, withdraw(10))); again != first || a.executed != 50 {
 		s.Fatal(story.Failure{
 			Happened: "The reply to Ann's first request was lost. She completed 49 other requests before she retried it.", Got: fmt.Sprintf("%v, %v; %d executed", again, err, a.executed), Want: fmt.Sprintf("%v; 50 executed", first),
 			Lesson: "A fixed-size window isn't enough. Keep each reply until the client's Oldest has passed it.", Read: "discarding-old-replies",
@@ -180,7 +180,7 @@ func TestHandle_OneThatStillWaits(t *testing.T) {
 // receipt is a reply whose garbage collection the test can observe.
 type receipt struct{ _ [64]int }
 
-func TestHandle_Forgets(t *testing.T) {
+func TestHandle_DiscardsOldReplies(t *testing.T) {
 	s := story.Begin(t, "Replies that the client will never need again are discarded.")
 	w := once.NewWindow()
 	const many = 100
@@ -188,7 +188,7 @@ func TestHandle_Forgets(t *testing.T) {
 	for n := range receipts {
 		number := uint64(n) + 1
 		oldest := number - uint64(n%10) // the client sends batches of ten
-		_, err := w.Handle(ann(number, oldest, take(1)), func(any) any {
+		_, err := w.Handle(ann(number, oldest, withdraw(1)), func(any) any {
 			r := new(receipt)
 			receipts[n] = weak.Make(r)
 			return r
@@ -214,9 +214,9 @@ func TestHandle_Forgets(t *testing.T) {
 	}
 }
 
-func TestDo_TheSameRequest(t *testing.T) {
+func TestDo_RetriesSameRequest(t *testing.T) {
 	story.Bubble(t, "Do retries the same request until it gets a reply.", func(t *testing.T, s *story.Story) {
-		const answeredAt, patience = 20, 3 * once.Pause
+		const answeredAt, timeout = 20, 3 * once.Pause
 		var mu sync.Mutex
 		var copies []once.Request
 		c := once.NewClient("Ann", func(_ context.Context, r once.Request) (any, error) {
@@ -226,13 +226,13 @@ func TestDo_TheSameRequest(t *testing.T) {
 			mu.Unlock()
 			s.Note("Ann", "sends request %d: %v", r.Number, r.Message)
 			if !answered {
-				<-time.After(patience)
+				<-time.After(timeout)
 				return nil, errNoAnswer
 			}
 			return "paid", nil
 		})
 		began := time.Now()
-		reply, err := c.Do(t.Context(), take(10))
+		reply, err := c.Do(t.Context(), withdraw(10))
 		if err != nil || reply != "paid" || len(copies) != answeredAt {
 			s.Need(err, story.Failure{
 				Misconception: "three-tries-are-enough",
@@ -250,23 +250,23 @@ func TestDo_TheSameRequest(t *testing.T) {
 				})
 			}
 		}
-		if took, least := time.Since(began), (answeredAt-1)*(patience+once.Pause); took < least || took > 2*least {
+		if took, least := time.Since(began), (answeredAt-1)*(timeout+once.Pause); took < least || took > 2*least {
 			lesson := "Back off between attempts. The other node may be slow because it is overloaded."
 			if took > least {
 				lesson = "Longer pauses delay the caller. Wait for exactly Pause each time."
 			}
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("Do made %d attempts. Each failed attempt timed out after %v.", answeredAt, patience),
+				Happened: fmt.Sprintf("Do made %d attempts. Each failed attempt timed out after %v.", answeredAt, timeout),
 				Got:      took, Want: fmt.Sprintf("%v, including a Pause after each failed attempt", least), Lesson: lesson, Read: "retrying",
 			})
 		}
-		if _, err := c.Do(t.Context(), take(10)); err != nil || copies[answeredAt].Number == copies[0].Number || copies[answeredAt].Oldest != copies[answeredAt].Number {
+		if _, err := c.Do(t.Context(), withdraw(10)); err != nil || copies[answeredAt].Number == copies[0].Number || copies[answeredAt].Oldest != copies[answeredAt].Number {
 			s.Fatal(story.Failure{Happened: "Ann's first request completed, and she made a second one.", Got: fmt.Sprintf("%+v, %v", copies[answeredAt], err), Want: "a new Number, with Oldest equal to it", Lesson: "Pair every call to begin with a call to end.", Read: "idempotency-keys"})
 		}
 	})
 }
 
-func TestDo_UntilTheTimeIsOver(t *testing.T) {
+func TestDo_StopsAtDeadline(t *testing.T) {
 	story.Bubble(t, "Do returns an error when its context is done.", func(t *testing.T, s *story.Story) {
 		var answers atomic.Bool
 		var last atomic.Value
@@ -281,7 +281,7 @@ func TestDo_UntilTheTimeIsOver(t *testing.T) {
 		defer cancel()
 		ended := make(chan error, 1)
 		go func() {
-			_, err := c.Do(ctx, take(10))
+			_, err := c.Do(ctx, withdraw(10))
 			ended <- err
 		}()
 		advance(12 * once.Pause) // allow for a solution that checks ctx only after sleeping for Pause
@@ -298,7 +298,7 @@ func TestDo_UntilTheTimeIsOver(t *testing.T) {
 			s.Fatal(story.Failure{Happened: "The deadline has passed, but Do is still retrying.", Got: "still running", Want: "returned", Lesson: "The caller has given up, so stop retrying.", Read: "retrying"})
 		}
 		answers.Store(true)
-		_, err := c.Do(t.Context(), take(20))
+		_, err := c.Do(t.Context(), withdraw(20))
 		if r, _ := last.Load().(once.Request); err != nil || r.Oldest != r.Number {
 			s.Fatal(story.Failure{
 				Misconception: "only-an-answer-ends-it",
@@ -309,24 +309,24 @@ func TestDo_UntilTheTimeIsOver(t *testing.T) {
 	})
 }
 
-func TestDo_ANoIsAnAnswer(t *testing.T) {
+func TestDo_DoesNotRetryErrorReply(t *testing.T) {
 	story.Bubble(t, "Do does not retry when the reply is an error value.", func(t *testing.T, s *story.Story) {
-		var tries atomic.Int32
+		var attempts atomic.Int32
 		c := once.NewClient("Ann", func(context.Context, once.Request) (any, error) {
 			s.Note("account", "declines the request")
-			if tries.Add(1) > 1 {
+			if attempts.Add(1) > 1 {
 				return "enough", nil
 			}
 			return errors.New("insufficient funds: balance is 5"), nil
 		})
-		reply, err := c.Do(t.Context(), take(10))
-		if tries.Load() == 0 {
+		reply, err := c.Do(t.Context(), withdraw(10))
+		if attempts.Load() == 0 {
 			s.Need(err, story.Failure{Happened: "Do was called, but nothing was sent.", Lesson: "Do must pass the request to send.", Read: "retrying"})
 		}
-		if tries.Load() != 1 {
+		if attempts.Load() != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "asks-until-it-is-a-yes",
-				Happened:      "Ann asked to withdraw 10, and the account replied with an insufficient-funds error.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, tries.Load()), Want: "that reply, after 1 attempt",
+				Happened:      "Ann asked to withdraw 10, and the account replied with an insufficient-funds error.", Got: fmt.Sprintf("%v, %v after %d attempts", reply, err, attempts.Load()), Want: "that reply, after 1 attempt",
 				Lesson: "Retry only when send's error result is non-nil. A reply that happens to be an error value is still a reply.", Read: "retrying",
 			})
 		}
@@ -335,11 +335,11 @@ func TestDo_ANoIsAnAnswer(t *testing.T) {
 
 // The client and the window run together over a network that drops, duplicates and delays
 // messages.
-func TestOnce_OneEffect(t *testing.T) {
+func TestOnce_ExactlyOneEffect(t *testing.T) {
 	story.Seeds(t, 200, "Each payment is made exactly once over an unreliable network.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		const each, amount, all = 4, 10, 1000
 		a := newAccount(s, all)
-		n := &network{seed: rng.Uint64(), account: a, tries: map[string]int{}}
+		n := &network{seed: rng.Uint64(), account: a, attempts: map[string]int{}}
 		clients := []string{"Ann", "Bob", "Cleo"}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -350,7 +350,7 @@ func TestOnce_OneEffect(t *testing.T) {
 			for i := range each { // two at a time
 				working.Go(func() {
 					<-time.After(time.Duration(i/2) * 100 * time.Millisecond)
-					if _, err := c.Do(ctx, take(amount)); err != nil {
+					if _, err := c.Do(ctx, withdraw(amount)); err != nil {
 						faults <- err
 					}
 				})
@@ -375,10 +375,10 @@ func TestOnce_OneEffect(t *testing.T) {
 }
 
 // The window does not survive a restart of its actor.
-func TestLedger_ARestartForgets(t *testing.T) {
+func TestLimitation_WindowIsLostOnRestart(t *testing.T) {
 	story.Seeds(t, 10, "A restarted account has lost its window, so it executes a duplicate again.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		a := newAccount(s, 100)
-		r := ann(1, 1, take(10*(1+rng.IntN(5))))
+		r := ann(1, 1, withdraw(10*(1+rng.IntN(5))))
 		a.must(r)
 		a.window = once.NewWindow()
 		s.Note("account", "restarts; only its balance was saved")

@@ -15,8 +15,8 @@ import (
 // the requests, duplicates a third, and drops a third of the replies.
 type lossy struct {
 	*account
-	r          *rand.Rand
-	sent, came int
+	r              *rand.Rand
+	sent, received int
 }
 
 func (n *lossy) send(ctx context.Context, r once.Request) (any, error) {
@@ -26,7 +26,7 @@ func (n *lossy) send(ctx context.Context, r once.Request) (any, error) {
 		lost := n.r.IntN(3) == 0
 		time.AfterFunc(time.Duration(1+n.r.IntN(int(10*time.Millisecond))), func() {
 			n.mu.Lock()
-			n.came++
+			n.received++
 			n.mu.Unlock()
 			if reply, err := n.handle(r); err == nil && !lost {
 				answers <- reply
@@ -50,7 +50,7 @@ func TestPrice(t *testing.T) {
 			n := &lossy{account: newAccount(s, payments), r: r}
 			client := once.NewClient("Ann", n.send)
 			for range payments {
-				_, err := client.Do(t.Context(), take(1))
+				_, err := client.Do(t.Context(), withdraw(1))
 				s.Need(err, story.Failure{Happened: "Do gave up, although ctx had no deadline."})
 			}
 			advance(time.Second) // let messages in flight arrive
@@ -60,7 +60,7 @@ func TestPrice(t *testing.T) {
 					Source: "When no reply arrives in time, the client can't tell whether the request or the reply was lost, so it retries.",
 				},
 				{
-					What: "duplicates received", Is: int64(n.came - n.executed), Least: 0, Why: "A perfect network would deliver none.",
+					What: "duplicates received", Is: int64(n.received - n.executed), Least: 0, Why: "A perfect network would deliver none.",
 					Source: "The network duplicated these requests, or their replies were lost. Without deduplication, each would be an extra payment.",
 				},
 			}

@@ -21,8 +21,8 @@ func advance(d time.Duration) {
 	synctest.Wait()
 }
 
-// take is a message that withdraws an amount from an account.
-type take int
+// withdraw is a message that withdraws an amount from an account.
+type withdraw int
 
 // account is a fake remote actor that uses the learner's Window.
 type account struct {
@@ -42,7 +42,7 @@ func newAccount(s *story.Story, balance int) *account {
 // insufficient.
 func (a *account) execute(message any) any {
 	a.executed++
-	amount, _ := message.(take)
+	amount, _ := message.(withdraw)
 	if int(amount) > a.balance {
 		return fmt.Errorf("insufficient funds: balance is %d", a.balance)
 	}
@@ -74,26 +74,26 @@ type network struct {
 	seed    uint64
 	account *account
 
-	mu    sync.Mutex
-	tries map[string]int
+	mu       sync.Mutex
+	attempts map[string]int
 }
 
 func (n *network) send(ctx context.Context, r once.Request) (any, error) {
 	key := fmt.Sprint(r.Client, r.Number, r.Message)
 	n.mu.Lock()
-	n.tries[key]++
+	n.attempts[key]++
 	h := fnv.New64a()
-	fmt.Fprint(h, key, n.tries[key])
+	fmt.Fprint(h, key, n.attempts[key])
 	n.mu.Unlock()
-	dice := rand.New(rand.NewPCG(n.seed, h.Sum64()))
-	travel := func() time.Duration { return time.Duration(1 + dice.IntN(int(10*time.Millisecond))) }
+	rng := rand.New(rand.NewPCG(n.seed, h.Sum64()))
+	travel := func() time.Duration { return time.Duration(1 + rng.IntN(int(10*time.Millisecond))) }
 	answers := make(chan any, 2)
-	for range dice.IntN(3) { // deliver zero, one or two copies
+	for range rng.IntN(3) { // deliver zero, one or two copies
 		late := travel()
-		if dice.IntN(4) == 0 {
+		if rng.IntN(4) == 0 {
 			late += 300 * time.Millisecond
 		}
-		lost := dice.IntN(3) == 0
+		lost := rng.IntN(3) == 0
 		time.AfterFunc(late, func() {
 			if reply, err := n.account.handle(r); err == nil && !lost {
 				answers <- reply

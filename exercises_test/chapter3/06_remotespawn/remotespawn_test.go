@@ -17,16 +17,16 @@ const address = "10.0.0.2:8081"
 // node is a fake node that receives spawn requests. It implements remotespawn.System.
 type node struct {
 	*remotespawn.Activator
-	s      *story.Story
-	kinds  map[string]*actor.Props
-	living map[string]*actor.Props // running actors, keyed by name
-	last   *actor.PID              // the last PID that SpawnNamed returned
-	count  int                     // the total number of actors started
+	s       *story.Story
+	kinds   map[string]*actor.Props
+	running map[string]*actor.Props // running actors, keyed by name
+	last    *actor.PID              // the last PID that SpawnNamed returned
+	count   int                     // the total number of actors started
 }
 
 func newNode(s *story.Story) *node {
 	nobody := func(actor.Context) {}
-	n := &node{s: s, living: map[string]*actor.Props{}, kinds: map[string]*actor.Props{"cart": actor.PropsFromFunc(nobody), "clerk": actor.PropsFromFunc(nobody)}}
+	n := &node{s: s, running: map[string]*actor.Props{}, kinds: map[string]*actor.Props{"cart": actor.PropsFromFunc(nobody), "clerk": actor.PropsFromFunc(nobody)}}
 	n.Activator = remotespawn.New(address, n, n.kinds)
 	return n
 }
@@ -37,18 +37,18 @@ func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 	if name == "" {
 		name = fmt.Sprint("$", n.count)
 	}
-	if n.living[name] != nil {
+	if n.running[name] != nil {
 		return nil, fmt.Errorf("spawn %q: %w", name, actor.ErrNameTaken)
 	}
-	n.living[name] = props
+	n.running[name] = props
 	n.count++
 	n.s.Note("node", "starts %s", name)
 	n.last = actor.NewPID("local", name)
 	return n.last, nil
 }
 
-// asks sends a spawn request.
-func (n *node) asks(id, kind, name string) (*actor.PID, error) {
+// request sends a spawn request.
+func (n *node) request(id, kind, name string) (*actor.PID, error) {
 	pid, err := n.Spawn(remotespawn.Request{ID: id, Kind: kind, Name: name})
 	n.s.Note("caller", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
 	return pid, err
@@ -56,7 +56,7 @@ func (n *node) asks(id, kind, name string) (*actor.PID, error) {
 
 // must is like asks, but fails the test unless it gets a PID.
 func (n *node) must(id, kind, name string) *actor.PID {
-	pid, err := n.asks(id, kind, name)
+	pid, err := n.request(id, kind, name)
 	n.s.Need(err, story.Failure{Happened: "Spawn failed for a registered kind.", Lesson: "The request is valid, so it must succeed.", Read: "kinds"})
 	if pid == nil {
 		n.s.Fatal(story.Failure{Happened: "Spawn was called with a valid request.", Got: "neither a PID nor an error", Want: "a PID", Lesson: "The caller needs the PID to send messages to the new actor.", Read: "what-to-write"})
@@ -70,22 +70,22 @@ func (n *node) must(id, kind, name string) *actor.PID {
 	return pid
 }
 
-func TestSpawn_TheKindSaysWhichActor(t *testing.T) {
+func TestSpawn_UsesKindAndName(t *testing.T) {
 	s := story.Begin(t, "Spawn starts an actor with the requested kind and name.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
 	n.must("2", "clerk", "joe")
-	if n.living["42"] != n.kinds["cart"] || n.living["joe"] != n.kinds["clerk"] || n.count != 2 {
+	if n.running["42"] != n.kinds["cart"] || n.running["joe"] != n.kinds["clerk"] || n.count != 2 {
 		s.Fatal(story.Failure{Happened: "The requests were for a cart named 42 and a clerk named joe.", Got: fmt.Sprint(n.count, " actors, with the wrong kinds or names"), Want: "one of each", Lesson: "Look up the Props by r.Kind, and pass r.Name to SpawnNamed.", Read: "kinds"})
 	}
 }
 
-func TestSpawn_AnUnknownKind(t *testing.T) {
+func TestSpawn_RejectsUnknownKind(t *testing.T) {
 	s := story.Begin(t, "Spawn returns ErrUnknownKind for a kind that isn't registered.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
 	for _, kind := range []string{"admin", "Cart", "car", ""} {
-		pid, err := n.asks("of "+kind, kind, "")
+		pid, err := n.request("of "+kind, kind, "")
 		if !errors.Is(err, remotespawn.ErrUnknownKind) || pid != nil || n.count != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "any-kind-will-do",
@@ -99,7 +99,7 @@ func TestSpawn_AnUnknownKind(t *testing.T) {
 	}
 }
 
-func TestSpawn_ThePIDIsGoodElsewhere(t *testing.T) {
+func TestSpawn_ReturnsRoutableAddress(t *testing.T) {
 	s := story.Begin(t, "The returned PID is valid on every node.")
 	n := newNode(s)
 	if pid := n.must("1", "cart", "42"); pid.Address != address || pid.ID != "42" {
@@ -118,7 +118,7 @@ func TestSpawn_ThePIDIsGoodElsewhere(t *testing.T) {
 	}
 }
 
-func TestSpawn_ARequestThatComesTwice(t *testing.T) {
+func TestSpawn_IsIdempotent(t *testing.T) {
 	s := story.Begin(t, "Duplicates of a request start only one actor.")
 	n := newNode(s)
 	first := n.must("1", "cart", "")
@@ -141,12 +141,12 @@ func TestSpawn_ARequestThatComesTwice(t *testing.T) {
 	}
 }
 
-func TestSpawn_ANamedOneTwice(t *testing.T) {
+func TestSpawn_RetryIsNotNameConflict(t *testing.T) {
 	s := story.Begin(t, "Retrying a request for a named actor returns the same PID.")
 	n := newNode(s)
 	first := n.must("1", "cart", "42")
 	s.Note("caller", "receives no reply")
-	if again, err := n.asks("1", "cart", "42"); !again.Equal(first) {
+	if again, err := n.request("1", "cart", "42"); !again.Equal(first) {
 		s.Fatal(story.Failure{
 			Misconception: "a-repeat-is-a-conflict",
 			Happened:      "The reply was lost, and the caller retried.", Got: fmt.Sprintf("%v, %v", again, err), Want: first,
@@ -155,11 +155,11 @@ func TestSpawn_ANamedOneTwice(t *testing.T) {
 	}
 }
 
-func TestSpawn_ANameThatIsTaken(t *testing.T) {
+func TestSpawn_RejectsTakenName(t *testing.T) {
 	s := story.Begin(t, "A different request for a name that is taken returns ErrNameTaken.")
 	n := newNode(s)
 	first := n.must("1", "cart", "42")
-	if second, err := n.asks("2", "cart", "42"); !errors.Is(err, actor.ErrNameTaken) || second != nil {
+	if second, err := n.request("2", "cart", "42"); !errors.Is(err, actor.ErrNameTaken) || second != nil {
 		s.Fatal(story.Failure{
 			Misconception: "takes-over-the-namesake",
 			Happened:      "Ann spawned a cart named 42, and then Bob requested a cart with the same name.", Got: fmt.Sprintf("%v, %v", second, err), Want: actor.ErrNameTaken,
@@ -171,16 +171,16 @@ func TestSpawn_ANameThatIsTaken(t *testing.T) {
 	}
 }
 
-func TestSpawn_AfterAFailure(t *testing.T) {
+func TestSpawn_DoesNotCacheErrors(t *testing.T) {
 	s := story.Begin(t, "A failed request can be retried.")
 	n := newNode(s)
 	n.must("1", "cart", "42")
-	if _, err := n.asks("2", "cart", "42"); err == nil {
+	if _, err := n.request("2", "cart", "42"); err == nil {
 		s.Fatal(story.Failure{Happened: "Two different requests used the same name.", Got: "no error", Want: actor.ErrNameTaken, Lesson: "The name is taken, so return the error from SpawnNamed.", Read: "names"})
 	}
-	delete(n.living, "42")
+	delete(n.running, "42")
 	s.Note("node", "42 stops")
-	if pid, err := n.asks("2", "cart", "42"); err != nil || pid == nil {
+	if pid, err := n.request("2", "cart", "42"); err != nil || pid == nil {
 		s.Fatal(story.Failure{
 			Misconception: "an-error-is-for-ever",
 			Happened:      "A request failed because its name was taken. It was retried after the name became available.", Got: err, Want: "a PID",
@@ -189,11 +189,11 @@ func TestSpawn_AfterAFailure(t *testing.T) {
 	}
 }
 
-func TestSpawn_WithoutAName(t *testing.T) {
+func TestSpawn_GeneratesMissingName(t *testing.T) {
 	s := story.Begin(t, "Each request without a name gets its own actor.")
 	n := newNode(s)
 	first := n.must("1", "cart", "")
-	second, err := n.asks("2", "cart", "")
+	second, err := n.request("2", "cart", "")
 	if err != nil || second.Equal(first) || n.count != 2 {
 		s.Fatal(story.Failure{
 			Misconception: "one-name-for-the-unnamed",
@@ -202,7 +202,7 @@ func TestSpawn_WithoutAName(t *testing.T) {
 		})
 	}
 	n.must("3", "cart", "4")
-	if pid, err := n.asks("4", "cart", ""); err != nil {
+	if pid, err := n.request("4", "cart", ""); err != nil {
 		s.Fatal(story.Failure{
 			Misconception: "called-after-its-request",
 			Happened:      "Ann has a cart named 4. Bob requested a cart without a name, and his request ID is also 4.", Got: fmt.Sprintf("%v, %v", pid, err), Want: "another cart",
@@ -212,12 +212,12 @@ func TestSpawn_WithoutAName(t *testing.T) {
 }
 
 // The returned PID may refer to an actor that has stopped.
-func TestLedger_ThePIDOfNobody(t *testing.T) {
+func TestLimitation_ActorMayHaveStopped(t *testing.T) {
 	story.Seeds(t, 10, "A very late retry returns the PID of an actor that has already stopped.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		n := newNode(s)
 		name := fmt.Sprint(1 + rng.IntN(99))
 		n.must("1", "cart", name)
-		delete(n.living, name)
+		delete(n.running, name)
 		s.Note("node", "%s stops", name)
 		n.must("1", "cart", name)
 	})

@@ -42,15 +42,15 @@ func ready(s *story.Story) {
 
 func quiet() *actor.System { return actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))) }
 
-func TestProcesses_OneIsKilled(t *testing.T) {
+func TestProcesses_DetectKilledPeer(t *testing.T) {
 	s := story.Begin(t, "Two processes communicate over your transport, and one notices when the other is killed.")
 	ready(s)
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	const questions, patience = 100, time.Minute
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	const questions, timeout = 100, time.Minute
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	command := exec.CommandContext(ctx, program)
 	command.Env = append(os.Environ(), secondVariable+"=1")
@@ -98,7 +98,7 @@ func (p *pair) close() {
 
 func plain(n remote.Network) remote.Network { return n }
 
-func TestProcesses_PassTheSuiteOfPackageRemote(t *testing.T) {
+func TestProcesses_PassConformanceSuite(t *testing.T) {
 	story.Bubble(t, "Your transport passes the same conformance suite as the library.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
@@ -144,19 +144,19 @@ func (l *lossy) Dial(ctx context.Context, address string) (net.Conn, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dials++
-	return &badConn{Conn: conn, dice: rand.New(rand.NewPCG(l.seed, l.dials))}, nil
+	return &badConn{Conn: conn, rng: rand.New(rand.NewPCG(l.seed, l.dials))}, nil
 }
 
 // badConn is an unreliable connection. Only its endpoint writes to it.
 type badConn struct {
 	net.Conn
-	dice *rand.Rand
+	rng  *rand.Rand
 	late []byte // a delayed duplicate
 }
 
 func (c *badConn) Write(frame []byte) (int, error) {
 	var write []byte
-	switch c.dice.IntN(6) {
+	switch c.rng.IntN(6) {
 	case 0: // drop
 	case 1: // duplicate
 		write = slices.Concat(frame, frame)
@@ -174,7 +174,7 @@ func (c *badConn) Write(frame []byte) (int, error) {
 	return len(frame), nil
 }
 
-func TestProcesses_ABadNetwork(t *testing.T) {
+func TestProcesses_TolerateUnreliableNetwork(t *testing.T) {
 	story.Seeds(t, 20, "Over an unreliable network, each payment is made once, and a watcher is notified when the node dies.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		s.Untimed()
 		ready(s)
@@ -199,20 +199,20 @@ func TestProcesses_ABadNetwork(t *testing.T) {
 		if left != 1000-10*payments {
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d payments of 10 were made from a balance of 1000.", payments), Got: left, Want: 1000 - 10*payments, Lesson: "Exercise 3.5 implements deduplication. Run its tests to narrow down the bug.", Read: "how-the-parts-fit-together"})
 		}
-		told := make(chan string, 1)
+		notified := make(chan string, 1)
 		p.here.System.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
 			case *actor.Started:
 				ctx.Watch(pid)
 			case *actor.Terminated:
-				told <- m.Who.ID
+				notified <- m.Who.ID
 			}
 		}))
 		testkit.Advance(time.Second)
 		p.network.Kill("n2")
 		testkit.Advance(time.Minute)
 		select {
-		case <-told:
+		case <-notified:
 			s.Note("n1", "receives Terminated for the account after n2 is killed")
 		default:
 			s.Fatal(story.Failure{Happened: "n2 was killed a minute ago, but the watcher on n1 has not been notified.", Got: "nothing", Want: "Terminated", Lesson: "Watchers are notified when the endpoint from exercise 3.3 calls Ended.", Read: "how-the-parts-fit-together"})

@@ -97,15 +97,15 @@ var ErrOver = errors.New("once: request expired")
 // it, so it does not need to be safe for concurrent use.
 type Window struct {
 	//workshop:solution
-	clients map[string]*done
+	clients map[string]*clientState
 	//workshop:end
 	//workshop:stub // Add your fields here.
 }
 
 //workshop:solution
 
-// done is the deduplication state of one client.
-type done struct {
+// clientState is the deduplication state of one client.
+type clientState struct {
 	oldest  uint64         // requests with lower numbers have expired
 	replies map[uint64]any // keyed by request number
 }
@@ -115,7 +115,7 @@ type done struct {
 // NewWindow returns an empty Window.
 func NewWindow() *Window {
 	//workshop:solution
-	return &Window{clients: map[string]*done{}}
+	return &Window{clients: map[string]*clientState{}}
 	//workshop:end
 	//workshop:stub return &Window{}
 }
@@ -129,7 +129,7 @@ func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
 	//workshop:solution
 	d := w.clients[r.Client]
 	if d == nil {
-		d = &done{replies: map[uint64]any{}}
+		d = &clientState{replies: map[uint64]any{}}
 		w.clients[r.Client] = d
 	}
 	d.oldest = max(d.oldest, r.Oldest)

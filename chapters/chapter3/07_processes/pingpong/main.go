@@ -49,19 +49,19 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	const questions, patience = 10_000, time.Minute
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	const requests, timeout = 10_000, time.Minute
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	table := tabwriter.NewWriter(out, 0, 0, 3, ' ', 0)
 	fmt.Fprintf(table, "\tround trip\tkill detected after\treason\n")
 	for _, name := range []string{"yours", "library"} {
 		command := exec.CommandContext(ctx, program, second, name)
 		command.Stderr = os.Stderr
-		r, err := play.First(ctx, remotes[name], command, questions)
+		r, err := play.First(ctx, remotes[name], command, requests)
 		if err != nil {
 			return err
 		}
-		asked, heard := (r.Asked / questions).Round(time.Microsecond), r.Heard.Round(time.Millisecond)
+		asked, heard := (r.Asked / requests).Round(time.Microsecond), r.Heard.Round(time.Millisecond)
 		fmt.Fprintf(table, "%s\t%v\t%v\t%v\n", name, asked, heard, r.Reason)
 	}
 	return table.Flush()

@@ -65,7 +65,7 @@ type Result struct {
 
 // First runs command, which must call [Second]. It spawns an actor in that process, sends
 // it the given number of requests, watches it, and kills the process.
-func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (r *Result, err error) {
+func First(ctx context.Context, maker Maker, command *exec.Cmd, requests int) (r *Result, err error) {
 	place, err := Open(ctx, maker, actor.NewSystem(), config())
 	if err != nil {
 		return nil, err
@@ -91,7 +91,7 @@ func First(ctx context.Context, maker Maker, command *exec.Cmd, questions int) (
 	}
 	r = new(Result)
 	began := time.Now()
-	for n := range questions {
+	for n := range requests {
 		pong, err := actor.Ask[Pong](ctx, place.System, pid, Ping{n})
 		if err == nil && pong.Number != n {
 			err = fmt.Errorf("play: ping %d got pong %d", n, pong.Number)
