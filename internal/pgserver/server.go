@@ -1,4 +1,4 @@
-// Package pgserver runs a server of PostgreSQL for tests and benchmarks.
+// Package pgserver runs a PostgreSQL server for tests and benchmarks.
 package pgserver
 
 import (
@@ -16,17 +16,17 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Server is a server with its files in a temporary folder. It listens at a socket there, and
-// at no port. Its methods are for one goroutine.
+// A Server is a PostgreSQL server that keeps its files in a temporary directory and
+// listens only on a Unix socket there. It is not safe for concurrent use.
 type Server struct {
-	dir    string // short, as the path of a socket has to be
+	dir    string // kept short because socket paths have a length limit
 	binary string
-	cmd    *exec.Cmd     // nil while it does not run
-	output *bytes.Buffer // what it logs; read it after the process has ended
+	cmd    *exec.Cmd     // nil while the server is stopped
+	output *bytes.Buffer // the server's log; read it only after the process exits
 }
 
-// New makes the files of an empty database for the server binary, which Start starts.
-// Settings are lines as in postgresql.conf. Whoever calls it calls Remove at the end.
+// New initializes an empty database for the given server binary, but does not start it.
+// Each setting is a line of postgresql.conf. The caller must call Remove when finished.
 func New(ctx context.Context, binary string, settings ...string) (*Server, error) {
 	dir, err := os.MkdirTemp("", "pg")
 	if err != nil {
@@ -40,7 +40,7 @@ func New(ctx context.Context, binary string, settings ...string) (*Server, error
 }
 
 func (s *Server) install(ctx context.Context, settings []string) error {
-	if err := own(s.dir); err != nil {
+	if err := chown(s.dir); err != nil {
 		return err
 	}
 	init := s.command(ctx, filepath.Join(filepath.Dir(s.binary), "initdb"), "--pgdata="+s.data(), "--username=shop", "--auth=trust",
@@ -54,16 +54,17 @@ func (s *Server) install(ctx context.Context, settings []string) error {
 
 func (s *Server) data() string { return filepath.Join(s.dir, "data") }
 
-// command runs as a user that PostgreSQL accepts, and in a folder that it may read.
+// command returns a command that runs as an unprivileged user, in a directory that the
+// user can read.
 func (s *Server) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), name, args...)
 	cmd.Dir = s.dir
-	cmd.SysProcAttr = ordinary()
+	cmd.SysProcAttr = unprivileged()
 	return cmd
 }
 
-// Start starts the server, also again after End, and returns once it answers: within a
-// minute, or it is an error.
+// Start starts the server and waits up to a minute for it to accept connections. It may
+// be called again after End.
 func (s *Server) Start(ctx context.Context) error {
 	s.output = new(bytes.Buffer)
 	s.cmd = s.command(ctx, s.binary, "-D", s.data())
@@ -85,28 +86,53 @@ func (s *Server) Start(ctx context.Context) error {
 		case <-ticker.C:
 		case <-ctx.Done():
 			s.End(os.Kill)
-			return fmt.Errorf("PostgreSQL does not start: %w\n%s", err, s.output)
+			return fmt.Errorf("PostgreSQL did not start: %w\n%s", err, s.output)
 		}
 	}
 }
 
-// Place is where the database is, for those who connect.
+// SetStandby selects whether the next Start runs the server as a read-only standby.
+func (s *Server) SetStandby(standby bool) error {
+	signal := filepath.Join(s.data(), "standby.signal")
+	if standby {
+		return os.WriteFile(signal, nil, 0o644) //nolint:gosec // the server may run as another user
+	}
+	return os.Remove(signal)
+}
+
+// PgBouncer returns a command that runs binary in transaction mode in front of
+// the server, and the connection string for it. Its sessions use the given schema.
+func (s *Server) PgBouncer(ctx context.Context, binary, schema string) (cmd *exec.Cmd, url string, err error) {
+	config := filepath.Join(s.dir, "pgbouncer.ini")
+	err = os.WriteFile(config, fmt.Appendf(nil, `[databases]
+postgres = host=%[1]s user=shop connect_query='SET search_path = %[2]s'
+[pgbouncer]
+unix_socket_dir = %[1]s
+listen_port = 6432
+auth_type = any
+pool_mode = transaction
+default_pool_size = 2
+`, s.dir, schema), 0o644) //nolint:gosec // PgBouncer may run as another user
+	return s.command(ctx, binary, config), s.Place() + " port=6432", err
+}
+
+// Place returns the server's connection string.
 func (s *Server) Place() string {
 	return "host=" + s.dir + " user=shop dbname=postgres sslmode=disable"
 }
 
-// End ends the server by a signal, if it runs, and returns when it has ended: os.Interrupt
-// breaks its connections, and os.Kill is as a crash.
+// End signals the server, if it is running, and waits for it to exit. Use os.Interrupt
+// for a fast shutdown that drops connections, or os.Kill to simulate a crash.
 func (s *Server) End(with os.Signal) {
 	if s.cmd != nil {
-		_ = s.cmd.Process.Signal(with) // it may be gone
-		_ = s.cmd.Wait()               // it was told to
+		_ = s.cmd.Process.Signal(with) // it may have exited already
+		_ = s.cmd.Wait()               // a nonzero exit status is expected
 		s.cmd = nil
 	}
 }
 
-// Remove ends the server, and removes its files.
+// Remove stops the server and deletes its files.
 func (s *Server) Remove() error {
-	s.End(syscall.SIGQUIT) // at once, but after its own processes
+	s.End(syscall.SIGQUIT) // immediate shutdown, including child processes
 	return os.RemoveAll(s.dir)
 }

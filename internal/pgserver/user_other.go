@@ -4,6 +4,6 @@ package pgserver
 
 import "syscall"
 
-func ordinary() *syscall.SysProcAttr { return nil }
+func unprivileged() *syscall.SysProcAttr { return nil }
 
-func own(string) error { return nil }
+func chown(string) error { return nil }

@@ -9,24 +9,25 @@ import (
 	"syscall"
 )
 
-// ordinary has a process run as another user if this one is root, whom PostgreSQL refuses.
-func ordinary() *syscall.SysProcAttr {
-	uid, gid, ok := another()
+// unprivileged returns attributes that run a process as an unprivileged user if this process
+// is root. PostgreSQL refuses to run as root.
+func unprivileged() *syscall.SysProcAttr {
+	uid, gid, ok := unprivilegedUser()
 	if !ok {
 		return nil
 	}
 	return &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 }
 
-// own gives dir to that user.
-func own(dir string) error {
-	if uid, gid, ok := another(); ok {
+// chown makes the unprivileged user the owner of dir.
+func chown(dir string) error {
+	if uid, gid, ok := unprivilegedUser(); ok {
 		return os.Chown(dir, uid, gid)
 	}
 	return nil
 }
 
-func another() (uid, gid int, ok bool) {
+func unprivilegedUser() (uid, gid int, ok bool) {
 	if os.Getuid() != 0 {
 		return 0, 0, false
 	}

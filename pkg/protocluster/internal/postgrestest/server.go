@@ -1,13 +1,14 @@
-// Package postgrestest runs a PostgreSQL server for tests: a process of its own, with its
-// files in a temporary folder, that listens at a socket there and at no port.
-//
-// It starts the server and what initdb does, and ends both with the test.
+// Package postgrestest runs a PostgreSQL server for the duration of a test. The server is
+// a separate process that keeps its files in a temporary directory and listens only on a
+// Unix socket there.
 package postgrestest
 
 import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -16,25 +17,22 @@ import (
 	"github.com/protocluster/workshop/internal/pgserver"
 )
 
-// Server is a PostgreSQL server. Its methods are for the test's goroutine.
+// A Server is a PostgreSQL server. Call its methods only from the test's goroutine.
 type Server struct {
 	t      testing.TB
-	ctx    context.Context //nolint:containedctx // the test's, which outlives no call
+	ctx    context.Context //nolint:containedctx // the server lives only as long as the test
 	server *pgserver.Server
 	count  int
 }
 
-// Start runs a server until the test ends, and returns once it answers. If there is no
-// PostgreSQL the test is skipped, or fails if CI is "true".
+// Start starts a server, waits until it accepts connections, and stops it when the test
+// ends. If PostgreSQL is not installed, Start skips the test, or fails it if the CI
+// environment variable is "true".
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
 	binary, err := installed.Postgres()
 	if err != nil {
-		skip := t.Skipf
-		if os.Getenv("CI") == "true" {
-			skip = t.Fatalf
-		}
-		skip("no PostgreSQL: run apt-get install postgresql, or set POSTGRES_BIN: %v", err)
+		missing(t, "PostgreSQL is not installed; run apt-get install postgresql, or set POSTGRES_BIN", err)
 	}
 	server, err := pgserver.New(t.Context(), binary, append([]string{"max_connections = 50", "shared_buffers = 32MB"}, settings...)...)
 	if err != nil {
@@ -46,7 +44,53 @@ func Start(t testing.TB, settings ...string) *Server {
 	return s
 }
 
-// Restart starts the server again after Stop or Kill, with the same files.
+// missing skips the test, or fails it in CI.
+func missing(t testing.TB, advice string, err error) {
+	t.Helper()
+	if os.Getenv("CI") == "true" {
+		t.Fatalf("%s: %v", advice, err)
+	}
+	t.Skipf("%s: %v", advice, err)
+}
+
+// RestartAs restarts the server, either as a read-only standby or as a primary again.
+func (s *Server) RestartAs(standby bool) {
+	s.t.Helper()
+	s.Stop()
+	if err := s.server.SetStandby(standby); err != nil {
+		s.t.Fatal(err)
+	}
+	s.Restart()
+}
+
+// PgBouncer runs PgBouncer in transaction mode until t ends, and returns a
+// connection string that leads through it to an empty schema. PgBouncer may
+// take a moment to start listening.
+func (s *Server) PgBouncer(t testing.TB) string {
+	t.Helper()
+	binary, err := exec.LookPath("pgbouncer")
+	if err != nil {
+		binary, err = exec.LookPath("/usr/sbin/pgbouncer")
+	}
+	if err != nil {
+		missing(t, "PgBouncer is not installed; run apt-get install pgbouncer", err)
+	}
+	_, schema, _ := strings.Cut(s.URL(), "search_path=")
+	cmd, url, err := s.server.PgBouncer(s.ctx, binary, schema)
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	return url
+}
+
+// Restart starts the server again after Stop or Kill, keeping its data.
 func (s *Server) Restart() {
 	s.t.Helper()
 	if err := s.server.Start(s.ctx); err != nil {
@@ -54,13 +98,13 @@ func (s *Server) Restart() {
 	}
 }
 
-// Kill ends the server without warning, as a crash does, and returns when it has ended.
+// Kill simulates a crash and waits for the server to exit.
 func (s *Server) Kill() { s.server.End(os.Kill) }
 
-// Stop ends the server, which breaks its connections, and returns when it has ended.
+// Stop shuts the server down, dropping its connections, and waits for it to exit.
 func (s *Server) Stop() { s.server.End(os.Interrupt) }
 
-// URL returns where a part of the database is that holds nothing yet.
+// URL creates an empty schema and returns a connection string for it.
 func (s *Server) URL() string {
 	s.t.Helper()
 	s.count++
@@ -69,7 +113,7 @@ func (s *Server) URL() string {
 	return s.server.Place() + " search_path=" + name
 }
 
-// Exec runs statements where url says.
+// Exec connects to url and runs the statements.
 func (s *Server) Exec(url, statements string) {
 	s.t.Helper()
 	conn, err := pgx.Connect(s.ctx, url)

@@ -2,10 +2,10 @@ package postgres
 
 import "time"
 
-// columns are rows as unnest takes them: an array for each column.
+// columns holds rows in the form that unnest expects: one array per column.
 type columns []any
 
-// add adds a row. The same column always has the same type.
+// add appends a row. Each column must have the same type in every row.
 func (c *columns) add(values ...any) {
 	if *c == nil {
 		*c = make(columns, len(values))

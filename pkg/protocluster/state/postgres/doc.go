@@ -1,17 +1,16 @@
-// Package postgres has a state.Store in a database of PostgreSQL, for members on many
+// Package postgres implements [state.Store] on PostgreSQL, for clusters that span several
 // machines.
 //
-// It promises what state.Store says, as far as the server keeps what it has committed: with
-// synchronous_commit off, or a standby that is behind taking over, acknowledged changes
-// are lost. Changes and loads that come while others are on their way go together in one
-// statement, so thousands of identities need few connections. How many there may be is
-// up to pool_max_conns in the URL.
+// The store is as durable as the server's commits. Acknowledged changes can be lost if
+// synchronous_commit is off or a lagging standby is promoted.
 //
-// The tables are in the folder schema, with comments for those who read or change them by
-// hand. Open makes them, and brings older ones up to date.
+// Concurrent loads and saves are batched, so thousands of identities need only a few
+// connections. Set pool_max_conns in the URL to limit them, or pass your own pool to
+// [OpenPool]. Each round trip times out after five seconds.
 //
-// It starts a few goroutines while there is something to read or write, and those of the
-// pool. Close ends them all.
+// [Open] creates or upgrades the tables. They are documented in this package's schema
+// directory, and docs/databases.md explains how to operate them.
 //
-// Read schema/1.sql, then open.go and store.go.
+// Apart from the pool's goroutines, the store runs goroutines only while it has work to
+// do. [Store.Close] waits for them.
 package postgres

@@ -10,42 +10,62 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// class is the first two characters of err's SQLSTATE; "" if the server did not say one.
-func class(err error) string {
+// SQLSTATE codes that get special treatment.
+const (
+	codeReadOnly    = "25006"
+	codeLockTimeout = "55P03"
+)
+
+// sqlState returns the SQLSTATE of err, or "" if err did not come from the server.
+func sqlState(err error) string {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && len(e.Code) == 5 {
-		return e.Code[:2]
+		return e.Code
 	}
 	return ""
 }
 
-// classified says by err whether a transaction was made.
-func classified(err error) error {
+// class returns the first two characters of err's SQLSTATE, or "" if it has none.
+func class(err error) string {
+	code := sqlState(err)
+	return code[:min(2, len(code))]
+}
+
+// classify wraps err to indicate whether the transaction may have committed.
+func classify(err error) error {
 	if err == nil {
 		return nil
 	}
-	_, unconnected := errors.AsType[*pgconn.ConnectError](err)
 	switch c := class(err); {
 	case c == "0A", c == "22", c == "23", c == "28", c == "3D", c == "3F", c == "42", c == "54":
-		return fmt.Errorf("%w: %w", state.ErrRefused, explained(err))
-	case unconnected, pgconn.SafeToRetry(err):
-		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
-	case c == "", c == "08", c == "57", c == "XX": // the connection ended, perhaps right after the commit
-		return explained(err)
+		return fmt.Errorf("%w: %w", state.ErrRefused, explain(err))
+	case pgconn.SafeToRetry(err):
+		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
+	case c == "", c == "08", c == "57", c == "XX": // the connection broke, possibly just after the commit
+		return explain(err)
 	}
-	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explained(err))
+	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, explain(err))
 }
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explained adds what to do about err.
-func explained(err error) error {
+// explain appends a suggested remedy to err, if one is known.
+func explain(err error) error {
 	advice := map[string]string{
-		"28": "check the name and the password",
-		"3D": "make the database first, with createdb",
-		"42": "the tables may have been changed, or this user may not use them; compare them with the folder schema of package postgres",
-		"53": "make room on the server",
-		"55": "another session keeps a row locked; end its transaction",
+		"28": "check the user name and password",
+		"3D": "create the database first, for example with createdb",
+		"42": "check this user's privileges, and compare the tables with the schema directory of package postgres",
+		"53": "free up disk space, memory or connections on the server",
+		"55": "another session holds a lock; end its transaction",
 	}[class(err)]
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		switch {
+		case e.ConstraintName == "grain_event_pkey":
+			advice = "the position sequence is behind the table, as it is after logical replication; run " +
+				"SELECT setval(pg_get_serial_sequence('grain_event', 'position'), max(position)) FROM grain_event"
+		case e.Code == "26000", e.Code == "42P05": // missing or duplicate prepared statement
+			advice = "behind PgBouncer, set default_query_exec_mode=cache_describe"
+		}
+	}
 	if advice == "" {
 		return err
 	}

@@ -14,27 +14,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
-// Store is a state.Store in a database of PostgreSQL.
+// Store is a [state.Store] backed by PostgreSQL. It is safe for concurrent use.
 type Store struct {
-	pool  *pgxpool.Pool
+	pool     *pgxpool.Pool
+	ownsPool bool
+	replica  bool // the server was a standby when the store was opened
+
 	loads group.Group[cluster.Identity, load, state.Record]
 	saves group.Group[cluster.Identity, *state.Change, struct{}]
 }
 
 var _ state.Store = (*Store)(nil)
 
-// All that a transaction needs goes to the server at once, and it needs no answer in
-// between: a process that stands still keeps no row locked.
-
-// load is who wants to know.
+// load is the input of a Load call.
 type load struct{ token actor.Token }
 
 const (
-	// look reads rows.
-	look = `SELECT kind, identity, version, type, state::text, taken, changed
+	// selectState reads rows without claiming them.
+	selectState = `SELECT kind, identity, version, type, state::text, taken, changed
 		FROM grain_state JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)`
-	// claim reads rows, and lets nobody with an older token change them from now on. Those
-	// that a newer activation has are left out.
+	// claim reads rows and records the fencing token, so that writes with an older token
+	// are rejected. It omits rows that a newer activation has claimed.
 	claim = `INSERT INTO grain_state AS s (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, epoch, counter, 0, 0, 0
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) AS q (kind, identity, epoch, counter) ORDER BY kind, identity
@@ -43,7 +43,7 @@ const (
 		RETURNING kind, identity, version, type, state::text, taken, changed`
 )
 
-// Load implements state.Store.
+// Load implements [state.Store].
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
 	return s.loads.Do(ctx, id, load{token})
 }
@@ -64,38 +64,39 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		row := []any{&id.Kind, &id.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed}
 		_, err := pgx.ForEachRow(rows, row, func() error {
 			found[id] = r
-			r.State.JSON = nil // the next one has its own
+			r.State.JSON = nil // don't share the buffer with the next row
 			return nil
 		})
 		return err
 	}
-	var b pgx.Batch
+	p := newPipeline()
 	if len(plain) > 0 {
-		b.Queue(look, plain...).Query(read)
+		p.queue(selectState, plain...).Query(read)
 	}
 	if len(strict) > 0 {
-		b.Queue(hurry)
-		b.Queue(claim, strict...).Query(read)
+		p.queue(claim, strict...).Query(read)
 	}
-	if err := classified(s.pool.SendBatch(ctx, &b).Close()); err != nil {
+	if err := s.send(ctx, p); err != nil {
 		return err
 	}
 	for _, c := range batch {
 		var ok bool
 		if c.Out, ok = found[c.Key]; !ok && c.In.token != (actor.Token{}) {
-			c.Err = fmt.Errorf("%w: its token is later than %v", state.ErrStale, c.In.token)
+			c.Err = fmt.Errorf("%w: the stored fencing token is newer than %v", state.ErrStale, c.In.token)
 		}
 	}
 	return nil
 }
 
 const (
-	// reserve makes rows for those who have none; others do not see them before the commit.
+	// reserve inserts placeholder rows for new identities. They are invisible until the
+	// commit.
 	reserve = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken)
 		SELECT kind, identity, 0, 0, 0, 0, 0, 0 FROM unnest($1::text[], $2::text[]) AS q (kind, identity) ORDER BY kind, identity
 		ON CONFLICT DO NOTHING`
-	// change changes the rows that are at the version and have no later token, or have this
-	// very change.
+	// change updates each row that has the expected version and no newer fencing token.
+	// It also matches a row that already holds this change, which makes retries
+	// idempotent.
 	change = `UPDATE grain_state s SET version = c.version, writer = c.writer, changed = now(),
 			epoch   = greatest(s.epoch, c.epoch),
 			counter = CASE WHEN (s.epoch, s.counter) > (c.epoch, c.counter) THEN s.counter ELSE c.counter END,
@@ -109,20 +110,22 @@ const (
 			AND (s.version = c.made_from AND (c.epoch = 0 AND c.counter = 0 OR (s.epoch, s.counter) <= (c.epoch, c.counter))
 				OR s.version = c.version AND s.writer = c.writer)
 		RETURNING s.kind, s.identity`
-	// What comes with a change goes by the row, which has its version and writer if the
-	// change was made.
+	// The remaining statements join on the row's version and writer, so they apply only
+	// if change matched. record skips the events of a duplicate change; any other
+	// conflict is an error.
 	record = `INSERT INTO grain_event (kind, identity, version, type, event)
 		SELECT s.kind, s.identity, e.version, e.type, e.event::json
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::integer[], $7::text[])
 			WITH ORDINALITY AS e (kind, identity, made, writer, version, type, event, n)
 			JOIN grain_state s ON s.kind = e.kind AND s.identity = e.identity AND s.version = e.made AND s.writer = e.writer
-		ORDER BY e.n
-		ON CONFLICT DO NOTHING`
-	forget = `DELETE FROM grain_reminder r
+		WHERE NOT coalesce(e.event =
+			(SELECT event::text FROM grain_event d WHERE d.kind = e.kind AND d.identity = e.identity AND d.version = e.version), false)
+		ORDER BY e.n`
+	deleteReminder = `DELETE FROM grain_reminder r
 		USING unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[]) AS a (kind, identity, made, writer, name)
 			JOIN grain_state s ON s.kind = a.kind AND s.identity = a.identity AND s.version = a.made AND s.writer = a.writer
 		WHERE r.kind = a.kind AND r.identity = a.identity AND r.name = a.name`
-	remind = `INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
+	upsertReminder = `INSERT INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 		SELECT a.kind, a.identity, a.name, a.serial, a.slot, a.due, a.every_ms, a.each, a.wake
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::bigint[], $7::integer[], $8::timestamptz[],
 				$9::bigint[], $10::boolean[], $11::timestamptz[])
@@ -132,7 +135,7 @@ const (
 			every_ms = excluded.every_ms, each = excluded.each, wake = excluded.wake`
 )
 
-// Save implements state.Store.
+// Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	_, err := s.saves.Do(ctx, c.ID, c)
 	return err
@@ -159,16 +162,15 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 				a.Every.Milliseconds(), a.Each, a.Wake)
 		}
 	}
-	var b pgx.Batch
+	p := newPipeline()
 	if len(events) > 0 {
-		b.Queue("SELECT pg_advisory_xact_lock_shared($1)", int64(lockEvents)) // see Feed
+		p.queue(shareEvents, int64(lockEvents))
 	}
-	b.Queue(hurry)
 	if len(first) > 0 {
-		b.Queue(reserve, first...)
+		p.queue(reserve, first...)
 	}
 	made := make(map[cluster.Identity]bool, len(batch))
-	b.Queue(change, changes...).Query(func(rows pgx.Rows) error {
+	p.queue(change, changes...).Query(func(rows pgx.Rows) error {
 		var id cluster.Identity
 		_, err := pgx.ForEachRow(rows, []any{&id.Kind, &id.Identity}, func() error {
 			made[id] = true
@@ -176,17 +178,18 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		})
 		return err
 	})
-	for query, with := range map[string]columns{record: events, forget: gone, remind: planned} {
+	for query, with := range map[string]columns{record: events, deleteReminder: gone, upsertReminder: planned} {
 		if len(with) > 0 {
-			b.Queue(query, with...)
+			p.queue(query, with...)
 		}
 	}
-	if err := classified(s.pool.SendBatch(ctx, &b).Close()); err != nil {
+	if err := s.send(ctx, p); err != nil {
 		return err
 	}
 	for _, c := range batch {
 		if !made[c.Key] {
-			c.Err = fmt.Errorf("%w: it is no longer at version %d, or its token is later than %v", state.ErrStale, c.In.From, c.In.Token)
+			c.Err = fmt.Errorf("%w: the stored version is no longer %d, or "+
+				"the stored fencing token is newer than %v", state.ErrStale, c.In.From, c.In.Token)
 		}
 	}
 	return nil
@@ -202,76 +205,112 @@ func text(json []byte) *string {
 
 const event = `SELECT kind, identity, version, position, recorded, type, event::text FROM grain_event `
 
-// Journal implements state.Store.
-func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]state.Event, error) {
-	return s.events(ctx, event+`WHERE kind = $1 AND identity = $2 AND version > $3 ORDER BY version LIMIT $4`,
-		id.Kind, id.Identity, int64(after), most)
+func scanEvent(row pgx.CollectableRow) (e state.Event, err error) {
+	err = row.Scan(&e.ID.Kind, &e.ID.Identity, &e.Version, &e.Position, &e.At, &e.Type, &e.JSON)
+	return e, err
 }
 
-// Feed implements state.Store.
-//
-// Positions are given before the commit, so a higher one may be seen first. Who writes
-// events shares a lock until the commit; who has it alone for an instant knows that all
-// positions up to the highest are there, or never will be.
-func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) ([]state.Event, error) {
-	events, err := s.events(ctx, event+`WHERE kind = $1 AND position > $2 ORDER BY position LIMIT 1`, kind, int64(after))
-	if err != nil || len(events) == 0 {
-		return nil, err // as mostly
-	}
-	var highest int64
-	var b pgx.Batch
-	b.Queue("SELECT pg_advisory_xact_lock($1)", int64(lockEvents))
-	b.Queue("SELECT max(position) FROM grain_event").QueryRow(func(row pgx.Row) error { return row.Scan(&highest) })
-	if err := classified(s.pool.SendBatch(ctx, &b).Close()); err != nil {
+// Journal implements [state.Store].
+func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
+	var events []state.Event
+	p := newPipeline()
+	queueRows(p, &events, scanEvent, event+`WHERE kind = $1 AND identity = $2 AND version > $3 ORDER BY version LIMIT $4`,
+		id.Kind, id.Identity, int64(after), limit)
+	if err := s.send(ctx, p); err != nil {
 		return nil, err
 	}
-	return s.events(ctx, event+`WHERE kind = $1 AND position > $2 AND position <= $3 ORDER BY position LIMIT $4`,
-		kind, int64(after), highest, most)
+	return events, nil
 }
 
-func (s *Store) events(ctx context.Context, query string, args ...any) ([]state.Event, error) {
-	rows, _ := s.pool.Query(ctx, query, args...) // rows have the error
-	events, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e state.Event, err error) {
-		err = row.Scan(&e.ID.Kind, &e.ID.Identity, &e.Version, &e.Position, &e.At, &e.Type, &e.JSON)
-		return e, err
-	})
-	return events, classified(err)
+// Positions are assigned before commit, so a higher position can become visible
+// before a lower one. Writers therefore hold lockEvents in shared mode until
+// they commit. A reader that briefly holds it exclusively knows that every
+// position up to the highest is either committed or will never be used.
+//
+// Writers queue behind a waiting reader, so the reader gives up first.
+const (
+	shareEvents = `SELECT set_config('lock_timeout', '1500ms', true), pg_advisory_xact_lock_shared($1),
+		set_config('lock_timeout', '500ms', true)`
+	awaitEvents = `SELECT set_config('lock_timeout', '1s', true), pg_advisory_xact_lock($1)`
+)
+
+// Feed implements [state.Store]. If the store was opened on a read replica,
+// Feed returns an error that wraps [state.ErrRefused], because only the primary
+// can tell whether an event with a lower position is still to be committed.
+func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
+	var pending bool
+	p := newPipeline()
+	p.queue(`SELECT coalesce(max(position), 0) > $2 FROM grain_event WHERE kind = $1`, kind, int64(after)).
+		QueryRow(func(row pgx.Row) error { return row.Scan(&pending) })
+	if err := s.sendToPrimary(ctx, p); err != nil || !pending {
+		return nil, err
+	}
+	var highest int64
+	p = newPipeline()
+	p.queue(awaitEvents, int64(lockEvents))
+	p.queue("SELECT coalesce(max(position), 0) FROM grain_event").QueryRow(func(row pgx.Row) error { return row.Scan(&highest) })
+	if err := s.sendToPrimary(ctx, p); err != nil {
+		return nil, err
+	}
+	var events []state.Event
+	p = newPipeline()
+	queueRows(p, &events, scanEvent, event+`WHERE kind = $1 AND position > $2 AND position <= $3 ORDER BY position LIMIT $4`,
+		kind, int64(after), highest, limit)
+	if err := s.sendToPrimary(ctx, p); err != nil {
+		return nil, err
+	}
+	return events, nil
 }
 
-// Due implements state.Store.
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([]state.Appointment, error) {
-	rows, _ := s.pool.Query(ctx, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
-		WHERE slot = $1 AND wake <= $2 ORDER BY wake LIMIT $3`, slot, until, most)
-	due, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (a state.Appointment, err error) {
+// sendToPrimary is like send, but fails even if the store was opened on a replica.
+func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
+	err := s.send(ctx, p)
+	if err == nil && p.standby {
+		return fmt.Errorf("%w: following a read replica would skip events; connect to the primary", state.ErrRefused)
+	}
+	return err
+}
+
+// Due implements [state.Store]. It omits reminders whose rows another
+// transaction has locked, since [Store.Settle] could not update them.
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
+	// A row whose xmax is zero is not locked. Testing that first keeps most polls read-only.
+	const unlocked = `AND (xmax = 0 OR EXISTS (SELECT FROM grain_reminder l WHERE l.ctid = r.ctid FOR SHARE SKIP LOCKED))`
+	var due []state.Appointment
+	p := newPipeline()
+	queueRows(p, &due, func(row pgx.CollectableRow) (a state.Appointment, err error) {
 		var every int64
 		err = row.Scan(&a.ID.Kind, &a.ID.Identity, &a.Name, &a.Serial, &a.Slot, &a.At, &every, &a.Each, &a.Wake)
 		a.Every = time.Duration(every) * time.Millisecond
 		return a, err
-	})
-	return due, classified(err)
+	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
+		WHERE slot = $1 AND wake <= $2 `+unlocked+` ORDER BY wake LIMIT $3`, slot, until, limit)
+	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return due, nil
 }
 
-// Settle implements state.Store.
-func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
-	var done, later columns
-	for _, a := range those {
-		if a.At.IsZero() {
-			done.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial))
-		} else {
-			later.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial), a.At, a.Wake)
-		}
+// Settle implements [state.Store]. It skips rows that another transaction has
+// locked, so that they do not delay other reminders. A skipped reminder is
+// delivered again once its row is unlocked.
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
+	if len(reminders) == 0 {
+		return nil
 	}
-	var b pgx.Batch
-	if len(done) > 0 {
-		b.Queue(`DELETE FROM grain_reminder r
-			USING unnest($1::text[], $2::text[], $3::text[], $4::bigint[]) AS a (kind, identity, name, serial)
-			WHERE r.kind = a.kind AND r.identity = a.identity AND r.name = a.name AND r.serial = a.serial`, done...)
+	var rows columns
+	for _, a := range reminders {
+		rows.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial), a.At.IsZero(), a.At, a.Wake)
 	}
-	if len(later) > 0 {
-		b.Queue(`UPDATE grain_reminder r SET due = a.due, wake = a.wake
-			FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::timestamptz[], $6::timestamptz[])
-				AS a (kind, identity, name, serial, due, wake)
-			WHERE r.kind = a.kind AND r.identity = a.identity AND r.name = a.name AND r.serial = a.serial`, later...)
-	}
-	return classified(s.pool.SendBatch(ctx, &b).Close())
+	p := newPipeline()
+	p.queue(`WITH a AS (
+			SELECT a.* FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::timestamptz[], $7::timestamptz[])
+				AS a (kind, identity, name, serial, done, due, wake)
+			JOIN grain_reminder r USING (kind, identity, name, serial) FOR UPDATE OF r SKIP LOCKED
+		), deleted AS (
+			DELETE FROM grain_reminder r USING a WHERE a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)
+		)
+		UPDATE grain_reminder r SET due = a.due, wake = a.wake
+		FROM a WHERE NOT a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)`, rows...)
+	return s.send(ctx, p)
 }

@@ -33,7 +33,7 @@ func open(t testing.TB, url string) *postgres.Store {
 	return s
 }
 
-// One server for all, as it takes seconds to make one.
+// The subtests share one server, because creating one takes several seconds.
 func TestPostgres(t *testing.T) {
 	server := postgrestest.Start(t, "fsync = off")
 	t.Run("store", func(t *testing.T) {
@@ -43,8 +43,11 @@ func TestPostgres(t *testing.T) {
 		})
 	})
 	for name, test := range map[string]func(*testing.T, *postgrestest.Server){
-		"versions of the tables": versions, "a changed table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
-		"a locked row": lockedRow,
+		"schema versions": versions, "an altered table": changedTable, "a restart": restart, "a wrong address": wrongAddress,
+		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,
+		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
+		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
+		"an existing pool": existingPool,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
 	}
@@ -53,7 +56,7 @@ func TestPostgres(t *testing.T) {
 func versions(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	_, err := postgres.Open(t.Context(), url, postgres.WithoutMigration())
-	require.ErrorContains(t, err, "the tables are of version 0, and this program needs 1; apply [1.sql]")
+	require.ErrorContains(t, err, "schema version 0, but this program needs version 1; apply [1.sql]")
 
 	require.NoError(t, open(t, url).Save(t.Context(), change(0, `1`)))
 	again, err := postgres.Open(t.Context(), url, postgres.WithoutMigration())
@@ -63,7 +66,7 @@ func versions(t *testing.T, server *postgrestest.Server) {
 
 	server.Exec(url, "INSERT INTO grain_schema VALUES (99)")
 	_, err = postgres.Open(t.Context(), url)
-	require.ErrorContains(t, err, "the tables are of version 99, and this program knows those up to 1; run the newer program")
+	require.ErrorContains(t, err, "schema version 99, but this program supports only up to version 1; upgrade the program")
 }
 
 func changedTable(t *testing.T, server *postgrestest.Server) {
@@ -78,7 +81,7 @@ func changedTable(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, s.Save(t.Context(), change(1, `2`)))
 }
 
-// What was acknowledged is there after a crash of the server, and the store finds it again.
+// Acknowledged changes survive a server restart, and the store reconnects.
 func restart(t *testing.T, server *postgrestest.Server) {
 	s := open(t, server.URL())
 	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
@@ -87,7 +90,7 @@ func restart(t *testing.T, server *postgrestest.Server) {
 	require.Error(t, err)
 	require.NotErrorIs(t, err, state.ErrRefused)
 	server.Restart()
-	for range 3 { // connections that have ended are found out one by one
+	for range 3 { // broken connections are discovered one at a time
 		if err = s.Save(t.Context(), change(1, `2`)); err == nil {
 			break
 		}
@@ -98,7 +101,7 @@ func restart(t *testing.T, server *postgrestest.Server) {
 	assert.Equal(t, "2", string(r.State.JSON))
 }
 
-// Somebody has changed ada's row by hand, and does not end the transaction.
+// An administrator edits ada's row and leaves the transaction open.
 func lockedRow(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	s := open(t, url)
@@ -119,11 +122,11 @@ func lockedRow(t *testing.T, server *postgrestest.Server) {
 		all.Go(func() {
 			err := call()
 			assert.ErrorIs(t, err, actor.ErrNotDelivered)
-			assert.ErrorContains(t, err, "another session keeps a row locked")
+			assert.ErrorContains(t, err, "another session holds a lock")
 		})
 	}
 	begin := time.Now()
-	for i := range 4 { // two of them have others with them in their batches
+	for i := range 4 { // some of these calls share a batch with other identities
 		stuck(func() error { return s.Save(t.Context(), change(1, `2`)) })
 		stuck(func() error {
 			_, err := s.Load(t.Context(), ada, actor.Token{Epoch: 1})
@@ -150,9 +153,9 @@ func lockedRow(t *testing.T, server *postgrestest.Server) {
 
 func wrongAddress(t *testing.T, server *postgrestest.Server) {
 	for want, change := range map[string][2]string{
-		"make the database first": {"dbname=postgres", "dbname=shop password=secret"},
-		"no such file":            {"host=", "password=secret host=/nowhere"},
-		"cannot parse":            {"host=", "password=secret port=x host="},
+		"create the database first": {"dbname=postgres", "dbname=shop password=secret"},
+		"no such file":              {"host=", "password=secret host=/nowhere"},
+		"cannot parse":              {"host=", "password=secret port=x host="},
 	} {
 		_, err := postgres.Open(t.Context(), strings.Replace(server.URL(), change[0], change[1], 1))
 		require.ErrorContains(t, err, want)

@@ -11,9 +11,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/measure"
 )
 
-// BenchmarkKeep has as many callers change states by messages to virtual actors, and by the
-// plain driver, one row after another. Its metric x-plain is how many times as many changes
-// the first make in the same time.
+// BenchmarkKeep compares changing state through virtual actors with updating one row at a
+// time through the plain driver. The x-plain metric is the ratio of their throughputs;
+// higher is better.
 func BenchmarkKeep(b *testing.B) {
 	for _, callers := range []int{1, 16, 256} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {

@@ -1,16 +1,14 @@
-// Package sqlite has a state.Store in a file of SQLite, which needs no server and no C
-// compiler. All processes of one machine may use the same file; for several machines
-// there is package postgres.
+// Package sqlite implements [state.Store] in an SQLite file. It needs neither a server
+// nor a C compiler. All processes on one machine can share the file; for several
+// machines, use package postgres.
 //
-// It promises what state.Store says, also when the machine loses its power. Changes that
-// come while others are being written go into the next transaction together, so many
-// callers wait little longer than one. Several processes take turns: one that is stopped
-// while it writes keeps the others waiting until it goes on or ends.
+// Acknowledged changes survive a power failure. Changes that arrive during a write are
+// batched into the next transaction, so many callers wait little longer than one would.
+// Only one process writes at a time, and a process that is paused during a write blocks
+// the others until it resumes or exits.
 //
-// The tables are in the folder schema, with comments for those who read or change them by
-// hand. Open makes them, and brings older ones up to date.
+// [Open] creates or upgrades the tables. They are documented in this package's schema
+// directory, and docs/databases.md explains how to operate them.
 //
-// It starts one goroutine while there is something to write. Close waits for it.
-//
-// Read schema/1.sql, then open.go and store.go.
+// The store runs one goroutine while it has changes to write. [Store.Close] waits for it.
 package sqlite

@@ -10,9 +10,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// The primary result codes that are told apart; see sqlite.org/rescode.html.
+// Primary result codes that get special treatment. See https://sqlite.org/rescode.html.
 const (
-	codeError      = 1 // the statement does not fit the tables
+	codeError      = 1 // the statement does not match the tables
 	codeReadOnly   = 8
 	codeBusy       = 5
 	codeIO         = 10
@@ -25,7 +25,7 @@ const (
 	codeNoDatabase = 26
 )
 
-// code is the primary result code of err, 0 if it has none.
+// code returns the primary result code of err, or 0 if it has none.
 func code(err error) int {
 	if e, ok := errors.AsType[*sqlite.Error](err); ok {
 		return e.Code() & 0xff
@@ -33,46 +33,47 @@ func code(err error) int {
 	return 0
 }
 
-// undone is the error of what was not done: a query, or a transaction that was not committed.
-func (s *Store) undone(err error) error {
+// notApplied classifies the error of a query, or of a transaction that did not commit.
+func (s *Store) notApplied(err error) error {
 	if err == nil {
 		return nil
 	}
 	switch code(err) {
 	case codeError, codeReadOnly, codeCorrupt, codeTooBig, codeConstraint, codeMismatch, codeNoDatabase:
-		return fmt.Errorf("%w: %w", state.ErrRefused, s.explained(err))
+		return fmt.Errorf("%w: %w", state.ErrRefused, s.explain(err))
 	}
-	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explained(err))
+	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explain(err))
 }
 
-// committing is the error of a commit, which an I/O error leaves open.
-func (s *Store) committing(err error) error {
+// commitError classifies the error of a commit. After an I/O error, the outcome is
+// unknown.
+func (s *Store) commitError(err error) error {
 	if code(err) == codeIO || code(err) == 0 {
-		return s.explained(err)
+		return s.explain(err)
 	}
-	return s.undone(err)
+	return s.notApplied(err)
 }
 
 func refused(err error) bool { return errors.Is(err, state.ErrRefused) }
 
-// explained adds to an error of SQLite which file it is about, and what to do about it.
-func (s *Store) explained(err error) error {
+// explain adds the file name and a suggested remedy to an SQLite error.
+func (s *Store) explain(err error) error {
 	if code(err) == 0 {
 		return err
 	}
-	return fmt.Errorf("sqlite: %s: %w", s.path, advised(err))
+	return fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err))
 }
 
-// advised adds what to do about err.
-func advised(err error) error {
+// withAdvice appends a suggested remedy to err, if one is known.
+func withAdvice(err error) error {
 	advice := map[int]string{
-		codeError:      "the tables may have been changed; compare them with the folder schema of package sqlite",
-		codeReadOnly:   "this process may not write the file, or its folder",
-		codeBusy:       "another process keeps the file locked",
-		codeCorrupt:    "the file is damaged; restore a backup",
-		codeFull:       "make room on the disk",
-		codeCannotOpen: "see that it is a file, that it or at least its folder is there, and that this process may write in the folder",
-		codeNoDatabase: "the file is no database of SQLite; use another path",
+		codeError:      "the tables may have been altered; compare them with the schema directory of package sqlite",
+		codeReadOnly:   "this process needs write permission for the file and its directory",
+		codeBusy:       "another process has locked the file",
+		codeCorrupt:    "the file is corrupt; restore a backup",
+		codeFull:       "free up disk space",
+		codeCannotOpen: "check that the path names a file, and that its directory exists and is writable",
+		codeNoDatabase: "the file is not an SQLite database; use another path",
 	}[code(err)]
 	if advice == "" {
 		return err

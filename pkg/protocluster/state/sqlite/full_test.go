@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// A full disk keeps changes from being made, and loses nothing.
+// A full disk fails new changes but loses no data.
 func TestStore_FullDisk(t *testing.T) {
 	s, err := Open(t.Context(), filepath.Join(t.TempDir(), "shop.db"))
 	require.NoError(t, err)
@@ -28,7 +28,7 @@ func TestStore_FullDisk(t *testing.T) {
 	err = save("bob", 1<<20)
 	require.ErrorIs(t, err, actor.ErrNotDelivered)
 	require.NotErrorIs(t, err, state.ErrRefused)
-	require.ErrorContains(t, err, "make room on the disk")
+	require.ErrorContains(t, err, "free up disk space")
 	require.ErrorContains(t, err, "shop.db")
 	r, err := s.Load(t.Context(), cluster.Identity{Kind: "account", Identity: "ada"}, actor.Token{})
 	require.NoError(t, err)

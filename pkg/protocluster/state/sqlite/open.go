@@ -11,8 +11,9 @@ import (
 	"strings"
 	"time"
 
-	_ "modernc.org/sqlite" // the driver
+	_ "modernc.org/sqlite" // registers the driver
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
@@ -22,33 +23,38 @@ import (
 var schemas embed.FS
 
 const (
-	// readers is how many look at the file at a time; one writes.
+	// readers is the number of read connections. There is one write connection.
 	readers = 4
-	// most changes are made together.
-	most = 500
-	// within is how long a transaction may take, and lockedFor how much of that it waits for
-	// other processes. Those who ask wait for two seconds at a time: they hear that the file is
-	// locked, and so that nothing was changed, also if they came while others waited.
-	within    = 5 * time.Second
-	lockedFor = 900 * time.Millisecond
-	// gap is what a busy process leaves between two transactions, and poll how often the
-	// others look for it. SQLite itself has them sleep longer and longer, and starve.
+	// maxBatch is the maximum number of changes in a transaction.
+	maxBatch = 500
+	// txTimeout bounds a transaction, and lockTimeout bounds its wait for other processes.
+	// Callers wait two seconds per attempt. Because lockTimeout is less than half of that,
+	// even a caller queued behind another batch learns that the file was locked and
+	// nothing changed.
+	txTimeout   = 5 * time.Second
+	lockTimeout = 900 * time.Millisecond
+	// gap is how long a busy process pauses between transactions, and poll is how often
+	// other processes try for the lock. SQLite's own busy handler sleeps for increasing
+	// intervals, which would starve them.
 	gap  = time.Millisecond
 	poll = 300 * time.Microsecond
 )
 
-// Option sets one property of a Store.
+// An Option configures a [Store].
 type Option func(*options)
 
-type options struct{ byHand bool }
+type options struct{ noMigration bool }
 
-// WithoutMigration has Open make no file, and make or change no tables, but check that they
-// are there: an administrator has applied the files in the folder schema.
-func WithoutMigration() Option { return func(o *options) { o.byHand = true } }
+// WithoutMigration prevents [Open] from creating the file and from creating or altering
+// tables. Open only checks that an administrator has applied the files in this package's
+// schema directory.
+func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
-// Open opens the file, and makes it and its tables if need be. All processes of one
-// machine may have it open; a folder that other machines share does not do. Close the
-// store after the nodes that use it have left.
+// Open opens the database at path, creating the file and its tables if necessary. Any
+// number of processes on one machine can open the same file, but it must not be on a
+// network file system.
+//
+// Close the store after the nodes that use it have left the cluster.
 func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	var o options
 	for _, opt := range opts {
@@ -57,37 +63,43 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 		}
 	}
 	if path == "" {
-		return nil, errors.New("sqlite: there is no path; give one such as shop.db")
+		return nil, errors.New("sqlite: the path is empty; use a file name such as shop.db")
 	}
 	s := &Store{path: path, writer: new(statements), reader: new(statements)}
-	err := s.open(path, o.byHand)
+	err := s.open(path, o.noMigration)
 	if err == nil {
-		err = s.migrate(ctx, !o.byHand)
+		err = s.migrate(ctx, !o.noMigration)
 	}
-	if err == nil { // from now on begin waits
+	// When several processes switch a new file to WAL mode at once, SQLite fails
+	// all but one of them immediately, ignoring the busy timeout.
+	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
+		err = s.migrate(ctx, !o.noMigration)
+	}
+	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, advised(err)), s.close())
+		return nil, errors.Join(fmt.Errorf("sqlite: open %s: %w", path, withAdvice(err)), s.close())
 	}
 	s.writes = group.Group[*op, op, state.Record]{
-		Run: s.write, Alone: refused, Most: most, Parallel: 1, Within: within, Gap: gap,
+		Run: s.write, Split: refused, MaxBatch: maxBatch, Parallel: 1, Timeout: txTimeout, Gap: gap,
 	}
 	return s, nil
 }
 
-// open prepares the connections, which are made when they are needed.
-func (s *Store) open(path string, byHand bool) (err error) {
+// open sets up the connection pools. Connections are opened on demand.
+func (s *Store) open(path string, noMigration bool) (err error) {
 	path, err = filepath.Abs(path)
 	if err != nil {
 		return err
 	}
 	file := uri(filepath.ToSlash(path))
-	// In this order: the mode is changed under a lock, for which it may have to wait. FULL
-	// has what was acknowledged be there after the machine's power has failed, too.
-	settings := "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)&_txlock=immediate"
-	if byHand {
-		settings += "&mode=rw" // makes no file
+	// busy_timeout comes first because changing the journal mode takes a lock.
+	// synchronous(full) makes commits survive a power failure; on macOS, that also
+	// requires fullfsync.
+	settings := "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)&_pragma=fullfsync(1)&_txlock=immediate"
+	if noMigration {
+		settings += "&mode=rw" // don't create the file
 	}
 	if s.writer.db, err = sql.Open("sqlite", file+settings); err != nil {
 		return err
@@ -101,8 +113,8 @@ func (s *Store) open(path string, byHand bool) (err error) {
 	return nil
 }
 
-// uri names the file at an absolute path with slashes. One of Windows begins with a drive,
-// such as C:, which would be taken for a host without a slash before it.
+// uri returns the file URI for an absolute, slash-separated path. A Windows path needs a
+// leading slash, or its drive letter would be parsed as a host.
 func uri(path string) string {
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
@@ -110,21 +122,22 @@ func uri(path string) string {
 	return (&url.URL{Scheme: "file", Path: path}).String()
 }
 
-// migrate brings the tables to the version that this program knows.
+// migrate upgrades the tables to this program's schema version. If create is false, it
+// only checks the version.
 func (s *Store) migrate(ctx context.Context, create bool) error {
 	steps, err := schema.Steps(schemas)
 	if err != nil {
 		return err
 	}
-	// Most often nothing is missing, and nobody needs to wait for a file that is locked.
+	// The tables are usually up to date, so check before waiting for the write lock.
 	if version, err := version(ctx, s.reader.db); err != nil || version == len(steps) {
 		return err
 	}
-	tx, err := s.writer.db.BeginTx(ctx, nil) // which keeps other processes from doing the same
+	tx, err := s.writer.db.BeginTx(ctx, nil) // locks out other processes
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback() //nolint:errcheck // after a Commit it does nothing
+	defer tx.Rollback() //nolint:errcheck // a no-op after Commit
 	known, err := version(ctx, tx)
 	if err != nil {
 		return err
@@ -135,13 +148,13 @@ func (s *Store) migrate(ctx context.Context, create bool) error {
 	}
 	for _, step := range missing {
 		if _, err := tx.ExecContext(ctx, step); err != nil {
-			return fmt.Errorf("make the tables: %w", err)
+			return fmt.Errorf("create tables: %w", err)
 		}
 	}
 	return tx.Commit()
 }
 
-// version is that of the tables, 0 if there are none.
+// version returns the schema version, or 0 if there are no tables.
 func version(ctx context.Context, db interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }) (version int, err error) {
@@ -152,7 +165,7 @@ func version(ctx context.Context, db interface {
 	return version, err
 }
 
-// Close closes the file, once what is under way is done.
+// Close waits for the writes in progress and closes the file.
 func (s *Store) Close() error {
 	s.writes.Close()
 	return s.close()

@@ -7,15 +7,17 @@ import (
 )
 
 const (
-	look = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
-	// claim reads a row, or makes one, and lets nobody with an older token change it from now
-	// on. It returns nothing if a newer activation has it.
+	selectState = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
+	// claim reads or creates a row and records the fencing token, so that writes with an
+	// older token are rejected. It returns no row if a newer activation has claimed the
+	// identity.
 	claim = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken, changed)
 		VALUES (?, ?, 0, ?, ?, 0, 0, 0, ?)
 		ON CONFLICT DO UPDATE SET epoch = excluded.epoch, counter = excluded.counter
 			WHERE (epoch, counter) <= (excluded.epoch, excluded.counter)
 		RETURNING version, epoch, counter, writer, type, state, taken, changed`
-	// change changes a row that is at version ?11 and has no token later than ?6, ?7.
+	// change updates a row whose version is ?11 and whose fencing token is not newer than
+	// (?6, ?7).
 	change = `UPDATE grain_state SET version = ?3, writer = ?4, changed = ?5,
 			epoch   = CASE WHEN ?6 = 0 AND ?7 = 0 THEN epoch   ELSE ?6 END,
 			counter = CASE WHEN ?6 = 0 AND ?7 = 0 THEN counter ELSE ?7 END,
@@ -23,13 +25,13 @@ const (
 			state   = CASE WHEN ?8 THEN state ELSE ?10 END,
 			taken   = CASE WHEN ?8 THEN taken ELSE ?3  END
 		WHERE kind = ?1 AND identity = ?2 AND version = ?11 AND (?6 = 0 AND ?7 = 0 OR (epoch, counter) <= (?6, ?7))`
-	// create is change where there is no row.
+	// create takes the same parameters as change, for an identity that has no row yet.
 	create = `INSERT INTO grain_state (kind, identity, version, writer, changed, epoch, counter, type, state, taken)
 		SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9, ?10, CASE WHEN ?8 THEN 0 ELSE ?3 END WHERE ?11 = 0`
 
-	happen = `INSERT INTO grain_event (kind, identity, version, type, event, recorded) VALUES (?, ?, ?, ?, ?, ?)`
-	forget = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ?`
-	remind = `INSERT OR REPLACE INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
+	insertEvent    = `INSERT INTO grain_event (kind, identity, version, type, event, recorded) VALUES (?, ?, ?, ?, ?, ?)`
+	deleteReminder = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ?`
+	upsertReminder = `INSERT OR REPLACE INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	settle = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
 	delay  = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
@@ -37,14 +39,15 @@ const (
 		WHERE slot = ? AND wake <= ? ORDER BY wake LIMIT ?`
 )
 
-// statements are those of a database that it has read already: for most of them that takes
-// SQLite longer than to do them.
+// statements caches the prepared statements of a database. SQLite takes longer to prepare
+// most of these statements than to run them.
 type statements struct {
 	db    *sql.DB
-	known sync.Map // *sql.Stmt by its text
+	known sync.Map // query text to *sql.Stmt
 }
 
-// get returns a statement, or nil if it does not fit the tables: who uses its text learns why.
+// get returns the prepared statement for query, or nil if it cannot be prepared. The
+// caller then runs the query directly, which reports the error.
 func (s *statements) get(ctx context.Context, query string) *sql.Stmt {
 	if known, ok := s.known.Load(query); ok {
 		return known.(*sql.Stmt)
@@ -67,7 +70,7 @@ func (s *statements) query(ctx context.Context, query string, args ...any) (*sql
 	return s.db.QueryContext(ctx, query, args...)
 }
 
-// transaction is one that changes something.
+// A transaction is a write transaction, with the prepared statements it may use.
 type transaction struct {
 	*sql.Tx
 

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
-// Store is a state.Store in a file.
+// Store is a [state.Store] backed by an SQLite file. It is safe for concurrent use.
 type Store struct {
 	path           string
 	writer, reader *statements
@@ -23,39 +23,41 @@ type Store struct {
 
 var _ state.Store = (*Store)(nil)
 
-// op is a part of a transaction. If it fails with an ErrStale, it has changed nothing.
+// An op is one step of a transaction. If it returns [state.ErrStale], it has changed
+// nothing.
 type op func(ctx context.Context, tx transaction) (state.Record, error)
 
-// write makes one transaction of many changes.
+// write runs a batch of ops in one transaction.
 func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Record]) error {
 	ready := make(map[string]*sql.Stmt)
-	for _, query := range [...]string{look, claim, change, create, happen, forget, remind, settle, delay} {
-		ready[query] = s.writer.get(ctx, query) // which the transaction would wait for
+	for _, query := range [...]string{selectState, claim, change, create, insertEvent, deleteReminder, upsertReminder, settle, delay} {
+		ready[query] = s.writer.get(ctx, query) // prepare now; the transaction will hold the only connection
 	}
 	tx, err := s.begin(ctx)
 	if err != nil {
-		return s.undone(err)
+		return s.notApplied(err)
 	}
-	defer tx.Rollback() //nolint:errcheck // after a Commit it does nothing
-	unwatched := context.WithoutCancel(ctx)
+	defer tx.Rollback() //nolint:errcheck // a no-op after Commit
+	uncancelable := context.WithoutCancel(ctx)
 	for _, c := range batch {
 		if ctx.Err() != nil {
-			return s.undone(context.Cause(ctx))
+			return s.notApplied(context.Cause(ctx))
 		}
-		// No statement waits for others now, and each that can be interrupted takes a goroutine.
-		if c.Out, c.Err = c.In(unwatched, transaction{tx, ready}); c.Err != nil && !errors.Is(c.Err, state.ErrStale) {
-			return s.undone(c.Err)
+		// The lock is held, so no statement can block. A cancelable context would cost
+		// one goroutine per statement.
+		if c.Out, c.Err = c.In(uncancelable, transaction{tx, ready}); c.Err != nil && !errors.Is(c.Err, state.ErrStale) {
+			return s.notApplied(c.Err)
 		}
 	}
 	if err := tx.Commit(); err != nil {
-		return s.committing(err)
+		return s.commitError(err)
 	}
 	return nil
 }
 
-// begin waits until no other process writes, for as long as lockedFor.
+// begin starts a write transaction, waiting up to lockTimeout for other processes.
 func (s *Store) begin(ctx context.Context) (*sql.Tx, error) {
-	for deadline := time.Now().Add(lockedFor); ; {
+	for deadline := time.Now().Add(lockTimeout); ; {
 		tx, err := s.writer.db.BeginTx(ctx, nil)
 		if code(err) != codeBusy || time.Now().After(deadline) || !background.Sleep(ctx, poll) {
 			return tx, err
@@ -65,12 +67,12 @@ func (s *Store) begin(ctx context.Context) (*sql.Tx, error) {
 
 func (s *Store) do(ctx context.Context, o op) (state.Record, error) { return s.writes.Do(ctx, &o, o) }
 
-// Load implements state.Store.
+// Load implements [state.Store].
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (state.Record, error) {
 	if (token == actor.Token{}) {
-		found, err := collect(ctx, s.reader.query, scanEntry, look, id.Kind, id.Identity)
+		found, err := collect(ctx, s.reader.query, scanEntry, selectState, id.Kind, id.Identity)
 		if err != nil || len(found) == 0 {
-			return state.Record{}, s.undone(err)
+			return state.Record{}, s.notApplied(err)
 		}
 		return found[0].Record, nil
 	}
@@ -81,13 +83,13 @@ func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token
 		case err != nil:
 			return state.Record{}, err
 		case len(found) == 0:
-			return state.Record{}, fmt.Errorf("%w: its token is later than %v", state.ErrStale, token)
+			return state.Record{}, fmt.Errorf("%w: the stored fencing token is newer than %v", state.ErrStale, token)
 		}
 		return found[0].Record, nil
 	})
 }
 
-// entry is a row of grain_state.
+// An entry is a row of grain_state.
 type entry struct {
 	state.Record
 
@@ -98,10 +100,10 @@ type entry struct {
 func scanEntry(rows *sql.Rows, e *entry) error {
 	var changed string
 	err := rows.Scan(&e.Version, &e.token.Epoch, &e.token.Counter, &e.writer, &e.State.Type, &e.State.JSON, &e.Taken, &changed)
-	return errors.Join(err, times(changed, &e.Changed))
+	return errors.Join(err, parseTime(changed, &e.Changed))
 }
 
-// Save implements state.Store.
+// Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
 		now := text(time.Now())
@@ -111,9 +113,9 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 		if err != nil {
 			return none, err
 		} else if changed > 0 {
-			return none, note(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now)
 		}
-		found, err := collect(ctx, tx.query, scanEntry, look, c.ID.Kind, c.ID.Identity)
+		found, err := collect(ctx, tx.query, scanEntry, selectState, c.ID.Kind, c.ID.Identity)
 		switch {
 		case err != nil:
 			return none, err
@@ -121,26 +123,27 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 			if _, err := tx.exec(ctx, create, row...); err != nil {
 				return none, err
 			}
-			return none, note(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now)
 		case len(found) == 0:
-			return none, fmt.Errorf("%w: nothing is stored, and this was made from version %d", state.ErrStale, c.From)
+			return none, fmt.Errorf("%w: nothing is stored, but the change is based on version %d", state.ErrStale, c.From)
 		}
 		switch e := found[0]; {
 		case e.Version == c.Version && e.writer == c.Writer:
-			return none, nil // it is a copy
+			return none, nil // a retry of the last change
 		case e.Version != c.From:
-			return none, fmt.Errorf("%w: it is at version %d, and this was made from %d", state.ErrStale, e.Version, c.From)
+			return none, fmt.Errorf("%w: the stored version is %d, but "+
+				"the change is based on version %d", state.ErrStale, e.Version, c.From)
 		default:
-			return none, fmt.Errorf("%w: its token is %v, and this one's %v", state.ErrStale, e.token, c.Token)
+			return none, fmt.Errorf("%w: the stored fencing token is %v, but the change has %v", state.ErrStale, e.token, c.Token)
 		}
 	})
 	return err
 }
 
-// note writes what else is in a change.
-func note(ctx context.Context, tx transaction, c *state.Change, now string) error {
+// writeAttachments writes the events and reminders of a change.
+func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string) error {
 	for i, v := range c.Events {
-		if _, err := tx.exec(ctx, happen, c.ID.Kind, c.ID.Identity, int64(c.From)+int64(i)+1, v.Type,
+		if _, err := tx.exec(ctx, insertEvent, c.ID.Kind, c.ID.Identity, int64(c.From)+int64(i)+1, v.Type,
 			string(v.JSON), now); err != nil {
 			return err
 		}
@@ -148,9 +151,9 @@ func note(ctx context.Context, tx transaction, c *state.Change, now string) erro
 	for _, a := range c.Appointments {
 		var err error
 		if a.At.IsZero() {
-			_, err = tx.exec(ctx, forget, c.ID.Kind, c.ID.Identity, a.Name)
+			_, err = tx.exec(ctx, deleteReminder, c.ID.Kind, c.ID.Identity, a.Name)
 		} else {
-			_, err = tx.exec(ctx, remind, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At), a.Every.Milliseconds(),
+			_, err = tx.exec(ctx, upsertReminder, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At), a.Every.Milliseconds(),
 				a.Each, text(a.Wake))
 		}
 		if err != nil {
@@ -160,16 +163,16 @@ func note(ctx context.Context, tx transaction, c *state.Change, now string) erro
 	return nil
 }
 
-// Journal implements state.Store.
-func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]state.Event, error) {
+// Journal implements [state.Store].
+func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
 	return s.events(ctx, `SELECT kind, identity, version, position, recorded, type, event FROM grain_event
-		WHERE kind = ? AND identity = ? AND version > ? ORDER BY version LIMIT ?`, id.Kind, id.Identity, int64(after), most)
+		WHERE kind = ? AND identity = ? AND version > ? ORDER BY version LIMIT ?`, id.Kind, id.Identity, int64(after), limit)
 }
 
-// Feed implements state.Store.
-func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) ([]state.Event, error) {
+// Feed implements [state.Store].
+func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
 	return s.events(ctx, `SELECT kind, identity, version, position, recorded, type, event FROM grain_event
-		WHERE kind = ? AND position > ? ORDER BY position LIMIT ?`, kind, int64(after), most)
+		WHERE kind = ? AND position > ? ORDER BY position LIMIT ?`, kind, int64(after), limit)
 }
 
 func (s *Store) events(ctx context.Context, query string, args ...any) ([]state.Event, error) {
@@ -178,12 +181,12 @@ func (s *Store) events(ctx context.Context, query string, args ...any) ([]state.
 		if err := rows.Scan(&e.ID.Kind, &e.ID.Identity, &e.Version, &e.Position, &at, &e.Type, &e.JSON); err != nil {
 			return err
 		}
-		return times(at, &e.At)
+		return parseTime(at, &e.At)
 	}, query, args...)
-	return found, s.undone(err)
+	return found, s.notApplied(err)
 }
 
-// collect returns what scan makes of each row that query returns.
+// collect runs a query and returns its rows, converted by scan.
 func collect[T any](ctx context.Context, query func(context.Context, string, ...any) (*sql.Rows, error), scan func(*sql.Rows, *T) error,
 	text string, args ...any) ([]T, error) {
 	rows, err := query(ctx, text, args...)
@@ -202,8 +205,8 @@ func collect[T any](ctx context.Context, query func(context.Context, string, ...
 	return all, rows.Err()
 }
 
-// Due implements state.Store.
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([]state.Appointment, error) {
+// Due implements [state.Store].
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
 	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, a *state.Appointment) error {
 		var due, wake string
 		var every int64
@@ -211,15 +214,15 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) ([
 			return err
 		}
 		a.Every = time.Duration(every) * time.Millisecond
-		return errors.Join(times(due, &a.At), times(wake, &a.Wake))
-	}, due, slot, text(until), most)
-	return found, s.undone(err)
+		return errors.Join(parseTime(due, &a.At), parseTime(wake, &a.Wake))
+	}, due, slot, text(until), limit)
+	return found, s.notApplied(err)
 }
 
-// Settle implements state.Store.
-func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
+// Settle implements [state.Store].
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
 	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
-		for _, a := range those {
+		for _, a := range reminders {
 			if a.At.IsZero() {
 				_, err = tx.exec(ctx, settle, a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial))
 			} else {
@@ -234,19 +237,21 @@ func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
 	return err
 }
 
-// layout has times sort as text.
+// layout formats times so that they sort correctly as strings.
 const layout = "2006-01-02 15:04:05.000"
 
 func text(t time.Time) string { return t.UTC().Format(layout) }
 
-// times reads what text has written, or somebody by hand, as with datetime('now').
-func times(s string, t *time.Time) (err error) {
-	for _, layout := range [...]string{time.DateTime, "2006-01-02 15:04", time.DateOnly} { // the first takes fractions too
+// parseTime parses a time written by text, or by hand with an SQL function such as
+// datetime('now').
+func parseTime(s string, t *time.Time) (err error) {
+	// DateTime also accepts fractional seconds
+	for _, layout := range [...]string{time.DateTime, "2006-01-02 15:04", time.DateOnly} {
 		if *t, err = time.Parse(layout, s); err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is no time; write it like %s", s, layout)
+	return fmt.Errorf("invalid time %q; use the format %s", s, layout)
 }
 
 func nullable(json []byte) any {

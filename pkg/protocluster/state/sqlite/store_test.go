@@ -55,7 +55,7 @@ func TestOpen_Versions(t *testing.T) {
 	require.NoFileExists(t, path)
 	require.NoError(t, os.WriteFile(path, nil, 0o600))
 	_, err = sqlite.Open(t.Context(), path, sqlite.WithoutMigration())
-	require.ErrorContains(t, err, "the tables are of version 0, and this program needs 1; apply [1.sql]")
+	require.ErrorContains(t, err, "schema version 0, but this program needs version 1; apply [1.sql]")
 
 	first := open(t, path)
 	require.NoError(t, first.Save(t.Context(), change(0, `1`)))
@@ -69,17 +69,17 @@ func TestOpen_Versions(t *testing.T) {
 
 	exec(t, path, "INSERT INTO grain_schema VALUES (99)")
 	_, err = sqlite.Open(t.Context(), path)
-	require.ErrorContains(t, err, "the tables are of version 99, and this program knows those up to 1; run the newer program")
+	require.ErrorContains(t, err, "schema version 99, but this program supports only up to version 1; upgrade the program")
 }
 
 func TestOpen_Faults(t *testing.T) {
 	dir := t.TempDir()
 	other := filepath.Join(dir, "notes.txt")
-	require.NoError(t, os.WriteFile(other, []byte("This is not a database, and it is long enough to be seen as such by everybody."), 0o600))
+	require.NoError(t, os.WriteFile(other, []byte("This text file is long enough for SQLite to recognize that it is not a database."), 0o600))
 	for path, want := range map[string]string{
-		"":                                 "there is no path",
-		other:                              "no database of SQLite; use another path",
-		filepath.Join(dir, "none", "a.db"): "at least its folder is there",
+		"":                                 "the path is empty",
+		other:                              "not an SQLite database; use another path",
+		filepath.Join(dir, "none", "a.db"): "its directory exists",
 	} {
 		_, err := sqlite.Open(t.Context(), path)
 		require.ErrorContains(t, err, want)
@@ -98,8 +98,8 @@ func TestStore_ChangedTable(t *testing.T) {
 	require.NoError(t, s.Save(t.Context(), change(1, `2`)))
 }
 
-// An administrator has SQLite write the times.
-func TestStore_TimesByHand(t *testing.T) {
+// The store accepts times that an administrator wrote with SQLite's date functions.
+func TestStore_ParsesManuallyWrittenTimes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	s := open(t, path)
 	c, at := change(0, `1`), time.Now().Add(time.Hour)
@@ -116,7 +116,8 @@ func TestStore_TimesByHand(t *testing.T) {
 	assert.WithinDuration(t, time.Now(), r.Changed, 2*time.Minute)
 }
 
-// Another process that keeps the file locked is waited for, and then named as the cause.
+// A save waits for a process that has locked the file, then reports the lock as the
+// cause.
 func TestStore_LockedFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	s := open(t, path)
@@ -127,9 +128,9 @@ func TestStore_LockedFile(t *testing.T) {
 	require.NoError(t, err)
 	err = s.Save(t.Context(), change(0, `1`))
 	require.ErrorIs(t, err, actor.ErrNotDelivered)
-	require.ErrorContains(t, err, "another process keeps the file locked")
+	require.ErrorContains(t, err, "another process has locked the file")
 	second, err := sqlite.Open(t.Context(), path)
-	require.NoError(t, err, "who reads need not wait")
+	require.NoError(t, err, "opening must not wait for the write lock")
 	defer second.Close()
 	_, err = second.Load(t.Context(), ada, actor.Token{})
 	require.NoError(t, err)
@@ -137,7 +138,7 @@ func TestStore_LockedFile(t *testing.T) {
 	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
 }
 
-// Two processes have the same file open: of two who change the same, one does.
+// When two processes change the same identity concurrently, exactly one succeeds.
 func TestStore_TwoProcesses(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.db")
 	stores := []*sqlite.Store{open(t, path), open(t, path)}

@@ -1,5 +1,5 @@
-// Package group makes calls together that come while others are on their way: one
-// transaction then serves many callers.
+// Package group implements group commit. Calls that arrive while a batch is in flight
+// form the next batch, so one transaction serves many callers.
 package group
 
 import (
@@ -13,27 +13,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// ErrClosed is the answer to calls after Close.
+// ErrClosed is returned by calls made after Close.
 var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
 
-// Group makes calls in batches. Set the exported fields first; the methods may be
-// called concurrently. It starts Parallel goroutines at most, which end when nothing
-// waits, and for which Close waits.
+// A Group runs calls in batches. Set its exported fields before first use. Its methods
+// are safe for concurrent use. It runs at most Parallel goroutines, which exit when the
+// queue is empty.
 type Group[K comparable, In, Out any] struct {
-	// Run makes the calls of a batch, whose keys differ, and sets what becomes of each.
-	// Its error is that of all.
+	// Run executes a batch and sets the result of each call. The keys in a batch are
+	// distinct. If Run returns an error, every call fails with it.
 	Run func(ctx context.Context, batch []*Call[K, In, Out]) error
-	// Alone tells by the error of a batch that one call of many may be the reason:
-	// then each is made by itself. Nil: never.
-	Alone func(error) bool
-	// Most is how many calls make a batch.
-	Most int
-	// Parallel is how many batches are on their way at a time.
+	// Split reports whether a batch's error could have been caused by a single call. If
+	// so, the calls are retried one at a time. If Alone is nil, they never are.
+	Split func(error) bool
+	// MaxBatch is the maximum number of calls in a batch.
+	MaxBatch int
+	// Parallel is the maximum number of batches in flight.
 	Parallel int
-	// Within bounds one batch.
-	Within time.Duration
-	// Gap is left between two batches if calls wait already, so that others may have
-	// their turn at what batches need.
+	// Timeout is the timeout for one batch.
+	Timeout time.Duration
+	// Gap is the pause between back-to-back batches. It gives other processes a chance to
+	// acquire the resource that the batches use.
 	Gap time.Duration
 
 	mu      sync.Mutex
@@ -43,7 +43,7 @@ type Group[K comparable, In, Out any] struct {
 	runners sync.WaitGroup
 }
 
-// Call is one call of a batch.
+// A Call holds the input and result of one call in a batch.
 type Call[K comparable, In, Out any] struct {
 	Key K
 	In  In
@@ -53,8 +53,8 @@ type Call[K comparable, In, Out any] struct {
 	done chan struct{}
 }
 
-// Do makes a call, together with others that come. If ctx ends first, the error Is
-// actor.ErrNotDelivered where the call had not begun, and it is not made then.
+// Do queues a call and waits for its result. If ctx is done before the call has started,
+// the call is dropped and the error wraps [actor.ErrNotDelivered].
 func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (Out, error) {
 	c := &Call[K, In, Out]{Key: key, In: in, done: make(chan struct{})}
 	if !g.add(ctx, c) {
@@ -67,9 +67,9 @@ func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (Out, error) {
 	}
 	var none Out
 	if g.withdraw(c) {
-		return none, fmt.Errorf("%w: the store has not come to it: %w", actor.ErrNotDelivered, context.Cause(ctx))
+		return none, fmt.Errorf("%w: still queued for the store: %w", actor.ErrNotDelivered, context.Cause(ctx))
 	}
-	return none, fmt.Errorf("the store has not answered: %w", context.Cause(ctx))
+	return none, fmt.Errorf("no response from the store: %w", context.Cause(ctx))
 }
 
 func (g *Group[K, In, Out]) add(ctx context.Context, c *Call[K, In, Out]) bool {
@@ -86,7 +86,7 @@ func (g *Group[K, In, Out]) add(ctx context.Context, c *Call[K, In, Out]) bool {
 	return true
 }
 
-// withdraw takes c back; false if it has begun.
+// withdraw removes c from the queue. It returns false if c has already started.
 func (g *Group[K, In, Out]) withdraw(c *Call[K, In, Out]) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -99,7 +99,7 @@ func (g *Group[K, In, Out]) withdraw(c *Call[K, In, Out]) bool {
 	return false
 }
 
-// serve makes calls until none waits.
+// serve runs batches until the queue is empty.
 func (g *Group[K, In, Out]) serve(ctx context.Context) {
 	again := false
 	for batch := g.next(); len(batch) > 0; batch = g.next() {
@@ -107,9 +107,9 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 			background.Sleep(ctx, g.Gap)
 		}
 		again = true
-		if err := g.run(ctx, batch); err != nil && len(batch) > 1 && g.Alone != nil && g.Alone(err) {
+		if err := g.run(ctx, batch); err != nil && len(batch) > 1 && g.Split != nil && g.Split(err) {
 			for i := range batch {
-				_ = g.run(ctx, batch[i:i+1]) // the call has the error
+				_ = g.run(ctx, batch[i:i+1]) // run stores the error in the call
 			}
 		}
 		for _, c := range batch {
@@ -118,14 +118,15 @@ func (g *Group[K, In, Out]) serve(ctx context.Context) {
 	}
 }
 
-// next takes the calls that waited longest, one of each key; others keep their order.
+// next dequeues the oldest calls, at most one per key. The remaining calls keep their
+// order.
 func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var batch, rest []*Call[K, In, Out]
-	seen := make(map[K]bool, min(len(g.waiting), g.Most))
+	seen := make(map[K]bool, min(len(g.waiting), g.MaxBatch))
 	for i, c := range g.waiting {
-		if len(batch) == g.Most {
+		if len(batch) == g.MaxBatch {
 			rest = append(rest, g.waiting[i:]...)
 			break
 		}
@@ -144,7 +145,7 @@ func (g *Group[K, In, Out]) next() []*Call[K, In, Out] {
 }
 
 func (g *Group[K, In, Out]) run(ctx context.Context, batch []*Call[K, In, Out]) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, g.Within, errSlow)
+	ctx, cancel := context.WithTimeoutCause(ctx, g.Timeout, errSlow)
 	defer cancel()
 	for _, c := range batch {
 		c.Err = nil
@@ -158,9 +159,9 @@ func (g *Group[K, In, Out]) run(ctx context.Context, batch []*Call[K, In, Out]) 
 	return err
 }
 
-var errSlow = errors.New("the store took too long")
+var errSlow = errors.New("the store timed out")
 
-// Close makes no more calls, and waits for those that have come.
+// Close rejects new calls and waits for the queued ones to finish.
 func (g *Group[K, In, Out]) Close() {
 	g.mu.Lock()
 	g.closed = true

@@ -15,9 +15,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
-var errBad = errors.New("one of them is bad")
+var errBad = errors.New("batch contains a negative input")
 
-// slow takes a second for a batch, doubles what it gets, and notes the batches.
+// slow is a Group that doubles each input, takes one second per batch, and records its
+// batches.
 type slow struct {
 	group.Group[int, int, int]
 
@@ -27,8 +28,8 @@ type slow struct {
 
 func newSlow() *slow {
 	s := &slow{}
-	s.Most, s.Parallel, s.Within = 3, 1, time.Minute
-	s.Alone = func(err error) bool { return errors.Is(err, errBad) }
+	s.MaxBatch, s.Parallel, s.Timeout = 3, 1, time.Minute
+	s.Split = func(err error) bool { return errors.Is(err, errBad) }
 	s.Run = func(ctx context.Context, batch []*group.Call[int, int, int]) error {
 		select {
 		case <-time.After(time.Second):
@@ -53,8 +54,7 @@ func newSlow() *slow {
 	return s
 }
 
-// call makes calls one after another, each on a goroutine of its own, and returns what
-// becomes of them.
+// call starts the calls in order, each on its own goroutine, and returns their errors.
 func (s *slow) call(ctx context.Context, keys, ins []int) []error {
 	var all sync.WaitGroup
 	errs := make([]error, len(ins))
@@ -62,7 +62,7 @@ func (s *slow) call(ctx context.Context, keys, ins []int) []error {
 		all.Go(func() {
 			out, err := s.Do(ctx, keys[i], in)
 			if err == nil && out != 2*in {
-				err = errors.New("another call's result")
+				err = errors.New("got another call's result")
 			}
 			errs[i] = err
 		})
@@ -72,7 +72,7 @@ func (s *slow) call(ctx context.Context, keys, ins []int) []error {
 	return errs
 }
 
-func TestGroup_CallsThatComeMeanwhileGoTogether(t *testing.T) {
+func TestGroup_BatchesConcurrentCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
@@ -80,12 +80,12 @@ func TestGroup_CallsThatComeMeanwhileGoTogether(t *testing.T) {
 		for _, err := range s.call(t.Context(), []int{1, 2, 2, 3, 4, 5}, []int{1, 2, 3, 4, 5, 6}) {
 			require.NoError(t, err)
 		}
-		assert.Equal(t, [][]int{{1}, {2, 4, 5}, {3, 6}}, s.batches, "one of each key, and no more than three")
+		assert.Equal(t, [][]int{{1}, {2, 4, 5}, {3, 6}}, s.batches, "a batch has at most three calls, with distinct keys")
 		assert.Equal(t, 3*time.Second, time.Since(begin))
 	})
 }
 
-func TestGroup_ABadCallFailsAlone(t *testing.T) {
+func TestGroup_IsolatesFailingCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
@@ -100,27 +100,27 @@ func TestGroup_ABadCallFailsAlone(t *testing.T) {
 	})
 }
 
-func TestGroup_WhoWaitsNoLonger(t *testing.T) {
+func TestGroup_CallerTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second/2)
 		defer cancel()
 		errs := s.call(ctx, []int{1, 2}, []int{1, 2})
 		require.ErrorIs(t, errs[0], context.DeadlineExceeded)
-		require.NotErrorIs(t, errs[0], actor.ErrNotDelivered, "it was on its way")
-		require.ErrorIs(t, errs[1], actor.ErrNotDelivered, "it had not begun")
+		require.NotErrorIs(t, errs[0], actor.ErrNotDelivered, "the first call was in flight")
+		require.ErrorIs(t, errs[1], actor.ErrNotDelivered, "the second call had not started")
 		s.Close()
-		assert.Equal(t, [][]int{{1}}, s.batches, "what was withdrawn is not done")
+		assert.Equal(t, [][]int{{1}}, s.batches, "a withdrawn call must not run")
 		_, err := s.Do(t.Context(), 1, 1)
 		require.ErrorIs(t, err, group.ErrClosed)
 	})
 }
 
-func TestGroup_ABatchIsBounded(t *testing.T) {
+func TestGroup_BatchTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSlow()
 		defer s.Close()
-		s.Within = time.Millisecond
+		s.Timeout = time.Millisecond
 		_, err := s.Do(t.Context(), 1, 1)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	})

@@ -1,4 +1,4 @@
-// Package measure has what the benchmarks of the stores share.
+// Package measure provides helpers for the store benchmarks.
 package measure
 
 import (
@@ -18,8 +18,8 @@ import (
 
 type account struct{ Cents int64 }
 
-// Changes returns how long b.N changes of states take that are made by messages, one at a
-// time by each caller, to as many virtual actors.
+// Changes returns the time taken by b.N requests that each change an actor's state. Every
+// caller has its own virtual actor and sends one request at a time.
 func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 	b.Helper()
 	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -40,11 +40,12 @@ func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 		_, err := cluster.Request[int64](context.WithoutCancel(b.Context()), node, kind.ID(fmt.Sprint(caller)), int64(1))
 		return err
 	}
-	concurrently(b, callers, callers, change) // they are active before the clock starts
+	concurrently(b, callers, callers, change) // activate the actors before timing
 	return Concurrently(b, callers, change)
 }
 
-// Concurrently returns how long b.N calls of f take, made by that many callers.
+// Concurrently returns the time taken by b.N calls of f, divided among the given number
+// of goroutines.
 func Concurrently(b *testing.B, callers int, f func(caller, i int) error) time.Duration {
 	b.Helper()
 	return concurrently(b, callers, b.N, f)
@@ -68,10 +69,11 @@ func concurrently(b *testing.B, callers, calls int, f func(caller, i int) error)
 	return time.Since(begin)
 }
 
-// Report says how the library fares beside the plain driver.
+// Report reports the library's throughput, both absolute and relative to the plain
+// driver.
 func Report(b *testing.B, kept, plain time.Duration) {
 	b.Helper()
 	b.ReportMetric(float64(plain)/float64(kept), "x-plain")
 	b.ReportMetric(float64(b.N)/kept.Seconds(), "changes/s")
-	b.ReportMetric(0, "ns/op") // of both together, which says nothing
+	b.ReportMetric(0, "ns/op") // suppress it, since it would cover both measurements
 }

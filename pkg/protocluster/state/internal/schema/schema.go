@@ -1,4 +1,4 @@
-// Package schema tells which steps are missing to the tables of a store.
+// Package schema determines which migrations a store's tables need.
 package schema
 
 import (
@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// Steps returns the texts of 1.sql, 2.sql and so on in the folder schema: each makes the
-// tables of its version from those of the version before.
+// Steps returns the contents of schema/1.sql, schema/2.sql, and so on. Each file upgrades
+// the tables from the previous version.
 func Steps(files fs.FS) ([]string, error) {
 	var steps []string
 	for {
@@ -22,16 +22,17 @@ func Steps(files fs.FS) ([]string, error) {
 	}
 }
 
-// Missing returns the steps after a version; 0 means that there are no tables. Unless
-// they may be made, it is an error if any is missing.
+// Missing returns the steps that follow version, where 0 means that no tables exist. If
+// create is false, any missing step is an error.
 func Missing(steps []string, version int, create bool) ([]string, error) {
 	switch {
 	case version > len(steps):
-		return nil, fmt.Errorf("the tables are of version %d, and this program knows those up to %d; run the newer program",
+		return nil, fmt.Errorf("the database has schema version %d, but this program supports only up to version %d; upgrade the program",
 			version, len(steps))
 	case version < len(steps) && !create:
-		return nil, fmt.Errorf("the tables are of version %d, and this program needs %d; apply %v of the folder schema"+
-			" beside this package's code, or let the program do it", version, len(steps), names(version, len(steps)))
+		return nil, fmt.Errorf("the database has schema version %d, but this program needs version %d; apply %v from "+
+			"the store package's schema directory, or open the store without WithoutMigration",
+			version, len(steps), names(version, len(steps)))
 	}
 	return slices.Clone(steps[max(version, 0):]), nil
 }

@@ -1,38 +1,39 @@
--- What virtual actors keep, in PostgreSQL from version 12 on. The program makes these
--- tables itself, unless it opens the store with postgres.WithoutMigration: then apply this
--- file by hand, with psql -1 -f 1.sql. They are in the first schema of the search path.
+-- Schema version 1 for PostgreSQL 12 and later. The store creates these tables in the first
+-- schema of the search path. If you open it with postgres.WithoutMigration, apply this file
+-- yourself: psql -1 -f 1.sql
 --
--- The program needs SELECT, INSERT, UPDATE and DELETE on them. Read what you like at any
--- time. To change a state by hand, add 1 to its version in the same statement: an
--- activation that has the old one then does not overwrite yours, but ends, and the next
--- one reads it.
+-- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the tables.
+--
+-- You can read the tables at any time. When you edit a state by hand, add 1 to its version in
+-- the same statement. The current activation then stops instead of overwriting your change,
+-- and the next activation loads it.
 
--- What is kept of each identity, such as kind 'account', identity 'ada'.
+-- One row per identity, such as kind 'account', identity 'ada'.
 CREATE TABLE grain_state (
 	kind     text    COLLATE "C" NOT NULL,
 	identity text    COLLATE "C" NOT NULL,
-	version  bigint  NOT NULL, -- grows with each change; 0: an activation has begun, and saved nothing
-	epoch    bigint  NOT NULL, -- the token of the newest activation, of a strict kind: changes by
-	counter  bigint  NOT NULL, -- older ones are refused
-	writer   bigint  NOT NULL, -- a random number that tells a copy of the last change from another one
-	type     integer NOT NULL, -- the version of the program's type that the state has
-	state    json,             -- NULL: none, or deleted
-	taken    bigint  NOT NULL, -- the version that the state is of; events after it come on top
+	version  bigint  NOT NULL, -- increases with each change; 0 if activated but never saved
+	epoch    bigint  NOT NULL, -- epoch and counter are the newest activation's fencing token
+	counter  bigint  NOT NULL, -- (strict kinds only); writes with an older token are rejected
+	writer   bigint  NOT NULL, -- random ID of the last change, used to recognize retries
+	type     integer NOT NULL, -- version of the Go type that the state was encoded from
+	state    json,             -- NULL if there is no state or it was deleted
+	taken    bigint  NOT NULL, -- version of this snapshot; later events are replayed onto it
 	changed  timestamptz NOT NULL DEFAULT now(),
 	PRIMARY KEY (kind, identity)
-) WITH (fillfactor = 80);      -- room for the next version of a row beside it
+) WITH (fillfactor = 80);      -- leaves room for updates on the same page
 
--- A row stays when its state is deleted, so that its version goes on. When nobody who has
--- used it can still be at work, it may go:
+-- Deleting a state keeps its row, so that the version never goes backward. You can remove
+-- such rows once no activation that used them can still be running:
 -- DELETE FROM grain_state s WHERE state IS NULL AND changed < now() - interval '1 day'
 --   AND NOT EXISTS (SELECT FROM grain_event e WHERE e.kind = s.kind AND e.identity = s.identity);
 
--- What happened, for kinds that keep events.
+-- The journals of event-sourced kinds.
 CREATE TABLE grain_event (
 	position bigint  GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
 	kind     text    COLLATE "C" NOT NULL,
 	identity text    COLLATE "C" NOT NULL,
-	version  bigint  NOT NULL, -- of the identity, once this had happened
+	version  bigint  NOT NULL, -- the identity's version after this event
 	type     integer NOT NULL,
 	event    json    NOT NULL,
 	recorded timestamptz NOT NULL DEFAULT now(),
@@ -40,17 +41,17 @@ CREATE TABLE grain_event (
 );
 CREATE INDEX grain_event_feed ON grain_event (kind, position);
 
--- When identities want to be reminded, and of what.
+-- Pending reminders.
 CREATE TABLE grain_reminder (
 	kind     text    COLLATE "C" NOT NULL,
 	identity text    COLLATE "C" NOT NULL,
 	name     text    COLLATE "C" NOT NULL,
-	serial   bigint  NOT NULL, -- a random number that tells this reminder from a later one of the same name
-	slot     integer NOT NULL, -- which of those who look after reminders sees to it
+	serial   bigint  NOT NULL, -- random ID that distinguishes successive reminders with one name
+	slot     integer NOT NULL, -- the scheduler shard that delivers it
 	due      timestamptz NOT NULL,
-	every_ms bigint  NOT NULL, -- 0: once
-	each     boolean NOT NULL, -- as often as it was missed, or once for all
-	wake     timestamptz NOT NULL, -- when it is tried next
+	every_ms bigint  NOT NULL, -- repeat interval; 0 for a one-time reminder
+	each     boolean NOT NULL, -- whether every missed occurrence is delivered, or just one
+	wake     timestamptz NOT NULL, -- time of the next delivery attempt
 	PRIMARY KEY (kind, identity, name)
 );
 CREATE INDEX grain_reminder_wake ON grain_reminder (slot, wake);

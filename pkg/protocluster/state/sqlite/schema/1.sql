@@ -1,37 +1,38 @@
--- What virtual actors keep, in SQLite. The program makes these tables itself, unless it
--- opens the file with sqlite.WithoutMigration: then apply this file by hand, with
--- sqlite3 shop.db < 1.sql
+-- Schema version 1 for SQLite. The store creates these tables. If you open it with
+-- sqlite.WithoutMigration, apply this file yourself: sqlite3 shop.db < 1.sql
 --
--- Times are UTC. Read what you like at any time. To change a state by hand, add 1 to its
--- version in the same statement: an activation that has the old one then does not
--- overwrite yours, but ends, and the next one reads it.
+-- All times are in UTC.
+--
+-- You can read the tables at any time. When you edit a state by hand, add 1 to its version in
+-- the same statement. The current activation then stops instead of overwriting your change,
+-- and the next activation loads it.
 
--- What is kept of each identity, such as kind 'account', identity 'ada'.
+-- One row per identity, such as kind 'account', identity 'ada'.
 CREATE TABLE grain_state (
 	kind     TEXT    NOT NULL,
 	identity TEXT    NOT NULL,
-	version  INTEGER NOT NULL, -- grows with each change; 0: an activation has begun, and saved nothing
-	epoch    INTEGER NOT NULL, -- the token of the newest activation, of a strict kind: changes by
-	counter  INTEGER NOT NULL, -- older ones are refused
-	writer   INTEGER NOT NULL, -- a random number that tells a copy of the last change from another one
-	type     INTEGER NOT NULL, -- the version of the program's type that the state has
-	state    TEXT CHECK (state IS NULL OR json_valid(state)), -- NULL: none, or deleted
-	taken    INTEGER NOT NULL, -- the version that the state is of; events after it come on top
+	version  INTEGER NOT NULL, -- increases with each change; 0 if activated but never saved
+	epoch    INTEGER NOT NULL, -- epoch and counter are the newest activation's fencing token
+	counter  INTEGER NOT NULL, -- (strict kinds only); writes with an older token are rejected
+	writer   INTEGER NOT NULL, -- random ID of the last change, used to recognize retries
+	type     INTEGER NOT NULL, -- version of the Go type that the state was encoded from
+	state    TEXT CHECK (state IS NULL OR json_valid(state)), -- NULL if there is no state or it was deleted
+	taken    INTEGER NOT NULL, -- version of this snapshot; later events are replayed onto it
 	changed  TEXT    NOT NULL,
 	PRIMARY KEY (kind, identity)
 ) STRICT;
 
--- A row stays when its state is deleted, so that its version goes on. When nobody who has
--- used it can still be at work, it may go:
+-- Deleting a state keeps its row, so that the version never goes backward. You can remove
+-- such rows once no activation that used them can still be running:
 -- DELETE FROM grain_state WHERE state IS NULL AND changed < datetime('now', '-1 day')
 --   AND NOT EXISTS (SELECT 1 FROM grain_event e WHERE e.kind = grain_state.kind AND e.identity = grain_state.identity);
 
--- What happened, for kinds that keep events.
+-- The journals of event-sourced kinds.
 CREATE TABLE grain_event (
 	position INTEGER PRIMARY KEY AUTOINCREMENT,
 	kind     TEXT    NOT NULL,
 	identity TEXT    NOT NULL,
-	version  INTEGER NOT NULL, -- of the identity, once this had happened
+	version  INTEGER NOT NULL, -- the identity's version after this event
 	type     INTEGER NOT NULL,
 	event    TEXT    NOT NULL CHECK (json_valid(event)),
 	recorded TEXT    NOT NULL,
@@ -39,17 +40,17 @@ CREATE TABLE grain_event (
 ) STRICT;
 CREATE INDEX grain_event_feed ON grain_event (kind, position);
 
--- When identities want to be reminded, and of what.
+-- Pending reminders.
 CREATE TABLE grain_reminder (
 	kind     TEXT    NOT NULL,
 	identity TEXT    NOT NULL,
 	name     TEXT    NOT NULL,
-	serial   INTEGER NOT NULL, -- a random number that tells this reminder from a later one of the same name
-	slot     INTEGER NOT NULL, -- which of those who look after reminders sees to it
+	serial   INTEGER NOT NULL, -- random ID that distinguishes successive reminders with one name
+	slot     INTEGER NOT NULL, -- the scheduler shard that delivers it
 	due      TEXT    NOT NULL,
-	every_ms INTEGER NOT NULL, -- 0: once
-	each     INTEGER NOT NULL, -- 1: as often as it was missed, 0: once for all
-	wake     TEXT    NOT NULL, -- when it is tried next
+	every_ms INTEGER NOT NULL, -- repeat interval; 0 for a one-time reminder
+	each     INTEGER NOT NULL, -- 1 to deliver every missed occurrence, 0 to deliver just one
+	wake     TEXT    NOT NULL, -- time of the next delivery attempt
 	PRIMARY KEY (kind, identity, name)
 ) STRICT;
 CREATE INDEX grain_reminder_wake ON grain_reminder (slot, wake);

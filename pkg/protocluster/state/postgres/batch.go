@@ -1,0 +1,87 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+const (
+	// marker starts every statement of a batch, so that terminateAbandoned can
+	// recognize the store's sessions in pg_stat_activity.
+	marker = "/* protocluster */ "
+	// setLimits bounds the remaining statements of the transaction and reports
+	// whether the server is a standby. The settings are local to the transaction,
+	// so they do not affect other users of the pool or of a PgBouncer connection.
+	// Unless the server is slow, the store holds row locks for far less than 500ms.
+	setLimits = `SELECT set_config('statement_timeout', '5s', true), set_config('lock_timeout', '500ms', true), pg_is_in_recovery()`
+	// terminateAbandoned ends the store's own sessions that are stuck waiting for
+	// their client in the middle of a batch. Such a session keeps its locks, and
+	// before PostgreSQL 17 no server timeout applies to it. Its client gave up
+	// after batchTimeout, so nothing is waiting for the result.
+	terminateAbandoned = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+		WHERE datname = current_database() AND usename = current_user AND starts_with(query, '` + marker + `')
+			AND state = 'active' AND wait_event_type = 'Client' AND xact_start < now() - interval '5s'`
+)
+
+var errStandby = fmt.Errorf("%w: the server is a read-only standby; connect to the primary", actor.ErrNotDelivered)
+
+// A pipeline is a list of statements that run as one transaction, in one round trip.
+type pipeline struct {
+	batch   pgx.Batch
+	standby bool // set by send
+}
+
+func newPipeline() *pipeline {
+	p := new(pipeline)
+	p.queue(setLimits).QueryRow(func(row pgx.Row) error { return row.Scan(nil, nil, &p.standby) })
+	return p
+}
+
+func (p *pipeline) queue(query string, args ...any) *pgx.QueuedQuery {
+	return p.batch.Queue(marker+query, args...)
+}
+
+// send runs p, waiting at most batchTimeout, and classifies the error.
+func (s *Store) send(ctx context.Context, p *pipeline) error {
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
+	defer cancel()
+	conn, err := s.pool.Acquire(ctx)
+	if err != nil {
+		return unsent(err)
+	}
+	defer conn.Release()
+	err = conn.SendBatch(ctx, &p.batch).Close()
+	switch code := sqlState(err); {
+	case p.standby && !s.replica:
+		// There was a switchover, and reads may be stale. Discard the connection,
+		// because a new one may reach the new primary.
+		_ = conn.Conn().Close(ctx)
+		return errStandby
+	case code == codeReadOnly:
+		_ = conn.Conn().Close(ctx)
+	case code == codeLockTimeout:
+		_, _ = conn.Exec(ctx, terminateAbandoned, pgx.QueryExecModeExec) // best effort; the caller retries either way
+	}
+	return classify(err)
+}
+
+// unsent classifies a failure to get a connection, which means that nothing was sent.
+func unsent(err error) error {
+	if err = classify(err); errors.Is(err, actor.ErrNotDelivered) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
+}
+
+// queueRows adds a query to p. Once p has been sent, *into holds its rows.
+func queueRows[T any](p *pipeline, into *[]T, scan pgx.RowToFunc[T], query string, args ...any) {
+	p.queue(query, args...).Query(func(rows pgx.Rows) (err error) {
+		*into, err = pgx.CollectRows(rows, scan)
+		return err
+	})
+}

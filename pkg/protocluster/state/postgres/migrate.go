@@ -1,0 +1,75 @@
+package postgres
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"log/slog"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
+)
+
+//go:embed schema/*.sql
+var schemas embed.FS
+
+// Keys of the advisory locks, chosen so that other applications are unlikely to use them.
+const (
+	lockSchema = 0x6772_6169_6e00 + iota
+	lockEvents
+)
+
+// migrate upgrades the tables to this program's schema version. If create is
+// false, it only checks the version.
+func migrate(ctx context.Context, pool *pgxpool.Pool, create bool) error {
+	steps, err := schema.Steps(schemas)
+	if err != nil {
+		return err
+	}
+	// A member that waited for the lock must see the tables that the previous holder
+	// created, whatever the database's default isolation level is.
+	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
+		// The idle timeout releases the lock of a member that disappears while holding it.
+		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '10s';
+			SET LOCAL statement_timeout = '30s'; SELECT pg_advisory_xact_lock(%d)`, int64(lockSchema))); err != nil {
+			return err
+		}
+		version, err := schemaVersion(ctx, tx)
+		if err != nil {
+			return err
+		}
+		missing, err := schema.Missing(steps, version, create)
+		if err != nil {
+			return err
+		}
+		for _, step := range missing {
+			if _, err := tx.Exec(ctx, step); err != nil {
+				return fmt.Errorf("create tables: %w", err)
+			}
+		}
+		return nil
+	})
+}
+
+// schemaVersion returns the version of the first tables on the search path, or
+// 0 if there are none.
+func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
+	// Read pg_class directly: to_regclass uses a cache that may predate the lock.
+	var found, first string
+	err = tx.QueryRow(ctx, `SELECT coalesce(current_schema(), ''), coalesce((
+		SELECT nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+		WHERE relname = 'grain_schema' AND nspname = ANY (current_schemas(false))
+		ORDER BY array_position(current_schemas(false), nspname) LIMIT 1), '')`, pgx.QueryExecModeExec).Scan(&first, &found)
+	if err != nil || found == "" {
+		return 0, err
+	}
+	if found != first {
+		// Creating empty tables in the first schema would hide the existing data.
+		slog.WarnContext(ctx, "postgres: using existing tables from a later schema on the search path; "+
+			"if they belong to another service, set search_path to a single schema", "schema", found, "first", first)
+	}
+	err = tx.QueryRow(ctx, "SELECT max(version) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(), pgx.QueryExecModeExec).Scan(&version)
+	return version, err
+}

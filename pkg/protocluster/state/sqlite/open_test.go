@@ -1,0 +1,68 @@
+package sqlite_test
+
+import (
+	"context"
+	"os"
+	osexec "os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
+)
+
+func TestOpen_ConcurrentCreation(t *testing.T) {
+	for range 20 {
+		path := filepath.Join(t.TempDir(), "shop.db")
+		var all sync.WaitGroup
+		for range 6 {
+			all.Go(func() {
+				if s, err := sqlite.Open(t.Context(), path); assert.NoError(t, err) {
+					assert.NoError(t, s.Close())
+				}
+			})
+		}
+		all.Wait()
+	}
+}
+
+// The backup command in the manual must finish while the store is being written.
+func TestStore_DocumentedBackup(t *testing.T) {
+	if _, err := osexec.LookPath("sqlite3"); err != nil && os.Getenv("CI") != "true" {
+		t.Skip("sqlite3 is not installed; run apt-get install sqlite3")
+	}
+	const statement = "VACUUM INTO 'copy.db'"
+	page, err := os.ReadFile("../../../../docs/databases.md")
+	require.NoError(t, err)
+	require.Contains(t, string(page), `sqlite3 -cmd ".timeout 5000" shop.db "`+statement+`"`)
+
+	dir := t.TempDir()
+	s := open(t, filepath.Join(dir, "shop.db"))
+	large := change(0, `"`+strings.Repeat("x", 8<<20)+`"`)
+	large.ID.Identity = "large"
+	require.NoError(t, s.Save(t.Context(), large))
+	require.NoError(t, s.Save(t.Context(), change(0, `1`)))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer cancel()
+	writer.Go(func() {
+		for version := uint64(1); ctx.Err() == nil; version++ {
+			assert.NoError(t, s.Save(t.Context(), change(version, `1`)))
+		}
+	})
+	backup := osexec.CommandContext(ctx, "sqlite3", "-cmd", ".timeout 5000", "shop.db", statement)
+	backup.Dir = dir
+	out, err := backup.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	r, err := open(t, filepath.Join(dir, "copy.db")).Load(t.Context(), large.ID, actor.Token{})
+	require.NoError(t, err)
+	assert.Len(t, r.State.JSON, len(large.State.JSON))
+}
