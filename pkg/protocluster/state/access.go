@@ -22,7 +22,7 @@ func Of[T any](ctx context.Context) *T {
 			return t
 		}
 	}
-	complain(ctx, fmt.Sprintf("keeps no %v; give it the option state.Keep(store, state.Type[%[1]v]{})", reflect.TypeFor[T]()))
+	logMisuse(ctx, fmt.Sprintf("keeps no %v; give it the option state.Keep(store, state.Type[%[1]v]{})", reflect.TypeFor[T]()))
 	return nil
 }
 
@@ -38,8 +38,8 @@ func Save(ctx context.Context) error {
 	return g.save(ctx)
 }
 
-// complain logs what is wrong with the kind of the virtual actor that has ctx.
-func complain(ctx context.Context, what string) {
+// logMisuse logs what is wrong with the kind of the virtual actor that has ctx.
+func logMisuse(ctx context.Context, what string) {
 	if c := cluster.FromContext(ctx); c != nil {
 		id, _ := cluster.IdentityOf(ctx)
 		c.System().Logger().Error(fmt.Sprintf("state: kind %q %s", id.Kind, what))
@@ -47,7 +47,7 @@ func complain(ctx context.Context, what string) {
 }
 
 // of is nil where no state is kept.
-func of(ctx context.Context) *grain {
+func of(ctx context.Context) *activation {
 	k, _ := ctx.Value(keeperKey{}).(*keeper)
 	if k == nil {
 		return nil

@@ -66,13 +66,13 @@ func chaos(t *testing.T, seed uint64, opts []testkit.ClusterOption) {
 			all.Wait()
 			close(done)
 		}()
-		disturb(c, store, rand.New(rand.NewPCG(seed, 1)), done)
-		judge(t, store, outcomes, identities)
+		injectFaults(c, store, rand.New(rand.NewPCG(seed, 1)), done)
+		checkOutcomes(t, store, outcomes, identities)
 	}, append(opts, testkit.WithKinds(kind))...)
 }
 
-// disturb breaks one thing after another until done is closed.
-func disturb(c *testkit.Cluster, store *memory.Store, random *rand.Rand, done <-chan struct{}) {
+// injectFaults breaks one thing after another until done is closed.
+func injectFaults(c *testkit.Cluster, store *memory.Store, random *rand.Rand, done <-chan struct{}) {
 	for {
 		length := time.Duration(random.IntN(8000)) * time.Millisecond
 		victim, undo := random.IntN(3), func() {}
@@ -103,7 +103,7 @@ func disturb(c *testkit.Cluster, store *memory.Store, random *rand.Rand, done <-
 	}
 }
 
-func judge(t *testing.T, store *memory.Store, outcomes []error, identities int) {
+func checkOutcomes(t *testing.T, store *memory.Store, outcomes []error, identities int) {
 	t.Helper()
 	times := make(map[int64]int)
 	for i := range identities {

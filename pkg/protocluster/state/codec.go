@@ -38,8 +38,8 @@ type Type[T any] struct {
 	Manual bool
 }
 
-// form is a Type without its type: values are pointers to T.
-type form struct {
+// codec is a Type without its type: values are pointers to T.
+type codec struct {
 	name    string
 	version int
 	fresh   func() any
@@ -48,8 +48,8 @@ type form struct {
 	zero    []byte // how a fresh one is written
 }
 
-func (t Type[T]) form() (*form, error) {
-	f := &form{name: reflect.TypeFor[T]().String(), version: max(t.Version, 1), fresh: func() any { return new(T) }}
+func (t Type[T]) codec() (*codec, error) {
+	f := &codec{name: reflect.TypeFor[T]().String(), version: max(t.Version, 1), fresh: func() any { return new(T) }}
 	if t.Lift != nil {
 		f.lift = func(version int, data []byte) (any, error) {
 			v := new(T)
@@ -65,8 +65,8 @@ func (t Type[T]) form() (*form, error) {
 	if t.Version < 0 {
 		return nil, fmt.Errorf("%s has version %d; count from 1", f.name, t.Version)
 	}
-	if hidden(reflect.TypeFor[T]()) {
-		return nil, fmt.Errorf("%s %w", f.name, errHidden)
+	if opaque(reflect.TypeFor[T]()) {
+		return nil, fmt.Errorf("%s %w", f.name, errOpaque)
 	}
 	zero, err := f.write(f.fresh())
 	if err != nil {
@@ -76,10 +76,10 @@ func (t Type[T]) form() (*form, error) {
 	return f, nil
 }
 
-var errHidden = errors.New("has no exported field, so nothing of it would be stored; begin its fields with capital letters")
+var errOpaque = errors.New("has no exported field, so nothing of it would be stored; begin its fields with capital letters")
 
-// hidden reports whether t is a struct that package json finds nothing in.
-func hidden(t reflect.Type) bool {
+// opaque reports whether t is a struct that package json finds nothing in.
+func opaque(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct || t.NumField() == 0 {
 		return false
 	}
@@ -99,7 +99,7 @@ func hidden(t reflect.Type) bool {
 }
 
 // write returns v as JSON, the same for equal values.
-func (f *form) write(v any) ([]byte, error) {
+func (f *codec) write(v any) ([]byte, error) {
 	var text bytes.Buffer
 	if m, ok := v.(proto.Message); ok {
 		data, err := protojson.Marshal(m)
@@ -114,15 +114,15 @@ func (f *form) write(v any) ([]byte, error) {
 		return nil, err
 	}
 	data := bytes.TrimSuffix(text.Bytes(), []byte("\n"))
-	if garbled(data) {
+	if hasInvalidUTF8(data) {
 		return nil, errors.New("a string in it is not valid UTF-8, and would be stored as another; make it a []byte")
 	}
 	return data, nil
 }
 
-// garbled reports whether package json had to replace bytes of a string: it writes the
+// hasInvalidUTF8 reports whether package json had to replace bytes of a string: it writes the
 // replacement as \ufffd, and the same character of a valid string as it is.
-func garbled(data []byte) bool {
+func hasInvalidUTF8(data []byte) bool {
 	const replaced = `\ufffd`
 	for {
 		i := bytes.IndexByte(data, '\\')
@@ -137,7 +137,7 @@ func garbled(data []byte) bool {
 }
 
 // value returns a state to be stored; the zero Value if v is like a fresh one.
-func (f *form) value(v any) (Value, error) {
+func (f *codec) value(v any) (Value, error) {
 	data, err := f.write(v)
 	if err != nil || bytes.Equal(data, f.zero) {
 		return Value{}, err
@@ -146,7 +146,7 @@ func (f *form) value(v any) (Value, error) {
 }
 
 // event returns an event to be stored, which may be empty.
-func (f *form) event(v any) (Value, error) {
+func (f *codec) event(v any) (Value, error) {
 	data, err := f.write(v)
 	if err != nil {
 		return Value{}, err
@@ -155,7 +155,7 @@ func (f *form) event(v any) (Value, error) {
 }
 
 // lowered returns v, which data is written from, in the version that is stored.
-func (f *form) lowered(v any, data []byte) (Value, error) {
+func (f *codec) lowered(v any, data []byte) (Value, error) {
 	if f.lower == nil {
 		return Value{Type: f.version, JSON: data}, nil
 	}
@@ -163,8 +163,8 @@ func (f *form) lowered(v any, data []byte) (Value, error) {
 	switch is := reflect.ValueOf(old); {
 	case !is.IsValid() || is.Kind() == reflect.Pointer && is.IsNil():
 		return Value{}, fmt.Errorf("what Lower makes of %s is nil; have it return all of the value", f.name)
-	case hidden(reflect.Indirect(is).Type()):
-		return Value{}, fmt.Errorf("what Lower makes of %s %w", f.name, errHidden)
+	case opaque(reflect.Indirect(is).Type()):
+		return Value{}, fmt.Errorf("what Lower makes of %s %w", f.name, errOpaque)
 	}
 	data, err := f.write(old)
 	if err != nil {
@@ -175,13 +175,13 @@ func (f *form) lowered(v any, data []byte) (Value, error) {
 
 // sum is by what a change of v is noticed: that of what v would be stored as now. The text
 // that it was read from may be of another version, lack new fields, or be written by hand.
-func (f *form) sum(v any) ([32]byte, error) {
+func (f *codec) sum(v any) ([32]byte, error) {
 	now, err := f.value(v)
 	return sha256.Sum256(now.JSON), err
 }
 
 // read returns what was stored.
-func (f *form) read(v Value) (any, error) {
+func (f *codec) read(v Value) (any, error) {
 	switch {
 	case v.JSON == nil:
 		return f.fresh(), nil

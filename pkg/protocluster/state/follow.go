@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// lookAgain is how soon Follow sees an event that has been saved.
-const lookAgain = 200 * time.Millisecond
+// followInterval is how soon Follow sees an event that has been saved.
+const followInterval = 200 * time.Millisecond
 
 // Follow calls handle with the events of all identities of a kind that keeps a Journal,
 // one after another, from the first after a position on; 0 is before all. Their order is
@@ -23,17 +23,17 @@ const lookAgain = 200 * time.Millisecond
 // If handle returns an error, Follow returns it; so it does if an event cannot be read, or
 // the store refuses to tell.
 func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], after uint64, handle func(e Event, what *E) error) error {
-	form, err := t.form()
+	codec, err := t.codec()
 	if err != nil {
 		return fmt.Errorf("state: follow %q: %w", kind, err)
 	}
 	for ctx.Err() == nil {
-		events, err := store.Feed(ctx, kind, after, page)
+		events, err := store.Feed(ctx, kind, after, pageSize)
 		if errors.Is(err, ErrRefused) {
 			return fmt.Errorf("state: follow %q: %w", kind, err)
 		}
 		for _, e := range events {
-			what, err := form.read(e.Value)
+			what, err := codec.read(e.Value)
 			if err != nil {
 				return fmt.Errorf("state: event %d of %s, at position %d: %w", e.Version, e.ID, e.Position, err)
 			}
@@ -42,8 +42,8 @@ func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], aft
 			}
 			after = e.Position
 		}
-		if len(events) < page {
-			background.Sleep(ctx, lookAgain)
+		if len(events) < pageSize {
+			background.Sleep(ctx, followInterval)
 		}
 	}
 	return nil

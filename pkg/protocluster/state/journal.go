@@ -26,8 +26,8 @@ type Journal[T, E any] struct {
 // KeepJournal is Keep for kinds that keep events: handlers call Raise, and only read what
 // Of returns. All events stay in the store, where Follow finds them.
 func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
-	state, err := j.State.form()
-	events, eventErr := j.Event.form()
+	state, err := j.State.codec()
+	events, eventErr := j.Event.codec()
 	err = errors.Join(err, eventErr)
 	switch {
 	case j.Apply == nil:
@@ -38,13 +38,13 @@ func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
 		err = errors.Join(err, errors.New("a Journal cannot be Manual: its events are saved before the reply leaves"))
 	}
 	apply := func(t, event any) { j.Apply(t.(*T), event.(*E)) }
-	kept := &journal{form: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
-	return keeping(&keeper{store: store, form: state, journal: kept}, err)
+	kept := &journal{codec: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
+	return kindOption(&keeper{store: store, codec: state, journal: kept}, err)
 }
 
 // journal is a Journal without its types.
 type journal struct {
-	form  *form
+	codec *codec
 	apply func(value, event any)
 	every uint64
 }
@@ -55,37 +55,37 @@ type journal struct {
 func Raise[E any](ctx context.Context, event *E) {
 	g := of(ctx)
 	if g == nil {
-		complain(ctx, "keeps no events; give it the option state.KeepJournal")
+		logMisuse(ctx, "keeps no events; give it the option state.KeepJournal")
 		return
 	}
 	g.raise(event, reflect.TypeFor[E]())
 }
 
-func (g *grain) raise(event any, t reflect.Type) {
-	if g.over != nil {
+func (g *activation) raise(event any, t reflect.Type) {
+	if g.failure != nil {
 		return
 	}
-	if g.journal == nil || reflect.TypeOf(g.journal.form.fresh()) != reflect.PointerTo(t) {
-		g.spoil(fmt.Errorf("the kind keeps no events of type %v; say so with state.KeepJournal", t))
+	if g.journal == nil || reflect.TypeOf(g.journal.codec.fresh()) != reflect.PointerTo(t) {
+		g.reject(fmt.Errorf("the kind keeps no events of type %v; say so with state.KeepJournal", t))
 		return
 	}
-	value, err := g.journal.form.event(event)
+	value, err := g.journal.codec.event(event)
 	if err != nil {
-		g.spoil(err)
+		g.reject(err)
 		return
 	}
 	g.events = append(g.events, value)
 	g.journal.apply(g.value, event)
 }
 
-// page is how many events are read at a time.
-const page = 1000
+// pageSize is how many events are read at a time.
+const pageSize = 1000
 
 // since returns the events that a stored state does not know.
 func (j *journal) since(ctx context.Context, store Store, id cluster.Identity, r Record) ([]Event, error) {
 	var all []Event
 	for last := r.Taken; last < r.Version; {
-		events, err := store.Journal(ctx, id, last, page)
+		events, err := store.Journal(ctx, id, last, pageSize)
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +94,7 @@ func (j *journal) since(ctx context.Context, store Store, id cluster.Identity, r
 				all = append(all, e)
 			}
 		}
-		if len(events) < page {
+		if len(events) < pageSize {
 			break
 		}
 	}
@@ -106,7 +106,7 @@ func (j *journal) replay(value any, e Event) error {
 	if e.JSON == nil {
 		return errors.New("it is empty")
 	}
-	event, err := j.form.read(e.Value)
+	event, err := j.codec.read(e.Value)
 	if err == nil {
 		j.apply(value, event)
 	}

@@ -19,13 +19,13 @@ import (
 //
 // The store is the caller's, who closes it after the nodes have left.
 func Keep[T any](store Store, t Type[T]) cluster.KindOption {
-	f, err := t.form()
-	return keeping(&keeper{store: store, form: f, manual: t.Manual}, err)
+	f, err := t.codec()
+	return kindOption(&keeper{store: store, codec: f, manual: t.Manual}, err)
 }
 
-// keeping gives a kind what keeps its state, or a fault that Join reports.
-func keeping(k *keeper, fault error) cluster.KindOption {
-	if fault == nil && nothing(k.store) {
+// kindOption gives a kind what keeps its state, or a fault that Join reports.
+func kindOption(k *keeper, fault error) cluster.KindOption {
+	if fault == nil && isNil(k.store) {
 		fault = errors.New("there is no store; open one, such as sqlite.Open(ctx, \"shop.db\")")
 	}
 	return func(kind *cluster.Kind) {
@@ -36,13 +36,13 @@ func keeping(k *keeper, fault error) cluster.KindOption {
 		case kind.Props == nil:
 			return // Join says so
 		}
-		own := &keeper{store: k.store, form: k.form, manual: k.manual, journal: k.journal, grains: make(map[place]*grain)}
+		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, grains: make(map[place]*activation)}
 		kind.Props = kind.Props.With(actor.WithValue(keeperKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
 	}
 }
 
-func nothing(store Store) bool {
+func isNil(store Store) bool {
 	v := reflect.ValueOf(store)
 	return !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil()
 }
@@ -50,13 +50,13 @@ func nothing(store Store) bool {
 // keeper keeps the state of one kind's activations in this process.
 type keeper struct {
 	store   Store
-	form    *form
+	codec   *codec
 	manual  bool
 	journal *journal // nil: it keeps no events
-	warned  rarely
+	warned  rateLimiter
 
 	mu     sync.RWMutex
-	grains map[place]*grain
+	grains map[place]*activation
 }
 
 type keeperKey struct{}
@@ -67,19 +67,19 @@ type place struct {
 	id   cluster.Identity
 }
 
-func (k *keeper) at(p place) *grain {
+func (k *keeper) at(p place) *activation {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return k.grains[p]
 }
 
-func (k *keeper) enter(g *grain) {
+func (k *keeper) enter(g *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.grains[g.place] = g
 }
 
-func (k *keeper) leave(g *grain) {
+func (k *keeper) leave(g *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.grains[g.place] == g {
@@ -89,7 +89,7 @@ func (k *keeper) leave(g *grain) {
 
 // receive is the middleware of an actor, called anew for each of its instances.
 func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
-	g := &grain{keeper: k}
+	g := &activation{keeper: k}
 	return func(ctx actor.Context) { g.receive(ctx, next) }
 }
 
@@ -99,9 +99,9 @@ func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Conti
 	if g == nil {
 		return then
 	}
-	goal := g.pursue()
+	request := g.currentRequest()
 	return func(value any, err error) {
-		g.goal = goal
+		g.request = request
 		g.handle(ctx, func(actor.Context) { then(value, err) })
 	}
 }
@@ -109,10 +109,10 @@ func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Conti
 // send holds replies back until the state that they tell of is saved.
 func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		asker := from.Sender()
-		if g := of(from); g != nil && asker != nil && (asker.Equal(to) || asker.Equal(e.Sender)) {
+		caller := from.Sender()
+		if g := of(from); g != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
 			_, fails := e.Message.(error)
-			g.reply(from, answer{asker, !fails && asker.Equal(to), func() { next(from, to, e) }})
+			g.reply(from, heldReply{caller, !fails && caller.Equal(to), func() { next(from, to, e) }})
 			return
 		}
 		next(from, to, e)

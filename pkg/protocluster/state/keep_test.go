@@ -79,7 +79,7 @@ func stored(t *testing.T, s state.Store, id cluster.Identity) state.Record {
 }
 
 // What was acknowledged is there after the crash of its member, in both consistencies.
-func TestKeep_OutlivesTheMember(t *testing.T) {
+func TestKeep_SurvivesMemberCrash(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 		t.Run(name, func(t *testing.T) {
 			store := memory.New()
@@ -97,7 +97,7 @@ func TestKeep_OutlivesTheMember(t *testing.T) {
 	}
 }
 
-func TestKeep_RepliesWhenItIsSaved(t *testing.T) {
+func TestKeep_RepliesAfterSave(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
@@ -148,7 +148,7 @@ func TestKeep_FiltersSeeTheReply(t *testing.T) {
 	}))
 }
 
-func TestKeep_DoesOnceWhatTheStoreDidNotAnswer(t *testing.T) {
+func TestKeep_RetriedSaveAppliesOnce(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
@@ -158,7 +158,7 @@ func TestKeep_DoesOnceWhatTheStoreDidNotAnswer(t *testing.T) {
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-func TestKeep_StoreThatIsDown(t *testing.T) {
+func TestKeep_StoreDown(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0)
@@ -212,7 +212,7 @@ func TestKeep_StaleActivation(t *testing.T) {
 
 // A strict activation that has begun keeps the one before from writing, though it has not
 // written itself.
-func TestKeep_TokenOfAnActivationThatIsOver(t *testing.T) {
+func TestKeep_LoadFencesEarlierActivation(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		_, err := c.Node(0).Request(t.Context(), ada, "balance")
@@ -223,7 +223,7 @@ func TestKeep_TokenOfAnActivationThatIsOver(t *testing.T) {
 	}, types(), testkit.WithLookup(partition.New()), testkit.WithKinds(account(store)))
 }
 
-func TestKeep_PanicLeavesWhatIsStored(t *testing.T) {
+func TestKeep_PanicDiscardsChanges(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
@@ -249,7 +249,7 @@ func TestKeep_PanicsAtTheRestartLimit(t *testing.T) {
 }
 
 // Nor when it is told to stop while it waits for its children, to begin anew after a panic.
-func TestKeep_StoppedWhileItRestarts(t *testing.T) {
+func TestKeep_StoppedWhileRestarting(t *testing.T) {
 	store := memory.New()
 	child := actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Stopping); ok {
@@ -281,7 +281,7 @@ func TestKeep_StoppedWhileItRestarts(t *testing.T) {
 }
 
 // Nor is it saved by a reply to somebody who has waited, and is told of the restart.
-func TestKeep_RepliesWhenItRestarts(t *testing.T) {
+func TestKeep_ReplyDuringRestart(t *testing.T) {
 	store := memory.New()
 	var waiting actor.Context
 	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -302,7 +302,7 @@ func TestKeep_RepliesWhenItRestarts(t *testing.T) {
 	}, types(), testkit.WithKinds(kind))
 }
 
-func TestKeep_EmptyAgainIsDeleted(t *testing.T) {
+func TestKeep_ZeroValueIsDeleted(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
@@ -340,7 +340,7 @@ func TestKeep_Manual(t *testing.T) {
 }
 
 // Those who wait for a store hold up nobody else, however many they are.
-func TestKeep_SlowStoreHoldsUpNobodyElse(t *testing.T) {
+func TestKeep_SlowStoreDoesNotBlockOtherActors(t *testing.T) {
 	store := memory.New()
 	echo := cluster.NewKind("echo", actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(string); ok {
@@ -419,7 +419,7 @@ func TestKeep_LiftsOldVersions(t *testing.T) {
 }
 
 // What cannot be kept is told before anything runs.
-func TestKeep_Faults(t *testing.T) {
+func TestKeep_InvalidConfig(t *testing.T) {
 	props := actor.PropsFromFunc(func(actor.Context) {})
 	var none *memory.Store
 	for want, option := range map[string]cluster.KindOption{
@@ -440,7 +440,7 @@ func warnings(log *bytes.Buffer) testkit.ClusterOption {
 }
 
 // Whoever runs a member learns from its log that a store fails, once for all who wait.
-func TestKeep_AStoreThatFailsIsLogged(t *testing.T) {
+func TestKeep_LogsStoreFailure(t *testing.T) {
 	store := memory.New()
 	var log bytes.Buffer
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {

@@ -18,7 +18,7 @@ import (
 )
 
 // What goes on after a Future changes the state, too.
-func TestKeep_RepliesLater(t *testing.T) {
+func TestKeep_SavesContinuation(t *testing.T) {
 	store := memory.New()
 	later := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*Deposit); ok {
@@ -40,13 +40,13 @@ func TestKeep_RepliesLater(t *testing.T) {
 }
 
 // What goes on after a Future is saved though nobody waits for a reply, and what it plans comes.
-func TestKeep_GoesOnWithoutReply(t *testing.T) {
+func TestKeep_SavesContinuationWithoutCaller(t *testing.T) {
 	store := memory.New()
 	later := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *Deposit:
-			asked := func(context.Context) (int64, error) { return m.Cents, nil }
-			actor.Reenter(ctx, asked, func(cents int64, _ error) {
+			runOnce := func(context.Context) (int64, error) { return m.Cents, nil }
+			actor.Reenter(ctx, runOnce, func(cents int64, _ error) {
 				state.Of[Account](ctx).Cents += cents
 				state.Remind(ctx, state.Reminder{Name: "it"})
 			})
@@ -118,7 +118,7 @@ func TestKeep_FailsAfterTheReply(t *testing.T) {
 	}, types(), testkit.WithKinds(accepts), warnings(log))
 }
 
-func TestKeep_ManualRepliesLater(t *testing.T) {
+func TestKeep_ManualDoesNotSaveContinuation(t *testing.T) {
 	store := memory.New()
 	manual := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*Deposit); ok {

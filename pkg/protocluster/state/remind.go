@@ -51,14 +51,14 @@ type Reminder struct {
 func Remind(ctx context.Context, r Reminder) {
 	g := of(ctx)
 	if g == nil {
-		complain(ctx, "keeps no reminders; give it the option state.Keep")
+		logMisuse(ctx, "keeps no reminders; give it the option state.Keep")
 		return
 	}
 	if err := r.validate(); err != nil {
-		g.spoil(err)
+		g.reject(err)
 		return
 	}
-	if !slices.ContainsFunc(g.node.View().Members, func(m cluster.Member) bool { return m.Hosts(clockKind) }) {
+	if !slices.ContainsFunc(g.node.View().Members, func(m cluster.Member) bool { return m.Hosts(schedulerKind) }) {
 		g.warnOnce("state: no member looks after reminders, so none comes; add the kind that state.Reminders returns to the members")
 	}
 	at := r.At
@@ -75,7 +75,7 @@ func Remind(ctx context.Context, r Reminder) {
 func Forget(ctx context.Context, name string) {
 	g := of(ctx)
 	if g == nil {
-		complain(ctx, "keeps no reminders; give it the option state.Keep")
+		logMisuse(ctx, "keeps no reminders; give it the option state.Keep")
 		return
 	}
 	g.plan(Appointment{ID: g.id, Name: name})
@@ -83,8 +83,8 @@ func Forget(ctx context.Context, name string) {
 
 func (r Reminder) validate() error {
 	switch year := r.At.Year(); {
-	case len(r.Name) > longest || !utf8.ValidString(r.Name) || strings.ContainsRune(r.Name, 0):
-		return fmt.Errorf("a reminder is called %.50q; use valid UTF-8 without zeros, and at most %d bytes", r.Name, longest)
+	case len(r.Name) > maxNameBytes || !utf8.ValidString(r.Name) || strings.ContainsRune(r.Name, 0):
+		return fmt.Errorf("a reminder is called %.50q; use valid UTF-8 without zeros, and at most %d bytes", r.Name, maxNameBytes)
 	case r.Every < 0 || 0 < r.Every && r.Every < time.Second:
 		return fmt.Errorf("reminder %q is to come every %v; a second is the least, and a timer does the rest", r.Name, r.Every)
 	case !r.At.IsZero() && (year < 1970 || year > 9999):
@@ -94,8 +94,8 @@ func (r Reminder) validate() error {
 }
 
 // plan notes what is to be saved of a reminder; the last one of a name counts.
-func (g *grain) plan(a Appointment) {
-	g.plans = append(slices.DeleteFunc(g.plans, func(b Appointment) bool { return a.Name == b.Name }), a)
+func (g *activation) plan(a Appointment) {
+	g.reminders = append(slices.DeleteFunc(g.reminders, func(b Appointment) bool { return a.Name == b.Name }), a)
 }
 
 // slots is into how many parts the reminders are divided. It is stored with each, and
@@ -120,23 +120,23 @@ type planned struct {
 
 // remember notes what was saved: whoever looks after reminders may not know of it yet, and
 // send the one before.
-func (g *grain) remember(plans []Appointment) {
-	if len(plans) == 0 {
+func (g *activation) remember(reminders []Appointment) {
+	if len(reminders) == 0 {
 		return
 	}
 	now := time.Now()
-	maps.DeleteFunc(g.planned, func(_ string, p planned) bool { return now.Sub(p.at) > ahead+reminding })
+	maps.DeleteFunc(g.planned, func(_ string, p planned) bool { return now.Sub(p.at) > lookahead+deliveryTimeout })
 	if g.planned == nil {
 		g.planned = make(map[string]planned)
 	}
-	for _, a := range plans {
+	for _, a := range reminders {
 		g.planned[a.Name] = planned{a.Serial, now}
 	}
 }
 
 // outdated reports whether a reminder was replaced or taken back, as far as this activation
 // knows.
-func (g *grain) outdated(m *statepb.Reminder) bool {
+func (g *activation) outdated(m *statepb.Reminder) bool {
 	p, ok := g.planned[m.GetName()]
 	return ok && !strings.HasPrefix(m.GetId(), fmt.Sprintf("%x-", p.serial))
 }
@@ -149,9 +149,9 @@ type arrival struct {
 
 // arrived notes one that has come: whoever looks after reminders may have given up before
 // that, and send it again.
-func (g *grain) arrived(m *statepb.Reminder) {
+func (g *activation) arrived(m *statepb.Reminder) {
 	now := time.Now()
-	maps.DeleteFunc(g.came, func(_ string, a arrival) bool { return now.Sub(a.at) > 2*lastRetry })
+	maps.DeleteFunc(g.came, func(_ string, a arrival) bool { return now.Sub(a.at) > 2*maxRetryDelay })
 	if g.came == nil {
 		g.came = make(map[string]arrival)
 	}
@@ -160,11 +160,11 @@ func (g *grain) arrived(m *statepb.Reminder) {
 
 // answered reports whether the message at hand, which asker has sent, has a reply, and
 // whether that says that all went well.
-func (g *grain) answered(asker *actor.PID) (yes, well bool) {
+func (g *activation) answered(caller *actor.PID) (yes, well bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, a := range g.held { // some may go to others, who have waited for this
-		if a.asker.Equal(asker) {
+		if a.caller.Equal(caller) {
 			return true, a.well
 		}
 	}
@@ -172,7 +172,7 @@ func (g *grain) answered(asker *actor.PID) (yes, well bool) {
 }
 
 // remind hands a reminder to the actor, and says that it has come.
-func (g *grain) remind(ctx actor.Context, m *statepb.Reminder, next actor.ReceiveFunc) {
+func (g *activation) remind(ctx actor.Context, m *statepb.Reminder, next actor.ReceiveFunc) {
 	if g.outdated(m) {
 		ctx.Respond(errOutdated) // not that it has come: another activation may have made it since
 		return
@@ -192,7 +192,7 @@ func (g *grain) remind(ctx actor.Context, m *statepb.Reminder, next actor.Receiv
 		}
 		came = well || !answered
 	})
-	if came && g.over == nil {
+	if came && g.failure == nil {
 		g.arrived(m)
 	}
 }

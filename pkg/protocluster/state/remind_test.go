@@ -26,8 +26,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// diary notes which reminders have come, and when, in seconds since it began.
-type diary struct {
+// reminderLog notes which reminders have come, and when, in seconds since it began.
+type reminderLog struct {
 	mu    sync.Mutex
 	begin time.Time
 	lines []string
@@ -36,7 +36,7 @@ type diary struct {
 	fail  int                      // so many more fail
 }
 
-func (d *diary) note(id cluster.Identity, r *state.Reminder) error {
+func (d *reminderLog) note(id cluster.Identity, r *state.Reminder) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ids[r.ID]++
@@ -52,13 +52,13 @@ func (d *diary) note(id cluster.Identity, r *state.Reminder) error {
 }
 
 // delays are how late reminders came, in order.
-func (d *diary) delays() []time.Duration {
+func (d *reminderLog) delays() []time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Sorted(maps.Values(d.late))
 }
 
-func (d *diary) take() []string {
+func (d *reminderLog) take() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	lines := d.lines
@@ -72,7 +72,7 @@ type plan struct {
 	After time.Duration
 }
 
-func planner(store state.Store, d *diary) cluster.Kind {
+func planner(store state.Store, d *reminderLog) cluster.Kind {
 	return cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		id, _ := cluster.IdentityOf(ctx)
 		switch m := ctx.Message().(type) {
@@ -94,9 +94,9 @@ func planner(store state.Store, d *diary) cluster.Kind {
 	}), state.Keep(store, state.Type[Account]{}), cluster.WithIdleTimeout(10*time.Second))
 }
 
-func reminding(t *testing.T, members int, f func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *diary, ask func(name string, what any)), opts ...testkit.ClusterOption) {
+func runReminderTest(t *testing.T, members int, f func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(name string, what any)), opts ...testkit.ClusterOption) {
 	t.Helper()
-	store, d := memory.New(), &diary{ids: map[string]int{}, late: map[string]time.Duration{}}
+	store, d := memory.New(), &reminderLog{ids: map[string]int{}, late: map[string]time.Duration{}}
 	plans := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 		e := *c
 		e.Remote = c.Remote.With(remote.WithTypes(&plan{}))
@@ -113,7 +113,7 @@ func reminding(t *testing.T, members int, f func(t *testing.T, c *testkit.Cluste
 }
 
 func TestRemind(t *testing.T) {
-	reminding(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "once"}, time.Minute}) // it is not active any more by then
 		ask("bob", &plan{state.Reminder{Name: "often", Every: 2 * time.Minute}, 2 * time.Minute})
 		testkit.Advance(time.Minute - time.Second)
@@ -130,8 +130,8 @@ func TestRemind(t *testing.T) {
 }
 
 // The whole cluster is off for a while. What was missed comes once, or each time.
-func TestRemind_ClusterThatWasOff(t *testing.T) {
-	reminding(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+func TestRemind_AfterClusterOutage(t *testing.T) {
+	runReminderTest(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "one for all", Every: time.Hour}, time.Hour})
 		ask("bob", &plan{state.Reminder{Name: "each", Every: time.Hour, EachMissed: true}, time.Hour})
 		c.Kill(0)
@@ -148,7 +148,7 @@ func TestRemind_ClusterThatWasOff(t *testing.T) {
 
 // What was missed of a short reminder during a long outage has come soon after it.
 func TestRemind_ManyMissed(t *testing.T) {
-	reminding(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+	runReminderTest(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "minute", Every: time.Minute, EachMissed: true}, time.Minute})
 		ask("bob", &plan{state.Reminder{Name: "second", Every: time.Second, EachMissed: true}, time.Minute})
 		c.Kill(0)
@@ -166,8 +166,8 @@ func TestRemind_ManyMissed(t *testing.T) {
 }
 
 // One that fails comes again with the same ID, and nobody else waits for that.
-func TestRemind_FailuresComeAgain(t *testing.T) {
-	reminding(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *diary, ask func(string, any)) {
+func TestRemind_RetriesFailures(t *testing.T) {
+	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
 		d.fail = 3
 		ask("ada", &plan{Reminder: state.Reminder{Name: "now"}})
 		testkit.Advance(20 * time.Second)
@@ -234,8 +234,8 @@ func TestRemind_RepliesToOthers(t *testing.T) {
 	}, types(), testkit.WithKinds(auction, state.Reminders(store)))
 }
 
-func TestRemind_Faults(t *testing.T) {
-	reminding(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *diary, _ func(string, any)) {
+func TestRemind_InvalidInput(t *testing.T) {
+	runReminderTest(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *reminderLog, _ func(string, any)) {
 		for want, r := range map[string]state.Reminder{
 			"a second is the least": {Name: "often", Every: time.Millisecond},
 			"from 1970 to 9999":     {Name: "late", At: time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)},
@@ -252,9 +252,9 @@ func TestRemind_Faults(t *testing.T) {
 }
 
 // What was replaced or taken back a moment before its time does not come, and is no fault.
-func TestRemind_SecondThoughts(t *testing.T) {
+func TestRemind_LastMomentChange(t *testing.T) {
 	var log bytes.Buffer
-	reminding(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "it"}, 10 * time.Second})
 		ask("bob", &plan{state.Reminder{Name: "it"}, 10 * time.Second})
 		testkit.Advance(9900 * time.Millisecond)
@@ -268,7 +268,7 @@ func TestRemind_SecondThoughts(t *testing.T) {
 }
 
 // Whoever forgets the kind that looks after reminders learns it from the log.
-func TestRemind_NobodyLooksAfterThem(t *testing.T) {
+func TestRemind_WarnsWithoutScheduler(t *testing.T) {
 	var log bytes.Buffer
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for range 3 {
@@ -276,7 +276,7 @@ func TestRemind_NobodyLooksAfterThem(t *testing.T) {
 			require.NoError(t, err)
 		}
 		assert.Equal(t, 1, strings.Count(log.String(), "no member looks after reminders"), "%s", &log)
-	}, warnings(&log), testkit.WithKinds(planner(memory.New(), new(diary))))
+	}, warnings(&log), testkit.WithKinds(planner(memory.New(), new(reminderLog))))
 }
 
 // All parts of the reminders wait for the same store: the log hears of it once in ten seconds.
@@ -294,7 +294,7 @@ func TestRemind_StoreIsDown(t *testing.T) {
 
 // Members leave one after another. Each reminder comes in time, and once.
 func TestRemind_RollingRestart(t *testing.T) {
-	reminding(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+	runReminderTest(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		const many = 1000
 		begin := time.Now().Add(time.Minute)
 		for i := range many {
@@ -320,7 +320,7 @@ func TestRemind_RollingRestart(t *testing.T) {
 // Who looks after reminders moves to another member while it waits for the store.
 func TestRemind_NewMemberAndSlowStore(t *testing.T) {
 	var log bytes.Buffer
-	reminding(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *diary, ask func(string, any)) {
+	runReminderTest(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "it"}, 20 * time.Second})
 		store.Slow(900 * time.Millisecond)
 		testkit.Advance(5 * time.Second)
@@ -333,8 +333,8 @@ func TestRemind_NewMemberAndSlowStore(t *testing.T) {
 
 const slot = 7
 
-// appoint stores a reminder for each of many identities, all in one part.
-func appoint(t *testing.T, store *memory.Store, kind string, many int, at time.Time) {
+// storeReminders stores a reminder for each of many identities, all in one part.
+func storeReminders(t *testing.T, store *memory.Store, kind string, many int, at time.Time) {
 	t.Helper()
 	for range many {
 		serial := rand.Uint64()
@@ -345,10 +345,10 @@ func appoint(t *testing.T, store *memory.Store, kind string, many int, at time.T
 }
 
 // Many more are due at one instant than can be on their way, or are read, at a time.
-func TestRemind_AllAtOnce(t *testing.T) {
-	reminding(t, 2, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *diary, _ func(string, any)) {
+func TestRemind_Burst(t *testing.T) {
+	runReminderTest(t, 2, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, _ func(string, any)) {
 		const many = 5000
-		appoint(t, store, "account", many, time.Now().Add(10*time.Second))
+		storeReminders(t, store, "account", many, time.Now().Add(10*time.Second))
 		testkit.Advance(15 * time.Second)
 		delays := d.delays()
 		require.Len(t, delays, many)
@@ -362,8 +362,8 @@ func TestRemind_AllAtOnce(t *testing.T) {
 
 // Virtual actors whose handlers do not return hold up no others, though many reminders for
 // them are due first. But they do not take all memory either.
-func TestRemind_OthersDoNotWaitForThoseThatHang(t *testing.T) {
-	store, d := memory.New(), &diary{ids: map[string]int{}, late: map[string]time.Duration{}}
+func TestRemind_HungHandlersDoNotDelayOthers(t *testing.T) {
+	store, d := memory.New(), &reminderLog{ids: map[string]int{}, late: map[string]time.Duration{}}
 	var over chan struct{} // of the bubble
 	var hanging atomic.Int32
 	stuck := cluster.NewKind("stuck", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -376,15 +376,15 @@ func TestRemind_OthersDoNotWaitForThoseThatHang(t *testing.T) {
 		over = make(chan struct{})
 		defer close(over)
 		at := time.Now().Add(10 * time.Second)
-		appoint(t, store, "stuck", 200, at)
-		appoint(t, store, "account", 200, at.Add(time.Millisecond))
+		storeReminders(t, store, "stuck", 200, at)
+		storeReminders(t, store, "account", 200, at.Add(time.Millisecond))
 		testkit.Advance(time.Until(at.Add(2 * time.Minute)))
 		delays := d.delays()
 		require.Len(t, delays, 200)
 		assert.Less(t, delays[199], time.Second)
 		hanging.Store(0)
 		at = time.Now().Add(10 * time.Second)
-		appoint(t, store, "stuck", 2000, at)
+		storeReminders(t, store, "stuck", 2000, at)
 		testkit.Advance(time.Until(at.Add(5 * time.Second)))
 		assert.LessOrEqual(t, hanging.Load(), int32(500))
 	}, testkit.WithKinds(planner(store, d), stuck, state.Reminders(store)))
@@ -392,10 +392,10 @@ func TestRemind_OthersDoNotWaitForThoseThatHang(t *testing.T) {
 
 // A member dies in the middle, which looks after some and hosts others. None is lost, and
 // those that were due until the others go on come late by that.
-func TestRemind_AMemberDies(t *testing.T) {
+func TestRemind_MemberCrash(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 		t.Run(name, func(t *testing.T) {
-			reminding(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *diary, ask func(string, any)) {
+			runReminderTest(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 				const many = 3000
 				begin := time.Now().Add(time.Minute)
 				for i := range many {
@@ -417,8 +417,8 @@ func TestRemind_AMemberDies(t *testing.T) {
 
 // While the members do not agree on the view, a reminder may come to an activation that has
 // planned one of that name itself, and does not know that another has replaced it since.
-func TestRemind_AnotherActivationHasReplacedIt(t *testing.T) {
-	reminding(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *diary, ask func(string, any)) {
+func TestRemind_ReplacedByAnotherActivation(t *testing.T) {
+	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "it"}, time.Hour})
 		before, at := stored(t, store, ada), time.Now().Add(5*time.Second)
 		require.NoError(t, store.Save(t.Context(), &state.Change{
@@ -431,7 +431,7 @@ func TestRemind_AnotherActivationHasReplacedIt(t *testing.T) {
 }
 
 // A lease may end just before who looks after reminders starts: then it never does.
-func TestReminders_EndBeforeTheStart(t *testing.T) {
+func TestReminders_KilledBeforeStart(t *testing.T) {
 	var log bytes.Buffer
 	system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	pid := system.Spawn(state.Reminders(memory.New()).Props.With(actor.WithLifecycle(func(ctx actor.Context, next actor.ReceiveFunc) {

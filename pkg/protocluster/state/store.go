@@ -26,17 +26,17 @@ type Store interface {
 	Save(ctx context.Context, c *Change) error
 	// Journal returns the events of id after that version of it, in order, the first
 	// most of them at most.
-	Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]Event, error)
+	Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]Event, error)
 	// Feed returns the events of all identities of a kind after that position, in the
 	// order of their positions, the first most of them at most. No event appears later
 	// at a position before one that was returned.
-	Feed(ctx context.Context, kind string, after uint64, most int) ([]Event, error)
+	Feed(ctx context.Context, kind string, after uint64, limit int) ([]Event, error)
 	// Due returns the appointments of a slot whose Wake is not after the given time, the
 	// earliest first, and most of them at most.
-	Due(ctx context.Context, slot int, until time.Time, most int) ([]Appointment, error)
+	Due(ctx context.Context, slot int, until time.Time, limit int) ([]Appointment, error)
 	// Settle replaces appointments by later ones, or removes those whose At is zero. One
 	// that was made anew meanwhile, with another Serial, stays as it is.
-	Settle(ctx context.Context, those []Appointment) error
+	Settle(ctx context.Context, reminders []Appointment) error
 }
 
 var (

@@ -36,55 +36,55 @@ func price(store state.Store, t state.Type[Price]) cluster.Kind {
 	}), state.Keep(store, t))
 }
 
-// asked starts a program of its own on the store, and returns what it answers.
-func asked(t *testing.T, store state.Store, form state.Type[Price], message any) (int64, error) {
+// runOnce starts a program of its own on the store, and returns what it answers.
+func runOnce(t *testing.T, store state.Store, stateType state.Type[Price], message any) (int64, error) {
 	t.Helper()
 	var amount int64
 	var err error
 	t.Run("", func(t *testing.T) {
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 			amount, err = cluster.Request[int64](t.Context(), c.Node(0).Cluster, ada, message)
-		}, testkit.WithKinds(price(store, form)))
+		}, testkit.WithKinds(price(store, stateType)))
 	})
 	return amount, err
 }
 
 // A change is saved although what was stored before looks the same in another version.
-func TestKeep_SameTextOfAnotherVersion(t *testing.T) {
+func TestKeep_SameJSONInAnotherVersion(t *testing.T) {
 	store := memory.New()
-	_, err := asked(t, store, state.Type[Price]{}, int64(5))
+	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
 	require.NoError(t, err)
 	now := state.Type[Price]{Version: 2, Lift: euros}
-	_, err = asked(t, store, now, int64(5))
+	_, err = runOnce(t, store, now, int64(5))
 	require.NoError(t, err)
-	amount, err := asked(t, store, now, "how much?")
+	amount, err := runOnce(t, store, now, "how much?")
 	require.NoError(t, err)
 	assert.EqualValues(t, 5, amount)
 }
 
 // Who only looks leaves the old form for those who know no other.
-func TestKeep_ReadingLeavesTheOldVersion(t *testing.T) {
+func TestKeep_ReadDoesNotUpgrade(t *testing.T) {
 	store := memory.New()
-	_, err := asked(t, store, state.Type[Price]{}, int64(5))
+	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
 	require.NoError(t, err)
-	amount, err := asked(t, store, state.Type[Price]{Version: 2, Lift: euros}, "how much?")
+	amount, err := runOnce(t, store, state.Type[Price]{Version: 2, Lift: euros}, "how much?")
 	require.NoError(t, err)
 	assert.EqualValues(t, 500, amount)
-	amount, err = asked(t, store, state.Type[Price]{}, "how much?")
+	amount, err = runOnce(t, store, state.Type[Price]{}, "how much?")
 	require.NoError(t, err)
 	assert.EqualValues(t, 5, amount)
 }
 
 // So it is with a field that is new in the same version, and with what somebody wrote by hand.
-func TestKeep_ReadingLeavesTheText(t *testing.T) {
+func TestKeep_ReadDoesNotRewrite(t *testing.T) {
 	for _, text := range []string{`{}`, `{ "Amount": 5 }`} {
 		store := memory.New()
 		before := state.Value{Type: 1, JSON: []byte(text)}
 		require.NoError(t, store.Save(t.Context(), &state.Change{ID: ada, Writer: 1, Version: 1, State: before}))
-		_, err := asked(t, store, state.Type[Price]{}, "how much?")
+		_, err := runOnce(t, store, state.Type[Price]{}, "how much?")
 		require.NoError(t, err)
 		assert.Equal(t, before, stored(t, store, ada).State)
-		_, err = asked(t, store, state.Type[Price]{}, int64(7))
+		_, err = runOnce(t, store, state.Type[Price]{}, int64(7))
 		require.NoError(t, err)
 		assert.Equal(t, `{"Amount":7}`, string(stored(t, store, ada).State.JSON))
 	}
@@ -113,7 +113,7 @@ func TestKeep_Lower(t *testing.T) {
 		{old, "how much?", 9, 1},
 		{both, int64(0), 0, 0}, // what is empty is deleted
 	} {
-		amount, err := asked(t, store, step.of, step.message)
+		amount, err := runOnce(t, store, step.of, step.message)
 		require.NoError(t, err, "%v", step)
 		assert.Equal(t, step.want, amount, "%v", step)
 		assert.Equal(t, step.version, stored(t, store, ada).State.Type, "%v", step)
@@ -121,18 +121,18 @@ func TestKeep_Lower(t *testing.T) {
 }
 
 // A Lower that leaves nothing to be stored is told so, and what was stored stays.
-func TestKeep_LowerOfNothing(t *testing.T) {
+func TestKeep_LowerReturnsNothing(t *testing.T) {
 	store := memory.New()
-	_, err := asked(t, store, state.Type[Price]{}, int64(5))
+	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
 	require.NoError(t, err)
 	for want, lower := range map[string]func(p *Price) any{
 		"no exported field": func(p *Price) any { return &struct{ amount int64 }{p.Amount / 100} },
 		"nothing":           func(*Price) any { return nil },
 		"nothing, typed":    func(*Price) any { return (*Price)(nil) },
 	} {
-		_, err = asked(t, store, state.Type[Price]{Version: 2, Lift: euros, Lower: lower}, int64(700))
+		_, err = runOnce(t, store, state.Type[Price]{Version: 2, Lift: euros, Lower: lower}, int64(700))
 		require.ErrorContains(t, err, "what Lower makes of state_test.Price", want)
-		amount, err := asked(t, store, state.Type[Price]{}, "how much?")
+		amount, err := runOnce(t, store, state.Type[Price]{}, "how much?")
 		require.NoError(t, err)
 		assert.EqualValues(t, 5, amount, want)
 	}

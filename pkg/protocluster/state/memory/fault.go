@@ -53,8 +53,8 @@ func (s *Store) LoseAnswers(n int) {
 
 var errLost = errors.New("the store did not answer")
 
-// strike makes a call, holding mu, unless a fault is in the way.
-func (f *fault) strike(ctx context.Context, changes bool, call func() error, mu *sync.Mutex) error {
+// do makes a call, holding mu, unless a fault is in the way.
+func (f *fault) do(ctx context.Context, changes bool, call func() error, mu *sync.Mutex) error {
 	f.mu.Lock()
 	delay := f.delay
 	f.mu.Unlock()

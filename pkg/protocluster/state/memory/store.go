@@ -21,8 +21,8 @@ type Store struct {
 	mu           sync.Mutex
 	entries      map[cluster.Identity]*entry
 	events       []state.Event // an event's position is its place, from 1 on
-	appointments map[appointment]state.Appointment
-	slots        map[int]map[appointment]bool // the same, by slot
+	appointments map[reminderKey]state.Appointment
+	slots        map[int]map[reminderKey]bool // the same, by slot
 }
 
 var _ state.Store = (*Store)(nil)
@@ -34,20 +34,20 @@ type entry struct {
 	writer uint64
 }
 
-type appointment struct {
+type reminderKey struct {
 	id   cluster.Identity
 	name string
 }
 
 // New returns a store that holds nothing and has no faults.
 func New() *Store {
-	return &Store{entries: make(map[cluster.Identity]*entry), appointments: make(map[appointment]state.Appointment),
-		slots: make(map[int]map[appointment]bool)}
+	return &Store{entries: make(map[cluster.Identity]*entry), appointments: make(map[reminderKey]state.Appointment),
+		slots: make(map[int]map[reminderKey]bool)}
 }
 
 // Load implements state.Store.
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (r state.Record, err error) {
-	err = s.fault.strike(ctx, false, func() error {
+	err = s.fault.do(ctx, false, func() error {
 		e := s.entries[id]
 		switch {
 		case e == nil && token == actor.Token{}:
@@ -81,7 +81,7 @@ func (e *entry) claim(token actor.Token) error {
 
 // Save implements state.Store.
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
-	return s.fault.strike(ctx, true, func() error {
+	return s.fault.do(ctx, true, func() error {
 		e := s.entries[c.ID]
 		if e == nil {
 			e = new(entry)
@@ -100,49 +100,49 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 			e.State, e.Taken = state.Value{Type: c.State.Type, JSON: bytes.Clone(c.State.JSON)}, c.Version
 		}
 		s.entries[c.ID] = e
-		s.note(c)
+		s.appendChange(c)
 		return nil
 	}, &s.mu)
 }
 
-// note takes over what else is in a change.
-func (s *Store) note(c *state.Change) {
+// appendChange takes over what else is in a change.
+func (s *Store) appendChange(c *state.Change) {
 	for i, v := range c.Events {
 		s.events = append(s.events, state.Event{ID: c.ID, Version: c.From + uint64(i) + 1, Position: uint64(len(s.events)) + 1,
 			At: time.Now(), Value: state.Value{Type: v.Type, JSON: bytes.Clone(v.JSON)}})
 	}
 	for _, a := range c.Appointments {
-		s.put(appointment{c.ID, a.Name}, a)
+		s.put(reminderKey{c.ID, a.Name}, a)
 	}
 }
 
 // put replaces an appointment, or removes it if a has no time.
-func (s *Store) put(key appointment, a state.Appointment) {
+func (s *Store) put(key reminderKey, a state.Appointment) {
 	delete(s.slots[s.appointments[key].Slot], key)
 	delete(s.appointments, key)
 	if a.At.IsZero() {
 		return
 	}
 	if s.slots[a.Slot] == nil {
-		s.slots[a.Slot] = make(map[appointment]bool)
+		s.slots[a.Slot] = make(map[reminderKey]bool)
 	}
 	s.appointments[key], s.slots[a.Slot][key] = a, true
 }
 
 // Journal implements state.Store.
-func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, most int) ([]state.Event, error) {
-	return s.find(ctx, most, func(e state.Event) bool { return e.ID == id && e.Version > after })
+func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
+	return s.find(ctx, limit, func(e state.Event) bool { return e.ID == id && e.Version > after })
 }
 
 // Feed implements state.Store.
-func (s *Store) Feed(ctx context.Context, kind string, after uint64, most int) ([]state.Event, error) {
-	return s.find(ctx, most, func(e state.Event) bool { return e.ID.Kind == kind && e.Position > after })
+func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
+	return s.find(ctx, limit, func(e state.Event) bool { return e.ID.Kind == kind && e.Position > after })
 }
 
-func (s *Store) find(ctx context.Context, most int, is func(state.Event) bool) (found []state.Event, err error) {
-	err = s.fault.strike(ctx, false, func() error {
+func (s *Store) find(ctx context.Context, limit int, is func(state.Event) bool) (found []state.Event, err error) {
+	err = s.fault.do(ctx, false, func() error {
 		for _, e := range s.events {
-			if len(found) < most && is(e) {
+			if len(found) < limit && is(e) {
 				e.JSON = bytes.Clone(e.JSON)
 				found = append(found, e)
 			}
@@ -153,8 +153,8 @@ func (s *Store) find(ctx context.Context, most int, is func(state.Event) bool) (
 }
 
 // Due implements state.Store.
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) (due []state.Appointment, err error) {
-	err = s.fault.strike(ctx, false, func() error {
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) (due []state.Appointment, err error) {
+	err = s.fault.do(ctx, false, func() error {
 		for key := range s.slots[slot] {
 			if a := s.appointments[key]; !a.Wake.After(until) {
 				due = append(due, a)
@@ -163,17 +163,17 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, most int) (d
 		slices.SortFunc(due, func(a, b state.Appointment) int {
 			return cmp.Or(a.Wake.Compare(b.Wake), cmp.Compare(a.ID.String(), b.ID.String()), cmp.Compare(a.Name, b.Name))
 		})
-		due = due[:min(len(due), most)]
+		due = due[:min(len(due), limit)]
 		return nil
 	}, &s.mu)
 	return due, err
 }
 
 // Settle implements state.Store.
-func (s *Store) Settle(ctx context.Context, those []state.Appointment) error {
-	return s.fault.strike(ctx, true, func() error {
-		for _, a := range those {
-			key := appointment{a.ID, a.Name}
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
+	return s.fault.do(ctx, true, func() error {
+		for _, a := range reminders {
+			key := reminderKey{a.ID, a.Name}
 			if known, ok := s.appointments[key]; ok && known.Serial == a.Serial {
 				s.put(key, a)
 			}

@@ -28,14 +28,14 @@ func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 		{"what is saved is loaded", savedState},
 		{"a change from an old version is refused", oldVersions},
 		{"a change with an old token is refused", oldTokens},
-		{"a copy of a change is not made again", copies},
-		{"of many who change the same, one does", rivals},
-		{"many identities at once", crowds},
-		{"names and texts of all sorts", oddities},
+		{"a copy of a change is not made again", duplicateChanges},
+		{"of many who change the same, one does", concurrentWriters},
+		{"many identities at once", manyIdentities},
+		{"names and texts of all sorts", specialCharacters},
 		{"events of an identity", journals},
 		{"events of a kind appear in order", feeds},
 		{"appointments", appointments},
-		{"a call ends with its context", impatience},
+		{"a call ends with its context", canceledContext},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(&suite{t, open(t)}) })
@@ -61,7 +61,7 @@ func (s *suite) save(c *state.Change) {
 	}
 }
 
-func (s *suite) refuses(c *state.Change) {
+func (s *suite) wantStale(c *state.Change) {
 	s.Helper()
 	err := s.Save(s.Context(), c)
 	if !errors.Is(err, state.ErrStale) || !errors.Is(err, actor.ErrNotDelivered) {
@@ -69,8 +69,8 @@ func (s *suite) refuses(c *state.Change) {
 	}
 }
 
-// has checks what is stored of an identity; "" is nothing.
-func (s *suite) has(name string, version uint64, json string) {
+// wantState checks what is stored of an identity; "" is nothing.
+func (s *suite) wantState(name string, version uint64, json string) {
 	s.Helper()
 	r, err := s.Load(s.Context(), identity(name), actor.Token{})
 	if err != nil || r.Version != version || string(r.State.JSON) != json || (r.State.JSON == nil) != (json == "") {
@@ -79,7 +79,7 @@ func (s *suite) has(name string, version uint64, json string) {
 }
 
 func emptyStore(s *suite) {
-	s.has("ada", 0, "")
+	s.wantState("ada", 0, "")
 	events, err := s.Feed(s.Context(), "account", 0, 10)
 	if len(events) > 0 || err != nil {
 		s.Errorf("Feed = %v, %v, want nothing", events, err)
@@ -92,13 +92,13 @@ func emptyStore(s *suite) {
 
 func savedState(s *suite) {
 	s.save(step("ada", 0, `{"Cents":5}`))
-	s.has("ada", 1, `{"Cents":5}`)
+	s.wantState("ada", 1, `{"Cents":5}`)
 	s.save(step("ada", 1, `{"Cents":6}`))
-	s.has("ada", 2, `{"Cents":6}`)
+	s.wantState("ada", 2, `{"Cents":6}`)
 	keep := step("ada", 2, "")
 	keep.Keep = true
 	s.save(keep)
-	s.has("ada", 3, `{"Cents":6}`)
+	s.wantState("ada", 3, `{"Cents":6}`)
 	r, _ := s.Load(s.Context(), identity("ada"), actor.Token{}) // as above
 	if r.Taken != 2 || r.State.Type != 1 || time.Since(r.Changed).Abs() > time.Hour {
 		s.Errorf("the state is of version %d and type %d, changed at %v, want 2, 1 and now", r.Taken, r.State.Type, r.Changed)
@@ -106,10 +106,10 @@ func savedState(s *suite) {
 	gone := step("ada", 3, "")
 	gone.State = state.Value{}
 	s.save(gone)
-	s.has("ada", 4, "")
-	s.refuses(step("ada", 0, `{}`)) // it was there
+	s.wantState("ada", 4, "")
+	s.wantStale(step("ada", 0, `{}`)) // it was there
 	s.save(step("ada", 4, `{"Cents":7}`))
-	s.has("ada", 5, `{"Cents":7}`)
+	s.wantState("ada", 5, `{"Cents":7}`)
 }
 
 func oldVersions(s *suite) {
@@ -119,10 +119,10 @@ func oldVersions(s *suite) {
 	late.Writer = 2
 	late.Events = []state.Value{{Type: 1, JSON: []byte(`1`)}}
 	late.Appointments = []state.Appointment{{ID: late.ID, Name: "it", Serial: 1, At: time.Now(), Wake: time.Now()}}
-	s.refuses(late)
-	s.refuses(step("ada", 5, `"early"`))
-	s.refuses(step("bob", 5, `"unknown"`))
-	s.has("ada", 2, `2`)
+	s.wantStale(late)
+	s.wantStale(step("ada", 5, `"early"`))
+	s.wantStale(step("bob", 5, `"unknown"`))
+	s.wantState("ada", 2, `2`)
 	if events, err := s.Journal(s.Context(), late.ID, 0, 10); len(events) > 0 || err != nil {
 		s.Errorf("a refused change left the events %v, %v", events, err)
 	}
@@ -144,44 +144,44 @@ func oldTokens(s *suite) {
 	if err := claim(token(3, 1)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
-	s.refuses(with(step("ada", 0, `"late"`), token(2, 9))) // nobody has saved anything yet
+	s.wantStale(with(step("ada", 0, `"late"`), token(2, 9))) // nobody has saved anything yet
 	s.save(with(step("ada", 0, `1`), token(3, 1)))
 	if err := claim(token(3, 2)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
-	s.refuses(with(step("ada", 1, `"late"`), token(3, 1)))
+	s.wantStale(with(step("ada", 1, `"late"`), token(3, 1)))
 	if err := claim(token(3, 1)); !errors.Is(err, state.ErrStale) {
 		s.Errorf("Load with an older token = %v, want an ErrStale", err)
 	}
-	s.has("ada", 1, `1`)
+	s.wantState("ada", 1, `1`)
 	s.save(step("ada", 1, `2`)) // by an eventual kind, which has none
-	s.refuses(with(step("ada", 2, `"late"`), token(3, 1)))
+	s.wantStale(with(step("ada", 2, `"late"`), token(3, 1)))
 	s.save(with(step("ada", 2, `3`), token(3, 9)))
-	s.has("ada", 3, `3`)
+	s.wantState("ada", 3, `3`)
 	if err := claim(token(4, 1)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
 	s.save(with(step("ada", 2, `3`), token(3, 9))) // a late copy takes nothing from who has it now
 	s.save(with(step("ada", 3, `4`), token(4, 1)))
-	s.has("ada", 4, `4`)
+	s.wantState("ada", 4, `4`)
 }
 
-func copies(s *suite) {
+func duplicateChanges(s *suite) {
 	c := step("ada", 0, `1`)
 	c.Events = []state.Value{{Type: 1, JSON: []byte(`1`)}, {Type: 1, JSON: []byte(`2`)}}
 	c.Version = 2
 	s.save(c)
 	s.save(c)
-	s.has("ada", 2, `1`)
+	s.wantState("ada", 2, `1`)
 	if events, err := s.Journal(s.Context(), c.ID, 0, 10); len(events) != 2 || err != nil {
 		s.Errorf("Journal = %d events, %v, want 2", len(events), err)
 	}
 	other := *c
 	other.Writer = 2
-	s.refuses(&other)
+	s.wantStale(&other)
 }
 
-func rivals(s *suite) {
+func concurrentWriters(s *suite) {
 	const many, rounds = 8, 10
 	for round := range uint64(rounds) {
 		var all sync.WaitGroup
@@ -204,11 +204,11 @@ func rivals(s *suite) {
 		if won < 0 || stale != many-1 {
 			s.Fatalf("round %d: %v, want one nil and else ErrStale", round, results)
 		}
-		s.has("ada", round+1, fmt.Sprint(won))
+		s.wantState("ada", round+1, fmt.Sprint(won))
 	}
 }
 
-func crowds(s *suite) {
+func manyIdentities(s *suite) {
 	const many = 300
 	s.save(step("7", 0, `"first"`))
 	s.save(step("7", 1, `"second"`))
@@ -232,21 +232,21 @@ func crowds(s *suite) {
 		})
 	}
 	all.Wait()
-	s.has("7", 2, `"second"`)
+	s.wantState("7", 2, `"second"`)
 }
 
-func oddities(s *suite) {
+func specialCharacters(s *suite) {
 	long := strings.Repeat("x", 900)
 	for _, name := range []string{"a/b/c", `'; DROP TABLE grain_state; --`, `"`, "%_", "Ada", "ada", " ada", "Ädä 😀", long} {
 		text := fmt.Sprintf("{ \"name\" : %q, \"zero\":\"\\u0000\", \"big\": 12345678901234567890.10 }", name) // as it was written
 		s.save(step(name, 0, text))
-		s.has(name, 1, text)
+		s.wantState(name, 1, text)
 	}
 	large := `"` + strings.Repeat("0123456789", 200_000) + `"`
 	s.save(step("large", 0, large))
-	s.has("large", 1, large)
+	s.wantState("large", 1, large)
 	if err := s.Save(s.Context(), step("broken", 0, `{"Cents":`)); err != nil {
-		s.has("broken", 0, "") // a store may look at it
+		s.wantState("broken", 0, "") // a store may look at it
 	}
 }
 
@@ -324,9 +324,9 @@ func appointments(s *suite) {
 		return state.Appointment{ID: identity("ada"), Name: name, Serial: serial, Slot: slot, At: begin.Add(after), Wake: begin.Add(after),
 			Every: time.Hour, Each: true}
 	}
-	due := func(until time.Duration, most int, want ...string) []state.Appointment {
+	due := func(until time.Duration, limit int, want ...string) []state.Appointment {
 		s.Helper()
-		got, err := s.Due(s.Context(), 3, begin.Add(until), most)
+		got, err := s.Due(s.Context(), 3, begin.Add(until), limit)
 		var names []string
 		for _, a := range got {
 			names = append(names, fmt.Sprint(a.Name, a.Serial))
@@ -363,7 +363,7 @@ func appointments(s *suite) {
 	due(time.Hour, 10, "b5")
 }
 
-func impatience(s *suite) {
+func canceledContext(s *suite) {
 	ctx, cancel := context.WithCancel(s.Context())
 	cancel()
 	begin := time.Now()

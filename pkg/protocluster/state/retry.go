@@ -13,20 +13,20 @@ import (
 )
 
 const (
-	// patience is how long an activation waits for its store. It is less than what a
+	// storeTimeout is how long an activation waits for its store. It is less than what a
 	// hand-over waits for an activation, and a second less than a request lasts that says
 	// nothing else, so that who asked is told the cause. The sender's own deadline does not cut
 	// it short: an impatient sender would end the activation for all others.
-	patience = 4 * time.Second
-	// attempt is how long it waits before it asks again: the answer may be lost.
-	attempt = 2 * time.Second
+	storeTimeout = 4 * time.Second
+	// attemptTimeout is how long it waits before it asks again: the answer may be lost.
+	attemptTimeout = 2 * time.Second
 
-	firstPause, lastPause = 10 * time.Millisecond, 250 * time.Millisecond
+	minBackoff, maxBackoff = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// patiently calls f again while that may help, for the handler that has ctx: it keeps no
+// callStore calls f again while that may help, for the handler that has ctx: it keeps no
 // worker from other actors.
-func (g *grain) patiently(ctx context.Context, f func(ctx context.Context) error) error {
+func (g *activation) callStore(ctx context.Context, f func(ctx context.Context) error) error {
 	lasting := context.WithoutCancel(ctx)
 	var err error
 	done := g.node.System().NewFuture(0)
@@ -42,26 +42,26 @@ func (g *grain) patiently(ctx context.Context, f func(ctx context.Context) error
 	return err
 }
 
-// rarely says when the log may hear again that something is wrong: every ten seconds. It
+// rateLimiter says when the log may hear again that something is wrong: every ten seconds. It
 // is shared by all that would say the same.
-type rarely struct{ last atomic.Int64 }
+type rateLimiter struct{ last atomic.Int64 }
 
 const warnEvery = 10 * time.Second
 
-func (r *rarely) now() bool {
+func (r *rateLimiter) now() bool {
 	before, now := r.last.Load(), time.Now().UnixNano()
 	return now-before >= int64(warnEvery) && r.last.CompareAndSwap(before, now)
 }
 
 // warn tells whoever runs the member what each caller may be told, or waits for.
-func (g *grain) warn(err error) {
+func (g *activation) warn(err error) {
 	if err == nil || errors.Is(err, ErrStale) {
 		return
 	}
 	g.warnOnce("state: the store fails, and whoever needs it waits or is told", "error", err)
 }
 
-func (g *grain) warnOnce(text string, args ...any) {
+func (g *activation) warnOnce(text string, args ...any) {
 	if g.warned.now() {
 		g.node.System().Logger().Warn(text, append(args, "kind", g.id.Kind)...)
 	}
@@ -70,11 +70,11 @@ func (g *grain) warnOnce(text string, args ...any) {
 // retry calls f until it succeeds, fails for good, or patience ends. If what f was to
 // do may have been done, the error is no actor.ErrNotDelivered.
 func retry(ctx context.Context, f func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	var doubt error // of an earlier call, whose outcome is not known
 	for failures := 1; ; failures++ {
-		err := once(ctx, attempt, f)
+		err := once(ctx, attemptTimeout, f)
 		switch {
 		case err == nil:
 			return nil
@@ -82,7 +82,7 @@ func retry(ctx context.Context, f func(ctx context.Context) error) error {
 			doubt = err
 		}
 		final := errors.Is(err, ErrStale) || errors.Is(err, ErrRefused)
-		if !final && background.Sleep(ctx, backoff.Half(backoff.Delay(failures, firstPause, lastPause))) {
+		if !final && background.Sleep(ctx, backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff))) {
 			continue
 		}
 		if doubt != nil && !errors.Is(doubt, err) {

@@ -13,29 +13,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// administered is a store of which somebody changes a row by hand.
-type administered struct {
+// editableStore is a store of which somebody changes a row by hand.
+type editableStore struct {
 	*memory.Store
 
 	last *state.Change
 }
 
-func (s *administered) Save(ctx context.Context, c *state.Change) error {
+func (s *editableStore) Save(ctx context.Context, c *state.Change) error {
 	s.last = c
 	return s.Store.Save(ctx, c)
 }
 
 // edit does what the comments of the tables say: a new state, and 1 more as version. All
 // else of the row stays as it was.
-func (s *administered) edit(t *testing.T, json string) {
+func (s *editableStore) edit(t *testing.T, json string) {
 	t.Helper()
 	c := *s.last
 	c.From, c.Version, c.Token, c.State.JSON = s.last.Version, s.last.Version+1, actor.Token{}, []byte(json)
 	require.NoError(t, s.Store.Save(t.Context(), &c))
 }
 
-func TestKeep_AStateThatIsChangedByHand(t *testing.T) {
-	store := &administered{Store: memory.New()}
+func TestKeep_ManualEdit(t *testing.T) {
+	store := &editableStore{Store: memory.New()}
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.EqualValues(t, 5, deposit(t, c.Node(0), 5))
 		store.edit(t, `{"Cents":100}`)
