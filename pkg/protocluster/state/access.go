@@ -9,44 +9,49 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Of returns the state of the virtual actor whose handler got ctx, or a context made
-// from that. Change it in place; it is as empty as new(T) if nothing is stored, and what
-// is made empty again is deleted from the store. It is the handler's alone: do not
-// use it in other goroutines, and send copies of what it points to.
+// Of returns the state of the current virtual actor. The context must be a handler's
+// context, or derived from one.
 //
-// Outside of such a handler, and if the kind keeps no T, it is nil, and the log says why.
+// The state is the zero value of T if nothing is stored. With [Keep], modify it in place;
+// resetting it to the zero value deletes it from the store. With [KeepJournal], it is
+// read-only. Do not use the state from other goroutines, and copy any maps, slices or
+// pointers in it before sending them in a message.
+//
+// Of returns nil outside a virtual actor. If the kind has no state of type T, Of logs an
+// error and returns nil.
 func Of[T any](ctx context.Context) *T {
-	g := of(ctx)
-	if g != nil {
-		if t, ok := g.value.(*T); ok {
+	if a := of(ctx); a != nil {
+		if t, ok := a.value.(*T); ok {
 			return t
 		}
 	}
-	logMisuse(ctx, fmt.Sprintf("keeps no %v; give it the option state.Keep(store, state.Type[%[1]v]{})", reflect.TypeFor[T]()))
+	logMisuse(ctx, fmt.Sprintf("has no state of type %v; add the option state.Keep(store, state.Type[%[1]v]{})", reflect.TypeFor[T]()))
 	return nil
 }
 
-// Save saves at once what the handler that got ctx has changed, and waits for that. It
-// is what kinds with Type.Manual need, and for others the way to be sure of a change
-// before telling somebody else than who asked. After an error the activation is over, and
-// who asked is told so whatever the handler replies.
+// Save saves the current virtual actor's changes and waits until they are durable. Kinds
+// that set Type.Manual must call it. Other kinds can call it before they notify anyone
+// other than the caller.
+//
+// If Save fails, the activation stops when the handler returns, and the caller receives an
+// error regardless of the handler's reply.
 func Save(ctx context.Context) error {
-	g := of(ctx)
-	if g == nil || g.value == nil {
-		return errors.New("state: this actor keeps no state; give its kind the option state.Keep")
+	a := of(ctx)
+	if a == nil || a.value == nil {
+		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	return g.save(ctx)
+	return a.save(ctx)
 }
 
-// logMisuse logs what is wrong with the kind of the virtual actor that has ctx.
-func logMisuse(ctx context.Context, what string) {
+// logMisuse logs a problem with the configuration of the current actor's kind.
+func logMisuse(ctx context.Context, problem string) {
 	if c := cluster.FromContext(ctx); c != nil {
 		id, _ := cluster.IdentityOf(ctx)
-		c.System().Logger().Error(fmt.Sprintf("state: kind %q %s", id.Kind, what))
+		c.System().Logger().Error(fmt.Sprintf("state: kind %q %s", id.Kind, problem))
 	}
 }
 
-// of is nil where no state is kept.
+// of returns the activation that ctx belongs to, or nil if it has no persistent state.
 func of(ctx context.Context) *activation {
 	k, _ := ctx.Value(keeperKey{}).(*keeper)
 	if k == nil {

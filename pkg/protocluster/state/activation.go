@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -16,268 +17,252 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
-// activation is the state of one activation, from one start of its actor to the next. All
-// but what mu guards belongs to the actor's turn.
+// An activation holds the state of one actor instance, from its start until it stops or
+// restarts. Only the actor may access the fields above mu.
 type activation struct {
 	*keeper
 	place
 	token actor.Token
 
-	value     any      // a pointer to T; nil before it is loaded
-	version   uint64   // of what is stored
-	taken     uint64   // the version that the stored state is of
-	sum       [32]byte // of that, as it would be written now
-	events    []Value  // not saved yet, as are all below
+	value   any      // *T; nil until loaded
+	version uint64   // stored version
+	sum     [32]byte // hash of value's encoding when it was last loaded or saved
+	history history  // used only with a journal
+
+	// Changes that have not been saved yet.
+	erase     bool
+	events    []Value
 	reminders []Appointment
-	failure   error    // why nothing more is saved
-	request   *request // of what is being handled; nil: it has saved nothing yet
 
-	planned map[string]planned // by name, of late
-	came    map[string]arrival // by name, too
+	failure error    // if set, nothing more is saved
+	request *request // current request; allocated on demand
 
-	mu      sync.Mutex
-	holding bool // a handler is at work, or what it has changed is being saved
-	held    []heldReply
+	completed map[string]completion // most recently completed reminder of each name
+	pruned    time.Time             // when old entries were last removed from completed
+
+	mu         sync.Mutex
+	holding    bool // a handler is running, or its changes are being saved
+	held       []heldReply
+	deliveries []*delivery // reminders in progress
 }
 
-// heldReply is a reply that waits until the state is saved.
-type heldReply struct {
-	caller *actor.PID
-	well   bool // it says that all is done, and is no error
-	send   func()
-}
-
-// request is what a message is for, which its handler and what goes on after Futures pursue.
+// A request tracks a message across its steps: the handler and its continuations.
 type request struct {
-	begun    bool // something is saved
-	answered bool // who asked has a reply
+	saved    bool      // some step has saved a change
+	answered bool      // the caller has received a reply
+	pending  int       // continuations that have yet to run
+	delivery *delivery // set if the message is a reminder
 }
 
-func (g *activation) currentRequest() *request {
-	if g.request == nil {
-		g.request = new(request)
+func (a *activation) currentRequest() *request {
+	if a.request == nil {
+		a.request = new(request)
 	}
-	return g.request
+	return a.request
 }
 
-// receive handles a message of the actor; next is its handler.
-func (g *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
-	g.request = nil
+// receive processes one message. The actor's own handler is next.
+func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
+	a.request = nil
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		if err := g.load(ctx); err != nil {
-			ctx.Respond(err)
-			ctx.Stop(ctx.Self())
-			return
-		}
-		next(ctx) // nobody has been told of what this changes
+		a.start(ctx, next)
 	case *actor.Stopping:
-		failed, _ := ctx.Value(grains.Failed{}).(bool) // by a panic, which may have left it half changed
-		if g.value != nil && g.failure == nil && !failed {
-			g.handle(ctx, next)
+		panicked, _ := ctx.Value(grains.Failed{}).(bool) // the state may be half updated
+		if a.value != nil && a.failure == nil && !panicked {
+			a.handle(ctx, next)
 		}
 	case *actor.Restarting, *actor.Stopped:
-		if g.value != nil {
-			defer g.leave(g)
+		if a.value != nil {
+			defer a.leave(a)
 			next(ctx)
 		}
 	case *statepb.Reminder:
-		g.remind(ctx, m, next)
+		a.remind(ctx, m, next)
 	default:
-		g.handle(ctx, next)
+		a.handle(ctx, next)
 	}
 }
 
-// handle calls the handler, saves what it has changed, and lets the replies leave.
-func (g *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
-	g.hold()
-	defer g.drop() // of a handler that panics nobody hears
+// start loads the state, runs the *actor.Started handler and saves its changes.
+func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
+	if err := a.load(ctx); err != nil {
+		ctx.Respond(err)
+		ctx.Stop(ctx.Self())
+		return
+	}
 	next(ctx)
-	if !g.manual || g.failure != nil {
-		if err := g.save(ctx); err != nil {
-			g.drop()
-			g.fail(ctx, err)
+	if !a.savesNow() || ctx.Err() != nil { // the handler may have refused to start
+		return
+	}
+	deferred := a.deferDueReminders(ctx)
+	if err := a.save(ctx); err != nil {
+		if !errors.Is(err, ErrStale) { // otherwise the next activation serves the callers
+			ctx.Respond(err)
+		}
+		ctx.Stop(ctx.Self())
+	}
+	a.reminders = deferred
+}
+
+// savesNow reports whether the current step must end with a call to save.
+func (a *activation) savesNow() bool { return !a.manual || a.erase || a.failure != nil }
+
+// handle runs one step: it calls next, saves the changes and releases the replies.
+func (a *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
+	saved := false
+	if gate, ok := ctx.Actor().(outputGate); ok {
+		gate.HoldOutput()
+		defer func() { gate.ReleaseOutput(saved) }()
+	}
+	a.hold()
+	defer func() {
+		if !saved {
+			a.abandon()
+		}
+	}()
+	next(ctx)
+	if a.savesNow() {
+		if err := a.save(ctx); err != nil {
+			a.fail(ctx, err)
 			return
 		}
 	}
-	for _, a := range g.release() {
-		if a.caller.Equal(ctx.Sender()) {
-			g.currentRequest().answered = true
+	saved = true
+	for _, reply := range a.release() {
+		if reply.caller.Equal(ctx.Sender()) {
+			a.currentRequest().answered = true
 		}
-		a.send()
+		reply.send()
+	}
+	if r := a.request; r != nil && r.delivery != nil && r.pending == 0 {
+		a.complete(r.delivery)
 	}
 }
 
-// load makes g what is stored.
-func (g *activation) load(ctx actor.Context) error {
+// abandon cleans up after a step that panicked or could not be saved.
+func (a *activation) abandon() {
+	a.release()
+	if r := a.request; r != nil && r.delivery != nil {
+		a.endDelivery(r.delivery) // a supervisor may resume the actor, which must accept a retry
+		r.delivery = nil
+	}
+}
+
+// load reads the identity's state from the store and registers the activation.
+func (a *activation) load(ctx actor.Context) error {
 	id, ok := cluster.IdentityOf(ctx)
 	if !ok {
-		return errors.New("state: only virtual actors keep state; add the kind to a cluster with cluster.WithKinds")
+		return errors.New("state: only virtual actors can have persistent state; register the kind with cluster.WithKinds")
 	}
 	if err := checkIdentity(id); err != nil {
 		return err
 	}
-	g.place, g.token = place{cluster.FromContext(ctx), id}, ctx.Fence()
+	a.place, a.token = place{cluster.FromContext(ctx), id}, ctx.Fence()
 	var stored Record
-	var events []Event
-	err := g.callStore(ctx, func(ctx context.Context) (err error) {
-		if stored, err = g.store.Load(ctx, id, g.token); err == nil && g.journal != nil {
-			events, err = g.journal.since(ctx, g.store, id, stored)
-		}
+	err := a.callStore(ctx, func(ctx context.Context) (err error) {
+		stored, err = a.store.Load(ctx, id, a.token)
 		return err
 	})
-	if err == nil {
-		err = g.become(stored, events)
+	switch {
+	case err != nil:
+	case a.journal != nil:
+		err = a.restoreJournal(ctx, stored)
+	default:
+		err = a.restore(stored.State)
 	}
 	if err != nil {
 		return fmt.Errorf("state: load %s: %w", id, err)
 	}
-	g.enter(g)
+	a.version = stored.Version
+	a.enter(a)
 	return nil
 }
 
-// become takes over what was stored.
-func (g *activation) become(r Record, events []Event) error {
-	value, err := g.codec.read(r.State)
+// restore decodes the stored state.
+func (a *activation) restore(stored Value) error {
+	value, err := a.codec.read(stored)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadable, err)
 	}
-	sum, err := g.codec.sum(value)
+	// Hash the current encoding rather than the stored one, which may be of an older version,
+	// lack new fields or have been edited by hand. Reading the state must not rewrite it.
+	data, err := a.codec.encode(value)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreadable, err)
 	}
-	for _, e := range events {
-		if err := g.journal.replay(value, e); err != nil {
-			return fmt.Errorf("%w: event %d: %w", errUnreadable, e.Version, err)
-		}
-	}
-	g.value, g.version, g.taken, g.sum = value, r.Version, r.Taken, sum
+	a.value, a.sum = value, sha256.Sum256(data)
 	return nil
 }
 
-var errUnreadable = errors.New("what is stored cannot be read, and stays as it is")
+var errUnreadable = errors.New("stored data is unreadable and was left untouched")
 
-// maxNameBytes is how many bytes a stored name may have: what an index of PostgreSQL takes.
+// maxNameBytes limits identities and reminder names so that they fit in a PostgreSQL index.
 const maxNameBytes = 1000
 
-// checkIdentity reports why an identity cannot be in a store.
+// checkIdentity returns an error if id cannot be stored.
 func checkIdentity(id cluster.Identity) error {
 	switch s := id.String(); {
 	case len(s) > maxNameBytes:
-		return fmt.Errorf("state: %.50s… has %d bytes; a kind that keeps state has identities of at most %d with its name",
-			s, len(s), maxNameBytes)
+		return fmt.Errorf("state: %w: %.50s… has %d bytes; with persistent state, the limit is %d including the kind",
+			cluster.ErrInvalidIdentity, s, len(s), maxNameBytes)
 	case !utf8.ValidString(s) || strings.ContainsRune(s, 0):
-		return fmt.Errorf("state: %q is no text; a kind that keeps state has identities of valid UTF-8 without zeros", s)
+		return fmt.Errorf("state: %w: %q must be valid UTF-8 without NUL bytes to have persistent state", cluster.ErrInvalidIdentity, s)
 	}
 	return nil
 }
 
-// save makes durable what has changed since the last time.
-func (g *activation) save(ctx context.Context) error {
-	if g.failure != nil {
-		return g.failure
+// save writes the changes made since the last save, if there are any.
+func (a *activation) save(ctx context.Context) error {
+	if a.failure != nil {
+		return a.failure
 	}
-	c, sum, err := g.change()
-	if err == nil && c != nil {
-		err = g.callStore(ctx, func(ctx context.Context) error { return g.store.Save(ctx, c) })
+	c := &Change{ID: a.id, Token: a.token, Writer: rand.Uint64N(1 << 63), From: a.version,
+		Version: a.version + max(1, uint64(len(a.events))), Keep: true, Events: a.events, Appointments: a.reminders}
+	// Both functions update a as if c were already saved. If it isn't, the activation stops.
+	var err error
+	if a.journal != nil {
+		err = a.addSnapshot(c)
+	} else {
+		err = a.addState(c)
 	}
-	if err != nil {
-		g.failure = fmt.Errorf("state: save %s: %w", g.id, err)
-		return g.failure
-	}
-	if c != nil {
-		g.currentRequest().begun = true
-		g.remember(g.reminders)
-		g.version, g.events, g.reminders = c.Version, nil, nil
-		if !c.Keep {
-			g.taken, g.sum = c.Version, sum
-		}
-	}
-	return nil
-}
-
-// change is what has changed, and the sum of the new state; nil if nothing has.
-func (g *activation) change() (*Change, [32]byte, error) {
-	c := &Change{ID: g.id, Token: g.token, Writer: rand.Uint64N(1 << 63), From: g.version, Events: g.events, Appointments: g.reminders}
-	c.Version = c.From + max(1, uint64(len(g.events)))
-	if g.journal != nil && (len(c.Events)+len(c.Appointments) == 0 || c.Version < g.taken+g.journal.every) {
-		c.Keep = true
-		return c.unlessEmpty(), g.sum, nil
-	}
-	value, err := g.codec.value(g.value)
-	if err != nil {
-		return nil, g.sum, fmt.Errorf("%w: %w", ErrRefused, err)
-	}
-	sum := sha256.Sum256(value.JSON)
-	c.State, c.Keep = value, sum == g.sum && g.journal == nil
-	return c.unlessEmpty(), sum, nil
-}
-
-func (c *Change) unlessEmpty() *Change {
-	if c.Keep && len(c.Events) == 0 && len(c.Appointments) == 0 {
+	switch {
+	case err != nil:
+		err = fmt.Errorf("%w: %w", ErrRefused, err)
+	case a.erase:
+		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.(Eraser).Erase(ctx, c) })
+	case c.Keep && len(c.Events)+len(c.Appointments) == 0:
 		return nil
-	}
-	return c
-}
-
-// fail ends the activation, and tells who asked why.
-func (g *activation) fail(ctx actor.Context, err error) {
-	ctx.Stop(ctx.Self())
-	reply := err
-	switch {
-	case errors.Is(err, ErrRefused): // it would be again
-	case g.request != nil && g.request.begun: // the next activation would do that again
-		reply = &actor.RejectedError{Reason: fmt.Errorf("%w: a part of it is saved, and then: %s", actor.ErrUnknownOutcome, err.Error())}
-	case errors.Is(err, actor.ErrNotDelivered):
-		reply = &actor.RejectedError{Reason: err}
 	default:
-		reply = &actor.RejectedError{Reason: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, err)}
+		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.Save(ctx, c) })
 	}
-	if caller := ctx.Sender(); caller != nil && (g.request == nil || !g.request.answered) {
-		ctx.System().Send(caller, reply) // ctx.Respond would hold it back
-		return
+	if err != nil {
+		a.failure = fmt.Errorf("state: save %s: %w", a.id, err)
+		return a.failure
 	}
-	ctx.System().Logger().Warn("state: a message has changed nothing, or nobody knows", "identity", g.id.String(),
-		"message", fmt.Sprintf("%T", ctx.Message()), "error", err)
+	a.currentRequest().saved = true
+	a.version, a.erase, a.events, a.reminders = c.Version, false, nil, nil
+	return nil
 }
 
-// reject has the handler's message fail: what it asked for cannot be done.
-func (g *activation) reject(err error) {
-	if g.failure == nil {
-		g.failure = fmt.Errorf("state: %s: %w: %w", g.id, ErrRefused, err)
+// addState adds the state to c if it has changed.
+func (a *activation) addState(c *Change) error {
+	data, err := a.codec.encode(a.value)
+	if err != nil {
+		return err
 	}
-}
-
-func (g *activation) hold() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.holding = true
-}
-
-// release ends hold, and returns what may leave.
-func (g *activation) release() []heldReply {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	held := g.held
-	g.holding, g.held = false, nil
-	return held
-}
-
-func (g *activation) drop() { g.release() }
-
-// reply sends a reply when the state is saved that it may tell of.
-func (g *activation) reply(from actor.Context, a heldReply) {
-	g.mu.Lock()
-	holding := g.holding
-	if holding {
-		g.held = append(g.held, a)
+	sum := sha256.Sum256(data)
+	if sum == a.sum && !a.erase {
+		return a.codec.verifyUnchanged(a.value, data)
 	}
-	g.mu.Unlock()
-	switch {
-	case holding:
-	case from.System().Caller() == from.Self() && g.failure != nil: // it ends, and this may tell of what is not saved
-		g.fail(from, g.failure)
-	default: // a goroutine, which has no business with the state, or who waited until it ends or restarts
-		a.send()
+	a.sum, c.Keep = sum, false
+	c.State, err = a.codec.state(a.value, data)
+	return err
+}
+
+// reject makes the current step fail because the handler asked for something impossible.
+func (a *activation) reject(err error) {
+	if a.failure == nil {
+		a.failure = fmt.Errorf("state: %s: %w: %w", a.id, ErrRefused, err)
 	}
 }

@@ -19,11 +19,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Book is what an identity has been told, each time.
+// A Book records every number that an identity receives, including duplicates.
 type Book struct{ Entries []int64 }
 
-// While members are killed and paused, and the store is slow, down and forgets to answer:
-// what was acknowledged is there once, and what was reported as not executed never.
+// Members are killed and paused while the store is slow, down or losing responses. Every
+// acknowledged change must be stored exactly once, and no change reported as not executed
+// may be stored.
 func TestKeep_Chaos(t *testing.T) {
 	seeds := 20
 	if testing.Short() {
@@ -45,7 +46,7 @@ func chaos(t *testing.T, seed uint64, opts []testkit.ClusterOption) {
 			b.Entries = append(b.Entries, n)
 			ctx.Respond(n)
 		}
-	}), state.Keep(store, state.Type[Book]{}))
+	}), state.Keep(store, state.Type[Book]{}), state.NoSideEffects())
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		const callers, identities, each = 6, 3, 40
 		client := c.AddClient()
@@ -123,11 +124,11 @@ func checkOutcomes(t *testing.T, store *memory.Store, outcomes []error, identiti
 			acknowledged++
 			require.Equal(t, 1, got, "%d was acknowledged", n)
 		case errors.Is(err, actor.ErrNotDelivered):
-			require.Zero(t, got, "%d was not executed: %v", n, err)
+			require.Zero(t, got, "%d was reported as not executed: %v", n, err)
 		default:
 			require.LessOrEqual(t, got, 1, "%d: %v", n, err)
 		}
 	}
-	require.Greater(t, acknowledged, len(outcomes)/4, "of %d", len(outcomes))
+	require.Greater(t, acknowledged, len(outcomes)/4, "too few of %d requests were acknowledged", len(outcomes))
 	t.Logf("%d of %d were acknowledged", acknowledged, len(outcomes))
 }

@@ -2,8 +2,6 @@ package state
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,97 +12,227 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Type says how values of type T are stored: as JSON, protobuf messages too, as
-// package protojson writes them. T is a type such as Account, no pointer.
+// A Type describes how values of type T are stored. T should be a non-pointer type, such as
+// Account. Values are encoded with encoding/json, or with protojson if T is a protobuf
+// message. Unexported fields, fields tagged `json:"-"` and unknown protobuf fields are not
+// stored.
 //
-// A stored field that T does not know is an error and no loss, so whoever renames or
-// removes one raises the Version and adds a Lift. For a field that is new, two steps
-// avoid errors while members of the old program still run: first all learn the field,
-// with omitzero, then it is used. A raised Version takes the same two steps, by Lower.
-// What is only read stays in the version that it is stored in. What is empty is not stored:
-// let an empty T mean the same in all versions.
+// A save fails if the value would load differently, for example because an interface field
+// holds an int that would load as a float64. This check decodes the value again, and is
+// skipped for types that are known to be safe.
+//
+// Loading fails if the stored value has a field that T lacks, so a change to T never loses
+// data silently. To rename or remove a field, raise Version and add a Lift function. During
+// a rolling update, add a field in two releases: first declare it with omitzero, then start
+// using it. Lower allows the same two steps for a new Version.
+//
+// A stored value keeps its version until it is next modified. The zero value is not stored,
+// so it must mean the same in every version.
 type Type[T any] struct {
-	// Version counts the forms that T has had, from 1 on; 0 means 1. What a newer
-	// version has written is not read.
+	// Version is the current version of T's stored form, starting at 1. Zero means 1.
+	// Values written with a newer version cannot be loaded.
 	Version int
-	// Lift fills a T that is empty from what was stored in an older version. It may be
-	// nil while there is none.
+	// Lift upgrades data stored with an older version into t, which is the zero value. It
+	// may be nil if there are no older versions.
 	Lift func(version int, data []byte, t *T) error
-	// Lower returns all of t as the version before has it, and has that stored instead: so
-	// members of the program before can read it, and it can come back. Leave Lower out once
-	// all members know this Version. It needs a Lift, which reads what it makes.
+	// Lower, if set, downgrades t to the previous version, and its result is stored in place
+	// of t. This lets members running the previous release read the value, and makes a
+	// rollback possible. Lift must be able to restore t from the result. Remove Lower once
+	// all members support Version.
 	Lower func(t *T) any
-	// Manual has nothing saved but by Save.
+	// Manual disables automatic saving. Changes are saved only by calls to Save.
 	Manual bool
+	// Variants lists the concrete types of an interface type T, by mapping a name to a value
+	// of each type. A value is stored as {"name": value}, so names must not change. It is
+	// loaded as a pointer if the listed value is a pointer.
+	Variants map[string]T
 }
 
-// codec is a Type without its type: values are pointers to T.
+// A codec is a Type without its type parameter. Its methods take and return a *T.
 type codec struct {
-	name    string
-	version int
-	fresh   func() any
-	lift    func(version int, data []byte) (any, error)
-	lower   func(v any) any
-	zero    []byte // how a fresh one is written
+	name     string
+	version  int
+	fresh    func() any
+	lift     func(version int, data []byte) (any, error)
+	lower    func(v any) any
+	variants *variants // nil unless T has variants
+	zero     []byte    // encoding of the zero value
+	risk     risk
+	structs  structCache
 }
 
 func (t Type[T]) codec() (*codec, error) {
-	f := &codec{name: reflect.TypeFor[T]().String(), version: max(t.Version, 1), fresh: func() any { return new(T) }}
+	typ := reflect.TypeFor[T]()
+	c := &codec{name: typ.String(), version: max(t.Version, 1), fresh: func() any { return new(T) }}
+	switch {
+	case t.Lower != nil && (t.Version < 2 || t.Lift == nil):
+		return nil, fmt.Errorf("%s has a Lower function, which requires a Lift function and a Version of 2 or more", c.name)
+	case t.Version < 0:
+		return nil, fmt.Errorf("%s has version %d; versions start at 1", c.name, t.Version)
+	case opaque(typ):
+		return nil, fmt.Errorf("%s %w", c.name, errOpaque)
+	}
 	if t.Lift != nil {
-		f.lift = func(version int, data []byte) (any, error) {
+		c.lift = func(version int, data []byte) (any, error) {
 			v := new(T)
 			return v, t.Lift(version, data, v)
 		}
 	}
 	if t.Lower != nil {
-		f.lower = func(v any) any { return t.Lower(v.(*T)) }
+		c.lower = func(v any) any { return t.Lower(v.(*T)) }
 	}
-	if t.Lower != nil && (t.Version < 2 || t.Lift == nil) {
-		return nil, fmt.Errorf("%s has a Lower, which makes the version before; give it a Version of 2 or more, and a Lift", f.name)
+	var err error
+	if len(t.Variants) == 0 {
+		c.risk = riskOf(typ)
+	} else if c.variants, c.risk, err = newVariants(t.Variants); err != nil {
+		return nil, fmt.Errorf("%s: %w", c.name, err)
 	}
-	if t.Version < 0 {
-		return nil, fmt.Errorf("%s has version %d; count from 1", f.name, t.Version)
+	if c.zero, err = c.encode(c.fresh()); err != nil {
+		return nil, fmt.Errorf("%s cannot be stored: %w", c.name, err)
 	}
-	if opaque(reflect.TypeFor[T]()) {
-		return nil, fmt.Errorf("%s %w", f.name, errOpaque)
+	return c, nil
+}
+
+var errOpaque = errors.New("has no exported fields, so nothing would be stored; export its fields")
+
+// convert returns the pointer v as a *T. It returns nil if v is nil, or points to neither a
+// T nor a variant.
+func (c *codec) convert(v any) any {
+	p, t := reflect.ValueOf(v), c.fresh()
+	switch {
+	case p.IsNil():
+		return nil
+	case p.Type() == reflect.TypeOf(t):
+		if e := p.Elem(); c.variants == nil || e.IsNil() {
+			return v
+		}
+		p = p.Elem().Elem()
 	}
-	zero, err := f.write(f.fresh())
+	if c.variants == nil || !c.variants.set(t, p) {
+		return nil
+	}
+	return t
+}
+
+// encode returns the JSON for v in the current version. Equal values have equal encodings.
+func (c *codec) encode(v any) ([]byte, error) {
+	if c.variants != nil {
+		return c.variants.encode(v)
+	}
+	return marshal(v)
+}
+
+// state is like store, but returns the zero Value, which deletes the state, if v is zero.
+func (c *codec) state(v any, data []byte) (Value, error) {
+	if bytes.Equal(data, c.zero) {
+		return Value{}, c.verifyUnchanged(v, data)
+	}
+	return c.store(v, data)
+}
+
+// value encodes v for storage, even if it is the zero value.
+func (c *codec) value(v any) (Value, error) {
+	data, err := c.encode(v)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be stored: %w", f.name, err)
+		return Value{}, err
 	}
-	f.zero = zero
-	return f, nil
+	return c.store(v, data)
 }
 
-var errOpaque = errors.New("has no exported field, so nothing of it would be stored; begin its fields with capital letters")
-
-// opaque reports whether t is a struct that package json finds nothing in.
-func opaque(t reflect.Type) bool {
-	if t.Kind() != reflect.Struct || t.NumField() == 0 {
-		return false
-	}
-	for _, writer := range []reflect.Type{
-		reflect.TypeFor[json.Marshaler](), reflect.TypeFor[encoding.TextMarshaler](), reflect.TypeFor[proto.Message](),
-	} {
-		if t.Implements(writer) || reflect.PointerTo(t).Implements(writer) {
-			return false
+// store returns the Value to store for v, whose encoding is data. It fails if that Value
+// would not load as v.
+func (c *codec) store(v any, data []byte) (Value, error) {
+	if c.lower == nil {
+		if c.risk == safe {
+			return Value{Type: c.version, JSON: data}, nil
 		}
+		return Value{Type: c.version, JSON: data}, c.verify(v, data)
 	}
-	for f := range t.Fields() {
-		if f.IsExported() || f.Anonymous {
-			return false
-		}
+	old := c.lower(v)
+	switch is := reflect.ValueOf(old); {
+	case !is.IsValid() || is.Kind() == reflect.Pointer && is.IsNil():
+		return Value{}, fmt.Errorf("the result of Lower for %s is nil; return the whole value", c.name)
+	case opaque(reflect.Indirect(is).Type()):
+		return Value{}, fmt.Errorf("the result of Lower for %s %w", c.name, errOpaque)
 	}
-	return true
+	data, err := marshal(old)
+	var lifted any
+	if err == nil {
+		lifted, err = c.lift(c.version-1, data)
+	}
+	if err != nil {
+		return Value{}, fmt.Errorf("the result of Lower for %s: %w", c.name, err)
+	}
+	if field, differs := c.compare(v, lifted); differs {
+		return Value{}, fmt.Errorf("the result of Lower for %s loses data: Lift does not restore %.200s", c.name, field)
+	}
+	return Value{Type: c.version - 1, JSON: data}, nil
 }
 
-// write returns v as JSON, the same for equal values.
-func (f *codec) write(v any) ([]byte, error) {
+// verify returns an error if data, the encoding of v, does not decode as v.
+func (c *codec) verify(v any, data []byte) error {
+	got := c.fresh()
+	err := c.decode(data, got)
+	field, differs := c.compare(v, got) // after an error, this finds where decoding stopped
+	switch {
+	case err != nil:
+		return fmt.Errorf("%.200s could not be loaded again: %w; %s", field, err, storableHint)
+	case differs:
+		return fmt.Errorf("%.200s would load as a different value; %s", field, storableHint)
+	}
+	return nil
+}
+
+const storableHint = "use a concrete type that JSON preserves, or for events of several types, set Type.Variants"
+
+// verifyUnchanged is verify for an encoding that has been seen before. Only types with
+// fields that JSON drops can have changed.
+func (c *codec) verifyUnchanged(v any, data []byte) error {
+	if c.risk < dropsFields {
+		return nil
+	}
+	return c.verify(v, data)
+}
+
+// read decodes a stored value, upgrading it if necessary.
+func (c *codec) read(v Value) (any, error) {
+	switch {
+	case v.JSON == nil:
+		return c.fresh(), nil
+	case v.Type < 1:
+		return nil, fmt.Errorf("stored %s has no version; set its type column", c.name)
+	case v.Type > c.version:
+		return nil, fmt.Errorf("stored %s has version %d, but this program supports up to %d; run a newer release", c.name, v.Type, c.version)
+	case v.Type < c.version && c.lift == nil:
+		return nil, fmt.Errorf("stored %s has version %d, and there is no Lift function to upgrade it to %d", c.name, v.Type, c.version)
+	case v.Type < c.version:
+		lifted, err := c.lift(v.Type, v.JSON)
+		if err != nil {
+			return nil, fmt.Errorf("upgrade version %d of %s: %w", v.Type, c.name, err)
+		}
+		return lifted, nil
+	}
+	got := c.fresh()
+	if err := c.decode(v.JSON, got); err != nil {
+		return nil, fmt.Errorf("decode %s: %w; if the type has changed, raise its Version and add a Lift function", c.name, err)
+	}
+	return got, nil
+}
+
+func (c *codec) decode(data []byte, into any) error {
+	if c.variants != nil {
+		return c.variants.decode(data, into)
+	}
+	return unmarshal(data, into)
+}
+
+// marshal encodes v deterministically.
+func marshal(v any) ([]byte, error) {
 	var text bytes.Buffer
 	if m, ok := v.(proto.Message); ok {
 		data, err := protojson.Marshal(m)
 		if err == nil {
-			err = json.Compact(&text, data) // protojson puts blanks in at random
+			err = json.Compact(&text, data) // protojson adds random whitespace
 		}
 		return text.Bytes(), err
 	}
@@ -115,13 +243,13 @@ func (f *codec) write(v any) ([]byte, error) {
 	}
 	data := bytes.TrimSuffix(text.Bytes(), []byte("\n"))
 	if hasInvalidUTF8(data) {
-		return nil, errors.New("a string in it is not valid UTF-8, and would be stored as another; make it a []byte")
+		return nil, errors.New("a string is not valid UTF-8 and would be corrupted; use []byte instead")
 	}
 	return data, nil
 }
 
-// hasInvalidUTF8 reports whether package json had to replace bytes of a string: it writes the
-// replacement as \ufffd, and the same character of a valid string as it is.
+// hasInvalidUTF8 reports whether encoding/json replaced invalid bytes while producing data.
+// It writes the replacement as an escape, but writes a genuine U+FFFD literally.
 func hasInvalidUTF8(data []byte) bool {
 	const replaced = `\ufffd`
 	for {
@@ -132,80 +260,12 @@ func hasInvalidUTF8(data []byte) bool {
 		case bytes.HasPrefix(data[i:], []byte(replaced)):
 			return true
 		}
-		data = data[i+2:] // an escape has two bytes at least
+		data = data[i+2:] // an escape is at least two bytes long
 	}
 }
 
-// value returns a state to be stored; the zero Value if v is like a fresh one.
-func (f *codec) value(v any) (Value, error) {
-	data, err := f.write(v)
-	if err != nil || bytes.Equal(data, f.zero) {
-		return Value{}, err
-	}
-	return f.lowered(v, data)
-}
-
-// event returns an event to be stored, which may be empty.
-func (f *codec) event(v any) (Value, error) {
-	data, err := f.write(v)
-	if err != nil {
-		return Value{}, err
-	}
-	return f.lowered(v, data)
-}
-
-// lowered returns v, which data is written from, in the version that is stored.
-func (f *codec) lowered(v any, data []byte) (Value, error) {
-	if f.lower == nil {
-		return Value{Type: f.version, JSON: data}, nil
-	}
-	old := f.lower(v)
-	switch is := reflect.ValueOf(old); {
-	case !is.IsValid() || is.Kind() == reflect.Pointer && is.IsNil():
-		return Value{}, fmt.Errorf("what Lower makes of %s is nil; have it return all of the value", f.name)
-	case opaque(reflect.Indirect(is).Type()):
-		return Value{}, fmt.Errorf("what Lower makes of %s %w", f.name, errOpaque)
-	}
-	data, err := f.write(old)
-	if err != nil {
-		return Value{}, fmt.Errorf("what Lower makes of %s: %w", f.name, err)
-	}
-	return Value{Type: f.version - 1, JSON: data}, nil
-}
-
-// sum is by what a change of v is noticed: that of what v would be stored as now. The text
-// that it was read from may be of another version, lack new fields, or be written by hand.
-func (f *codec) sum(v any) ([32]byte, error) {
-	now, err := f.value(v)
-	return sha256.Sum256(now.JSON), err
-}
-
-// read returns what was stored.
-func (f *codec) read(v Value) (any, error) {
-	switch {
-	case v.JSON == nil:
-		return f.fresh(), nil
-	case v.Type < 1:
-		return nil, fmt.Errorf("it has no version of %s; set its type to the one that it is of", f.name)
-	case v.Type > f.version:
-		return nil, fmt.Errorf("it is version %d of %s, and this program knows %d; run the newer one", v.Type, f.name, f.version)
-	case v.Type < f.version && f.lift == nil:
-		return nil, fmt.Errorf("it is version %d of %s, and this program has no Lift to make a %d of it", v.Type, f.name, f.version)
-	case v.Type < f.version:
-		lifted, err := f.lift(v.Type, v.JSON)
-		if err != nil {
-			return nil, fmt.Errorf("version %d of %s: %w", v.Type, f.name, err)
-		}
-		return lifted, nil
-	}
-	got := f.fresh()
-	if err := parse(v.JSON, got); err != nil {
-		return nil, fmt.Errorf("it is no %s: %w; if that has changed, raise its Version and add a Lift", f.name, err)
-	}
-	return got, nil
-}
-
-func parse(data []byte, into any) error {
+// unmarshal decodes data, rejecting unknown fields and trailing data.
+func unmarshal(data []byte, into any) error {
 	if m, ok := into.(proto.Message); ok {
 		return protojson.Unmarshal(data, m)
 	}
@@ -215,7 +275,7 @@ func parse(data []byte, into any) error {
 		return err
 	}
 	if _, err := r.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more follows after it")
+		return errors.New("unexpected data after the JSON value")
 	}
 	return nil
 }

@@ -1,37 +1,36 @@
-// Package state keeps what virtual actors must not forget: their state, what happened to
-// them, and when they want to be reminded.
+// Package state persists the state, events and reminders of virtual actors.
 //
-// A kind with the option [Keep] has its state loaded when an activation begins, and saved
-// before the reply leaves to a message that changed it. So what was acknowledged is there
-// after any crash, and what was not is gone with the handler's reply.
+// A kind configured with [Keep] loads its state on activation and saves every change
+// before the reply is sent, so an acknowledged change survives any crash. [KeepJournal]
+// stores events instead of state, and [Remind] schedules a durable reminder. Packages
+// sqlite, postgres and memory provide implementations of [Store].
 //
-// # Promises
+// # Guarantees
 //
-//   - No acknowledged change is lost, with strict kinds and with eventual ones: a change is
-//     made only to the version that it was made from, and not by an activation that a
-//     later one has replaced. Whoever comes late ends, and its caller is served by the
-//     next activation.
-//   - Who asked learns the truth: actor.ErrNotDelivered if nothing was changed,
-//     actor.ErrUnknownOutcome if the store did not say. An answer that was lost is asked
-//     for again, for four seconds; the change is made once.
-//   - A store that is slow or down holds up only those who need it. An activation that
-//     cannot load does not begin, and says why.
-//   - What is stored is JSON with the version of its type. What cannot be read stays as it
-//     is.
+//   - An acknowledged change is never lost, whether the kind is strict or eventual. A save
+//     succeeds only if the stored version is the one the activation last saw and no later
+//     activation has fenced it. An activation that loses this race stops.
+//   - The store is retried for four seconds, and a retried save is applied only once. If
+//     the save still fails, the caller receives [actor.ErrUnknownOutcome], because the
+//     handler has run. See [NoSideEffects] to have such requests retried.
+//   - A slow or unavailable store blocks only the actors that are waiting for it. An actor
+//     whose state cannot be loaded fails to start and reports the cause.
+//   - Values are stored as JSON with a type version. A value that would load differently
+//     is rejected when it is saved. Stored data that cannot be decoded is left untouched.
 //
-// Not promised: that a message without reply is handled, as ever; that two identities
-// change together; that two activations of an eventual kind see the same between two
-// changes.
+// One-way messages can still be lost, and there are no transactions across identities.
+// Two concurrent activations of an eventual kind may read different states until one of
+// them tries to save.
 //
 // # Goroutines
 //
-// One for each activation that waits for its store, which ends with the wait, and one for
-// each reminder that is on its way. Where the kind that Reminders returns is hosted, two see
-// to it that its virtual actors are active, until the member leaves.
+// An activation starts one goroutine for the duration of each store call. Each reminder in
+// flight uses one goroutine. A member that hosts the [Reminders] kind runs two more until
+// it leaves, to keep the reminder schedulers active.
 //
 // # Reading order
 //
-// The [Example], then keep.go, access.go and codec.go, which are what a user sees. grain.go
-// is the life of a state, patience.go the wait for a store, clock.go who looks after
-// reminders. store.go is what a store does: packages sqlite, postgres and memory have one.
+// Start with the package example, then keep.go, access.go and codec.go, which define the
+// API. activation.go loads and saves state, journal.go adds events, and remind.go,
+// delivery.go and scheduler.go implement reminders. store.go is the storage contract.
 package state

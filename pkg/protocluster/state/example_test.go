@@ -15,10 +15,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
-// Visits is what the cluster remembers of a user.
+// Visits is the persistent state of a user.
 type Visits struct{ Count int }
 
-// A user's visits are counted by one node, and counted on by another that starts later.
+// This example counts a user's visits on one node, then continues the count on another
+// node that starts later.
 func Example() {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "")

@@ -9,21 +9,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// followInterval is how soon Follow sees an event that has been saved.
+// followInterval is how often Follow polls for new events.
 const followInterval = 200 * time.Millisecond
 
-// Follow calls handle with the events of all identities of a kind that keeps a Journal,
-// one after another, from the first after a position on; 0 is before all. Their order is
-// the same each time, and that of each identity is its own. It waits for more until ctx
-// ends, and returns nil then. It also waits for a store that is down.
+// Follow calls handle for each event of an event-sourced kind, across all identities,
+// starting with the first event whose position is greater than after. Pass 0 to start at
+// the beginning. Events arrive one at a time and always in the same order, which preserves
+// the order within each identity.
 //
-// Whoever makes a read model of them keeps the Event's Position with it, in one
-// transaction if nothing may count twice, and goes on from there after a restart.
+// Follow waits for new events, and for an unavailable store, until ctx is done. It then
+// returns nil. It returns early with an error if handle fails, an event cannot be decoded,
+// or the store returns [ErrRefused].
 //
-// If handle returns an error, Follow returns it; so it does if an event cannot be read, or
-// the store refuses to tell.
-func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], after uint64, handle func(e Event, what *E) error) error {
-	codec, err := t.codec()
+// To maintain a read model, store Event.Position with it and resume from that position
+// after a restart. Update both in one transaction if no event may be applied twice.
+func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], after uint64, handle func(e Event, event *E) error) error {
+	c, err := t.codec()
 	if err != nil {
 		return fmt.Errorf("state: follow %q: %w", kind, err)
 	}
@@ -33,11 +34,11 @@ func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], aft
 			return fmt.Errorf("state: follow %q: %w", kind, err)
 		}
 		for _, e := range events {
-			what, err := codec.read(e.Value)
+			event, err := c.read(e.Value)
 			if err != nil {
 				return fmt.Errorf("state: event %d of %s, at position %d: %w", e.Version, e.ID, e.Position, err)
 			}
-			if err := handle(e, what.(*E)); err != nil || ctx.Err() != nil {
+			if err := handle(e, event.(*E)); err != nil || ctx.Err() != nil {
 				return err
 			}
 			after = e.Position

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,105 +11,147 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Journal says how a kind keeps what has happened, as events of type E, from which its
-// state T follows.
+// A Journal configures event sourcing: the kind stores events of type E and derives its
+// state T from them. For several event types, make E an interface and list them in
+// Event.Variants.
 type Journal[T, E any] struct {
-	State Type[T] // of the snapshots, which save the replay of all events before
+	// State describes snapshots. A snapshot is a cache: if T has changed since it was
+	// written, the state is rebuilt from the events. Raise State.Version to force a rebuild.
+	// State.Lift is needed only if the events are incomplete.
+	State Type[T]
+	// Event describes the events.
 	Event Type[E]
-	// Apply changes t as event says, and does nothing else: it is called when the event is
-	// raised, and again for each activation that finds it in the store. Nothing else may
-	// change the state.
+	// Apply updates t according to event. It must be deterministic and have no other
+	// effects. It is called whenever an event is raised or replayed, once for the state and
+	// once for a private copy that is used to detect changes made without an event.
 	Apply func(t *T, event *E)
-	// Every is how many events there are between two snapshots; 0 means 100.
+	// Every is the number of events between snapshots. Zero means 100.
 	Every int
 }
 
-// KeepJournal is Keep for kinds that keep events: handlers call Raise, and only read what
-// Of returns. All events stay in the store, where Follow finds them.
+// KeepJournal is like [Keep], but stores events. Handlers call [Raise] and must not modify
+// the value returned by [Of]; a request that does so fails. Events remain in the store
+// until they are erased, and can be read with [Follow].
 func KeepJournal[T, E any](store Store, j Journal[T, E]) cluster.KindOption {
 	state, err := j.State.codec()
 	events, eventErr := j.Event.codec()
 	err = errors.Join(err, eventErr)
 	switch {
 	case j.Apply == nil:
-		err = errors.Join(err, errors.New("the Journal has no Apply, which makes the state of the events"))
+		err = errors.Join(err, errors.New("Journal.Apply is nil; it is needed to derive the state from the events"))
 	case j.Every < 0:
-		err = errors.Join(err, errors.New("a snapshot comes after a negative number of events; 0 means 100"))
+		err = errors.Join(err, errors.New("Journal.Every is negative; use 0 for the default of 100"))
 	case j.State.Manual || j.Event.Manual:
-		err = errors.Join(err, errors.New("a Journal cannot be Manual: its events are saved before the reply leaves"))
+		err = errors.Join(err, errors.New("a Journal cannot be Manual; events are always saved before the reply is sent"))
 	}
 	apply := func(t, event any) { j.Apply(t.(*T), event.(*E)) }
-	kept := &journal{codec: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
-	return kindOption(&keeper{store: store, codec: state, journal: kept}, err)
+	untyped := &journal{codec: events, apply: apply, every: uint64(cmp.Or(j.Every, 100))}
+	return kindOption(&keeper{store: store, codec: state, journal: untyped}, err)
 }
 
-// journal is a Journal without its types.
+// journal is a Journal without type parameters.
 type journal struct {
 	codec *codec
 	apply func(value, event any)
 	every uint64
 }
 
-// Raise says that event has happened to the virtual actor whose handler got ctx: its
-// state changes at once, and the event is saved before the reply leaves. Do not modify it
-// after that. If it cannot be stored, who asked gets an error, whatever the handler replies.
-func Raise[E any](ctx context.Context, event *E) {
-	g := of(ctx)
-	if g == nil {
-		logMisuse(ctx, "keeps no events; give it the option state.KeepJournal")
-		return
+// replay decodes a stored event and applies it to value.
+func (j *journal) replay(value any, stored Value) error {
+	if stored.JSON == nil {
+		return errors.New("event is empty")
 	}
-	g.raise(event, reflect.TypeFor[E]())
-}
-
-func (g *activation) raise(event any, t reflect.Type) {
-	if g.failure != nil {
-		return
-	}
-	if g.journal == nil || reflect.TypeOf(g.journal.codec.fresh()) != reflect.PointerTo(t) {
-		g.reject(fmt.Errorf("the kind keeps no events of type %v; say so with state.KeepJournal", t))
-		return
-	}
-	value, err := g.journal.codec.event(event)
-	if err != nil {
-		g.reject(err)
-		return
-	}
-	g.events = append(g.events, value)
-	g.journal.apply(g.value, event)
-}
-
-// pageSize is how many events are read at a time.
-const pageSize = 1000
-
-// since returns the events that a stored state does not know.
-func (j *journal) since(ctx context.Context, store Store, id cluster.Identity, r Record) ([]Event, error) {
-	var all []Event
-	for last := r.Taken; last < r.Version; {
-		events, err := store.Journal(ctx, id, last, pageSize)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range events {
-			if last = e.Version; last <= r.Version { // later ones are of another activation
-				all = append(all, e)
-			}
-		}
-		if len(events) < pageSize {
-			break
-		}
-	}
-	return all, nil
-}
-
-// replay applies a stored event.
-func (j *journal) replay(value any, e Event) error {
-	if e.JSON == nil {
-		return errors.New("it is empty")
-	}
-	event, err := j.codec.read(e.Value)
+	event, err := j.codec.read(stored)
 	if err == nil {
 		j.apply(value, event)
 	}
 	return err
+}
+
+// Raise records an event for the current virtual actor. The event is applied to the state
+// immediately and saved before the reply is sent. E must be the journal's event type or
+// one of its variants. Do not modify the event afterward.
+//
+// If the event cannot be stored, the caller receives an error regardless of the handler's
+// reply.
+func Raise[E any](ctx context.Context, event *E) {
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "has no journal; add the option state.KeepJournal")
+		return
+	}
+	if a.failure == nil {
+		if err := a.raise(event); err != nil {
+			a.reject(err)
+		}
+	}
+}
+
+func (a *activation) raise(raised any) error {
+	var event any
+	if a.journal != nil {
+		event = a.journal.codec.convert(raised)
+	}
+	if event == nil {
+		return fmt.Errorf("the kind has no events of type %v; declare the type in state.KeepJournal", reflect.TypeOf(raised).Elem())
+	}
+	stored, err := a.journal.codec.value(event)
+	if err != nil {
+		return err
+	}
+	a.events = append(a.events, stored)
+	a.journal.apply(a.value, event)
+	return a.journal.replay(a.history.replica, stored)
+}
+
+// checkReplica returns an error if the state differs from the result of replaying the
+// events.
+func (a *activation) checkReplica() error {
+	field, differs := a.codec.compare(a.value, a.history.replica)
+	if !differs {
+		return nil
+	}
+	// A journal's state need not be storable, so the difference may be in a part that JSON
+	// omits, such as a monotonic clock reading.
+	got, err := a.codec.encode(a.value)
+	want, wantErr := a.codec.encode(a.history.replica)
+	if err == nil && wantErr == nil && bytes.Equal(got, want) {
+		return nil
+	}
+	return fmt.Errorf("%.200s does not match the events; change a journal's state only with state.Raise or state.Erase,"+
+		" and keep Apply deterministic", field)
+}
+
+// addSnapshot adds a snapshot to c if one is due, and stamps c with the event count.
+func (a *activation) addSnapshot(c *Change) error {
+	if err := a.checkReplica(); err != nil {
+		return err
+	}
+	if len(c.Events)+len(c.Appointments) == 0 && !a.erase {
+		return nil
+	}
+	h := &a.history
+	h.count += uint64(len(c.Events))
+	h.gaps = h.gaps || len(c.Events) == 0
+	if a.erase {
+		c.Keep = false // never keep the erased snapshot
+	}
+	if h.gaps || h.snapshotDue || c.Version >= h.taken+a.journal.every {
+		h.taken, h.snapshotDue = c.Version, false
+		snapshot, err := a.codec.value(a.value)
+		switch {
+		case a.erase && len(c.Events) == 0:
+			h.gaps = false
+		case err == nil:
+			c.Keep, c.State, h.gaps = false, snapshot, false
+		case a.erase: // without a snapshot, the next activation would skip the new events
+			return err
+		default:
+			a.warnOnce("state: skipped a snapshot that cannot be stored; activations will replay more events", "error", err)
+		}
+	}
+	if !h.gaps {
+		c.Writer = h.stamp(c.Version)
+	}
+	return nil
 }

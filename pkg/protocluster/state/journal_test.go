@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Booked is what happens to an account.
+// Booked is an account's event type.
 type Booked struct{ Cents int64 }
 
 func journaled(store state.Store, every int) cluster.Kind {
@@ -26,7 +26,7 @@ func journaled(store state.Store, every int) cluster.Kind {
 			state.Raise(ctx, &Booked{m.Cents})
 			ctx.Respond(state.Of[Account](ctx).Cents)
 		case string:
-			state.Raise(ctx, &Deposit{5}) // which is no event of it
+			state.Raise(ctx, &Deposit{5}) // not an event type of this journal
 			ctx.Respond("done")
 		}
 	}), state.KeepJournal(store, state.Journal[Account, Booked]{Every: every, Apply: func(a *Account, b *Booked) { a.Cents += b.Cents }}))
@@ -50,20 +50,19 @@ func TestKeepJournal(t *testing.T) {
 		}
 		r := stored(t, store, ada)
 		assert.EqualValues(t, 10, r.Version)
-		assert.EqualValues(t, 9, r.Taken, "a snapshot after each three")
+		assert.EqualValues(t, 9, r.Taken, "want a snapshot every three events")
 		assert.JSONEq(t, `{"Cents": 36}`, string(r.State.JSON))
 		events, err := store.Journal(t.Context(), ada, 0, 100)
 		require.NoError(t, err)
 		assert.Len(t, events, 10)
 
 		_, err = client.Request(t.Context(), ada, "wrong")
-		require.ErrorContains(t, err, "keeps no events of type state_test.Deposit")
+		require.ErrorContains(t, err, "has no events of type state_test.Deposit")
 		assert.Equal(t, want+1, deposit(t, client, 1))
 	}, types(), testkit.WithKinds(journaled(store, 3)))
 }
 
-// Who follows all accounts sees each event once, also after a break and while the store
-// is down.
+// Follow delivers each event once, even when it is restarted or the store goes down.
 func TestFollow(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -98,6 +97,6 @@ func TestFollow(t *testing.T) {
 		err := state.Follow(t.Context(), store, "account", state.Type[Booked]{}, 0, func(state.Event, *Booked) error { return enough })
 		require.ErrorIs(t, err, enough)
 		err = state.Follow(t.Context(), store, "account", state.Type[Account]{Version: 2}, 0, func(state.Event, *Account) error { return nil })
-		require.ErrorContains(t, err, "event 1 of account/ada, at position 1: it is version 1 of state_test.Account, and this program has no Lift")
+		require.ErrorContains(t, err, "event 1 of account/ada, at position 1: stored state_test.Account has version 1, and there is no Lift function")
 	}, types(), testkit.WithKinds(journaled(store, 0)))
 }

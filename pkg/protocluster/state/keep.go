@@ -10,33 +10,53 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Keep has the virtual actors of a kind keep a T in the store, which Of returns. It is
-// there before the handler gets *actor.Started, and what a message changes of it is saved
-// when the handler has returned, before the reply leaves, be that an error or not. So is what
-// is changed after ReenterAfter and actor.Reenter. If that fails, no reply leaves, who asked
-// gets an error that says whether the change was made, and the activation ends without
-// *actor.Stopping: the next one goes on from what is stored.
+// Keep gives each virtual actor of a kind a value of type T that is persisted in store.
+// Handlers access the value with [Of].
 //
-// The store is the caller's, who closes it after the nodes have left.
+// The value is loaded before the handler receives *actor.Started. Changes are saved when a
+// handler or continuation returns, even if it responded with an error, and replies are
+// held until the save succeeds. If the save fails, the caller receives an error instead of
+// the reply, and the activation stops without receiving *actor.Stopping. The next
+// activation starts from the stored state.
+//
+// The caller owns store, and must not close it until the nodes have left the cluster.
 func Keep[T any](store Store, t Type[T]) cluster.KindOption {
-	f, err := t.codec()
-	return kindOption(&keeper{store: store, codec: f, manual: t.Manual}, err)
+	c, err := t.codec()
+	return kindOption(&keeper{store: store, codec: c, manual: t.Manual}, err)
 }
 
-// kindOption gives a kind what keeps its state, or a fault that Join reports.
-func kindOption(k *keeper, fault error) cluster.KindOption {
-	if fault == nil && isNil(k.store) {
-		fault = errors.New("there is no store; open one, such as sqlite.Open(ctx, \"shop.db\")")
+// NoSideEffects declares that a kind's handlers affect nothing but their own state, events
+// and reminders, or that their other effects are safe to repeat. Use it together with
+// [Keep] or [KeepJournal].
+//
+// If a save fails and nothing was written, a request to such a kind counts as not
+// executed: the cluster retries it, and reports [actor.ErrNotDelivered] if time runs out.
+// Without this option the caller receives [actor.ErrUnknownOutcome], and only requests
+// marked [cluster.Idempotent] are retried.
+func NoSideEffects() cluster.KindOption {
+	return func(kind *cluster.Kind) {
+		if kind.Props != nil { // Join reports missing Props
+			kind.Props = kind.Props.With(actor.WithValue(noSideEffectsKey{}, true))
+		}
+	}
+}
+
+type noSideEffectsKey struct{}
+
+// kindOption returns an option that installs a copy of k, or makes Join fail with err.
+func kindOption(k *keeper, err error) cluster.KindOption {
+	if err == nil && isNil(k.store) {
+		err = errors.New(`the store is nil; open one, for example with sqlite.Open(ctx, "shop.db")`)
 	}
 	return func(kind *cluster.Kind) {
 		switch {
-		case fault != nil:
-			kind.Refuse(fmt.Errorf("state: kind %q: %w", kind.Name, fault))
+		case err != nil:
+			kind.Refuse(fmt.Errorf("state: kind %q: %w", kind.Name, err))
 			return
 		case kind.Props == nil:
-			return // Join says so
+			return // Join reports this
 		}
-		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, grains: make(map[place]*activation)}
+		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation)}
 		kind.Props = kind.Props.With(actor.WithValue(keeperKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
 	}
@@ -47,21 +67,21 @@ func isNil(store Store) bool {
 	return !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil()
 }
 
-// keeper keeps the state of one kind's activations in this process.
+// A keeper holds the configuration of one kind and tracks its activations in this process.
 type keeper struct {
 	store   Store
 	codec   *codec
 	manual  bool
-	journal *journal // nil: it keeps no events
+	journal *journal // nil unless the kind stores events
 	warned  rateLimiter
 
 	mu     sync.RWMutex
-	grains map[place]*activation
+	active map[place]*activation
 }
 
 type keeperKey struct{}
 
-// place is where an activation lives: one at a time.
+// A place identifies an activation. Several nodes in one process may share a keeper.
 type place struct {
 	node *cluster.Cluster
 	id   cluster.Identity
@@ -70,49 +90,53 @@ type place struct {
 func (k *keeper) at(p place) *activation {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return k.grains[p]
+	return k.active[p]
 }
 
-func (k *keeper) enter(g *activation) {
+func (k *keeper) enter(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.grains[g.place] = g
+	k.active[a.place] = a
 }
 
-func (k *keeper) leave(g *activation) {
+func (k *keeper) leave(a *activation) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.grains[g.place] == g {
-		delete(k.grains, g.place)
+	if k.active[a.place] == a {
+		delete(k.active, a.place)
 	}
 }
 
-// receive is the middleware of an actor, called anew for each of its instances.
+// receive is the receiver middleware. It is called again each time the actor restarts.
 func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
-	g := &activation{keeper: k}
-	return func(ctx actor.Context) { g.receive(ctx, next) }
+	a := &activation{keeper: k}
+	return func(ctx actor.Context) { a.receive(ctx, next) }
 }
 
-// reenter has what goes on after a Future handled as the message is that it goes on for.
+// reenter wraps a continuation so that it runs as a further step of the current request.
 func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
-	g := of(ctx)
-	if g == nil {
+	a := of(ctx)
+	if a == nil {
 		return then
 	}
-	request := g.currentRequest()
+	r := a.currentRequest()
+	r.pending++
 	return func(value any, err error) {
-		g.request = request
-		g.handle(ctx, func(actor.Context) { then(value, err) })
+		r.pending--
+		a.request = r
+		a.handle(ctx, func(actor.Context) { then(value, err) })
 	}
 }
 
-// send holds replies back until the state that they tell of is saved.
+// send is the sender middleware. It holds replies and forwarded requests until the state
+// has been saved.
 func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		caller := from.Sender()
-		if g := of(from); g != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
-			_, fails := e.Message.(error)
-			g.reply(from, heldReply{caller, !fails && caller.Equal(to), func() { next(from, to, e) }})
+		if a := of(from); a != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
+			if !a.interceptReminderReply(caller, to, e.Message) {
+				a.reply(from, heldReply{caller, func() { next(from, to, e) }})
+			}
 			return
 		}
 		next(from, to, e)

@@ -29,7 +29,7 @@ type Account struct {
 
 type Deposit struct{ Cents int64 }
 
-// account adds what it is sent, and replies with the balance.
+// account returns a kind that adds up deposits and replies with the balance.
 func account(store state.Store, opts ...cluster.KindOption) cluster.Kind {
 	receive := func(ctx actor.Context) {
 		a := state.Of[Account](ctx)
@@ -47,11 +47,11 @@ func account(store state.Store, opts ...cluster.KindOption) cluster.Kind {
 			case "panic":
 				a.Cents = -1
 				ctx.Respond(a.Cents)
-				panic("it is broken")
+				panic("handler bug")
 			}
 		}
 	}
-	return cluster.NewKind("account", actor.PropsFromFunc(receive), append(opts, state.Keep(store, state.Type[Account]{}))...)
+	return cluster.NewKind("account", actor.PropsFromFunc(receive), append(opts, state.NoSideEffects(), state.Keep(store, state.Type[Account]{}))...)
 }
 
 var ada = cluster.Identity{Kind: "account", Identity: "ada"}
@@ -78,7 +78,7 @@ func stored(t *testing.T, s state.Store, id cluster.Identity) state.Record {
 	return r
 }
 
-// What was acknowledged is there after the crash of its member, in both consistencies.
+// Acknowledged changes survive a member crash, for both strict and eventual kinds.
 func TestKeep_SurvivesMemberCrash(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 		t.Run(name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestKeep_RepliesAfterSave(t *testing.T) {
 		store.Slow(time.Second)
 		begin := time.Now()
 		deposit(t, c.Node(0), 5)
-		assert.GreaterOrEqual(t, time.Since(begin), time.Second, "the reply came before the store had the change")
+		assert.GreaterOrEqual(t, time.Since(begin), time.Second, "the reply arrived before the change was saved")
 		store.Slow(0)
 		r := stored(t, store, ada)
 		assert.JSONEq(t, `{"Cents": 10}`, string(r.State.JSON))
@@ -112,12 +112,12 @@ func TestKeep_RepliesAfterSave(t *testing.T) {
 
 		_, err := c.Node(0).Request(t.Context(), ada, "balance")
 		require.NoError(t, err)
-		assert.EqualValues(t, 2, stored(t, store, ada).Version, "nothing had changed")
+		assert.EqualValues(t, 2, stored(t, store, ada).Version, "a read must not save")
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// An incoming filter sees what the handler replies, and what it makes of that leaves when the
-// state is saved.
+// An incoming filter sees the handler's reply, and the filter's own reply waits for the
+// save.
 func TestKeep_FiltersSeeTheReply(t *testing.T) {
 	store := memory.New()
 	filter := func(next cluster.CallFunc) cluster.CallFunc {
@@ -128,7 +128,7 @@ func TestKeep_FiltersSeeTheReply(t *testing.T) {
 			case err != nil || !ok:
 				return reply, err
 			case cents > 10:
-				return nil, errors.New("that is too much")
+				return nil, errors.New("balance too high")
 			}
 			return 2 * cents, nil
 		}
@@ -137,12 +137,12 @@ func TestKeep_FiltersSeeTheReply(t *testing.T) {
 		store.Slow(time.Second)
 		begin := time.Now()
 		assert.EqualValues(t, 10, deposit(t, c.Node(0), 5))
-		assert.GreaterOrEqual(t, time.Since(begin), time.Second, "the reply came before the store had the change")
+		assert.GreaterOrEqual(t, time.Since(begin), time.Second, "the reply arrived before the change was saved")
 		store.Slow(0)
 		assert.JSONEq(t, `{"Cents": 5}`, string(stored(t, store, ada).State.JSON))
 
 		_, err := c.Node(0).Request(t.Context(), ada, &Deposit{6})
-		require.ErrorContains(t, err, "that is too much")
+		require.ErrorContains(t, err, "balance too high")
 	}, types(), testkit.WithKinds(account(store)), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithIncomingFilters(filter))
 	}))
@@ -166,7 +166,7 @@ func TestKeep_StoreDown(t *testing.T) {
 
 		store.Down(errors.New("no such host"))
 		time.AfterFunc(3*time.Second, store.Up)
-		assert.EqualValues(t, 10, deposit(t, node, 5), "the request should have waited")
+		assert.EqualValues(t, 10, deposit(t, node, 5), "the request should have waited for the store")
 
 		store.Down(errors.New("no such host"))
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -175,14 +175,15 @@ func TestKeep_StoreDown(t *testing.T) {
 		require.ErrorIs(t, err, actor.ErrNotDelivered)
 		require.ErrorContains(t, err, "no such host")
 		_, err = node.Request(ctx, cluster.Identity{Kind: "account", Identity: "bob"}, "balance")
-		require.ErrorContains(t, err, "load account/bob: actor: not delivered: no such host")
+		require.ErrorContains(t, err, "load account/bob: "+actor.ErrNotDelivered.Error()+": no such host")
 
 		store.Up()
 		assert.EqualValues(t, 15, deposit(t, node, 5))
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// An outcome that nobody knows is told as such, and what was done stays done.
+// If the store never confirms a write, the caller gets an unknown outcome and the write
+// stands.
 func TestKeep_UnknownOutcome(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -198,8 +199,8 @@ func TestKeep_UnknownOutcome(t *testing.T) {
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// A write that was made from an old version is refused, and who asked is served by
-// the next activation.
+// A write based on an old version is rejected. Because the kind has no side effects, the
+// next activation serves the caller.
 func TestKeep_StaleActivation(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -210,8 +211,8 @@ func TestKeep_StaleActivation(t *testing.T) {
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// A strict activation that has begun keeps the one before from writing, though it has not
-// written itself.
+// A strict activation fences its predecessor as soon as it loads, before it has written
+// anything.
 func TestKeep_LoadFencesEarlierActivation(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -234,7 +235,7 @@ func TestKeep_PanicDiscardsChanges(t *testing.T) {
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// Nor is anything saved when the actor stops because it has panicked too often.
+// Nothing is saved when an actor is stopped for panicking too often.
 func TestKeep_PanicsAtTheRestartLimit(t *testing.T) {
 	store := memory.New()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -248,7 +249,8 @@ func TestKeep_PanicsAtTheRestartLimit(t *testing.T) {
 	}, types(), testkit.WithKinds(account(store)))
 }
 
-// Nor when it is told to stop while it waits for its children, to begin anew after a panic.
+// Nothing is saved when an actor is stopped while it waits for its children during a
+// restart.
 func TestKeep_StoppedWhileRestarting(t *testing.T) {
 	store := memory.New()
 	child := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -267,7 +269,7 @@ func TestKeep_StoppedWhileRestarting(t *testing.T) {
 			account = ctx.Self()
 			ctx.Spawn(child)
 			state.Of[Account](ctx).Cents = -1
-			panic("it is broken")
+			panic("handler bug")
 		}
 	}), state.Keep(store, state.Type[Account]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -280,7 +282,7 @@ func TestKeep_StoppedWhileRestarting(t *testing.T) {
 	}, types(), testkit.WithKinds(kind))
 }
 
-// Nor is it saved by a reply to somebody who has waited, and is told of the restart.
+// Replying to a waiting caller from the *actor.Restarting handler doesn't save the state.
 func TestKeep_ReplyDuringRestart(t *testing.T) {
 	store := memory.New()
 	var waiting actor.Context
@@ -290,7 +292,7 @@ func TestKeep_ReplyDuringRestart(t *testing.T) {
 			waiting = ctx
 		case string:
 			state.Of[Account](ctx).Cents = -1
-			panic("it is broken")
+			panic("handler bug")
 		case *actor.Restarting:
 			waiting.Respond(int64(7))
 		}
@@ -319,11 +321,11 @@ func TestKeep_Manual(t *testing.T) {
 		if m, ok := ctx.Message().(*Deposit); ok {
 			a := state.Of[Account](ctx)
 			if a.Cents += m.Cents; a.Cents%10 == 0 {
-				_ = state.Save(ctx) // who asks hears of an error
+				_ = state.Save(ctx) // the caller receives any error
 			}
 			ctx.Respond(a.Cents)
 		}
-	}), state.Keep(store, state.Type[Account]{Manual: true}))
+	}), state.Keep(store, state.Type[Account]{Manual: true}), state.NoSideEffects())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		deposit(t, c.Node(0), 5)
 		assert.Zero(t, stored(t, store, ada).Version)
@@ -339,7 +341,7 @@ func TestKeep_Manual(t *testing.T) {
 	}, types(), testkit.WithKinds(manual))
 }
 
-// Those who wait for a store hold up nobody else, however many they are.
+// Any number of actors can wait for the store without blocking other actors.
 func TestKeep_SlowStoreDoesNotBlockOtherActors(t *testing.T) {
 	store := memory.New()
 	echo := cluster.NewKind("echo", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -365,7 +367,7 @@ func TestKeep_SlowStoreDoesNotBlockOtherActors(t *testing.T) {
 		for range many {
 			require.NoError(t, <-done)
 		}
-		assert.Less(t, time.Since(begin), 2*time.Second, "they waited for each other")
+		assert.Less(t, time.Since(begin), 2*time.Second, "the store calls ran one after another")
 	}, types(), testkit.WithKinds(account(store), echo))
 }
 
@@ -380,11 +382,11 @@ func TestKeep_UnreadableRow(t *testing.T) {
 	put("unversioned", state.Value{JSON: []byte(`{}`)})
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for name, want := range map[string]string{
-			"renamed":                 `unknown field "Holder"; if that has changed, raise its Version and add a Lift`,
+			"renamed":                 `unknown field "Holder"; if the type has changed, raise its Version and add a Lift`,
 			"broken":                  "unexpected EOF",
-			"newer":                   "it is version 2 of state_test.Account, and this program knows 1; run the newer one",
-			"unversioned":             "it has no version of state_test.Account",
-			"a\x00b":                  "is no text",
+			"newer":                   "stored state_test.Account has version 2, but this program supports up to 1; run a newer release",
+			"unversioned":             "stored state_test.Account has no version",
+			"a\x00b":                  "must be valid UTF-8 without NUL bytes",
 			strings.Repeat("x", 2000): "has 2008 bytes",
 		} {
 			_, err := c.Node(0).Request(t.Context(), cluster.Identity{Kind: "account", Identity: name}, &Deposit{1})
@@ -393,7 +395,7 @@ func TestKeep_UnreadableRow(t *testing.T) {
 			assert.True(t, failed, "%v", err)
 		}
 		assert.EqualValues(t, 1, stored(t, store, cluster.Identity{Kind: "account", Identity: "renamed"}).Version)
-		deposit(t, c.Node(0), 5) // others go on
+		deposit(t, c.Node(0), 5) // other identities are unaffected
 	}, types(), testkit.WithKinds(account(store)))
 }
 
@@ -418,28 +420,28 @@ func TestKeep_LiftsOldVersions(t *testing.T) {
 	}, types(), testkit.WithKinds(kind))
 }
 
-// What cannot be kept is told before anything runs.
+// An invalid configuration is reported before any actor starts.
 func TestKeep_InvalidConfig(t *testing.T) {
 	props := actor.PropsFromFunc(func(actor.Context) {})
 	var none *memory.Store
 	for want, option := range map[string]cluster.KindOption{
-		"no exported field":  state.Keep(memory.New(), state.Type[struct{ cents int64 }]{}),
-		"unsupported type":   state.Keep(memory.New(), state.Type[struct{ C chan int }]{}),
-		"count from 1":       state.Keep(memory.New(), state.Type[Account]{Version: -1}),
-		"has a Lower":        state.Keep(memory.New(), state.Type[Account]{Version: 2, Lower: func(a *Account) any { return a }}),
-		"there is no store":  state.Keep[Account](nil, state.Type[Account]{}),
-		"there is no store;": state.Keep(none, state.Type[Account]{}),
+		"no exported field":   state.Keep(memory.New(), state.Type[struct{ cents int64 }]{}),
+		"unsupported type":    state.Keep(memory.New(), state.Type[struct{ C chan int }]{}),
+		"versions start at 1": state.Keep(memory.New(), state.Type[Account]{Version: -1}),
+		"has a Lower":         state.Keep(memory.New(), state.Type[Account]{Version: 2, Lower: func(a *Account) any { return a }}),
+		"the store is nil":    state.Keep[Account](nil, state.Type[Account]{}),
+		"the store is nil;":   state.Keep(none, state.Type[Account]{}),
 	} {
 		require.ErrorContains(t, cluster.NewKind("account", props, option).Validate(), want)
 	}
 }
 
-// warnings has the nodes log what is wrong.
+// warnings makes the nodes write warnings and errors to log.
 func warnings(log *bytes.Buffer) testkit.ClusterOption {
 	return testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 }
 
-// Whoever runs a member learns from its log that a store fails, once for all who wait.
+// A failing store is logged, with a rate limit.
 func TestKeep_LogsStoreFailure(t *testing.T) {
 	store := memory.New()
 	var log bytes.Buffer
@@ -451,7 +453,7 @@ func TestKeep_LogsStoreFailure(t *testing.T) {
 			require.ErrorContains(t, err, "no such host")
 		}
 		testkit.Advance(time.Second)
-		times := strings.Count(log.String(), "the store fails")
+		times := strings.Count(log.String(), "store call failed")
 		assert.Positive(t, times)
 		assert.LessOrEqual(t, times, 3)
 		assert.Contains(t, log.String(), "no such host")

@@ -17,10 +17,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Wallet, Payment, Arrival and wallet are as in docs/state.md.
+// Wallet, Payment, Arrival and wallet match the recipe in docs/guides/reminders.md.
 type Wallet struct {
 	Cents int64
 	Owed  []Payment
+	Paid  []string
 	Had   []string
 }
 
@@ -38,9 +39,12 @@ func wallet(ctx actor.Context) {
 	w := state.Of[Wallet](ctx)
 	switch m := ctx.Message().(type) {
 	case *Payment:
-		w.Cents -= m.Cents
-		w.Owed = append(w.Owed, *m)
-		state.Remind(ctx, state.Reminder{Name: "pay", Every: 10 * time.Second})
+		if !slices.Contains(w.Paid, m.ID) {
+			w.Paid = append(w.Paid, m.ID)
+			w.Cents -= m.Cents
+			w.Owed = append(w.Owed, *m)
+			state.Remind(ctx, state.Reminder{Name: "pay", Every: 10 * time.Second})
+		}
 		ctx.Respond(w.Cents)
 	case *state.Reminder:
 		for _, p := range w.Owed {
@@ -64,7 +68,8 @@ func wallet(ctx actor.Context) {
 	}
 }
 
-// Wallets pay each other in a circle while members are killed. No cent is lost or made.
+// Wallets pay each other in a circle while members are killed, and every payment is
+// submitted twice. No money is lost or created, and each payment is applied once.
 func TestPayments(t *testing.T) {
 	const many = 30
 	store := memory.New()
@@ -80,8 +85,10 @@ func TestPayments(t *testing.T) {
 		for round := range 3 {
 			for i := range many {
 				to := fmt.Sprint((i + round + 1) % many)
-				_, err := client.Request(t.Context(), kind.ID(fmt.Sprint(i)), &Payment{fmt.Sprint(round, i), to, 5})
-				require.NoError(t, err)
+				for range 2 {
+					_, err := client.Request(t.Context(), kind.ID(fmt.Sprint(i)), &Payment{fmt.Sprint(round, i), to, 5}, cluster.Idempotent())
+					require.NoError(t, err)
+				}
 			}
 			testkit.Advance(time.Duration(round) * 400 * time.Millisecond)
 			c.Kill(round)

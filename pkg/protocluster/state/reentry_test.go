@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// What goes on after a Future changes the state, too.
+// Changes made by a continuation are saved.
 func TestKeep_SavesContinuation(t *testing.T) {
 	store := memory.New()
 	later := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -29,7 +29,7 @@ func TestKeep_SavesContinuation(t *testing.T) {
 				ctx.Respond(a.Cents)
 			})
 		}
-	}), state.Keep(store, state.Type[Account]{}))
+	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.EqualValues(t, 5, deposit(t, c.Node(0), 5))
 		assert.JSONEq(t, `{"Cents": 5}`, string(stored(t, store, ada).State.JSON))
@@ -39,7 +39,7 @@ func TestKeep_SavesContinuation(t *testing.T) {
 	}, types(), testkit.WithKinds(later))
 }
 
-// What goes on after a Future is saved though nobody waits for a reply, and what it plans comes.
+// A continuation's changes and reminders are saved even if no caller is waiting.
 func TestKeep_SavesContinuationWithoutCaller(t *testing.T) {
 	store := memory.New()
 	later := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -53,7 +53,7 @@ func TestKeep_SavesContinuationWithoutCaller(t *testing.T) {
 		case *state.Reminder:
 			state.Of[Account](ctx).Owner = "Ada"
 		}
-	}), state.Keep(store, state.Type[Account]{}))
+	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		require.NoError(t, c.Node(0).Send(t.Context(), ada, &Deposit{5}))
 		testkit.Advance(5 * time.Second)
@@ -61,12 +61,12 @@ func TestKeep_SavesContinuationWithoutCaller(t *testing.T) {
 	}, types(), testkit.WithKinds(later, state.Reminders(store)))
 }
 
-// Who asks is not served by the next activation if a part of what was asked is done: that
-// would do it twice.
+// A request is not retried once part of it has been saved, because that part would be
+// applied twice.
 func TestKeep_FailsHalfway(t *testing.T) {
 	for name, between := range map[string]func(ctx actor.Context, then func()){
 		"Save": func(ctx actor.Context, then func()) {
-			_ = state.Save(ctx) // who asks hears of an error
+			_ = state.Save(ctx) // the caller receives any error
 			then()
 		},
 		"ReenterAfter": func(ctx actor.Context, then func()) {
@@ -87,7 +87,7 @@ func TestKeep_FailsHalfway(t *testing.T) {
 						ctx.Respond(a.Cents)
 					})
 				}
-			}), state.Keep(store, state.Type[Account]{}))
+			}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				_, err := c.Node(0).Request(t.Context(), ada, &Deposit{5})
 				require.ErrorIs(t, err, actor.ErrUnknownOutcome)
@@ -98,7 +98,7 @@ func TestKeep_FailsHalfway(t *testing.T) {
 	}
 }
 
-// If who asked was told already that it goes on, the operator is told that it did not.
+// A save that fails after the caller has received its reply is logged.
 func TestKeep_FailsAfterTheReply(t *testing.T) {
 	store, log := memory.New(), new(bytes.Buffer)
 	accepts := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -109,11 +109,11 @@ func TestKeep_FailsAfterTheReply(t *testing.T) {
 				state.Of[Account](ctx).Cents += cents
 			})
 		}
-	}), state.Keep(store, state.Type[Account]{}))
+	}), state.Keep(store, state.Type[Account]{}), state.NoSideEffects())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.Zero(t, deposit(t, c.Node(0), 5))
 		testkit.Advance(time.Second)
-		assert.Equal(t, 1, strings.Count(log.String(), "state: a message has changed nothing"), "%s", log)
+		assert.Equal(t, 1, strings.Count(log.String(), "state: failed to save changes"), "%s", log)
 		assert.Contains(t, log.String(), "identity=account/ada")
 	}, types(), testkit.WithKinds(accepts), warnings(log))
 }

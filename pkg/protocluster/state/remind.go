@@ -2,202 +2,168 @@ package state
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 )
 
-// Reminder is a message that a virtual actor of a kind with Keep or KeepJournal sends to
-// itself in the future, by Remind. It comes although the actor was not active, its member
-// has died, or the whole cluster was off meanwhile.
+// A Reminder is a durable timer, set with [Remind] by a virtual actor whose kind uses [Keep]
+// or [KeepJournal]. When it is due, the actor receives a *Reminder message, even if the
+// actor was inactive, its member crashed, or the whole cluster was down in the meantime.
 //
-// It comes at least once: again, with the same ID, unless the handler returned and what it
-// changed was saved. A handler that responds with an error, or panics, gets it again, first
-// after a second and then less and less often, up to once a minute.
+// Delivery is at least once. A reminder is done when its handler and all continuations
+// have returned and their changes are saved; there is no deadline. If any of them panics
+// or responds with an error, the reminder is retried with the same ID, after a backoff that
+// grows from one second to one minute.
 type Reminder struct {
-	// Name tells apart the reminders of one identity. A later one replaces an earlier one
-	// of the same name.
+	// Name identifies the reminder within its identity. Setting a reminder replaces any
+	// earlier one with the same name.
 	Name string
-	// At is when it is due, to the millisecond; the zero time means now. If that is less than
-	// two seconds away it comes up to a second later, and later yet while nobody looks after
-	// reminders.
+	// At is the due time, truncated to milliseconds. The zero value means now. A reminder
+	// that is due within two seconds may arrive up to a second late.
 	At time.Time
-	// Every has it come again after each such time, a second at least, until Forget; 0
-	// means once.
+	// Every is the interval at which the reminder repeats until it is canceled with Forget.
+	// It must be at least a second. Zero means that the reminder fires once.
 	Every time.Duration
-	// EachMissed has it come for each time that was missed, one after another. Otherwise
-	// it comes once for all of them.
+	// EachMissed delivers every missed occurrence of a repeating reminder, in order. By
+	// default, missed occurrences are combined into one.
 	EachMissed bool
-	// ID is the same when the same reminder for the same time comes again. Remind does not
-	// look at it.
+	// ID identifies one occurrence, and stays the same when it is retried. Remind ignores it.
 	ID string
 }
 
-// Remind has the virtual actor whose handler got ctx be sent a *Reminder. It is saved
-// together with what the handler changes, before the reply leaves. What cannot be kept is
-// told to who asked, whatever the handler replies.
+// Remind sets a reminder for the current virtual actor. The reminder is saved in the same
+// transaction as the handler's other changes. If r is invalid, the caller receives an error
+// regardless of the handler's reply.
 //
-// The members that host the kind that Reminders returns see to it.
+// Reminders are delivered only while some member hosts the kind returned by [Reminders].
 func Remind(ctx context.Context, r Reminder) {
-	g := of(ctx)
-	if g == nil {
-		logMisuse(ctx, "keeps no reminders; give it the option state.Keep")
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "cannot set reminders; add the option state.Keep")
 		return
 	}
 	if err := r.validate(); err != nil {
-		g.reject(err)
+		a.reject(err)
 		return
 	}
-	if !slices.ContainsFunc(g.node.View().Members, func(m cluster.Member) bool { return m.Hosts(schedulerKind) }) {
-		g.warnOnce("state: no member looks after reminders, so none comes; add the kind that state.Reminders returns to the members")
+	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
+		a.warnOnce("state: no member delivers reminders; add the kind returned by state.Reminders to the members")
+	} else if deliversOnlyOtherStores(a.node, a.store) {
+		a.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
+			" covers the kind's database, add state.NamedReminders for it")
 	}
 	at := r.At
 	if at.IsZero() {
 		at = time.Now()
 	}
 	at = at.Truncate(time.Millisecond)
-	g.plan(Appointment{ID: g.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(g.id), At: at, Wake: at,
+	a.setReminder(Appointment{ID: a.id, Name: r.Name, Serial: rand.Uint64N(1 << 63), Slot: slotOf(a.id), At: at, Wake: at,
 		Every: r.Every.Truncate(time.Millisecond), Each: r.EachMissed})
 }
 
-// Forget takes the reminder of that name back, if there is one. One that is due within two
-// seconds may still come if the virtual actor is activated anew before that.
+// Forget cancels the current virtual actor's reminder with the given name, if there is one.
+// Once the cancellation is saved, the reminder does not fire.
 func Forget(ctx context.Context, name string) {
-	g := of(ctx)
-	if g == nil {
-		logMisuse(ctx, "keeps no reminders; give it the option state.Keep")
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "cannot cancel reminders; add the option state.Keep")
 		return
 	}
-	g.plan(Appointment{ID: g.id, Name: name})
+	a.setReminder(Appointment{ID: a.id, Name: name})
 }
 
 func (r Reminder) validate() error {
 	switch year := r.At.Year(); {
 	case len(r.Name) > maxNameBytes || !utf8.ValidString(r.Name) || strings.ContainsRune(r.Name, 0):
-		return fmt.Errorf("a reminder is called %.50q; use valid UTF-8 without zeros, and at most %d bytes", r.Name, maxNameBytes)
+		return fmt.Errorf("invalid reminder name %.50q; use valid UTF-8 without NUL bytes, and at most %d bytes", r.Name, maxNameBytes)
 	case r.Every < 0 || 0 < r.Every && r.Every < time.Second:
-		return fmt.Errorf("reminder %q is to come every %v; a second is the least, and a timer does the rest", r.Name, r.Every)
+		return fmt.Errorf("reminder %q repeats every %v; the minimum is one second, so use a timer instead", r.Name, r.Every)
 	case !r.At.IsZero() && (year < 1970 || year > 9999):
-		return fmt.Errorf("reminder %q is for the year %d; use one from 1970 to 9999", r.Name, year)
+		return fmt.Errorf("reminder %q is due in the year %d; use a year from 1970 to 9999", r.Name, year)
 	}
 	return nil
 }
 
-// plan notes what is to be saved of a reminder; the last one of a name counts.
-func (g *activation) plan(a Appointment) {
-	g.reminders = append(slices.DeleteFunc(g.reminders, func(b Appointment) bool { return a.Name == b.Name }), a)
+// setReminder adds r to the unsaved changes, replacing any with the same name.
+func (a *activation) setReminder(r Appointment) {
+	a.reminders = append(slices.DeleteFunc(a.reminders, func(old Appointment) bool { return old.Name == r.Name }), r)
 }
 
-// slots is into how many parts the reminders are divided. It is stored with each, and
-// stays.
+// deferDueReminders removes and returns the unsaved reminders that would replace one that
+// is due. The stored reminder may be what activated the actor. If the *actor.Started handler
+// replaced it on every activation, it would never fire.
+func (a *activation) deferDueReminders(ctx context.Context) (deferred []Appointment) {
+	if a.version == 0 || a.erase {
+		return nil // no reminders are stored
+	}
+	a.reminders = slices.DeleteFunc(a.reminders, func(r Appointment) bool {
+		if r.At.IsZero() || a.failure != nil {
+			return false
+		}
+		var stored Appointment
+		stored, a.failure = a.findReminder(ctx, r.Name)
+		due := !stored.At.IsZero() && time.Until(stored.At) < lookahead
+		if due {
+			deferred = append(deferred, r)
+		}
+		return due
+	})
+	return deferred
+}
+
+// findReminder returns the stored reminder with the given name, or the zero Appointment.
+// Unless the store is a ReminderFinder, it finds only reminders that are due soon.
+func (a *activation) findReminder(ctx context.Context, name string) (found Appointment, err error) {
+	err = a.callStore(ctx, func(ctx context.Context) (err error) {
+		if finder, ok := a.store.(ReminderFinder); ok {
+			found, err = finder.FindReminder(ctx, a.id, name)
+			return err
+		}
+		for limit := 2 * maxRecent; ; limit *= 4 {
+			due, err := a.store.Due(ctx, slotOf(a.id), time.Now().Add(maxRetryDelay), limit)
+			if i := slices.IndexFunc(due, func(r Appointment) bool { return r.ID == a.id && r.Name == name }); i >= 0 {
+				found = due[i]
+				return err
+			}
+			if err != nil || len(due) < limit {
+				return err
+			}
+		}
+	})
+	return found, err
+}
+
+// slots is the number of partitions of the reminders. Each reminder's slot is stored, so
+// the number cannot change.
 const slots = 32
 
 func slotOf(id cluster.Identity) int {
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(id.String())) // it returns no error
+	_, _ = h.Write([]byte(id.String())) // never fails
 	return int(h.Sum32() % slots)
 }
 
-// idOf is the ID of a reminder for one of its times.
-func idOf(serial uint64, at time.Time) string { return fmt.Sprintf("%x-%x", serial, at.UnixMilli()) }
+// occurrenceID returns the Reminder.ID of r's next occurrence.
+func (r Appointment) occurrenceID() string { return fmt.Sprintf("%x-%x", r.Serial, r.At.UnixMilli()) }
 
-// planned is the reminder of a name that an activation has saved, with serial 0 if that was
-// to forget it.
-type planned struct {
-	serial uint64
-	at     time.Time
+// next returns r advanced to its following occurrence. At is zero if there is none.
+func (r Appointment) next(now time.Time) Appointment {
+	if r.Every == 0 {
+		r.At = time.Time{}
+		return r
+	}
+	steps := time.Duration(1)
+	if missed := now.Sub(r.At); !r.Each && missed > 0 {
+		steps += missed / r.Every
+	}
+	r.At = r.At.Add(steps * r.Every)
+	r.Wake = r.At
+	return r
 }
-
-// remember notes what was saved: whoever looks after reminders may not know of it yet, and
-// send the one before.
-func (g *activation) remember(reminders []Appointment) {
-	if len(reminders) == 0 {
-		return
-	}
-	now := time.Now()
-	maps.DeleteFunc(g.planned, func(_ string, p planned) bool { return now.Sub(p.at) > lookahead+deliveryTimeout })
-	if g.planned == nil {
-		g.planned = make(map[string]planned)
-	}
-	for _, a := range reminders {
-		g.planned[a.Name] = planned{a.Serial, now}
-	}
-}
-
-// outdated reports whether a reminder was replaced or taken back, as far as this activation
-// knows.
-func (g *activation) outdated(m *statepb.Reminder) bool {
-	p, ok := g.planned[m.GetName()]
-	return ok && !strings.HasPrefix(m.GetId(), fmt.Sprintf("%x-", p.serial))
-}
-
-// arrival is the last reminder of a name that has come, and was saved.
-type arrival struct {
-	id string
-	at time.Time
-}
-
-// arrived notes one that has come: whoever looks after reminders may have given up before
-// that, and send it again.
-func (g *activation) arrived(m *statepb.Reminder) {
-	now := time.Now()
-	maps.DeleteFunc(g.came, func(_ string, a arrival) bool { return now.Sub(a.at) > 2*maxRetryDelay })
-	if g.came == nil {
-		g.came = make(map[string]arrival)
-	}
-	g.came[m.GetName()] = arrival{m.GetId(), now}
-}
-
-// answered reports whether the message at hand, which asker has sent, has a reply, and
-// whether that says that all went well.
-func (g *activation) answered(caller *actor.PID) (yes, well bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for _, a := range g.held { // some may go to others, who have waited for this
-		if a.caller.Equal(caller) {
-			return true, a.well
-		}
-	}
-	return false, false
-}
-
-// remind hands a reminder to the actor, and says that it has come.
-func (g *activation) remind(ctx actor.Context, m *statepb.Reminder, next actor.ReceiveFunc) {
-	if g.outdated(m) {
-		ctx.Respond(errOutdated) // not that it has come: another activation may have made it since
-		return
-	}
-	if a, ok := g.came[m.GetName()]; ok && a.id == m.GetId() {
-		ctx.Respond(&statepb.Done{})
-		return
-	}
-	came := false
-	ctx = ctx.WithMessage(&Reminder{Name: m.GetName(), ID: m.GetId(), At: time.UnixMilli(m.GetDueMs()),
-		Every: time.Duration(m.GetEveryMs()) * time.Millisecond, EachMissed: m.GetEach()})
-	g.handle(ctx, func(ctx actor.Context) {
-		next(ctx)
-		answered, well := g.answered(ctx.Sender())
-		if !answered {
-			ctx.Respond(&statepb.Done{})
-		}
-		came = well || !answered
-	})
-	if came && g.failure == nil {
-		g.arrived(m)
-	}
-}
-
-var (
-	errNoSlot   = errors.New("state: no such part of the reminders; they are for the library alone")
-	errOutdated = errors.New("state: it was replaced or taken back; it comes again only if it is still stored")
-)

@@ -32,8 +32,8 @@ type reminderLog struct {
 	begin time.Time
 	lines []string
 	ids   map[string]int
-	late  map[string]time.Duration // how late each came, by ID
-	fail  int                      // so many more fail
+	late  map[string]time.Duration // delay of each occurrence, by ID
+	fail  int                      // number of deliveries that will still fail
 }
 
 func (d *reminderLog) note(id cluster.Identity, r *state.Reminder) error {
@@ -42,7 +42,7 @@ func (d *reminderLog) note(id cluster.Identity, r *state.Reminder) error {
 	d.ids[r.ID]++
 	if d.fail > 0 {
 		d.fail--
-		return errors.New("not now")
+		return errors.New("temporary failure")
 	}
 	d.lines = append(d.lines, fmt.Sprintf("%s %s %.0f", id.Identity, r.Name, r.At.Sub(d.begin).Seconds()))
 	if _, again := d.late[r.ID]; !again {
@@ -51,7 +51,7 @@ func (d *reminderLog) note(id cluster.Identity, r *state.Reminder) error {
 	return nil
 }
 
-// delays are how late reminders came, in order.
+// delays returns the delivery delays in ascending order.
 func (d *reminderLog) delays() []time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -66,7 +66,7 @@ func (d *reminderLog) take() []string {
 	return lines
 }
 
-// plan is what an identity is asked to be reminded of.
+// A plan asks an identity to set a reminder.
 type plan struct {
 	state.Reminder
 	After time.Duration
@@ -114,7 +114,7 @@ func runReminderTest(t *testing.T, members int, f func(t *testing.T, c *testkit.
 
 func TestRemind(t *testing.T) {
 	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
-		ask("ada", &plan{state.Reminder{Name: "once"}, time.Minute}) // it is not active any more by then
+		ask("ada", &plan{state.Reminder{Name: "once"}, time.Minute}) // the actor will be deactivated by then
 		ask("bob", &plan{state.Reminder{Name: "often", Every: 2 * time.Minute}, 2 * time.Minute})
 		testkit.Advance(time.Minute - time.Second)
 		assert.Empty(t, d.take())
@@ -125,11 +125,12 @@ func TestRemind(t *testing.T) {
 		ask("bob", "often")
 		testkit.Advance(3 * time.Minute)
 		assert.Empty(t, d.take())
-		assert.Len(t, d.ids, 4, "each came once, with an ID of its own")
+		assert.Len(t, d.ids, 4, "each occurrence should fire once, with its own ID")
 	})
 }
 
-// The whole cluster is off for a while. What was missed comes once, or each time.
+// After the whole cluster has been down, missed occurrences are combined unless
+// EachMissed is set.
 func TestRemind_AfterClusterOutage(t *testing.T) {
 	runReminderTest(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "one for all", Every: time.Hour}, time.Hour})
@@ -146,7 +147,7 @@ func TestRemind_AfterClusterOutage(t *testing.T) {
 	})
 }
 
-// What was missed of a short reminder during a long outage has come soon after it.
+// A frequent reminder catches up quickly after a long outage.
 func TestRemind_ManyMissed(t *testing.T) {
 	runReminderTest(t, 2, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "minute", Every: time.Minute, EachMissed: true}, time.Minute})
@@ -161,11 +162,11 @@ func TestRemind_ManyMissed(t *testing.T) {
 			came[strings.Fields(line)[0]]++
 		}
 		assert.Equal(t, 10, came["ada"])
-		assert.InDelta(t, 590, came["bob"], 5, "in 10:50, from the first minute on")
+		assert.InDelta(t, 590, came["bob"], 5, "want one per second from 1:00 to 10:50")
 	})
 }
 
-// One that fails comes again with the same ID, and nobody else waits for that.
+// A failed reminder is retried with the same ID.
 func TestRemind_RetriesFailures(t *testing.T) {
 	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
 		d.fail = 3
@@ -185,7 +186,7 @@ func TestRemind_RetriesFailures(t *testing.T) {
 	})
 }
 
-// A handler that takes longer than anybody waits for it is not called again after that.
+// A handler that outlasts the scheduler's timeout is not run again.
 func TestRemind_SlowHandler(t *testing.T) {
 	for name, reply := range map[string]any{"silent": nil, "with a reply": "thanks"} {
 		t.Run(name, func(t *testing.T) {
@@ -207,13 +208,13 @@ func TestRemind_SlowHandler(t *testing.T) {
 				deposit(t, c.Node(0), 5)
 				testkit.Advance(5 * time.Minute)
 				assert.Len(t, ids, 3)
-				assert.Len(t, slices.Compact(ids), 3, "one came twice")
+				assert.Len(t, slices.Compact(ids), 3, "an occurrence fired twice")
 			}, types(), testkit.WithKinds(slow, state.Reminders(store)))
 		})
 	}
 }
 
-// A reminder has come although its handler replies to others, who have waited for it.
+// A reminder is done even if its handler replies to other waiting callers.
 func TestRemind_RepliesToOthers(t *testing.T) {
 	store, times := memory.New(), 0
 	var bidder actor.Context
@@ -237,21 +238,22 @@ func TestRemind_RepliesToOthers(t *testing.T) {
 func TestRemind_InvalidInput(t *testing.T) {
 	runReminderTest(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *reminderLog, _ func(string, any)) {
 		for want, r := range map[string]state.Reminder{
-			"a second is the least": {Name: "often", Every: time.Millisecond},
-			"from 1970 to 9999":     {Name: "late", At: time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)},
-			"at most 1000 bytes":    {Name: strings.Repeat("x", 2000)},
+			"the minimum is one second": {Name: "often", Every: time.Millisecond},
+			"from 1970 to 9999":         {Name: "late", At: time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)},
+			"at most 1000 bytes":        {Name: strings.Repeat("x", 2000)},
 		} {
 			_, err := c.Node(0).Request(t.Context(), ada, &plan{Reminder: r})
 			require.ErrorContains(t, err, want)
 		}
 		assert.Zero(t, stored(t, store, ada).Version)
 		_, err := c.Node(0).Request(t.Context(), cluster.Identity{Kind: "reminders", Identity: "77"}, "hello")
-		require.ErrorContains(t, err, "no such part of the reminders")
+		require.ErrorContains(t, err, "no such reminder slot")
 		assert.Empty(t, d.take())
 	})
 }
 
-// What was replaced or taken back a moment before its time does not come, and is no fault.
+// A reminder that is replaced or canceled just before it is due doesn't fire, and nothing
+// is logged.
 func TestRemind_LastMomentChange(t *testing.T) {
 	var log bytes.Buffer
 	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
@@ -267,7 +269,7 @@ func TestRemind_LastMomentChange(t *testing.T) {
 	}, warnings(&log))
 }
 
-// Whoever forgets the kind that looks after reminders learns it from the log.
+// Setting a reminder logs a warning if no member hosts the Reminders kind.
 func TestRemind_WarnsWithoutScheduler(t *testing.T) {
 	var log bytes.Buffer
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -275,11 +277,11 @@ func TestRemind_WarnsWithoutScheduler(t *testing.T) {
 			_, err := c.Node(0).Request(t.Context(), ada, &plan{state.Reminder{Name: "it"}, time.Hour})
 			require.NoError(t, err)
 		}
-		assert.Equal(t, 1, strings.Count(log.String(), "no member looks after reminders"), "%s", &log)
+		assert.Equal(t, 1, strings.Count(log.String(), "no member delivers reminders"), "%s", &log)
 	}, warnings(&log), testkit.WithKinds(planner(memory.New(), new(reminderLog))))
 }
 
-// All parts of the reminders wait for the same store: the log hears of it once in ten seconds.
+// All schedulers share one store, so its failure is logged only once every ten seconds.
 func TestRemind_StoreIsDown(t *testing.T) {
 	var log bytes.Buffer
 	store := memory.New()
@@ -287,12 +289,12 @@ func TestRemind_StoreIsDown(t *testing.T) {
 		testkit.Advance(3 * time.Second)
 		store.Down(errors.New("the disk is full"))
 		testkit.Advance(25 * time.Second)
-		lines := strings.Count(log.String(), "the reminders wait for their store")
+		lines := strings.Count(log.String(), "reminders are delayed because the store is failing")
 		assert.True(t, lines == 2 || lines == 3, "%d lines: %s", lines, &log)
 	}, warnings(&log), testkit.WithKinds(state.Reminders(store)))
 }
 
-// Members leave one after another. Each reminder comes in time, and once.
+// Each reminder fires once and on time while members are replaced one by one.
 func TestRemind_RollingRestart(t *testing.T) {
 	runReminderTest(t, 3, func(t *testing.T, c *testkit.Cluster, _ *memory.Store, d *reminderLog, ask func(string, any)) {
 		const many = 1000
@@ -317,7 +319,7 @@ func TestRemind_RollingRestart(t *testing.T) {
 	})
 }
 
-// Who looks after reminders moves to another member while it waits for the store.
+// A scheduler moves to another member while it is waiting for the store.
 func TestRemind_NewMemberAndSlowStore(t *testing.T) {
 	var log bytes.Buffer
 	runReminderTest(t, 1, func(t *testing.T, c *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
@@ -344,7 +346,7 @@ func storeReminders(t *testing.T, store *memory.Store, kind string, many int, at
 	}
 }
 
-// Many more are due at one instant than can be on their way, or are read, at a time.
+// Far more reminders are due at once than a scheduler can read or send at a time.
 func TestRemind_Burst(t *testing.T) {
 	runReminderTest(t, 2, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, _ func(string, any)) {
 		const many = 5000
@@ -353,18 +355,17 @@ func TestRemind_Burst(t *testing.T) {
 		delays := d.delays()
 		require.Len(t, delays, many)
 		assert.Less(t, delays[many-1], time.Second)
-		assert.Len(t, d.take(), many, "each came once")
+		assert.Len(t, d.take(), many, "each reminder should fire once")
 		due, err := store.Due(t.Context(), slot, time.Now(), 10)
 		require.NoError(t, err)
 		assert.Empty(t, due)
 	})
 }
 
-// Virtual actors whose handlers do not return hold up no others, though many reminders for
-// them are due first. But they do not take all memory either.
+// Handlers that hang don't delay later reminders, and the number in flight stays bounded.
 func TestRemind_HungHandlersDoNotDelayOthers(t *testing.T) {
 	store, d := memory.New(), &reminderLog{ids: map[string]int{}, late: map[string]time.Duration{}}
-	var over chan struct{} // of the bubble
+	var over chan struct{} // must be created inside the bubble
 	var hanging atomic.Int32
 	stuck := cluster.NewKind("stuck", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*state.Reminder); ok {
@@ -390,8 +391,8 @@ func TestRemind_HungHandlersDoNotDelayOthers(t *testing.T) {
 	}, testkit.WithKinds(planner(store, d), stuck, state.Reminders(store)))
 }
 
-// A member dies in the middle, which looks after some and hosts others. None is lost, and
-// those that were due until the others go on come late by that.
+// A member that hosts both schedulers and recipients crashes. No reminder is lost, and
+// the delay is no longer than the failover.
 func TestRemind_MemberCrash(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{"eventual": nil, "strict": {testkit.WithLookup(partition.New())}} {
 		t.Run(name, func(t *testing.T) {
@@ -404,19 +405,19 @@ func TestRemind_MemberCrash(t *testing.T) {
 				testkit.Advance(time.Until(begin.Add(30 * time.Second)))
 				before := d.delays()
 				assert.Greater(t, len(before), many/3)
-				assert.Less(t, before[len(before)-1], 100*time.Millisecond, "while nothing is wrong")
+				assert.Less(t, before[len(before)-1], 100*time.Millisecond, "delay before the crash")
 				c.Kill(2)
 				testkit.Advance(time.Minute)
 				all := d.delays()
-				require.Len(t, all, many, "each has come")
+				require.Len(t, all, many, "every reminder should fire")
 				assert.Less(t, all[many-1], 2*time.Second)
 			}, append(opts, testkit.WithTTL(time.Second))...)
 		})
 	}
 }
 
-// While the members do not agree on the view, a reminder may come to an activation that has
-// planned one of that name itself, and does not know that another has replaced it since.
+// While members disagree about the view, an activation may receive a reminder that
+// another activation set in place of its own.
 func TestRemind_ReplacedByAnotherActivation(t *testing.T) {
 	runReminderTest(t, 1, func(t *testing.T, _ *testkit.Cluster, store *memory.Store, d *reminderLog, ask func(string, any)) {
 		ask("ada", &plan{state.Reminder{Name: "it"}, time.Hour})
@@ -430,7 +431,7 @@ func TestRemind_ReplacedByAnotherActivation(t *testing.T) {
 	})
 }
 
-// A lease may end just before who looks after reminders starts: then it never does.
+// A scheduler is killed before it starts if its member's lease expires at that moment.
 func TestReminders_KilledBeforeStart(t *testing.T) {
 	var log bytes.Buffer
 	system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))

@@ -13,90 +13,85 @@ import (
 )
 
 const (
-	// storeTimeout is how long an activation waits for its store. It is less than what a
-	// hand-over waits for an activation, and a second less than a request lasts that says
-	// nothing else, so that who asked is told the cause. The sender's own deadline does not cut
-	// it short: an impatient sender would end the activation for all others.
+	// storeTimeout limits a store call, including retries. It is shorter than the handoff
+	// timeout, and a second shorter than the default request timeout so that the caller
+	// learns the cause. The caller's own deadline doesn't apply: one caller with a short
+	// deadline would otherwise stop the activation for everyone.
 	storeTimeout = 4 * time.Second
-	// attemptTimeout is how long it waits before it asks again: the answer may be lost.
+	// attemptTimeout limits a single attempt, in case its response is lost.
 	attemptTimeout = 2 * time.Second
 
 	minBackoff, maxBackoff = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// callStore calls f again while that may help, for the handler that has ctx: it keeps no
-// worker from other actors.
-func (g *activation) callStore(ctx context.Context, f func(ctx context.Context) error) error {
-	lasting := context.WithoutCancel(ctx)
+// callStore calls f with retries on behalf of a handler. It waits on a future, which frees
+// the worker to run other actors.
+func (a *activation) callStore(ctx context.Context, f func(ctx context.Context) error) error {
+	detached := context.WithoutCancel(ctx)
 	var err error
-	done := g.node.System().NewFuture(0)
+	done := a.node.System().NewFuture(0)
 	go func() {
 		defer done.Complete(true)
-		err = retry(lasting, func(ctx context.Context) error {
+		err = retry(detached, func(ctx context.Context) error {
 			err := f(ctx)
-			g.warn(err)
+			if err != nil && !errors.Is(err, ErrStale) {
+				a.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
+			}
 			return err
 		})
 	}()
-	_, _ = done.Wait(lasting)
+	_, _ = done.Wait(detached)
 	return err
 }
 
-// rateLimiter says when the log may hear again that something is wrong: every ten seconds. It
-// is shared by all that would say the same.
+// warnOnce logs a warning, unless the kind has logged one within the last warnEvery.
+func (a *activation) warnOnce(text string, args ...any) {
+	if a.warned.allow() {
+		a.node.System().Logger().Warn(text, append(args, "kind", a.id.Kind)...)
+	}
+}
+
+// A rateLimiter allows one warning per warnEvery. It is safe for concurrent use.
 type rateLimiter struct{ last atomic.Int64 }
 
 const warnEvery = 10 * time.Second
 
-func (r *rateLimiter) now() bool {
+func (r *rateLimiter) allow() bool {
 	before, now := r.last.Load(), time.Now().UnixNano()
 	return now-before >= int64(warnEvery) && r.last.CompareAndSwap(before, now)
 }
 
-// warn tells whoever runs the member what each caller may be told, or waits for.
-func (g *activation) warn(err error) {
-	if err == nil || errors.Is(err, ErrStale) {
-		return
-	}
-	g.warnOnce("state: the store fails, and whoever needs it waits or is told", "error", err)
-}
-
-func (g *activation) warnOnce(text string, args ...any) {
-	if g.warned.now() {
-		g.node.System().Logger().Warn(text, append(args, "kind", g.id.Kind)...)
-	}
-}
-
-// retry calls f until it succeeds, fails for good, or patience ends. If what f was to
-// do may have been done, the error is no actor.ErrNotDelivered.
+// retry calls f until it succeeds, fails permanently, or storeTimeout has passed. If any
+// attempt may have taken effect, the error does not match actor.ErrNotDelivered.
 func retry(ctx context.Context, f func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	var doubt error // of an earlier call, whose outcome is not known
+	var unknown error // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
 		err := once(ctx, attemptTimeout, f)
 		switch {
 		case err == nil:
 			return nil
 		case !errors.Is(err, actor.ErrNotDelivered):
-			doubt = err
+			unknown = err
 		}
 		final := errors.Is(err, ErrStale) || errors.Is(err, ErrRefused)
 		if !final && background.Sleep(ctx, backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff))) {
 			continue
 		}
-		if doubt != nil && !errors.Is(doubt, err) {
-			return fmt.Errorf("%w; asked again: %v", doubt, err) //nolint:errorlint // it would say that nothing was done
+		if unknown != nil && !errors.Is(unknown, err) {
+			return fmt.Errorf("%w; last attempt: %v", unknown, err) //nolint:errorlint // wrapping err would claim that nothing changed
 		}
 		return err
 	}
 }
 
-func once(ctx context.Context, within time.Duration, f func(ctx context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, within)
+// once makes a single attempt, converting a panic into an error.
+func once(ctx context.Context, timeout time.Duration, f func(ctx context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() {
-		if v := recover(); v != nil { // on this goroutine it would end the process
+		if v := recover(); v != nil { // no supervisor covers this goroutine
 			err = fmt.Errorf("the store panicked: %v", v)
 		}
 	}()

@@ -3,11 +3,9 @@ package state
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -15,308 +13,336 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
+// The limits apply to each scheduler separately.
 const (
-	schedulerKind = "reminders"
-	// pollEvery is how often each part of the reminders is looked at, and ahead for what is
-	// due until when: a store that is slow for a second makes nothing late.
+	// Every pollEvery, a scheduler reads the reminders that are due within lookahead. A store
+	// that stalls for a second therefore delays nothing.
 	pollEvery = time.Second
 	lookahead = 2 * time.Second
-	// minPollDelay is before the next look at what was missed and comes each time. It is longer
-	// where the store takes long, which has others to serve.
+	// minPollDelay is the shortest time between polls while catching up on missed
+	// occurrences. The delay grows with the store's latency, to leave it time for other work.
 	minPollDelay = 10 * time.Millisecond
-	// maxRecent are on their way from one part, so that those that are due together do not
-	// swamp the members. One that was sent longer ago than prompt does not count, for its
-	// handler may hang; but with those there are mostOnWay at most.
+	// maxRecent limits the reminders in flight, so that a burst doesn't overload the members.
+	// A reminder stops counting after recentFor, because its handler may be stuck. The hard
+	// limit, which includes those, is maxInFlight.
 	maxRecent, maxInFlight = 50, 500
-	prompt                 = 100 * time.Millisecond
-	// maxQueued of one part wait in memory for their time.
+	recentFor              = 100 * time.Millisecond
+	// maxPerIdentity limits the reminders in flight to one identity. It handles them one at a
+	// time anyway, and must not use up the limits above.
+	maxPerIdentity = 8
+	// maxQueued is the number of deliverable reminders that a poll aims to read.
 	maxQueued = 1000
-	// deliveryTimeout bounds how long a virtual actor may take for a reminder.
+	// deliveryTimeout limits the wait for one attempt. The handler may run for longer, and
+	// the next attempt then waits for the same run.
 	deliveryTimeout = 10 * time.Second
-	// minRetryDelay and lastRetry are the pauses after one that failed.
+	// minRetryDelay and maxRetryDelay bound the backoff after a failed attempt.
 	minRetryDelay, maxRetryDelay = time.Second, time.Minute
-	// activateEvery is how often it is made sure that all parts are looked after, if the members
-	// stay the same.
-	activateEvery = 5 * time.Second
 )
 
-// Reminders returns the kind that looks after the reminders in a store, called
-// "reminders". Its virtual actors share the work, and are always active while a member
-// hosts it. Add it to all members that keep reminders there, or to some of them alone.
-func Reminders(store Store) cluster.Kind {
-	warned := new(rateLimiter)
-	return cluster.NewKind(schedulerKind, actor.PropsFromProducer(func() actor.Actor { return &scheduler{store: store, warned: warned} }),
-		cluster.WithBackground(keepSchedulersActive), func(k *cluster.Kind) {
-			if isNil(store) {
-				k.Refuse(fmt.Errorf("state: kind %q has no store; give it the one that the reminders are in", schedulerKind))
-			}
-		})
-}
-
-// keepSchedulersActive activates all clocks, as soon as a member is gone that had some, and after a
-// restart of all members. One member does that for all.
-func keepSchedulersActive(ctx context.Context, c *cluster.Cluster) {
-	var watch sync.WaitGroup
-	defer watch.Wait()
-	watch.Go(func() {
-		for range c.Views(ctx) {
-			activateSchedulers(c)
-		}
-	})
-	for background.Sleep(ctx, activateEvery) {
-		activateSchedulers(c)
-	}
-}
-
-func activateSchedulers(c *cluster.Cluster) {
-	self, _ := c.Self()
-	if hosts := c.View().Hosts(schedulerKind); len(hosts) == 0 || hosts[0].ID != self.ID {
-		return
-	}
-	for slot := range slots {
-		c.RequestFuture(cluster.Identity{Kind: schedulerKind, Identity: strconv.Itoa(slot)}, &statepb.Look{}, activateEvery)
-	}
-}
-
-// scheduler looks after one part of the reminders. It reads those that are due soon, and sends
-// each at its time. It waits for nobody: what becomes of a reminder comes as a message.
+// A scheduler is the actor that delivers the reminders in one slot. It reads those that are
+// due soon and sends each one on time. It never blocks: results arrive as continuations.
 type scheduler struct {
-	store    Store
-	warned   *rateLimiter      // that this one does not answer, which all parts would say
-	tasks    *background.Tasks // what it has asked others, which ends with it
-	slot     int
-	looking  bool
-	full     bool          // there were more than it has read
-	missed   bool          // one has come whose next time is over, too, and waits for a look
-	pause    time.Duration // before that
-	waiting  []Appointment // for their time, the earliest first
-	cancel   func()        // the next ring
-	held     bool          // the first one is due, and waits for those on their way
-	inFlight int
-	fresh    map[key]func()  // those that were sent a moment ago, and what cancels slow
-	under    map[key]bool    // those that are on their way, or not settled yet
-	settled  []Appointment   // to be written
-	failed   map[key]failure // without a success since
+	grains.Private
+
+	store  Store
+	warned *rateLimiter      // shared by all slots, which would log the same problems
+	tasks  *background.Tasks // store calls and deliveries
+	slot   int
+
+	polling   bool
+	truncated bool          // the last poll hit its limit
+	behind    bool          // a repeating reminder is already due again, and waits for a poll
+	pollDelay time.Duration // delay before that poll
+	skipped   int           // reminders from the last poll that could not be sent
+
+	queue     []Appointment                      // waiting to become due, earliest first
+	parked    map[cluster.Identity][]Appointment // due, but held back by maxPerIdentity
+	cancel    func()                             // cancels the pending tick
+	throttled bool                               // queue[0] is due, but too many are in flight
+
+	inFlight    int
+	perIdentity map[cluster.Identity]int // number in flight
+	recent      map[key]func()           // sent within recentFor; the function cancels the timer
+	unsettled   map[key]bool             // in flight, or with a result that is not yet stored
+	results     []Appointment            // to be passed to Store.Settle
+	failed      map[key]failure          // cleared on success
 }
 
+// A key identifies a stored reminder.
 type key struct {
 	id     cluster.Identity
 	name   string
 	serial uint64
 }
 
-// failure is how often a reminder has failed, and when it comes again.
+func keyOf(r Appointment) key { return key{r.ID, r.Name, r.Serial} }
+
+// A failure records a reminder's unsuccessful attempts.
 type failure struct {
-	times int
-	again time.Time
+	errors, timeouts int
+	retryAt          time.Time
+	outdated         bool // the actor could not find the reminder in its store
 }
 
 type (
-	look struct{}      // has a clock look for what is due soon
-	ring struct{}      // has it send what is due
-	slow struct{ key } // has it send others though this one has not come
+	poll struct{}      // read the reminders that are due soon
+	tick struct{}      // send the reminders that are due
+	slow struct{ key } // a reminder has been in flight for recentFor
 )
 
-// Receive implements actor.Actor.
-func (c *scheduler) Receive(ctx actor.Context) {
+var errNoSlot = errors.New("state: no such reminder slot; this kind is internal to the library")
+
+// Receive implements [actor.Actor].
+func (s *scheduler) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		c.tasks = background.NewTasks(ctx)
-		id, _ := cluster.IdentityOf(ctx)
-		slot, err := strconv.Atoi(id.Identity)
-		if err != nil || slot < 0 || slot >= slots || strconv.Itoa(slot) != id.Identity {
-			ctx.Respond(errNoSlot)
-			ctx.Stop(ctx.Self())
-			return
-		}
-		c.slot, c.cancel = slot, func() {}
-		c.fresh, c.under, c.failed = make(map[key]func()), make(map[key]bool), make(map[key]failure)
-		ctx.System().Scheduler().SendRepeatedly(0, pollEvery, ctx.Self(), look{})
+		s.start(ctx)
 	case *statepb.Look:
 		ctx.Respond(&statepb.Done{})
-	case look:
-		c.look(ctx)
-	case ring:
-		c.ring(ctx)
+	case poll:
+		s.poll(ctx)
+	case tick:
+		s.tick(ctx)
 	case slow:
-		c.proceed(ctx, m.key)
+		s.unthrottle(ctx, m.key)
 	case *actor.Stopping:
-		c.finish(ctx)
+		s.flush(ctx)
 	case *actor.Stopped, *actor.Restarting:
-		if c.tasks != nil { // it has started
-			_ = c.tasks.Stop(context.WithoutCancel(ctx)) // what was asked returns when its context ends
+		if s.tasks != nil { // nil if the actor never started
+			_ = s.tasks.Stop(context.WithoutCancel(ctx)) // tasks return once they are canceled
 		}
 	}
 }
 
-// look writes what has been settled, and then reads what is due soon.
-func (c *scheduler) look(ctx actor.Context) {
-	if c.looking {
+func (s *scheduler) start(ctx actor.Context) {
+	s.tasks = background.NewTasks(ctx)
+	id, _ := cluster.IdentityOf(ctx)
+	slot, err := strconv.Atoi(id.Identity)
+	if err != nil || slot < 0 || slot >= slots || strconv.Itoa(slot) != id.Identity {
+		ctx.Respond(errNoSlot)
+		ctx.Stop(ctx.Self())
+		return
+	}
+	s.slot, s.cancel = slot, func() {}
+	s.parked, s.perIdentity = make(map[cluster.Identity][]Appointment), make(map[cluster.Identity]int)
+	s.recent, s.unsettled, s.failed = make(map[key]func()), make(map[key]bool), make(map[key]failure)
+	ctx.System().Scheduler().SendRepeatedly(0, pollEvery, ctx.Self(), poll{})
+}
+
+// poll stores the results so far, then reads the reminders that are due soon.
+func (s *scheduler) poll(ctx actor.Context) {
+	if s.polling {
 		return // the store is slow
 	}
-	c.looking, c.missed = true, false
+	s.polling, s.behind = true, false
 	began := time.Now()
+	// Read past the reminders that could not be sent last time. Doubling their number gets
+	// through a backlog of any size in a few polls.
+	results, limit := s.results, len(s.unsettled)+2*s.skipped+maxQueued
+	s.results = nil
 	var due []Appointment
-	settled, limit := c.settled, len(c.under)+maxQueued
-	c.settled = nil
-	done := c.ask(ctx, func(ctx context.Context) (err error) {
-		if len(settled) > 0 {
-			err = c.store.Settle(ctx, settled)
+	done := s.callStore(ctx, func(ctx context.Context) (err error) {
+		if len(results) > 0 {
+			err = s.store.Settle(ctx, results)
 		}
 		if err == nil {
-			due, err = c.store.Due(ctx, c.slot, time.Now().Add(lookahead), limit)
+			due, err = s.store.Due(ctx, s.slot, time.Now().Add(lookahead), limit)
 		}
 		return err
 	})
 	ctx.ReenterAfter(done, func(v any, _ error) {
-		c.looking = false
+		s.polling = false
 		if err := v.(outcome).err; err != nil {
-			c.settled = append(settled, c.settled...) // to settle twice does no harm
-			if c.warned.now() {
-				ctx.System().Logger().Warn("state: the reminders wait for their store", "error", err)
+			s.results = append(results, s.results...) // Settle is idempotent
+			if s.warned.allow() {
+				ctx.System().Logger().Warn("state: reminders are delayed because the store is failing", "error", err)
 			}
 			return
 		}
-		for _, a := range settled {
-			delete(c.under, keyOf(a))
+		for _, r := range results {
+			delete(s.unsettled, keyOf(r))
 		}
-		now := time.Now()
-		if c.pause = max(minPollDelay, 4*now.Sub(began)); c.missed {
-			c.lookSoon(ctx)
+		if s.pollDelay = max(minPollDelay, 4*time.Since(began)); s.behind {
+			s.pollSoon(ctx)
 		}
-		maps.DeleteFunc(c.failed, func(_ key, f failure) bool { return now.Sub(f.again) > maxRetryDelay }) // they were taken back
-		c.full = len(due) == limit
-		// Those that are not in the store any more, or at another time, are not waited for.
-		c.waiting = slices.DeleteFunc(due, func(a Appointment) bool { return c.under[keyOf(a)] })
-		c.soon(ctx)
+		s.truncated = len(due) == limit
+		s.enqueue(ctx, due)
 	})
 }
 
-// lookSoon has the next one come of those that were missed, without waiting for lookEvery.
-func (c *scheduler) lookSoon(ctx actor.Context) {
-	if !c.looking { // else it looks again after that
-		ctx.System().Scheduler().SendOnce(c.pause, ctx.Self(), look{})
+// enqueue replaces the queue with the deliverable reminders in due.
+func (s *scheduler) enqueue(ctx actor.Context, due []Appointment) {
+	now, members := time.Now(), cluster.FromContext(ctx).View().Members
+	maps.DeleteFunc(s.failed, func(_ key, f failure) bool { return now.Sub(f.retryAt) > maxRetryDelay }) // no longer stored
+	clear(s.parked)
+	s.skipped = 0
+	s.queue = slices.DeleteFunc(due, func(r Appointment) bool {
+		if s.unsettled[keyOf(r)] {
+			return true
+		}
+		// A kind that no member hosts may belong to another service that shares the database.
+		// Touching its reminders would interfere with that service's schedulers.
+		hosted := slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Hosts(r.ID.Kind) })
+		if f := s.failed[keyOf(r)]; hosted && (!f.outdated || !now.Before(f.retryAt)) {
+			return false
+		}
+		if !hosted && now.Sub(r.Wake) > maxRetryDelay && s.warned.allow() {
+			ctx.System().Logger().Warn("state: reminders are overdue for a kind that no member hosts", "kind", r.ID.Kind)
+		}
+		s.skipped++
+		return true
+	})
+	s.tickAfter(ctx, 0)
+}
+
+// pollSoon schedules an early poll, to catch up on missed occurrences.
+func (s *scheduler) pollSoon(ctx actor.Context) {
+	if !s.polling { // otherwise the running poll calls pollSoon again
+		ctx.System().Scheduler().SendOnce(s.pollDelay, ctx.Self(), poll{})
 	}
 }
 
-// ask has f ask the store, and yields the outcome.
-func (c *scheduler) ask(ctx actor.Context, f func(ctx context.Context) error) *actor.Future {
+// callStore runs f in the background. The future yields an outcome.
+func (s *scheduler) callStore(ctx actor.Context, f func(ctx context.Context) error) *actor.Future {
 	done := ctx.System().NewFuture(0)
-	c.tasks.Go("ask the store", func(ctx context.Context) { done.Complete(outcome{once(ctx, storeTimeout, f)}) })
+	s.tasks.Go("call the store", func(ctx context.Context) { done.Complete(outcome{once(ctx, storeTimeout, f)}) })
 	return done
 }
 
 type outcome struct{ err error }
 
-func keyOf(a Appointment) key { return key{a.ID, a.Name, a.Serial} }
-
-// soon has ring called, unless the clock ends or moves before that.
-func (c *scheduler) soon(ctx actor.Context) {
-	c.cancel()
-	c.cancel = ctx.System().Scheduler().SendOnce(0, ctx.Self(), ring{})
+// tickAfter schedules the next tick, replacing any pending one.
+func (s *scheduler) tickAfter(ctx actor.Context, d time.Duration) {
+	s.cancel()
+	s.cancel = ctx.System().Scheduler().SendOnce(d, ctx.Self(), tick{})
 }
 
-// ring sends the reminders that are due, as long as not too many are on their way, and has
-// itself called when the next one is.
-func (c *scheduler) ring(ctx actor.Context) {
-	c.cancel()
-	c.held = false
-	for len(c.waiting) > 0 {
-		if wait := time.Until(c.waiting[0].Wake); wait > 0 {
-			c.cancel = ctx.System().Scheduler().SendOnce(wait, ctx.Self(), ring{})
+// tick sends as many due reminders as the limits allow.
+func (s *scheduler) tick(ctx actor.Context) {
+	s.cancel()
+	s.throttled = false
+	for ; len(s.queue) > 0; s.queue = s.queue[1:] {
+		r := s.queue[0]
+		if wait := time.Until(r.Wake); wait > 0 {
+			s.tickAfter(ctx, wait)
 			return
 		}
-		if c.held = len(c.fresh) >= maxRecent || c.inFlight >= maxInFlight; c.held {
+		if s.perIdentity[r.ID] >= maxPerIdentity {
+			s.parked[r.ID] = append(s.parked[r.ID], r)
+			s.skipped++
+			continue
+		}
+		if s.throttled = len(s.recent) >= maxRecent || s.inFlight >= maxInFlight; s.throttled {
 			return
 		}
-		c.remind(ctx, c.waiting[0])
-		c.waiting = c.waiting[1:]
+		s.send(ctx, r)
 	}
-	if c.full {
-		c.look(ctx)
-	}
-}
-
-// proceed does not count one any more that was sent, and sends what has waited for that.
-func (c *scheduler) proceed(ctx actor.Context, sent key) {
-	delete(c.fresh, sent)
-	if c.held {
-		c.held = false
-		c.soon(ctx)
+	if s.truncated {
+		s.poll(ctx)
 	}
 }
 
-// remind sends a reminder. It is asked for again while it is not known to have come, as
-// that is what its ID is for.
-func (c *scheduler) remind(ctx actor.Context, a Appointment) {
-	k := keyOf(a)
-	c.under[k] = true
-	c.inFlight++
-	c.fresh[k] = ctx.System().Scheduler().SendOnce(prompt, ctx.Self(), slow{k})
-	m := &statepb.Reminder{Name: a.Name, Id: idOf(a.Serial, a.At), DueMs: a.At.UnixMilli(),
-		EveryMs: a.Every.Milliseconds(), Each: a.Each}
+// unthrottle stops counting a reminder toward maxRecent, and resumes sending.
+func (s *scheduler) unthrottle(ctx actor.Context, k key) {
+	if cancel, ok := s.recent[k]; ok {
+		cancel()
+		delete(s.recent, k)
+	}
+	if s.throttled {
+		s.throttled = false
+		s.tickAfter(ctx, 0)
+	}
+}
+
+// send starts one delivery attempt. The request is idempotent because the receiver
+// recognizes duplicates by their ID.
+func (s *scheduler) send(ctx actor.Context, r Appointment) {
+	k := keyOf(r)
+	s.unsettled[k] = true
+	s.inFlight++
+	s.perIdentity[r.ID]++
+	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), slow{k})
+	m := &statepb.Reminder{Name: r.Name, Id: r.occurrenceID(), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
-	c.tasks.Go("remind", func(ctx context.Context) {
+	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()
-		_, err := node.Request(ctx, a.ID, m, cluster.Idempotent())
+		_, err := node.Request(ctx, r.ID, m, cluster.Idempotent())
 		done.Complete(outcome{err})
 	})
 	ctx.ReenterAfter(done, func(v any, _ error) {
-		now := time.Now()
 		if err := v.(outcome).err; err != nil {
-			f := failure{times: c.failed[k].times + 1}
-			f.again = now.Add(backoff.Delay(f.times, minRetryDelay, maxRetryDelay))
-			c.failed[k], a.Wake = f, f.again
-			if !errors.Is(err, errOutdated) { // then another one has been stored, or none
-				ctx.System().Logger().Warn("state: a reminder has failed, and comes again",
-					"identity", a.ID.String(), "name", a.Name, "error", err)
-			}
+			s.retry(ctx, r, err)
 		} else {
-			delete(c.failed, k)
-			if a = a.next(now); !a.At.IsZero() && !a.Wake.After(now) && !c.missed {
-				c.missed = true
-				c.lookSoon(ctx)
-			}
+			s.advance(ctx, r)
 		}
-		c.settled = append(c.settled, a)
-		c.inFlight--
-		if stop, ok := c.fresh[k]; ok {
-			stop()
+		s.inFlight--
+		s.unthrottle(ctx, k)
+		if s.perIdentity[r.ID]--; s.perIdentity[r.ID] == 0 {
+			delete(s.perIdentity, r.ID)
 		}
-		c.proceed(ctx, k)
+		if parked := s.parked[r.ID]; len(parked) > 0 {
+			// Go through the queue, so that a scheduler that is being handed off starts nothing new.
+			s.queue, s.parked[r.ID] = slices.Insert(s.queue, 0, parked[0]), parked[1:]
+			s.skipped--
+			s.tickAfter(ctx, 0)
+		}
 	})
 }
 
-// finish writes what has been settled, so that the next activation does not remind anew.
-func (c *scheduler) finish(ctx actor.Context) {
-	if len(c.settled) == 0 {
+// advance records that an occurrence of r is done.
+func (s *scheduler) advance(ctx actor.Context, r Appointment) {
+	delete(s.failed, keyOf(r))
+	now := time.Now()
+	if r = r.next(now); !r.At.IsZero() && !r.Wake.After(now) && !s.behind {
+		s.behind = true
+		s.pollSoon(ctx)
+	}
+	s.results = append(s.results, r)
+}
+
+// retry schedules another attempt after one that failed with err.
+func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
+	k := keyOf(r)
+	f := s.failed[k]
+	f.retryAt, f.outdated = time.Now(), err.Error() == errOutdated.Error()
+	if errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome) {
+		// The handler is probably still running. Retry without backoff, so that an attempt is
+		// waiting for the result when it finishes.
+		if f.timeouts++; f.timeouts%int(maxRetryDelay/deliveryTimeout) == 0 {
+			ctx.System().Logger().Warn("state: reminder has not finished after a minute or more", "identity", r.ID.String(), "name", r.Name)
+		}
+	} else {
+		f.errors++
+		f.retryAt = f.retryAt.Add(backoff.Delay(f.errors, minRetryDelay, maxRetryDelay))
+		if !f.outdated {
+			ctx.System().Logger().Warn("state: reminder failed and will be retried", "identity", r.ID.String(), "name", r.Name, "error", err)
+		}
+	}
+	s.failed[k] = f
+	if f.outdated { // r is stale, and writing it back could rewind the stored reminder
+		delete(s.unsettled, k)
 		return
 	}
-	settled := c.settled
-	done := c.ask(ctx, func(ctx context.Context) error { return c.store.Settle(ctx, settled) })
+	r.Wake = f.retryAt
+	s.results = append(s.results, r)
+}
+
+// flush stores the remaining results, so that the next activation doesn't repeat them.
+func (s *scheduler) flush(ctx actor.Context) {
+	if len(s.results) == 0 {
+		return
+	}
+	results := s.results
+	done := s.callStore(ctx, func(ctx context.Context) error { return s.store.Settle(ctx, results) })
 	v, err := done.Wait(context.WithoutCancel(ctx))
 	if o, ok := v.(outcome); ok {
 		err = o.err
 	}
 	if err != nil {
-		ctx.System().Logger().Warn("state: some reminders will come twice", "part", c.slot, "error", err)
+		ctx.System().Logger().Warn("state: failed to record delivered reminders; some will fire twice", "slot", s.slot, "error", err)
 	}
-}
-
-// next is what follows on a, which has come; its At is zero if that is nothing.
-func (a Appointment) next(now time.Time) Appointment {
-	if a.Every == 0 {
-		a.At = time.Time{}
-		return a
-	}
-	steps := time.Duration(1)
-	if missed := now.Sub(a.At); !a.Each && missed > 0 {
-		steps += missed / a.Every
-	}
-	a.At = a.At.Add(steps * a.Every)
-	a.Wake = a.At
-	return a
 }

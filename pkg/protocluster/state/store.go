@@ -9,90 +9,111 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Store keeps what virtual actors must not forget. Packages memory, sqlite and
-// postgres have one each; whoever writes another tests it with statetest.TestStore.
+// A Store persists the state, events and reminders of virtual actors. Packages memory,
+// sqlite and postgres provide implementations, and package statetest tests new ones. A
+// Store should also implement [Eraser] and [ReminderFinder].
 //
-// Its methods may be called concurrently, and return when ctx ends at the latest.
-// An error that Is actor.ErrNotDelivered says that nothing was changed; after any
-// other it may have been.
+// Methods must be safe for concurrent use and must return once ctx is done. An error that
+// matches [actor.ErrNotDelivered] means that nothing was changed. After any other error,
+// the outcome is unknown.
 type Store interface {
-	// Load returns what is stored of id; the zero Record if that is nothing. Unless
-	// token is zero, it is an ErrStale if a later one has been seen for id, and from
-	// then on no change of id with an older one is made.
+	// Load returns the record of id, or the zero Record if there is none. A nonzero token
+	// fences earlier activations: Load returns ErrStale if it has seen a newer token for
+	// id, and otherwise makes all later saves with an older token fail.
 	Load(ctx context.Context, id cluster.Identity, token actor.Token) (Record, error)
-	// Save makes c durable, all of it or nothing. It is an ErrStale if c was not made
-	// from the version that is stored, or if its token is older than one that has been
-	// seen. A copy of the change that was made last is not made again, and is no error.
+	// Save applies c atomically and durably. It returns ErrStale if c.From is not the
+	// stored version, or if the store has seen a newer token. Saving the most recent
+	// change again has no effect and returns nil.
 	Save(ctx context.Context, c *Change) error
-	// Journal returns the events of id after that version of it, in order, the first
-	// most of them at most.
+	// Journal returns up to limit events of id whose version is greater than after, in
+	// version order.
 	Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]Event, error)
-	// Feed returns the events of all identities of a kind after that position, in the
-	// order of their positions, the first most of them at most. No event appears later
-	// at a position before one that was returned.
+	// Feed returns up to limit events of a kind whose position is greater than after, in
+	// position order. Once it has returned an event, no event may appear at an earlier
+	// position.
 	Feed(ctx context.Context, kind string, after uint64, limit int) ([]Event, error)
-	// Due returns the appointments of a slot whose Wake is not after the given time, the
-	// earliest first, and most of them at most.
+	// Due returns up to limit reminders in slot whose Wake is at or before until, earliest
+	// first.
 	Due(ctx context.Context, slot int, until time.Time, limit int) ([]Appointment, error)
-	// Settle replaces appointments by later ones, or removes those whose At is zero. One
-	// that was made anew meanwhile, with another Serial, stays as it is.
+	// Settle updates the At and Wake of the given reminders, and deletes those whose At is
+	// zero. It skips a reminder that has been replaced by one with a different Serial.
 	Settle(ctx context.Context, reminders []Appointment) error
 }
 
+// An Eraser is a [Store] that supports [Erase] and [EraseStored].
+type Eraser interface {
+	// Erase is like Store.Save, but first deletes the existing events and reminders of
+	// c.ID in the same transaction. It must keep the version and the fencing token, and
+	// must not reuse the positions of deleted events.
+	Erase(ctx context.Context, c *Change) error
+}
+
+// A ReminderFinder is a [Store] that can look up a single reminder. Each reminder is looked
+// up just before it is handled, in case it has been canceled. For other stores, this
+// requires a slower search with Store.Due.
+type ReminderFinder interface {
+	// FindReminder returns the reminder of id with the given name, or the zero
+	// Appointment if there is none.
+	FindReminder(ctx context.Context, id cluster.Identity, name string) (Appointment, error)
+}
+
 var (
-	// ErrStale says that a change came too late: another activation of the identity
-	// has begun or saved since. It Is actor.ErrNotDelivered.
-	ErrStale = fmt.Errorf("%w: another activation has taken over what is stored", actor.ErrNotDelivered)
-	// ErrRefused says that the store does not take that, however often it is tried. It
-	// Is actor.ErrNotDelivered.
-	ErrRefused = fmt.Errorf("%w: the store refuses it", actor.ErrNotDelivered)
+	// ErrStale means that another activation of the identity has started or saved in the
+	// meantime. It matches [actor.ErrNotDelivered].
+	ErrStale = fmt.Errorf("%w: another activation has taken over the stored state", actor.ErrNotDelivered)
+	// ErrRefused means that an operation was rejected and that retrying it won't help. It
+	// matches [actor.ErrNotDelivered].
+	ErrRefused = fmt.Errorf("%w: rejected by the store", actor.ErrNotDelivered)
 )
 
-// Value is something as it is stored. The zero Value is nothing.
+// A Value is an encoded state or event. The zero Value means that nothing is stored.
 type Value struct {
-	Type int    // the version of its type, from 1 on
-	JSON []byte // in UTF-8
+	Type int    // type version, starting at 1
+	JSON []byte // UTF-8
 }
 
-// Record is what is stored of an identity.
+// A Record is the stored state of an identity.
 type Record struct {
-	Version uint64 // grows with each change; 0: there was none
+	Version uint64 // increases with each change; 0 if there has been none
 	State   Value
-	Taken   uint64 // the version that State is of: events that came later are not in it
+	Taken   uint64 // version at which State was written; later events are not included
 	Changed time.Time
+	// Writer is the Change.Writer of the most recent change. Journals use it to detect
+	// missing events, which they cannot do if a store leaves it zero.
+	Writer uint64
 }
 
-// Change is what an activation changes at one time.
+// A Change is the set of updates that an activation saves in one transaction.
 type Change struct {
 	ID      cluster.Identity
-	Token   actor.Token // of the activation; zero where kinds are eventual
-	Writer  uint64      // drawn for this change, below 1<<63: only a copy has the same
-	From    uint64      // the version that it was made from
-	Version uint64      // that it makes, later than From
+	Token   actor.Token // fencing token of the activation; zero for eventual kinds
+	Writer  uint64      // random number below 1<<63 that identifies retries of this change
+	From    uint64      // version that the change is based on
+	Version uint64      // new version, greater than From
 
-	Keep         bool    // State stays what it is, and this one is not looked at
-	State        Value   // from now on
-	Events       []Value // their versions are From+1, From+2 and so on
-	Appointments []Appointment
+	Keep         bool          // ignore State and keep the stored state
+	State        Value         // new state
+	Events       []Value       // events with versions From+1, From+2, and so on
+	Appointments []Appointment // reminders to set, or to delete if At is zero
 }
 
-// Event is an entry of a journal.
+// An Event is a journal entry.
 type Event struct {
 	ID       cluster.Identity
-	Version  uint64 // of the identity, once this had happened
-	Position uint64 // among all events of its kind, from 1 on, with gaps
+	Version  uint64 // version of the identity after this event
+	Position uint64 // order among all events of the kind; starts at 1 and may have gaps
 	At       time.Time
 	Value
 }
 
-// Appointment is a reminder as it is stored. Times are exact to the millisecond.
+// An Appointment is a stored reminder. Its times have millisecond precision.
 type Appointment struct {
 	ID     cluster.Identity
-	Name   string // an identity has one of each name
-	Serial uint64 // drawn when it is made, below 1<<63
-	Slot   int    // by whom it is looked after
+	Name   string // unique within the identity
+	Serial uint64 // random number below 1<<63, chosen when the reminder is set
+	Slot   int    // scheduler that delivers the reminder
 	At     time.Time
 	Every  time.Duration
-	Each   bool      // also those that were missed
-	Wake   time.Time // when it is to be looked at next
+	Each   bool      // deliver every missed occurrence
+	Wake   time.Time // time of the next delivery attempt
 }

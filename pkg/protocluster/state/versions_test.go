@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Price was in euros in version 1, and is in cents in version 2.
+// Price is in euros in version 1 and in cents in version 2.
 type Price struct{ Amount int64 }
 
 func euros(version int, data []byte, p *Price) error {
@@ -23,7 +23,8 @@ func euros(version int, data []byte, p *Price) error {
 	return err
 }
 
-// price is set by an int64, and asked for by any string.
+// price returns a kind that sets the amount to any int64 it receives, and replies to any
+// string with the amount.
 func price(store state.Store, t state.Type[Price]) cluster.Kind {
 	return cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
@@ -49,7 +50,7 @@ func runOnce(t *testing.T, store state.Store, stateType state.Type[Price], messa
 	return amount, err
 }
 
-// A change is saved although what was stored before looks the same in another version.
+// A change is saved even if its JSON equals the stored JSON of an older version.
 func TestKeep_SameJSONInAnotherVersion(t *testing.T) {
 	store := memory.New()
 	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
@@ -62,7 +63,7 @@ func TestKeep_SameJSONInAnotherVersion(t *testing.T) {
 	assert.EqualValues(t, 5, amount)
 }
 
-// Who only looks leaves the old form for those who know no other.
+// Reading doesn't upgrade the stored value, so older releases can still load it.
 func TestKeep_ReadDoesNotUpgrade(t *testing.T) {
 	store := memory.New()
 	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
@@ -75,7 +76,7 @@ func TestKeep_ReadDoesNotUpgrade(t *testing.T) {
 	assert.EqualValues(t, 5, amount)
 }
 
-// So it is with a field that is new in the same version, and with what somebody wrote by hand.
+// Reading doesn't rewrite a value that lacks a new field or was edited by hand.
 func TestKeep_ReadDoesNotRewrite(t *testing.T) {
 	for _, text := range []string{`{}`, `{ "Amount": 5 }`} {
 		store := memory.New()
@@ -90,8 +91,8 @@ func TestKeep_ReadDoesNotRewrite(t *testing.T) {
 	}
 }
 
-// Two programs share what is stored while the newer one has a Lower, and it is of the newer
-// version once that is gone.
+// Two releases can share a store while the newer one has a Lower function. Once Lower is
+// removed, values are stored in the new version.
 func TestKeep_Lower(t *testing.T) {
 	store, old := memory.New(), state.Type[Price]{}
 	both := state.Type[Price]{Version: 2, Lift: euros, Lower: func(p *Price) any { return &Price{p.Amount / 100} }}
@@ -111,7 +112,7 @@ func TestKeep_Lower(t *testing.T) {
 		{both, "how much?", 800, 2},
 		{both, int64(900), 900, 1},
 		{old, "how much?", 9, 1},
-		{both, int64(0), 0, 0}, // what is empty is deleted
+		{both, int64(0), 0, 0}, // the zero value is deleted
 	} {
 		amount, err := runOnce(t, store, step.of, step.message)
 		require.NoError(t, err, "%v", step)
@@ -120,7 +121,8 @@ func TestKeep_Lower(t *testing.T) {
 	}
 }
 
-// A Lower that leaves nothing to be stored is told so, and what was stored stays.
+// If Lower returns nothing that can be stored, the save fails and the stored value is
+// unchanged.
 func TestKeep_LowerReturnsNothing(t *testing.T) {
 	store := memory.New()
 	_, err := runOnce(t, store, state.Type[Price]{}, int64(5))
@@ -131,14 +133,14 @@ func TestKeep_LowerReturnsNothing(t *testing.T) {
 		"nothing, typed":    func(*Price) any { return (*Price)(nil) },
 	} {
 		_, err = runOnce(t, store, state.Type[Price]{Version: 2, Lift: euros, Lower: lower}, int64(700))
-		require.ErrorContains(t, err, "what Lower makes of state_test.Price", want)
+		require.ErrorContains(t, err, "the result of Lower for state_test.Price", want)
 		amount, err := runOnce(t, store, state.Type[Price]{}, "how much?")
 		require.NoError(t, err)
 		assert.EqualValues(t, 5, amount, want)
 	}
 }
 
-// Events go the same way, also those that are empty.
+// Lower also applies to events, including zero-valued ones.
 func TestKeepJournal_Lower(t *testing.T) {
 	store := memory.New()
 	journal := func(event state.Type[Price]) cluster.Kind {

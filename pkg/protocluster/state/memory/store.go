@@ -20,18 +20,22 @@ type Store struct {
 
 	mu           sync.Mutex
 	entries      map[cluster.Identity]*entry
-	events       []state.Event // an event's position is its place, from 1 on
+	events       []state.Event // in position order
+	position     uint64        // of the most recent event
 	appointments map[reminderKey]state.Appointment
 	slots        map[int]map[reminderKey]bool // the same, by slot
 }
 
-var _ state.Store = (*Store)(nil)
+var (
+	_ state.Store          = (*Store)(nil)
+	_ state.Eraser         = (*Store)(nil)
+	_ state.ReminderFinder = (*Store)(nil)
+)
 
 // entry is what is known of an identity.
 type entry struct {
 	state.Record
-	token  actor.Token
-	writer uint64
+	token actor.Token
 }
 
 type reminderKey struct {
@@ -80,13 +84,18 @@ func (e *entry) claim(token actor.Token) error {
 }
 
 // Save implements state.Store.
-func (s *Store) Save(ctx context.Context, c *state.Change) error {
+func (s *Store) Save(ctx context.Context, c *state.Change) error { return s.save(ctx, c, false) }
+
+// Erase implements state.Eraser.
+func (s *Store) Erase(ctx context.Context, c *state.Change) error { return s.save(ctx, c, true) }
+
+func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 	return s.fault.do(ctx, true, func() error {
 		e := s.entries[c.ID]
 		if e == nil {
 			e = new(entry)
 		}
-		if e.Version == c.Version && e.writer == c.Writer {
+		if e.Version == c.Version && e.Writer == c.Writer {
 			return nil // it is a copy
 		}
 		if e.Version != c.From {
@@ -95,11 +104,19 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 		if err := e.claim(c.Token); err != nil {
 			return err
 		}
-		e.Version, e.writer, e.Changed = c.Version, c.Writer, time.Now()
+		e.Version, e.Writer, e.Changed = c.Version, c.Writer, time.Now()
 		if !c.Keep {
 			e.State, e.Taken = state.Value{Type: c.State.Type, JSON: bytes.Clone(c.State.JSON)}, c.Version
 		}
 		s.entries[c.ID] = e
+		if erase {
+			s.events = slices.DeleteFunc(s.events, func(e state.Event) bool { return e.ID == c.ID })
+			for key := range s.appointments {
+				if key.id == c.ID {
+					s.put(key, state.Appointment{})
+				}
+			}
+		}
 		s.appendChange(c)
 		return nil
 	}, &s.mu)
@@ -108,7 +125,8 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 // appendChange takes over what else is in a change.
 func (s *Store) appendChange(c *state.Change) {
 	for i, v := range c.Events {
-		s.events = append(s.events, state.Event{ID: c.ID, Version: c.From + uint64(i) + 1, Position: uint64(len(s.events)) + 1,
+		s.position++
+		s.events = append(s.events, state.Event{ID: c.ID, Version: c.From + uint64(i) + 1, Position: s.position,
 			At: time.Now(), Value: state.Value{Type: v.Type, JSON: bytes.Clone(v.JSON)}})
 	}
 	for _, a := range c.Appointments {
@@ -167,6 +185,15 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) (
 		return nil
 	}, &s.mu)
 	return due, err
+}
+
+// FindReminder implements state.ReminderFinder.
+func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name string) (found state.Appointment, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		found = s.appointments[reminderKey{id, name}]
+		return nil
+	}, &s.mu)
+	return found, err
 }
 
 // Settle implements state.Store.

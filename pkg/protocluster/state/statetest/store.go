@@ -1,4 +1,4 @@
-// Package statetest tests whatever implements state.Store.
+// Package statetest provides a conformance test for implementations of [state.Store].
 package statetest
 
 import (
@@ -16,26 +16,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// TestStore tests what every state.Store promises. Open returns a store that holds
-// nothing, anew for each of its tests. They do not run in a bubble, as most stores wait for
-// a disk or a network.
+// TestStore tests the guarantees of [state.Store], and of [state.Eraser] and
+// [state.ReminderFinder] if the store implements them. It calls open once per subtest,
+// and open must return an empty store. The subtests run in real time, because most stores
+// use a disk or a network.
 func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 	tests := []struct {
 		name string
 		run  func(s *suite)
 	}{
-		{"nothing is stored at first", emptyStore},
-		{"what is saved is loaded", savedState},
-		{"a change from an old version is refused", oldVersions},
-		{"a change with an old token is refused", oldTokens},
-		{"a copy of a change is not made again", duplicateChanges},
-		{"of many who change the same, one does", concurrentWriters},
-		{"many identities at once", manyIdentities},
-		{"names and texts of all sorts", specialCharacters},
+		{"a new store is empty", emptyStore},
+		{"saved state is loaded", savedState},
+		{"a change based on an old version is rejected", oldVersions},
+		{"a change with an old token is rejected", oldTokens},
+		{"a repeated change is applied once", duplicateChanges},
+		{"only one concurrent writer succeeds", concurrentWriters},
+		{"many identities concurrently", manyIdentities},
+		{"special characters and large values", specialCharacters},
 		{"events of an identity", journals},
 		{"events of a kind appear in order", feeds},
-		{"appointments", appointments},
-		{"a call ends with its context", canceledContext},
+		{"reminders", appointments},
+		{"finding a reminder", findReminder},
+		{"erasing an identity", erasure},
+		{"calls respect cancellation", canceledContext},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(&suite{t, open(t)}) })
@@ -49,7 +52,7 @@ type suite struct {
 
 func identity(name string) cluster.Identity { return cluster.Identity{Kind: "account", Identity: name} }
 
-// step is the change after version from, by a writer that is called like it.
+// step returns a change from version from to the next version.
 func step(name string, from uint64, json string) *state.Change {
 	return &state.Change{ID: identity(name), Writer: 1, From: from, Version: from + 1, State: state.Value{Type: 1, JSON: []byte(json)}}
 }
@@ -65,7 +68,7 @@ func (s *suite) wantStale(c *state.Change) {
 	s.Helper()
 	err := s.Save(s.Context(), c)
 	if !errors.Is(err, state.ErrStale) || !errors.Is(err, actor.ErrNotDelivered) {
-		s.Fatalf("Save(%s from %d, token %v) = %v, want an ErrStale", c.ID, c.From, c.Token, err)
+		s.Fatalf("Save(%s from %d, token %v) = %v, want ErrStale", c.ID, c.From, c.Token, err)
 	}
 }
 
@@ -99,15 +102,18 @@ func savedState(s *suite) {
 	keep.Keep = true
 	s.save(keep)
 	s.wantState("ada", 3, `{"Cents":6}`)
-	r, _ := s.Load(s.Context(), identity("ada"), actor.Token{}) // as above
+	r, _ := s.Load(s.Context(), identity("ada"), actor.Token{}) // wantState has checked the error
 	if r.Taken != 2 || r.State.Type != 1 || time.Since(r.Changed).Abs() > time.Hour {
-		s.Errorf("the state is of version %d and type %d, changed at %v, want 2, 1 and now", r.Taken, r.State.Type, r.Changed)
+		s.Errorf("Taken = %d, State.Type = %d, Changed = %v; want 2, 1 and the current time", r.Taken, r.State.Type, r.Changed)
+	}
+	if r.Writer != 0 && r.Writer != keep.Writer {
+		s.Errorf("Writer = %d, want %d, or 0 if the store doesn't report it", r.Writer, keep.Writer)
 	}
 	gone := step("ada", 3, "")
 	gone.State = state.Value{}
 	s.save(gone)
 	s.wantState("ada", 4, "")
-	s.wantStale(step("ada", 0, `{}`)) // it was there
+	s.wantStale(step("ada", 0, `{}`)) // the version outlives the state
 	s.save(step("ada", 4, `{"Cents":7}`))
 	s.wantState("ada", 5, `{"Cents":7}`)
 }
@@ -124,10 +130,10 @@ func oldVersions(s *suite) {
 	s.wantStale(step("bob", 5, `"unknown"`))
 	s.wantState("ada", 2, `2`)
 	if events, err := s.Journal(s.Context(), late.ID, 0, 10); len(events) > 0 || err != nil {
-		s.Errorf("a refused change left the events %v, %v", events, err)
+		s.Errorf("Journal after a rejected change = %v, %v, want nothing", events, err)
 	}
 	if due, err := s.Due(s.Context(), 0, time.Now().Add(time.Hour), 10); len(due) > 0 || err != nil {
-		s.Errorf("a refused change left the appointments %v, %v", due, err)
+		s.Errorf("Due after a rejected change = %v, %v, want nothing", due, err)
 	}
 }
 
@@ -144,24 +150,24 @@ func oldTokens(s *suite) {
 	if err := claim(token(3, 1)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
-	s.wantStale(with(step("ada", 0, `"late"`), token(2, 9))) // nobody has saved anything yet
+	s.wantStale(with(step("ada", 0, `"late"`), token(2, 9))) // fenced even though nothing has been saved
 	s.save(with(step("ada", 0, `1`), token(3, 1)))
 	if err := claim(token(3, 2)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
 	s.wantStale(with(step("ada", 1, `"late"`), token(3, 1)))
 	if err := claim(token(3, 1)); !errors.Is(err, state.ErrStale) {
-		s.Errorf("Load with an older token = %v, want an ErrStale", err)
+		s.Errorf("Load with an older token = %v, want ErrStale", err)
 	}
 	s.wantState("ada", 1, `1`)
-	s.save(step("ada", 1, `2`)) // by an eventual kind, which has none
+	s.save(step("ada", 1, `2`)) // an eventual kind has no token
 	s.wantStale(with(step("ada", 2, `"late"`), token(3, 1)))
 	s.save(with(step("ada", 2, `3`), token(3, 9)))
 	s.wantState("ada", 3, `3`)
 	if err := claim(token(4, 1)); err != nil {
 		s.Fatalf("Load = %v", err)
 	}
-	s.save(with(step("ada", 2, `3`), token(3, 9))) // a late copy takes nothing from who has it now
+	s.save(with(step("ada", 2, `3`), token(3, 9))) // a late duplicate must not lower the stored token
 	s.save(with(step("ada", 3, `4`), token(4, 1)))
 	s.wantState("ada", 4, `4`)
 }
@@ -202,7 +208,7 @@ func concurrentWriters(s *suite) {
 			}
 		}
 		if won < 0 || stale != many-1 {
-			s.Fatalf("round %d: %v, want one nil and else ErrStale", round, results)
+			s.Fatalf("round %d: results = %v, want one nil and otherwise ErrStale", round, results)
 		}
 		s.wantState("ada", round+1, fmt.Sprint(won))
 	}
@@ -238,7 +244,8 @@ func manyIdentities(s *suite) {
 func specialCharacters(s *suite) {
 	long := strings.Repeat("x", 900)
 	for _, name := range []string{"a/b/c", `'; DROP TABLE grain_state; --`, `"`, "%_", "Ada", "ada", " ada", "Ädä 😀", long} {
-		text := fmt.Sprintf("{ \"name\" : %q, \"zero\":\"\\u0000\", \"big\": 12345678901234567890.10 }", name) // as it was written
+		// must be preserved byte for byte
+		text := fmt.Sprintf("{ \"name\" : %q, \"zero\":\"\\u0000\", \"big\": 12345678901234567890.10 }", name)
 		s.save(step(name, 0, text))
 		s.wantState(name, 1, text)
 	}
@@ -246,7 +253,7 @@ func specialCharacters(s *suite) {
 	s.save(step("large", 0, large))
 	s.wantState("large", 1, large)
 	if err := s.Save(s.Context(), step("broken", 0, `{"Cents":`)); err != nil {
-		s.wantState("broken", 0, "") // a store may look at it
+		s.wantState("broken", 0, "") // a store may reject invalid JSON
 	}
 }
 
@@ -267,7 +274,7 @@ func journals(s *suite) {
 	for _, e := range events {
 		got = append(got, fmt.Sprintf("%s %d %d %s", e.ID, e.Version, e.Type, e.JSON))
 		if age := time.Since(e.At); age > time.Hour || age < -time.Hour {
-			s.Errorf("an event is %v old", age)
+			s.Errorf("event is %v old, want a current timestamp", age)
 		}
 	}
 	want := []string{`account/ada 2 2 "1.0"`, `account/ada 3 2 "1.1"`, `account/ada 4 2 "2.0"`, `account/ada 5 2 "2.1"`}
@@ -276,8 +283,8 @@ func journals(s *suite) {
 	}
 }
 
-// feeds has many write while one reads on: it sees each event once, and those of an
-// identity in order.
+// feeds reads the feed while several writers append to it. The reader must see each event
+// once, and each identity's events in order.
 func feeds(s *suite) {
 	const writers, each = 6, 20
 	var all sync.WaitGroup
@@ -302,7 +309,7 @@ func feeds(s *suite) {
 		}
 		for _, e := range events {
 			if e.Position <= position || e.Version != seen[e.ID.Identity]+1 {
-				s.Fatalf("after position %d and version %d of %s came position %d and version %d",
+				s.Fatalf("position %d and version %d of %s were followed by position %d and version %d",
 					position, seen[e.ID.Identity], e.ID, e.Position, e.Version)
 			}
 			position, seen[e.ID.Identity] = e.Position, e.Version
@@ -311,10 +318,10 @@ func feeds(s *suite) {
 	}
 	all.Wait()
 	if events, err := s.Feed(s.Context(), "account", position, 7); len(events) > 0 || err != nil || total != writers*each {
-		s.Errorf("%d events were seen, and then %v, %v, want %d", total, events, err, writers*each)
+		s.Errorf("read %d events, then Feed = %v, %v; want %d events, then nothing", total, events, err, writers*each)
 	}
 	if events, err := s.Feed(s.Context(), "acc", 0, 7); len(events) > 0 || err != nil {
-		s.Errorf("another kind has the events %v, %v", events, err)
+		s.Errorf("Feed of another kind = %v, %v, want nothing", events, err)
 	}
 }
 
@@ -356,7 +363,8 @@ func appointments(s *suite) {
 
 	old, later, gone := all[1], at("b", 5, 3, time.Hour), at("a", 2, 3, 0)
 	old.At, gone.At = time.Time{}, time.Time{}
-	if err := s.Settle(s.Context(), []state.Appointment{old, later, gone}); err != nil { // the old one is another by now
+	// old has been replaced, so it must be skipped
+	if err := s.Settle(s.Context(), []state.Appointment{old, later, gone}); err != nil {
 		s.Fatalf("Settle = %v", err)
 	}
 	due(time.Minute, 10)
@@ -368,12 +376,12 @@ func canceledContext(s *suite) {
 	cancel()
 	begin := time.Now()
 	if err := s.Save(ctx, step("ada", 0, `1`)); err == nil {
-		s.Error("Save returned nil after its context had ended")
+		s.Error("Save with a canceled context returned nil")
 	}
 	if _, err := s.Load(ctx, identity("ada"), actor.Token{}); err == nil {
-		s.Error("Load returned nil after its context had ended")
+		s.Error("Load with a canceled context returned nil")
 	}
 	if took := time.Since(begin); took > 5*time.Second {
-		s.Errorf("they took %v", took)
+		s.Errorf("calls with a canceled context took %v", took)
 	}
 }

@@ -1,0 +1,129 @@
+package state
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"reflect"
+	"sync"
+	"time"
+)
+
+// maxDepth is the nesting limit of encoding/json. It also stops diff on cyclic values.
+const maxDepth = 10_000
+
+// compare reports whether x and y, both of type *T, differ in anything that is meant to be
+// stored. It returns the path of the first such field, for example "shop.Order.Items[2]".
+func (c *codec) compare(x, y any) (field string, differs bool) {
+	path, differs := c.diff(reflect.ValueOf(x), reflect.ValueOf(y), 0)
+	return c.name + path, differs
+}
+
+// diff implements compare for two values of the same type. Nil and empty collections are
+// equal, and a type with its own encoder is compared by its encoding.
+func (c *codec) diff(x, y reflect.Value, depth int) (path string, differs bool) {
+	if depth > maxDepth {
+		return "", true
+	}
+	switch x.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if x.IsNil() || y.IsNil() {
+			return "", x.IsNil() != y.IsNil()
+		}
+		if x.Elem().Type() != y.Elem().Type() {
+			return "", true
+		}
+		return c.diff(x.Elem(), y.Elem(), depth+1)
+	case reflect.Struct:
+		return c.diffStructs(x, y, depth)
+	case reflect.Slice, reflect.Array, reflect.Map:
+		path, differs = c.diffElements(x, y, depth)
+		if differs && marshals(x.Type()) { // net.IP, for example, has two forms
+			return "", !sameEncoding(x, y)
+		}
+		return path, differs
+	case reflect.Float32, reflect.Float64:
+		return "", x.Float() != y.Float() && (!math.IsNaN(x.Float()) || !math.IsNaN(y.Float()))
+	case reflect.Func, reflect.Chan:
+		return "", x.IsNil() != y.IsNil()
+	default:
+		return "", !x.Equal(y)
+	}
+}
+
+func (c *codec) diffElements(x, y reflect.Value, depth int) (path string, differs bool) {
+	if x.Len() != y.Len() {
+		return "", true
+	}
+	if x.Kind() != reflect.Map {
+		for i := range x.Len() {
+			if path, differs := c.diff(x.Index(i), y.Index(i), depth+1); differs {
+				return fmt.Sprintf("[%d]%.200s", i, path), true
+			}
+		}
+		return "", false
+	}
+	for key, value := range x.Seq2() {
+		if other := y.MapIndex(key); other.IsValid() {
+			path, differs = c.diff(value, other, depth+1)
+		} else if marshals(key.Type()) { // keys such as time.Time are not comparable with ==
+			return "", !sameEncoding(x, y)
+		} else {
+			path, differs = "", true
+		}
+		if differs {
+			return fmt.Sprintf("[%v]%.200s", key, path), true
+		}
+	}
+	return "", false
+}
+
+func (c *codec) diffStructs(x, y reflect.Value, depth int) (path string, differs bool) {
+	s := c.structs.get(x.Type())
+	switch {
+	case !x.CanInterface(): // embedded and unexported, so only its fields are accessible
+	case x.Type() == reflect.TypeFor[time.Time]():
+		t, _ := reflect.TypeAssert[time.Time](x)
+		u, _ := reflect.TypeAssert[time.Time](y)
+		return "", !t.Equal(u)
+	case s.opaque:
+		return "", !reflect.DeepEqual(x.Interface(), y.Interface())
+	case s.encodesItself:
+		return "", !sameEncoding(x, y)
+	}
+	for _, f := range s.fields {
+		if path, differs := c.diff(x.Field(f.Index[0]), y.Field(f.Index[0]), depth+1); differs {
+			return fmt.Sprintf(".%s%.200s", f.Name, path), true
+		}
+	}
+	return "", false
+}
+
+func sameEncoding(x, y reflect.Value) bool {
+	encode := func(v reflect.Value) ([]byte, error) {
+		p := reflect.New(v.Type()) // the encoder may have a pointer receiver
+		p.Elem().Set(v)
+		return marshal(p.Interface())
+	}
+	a, errA := encode(x)
+	b, errB := encode(y)
+	return errA == nil && errB == nil && bytes.Equal(a, b)
+}
+
+// A structCache remembers how to compare each struct type. The zero value is ready to use.
+type structCache struct{ types sync.Map }
+
+type structInfo struct {
+	fields        []reflect.StructField
+	opaque        bool
+	encodesItself bool
+}
+
+func (c *structCache) get(t reflect.Type) *structInfo {
+	s, ok := c.types.Load(t)
+	if !ok {
+		s = &structInfo{fields: storedFields(t), opaque: opaque(t), encodesItself: marshals(t) && !embedsMarshaler(t)}
+		c.types.Store(t, s)
+	}
+	return s.(*structInfo)
+}

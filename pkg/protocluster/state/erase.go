@@ -1,0 +1,63 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// Erase deletes the state, events and reminders of the current virtual actor. The state
+// is reset to its zero value immediately. The stored data is deleted in one transaction
+// before the reply is sent, even if the kind sets Type.Manual. Changes that the handler
+// makes after calling Erase are kept.
+//
+// The store keeps the identity's name, version and fencing token, so that an earlier
+// activation cannot write the erased data back. If the store is not an [Eraser], the
+// request fails and nothing is deleted.
+func Erase(ctx context.Context) {
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "has nothing to erase; add the option state.Keep")
+		return
+	}
+	if _, ok := a.store.(Eraser); !ok {
+		a.reject(errNoEraser)
+		return
+	}
+	reflect.ValueOf(a.value).Elem().SetZero()
+	a.erase, a.events, a.reminders = true, nil, nil
+	if a.journal != nil {
+		a.history = history{replica: a.codec.fresh(), counted: true, snapshotDue: true}
+	}
+}
+
+// EraseStored deletes the state, events and reminders of id directly from store. It is
+// meant for administrative tools, and works even if the actor cannot start because its
+// data is unreadable.
+//
+// An activation that is running at the time cannot write the erased data back, but it
+// answers from memory until it stops or tries to save. Use [Erase] to avoid that.
+func EraseStored(ctx context.Context, store Store, id cluster.Identity) error {
+	eraser, ok := store.(Eraser)
+	if !ok {
+		return fmt.Errorf("state: erase %s: %w", id, errNoEraser)
+	}
+	for {
+		r, err := store.Load(ctx, id, actor.Token{})
+		if err == nil {
+			err = eraser.Erase(ctx, &Change{ID: id, Writer: stamp(r.Version+1, 0), From: r.Version, Version: r.Version + 1})
+		}
+		if err == nil {
+			return nil
+		}
+		if !errors.Is(err, ErrStale) {
+			return fmt.Errorf("state: erase %s: %w", id, err)
+		}
+	}
+}
+
+var errNoEraser = errors.New("the store does not implement state.Eraser")

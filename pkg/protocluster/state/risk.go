@@ -1,0 +1,140 @@
+package state
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// A risk classifies a type by whether its values survive a round trip through JSON.
+type risk int
+
+const (
+	safe        risk = iota // every value that can be encoded loads unchanged
+	lossy                   // some values load differently, or not at all
+	dropsFields             // in addition, a value can change without its encoding changing
+)
+
+// riskOf classifies a state or event type.
+func riskOf(t reflect.Type) risk {
+	if implements[proto.Message](t) {
+		return safe // encoded with protojson
+	}
+	return nestedRisk(t, make(map[reflect.Type]risk))
+}
+
+// nestedRisk classifies a type that is encoded by encoding/json. Results are cached in seen.
+func nestedRisk(t reflect.Type, seen map[reflect.Type]risk) (r risk) {
+	if r, ok := seen[t]; ok {
+		return r
+	}
+	seen[t] = lossy // a recursive value can exceed the decoder's depth limit
+	defer func() { seen[t] = r }()
+	switch {
+	case t == reflect.TypeFor[time.Time]():
+		return safe
+	case opaque(t), embedsMarshaler(t) && t.NumField() > 1:
+		return dropsFields
+	case t.Kind() == reflect.Interface, customJSON(t):
+		return lossy
+	}
+	switch t.Kind() {
+	case reflect.Pointer:
+		if slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Elem().Kind()) {
+			r = lossy // a pointer to nil loads as a nil pointer
+		}
+		return max(r, nestedRisk(t.Elem(), seen))
+	case reflect.Map:
+		return max(nestedRisk(t.Key(), seen), nestedRisk(t.Elem(), seen))
+	case reflect.Slice, reflect.Array:
+		return nestedRisk(t.Elem(), seen)
+	case reflect.Struct:
+		if hasNameConflict(t, make(map[string]bool), nil) {
+			return dropsFields
+		}
+		for _, f := range storedFields(t) {
+			if !f.IsExported() && f.Type.Kind() == reflect.Pointer {
+				r = max(r, lossy) // the decoder cannot allocate it
+			}
+			r = max(r, nestedRisk(f.Type, seen))
+		}
+	default:
+	}
+	return r
+}
+
+// storedFields returns the fields of a struct that are meant to be stored.
+func storedFields(t reflect.Type) (fields []reflect.StructField) {
+	for f := range t.Fields() {
+		embedded := f.Anonymous && indirect(f.Type).Kind() == reflect.Struct && !opaque(indirect(f.Type))
+		if (f.IsExported() || embedded) && f.Tag.Get("json") != "-" && indirect(f.Type).PkgPath() != "sync" {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+// hasNameConflict reports whether two fields of t, including promoted ones, have the same
+// JSON name. The encoder silently omits at least one of them.
+func hasNameConflict(t reflect.Type, names map[string]bool, outer []reflect.Type) bool {
+	if slices.Contains(outer, t) {
+		return true
+	}
+	return slices.ContainsFunc(storedFields(t), func(f reflect.StructField) bool {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if inner := indirect(f.Type); f.Anonymous && name == "" && inner.Kind() == reflect.Struct {
+			return hasNameConflict(inner, names, append(outer, t))
+		}
+		name = cmp.Or(name, f.Name)
+		taken := names[name]
+		names[name] = true
+		return taken
+	})
+}
+
+// opaque reports whether t is a struct that has fields, but none that JSON can see.
+func opaque(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct || t.NumField() == 0 || marshals(t) || implements[proto.Message](t) {
+		return false
+	}
+	for f := range t.Fields() {
+		if f.IsExported() || f.Anonymous {
+			return false
+		}
+	}
+	return true
+}
+
+// embedsMarshaler reports whether t may have inherited its encoding from an embedded field,
+// in which case its other fields are omitted.
+func embedsMarshaler(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && marshals(t) &&
+		slices.ContainsFunc(storedFields(t), func(f reflect.StructField) bool { return f.Anonymous && marshals(f.Type) })
+}
+
+func marshals(t reflect.Type) bool {
+	return implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
+}
+
+// customJSON reports whether the non-pointer type t has its own encoder or decoder.
+func customJSON(t reflect.Type) bool {
+	return t.Kind() != reflect.Pointer && (marshals(t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t))
+}
+
+// implements reports whether t or *t implements the interface I.
+func implements[I any](t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[I]()) || reflect.PointerTo(t).Implements(reflect.TypeFor[I]())
+}
+
+func indirect(t reflect.Type) reflect.Type {
+	if t.Kind() == reflect.Pointer {
+		return t.Elem()
+	}
+	return t
+}

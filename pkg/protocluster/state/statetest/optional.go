@@ -1,0 +1,87 @@
+package statetest
+
+import (
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// fullStep is like step, but also adds an event and a reminder that is due.
+func fullStep(name string, from uint64, reminder string) *state.Change {
+	c, now := step(name, from, `1`), time.Now().Truncate(time.Millisecond)
+	c.Events = []state.Value{{Type: 1, JSON: []byte(`1`)}}
+	c.Appointments = []state.Appointment{{ID: c.ID, Name: reminder, Serial: from + 1, At: now, Wake: now}}
+	return c
+}
+
+func findReminder(s *suite) {
+	finder, ok := s.Store.(state.ReminderFinder)
+	if !ok {
+		s.Skip("the store does not implement state.ReminderFinder")
+	}
+	c := fullStep("ada", 0, "it")
+	s.save(c)
+	got, err := finder.FindReminder(s.Context(), c.ID, "it")
+	if want := c.Appointments[0]; err != nil || got.Serial != want.Serial || !got.At.Equal(want.At) {
+		s.Errorf("FindReminder = %+v, %v, want %+v", got, err, want)
+	}
+	for name, reminder := range map[string]string{"ada": "other", "bob": "it"} {
+		if got, err := finder.FindReminder(s.Context(), identity(name), reminder); err != nil || !got.At.IsZero() {
+			s.Errorf("FindReminder(%s, %s) = %+v, %v, want nothing", name, reminder, got, err)
+		}
+	}
+}
+
+func erasure(s *suite) {
+	eraser, ok := s.Store.(state.Eraser)
+	if !ok {
+		s.Skip("the store does not implement state.Eraser")
+	}
+	erase := func(c *state.Change, want error) {
+		s.Helper()
+		if err := eraser.Erase(s.Context(), c); !errors.Is(err, want) {
+			s.Fatalf("Erase(from %d, token %v) = %v, want %v", c.From, c.Token, err, want)
+		}
+	}
+	stored := func(want int) []state.Event {
+		s.Helper()
+		events, err := s.Feed(s.Context(), "account", 0, 10)
+		due, dueErr := s.Due(s.Context(), 0, time.Now(), 10)
+		if err = errors.Join(err, dueErr); err != nil || len(events) != want || len(due) != want {
+			s.Fatalf("found %d events and %d reminders (error: %v), want %d of each", len(events), len(due), err, want)
+		}
+		return events
+	}
+	ada, old, current := identity("ada"), actor.Token{Epoch: 1}, actor.Token{Epoch: 2}
+	s.save(fullStep("bob", 0, "it"))
+	first := fullStep("ada", 0, "it")
+	first.Token = current
+	s.save(first)
+
+	erase(&state.Change{ID: ada, Writer: 2, From: 0, Version: 1}, state.ErrStale)
+	erase(&state.Change{ID: ada, Writer: 2, From: 1, Version: 2, Token: old}, state.ErrStale)
+	erased := stored(2)[1]
+
+	erase(&state.Change{ID: ada, Writer: 2, From: 1, Version: 2}, nil)
+	s.wantState("ada", 2, "")
+	stored(1)
+
+	// The version and the token must still fence earlier activations.
+	s.wantStale(step("ada", 0, `1`))
+	s.wantStale(step("ada", 1, `1`))
+	late := step("ada", 2, `1`)
+	late.Token = old
+	s.wantStale(late)
+
+	// What an erasing change adds must be kept, even if the change is repeated.
+	s.save(fullStep("ada", 2, "before"))
+	again := fullStep("ada", 3, "after")
+	erase(again, nil)
+	erase(again, nil)
+	s.wantState("ada", 4, `1`)
+	if e := stored(2)[1]; e.Version != 4 || e.Position <= erased.Position {
+		s.Errorf("new event has version %d and position %d, want version 4 and a position after %d", e.Version, e.Position, erased.Position)
+	}
+}

@@ -1,0 +1,102 @@
+package state
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+)
+
+// variants encodes the values of an interface type T together with the names of their
+// concrete types.
+type variants struct {
+	types map[string]reflect.Type // as listed, so possibly a pointer
+	names map[reflect.Type]string // keyed by the non-pointer type
+}
+
+// newVariants validates Type.Variants, and returns the highest risk among the types.
+func newVariants[T any](listed map[string]T) (*variants, risk, error) {
+	if reflect.TypeFor[T]().Kind() != reflect.Interface {
+		return nil, safe, errors.New("only an interface type can have Variants")
+	}
+	vs := &variants{types: make(map[string]reflect.Type), names: make(map[reflect.Type]string)}
+	highest := safe
+	for name, v := range listed {
+		t := reflect.TypeOf(v)
+		if t == nil {
+			return nil, safe, fmt.Errorf("variant %q is nil", name)
+		}
+		base := indirect(t)
+		if other, ok := vs.names[base]; ok {
+			return nil, safe, fmt.Errorf("variants %q and %q have the same type", min(name, other), max(name, other))
+		}
+		if opaque(base) {
+			return nil, safe, fmt.Errorf("variant %q %w", name, errOpaque)
+		}
+		vs.types[name], vs.names[base], highest = t, name, max(highest, riskOf(base))
+	}
+	return vs, highest, nil
+}
+
+// find returns the name of v's variant and a pointer to its value. It reports false if v is
+// neither a variant nor a non-nil pointer to one.
+func (vs *variants) find(v reflect.Value) (name string, p reflect.Value, ok bool) {
+	name, ok = vs.names[indirect(v.Type())]
+	if v.Kind() == reflect.Pointer {
+		return name, v, ok && !v.IsNil()
+	}
+	p = reflect.New(v.Type())
+	p.Elem().Set(v)
+	return name, p, ok
+}
+
+// set stores v in *into as a pointer or a value, whichever is listed. It reports whether v
+// is a variant.
+func (vs *variants) set(into any, v reflect.Value) bool {
+	name, p, ok := vs.find(v)
+	if !ok {
+		return false
+	}
+	if vs.types[name].Kind() != reflect.Pointer {
+		p = p.Elem()
+	}
+	reflect.ValueOf(into).Elem().Set(p)
+	return true
+}
+
+func (vs *variants) encode(v any) ([]byte, error) {
+	concrete := reflect.ValueOf(v).Elem().Elem()
+	if !concrete.IsValid() {
+		return []byte("null"), nil
+	}
+	name, p, ok := vs.find(concrete)
+	if !ok || concrete.Type() != vs.types[name] {
+		return nil, fmt.Errorf("%v is nil or is not listed in Type.Variants", concrete.Type())
+	}
+	data, err := marshal(p.Interface())
+	if err != nil {
+		return nil, err
+	}
+	return marshal(map[string]json.RawMessage{name: data})
+}
+
+func (vs *variants) decode(data []byte, into any) error {
+	var named map[string]json.RawMessage
+	if err := unmarshal(data, &named); err != nil {
+		return err
+	}
+	if named != nil && len(named) != 1 {
+		return fmt.Errorf("found %d keys, want a single variant name", len(named))
+	}
+	for name, data := range named {
+		t, ok := vs.types[name]
+		if !ok {
+			return fmt.Errorf("unknown variant %q", name)
+		}
+		p := reflect.New(indirect(t))
+		err := unmarshal(data, p.Interface())
+		vs.set(into, p)
+		return err
+	}
+	return nil
+}
