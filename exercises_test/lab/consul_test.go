@@ -25,25 +25,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// gate is the network of members that are kept from Consul until it is ready. One that has
-// yet to elect a leader lets them wait, and an answer of a second ago is too old for them.
+// gate is a network that can block connections to Consul. Until Consul has elected a
+// leader, it stalls requests, and members discard responses that are a second old.
 type gate struct {
 	remote.TCP
 
-	consul string // its address
+	consul string // Consul's address
 	shut   atomic.Bool
 }
 
 // Dial implements remote.Network.
 func (g *gate) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if address == g.consul && g.shut.Load() {
-		return nil, errors.New("the gate is shut")
+		return nil, errors.New("connections to Consul are blocked")
 	}
 	return g.TCP.Dial(ctx, address)
 }
 
-// Members meet at a Consul that runs as a container, and go on when it is a new one that
-// knows nothing of them.
+// Members form a cluster through a containerized Consul, and keep working when it is
+// replaced by a new, empty one.
 func TestConsul_InAContainer(t *testing.T) {
 	e := engineOf(t)
 	repository, tag, _ := strings.Cut(e.image(t, "CONSUL_IMAGE"), ":")
@@ -96,17 +96,18 @@ func TestConsul_InAContainer(t *testing.T) {
 	greet()
 	start()
 	network.shut.Store(false)
-	require.NoError(t, e.Retry(func() error { return has(t.Context(), port, "protocluster/contained/view", http.StatusOK) }), "the members write it back")
+	require.NoError(t, e.Retry(func() error { return has(t.Context(), port, "protocluster/contained/view", http.StatusOK) }), "the members should restore the view")
 	join()
 	greet()
 }
 
-// leads is nil once the agent at that port has a leader.
+// leads returns nil once the Consul agent on port has a leader.
 func leads(ctx context.Context, port string) error {
 	return has(ctx, port, "none?consistent", http.StatusNotFound)
 }
 
-// has is nil if the agent at that port answers so when it is asked for a key.
+// has returns nil if the Consul agent on port responds to a request for key with the
+// given status.
 func has(ctx context.Context, port, key string, status int) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://127.0.0.1:"+port+"/v1/kv/"+key, nil)
 	if err != nil {
@@ -118,7 +119,7 @@ func has(ctx context.Context, port, key string, status int) error {
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != status {
-		return fmt.Errorf("Consul answers %s", answer.Status) //nolint:staticcheck // it is a name
+		return fmt.Errorf("Consul responded with %s", answer.Status) //nolint:staticcheck // Consul is a proper noun
 	}
 	return nil
 }

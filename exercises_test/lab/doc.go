@@ -1,9 +1,9 @@
-// Package lab is nothing but tests, of the failover lab: real containers, driven by
-// go tool workshop lab as a learner would. They take the build tag integration, a
-// Docker that runs and the images that make images makes:
+// Package lab contains the integration tests for the failover lab. They run real
+// containers through "go tool workshop lab", as a learner would. They require the
+// integration build tag, a running Docker daemon, and the images built by "make images":
 //
 //	make test-lab
 //
-// The lab of these tests has a name and a port of its own, so one that runs is not
-// in their way. They last four minutes at most, and remove what they made.
+// The tests use their own project name and port, so they don't interfere with a running
+// lab. They take at most four minutes and clean up after themselves.
 package lab

@@ -14,17 +14,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Labels by which compose says whose a container is.
+// Compose sets these labels on the containers it creates.
 const (
 	projectLabel = "com.docker.compose.project"
 	serviceLabel = "com.docker.compose.service"
 )
 
-// engine is the Docker of this machine.
+// engine is a client for the local Docker daemon.
 type engine struct{ *dockertest.Pool }
 
-// engineOf returns Docker; where it does not run the test is skipped, or fails if CI is
-// "true".
+// engineOf connects to Docker. If Docker isn't running, it skips the test, or fails it if
+// $CI is "true".
 func engineOf(t *testing.T) engine {
 	t.Helper()
 	pool, err := dockertest.NewPool("")
@@ -36,12 +36,12 @@ func engineOf(t *testing.T) engine {
 		if os.Getenv("CI") == "true" {
 			skip = t.Fatalf
 		}
-		skip("Docker does not run: %v", err)
+		skip("Docker is not running: %v", err)
 	}
 	return engine{pool}
 }
 
-// left names what there is of the lab.
+// left lists the lab's remaining containers, networks and volumes.
 func (e engine) left(t *testing.T) []string {
 	t.Helper()
 	label := projectLabel + "=" + project
@@ -64,32 +64,33 @@ func (e engine) left(t *testing.T) []string {
 	return names
 }
 
-// container is the ID of the one that is that service of the lab, whether it runs or not.
+// container returns the ID of the container for service, whether or not it is running.
 func (e engine) container(t *testing.T, service string) string {
 	t.Helper()
 	labels := []string{projectLabel + "=" + project, serviceLabel + "=" + service}
 	all, err := e.Client.ListContainers(docker.ListContainersOptions{All: true, Filters: map[string][]string{"label": labels}})
 	require.NoError(t, err)
-	require.Len(t, all, 1, "containers of %s", service)
+	require.Len(t, all, 1, "containers for %s", service)
 	return all[0].ID
 }
 
-// network is the lab's of that name.
+// network returns the lab's network with the given name.
 func (e engine) network(t *testing.T, name string) *dockertest.Network {
 	t.Helper()
 	all, err := e.NetworksByName(project + "_" + name)
 	require.NoError(t, err)
-	require.Len(t, all, 1, "networks called %s", name)
+	require.Len(t, all, 1, "networks named %s", name)
 	return &all[0]
 }
 
-// confined takes from a container what it does not need, as compose does.
+// confined applies the same restrictions to a container as the Compose file does.
 func confined(c *docker.HostConfig) {
 	c.ReadonlyRootfs, c.CapDrop, c.Memory, c.PublishAllPorts = true, []string{"ALL"}, 256<<20, false
 }
 
-// isConfined fails unless a container has a user that is not root, a file system to read
-// only, no capabilities, limits, and no port but the page's, on loopback.
+// isConfined checks that a container has a non-root user, a read-only file system, no
+// capabilities and resource limits, and that it publishes only the dashboard's port, on
+// loopback.
 func (e engine) isConfined(t *testing.T, id string) {
 	t.Helper()
 	c, err := e.Client.InspectContainerWithContext(id, t.Context())
@@ -105,12 +106,14 @@ func (e engine) isConfined(t *testing.T, id string) {
 			assert.Equal(t, "127.0.0.1", b.HostIP, c.Name)
 		}
 	}
-	cpus, err := exec.CommandContext(t.Context(), "docker", "inspect", "--format", "{{.HostConfig.NanoCpus}}", id).Output() // of which the package knows nothing
+	// dockertest doesn't expose this field
+	cpus, err := exec.CommandContext(t.Context(), "docker", "inspect", "--format", "{{.HostConfig.NanoCpus}}", id).Output()
 	require.NoError(t, err)
-	assert.NotEqual(t, "0", strings.TrimSpace(string(cpus)), "%s may take all processors", c.Name)
+	assert.NotEqual(t, "0", strings.TrimSpace(string(cpus)), "%s has no CPU limit", c.Name)
 }
 
-// image is the one that an environment variable names, or else the first that is here.
+// image returns the image named by the environment variable setting, or else the first
+// default image that exists locally.
 func (e engine) image(t *testing.T, setting string) string {
 	t.Helper()
 	if asked := os.Getenv(setting); asked != "" {
@@ -125,6 +128,6 @@ func (e engine) image(t *testing.T, setting string) string {
 			return name
 		}
 	}
-	require.FailNow(t, "run make images, for there is none of "+strings.Join(names, ", "))
+	require.FailNow(t, "run \"make images\"; none of these images exists: "+strings.Join(names, ", "))
 	return ""
 }

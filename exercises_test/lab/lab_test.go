@@ -25,7 +25,7 @@ import (
 
 const project = "protocluster-lab-test"
 
-// lab is the lab of a test, and the program that drives it.
+// lab is a test's own lab, and the workshop binary that controls it.
 type lab struct {
 	testing.TB
 
@@ -35,7 +35,7 @@ type lab struct {
 	port    int
 }
 
-// open builds the program and makes sure that nothing is left when the test ends.
+// open builds the workshop binary, and arranges to remove the lab when the test ends.
 func open(t *testing.T) *lab {
 	t.Helper()
 	root, err := filepath.Abs("../..")
@@ -50,12 +50,12 @@ func open(t *testing.T) *lab {
 		defer cancel()
 		out, err := l.run(ctx, "", "down")
 		assert.NoError(t, err, "down: %s", out)
-		assert.Empty(t, l.engine.left(t), "what lab down left")
+		assert.Empty(t, l.engine.left(t), "resources left after lab down")
 	})
 	return l
 }
 
-// freePort is one that the system gives to nobody who asks for any.
+// freePort returns an unused port below the ephemeral range.
 func freePort(t *testing.T) int {
 	t.Helper()
 	const first, last = 26000, 32000
@@ -65,11 +65,11 @@ func freePort(t *testing.T) int {
 			return first + i
 		}
 	}
-	t.Fatal("no port is free")
+	t.Fatal("no free port")
 	return 0
 }
 
-// run runs go tool workshop lab with that input.
+// run runs "workshop lab" with the given standard input and arguments.
 func (l *lab) run(ctx context.Context, input string, args ...string) (string, error) {
 	args = append([]string{"lab", "-project", project, "-port", fmt.Sprint(l.port)}, args...)
 	command := exec.CommandContext(ctx, l.program, args...)
@@ -78,7 +78,7 @@ func (l *lab) run(ctx context.Context, input string, args ...string) (string, er
 	return string(out), err
 }
 
-// does is run that has to succeed.
+// does is like run, but fails the test on error.
 func (l *lab) does(args ...string) string {
 	l.Helper()
 	ctx, cancel := context.WithTimeout(l.Context(), 2*time.Minute)
@@ -92,7 +92,7 @@ func (l *lab) does(args ...string) string {
 	return out
 }
 
-// facts are those of the last check.
+// facts holds the results of the last check.
 type facts struct {
 	Users, Overlaps, Stale, Lost, Forgotten, Begun int
 
@@ -104,7 +104,8 @@ type facts struct {
 	Evicted bool
 }
 
-// check checks, wants every promise to be kept, and returns what was found.
+// check runs "lab check", fails the test if any guarantee was violated, and returns the
+// results.
 func (l *lab) check() facts {
 	l.Helper()
 	l.does("check")
@@ -123,12 +124,12 @@ func (l *lab) facts() facts {
 	}
 	f := checked.Facts
 	if f.Total.Answered == 0 || f.Total.Recorded == 0 {
-		l.Errorf("%d answers and %d writes were seen, want some", f.Total.Answered, f.Total.Recorded)
+		l.Errorf("got %d replies and %d writes, want at least one of each", f.Total.Answered, f.Total.Recorded)
 	}
 	return f
 }
 
-// get asks the page for something.
+// get sends a GET request to the dashboard.
 func (l *lab) get(path, host string) (int, string) {
 	l.Helper()
 	request, err := http.NewRequestWithContext(l.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d%s", l.port, path), nil)
@@ -138,7 +139,7 @@ func (l *lab) get(path, host string) (int, string) {
 	request.Host = host
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return 0, err.Error() // it may not be there yet
+		return 0, err.Error() // the dashboard may not be up yet
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
@@ -148,21 +149,21 @@ func (l *lab) get(path, host string) (int, string) {
 	return response.StatusCode, string(text)
 }
 
-// The library's lookup keeps its promises, whatever is done to its members.
+// The library's lookup keeps its guarantees under every fault.
 func TestLab_TheLibraryKeepsItsPromises(t *testing.T) {
 	l := open(t)
 	l.does("up")
 	t.Run("join", func(t *testing.T) {
 		l.TB = t
 		out := l.does("status")
-		if strings.Count(out, "in the view") != 3 || !strings.Contains(out, "0 of 1000 users do not answer") {
-			t.Errorf("status says\n%s\nwant three members and a thousand users", out)
+		if strings.Count(out, "in the view") != 3 || !strings.Contains(out, "0 of 1000 users are unavailable") {
+			t.Errorf("status output:\n%s\nwant three members and a thousand users", out)
 		}
 		if status, page := l.get("/", ""); status != http.StatusOK || !strings.Contains(page, "member-3") {
-			t.Errorf("the page answers %d:\n%.2000s\nwant it to show member-3", status, page)
+			t.Errorf("dashboard returned %d:\n%.2000s\nwant it to show member-3", status, page)
 		}
 		if status, text := l.get("/", "lab.example:80"); status != http.StatusForbidden {
-			t.Errorf("the page answers %d to another name: %.200s", status, text)
+			t.Errorf("dashboard returned %d for a foreign Host header: %.200s", status, text)
 		}
 	})
 	t.Run("failover", func(t *testing.T) {
@@ -170,7 +171,7 @@ func TestLab_TheLibraryKeepsItsPromises(t *testing.T) {
 		l.does("play", "kill")
 		f := l.check()
 		if f.Silence.Users == 0 || f.Begun < f.Users/4 || !f.Evicted {
-			t.Errorf("facts = %+v, want the users of the victim to fail over, and back", f)
+			t.Errorf("facts = %+v, want the killed member's users to fail over and back", f)
 		}
 	})
 	t.Run("pause", func(t *testing.T) {
@@ -184,22 +185,22 @@ func TestLab_TheLibraryKeepsItsPromises(t *testing.T) {
 		}
 		wait(t, 3*time.Second)
 		if f := l.check(); !f.Evicted || f.Silence.Users == 0 {
-			t.Errorf("facts = %+v, want the paused member to be evicted", f)
+			t.Errorf("facts = %+v, want the paused member to be removed", f)
 		}
 	})
-	t.Run("cut from Consul", func(t *testing.T) {
+	t.Run("partition from Consul", func(t *testing.T) {
 		l.TB = t
 		l.does("partition", "member-2", "consul")
 		wait(t, 4*time.Second)
-		if out := l.does("status"); !strings.Contains(out, "cut: member-2 from consul") {
-			t.Errorf("status does not show the cut:\n%s", out)
+		if out := l.does("status"); !strings.Contains(out, "partitioned: member-2 from consul") {
+			t.Errorf("status does not show the partition:\n%s", out)
 		}
 		l.does("heal")
 		if f := l.check(); f.Evicted {
-			t.Errorf("facts = %+v, want nobody to be evicted: the others still reach the store", f)
+			t.Errorf("facts = %+v, want no member removed, because the others can still reach the store", f)
 		}
 	})
-	t.Run("cut from a member", func(t *testing.T) {
+	t.Run("partition from a member", func(t *testing.T) {
 		l.TB = t
 		l.does("partition", "member-1", "member-3")
 		wait(t, 4*time.Second)
@@ -213,33 +214,33 @@ func TestLab_TheLibraryKeepsItsPromises(t *testing.T) {
 		wait(t, 3*time.Second)
 		require.NoError(t, l.engine.Client.StartContainerWithContext(consul, nil, t.Context()))
 		wait(t, 3*time.Second)
-		l.does("kill", "member-3") // the view can be changed again
+		l.does("kill", "member-3") // checks that the view can change again
 		wait(t, 5*time.Second)
 		l.does("restart", "member-3")
 		if f := l.check(); !f.Evicted {
-			t.Errorf("facts = %+v, want a view without the member that was killed", f)
+			t.Errorf("facts = %+v, want the killed member to be removed", f)
 		}
 	})
 	t.Run("PostgreSQL restarts", func(t *testing.T) {
 		l.TB = t
 		l.does("play", "database")
 		f := l.check()
-		assert.Positive(t, f.Silence.Users, "users that noticed")
+		assert.Positive(t, f.Silence.Users, "users affected")
 		assert.Positive(t, f.Total.Visited, "acknowledged visits")
 		assert.Zero(t, f.Forgotten)
-		assert.False(t, f.Evicted, "a view without a member")
+		assert.False(t, f.Evicted, "a member was removed")
 	})
 	t.Run("rolling restart", func(t *testing.T) {
 		l.TB = t
 		l.does("restart")
 		wait(t, 2*time.Second)
 		if f := l.check(); f.Begun < f.Users {
-			t.Errorf("%d activations began, want each user to be started anew", f.Begun)
+			t.Errorf("got %d activations, want every user to be reactivated", f.Begun)
 		}
 	})
 }
 
-// wait lets real containers be, for a while.
+// wait lets the containers run for d.
 func wait(t *testing.T, d time.Duration) {
 	t.Helper()
 	select {
@@ -249,12 +250,12 @@ func wait(t *testing.T, d time.Duration) {
 	}
 }
 
-// A check is worth what it finds. A lookup that promises one activation only in the
-// end has two of some users while the client and one member are on one side, and
-// somebody else asks on the other.
+// The checker must detect real violations. With a best-effort lookup, some users are
+// activated twice when the client and one member are on one side of a partition and
+// another client sends requests on the other.
 func TestLab_TheCheckFindsWhatIsBroken(t *testing.T) {
 	l := open(t)
-	l.does("up", "-lookup", "disthash", "-forget") // whoever keeps state is found out by the store
+	l.does("up", "-lookup", "disthash", "-forget") // with persistence, the store would stop the duplicates
 	for _, other := range []string{"consul", "member-1", "member-3"} {
 		l.does("partition", "member-2", other)
 	}
@@ -277,16 +278,17 @@ func TestLab_TheCheckFindsWhatIsBroken(t *testing.T) {
 	out, err := l.run(t.Context(), "", "check")
 	t.Logf("%v:\n%s", err, out)
 	f := l.facts()
-	if err == nil || f.Overlaps == 0 || f.Stale == 0 || !strings.Contains(out, "FAIL") || !strings.Contains(out, "BREACH") {
-		t.Errorf("check = %v with %+v, want it to find users in two places", err, f)
+	if err == nil || f.Overlaps == 0 || f.Stale == 0 || !strings.Contains(out, "FAIL") || !strings.Contains(out, "VIOLATED") {
+		t.Errorf("check = %v with %+v, want it to find duplicate activations", err, f)
 	}
 }
 
-// Compose alone serves the same page, without buttons. It does where Docker's client gives
-// each container a proxy, too: members reach Consul and one another without.
+// Running Compose directly serves the same dashboard, without the fault buttons. That
+// must also work when the Docker client configures a proxy for every container, so
+// members must bypass the proxy to reach Consul and each other.
 func TestCompose_AloneServesThePage(t *testing.T) {
 	l := open(t)
-	const proxy = "http://127.0.0.1:9" // at which nobody listens
+	const proxy = "http://127.0.0.1:9" // nothing listens on this port
 	config := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"),
 		[]byte(`{"proxies": {"default": {"httpProxy": "`+proxy+`", "httpsProxy": "`+proxy+`"}}}`), 0o600))
@@ -305,12 +307,12 @@ func TestCompose_AloneServesThePage(t *testing.T) {
 	l.engine.MaxWait = 30 * time.Second
 	require.NoError(t, l.engine.Retry(func() error {
 		if status, page := l.get("/", ""); status != http.StatusOK || strings.Count(page, "member-") < 3 {
-			return fmt.Errorf("the page answers %d:\n%.2000s\nwant it to show three members", status, page)
+			return fmt.Errorf("dashboard returned %d:\n%.2000s\nwant it to show three members", status, page)
 		}
 		return nil
 	}))
 	if status, text := l.get("/lab/actions", ""); status != http.StatusNotFound {
-		t.Errorf("lab/actions answers %d, %s without the lab, want 404", status, text)
+		t.Errorf("lab/actions returned %d, %s without the lab, want 404", status, text)
 	}
 	member, err := l.engine.Client.InspectContainerWithContext(l.engine.container(t, "member-1"), t.Context())
 	require.NoError(t, err)

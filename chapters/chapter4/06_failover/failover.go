@@ -1,5 +1,5 @@
-// Package failover is exercise 4.6: who may host what a vanished member hosted,
-// and from when on.
+// Package failover is exercise 4.6: using leases to take over safely from a failed
+// member.
 package failover
 
 import (
@@ -9,49 +9,51 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Lease is the right to host what one view gives to its holder.
+// Lease is a time-limited right to host the identities that one view assigns to the
+// holder.
 type Lease struct {
-	Epoch uint64    // of that view
-	Until time.Time // the first instant at which it is over
+	Epoch uint64    // epoch of that view
+	Until time.Time // first instant at which the lease is no longer valid
 }
 
-// Owner says to which of the members an identity belongs; an error if to none.
+// Owner returns the member that owns id, or an error if there is none.
 type Owner func(id cluster.Identity, members []cluster.Member) (cluster.Member, error)
 
-// MayActivate reports whether the holder of a lease may act on it: start an
-// activation, or let one handle a message. The epoch is that of the newest view
-// that the holder has heard of; a lease for another view is none.
+// MayActivate reports whether the holder of lease may start an activation or let one
+// handle a message at time now. The epoch argument is the latest epoch that the holder
+// has seen. A lease for any other epoch is invalid.
 func MayActivate(now time.Time, lease Lease, epoch uint64) bool {
 	return false
 }
 
-// Gate keeps one member from starting what may still be active elsewhere. Its
-// methods may be called concurrently.
+// Gate prevents a member from activating an identity that may still be active elsewhere.
+// It is safe for concurrent use.
 type Gate struct {
 	owner Owner
 	term  time.Duration
 
-	// Your fields.
+	// Add your fields here.
 }
 
-// New returns the gate of a member that knows no view yet. A lease lasts for
-// term, counted from when it was asked for.
+// New returns a gate that has no view yet. The term argument is the lease duration,
+// measured from when a lease is requested.
 func New(owner Owner, term time.Duration) *Gate {
 	return &Gate{owner: owner, term: term}
 }
 
-// Change takes a new view, and ignores one that is not newer than what the gate
-// has. It returns those members that are gone: whatever is known about where
-// something lives on them must be forgotten.
+// Change installs a new view and returns the members that are gone, so that the caller
+// can invalidate their PIDs. It ignores a view that is not newer than the current one.
 func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
 	return nil
 }
 
-// Admit returns nil if the member may start an activation of id now, which its
-// view gives to it. Otherwise it returns an *actor.RejectedError, which is an
-// actor.ErrNotDelivered and says when to try again: the member's lease is none,
-// or somebody who owned id has vanished and may have one. Who was seen leaving
-// before it was gone has stopped what it had, and nobody waits for it.
+// Admit returns nil if this member may activate id, which the current view assigns to it,
+// at time now. It rejects the activation if lease is invalid, or if a previous owner of
+// id has failed and may still hold a lease. The error is an [*actor.RejectedError] that
+// matches [actor.ErrNotDelivered] and has RetryAfter set.
+//
+// Admit does not wait for an owner that was seen leaving before it disappeared, because
+// that owner has already stopped its actors.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return todo.Error("4.6")
 }

@@ -17,22 +17,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// usualTerm is how long a lease lasts by default.
+// usualTerm is the default lease duration.
 const usualTerm = time.Second
 
-// Config says how a Lookup works. Its zero value is the default.
+// Config configures a [Lookup]. The zero value selects the defaults.
 type Config struct {
-	// Term is how long a lease lasts; 0 means 1 s.
+	// Term is the lease duration. Zero means one second.
 	Term time.Duration
-	// Eviction is the policy for kinds that Lookup.Kind has adapted; never by
-	// default.
+	// Eviction is the eviction policy for kinds wrapped by [Lookup.Kind]. By default,
+	// actors are never evicted.
 	Eviction eviction.Policy
 }
 
-// Lookup is the lookup of any number of nodes.
+// Lookup is an identity lookup built from the exercises. Several nodes may share one.
 type Lookup struct {
 	config Config
-	nodes  sync.Map // of *locator by address, for the actors of the kinds that Kind adapted
+	nodes  sync.Map // address to *locator, for the middleware that Kind adds
 }
 
 var _ cluster.IdentityLookup = (*Lookup)(nil)
@@ -40,7 +40,7 @@ var _ cluster.IdentityLookup = (*Lookup)(nil)
 // New returns a lookup with the default configuration.
 func New() *Lookup { return NewWith(Config{}) }
 
-// NewWith returns a lookup with that configuration.
+// NewWith returns a lookup with the given configuration.
 func NewWith(c Config) *Lookup {
 	if c.Term <= 0 {
 		c.Term = usualTerm
@@ -51,18 +51,18 @@ func NewWith(c Config) *Lookup {
 	return &Lookup{config: c}
 }
 
-// Bind implements cluster.IdentityLookup. Its error names the exercises that are
-// not written yet.
+// Bind implements [cluster.IdentityLookup]. If any required exercises are still stubs, it
+// returns an error that lists them.
 func (l *Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	if missing := missingCore(); len(missing) > 0 {
-		return nil, fmt.Errorf("assembled: exercises %s are not written yet; go tool workshop next says where to go on",
+		return nil, fmt.Errorf("assembled: exercises %s are not implemented yet; run \"go tool workshop next\" to see where to continue",
 			strings.Join(missing, ", "))
 	}
-	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // Bind has none, and Close ends this one
+	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // Bind takes no context; Close cancels this one
 	n := &locator{lookup: l, host: host, term: l.config.Term, ctx: ctx, cancel: cancel,
 		kinds: kinds.New(), cache: pidcache.New(), wake: make(chan struct{}, 1), given: make(map[cluster.Identity]uint64)}
 	for _, name := range host.Self().Kinds {
-		if err := n.kinds.Register(cluster.Kind{Name: name}); err != nil { // the host has the props
+		if err := n.kinds.Register(cluster.Kind{Name: name}); err != nil { // the host holds the props
 			cancel()
 			return nil, fmt.Errorf("assembled: %w", err)
 		}
@@ -72,8 +72,9 @@ func (l *Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	n.drainer = drain.New(n)
 	n.idle = eviction.New(l.config.Eviction, n.evict)
 	n.votes = written("4.9")
-	// A silent member is dropped from the view after its lease is over: nobody who
-	// went before this node came has one. So its first view counts as an old one.
+	// A silent member is removed from the view only after its lease has expired, so no
+	// member that was removed before this node joined can still hold a lease. Backdate
+	// the first view to skip the initial wait.
 	n.gate.Change(time.Now().Add(-holdTerms*n.term), host.View())
 	n.Update(host.View())
 	l.nodes.Store(host.Self().Address, n)

@@ -1,22 +1,22 @@
-// Package assembled is chapter 4 in one piece: a cluster.IdentityLookup made of
-// what the learner wrote in exercises 4.1 to 4.9.
+// Package assembled combines the learner's solutions to exercises 4.1 through 4.9 into a
+// [cluster.IdentityLookup].
 //
-// It promises what those exercises test. Members with the same view agree on the
-// owner of every identity. The owner starts one activation, however many ask. An
-// identity whose member vanished is started elsewhere once the lease of that
-// member is over; a member without a majority of the electors loses its lease, and
-// stops what it hosts. A member that leaves lets nothing new in, and hands back.
+// It guarantees what those exercises test. Members with the same view agree on the owner
+// of every identity. The owner starts one activation, however many callers request it.
+// When a member fails, its identities are reactivated elsewhere after its lease expires.
+// A member that can't reach a majority of the voters loses its lease and stops its
+// activations. A departing member rejects new activations and hands off the existing
+// ones.
 //
-// It does not promise what takes a store that decides: two members may install
-// views at different times, and a handler that is inside a message when the lease
-// ends goes on to its end. Package identitylookup/partition does better. A
-// majority that is lost at once does not come back by itself: of two members,
-// that is one.
+// It lacks the guarantees that require a view store. Two members may install a view at
+// different times, and a handler that is running when the lease expires runs to
+// completion. Package identitylookup/partition gives stronger guarantees. The cluster
+// does not recover by itself if a majority fails at once, which in a two-member cluster
+// takes only one failure.
 //
-// A node has goroutines for its lease, for each question about it, for evictions
-// and for a drain; Close ends them all and waits. Errors are those of
-// cluster.Locator, and of Bind as long as an exercise is not written, which names
-// it.
+// Each node runs goroutines for lease renewal, for each lease request, for eviction and
+// for draining. Close stops them all and waits for them. Errors are those of
+// [cluster.Locator], except that Bind also fails while a required exercise is a stub.
 //
-// Read assembled.go, then locator.go, lease.go, kind.go and unfinished.go.
+// Start reading at assembled.go, then locator.go, lease.go, kind.go and unfinished.go.
 package assembled

@@ -6,8 +6,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Kind returns k with its actors watched by exercise 4.7, which evicts them by
-// Config.Eviction. Nodes whose lookup is l may host it.
+// Kind returns a copy of k whose actors are evicted by exercise 4.7 according to
+// Config.Eviction. Any node that uses l as its lookup may host the result.
 func (l *Lookup) Kind(k cluster.Kind) cluster.Kind {
 	if k.Props != nil {
 		k.Props = k.Props.With(actor.WithReceiverMiddleware(l.watch))
@@ -15,7 +15,7 @@ func (l *Lookup) Kind(k cluster.Kind) cluster.Kind {
 	return k
 }
 
-// watch tells the node of an actor about its messages.
+// watch is middleware that reports an actor's messages to its node's Passivator.
 func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		id, virtual := cluster.IdentityOf(ctx)
@@ -27,9 +27,9 @@ func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 		idle := node.(*locator).idle
 		switch ctx.Message().(type) {
 		case *actor.Started:
-			_ = idle.Started(id) // again, after a restart
+			_ = idle.Started(id) // fails harmlessly after a restart
 		case *actor.Stopped:
-			defer idle.Ended(id) // what was held back came to the handler as well, or is given back by the host
+			defer idle.Ended(id) // buffered messages also reached the handler, or the host returns them
 		}
 		idle.Deliver(id, ctx.Message())
 		defer idle.Handled(id, ctx.Message())
@@ -37,19 +37,19 @@ func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	}
 }
 
-// Account is the kind of the accounts of exercise 4.10, which keep their state in
-// store. It needs remote.WithTypes(&state.Deposit{}, &state.Balance{}).
+// Account returns the kind for the accounts of exercise 4.10, which persist their state
+// in store. It requires remote.WithTypes(&state.Deposit{}, &state.Balance{}).
 func Account(store state.Store) cluster.Kind {
 	return cluster.NewKind("account", actor.PropsFromProducer(func() actor.Actor { return &account{store: store} }))
 }
 
-// account is a state.Account once it knows whose.
+// account creates its state.Account on the first message, when the identity is known.
 type account struct {
 	store state.Store
 	inner *state.Account
 }
 
-// Receive implements actor.Actor.
+// Receive implements [actor.Actor].
 func (a *account) Receive(ctx actor.Context) {
 	if a.inner == nil {
 		id, _ := cluster.IdentityOf(ctx)

@@ -12,18 +12,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// leaseKind is the kind of the identities by which members ask each other for
-// their leases: a Host carries nothing else between Locators.
+// leaseKind is the pseudo-kind that members use to request leases from each other.
+// Lookups are the only messages that a Host carries between Locators.
 const leaseKind = "chapter4.lease"
 
-// ballot is the quorum of a member in one of its lives: whoever was dropped from
-// the view comes back under another ID, and votes under that.
+// ballot is the quorum of one incarnation of a member. A member that is removed from the
+// view rejoins, and votes, under a new ID.
 type ballot struct {
 	id     string
 	quorum *minority.Quorum
 }
 
-// vote takes a new view in, in Update's goroutine.
+// vote passes a new view to the quorum. It runs on Update's goroutine.
 func (n *locator) vote(now time.Time, view *cluster.View) {
 	if !n.votes {
 		return
@@ -37,7 +37,8 @@ func (n *locator) vote(now time.Time, view *cluster.View) {
 	n.ballot.Store(b)
 }
 
-// lease is what this member may do now. Without exercise 4.9 it grants itself.
+// lease returns this member's current lease. Without exercise 4.9, the member grants its
+// own.
 func (n *locator) lease() failover.Lease {
 	now := time.Now()
 	l := failover.Lease{Epoch: n.view.Load().Epoch, Until: now.Add(n.term)}
@@ -47,8 +48,8 @@ func (n *locator) lease() failover.Lease {
 	return l
 }
 
-// keepLease renews the lease four times in each term and at each change of the
-// view, and stops what is active when it ends.
+// keepLease renews the lease four times per lease duration and on every view change. If
+// the lease expires, it stops all activations.
 func (n *locator) keepLease() {
 	ticker := time.NewTicker(n.term / 4)
 	defer ticker.Stop()
@@ -67,13 +68,13 @@ func (n *locator) keepLease() {
 	}
 }
 
-// questions are those that have no answer yet, by member.
+// questions tracks the members that have a lease request in flight.
 type questions struct {
 	mu    sync.Mutex
 	under map[string]bool
 }
 
-// begin reports whether no question to that member is under way.
+// begin marks a request to member id as in flight. It returns false if one already is.
 func (q *questions) begin(id string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -90,8 +91,8 @@ func (q *questions) end(id string) {
 	delete(q.under, id)
 }
 
-// renew asks all other members that have not been asked yet. One that is in no
-// view, such as a client, has no lease to ask for.
+// renew sends a lease request to every other member that has none in flight. A node that
+// isn't in the view, such as a client, needs no lease.
 func (n *locator) renew(asked *questions) {
 	view, self, b := n.view.Load(), n.host.Self(), n.ballot.Load()
 	if _, member := view.Member(self.ID); !n.votes || !member || b.id != self.ID {
@@ -107,16 +108,16 @@ func (n *locator) renew(asked *questions) {
 			defer cancel()
 			sent := time.Now()
 			if _, err := n.host.Ask(ctx, m, cluster.Identity{Kind: leaseKind, Identity: self.ID}); err == nil {
-				_ = b.quorum.Granted(m.ID, sent) // it may have left meanwhile
+				_ = b.quorum.Granted(m.ID, sent) // m may have left in the meantime
 			}
 		})
 	}
 }
 
-// grant answers a member that asks for its lease: yes, if it is in the view.
+// grant answers a lease request. It grants the lease if the requester is in the view.
 func (n *locator) grant(id cluster.Identity) (*actor.PID, error) {
 	if _, member := n.view.Load().Member(id.Identity); !member {
-		return nil, fmt.Errorf("assembled: %s is in no view of this member: %w", id.Identity, actor.ErrNotDelivered)
+		return nil, fmt.Errorf("assembled: %s is not in this member's view: %w", id.Identity, actor.ErrNotDelivered)
 	}
 	return actor.NewPID(n.host.Self().Address, id.String()), nil
 }

@@ -20,21 +20,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// holdTerms is for how many terms nobody takes over from a member that
-// vanished: one that its lease may last from the last grant on, and one in which
-// all members learn of the view without it and grant nothing any more.
+// holdTerms is the number of lease durations to wait before taking over from a failed
+// member: one for all members to learn the new view and stop granting it leases, and one
+// for the last lease they granted to expire.
 const holdTerms = 2
 
-// locator is the lookup on one node. It is the lookup.Node of exercise 4.4 and
-// the drain.Member of 4.8.
+// locator is the lookup's state on one node. It implements lookup.Node from exercise 4.4
+// and drain.Member from exercise 4.8.
 type locator struct {
 	lookup *Lookup
 	host   cluster.Host
 	term   time.Duration
-	ctx    context.Context //nolint:containedctx // the lifetime of the node, which Close ends
+	ctx    context.Context //nolint:containedctx // the node's lifetime, canceled by Close
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup
-	wake   chan struct{} // has the lease renewed now
+	wake   chan struct{} // triggers an immediate lease renewal
 
 	kinds   *kinds.Registry
 	finder  *lookup.Locator
@@ -42,22 +42,22 @@ type locator struct {
 	gate    *failover.Gate
 	idle    *eviction.Passivator
 	drainer *drain.Drainer
-	votes   bool // 4.9 is written
+	votes   bool // whether 4.9 is implemented
 	ballot  atomic.Pointer[ballot]
 
-	view    atomic.Pointer[cluster.View] // as exercise 4.2 has it; replaced whole
-	known   members.View                 // of Update alone, as are lives
-	lives   map[string]uint64            // the incarnation of each member of the view
+	view    atomic.Pointer[cluster.View] // the view computed by exercise 4.2; immutable
+	known   members.View                 // used only by Update, as is lives
+	lives   map[string]uint64            // the incarnation of each member in the view
 	leaving sync.Once
 
 	mu    sync.Mutex
-	given map[cluster.Identity]uint64 // the epoch in which the cache last answered; guarded by mu
+	given map[cluster.Identity]uint64 // epoch in which each PID was last returned; guarded by mu
 }
 
 // Update implements cluster.Locator.
 func (n *locator) Update(view *cluster.View) {
 	for _, e := range n.events(view) {
-		_, _ = n.known.Apply(e) // the host's own view is sound
+		_, _ = n.known.Apply(e) // the host's view is always valid
 	}
 	seen := &cluster.View{Epoch: view.Epoch, Members: n.known.Members()}
 	n.view.Store(seen)
@@ -67,7 +67,8 @@ func (n *locator) Update(view *cluster.View) {
 	}
 	n.vote(now, seen)
 	if self, _ := seen.Member(n.host.Self().ID); self.Status == cluster.Leaving {
-		n.leaving.Do(func() { n.tasks.Go(func() { _ = n.drainer.Drain(n.ctx) }) }) // the host waits for what is stopped
+		// the host waits for the activations to stop
+		n.leaving.Do(func() { n.tasks.Go(func() { _ = n.drainer.Drain(n.ctx) }) })
 	}
 	n.host.Retain(n.owns)
 	select {
@@ -76,8 +77,8 @@ func (n *locator) Update(view *cluster.View) {
 	}
 }
 
-// events tells exercise 4.2 what has changed. A life of a member begins with the
-// epoch in which it appears.
+// events converts view to events for exercise 4.2. A member's incarnation is the epoch in
+// which it first appeared.
 func (n *locator) events(view *cluster.View) []members.Event {
 	var events []members.Event
 	lives := make(map[string]uint64)
@@ -116,8 +117,8 @@ func (n *locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return pid, nil
 }
 
-// remembered answers from the cache, once in each view: whoever asks again in
-// the same view had no luck with the answer.
+// remembered returns the cached PID at most once per view. A second lookup in the same
+// view means that the PID didn't work.
 func (n *locator) remembered(id cluster.Identity, view *cluster.View) *actor.PID {
 	pid, ok := n.cache.Get(id)
 	if !ok {
@@ -148,15 +149,15 @@ func (n *locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 	return pid, nil
 }
 
-// settle has the finder forget an activation of this node that it has found:
-// the host keeps the table of the living, and does not tell when one ends.
+// settle removes a local activation from the finder. The host tracks running activations
+// itself and doesn't report when they stop.
 func (n *locator) settle(id cluster.Identity, pid *actor.PID) {
 	if pid.Address == n.host.Self().Address {
 		n.finder.Ended(id, pid)
 	}
 }
 
-// explain adds the epoch to an error that says who owns an identity.
+// explain adds the current epoch to a MovedError that has none.
 func (n *locator) explain(err error) error {
 	if moved, ok := errors.AsType[*cluster.MovedError](err); ok && moved.Epoch == 0 {
 		return &cluster.MovedError{ID: moved.ID, Owner: moved.Owner, Epoch: n.view.Load().Epoch}
@@ -174,7 +175,7 @@ func (n *locator) Close(ctx context.Context) error {
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("assembled: the lookup has not ended yet: %w", ctx.Err())
+		return fmt.Errorf("assembled: waiting for the lookup to stop: %w", ctx.Err())
 	}
 }
 
@@ -204,8 +205,9 @@ func (n *locator) Ask(ctx context.Context, m cluster.Member, id cluster.Identity
 	return n.host.Ask(ctx, m, id)
 }
 
-// Start implements lookup.Node: on the host, which starts an actor only if there
-// is none, once that is allowed. It undoes the start if id moved meanwhile.
+// Start implements lookup.Node. It waits until the activation is admitted, then calls the
+// host, which starts an actor only if there is none. If id moved in the meantime, Start
+// stops the actor again.
 func (n *locator) Start(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -227,8 +229,8 @@ func (n *locator) Start(ctx context.Context, id cluster.Identity) (*actor.PID, e
 	return pid, nil
 }
 
-// admit waits until id may be activated here, for as long as that takes in the
-// ordinary way: until a lease is over.
+// admit waits until id may be activated on this member. It gives up after the time that
+// an ordinary failover takes.
 func (n *locator) admit(ctx context.Context, id cluster.Identity) error {
 	ctx, cancel := context.WithTimeout(ctx, (holdTerms+1)*n.term)
 	defer cancel()
@@ -249,11 +251,11 @@ func (n *locator) admit(ctx context.Context, id cluster.Identity) error {
 	}
 }
 
-// Cordon implements drain.Member: the host has told the others before the view
-// says so.
+// Cordon implements drain.Member. It does nothing, because the host has already notified
+// the other members by the time the view changes.
 func (n *locator) Cordon(context.Context) error { return nil }
 
-// Withdraw implements drain.Member: the host does it.
+// Withdraw implements drain.Member. It does nothing, because the host withdraws itself.
 func (n *locator) Withdraw(context.Context) error { return nil }
 
 // Activations implements drain.Member.
@@ -263,13 +265,13 @@ func (n *locator) Activations() []cluster.Identity {
 	return ids
 }
 
-// Stop implements drain.Member. That the actor ends is waited for by the host.
+// Stop implements drain.Member. The host waits for the actor to stop.
 func (n *locator) Stop(_ context.Context, id cluster.Identity) error {
 	n.evict(id)
 	return nil
 }
 
-// evict has one activation finish what is queued and end.
+// evict stops an activation after it has handled its queued messages.
 func (n *locator) evict(id cluster.Identity) {
 	n.host.Retain(func(other cluster.Identity) bool { return other != id })
 }

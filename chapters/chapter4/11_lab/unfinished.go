@@ -21,8 +21,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// stretches are the exercises without which a lookup works.
-var stretches = []string{"4.9", "4.10"} //nolint:gochecknoglobals // a table
+// stretches lists the optional exercises, which the lookup works without.
+var stretches = []string{"4.9", "4.10"} //nolint:gochecknoglobals // read-only table
 
 // Unfinished lists the exercises that are still stubs, in order.
 func Unfinished() []string {
@@ -35,13 +35,13 @@ func Unfinished() []string {
 	return unwritten
 }
 
-// missingCore lists those without which there is no lookup.
+// missingCore lists the required exercises that are still stubs.
 func missingCore() []string {
 	return slices.DeleteFunc(Unfinished(), func(id string) bool { return slices.Contains(stretches, id) })
 }
 
-// Ready returns nil if there is a lookup, and the stretches that are named are
-// written as well. Its error comes from the first stub in the way.
+// Ready returns nil if all required exercises and the given optional ones are
+// implemented. Otherwise it returns the error of the first stub.
 func Ready(stretches ...string) error {
 	for _, id := range append(missingCore(), stretches...) {
 		if !written(id) {
@@ -53,7 +53,7 @@ func Ready(stretches ...string) error {
 
 func written(exercise string) bool { return !slices.Contains(Unfinished(), exercise) }
 
-// probe calls what returns an error in an exercise.
+// probe calls a function of an exercise whose stub returns a todo error.
 type probe struct {
 	exercise string
 	try      func() error
@@ -61,7 +61,7 @@ type probe struct {
 
 func probes() []probe {
 	id, nothing := cluster.Identity{Kind: "probe", Identity: "1"}, probed{}
-	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // nothing in here waits
+	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // the probes never block
 	cancel()
 	return []probe{
 		{"4.1", func() error { return kinds.New().Register(cluster.Kind{Name: id.Kind}) }},
@@ -84,10 +84,10 @@ func probes() []probe {
 	}
 }
 
-// probed is a node, a router, a member and a store of nothing.
+// probed is a no-op node, router, member and store.
 type probed struct{}
 
-var errNothing = errors.New("assembled: nothing is here")
+var errNothing = errors.New("assembled: not available in a probe")
 
 func (probed) Self() cluster.Member { return cluster.Member{} }
 func (probed) Owner(cluster.Identity) (cluster.Member, error) {

@@ -1,4 +1,4 @@
-// Package probe is exercise 5.1: a test of a shop, with a probe that the shop writes to.
+// Package probe is exercise 5.1: testing an actor with a test probe.
 package probe
 
 import (
@@ -8,21 +8,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// Order is what a shop is sent.
+// Order is the message that places an order with a shop.
 type Order struct{ ID int }
 
-// Packed is the shop's first report of an order.
+// Packed is the shop's first report for an order.
 type Packed struct{ ID int }
 
-// Shipped is its second and last.
+// Shipped is the shop's second and final report for an order.
 type Shipped struct{ ID int }
 
-// Shop makes a shop that sends its reports to that actor.
+// Shop returns the props for a shop that sends its reports to the given actor.
 type Shop func(reports *actor.PID) *actor.Props
 
-// TestShop fails unless a shop keeps what it promises: of each order it reports first that
-// it is packed and then that it is shipped, each within half a second, itself, and
-// nothing more. A failure says what was missing or wrong.
+// TestShop checks that a shop follows its contract. For each order, the shop sends Packed
+// and then Shipped, each within half a second and with itself as the sender. It sends
+// nothing else. A failure message must name the report that was missing or wrong.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	t.Fatal(todo.Error("5.1"))
 }

@@ -15,22 +15,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// kind returns a kind that is told from others by its props.
+// kind returns a kind with its own props, which distinguish it from other kinds.
 func kind(name string) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromFunc(func(actor.Context) {}))
 }
 
-// register notes and requires that r takes k.
+// register registers k and fails the test if r rejects it.
 func register(s *story.Story, r *kinds.Registry, k cluster.Kind) {
 	s.Need(s.Did(fmt.Sprintf("Register(%q)", k.Name), r.Register(k)), story.Failure{
-		Happened: fmt.Sprintf("Register refused %q, which is a good name that nobody had registered.", k.Name),
-		Lesson:   "Refuse only what has no name, what has a slash in it, and what is there already.",
+		Happened: fmt.Sprintf("Register rejected %q, a valid name that wasn't registered yet.", k.Name),
+		Lesson:   "Reject a name only if it is empty, contains a slash, or is already registered.",
 		Read:     "what-to-write",
 	})
 }
 
 func TestRegister_AKindIsFound(t *testing.T) {
-	s := story.Begin(t, "A member finds each kind that it registered, and no other.")
+	s := story.Begin(t, "Lookup finds every registered kind, and no others.")
 	r := kinds.New()
 	user, order := kind("user"), kind("order")
 	user.IdleTimeout, user.MaxActive = time.Minute, 1000
@@ -39,70 +39,71 @@ func TestRegister_AKindIsFound(t *testing.T) {
 	for _, want := range []cluster.Kind{user, order} {
 		if got, ok := r.Lookup(want.Name); !ok || got.Name != want.Name || got.Props != want.Props {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("Lookup(%q) did not return what was registered under that name.", want.Name),
+				Happened: fmt.Sprintf("Lookup(%q) did not return the kind registered under that name.", want.Name),
 				Got:      fmt.Sprintf("%q, %v", got.Name, ok), Want: fmt.Sprintf("%q with its own props, true", want.Name),
-				Lesson: "The cluster starts an actor from what Lookup returns: name, props and all.",
+				Lesson: "The cluster starts actors from the kind that Lookup returns, so it needs the name, the props and every other field.",
 				Read:   "what-to-write",
 			})
 		} else if got != want {
 			s.Fatal(story.Failure{
 				Misconception: "name-and-props-are-all",
-				Happened:      fmt.Sprintf("The kind %q was registered with a time after which its idle actors end, and with a cap.", want.Name),
+				Happened:      fmt.Sprintf("The kind %q was registered with an idle timeout and an activation limit.", want.Name),
 				Got:           fmt.Sprintf("idle timeout %v, at most %d active", got.IdleTimeout, got.MaxActive),
 				Want:          fmt.Sprintf("idle timeout %v, at most %d active", want.IdleTimeout, want.MaxActive),
-				Lesson:        "Somebody else says what belongs to a kind, and adds to it next year. Keep what you were given, not a copy of what you know of it.",
+				Lesson:        "cluster.Kind belongs to another package and may gain fields. Store the whole value instead of copying the fields you know about.",
 				Read:          "what-to-write",
 			})
 		}
 	}
 	if got, ok := r.Lookup("sensor"); ok || got.Name != "" {
 		s.Fatal(story.Failure{
-			Happened: `Lookup("sensor") found a kind that nobody registered.`,
+			Happened: `Lookup("sensor") found a kind that was never registered.`,
 			Got:      fmt.Sprintf("%q, %v", got.Name, ok), Want: `"", false`,
-			Lesson: "A member that answers for what it did not promise is asked to host it.",
+			Lesson: "A member that claims a kind it never registered will be asked to host it.",
 			Read:   "what-to-write",
 		})
 	}
 }
 
 func TestRegister_TheFirstStays(t *testing.T) {
-	s := story.Begin(t, "A kind that is registered twice keeps what came first, and the second is told.")
+	s := story.Begin(t, "Registering a kind twice returns an error and keeps the first registration.")
 	r := kinds.New()
 	first, second := kind("user"), kind("user")
 	register(s, r, first)
-	err := s.Did(`Register("user") with other props`, r.Register(second))
+	err := s.Did(`Register("user") with different props`, r.Register(second))
 	got, _ := r.Lookup("user")
 	if err == nil || got.Props != first.Props {
 		which := map[*actor.Props]string{first.Props: "the first", second.Props: "the second"}[got.Props]
 		s.Fatal(story.Failure{
 			Misconception: "last-one-wins",
-			Happened:      `The kind "user" was registered a second time, with other props.`,
+			Happened:      `The kind "user" was registered a second time, with different props.`,
 			Got:           fmt.Sprintf("error %v, and Lookup returns %s", err, which), Want: "an error, and Lookup returns the first",
-			Lesson: "Actors made from the first may be running. Half of the users in the old code and half in the new one is a fault that nobody sees.",
-			Read:   "twice",
+			Lesson: "Actors created from the first kind may still be running. Replacing it would silently leave some " +
+				"users on the old code and some on the new.",
+			Read: "duplicate-names",
 		})
 	}
 }
 
 func TestRegister_RefusesWhatIsNoName(t *testing.T) {
-	s := story.Begin(t, "A kind has a name of one segment.")
+	s := story.Begin(t, "A kind's name must be non-empty and contain no slash.")
 	r := kinds.New()
 	register(s, r, kind("user"))
 	for _, name := range []string{"", "shop/user", "/", "user/"} {
 		if err := s.Did(fmt.Sprintf("Register(%q)", name), r.Register(kind(name))); err == nil {
 			s.Fatal(story.Failure{
 				Misconception: "any-name-will-do",
-				Happened:      fmt.Sprintf("Register took %q as the name of a kind.", name),
-				Got:           "no error", Want: "an error that says what is wrong with the name",
-				Lesson: `An identity is written kind/identity. Is "shop/user/1" the user/1 of kind shop, or the 1 of kind shop/user?`,
-				Read:   "names",
+				Happened:      fmt.Sprintf("Register accepted %q as the name of a kind.", name),
+				Got:           "no error", Want: "an error that explains why the name is invalid",
+				Lesson: `An identity is written kind/identity, so "shop/user/1" would be ambiguous: user/1 of kind shop, or 1 of kind shop/user.`,
+				Read:   "valid-names",
 			})
 		}
 	}
 }
 
 func TestKinds_IsASortedCopy(t *testing.T) {
-	s := story.Begin(t, "Kinds returns the names, sorted, and the registry does not change with what the caller does to them.")
+	s := story.Begin(t, "Kinds returns a sorted copy of the names.")
 	r := kinds.New()
 	want := []string{"cart", "order", "sensor", "user"}
 	for _, name := range []string{"order", "user", "cart", "sensor"} {
@@ -111,43 +112,44 @@ func TestKinds_IsASortedCopy(t *testing.T) {
 	names := r.Kinds()
 	if !slices.Equal(names, want) {
 		s.Fatal(story.Failure{
-			Happened: "Kinds is not the sorted list of what was registered.", Got: names, Want: want,
-			Lesson: "Members compare what they promise. A list whose order changes looks like a change of the promise.",
-			Read:   "kinds-is-a-copy",
+			Happened: "Kinds did not return the registered names in sorted order.", Got: names, Want: want,
+			Lesson: "Members compare the kinds they advertise. If the order varies, it looks as though the kinds have changed.",
+			Read:   "listing-the-kinds",
 		})
 	}
 	names[0] = "stolen"
 	_ = append(names[:1], "and", "more")
-	s.Note("", `the caller writes "stolen" into what Kinds returned`)
+	s.Note("", `caller writes "stolen" to the returned slice`)
 	if got := r.Kinds(); !slices.Equal(got, want) {
 		s.Fatal(story.Failure{
 			Misconception: "returns-its-own-slice",
-			Happened:      "A caller changed the registry through what Kinds had returned.", Got: got, Want: want,
-			Lesson: "What you return by reference, you share. With goroutines that is also a data race.",
-			Read:   "kinds-is-a-copy",
+			Happened:      "A caller modified the registry through the slice that Kinds returned.", Got: got, Want: want,
+			Lesson: "Returning your own slice shares it with the caller. With several goroutines, that is also a data race.",
+			Read:   "listing-the-kinds",
 		})
 	}
 }
 
 func TestRegistry_BelongsToOneMember(t *testing.T) {
-	s := story.Begin(t, "Two members in one process have two registries.")
+	s := story.Begin(t, "Two members in one process have independent registries.")
 	n1, n2 := kinds.New(), kinds.New()
-	register(s, n1, kind("private")) // a name of no other test
+	register(s, n1, kind("private")) // a name that no other test uses
 	_, found := n2.Lookup("private")
 	err := s.Did(`another member: Register("private")`, n2.Register(kind("private")))
 	if found || err != nil || len(n2.Kinds()) != 1 {
 		s.Fatal(story.Failure{
 			Misconception: "one-registry-for-all",
-			Happened:      "What one member registered showed up in another.",
-			Got:           fmt.Sprintf("the second finds it: %v; may register its own: %v", found, err), Want: "false; nil",
-			Lesson: "A test starts three members in one process. Each promises for itself, so the state belongs to the value, not to the package.",
-			Read:   "one-for-each-member",
+			Happened:      "A kind registered on one member appeared on another.",
+			Got:           fmt.Sprintf("found on the second member: %v; Register there: %v", found, err), Want: "false; nil",
+			Lesson: "Tests run several members in one process, each with its own kinds. Keep the state in the " +
+				"Registry, not in a package-level variable.",
+			Read: "no-global-state",
 		})
 	}
 }
 
 func TestRegistry_ConcurrentUse(t *testing.T) {
-	story.Bubble(t, "Of many that register one name at the same time, exactly one succeeds.", func(_ *testing.T, s *story.Story) {
+	story.Bubble(t, "When several goroutines register the same name concurrently, exactly one succeeds.", func(_ *testing.T, s *story.Story) {
 		register(s, kinds.New(), kind("user"))
 		for round := range 50 {
 			r := kinds.New()
@@ -155,7 +157,7 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 			var callers sync.WaitGroup
 			for caller := range 8 {
 				callers.Go(func() {
-					if caller%2 == 0 { // first thing, before a lock puts it after another's Register
+					if caller%2 == 0 { // read first, before a lock orders this after another Register
 						_ = r.Kinds()
 					} else {
 						_, _ = r.Lookup("user")
@@ -170,20 +172,20 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 			wins.Range(func(_, props any) bool { winners = append(winners, props.(*actor.Props)); return true })
 			if got, _ := r.Lookup("user"); len(winners) != 1 || got.Props != winners[0] {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("Eight goroutines registered one name, in round %d.", round),
-					Got:      fmt.Sprint(len(winners), " were told that they succeeded"), Want: "1, and Lookup returns what it registered",
-					Lesson: "Looking and writing have to be one step. A lock around each of them is two.",
-					Read:   "at-the-same-time",
+					Happened: fmt.Sprintf("In round %d, eight goroutines registered the same name.", round),
+					Got:      fmt.Sprint(len(winners), " calls succeeded"), Want: "1, and Lookup returns that call's kind",
+					Lesson: "The check and the write must be atomic. Locking each one separately leaves a check-then-act race.",
+					Read:   "concurrency",
 				})
 			}
 		}
 	})
 }
 
-// A lock that is wanted all the time is given to those who wait in turn. So each of
-// them takes its first step before one takes its second.
+// A heavily contended mutex is handed to its waiters in FIFO order. Every caller
+// therefore runs its first critical section before any caller runs a second one.
 func TestRegister_IsOneStep(t *testing.T) {
-	s := story.Begin(t, "Of many that wait to register one name, exactly one succeeds.")
+	s := story.Begin(t, "Register is atomic, even when the lock is contended.")
 	r := kinds.New()
 	register(s, r, kind("user"))
 	for i := range 1000 {
@@ -193,7 +195,7 @@ func TestRegister_IsOneStep(t *testing.T) {
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		for !over.Load() {
-			_ = r.Kinds() // a thousand names take their time
+			_ = r.Kinds() // holds the lock while it copies a thousand names
 		}
 	})
 	defer reader.Wait()
@@ -211,17 +213,17 @@ func TestRegister_IsOneStep(t *testing.T) {
 		}
 		if callers.Wait(); wins.Load() != 1 {
 			s.Fatal(story.Failure{
-				Happened: "Fifty goroutines registered one name, while another one read all names again and again.",
-				Got:      fmt.Sprint(wins.Load(), " were told that they succeeded"), Want: "1",
-				Lesson: "Looking and writing have to be one step. With a lock around each of them, others look in between.",
-				Read:   "at-the-same-time",
+				Happened: "Fifty goroutines registered the same name while another goroutine called Kinds in a loop.",
+				Got:      fmt.Sprint(wins.Load(), " calls succeeded"), Want: "1",
+				Lesson: "The check and the write must be atomic. If you release the lock between them, other callers pass the check too.",
+				Read:   "concurrency",
 			})
 		}
 	}
 }
 
 func TestHosts_OnlyWhoPromisedIsChosen(t *testing.T) {
-	s := story.Begin(t, "Only a member that is up and promised a kind is chosen to host it.")
+	s := story.Begin(t, "Hosts returns only members that are up and advertise the kind.")
 	user, both := kinds.New(), kinds.New()
 	register(s, user, kind("user"))
 	register(s, both, kind("user"))
@@ -239,17 +241,17 @@ func TestHosts_OnlyWhoPromisedIsChosen(t *testing.T) {
 		if got := ids(kinds.Hosts(members, kind)); got != want {
 			s.Fatal(story.Failure{
 				Misconception: "any-member-will-do",
-				Happened:      fmt.Sprintf("Hosts chose the wrong members for %q out of n1 to n7; only n1, n2, n4 and n7 are up, and n7 hosts nothing.", kind),
+				Happened:      fmt.Sprintf("Hosts returned the wrong members for %q. Of n1 to n7, only n1, n2, n4 and n7 are up, and n7 hosts no kinds.", kind),
 				Got:           got, Want: want,
-				Lesson: "Whoever joins is not ready yet, and whoever leaves must get nothing new. Whoever did not promise cannot start the actor.",
-				Read:   "whom-to-choose",
+				Lesson: "A joining member isn't ready, and a leaving member must not get new actors. A member without the kind can't start the actor.",
+				Read:   "choosing-hosts",
 			})
 		}
 	}
 }
 
 func TestHosts_LeavesTheViewAlone(t *testing.T) {
-	s := story.Begin(t, "Whoever asks for the hosts of a kind has the members as before, and may do with the answer what he likes.")
+	s := story.Begin(t, "Hosts does not modify its input, and its result does not alias it.")
 	user, order := kinds.New(), kinds.New()
 	register(s, user, kind("user"))
 	register(s, order, kind("order"))
@@ -259,24 +261,24 @@ func TestHosts_LeavesTheViewAlone(t *testing.T) {
 		{ID: "n3", Kinds: user.Kinds(), Status: cluster.Up},
 	}
 	hosts := kinds.Hosts(members, "user")
-	s.Note("", "Hosts chooses %s of n1, n2 and n3 for users", ids(hosts))
+	s.Note("", "Hosts(n1 n2 n3, user) returns %s", ids(hosts))
 	if got := ids(hosts); got != "[n2 n3]" {
-		s.Fatal(story.Failure{Happened: "n2 and n3 host users, and n1 does not.", Got: got, Want: "[n2 n3]", Lesson: "Choose who promised the kind.", Read: "whom-to-choose"})
+		s.Fatal(story.Failure{Happened: "n2 and n3 host users, and n1 does not.", Got: got, Want: "[n2 n3]", Lesson: "Return the members that advertise the kind.", Read: "choosing-hosts"})
 	}
 	hosts[0].ID = "stolen"
-	s.Note("", `the caller writes "stolen" into what Hosts returned`)
+	s.Note("", `caller writes "stolen" to the returned slice`)
 	if got := ids(members); got != "[n1 n2 n3]" {
 		s.Fatal(story.Failure{
 			Misconception: "filters-in-place",
-			Happened:      "Hosts chose members for a kind, and the view that it chose from is another one now.", Got: got, Want: "[n1 n2 n3]",
-			Lesson: "members[:0] is the memory of members. What a function is lent it may read; what it returns needs memory of its own.",
-			Read:   "whom-to-choose",
+			Happened:      "The slice passed to Hosts was modified.", Got: got, Want: "[n1 n2 n3]",
+			Lesson: "members[:0] shares its array with members. Only read the caller's slice, and allocate a new one for the result.",
+			Read:   "choosing-hosts",
 		})
 	}
 }
 
 func TestHosts_AKindIsItsWholeName(t *testing.T) {
-	s := story.Begin(t, "A member that promised something of a similar name is not chosen.")
+	s := story.Begin(t, "Hosts matches kind names exactly.")
 	var members []cluster.Member
 	for i, promised := range []string{"superuser", "user", "users", "User"} {
 		r := kinds.New()
@@ -286,30 +288,30 @@ func TestHosts_AKindIsItsWholeName(t *testing.T) {
 	if got := ids(kinds.Hosts(members, "user")); got != "[n2]" {
 		s.Fatal(story.Failure{
 			Misconception: "part-of-a-name",
-			Happened:      `Hosts was asked for "user". n1 hosts "superuser", n2 "user", n3 "users", and n4 "User".`, Got: got, Want: "[n2]",
-			Lesson: "A list of names is not a text to search. Compare each name as a whole.",
-			Read:   "whom-to-choose",
+			Happened:      `Hosts was called for "user". n1 hosts "superuser", n2 "user", n3 "users", and n4 "User".`, Got: got, Want: "[n2]",
+			Lesson: "Compare whole names. A substring or case-insensitive search also matches other kinds.",
+			Read:   "choosing-hosts",
 		})
 	}
 }
 
 func TestHosts_AllOfThemAreACopyToo(t *testing.T) {
-	s := story.Begin(t, "What Hosts returns is the caller's, also if there was nobody to leave out.")
+	s := story.Begin(t, "Hosts returns a copy even when every member matches.")
 	r := kinds.New()
 	register(s, r, kind("user"))
 	members := []cluster.Member{{ID: "n1", Kinds: r.Kinds(), Status: cluster.Up}, {ID: "n2", Kinds: r.Kinds(), Status: cluster.Up}}
 	hosts := kinds.Hosts(members, "user")
 	if got := ids(hosts); got != "[n1 n2]" {
-		s.Fatal(story.Failure{Happened: "n1 and n2 host users.", Got: got, Want: "[n1 n2]", Lesson: "Choose who promised the kind.", Read: "whom-to-choose"})
+		s.Fatal(story.Failure{Happened: "n1 and n2 host users.", Got: got, Want: "[n1 n2]", Lesson: "Return the members that advertise the kind.", Read: "choosing-hosts"})
 	}
 	slices.Reverse(hosts)
-	s.Note("", "the caller turns around what Hosts returned")
+	s.Note("", "caller reverses the returned slice")
 	if got := ids(members); got != "[n1 n2]" {
 		s.Fatal(story.Failure{
 			Misconception: "nothing-to-leave-out",
-			Happened:      "All members host users. The caller sorted what Hosts returned, and with it the view that Hosts had chosen from.", Got: got, Want: "[n1 n2]",
-			Lesson: "Whoever gets a slice has to know whose it is. It cannot be his own today and the view's tomorrow, by who happens to be up.",
-			Read:   "whom-to-choose",
+			Happened:      "Every member hosts users. When the caller reordered the result of Hosts, the input slice was reordered too.", Got: got, Want: "[n1 n2]",
+			Lesson: "Callers need to know whether they may modify the result. That must not depend on which members happen to be up.",
+			Read:   "choosing-hosts",
 		})
 	}
 }
@@ -322,9 +324,9 @@ func ids(members []cluster.Member) string {
 	return fmt.Sprint(names)
 }
 
-// What is not guaranteed: a promise outlives whoever made it.
+// Limitation: advertising a kind doesn't prove that a member is alive.
 func TestLedger_APromiseIsNotASignOfLife(t *testing.T) {
-	story.Seeds(t, 10, "A member that has crashed is chosen until somebody says that it is down.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "Hosts returns a crashed member until it is marked as down.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		r := kinds.New()
 		register(s, r, kind("user"))
 		members := []cluster.Member{
@@ -341,8 +343,8 @@ func TestLedger_APromiseIsNotASignOfLife(t *testing.T) {
 			}
 		}
 		s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("%s is up in the list and promised the kind, and was not chosen.", crashed),
-			Lesson:   "Hosts knows only what it is told.", Read: "what-this-does-not-guarantee",
+			Happened: fmt.Sprintf("%s is listed as up and advertises the kind, but Hosts did not return it.", crashed),
+			Lesson:   "Hosts can rely only on the list it is given.", Read: "what-this-does-not-guarantee",
 		})
 	})
 }

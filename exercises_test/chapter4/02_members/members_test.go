@@ -13,30 +13,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// heard is an event as the tests write it: node n1 is at address a in its first
-// life.
+// heard returns an event for the given node, incarnation, status and address.
 func heard(id string, life uint64, status cluster.Status, address string) members.Event {
 	return members.Event{Member: cluster.Member{ID: id, Address: address, Kinds: []string{"user"}, Status: status}, Incarnation: life}
 }
 
 func text(e members.Event) string { return fmt.Sprintf("%s.%d %v", e.ID, e.Incarnation, e.Status) }
 
-// watched is a view, and what its watchers were told.
+// watched is a view together with the changes it has reported.
 type watched struct {
 	s    *story.Story
-	name string // of whoever has the view
+	name string // the member that holds the view
 	view members.View
 	told []string
 }
 
-// hear applies events and notes what became of them.
+// hear applies events and adds the resulting changes to the trace.
 func (w *watched) hear(events ...members.Event) {
 	for _, e := range events {
 		changes, err := w.view.Apply(e)
 		if err != nil {
 			w.s.Need(w.s.Did("Apply("+text(e)+")", err), story.Failure{
-				Happened: "Apply refused an event that says something of a node with an ID, in a status that exists.",
-				Lesson:   "Whatever says nothing new is no error: it is ignored.", Read: "what-to-write",
+				Happened: "Apply rejected an event with a valid ID and status.",
+				Lesson:   "A stale or duplicate event is not an error. Ignore it.", Read: "what-to-write",
 			})
 		}
 		note := text(e)
@@ -46,13 +45,13 @@ func (w *watched) hear(events ...members.Event) {
 				what = "left"
 			}
 			w.told = append(w.told, fmt.Sprintf("%s.%d %s %s", c.Member.ID, c.Incarnation, what, c.Member.Address))
-			note += ", tells: " + w.told[len(w.told)-1]
+			note += ", reports: " + w.told[len(w.told)-1]
 		}
 		w.s.Note(w.name, "%s", note)
 	}
 }
 
-// sees is the view as text.
+// sees formats the view as a string.
 func (w *watched) sees() string {
 	var all []string
 	for _, m := range w.view.Members() {
@@ -61,7 +60,7 @@ func (w *watched) sees() string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// expect fails unless the view is want.
+// expect fails the test unless the view equals want.
 func (w *watched) expect(want string, f story.Failure) {
 	if got := w.sees(); got != want {
 		f.Got, f.Want = got, want
@@ -70,7 +69,7 @@ func (w *watched) expect(want string, f story.Failure) {
 }
 
 func TestApply_EachStatusIsSeen(t *testing.T) {
-	s := story.Begin(t, "A node is seen joining, up and leaving, in this order, and not at all when it is down.")
+	s := story.Begin(t, "A node appears as joining, up and leaving, and disappears when it is down.")
 	w := &watched{s: s}
 	for _, row := range []struct {
 		status cluster.Status
@@ -80,19 +79,19 @@ func TestApply_EachStatusIsSeen(t *testing.T) {
 	} {
 		w.hear(heard("n1", 1, row.status, "a"))
 		w.expect(row.want, story.Failure{
-			Happened: fmt.Sprintf("The view is wrong after n1 was heard to be %v.", row.status),
-			Lesson:   "Members has who is in the cluster, with the newest status. Who is down is not in it.", Read: "what-to-write",
+			Happened: fmt.Sprintf("The view is wrong after an event reported n1 as %v.", row.status),
+			Lesson:   "Members must list each member with its latest status, and omit members that are down.", Read: "what-to-write",
 		})
 	}
 	w.hear(heard("n3", 1, cluster.Up, "c"), heard("n2", 1, cluster.Up, "b"))
 	w.expect("[n2 up at b, n3 up at c]", story.Failure{
-		Happened: "Two nodes joined, n3 before n2.", Lesson: "Members are sorted by ID, so that two views are the same if they know the same.", Read: "what-to-write",
+		Happened: "Two nodes joined, first n3 and then n2.", Lesson: "Sort the members by ID, so that views with the same contents are equal.", Read: "what-to-write",
 	})
 }
 
-// A restart, told by five events that may come in 120 orders.
+// Five events describe a restart. They can arrive in 120 different orders.
 func TestApply_AnyOrderGivesOneView(t *testing.T) {
-	s := story.Begin(t, "Whatever the order in which five events come, the view is the same.")
+	s := story.Begin(t, "Five events produce the same view in any order.")
 	events := []members.Event{
 		heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Down, "a"),
 		heard("n1", 2, cluster.Joining, "b"), heard("n1", 2, cluster.Up, "b"),
@@ -104,46 +103,47 @@ func TestApply_AnyOrderGivesOneView(t *testing.T) {
 		}
 		w.expect("[n1 up at b]", story.Failure{
 			Misconception: "trusts-arrival-order",
-			Happened:      fmt.Sprintf("n1 left and came back at b. The events came as %s.", sequence(events, order)),
-			Lesson:        "The network keeps no order between two senders. What makes one event newer than another has to be in the events.",
-			Read:          "newer",
+			Happened:      fmt.Sprintf("n1 left and rejoined at b. The events arrived in this order: %s.", sequence(events, order)),
+			Lesson: "The network doesn't order messages from different senders. Decide which event is newer " +
+				"from its contents, not from when it arrived.",
+			Read: "ordering-events",
 		})
 	}
 }
 
 func TestApply_ALateEventRevivesNobody(t *testing.T) {
-	s := story.Begin(t, "A life that is over stays over, whatever is still heard of it.")
+	s := story.Begin(t, "A late event does not revive an incarnation that is down.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "b"), heard("n1", 1, cluster.Down, "a"))
-	w.expect("[n2 up at b]", story.Failure{Happened: "n1 is down, and n2 is up.", Lesson: "Members has who is in the cluster.", Read: "what-to-write"})
+	w.expect("[n2 up at b]", story.Failure{Happened: "n1 is down, and n2 is up.", Lesson: "Members must list the current members of the cluster.", Read: "what-to-write"})
 	w.hear(heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Up, "a"))
 	w.expect("[n2 up at b]", story.Failure{
 		Misconception: "forgets-the-dead",
-		Happened:      "n1 was down. Then two late events of the same life arrived, and it was back.",
-		Lesson:        "To know that a message is old, you have to remember something newer. Forgetting the dead is what lets them return.",
-		Read:          "the-dead",
+		Happened:      "n1 was down, but reappeared when two late events for the same incarnation arrived.",
+		Lesson:        "To recognize a stale event, you need the newer one to compare it with. Keep a tombstone for each member that is down.",
+		Read:          "tombstones",
 	})
 }
 
 func TestApply_ARestartIsANewLife(t *testing.T) {
-	s := story.Begin(t, "A node that starts again is back, and nothing of its former life counts any more.")
+	s := story.Begin(t, "A restarted node rejoins, and events for its previous incarnation are ignored.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Down, "a"), heard("n1", 2, cluster.Joining, "a"), heard("n1", 2, cluster.Up, "a"))
 	w.expect("[n1 up at a]", story.Failure{
 		Misconception: "down-is-for-ever",
-		Happened:      "n1 went down and was started again, and nobody sees it.",
-		Lesson:        "Down is the end of one life, not of the name. The incarnation tells two lives apart.", Read: "newer",
+		Happened:      "n1 went down and restarted, but it is missing from the view.",
+		Lesson:        "Down ends one incarnation, not the node. A higher incarnation number means that the node has restarted.", Read: "ordering-events",
 	})
 	w.hear(heard("n1", 1, cluster.Down, "a"), heard("n1", 1, cluster.Leaving, "a"))
 	w.expect("[n1 up at a]", story.Failure{
 		Misconception: "down-is-for-ever",
-		Happened:      "What was still under way about the first life of n1 ended the second.",
-		Lesson:        "An event of an old incarnation says nothing about the present one.", Read: "newer",
+		Happened:      "Late events for n1's first incarnation removed its second one.",
+		Lesson:        "An event for an old incarnation must not affect the current one.", Read: "ordering-events",
 	})
 }
 
 func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
-	s := story.Begin(t, "An incarnation may be any number, and the later life has the greater one.")
+	s := story.Begin(t, "Any uint64 is a valid incarnation, and the higher one wins.")
 	const clock = 1_798_761_600_000_000_000 // nanoseconds since 1970
 	for _, life := range []struct{ former, later uint64 }{{clock, clock + 1}, {1<<63 - 1, 1 << 63}, {1, math.MaxUint64}} {
 		up, leaving := heard("n1", life.later, cluster.Up, "b"), heard("n1", life.former, cluster.Leaving, "a")
@@ -152,9 +152,10 @@ func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
 			w.hear(events...)
 			w.expect("[n1 up at b]", story.Failure{
 				Misconception: "one-number-for-both",
-				Happened:      fmt.Sprintf("n1 was leaving in its life %d, and is up in its life %d.", life.former, life.later),
-				Lesson:        "Some count their starts, others take the time of a start. A number that fills 64 bits has no room for a status, and no place in a float or an int.",
-				Read:          "newer",
+				Happened:      fmt.Sprintf("n1 was leaving in incarnation %d, and is up in incarnation %d.", life.former, life.later),
+				Lesson: "Some nodes use their start time as the incarnation. It can need all 64 bits, so don't " +
+					"pack a status into it or convert it to a float or an int.",
+				Read: "ordering-events",
 			})
 		}
 	}
@@ -162,32 +163,32 @@ func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
 	w.hear(heard("n2", 0, cluster.Joining, "a"))
 	w.expect("[n2 joining at a]", story.Failure{
 		Misconception: "the-unknown-are-in-life-zero",
-		Happened:      "The first that was heard of n2 is that it is joining, in its life 0.",
-		Lesson:        "What a map returns for somebody unknown looks like news of him. Ask the map whether he is in it.",
-		Read:          "newer",
+		Happened:      "The first event for n2 reported it as joining, in incarnation 0.",
+		Lesson:        "The zero value that a map returns for a missing key looks just like this event. Use the comma-ok form to tell them apart.",
+		Read:          "ordering-events",
 	})
 }
 
 func TestApply_AnAddressIsNoName(t *testing.T) {
-	s := story.Begin(t, "Two nodes are two members, also if the second was started at the first one's address.")
+	s := story.Begin(t, "Two nodes with the same address are still two members.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"))
 	f := story.Failure{
 		Misconception: "address-is-identity",
-		Happened:      "n2 was started at address a while n1 was still known there.",
-		Lesson:        "Ports and container addresses are used again within seconds. What happens to n1 must not happen to n2.",
-		Read:          "names-and-addresses",
+		Happened:      "n2 started at address a while n1 was still listed there.",
+		Lesson:        "Ports and container addresses are reused within seconds. An event for n1 must not affect n2.",
+		Read:          "ids-and-addresses",
 	}
 	w.expect("[n1 leaving at a, n2 up at a]", f)
 	w.hear(heard("n1", 1, cluster.Down, "a"))
 	w.expect("[n2 up at a]", f)
 	w.hear(heard("n2", 2, cluster.Up, "b"))
-	f.Happened = "n2 was started again, at another address."
+	f.Happened = "n2 restarted at a different address."
 	w.expect("[n2 up at b]", f)
 }
 
 func TestApply_TellsEachChangeOnce(t *testing.T) {
-	s := story.Begin(t, "Watchers are told once that a node joined and once that it left, however often it is heard.")
+	s := story.Begin(t, "Each join and each departure is reported once, even if events are duplicated.")
 	w := &watched{s: s}
 	up, leaving, down := heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Down, "a")
 	w.hear(heard("n1", 1, cluster.Joining, "a"), up, up, up, leaving, up, leaving, down, down, leaving)
@@ -197,44 +198,46 @@ func TestApply_TellsEachChangeOnce(t *testing.T) {
 	if got := strings.Join(w.told, "; "); got != want {
 		s.Fatal(story.Failure{
 			Misconception: "joins-each-time",
-			Happened:      "n1 came and went, n2 never got up, and n3 was started twice. Watchers were told something else.",
+			Happened:      "n1 joined and left, n2 never came up, and n3 started twice. Apply reported the wrong changes.",
 			Got:           got, Want: want,
-			Lesson: "A watcher opens a connection when somebody joins, and closes it when he leaves. Compare what you knew with what you know.",
-			Read:   "once",
+			Lesson: "A watcher opens a connection on each join and closes it on each departure. Derive the changes by " +
+				"comparing the old state with the new.",
+			Read: "reporting-changes",
 		})
 	}
 }
 
 func TestApply_WhoLeavesWasUp(t *testing.T) {
-	s := story.Begin(t, "A node that is first heard of when it leaves has joined, and is told to watchers like any other.")
+	s := story.Begin(t, "A node that is first seen as leaving is still reported as having joined.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Down, "a"))
 	want := "n1.1 joined at a; n1.1 left a"
 	if got := strings.Join(w.told, "; "); got != want {
 		s.Fatal(story.Failure{
 			Misconception: "only-up-joins",
-			Happened:      "The first that was heard of n1 is that it leaves; then came the late news that it is up; then it was down.",
+			Happened:      "The first event for n1 reported it as leaving. A late up event followed, and then a down event.",
 			Got:           got, Want: want,
-			Lesson: "Not every step is heard of, and not in order. Ask what is true now, not which event has just come.",
-			Read:   "once",
+			Lesson: "Events can be lost or reordered. Derive changes from the member's current state, not from the kind of event that just arrived.",
+			Read:   "reporting-changes",
 		})
 	}
 }
 
 func TestApply_ARestartEndsTheFormerLife(t *testing.T) {
-	s := story.Begin(t, "Whoever is started again has ended, and watchers are told, however far his new life is.")
+	s := story.Begin(t, "A restart reports the previous incarnation as having left, even before the new one is up.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n1", 2, cluster.Joining, "b"))
 	got, want := strings.Join(w.told, "; "), "n1.1 joined at a; n1.1 left a"
 	f := story.Failure{
 		Misconception: "who-is-joining-has-not-left",
-		Happened:      "n1 was up at a. Then it was joining, in its next life, at b.",
+		Happened:      "n1 was up at a. Then its next incarnation was joining at b.",
 		Got:           got, Want: want,
-		Lesson: "The new life is not up yet, and the old one is over all the same. Who is told only when the new one is up talks to nobody until then.",
-		Read:   "once",
+		Lesson: "The old incarnation has ended even though the new one isn't up yet. Until watchers are notified, they " +
+			"keep sending to a dead process.",
+		Read: "reporting-changes",
 	}
 	if got == "n1.1 joined at a; n1.1 left b" {
-		f.Misconception, f.Lesson = "the-latest-address-will-do", "What is over is the life at a. Whoever closes his connection to b has closed the new one."
+		f.Misconception, f.Lesson = "the-latest-address-will-do", "The incarnation that left was at a. If you report b, watchers will close their connection to the new incarnation."
 	}
 	if got != want {
 		s.Fatal(f)
@@ -242,20 +245,20 @@ func TestApply_ARestartEndsTheFormerLife(t *testing.T) {
 }
 
 func TestMembers_BelongToWhoAsks(t *testing.T) {
-	s := story.Begin(t, "Whoever asks for the members may sort them, cut them or write into them: the view stays as it is.")
+	s := story.Begin(t, "Members returns a copy that the caller may modify.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "b"), heard("n3", 1, cluster.Up, "c"))
 	want := "[n1 up at a, n2 up at b, n3 up at c]"
-	w.expect(want, story.Failure{Happened: "Three nodes are up.", Lesson: "Members has who is in the cluster, sorted by ID.", Read: "what-to-write"})
+	w.expect(want, story.Failure{Happened: "Three nodes are up.", Lesson: "Members must list the current members, sorted by ID.", Read: "what-to-write"})
 	lent := w.view.Members()
 	slices.Reverse(lent)
 	lent[0].Address = "stolen"
 	_ = append(lent[:1], cluster.Member{ID: "nobody"})
-	s.Note("", "the caller turns around what Members returned, and writes into it")
+	s.Note("", "caller reverses and overwrites the returned slice")
 	f := story.Failure{
 		Misconception: "lends-its-own-list",
-		Happened:      "A caller changed the view through what Members had returned.",
-		Lesson:        "What you return by reference, you share. Return a copy, or never write again to what you have returned.", Read: "what-to-write",
+		Happened:      "A caller modified the view through the slice that Members returned.",
+		Lesson:        "Returning your own slice shares it with the caller. Return a copy, or never use that slice again.", Read: "what-to-write",
 	}
 	w.expect(want, f)
 	w.hear(heard("n2", 1, cluster.Down, "b"))
@@ -263,25 +266,25 @@ func TestMembers_BelongToWhoAsks(t *testing.T) {
 }
 
 func TestApply_RefusesNonsense(t *testing.T) {
-	s := story.Begin(t, "An event of nobody, or of a status that does not exist, is an error and changes nothing.")
+	s := story.Begin(t, "An event with no ID or an invalid status returns an error and changes nothing.")
 	w := &watched{s: s}
 	w.hear(heard("n1", 1, cluster.Up, "a"))
 	for _, e := range []members.Event{heard("", 1, cluster.Up, "a"), heard("n1", 2, cluster.Down+1, "a")} {
 		if _, err := w.view.Apply(e); err == nil {
 			s.Fatal(story.Failure{
 				Misconception: "every-event-is-sound",
-				Happened:      fmt.Sprintf("Apply took an event of node %q with status number %d.", e.ID, e.Status), Got: "no error", Want: "an error",
-				Lesson: "Events come from other processes, of other releases. Whoever believes all of it is down when one of them is.",
+				Happened:      fmt.Sprintf("Apply accepted an event for node %q with status %d.", e.ID, e.Status), Got: "no error", Want: "an error",
+				Lesson: "Events come from other processes, which may run other versions. Validate them, so that one faulty node can't corrupt every view.",
 				Read:   "what-to-write",
 			})
 		}
 		w.expect("[n1 up at a]", story.Failure{
-			Misconception: "every-event-is-sound", Happened: "An event that was refused changed the view.", Lesson: "Check before you write.", Read: "what-to-write",
+			Misconception: "every-event-is-sound", Happened: "A rejected event changed the view.", Lesson: "Validate the event before you store it.", Read: "what-to-write",
 		})
 	}
 }
 
-// lives are the events of some nodes that start and end as r has it.
+// lives returns events for a few nodes that start and stop at random.
 func lives(r *rand.Rand) []members.Event {
 	var events []members.Event
 	for n := range 4 {
@@ -292,7 +295,7 @@ func lives(r *rand.Rand) []members.Event {
 			}
 		}
 	}
-	// What is said twice of a node says the same.
+	// All events for one incarnation must have the same address.
 	address := map[string]string{}
 	for i, e := range events {
 		key := fmt.Sprint(e.ID, e.Incarnation)
@@ -305,7 +308,7 @@ func lives(r *rand.Rand) []members.Event {
 }
 
 func TestApply_ManyLivesGiveOneView(t *testing.T) {
-	story.Seeds(t, 50, "Members that hear the same, each in its own order and some of it twice, agree in the end.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 50, "Members that receive the same events converge, despite reordering and duplicates.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		events := lives(r)
 		var first string
 		for n := range 3 {
@@ -317,16 +320,16 @@ func TestApply_ManyLivesGiveOneView(t *testing.T) {
 			}
 			w.expect(first, story.Failure{
 				Misconception: "trusts-arrival-order",
-				Happened:      fmt.Sprintf("m1 and m%d heard the same %d events and disagree.", n+1, len(events)),
-				Lesson:        "Taking events in has to be like taking a maximum: neither order nor repetition may matter.", Read: "newer",
+				Happened:      fmt.Sprintf("m1 and m%d received the same %d events but have different views.", n+1, len(events)),
+				Lesson:        "Merging events must work like taking a maximum: neither order nor duplicates may affect the result.", Read: "ordering-events",
 			})
 		}
 	})
 }
 
-// What is not guaranteed: that two members see the same now.
+// Limitation: two members may have different views at the same moment.
 func TestLedger_ViewsDifferMeanwhile(t *testing.T) {
-	story.Seeds(t, 10, "While news is under way, two members may see two different clusters.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 10, "While an event is in flight, two members may have different views.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		m1, m2 := &watched{s: s, name: "m1"}, &watched{s: s, name: "m2"}
 		m1.hear(heard("n1", 1, cluster.Up, "a"))
 		m2.hear(heard("n1", 1, cluster.Up, "a"))
@@ -335,14 +338,14 @@ func TestLedger_ViewsDifferMeanwhile(t *testing.T) {
 		}
 		m1.hear(heard("n1", 1, cluster.Down, "a"))
 		if m1.sees() == m2.sees() {
-			s.Fatal(story.Failure{Happened: "One member heard that n1 is down, the other did not, and both see the same.", Got: m2.sees(), Want: "[n1 up at a]",
-				Lesson: "A view is what one member heard.", Read: "what-this-does-not-guarantee"})
+			s.Fatal(story.Failure{Happened: "Only one of two members learned that n1 is down, but both have the same view.", Got: m2.sees(), Want: "[n1 up at a]",
+				Lesson: "A view reflects only the events that its own member has received.", Read: "what-this-does-not-guarantee"})
 		}
-		s.Note("", "the view of one: %s; of the other: %s", m1.sees(), m2.sees())
+		s.Note("", "one member sees %s; the other sees %s", m1.sees(), m2.sees())
 	})
 }
 
-// permutations are all orders of n things.
+// permutations returns every ordering of the numbers 0 to n-1.
 func permutations(n int) [][]int {
 	if n == 0 {
 		return [][]int{{}}

@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// local are n members on one machine, which is where a hash has the hardest time:
-// their addresses differ in a digit.
+// local returns n members on one machine. Their addresses differ in only one digit, which
+// is the hardest case for a hash function.
 func local(n int) []cluster.Member {
 	var members []cluster.Member
 	for i := range n {
@@ -36,20 +36,20 @@ func users(n int) []cluster.Identity {
 	return ids
 }
 
-// owner requires that somebody owns id.
+// owner returns the owner of id, and fails the test if there is none.
 func owner(s *story.Story, id cluster.Identity, members []cluster.Member) cluster.Member {
 	m, err := placement.Owner(id, members)
 	if err != nil {
-		s.Need(s.Did(fmt.Sprintf("Owner(%s) of %d members", id, len(members)), err), story.Failure{
-			Happened: fmt.Sprintf("Nobody owns %s, although a member is up and hosts its kind.", id),
-			Lesson:   "Every identity has an owner as long as anybody can host it.", Read: "what-to-write",
+		s.Need(s.Did(fmt.Sprintf("Owner(%s) among %d members", id, len(members)), err), story.Failure{
+			Happened: fmt.Sprintf("%s has no owner, although a member is up and hosts its kind.", id),
+			Lesson:   "An identity has an owner as long as at least one member can host it.", Read: "what-to-write",
 		})
 	}
 	return m
 }
 
 func TestOwner_EveryMemberAgrees(t *testing.T) {
-	story.Seeds(t, 10, "Members that have the same view name the same owner, in whatever order the view is.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 10, "The owner does not depend on the order of the members.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		members := local(5)
 		for _, id := range users(100) {
 			want := owner(s, id, members)
@@ -59,8 +59,8 @@ func TestOwner_EveryMemberAgrees(t *testing.T) {
 				s.Note("n2", "owner of %s in %s: %s", id, names(other), got.ID)
 				s.Fatal(story.Failure{
 					Misconception: "a-place-in-a-list",
-					Happened:      fmt.Sprintf("Two members have the same view, in another order, and send %s to two places.", id), Got: got.ID, Want: want.ID,
-					Lesson: "A place in a list is not a property of a member. Compute something from the member itself, and compare that.", Read: "the-same-everywhere",
+					Happened:      fmt.Sprintf("Two members list the same view in different orders, and disagree on the owner of %s.", id), Got: got.ID, Want: want.ID,
+					Lesson: "A member's index depends on the order of the list. Compute a score from the member itself, and compare the scores.", Read: "deterministic-results",
 				})
 			}
 		}
@@ -68,7 +68,7 @@ func TestOwner_EveryMemberAgrees(t *testing.T) {
 }
 
 func TestOwner_ManyAskAtOnce(t *testing.T) {
-	s := story.Begin(t, "Callers that ask at the same time get the owner that they would get alone.")
+	s := story.Begin(t, "Owner is safe for concurrent use.")
 	members, ids := local(3), users(300)
 	alone := make([]string, len(ids))
 	for i, id := range ids {
@@ -87,28 +87,28 @@ func TestOwner_ManyAskAtOnce(t *testing.T) {
 	}
 	if callers.Wait(); slices.Max(wrong) > 0 {
 		s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("Four callers asked for the owners of %d users, at the same time.", len(ids)),
-			Got:      fmt.Sprintf("%v other owners than one caller gets", wrong), Want: "none",
-			Lesson: "A hash that all callers write to has the texts of all in it. Give each call its own.", Read: "the-same-everywhere",
+			Happened: fmt.Sprintf("Four goroutines looked up the owners of %d users concurrently.", len(ids)),
+			Got:      fmt.Sprintf("wrong owners per goroutine: %v", wrong), Want: "none",
+			Lesson: "A shared hash.Hash mixes the input of concurrent callers. Create a new one for each call.", Read: "deterministic-results",
 		})
 	}
 }
 
-// asked is set in the process that a test starts to have another opinion.
+// asked is the environment variable that marks the test's child process.
 const asked = "WORKSHOP_ANOTHER_PROCESS"
 
 func TestOwner_AnotherProcessAgrees(t *testing.T) {
 	if os.Getenv(asked) != "" {
-		fmt.Println(owners(story.Begin(t, "Another process answers.")))
+		fmt.Println(owners(story.Begin(t, "The child process prints its owners.")))
 		return
 	}
-	s := story.Begin(t, "Members are processes of their own, and name the same owner.")
+	s := story.Begin(t, "Separate processes compute the same owner.")
 	want := owners(s)
-	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // it is this program
+	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // runs the test binary itself
 	command.Env = append(os.Environ(), asked+"=1")
 	said, err := command.Output()
 	if err != nil {
-		t.Fatalf("the other process ends with %v: %s", err, said)
+		t.Fatalf("child process failed: %v: %s", err, said)
 	}
 	got, _, _ := strings.Cut(string(said), "\n")
 	s.Note("n1", "owners of user/1 to user/20: %s", want)
@@ -116,13 +116,14 @@ func TestOwner_AnotherProcessAgrees(t *testing.T) {
 	if got != want {
 		s.Fatal(story.Failure{
 			Misconception: "a-seed-of-its-own",
-			Happened:      "Two processes have the same view, and send users to other places.",
-			Lesson:        "hash/maphash draws a seed when a process starts. All members have to compute the same, so nothing of the process may be in it.", Read: "the-same-everywhere",
+			Happened:      "Two processes with the same view computed different owners.",
+			Lesson: "hash/maphash picks a random seed in each process. Every member must compute the same " +
+				"score, so use a hash with no per-process state.", Read: "deterministic-results",
 		})
 	}
 }
 
-// owners are those of twenty users among three members.
+// owners returns the owners of twenty users among three members.
 func owners(s *story.Story) string {
 	var all []string
 	for _, id := range users(20) {
@@ -132,7 +133,7 @@ func owners(s *story.Story) string {
 }
 
 func TestOwner_SpreadsEvenly(t *testing.T) {
-	s := story.Begin(t, "Each of n members owns 1/n of many identities, give or take 10 %, also if their addresses differ in one digit.")
+	s := story.Begin(t, "Identities are spread evenly, to within 10%, even if the addresses differ in only one digit.")
 	for _, n := range []int{2, 3, 5} {
 		const each = 6000
 		members := local(n)
@@ -141,7 +142,7 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 			owned[owner(s, id, members).ID]++
 		}
 		for _, m := range members {
-			s.Note("", "%s at %s owns %.1f %% of %d", m.ID, m.Address, 100*float64(owned[m.ID])/float64(each*n), each*n)
+			s.Note("", "%s at %s owns %.1f%% of %d", m.ID, m.Address, 100*float64(owned[m.ID])/float64(each*n), each*n)
 		}
 		for _, m := range members {
 			if got := owned[m.ID]; got < each*9/10 || got > each*11/10 {
@@ -149,9 +150,10 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 					Misconception: "any-hash-will-do",
 					Happened:      fmt.Sprintf("%d identities are spread unevenly over %d members.", each*n, n),
 					Got:           fmt.Sprintf("%s owns %d", m.ID, got), Want: fmt.Sprintf("%d to %d", each*9/10, each*11/10),
-					Lesson: "A score has to be a new one for each identity and each member. Hash the address together with the identity, and Mix what comes of it: " +
-						"FNV leaves texts that differ in their last digit close together.",
-					Read: "mixing",
+					Lesson: "Scores must be independent for each identity and member. Hash the address together with " +
+						"the identity, then call Mix, because FNV gives similar results for strings that differ " +
+						"only at the end.",
+					Read: "mixing-the-hash",
 				})
 			}
 		}
@@ -159,7 +161,7 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 }
 
 func TestOwner_OnlyALeaversIdentitiesMove(t *testing.T) {
-	s := story.Begin(t, "When a member leaves, what it owned moves, and nothing else; when it comes back, it takes just that again.")
+	s := story.Begin(t, "When a member leaves, only its identities move. When it returns, the same identities move back.")
 	members := local(5)
 	without := members[:4]
 	moved, total := 0, 5000
@@ -176,18 +178,19 @@ func TestOwner_OnlyALeaversIdentitiesMove(t *testing.T) {
 			s.Note("", "%s is on %s", id, after.ID)
 			s.Fatal(story.Failure{
 				Misconception: "counting-members",
-				Happened:      fmt.Sprintf("n5 left, and %s moved from %s to %s, which both stayed.", id, before.ID, after.ID),
-				Lesson:        "With hash modulo n, almost everything moves when n changes. A moved actor stops, loses its memory and starts anew.",
-				Read:          "only-what-has-to",
+				Happened:      fmt.Sprintf("n5 left, and %s moved from %s to %s, although neither of them left.", id, before.ID, after.ID),
+				Lesson: "With hash modulo n, almost every identity moves when n changes. Each actor that moves " +
+					"is restarted and loses its in-memory state.",
+				Read: "minimizing-moves",
 			})
 		}
 	}
 	for _, id := range users(100) {
 		if before, again := first[id], owner(s, id, members).ID; again != before {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("%s was on %s. n5 left and came back, so the members are those from the beginning.", id, before), Got: again, Want: before,
-				Lesson: "Whoever remembers an owner knows something that others do not, who have only just started. Compute it from the view, each time.",
-				Read:   "the-same-everywhere",
+				Happened: fmt.Sprintf("%s was on %s. n5 left and rejoined, so the members are the same as at the start.", id, before), Got: again, Want: before,
+				Lesson: "If you remember owners, you will disagree with members that started later. Compute the owner from the view every time.",
+				Read:   "deterministic-results",
 			})
 		}
 	}
@@ -195,13 +198,13 @@ func TestOwner_OnlyALeaversIdentitiesMove(t *testing.T) {
 		s.Fatal(story.Failure{
 			Misconception: "any-hash-will-do",
 			Happened:      "One of five members left.", Got: fmt.Sprintf("%d of %d identities moved", moved, total), Want: fmt.Sprintf("some, at most %d", most),
-			Lesson: "What moves is what the leaver owned: a fifth.", Read: "only-what-has-to",
+			Lesson: "Only the departed member's identities should move, which is about a fifth of them.", Read: "minimizing-moves",
 		})
 	}
 }
 
 func TestOwner_OnlyWhoIsUpAndPromised(t *testing.T) {
-	s := story.Begin(t, "Only a member that is up and hosts the kind owns an identity.")
+	s := story.Begin(t, "Only a member that is up and hosts the kind can own an identity.")
 	members := local(6)
 	members[1].Status, members[2].Status, members[3].Status = cluster.Joining, cluster.Leaving, cluster.Down
 	members[4].Kinds = []string{"order"}
@@ -210,22 +213,22 @@ func TestOwner_OnlyWhoIsUpAndPromised(t *testing.T) {
 		if got, want := owner(s, id, members).ID, owner(s, id, able).ID; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "every-member-counts",
-				Happened:      fmt.Sprintf("Only n1 and n6 can host %s: n2 is joining, n3 leaving, n4 down, and n5 hosts orders only.", id),
-				Got:           got, Want: want + ", as without those four",
-				Lesson: "First leave out who cannot host it, then let the others compete.", Read: "who-competes",
+				Happened:      fmt.Sprintf("Only n1 and n6 can host %s: n2 is joining, n3 is leaving, n4 is down, and n5 hosts only orders.", id),
+				Got:           got, Want: want + ", the owner without those four",
+				Lesson: "Skip the members that can't host the identity, then compare the scores of the rest.", Read: "eligible-members",
 			})
 		}
 	}
 	if got := owner(s, cluster.Identity{Kind: "order", Identity: "7"}, members).ID; got != "n5" {
 		s.Fatal(story.Failure{
-			Misconception: "every-member-counts", Happened: "order/7 does not belong to the only member that hosts orders.", Got: got, Want: "n5",
-			Lesson: "First leave out who cannot host it, then let the others compete.", Read: "who-competes",
+			Misconception: "every-member-counts", Happened: "order/7 was not placed on the only member that hosts orders.", Got: got, Want: "n5",
+			Lesson: "Skip the members that can't host the identity, then compare the scores of the rest.", Read: "eligible-members",
 		})
 	}
 }
 
 func TestOwner_LeavesTheViewAlone(t *testing.T) {
-	s := story.Begin(t, "To ask who owns an identity changes nothing.")
+	s := story.Begin(t, "Owner does not modify the list of members.")
 	members := local(5)
 	slices.Reverse(members)
 	members[2].Status = cluster.Down
@@ -242,18 +245,18 @@ func TestOwner_LeavesTheViewAlone(t *testing.T) {
 	if after := names(); !slices.Equal(after, before) {
 		s.Fatal(story.Failure{
 			Misconception: "sorts-what-it-was-lent",
-			Happened:      "Owner was given the members of a view.",
-			Got:           fmt.Sprint(after, " after it"), Want: fmt.Sprint(before, ", as before"),
-			Lesson: "The list belongs to the caller, and others read it at the same time. Look at each member once, or sort a copy.", Read: "the-same-everywhere",
+			Happened:      "Owner modified the slice it was given.",
+			Got:           fmt.Sprint(after, " after the call"), Want: fmt.Sprint(before, ", unchanged"),
+			Lesson: "The slice belongs to the caller, and other goroutines may be reading it. Scan it once, or sort a copy.", Read: "deterministic-results",
 		})
 	}
 }
 
 func TestOwner_EqualsAreToldApart(t *testing.T) {
-	s := story.Begin(t, "Of two members with the same score, the same one wins everywhere.")
+	s := story.Begin(t, "Ties between equal scores are broken the same way everywhere.")
 	members := local(1)
 	members = append(members, members[0])
-	members[1].ID = "n2" // the restarted n1, while the old one is still in the view
+	members[1].ID = "n2" // n1 after a restart, while the old entry is still in the view
 	for _, id := range users(20) {
 		one, other := owner(s, id, members), owner(s, id, []cluster.Member{members[1], members[0]})
 		if one.ID != "n2" || other.ID != "n2" {
@@ -261,17 +264,17 @@ func TestOwner_EqualsAreToldApart(t *testing.T) {
 			s.Note("m2", "owner of %s among n2, n1: %s", id, other.ID)
 			s.Fatal(story.Failure{
 				Misconception: "list-order-breaks-ties",
-				Happened:      "n1 was restarted as n2, at its address, and is still in the view. Both score the same.",
-				Got:           fmt.Sprintf("%s, and %s in the other order", one.ID, other.ID), Want: "n2, whose ID is greater, in both",
-				Lesson: "Whoever comes first in a list that two members have in two orders is not the same. Compare the IDs if the scores are equal.",
-				Read:   "equals",
+				Happened:      "n1 restarted as n2 at the same address, and both are in the view. They have the same score.",
+				Got:           fmt.Sprintf("%s, and %s with the list reversed", one.ID, other.ID), Want: "n2 both times, because its ID is greater",
+				Lesson: "Members may list the view in different orders, so position can't break a tie. If the scores are equal, compare the IDs.",
+				Read:   "breaking-ties",
 			})
 		}
 	}
 }
 
 func TestOwner_ARestartKeepsThePlace(t *testing.T) {
-	s := story.Begin(t, "A member that is restarted at its address owns what it owned before.")
+	s := story.Begin(t, "A member that restarts at the same address keeps its identities.")
 	before, after := local(3), local(3)
 	after[1].ID = "n2-restarted"
 	for _, id := range users(300) {
@@ -279,31 +282,32 @@ func TestOwner_ARestartKeepsThePlace(t *testing.T) {
 		if was.Address != is.Address {
 			s.Fatal(story.Failure{
 				Misconception: "scores-by-id",
-				Happened:      fmt.Sprintf("n2 was restarted with a new ID, as after an update, and %s moved.", id), Got: is.Address, Want: was.Address,
-				Lesson: "An ID is new at each start, an address mostly stays. In a rolling restart, whoever scores by ID moves everything n times.",
-				Read:   "what-to-hash",
+				Happened:      fmt.Sprintf("n2 restarted with a new ID, as it would in a deployment, and %s moved.", id), Got: is.Address, Want: was.Address,
+				Lesson: "A member gets a new ID on every start but usually keeps its address. If you hash the ID, a " +
+					"rolling restart reshuffles identities n times.",
+				Read: "what-to-hash",
 			})
 		}
 	}
 }
 
 func TestOwner_KindAndIdentityAreTwoThings(t *testing.T) {
-	s := story.Begin(t, "Two identities are placed independently, also if they have one part in common, or read the same in a row.")
+	s := story.Begin(t, "Identities are placed independently, even if they share a part or concatenate to the same string.")
 	members := local(3)
 	for i := range members {
 		members[i].Kinds = []string{"user", "users"}
 	}
 	for _, row := range []struct {
-		prefix string // of an identity of kind user, beside the same without it of kind users
+		prefix string // added to the user identity, but not to the users identity
 		f      story.Failure
 	}{
 		{"s", story.Failure{
-			Misconception: "one-string", Happened: "user/s1 and users/1 are always on the same member, as are all such pairs.",
-			Lesson: "Glued together, both are users1. Hash something between the two parts that cannot be in them.",
+			Misconception: "one-string", Happened: "Pairs like user/s1 and users/1 are always placed on the same member.",
+			Lesson: "Both concatenate to users1. Add a separator that marks where the kind ends.",
 		}},
 		{"", story.Failure{
-			Misconception: "the-kind-is-no-part-of-it", Happened: "user/1 and users/1 are always on the same member, as are all such pairs.",
-			Lesson: "They have nothing to do with each other but a number. Kind and identity together say who somebody is.",
+			Misconception: "the-kind-is-no-part-of-it", Happened: "Pairs like user/1 and users/1 are always placed on the same member.",
+			Lesson: "They are unrelated actors that happen to share a number. Hash both the kind and the identity.",
 		}},
 	} {
 		same, total := 0, 600
@@ -321,7 +325,7 @@ func TestOwner_KindAndIdentityAreTwoThings(t *testing.T) {
 }
 
 func TestOwner_NoSignBetweenIsSafe(t *testing.T) {
-	s := story.Begin(t, "Two identities are placed independently, whatever signs are in their kinds and names.")
+	s := story.Begin(t, "Identities are placed independently, whatever characters they contain.")
 	members := local(3)
 	for _, sign := range []string{":", "-", "_", ".", ",", ";", "|", "#", "@", "+", "=", " "} {
 		for i := range members {
@@ -337,17 +341,18 @@ func TestOwner_NoSignBetweenIsSafe(t *testing.T) {
 		if same > total*3/4 {
 			s.Fatal(story.Failure{
 				Misconception: "a-sign-between",
-				Happened:      fmt.Sprintf("user/eu%s1 and user%seu/1 are always on the same member, as are all such pairs.", sign, sign),
+				Happened:      fmt.Sprintf("Pairs like user/eu%s1 and user%seu/1 are always placed on the same member.", sign, sign),
 				Got:           fmt.Sprintf("%d of %d pairs", same, total), Want: fmt.Sprint("about ", total/3),
-				Lesson: "A sign that may be in a kind or a name does not say where the one ends and the other begins. A slash is in no kind; the byte 0xff is in no text.",
-				Read:   "what-to-hash",
+				Lesson: "A character that can appear in a kind or an identity is ambiguous as a separator. Use a " +
+					"slash, which can't appear in a kind, or the byte 0xff, which can't appear in UTF-8 text.",
+				Read: "what-to-hash",
 			})
 		}
 	}
 }
 
 func TestOwner_NobodyIsAnError(t *testing.T) {
-	s := story.Begin(t, "If no member can host a kind, the error says which identity, and who was asked.")
+	s := story.Begin(t, "If no member can host the kind, the error includes the identity and the members.")
 	members, id := local(3), cluster.Identity{Kind: "sensor", Identity: "7"}
 	owner(s, users(1)[0], members)
 	got, err := placement.Owner(id, members)
@@ -355,21 +360,21 @@ func TestOwner_NobodyIsAnError(t *testing.T) {
 	if !ok || nobody.ID != id || len(nobody.Members) != len(members) {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-is-somebody",
-			Happened:      "None of three members hosts sensors.", Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
-			Lesson: "The caller has to know that waiting may help, because a member that hosts sensors may just be joining.", Read: "nobody",
+			Happened:      "None of the three members hosts sensors.", Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
+			Lesson: "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.", Read: "when-there-is-no-host",
 		})
 	}
 	for _, none := range [][]cluster.Member{nil, {}} {
 		if _, err := placement.Owner(id, none); err == nil {
-			s.Fatal(story.Failure{Misconception: "nobody-is-somebody", Happened: "An empty cluster has an owner.", Got: "no error", Want: "a *cluster.NoHostError",
-				Lesson: "A zero Member has no address to send to.", Read: "nobody"})
+			s.Fatal(story.Failure{Misconception: "nobody-is-somebody", Happened: "Owner succeeded on an empty cluster.", Got: "no error", Want: "a *cluster.NoHostError",
+				Lesson: "The zero Member has no address to send messages to.", Read: "when-there-is-no-host"})
 		}
 	}
 }
 
-// What is not guaranteed: one owner, as long as views differ.
+// Limitation: members with different views may compute different owners.
 func TestLedger_TwoViewsNameTwoOwners(t *testing.T) {
-	story.Seeds(t, 10, "Two members whose views differ may name two owners of one identity.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 10, "Members with different views may disagree on the owner of an identity.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		members := local(4)
 		gone := r.IntN(len(members))
 		fewer := slices.Delete(slices.Clone(members), gone, gone+1)
@@ -381,8 +386,8 @@ func TestLedger_TwoViewsNameTwoOwners(t *testing.T) {
 				return
 			}
 		}
-		s.Fatal(story.Failure{Happened: "A member is missing in one of two views, and 100 identities have the same owner in both.",
-			Lesson: "A quarter of them should belong to whoever is missing.", Read: "what-this-does-not-guarantee"})
+		s.Fatal(story.Failure{Happened: "One of two views is missing a member, yet all 100 identities have the same owner in both.",
+			Lesson: "About a quarter of them should belong to the missing member.", Read: "what-this-does-not-guarantee"})
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "A thousand users live on four members.",
+	price.Tag(t, "A thousand users are placed on four members.",
 		func(_ *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			var members []cluster.Member
 			for n := range 4 {
@@ -22,7 +22,7 @@ func TestPrice(t *testing.T) {
 			lives, fullest := map[string]int{}, 0
 			for n := range users {
 				owner, err := placement.Owner(cluster.NewClusterIdentity("user", fmt.Sprint(n)), members)
-				s.Need(err, story.Failure{Happened: "There are four members, and Owner found none."})
+				s.Need(err, story.Failure{Happened: "Owner found no owner among four members."})
 				lives[owner.ID]++
 				fullest = max(fullest, lives[owner.ID])
 			}
@@ -30,10 +30,10 @@ func TestPrice(t *testing.T) {
 			each := testing.AllocsPerRun(users, func() { _, _ = placement.Owner(id, members) })
 			return []price.Cost{
 				{
-					What: "users on the fullest member", Is: int64(fullest), Least: users / 4, Why: "If one has fewer than a quarter, another has more.",
-					Source: "A hash places each user by chance, and does not look how full a member is. In return nobody has to keep a list.",
+					What: "users on the most loaded member", Is: int64(fullest), Least: users / 4, Why: "A perfectly even split gives each member a quarter.",
+					Source: "Hashing places users pseudorandomly and ignores load. In return, it needs no directory.",
 				},
-				price.Allocated("allocations in one call of Owner", each, "Nothing of the calculation is needed after it. Owner is called for each look-up."),
+				price.Allocated("allocations per call to Owner", each, "No intermediate value outlives the call, and Owner runs on every lookup."),
 			}
 		})
 }

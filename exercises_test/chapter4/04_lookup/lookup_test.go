@@ -21,7 +21,7 @@ var (
 )
 
 func TestLocate_ASlowStartBlocksNobodyElse(t *testing.T) {
-	story.Bubble(t, "While user/1 takes its time to start, user/2 is found at once.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A slow start of user/1 does not delay a lookup of user/2.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
@@ -31,10 +31,10 @@ func TestLocate_ASlowStartBlocksNobodyElse(t *testing.T) {
 		if w.need(w.answer(other)); other.after > 0 {
 			s.Fatal(story.Failure{
 				Misconception: "one-lock-for-all",
-				Happened:      "user/2 lives, and whoever asked for it waited until user/1 had started.",
-				Got:           other.after, Want: "no time at all",
-				Lesson: "A member hosts thousands. One whose state loads slowly must not keep the others from their callers.",
-				Read:   "a-lock-is-not-a-queue",
+				Happened:      "user/2 was already active, but its caller had to wait for user/1 to start.",
+				Got:           other.after, Want: "0s",
+				Lesson: "A member hosts thousands of actors. One that is slow to load its state must not block the others.",
+				Read:   "starting-without-the-lock",
 			})
 		}
 		w.need(w.answer(slow))
@@ -42,16 +42,16 @@ func TestLocate_ASlowStartBlocksNobodyElse(t *testing.T) {
 }
 
 func TestLocate_StartsAtTheOwner(t *testing.T) {
-	story.Bubble(t, "An actor is started once, by its owner, whoever is asked for it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An actor is started once, on its owner, whichever member receives the lookup.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		first := w.locate(w.nodes[1], user1)
 		for _, n := range w.nodes {
 			got := w.locate(n, user1)
 			wrong := story.Failure{
 				Misconception: "starts-where-it-was-asked",
-				Happened:      fmt.Sprintf("user/1 belongs to n1 and was asked for on n2, then on %s.", n.self.ID),
-				Lesson:        "Every member that starts what it is asked for has a user/1 of its own, each with another state. Ask the owner.",
-				Read:          "here-or-there",
+				Happened:      fmt.Sprintf("user/1 belongs to n1. It was looked up on n2 and then on %s.", n.self.ID),
+				Lesson:        "If every member starts the actors it is asked for, each has its own user/1 with its own state. Ask the owner instead.",
+				Read:          "local-and-remote-lookups",
 			}
 			w.once(user1, 1, wrong)
 			if wrong.Got, wrong.Want = got, first; !got.Equal(first) || first.Address != w.nodes[0].self.Address {
@@ -60,15 +60,15 @@ func TestLocate_StartsAtTheOwner(t *testing.T) {
 		}
 		if got := w.locate(w.nodes[0], cart1); got.Equal(first) {
 			s.Fatal(story.Failure{
-				Happened: "Whoever asked for cart/1 got the actor of user/1.", Got: got, Want: "another actor",
-				Lesson: "An identity is its kind and its name.", Read: "what-to-write",
+				Happened: "A lookup of cart/1 returned the actor for user/1.", Got: got, Want: "a different actor",
+				Lesson: "An identity consists of both its kind and its name.", Read: "what-to-write",
 			})
 		}
 	})
 }
 
 func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
-	story.Bubble(t, "Whoever asks a member for an actor that lives elsewhere gets the one that lives now.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A lookup of a remote actor returns its current activation.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
 		first := w.locate(n2, user1)
@@ -78,14 +78,14 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 		if got := w.locate(n2, user1); got.Equal(first) {
 			f := story.Failure{
 				Misconception: "remembers-what-others-host",
-				Happened:      "n1 owns user/1, whose actor has ended. n1 knows that, and n2 was asked for user/1 again.",
-				Got:           got, Want: "another actor, which n1 starts",
-				Lesson: "Nobody tells n2 that an actor of n1 has ended. What it remembers of others is old sooner or later.",
-				Read:   "here-or-there",
+				Happened:      "The actor for user/1 stopped, and its owner n1 was notified. Then user/1 was looked up on n2 again.",
+				Got:           got, Want: "a new actor, started by n1",
+				Lesson: "n2 isn't notified when an actor on n1 stops, so any remote PID that it caches eventually goes stale.",
+				Read:   "local-and-remote-lookups",
 			}
 			if w.locate(n1, user1).Equal(first) {
-				f.Misconception, f.Read = "", "ended"
-				f.Lesson = "n1 was told by Ended, and has not forgotten it. Two PIDs that are Equal are the same actor, even if they are two pointers."
+				f.Misconception, f.Read = "", "when-an-actor-stops"
+				f.Lesson = "n1 kept the PID after Ended was called. Compare PIDs with Equal, because two different pointers can refer to the same actor."
 			}
 			s.Fatal(f)
 		}
@@ -93,13 +93,13 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 }
 
 func TestServe_OnlyWhatBelongsHere(t *testing.T) {
-	story.Bubble(t, "A member that is asked for what it does not own says who does.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Serve redirects to the owner if the identity belongs to another member.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
 		want := w.locate(n1, user1)
 		got, err := n1.Serve(t.Context(), user1)
-		if s.Need(s.Did("n1: Serve(user/1)", err), story.Failure{Happened: "n1 did not serve what it owns.", Lesson: "Serve is Locate, without asking anybody else.", Read: "here-or-there"}); !got.Equal(want) {
-			s.Fatal(story.Failure{Happened: "Serve and Locate have different actors for user/1.", Got: got, Want: want, Lesson: "There is one table.", Read: "here-or-there"})
+		if s.Need(s.Did("n1: Serve(user/1)", err), story.Failure{Happened: "Serve failed on n1 for an identity that n1 owns.", Lesson: "Serve works like Locate, except that it never asks another member.", Read: "local-and-remote-lookups"}); !got.Equal(want) {
+			s.Fatal(story.Failure{Happened: "Serve and Locate returned different actors for user/1.", Got: got, Want: want, Lesson: "Both methods must use the same table of activations.", Read: "local-and-remote-lookups"})
 		}
 		got, err = n2.Serve(t.Context(), user1)
 		_ = s.Did("n2: Serve(user/1)", err)
@@ -107,17 +107,18 @@ func TestServe_OnlyWhatBelongsHere(t *testing.T) {
 		if times, _ := w.started(user1); !told || moved.ID != user1 || moved.Owner.ID != "n1" || times != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "trusts-whoever-asks",
-				Happened:      fmt.Sprintf("n2 was asked to serve user/1, which belongs to n1; user/1 was started %d times.", times),
+				Happened:      fmt.Sprintf("n2 was asked to serve user/1, which belongs to n1. user/1 was started %d times.", times),
 				Got:           fmt.Sprintf("%v, error %v", got, err), Want: "a *cluster.MovedError for user/1 that names n1",
-				Lesson: "Whoever asks may have an old view. If n2 believes it, there are two of user/1; if it asks n1 in turn, old views send callers round in circles.",
-				Read:   "here-or-there",
+				Lesson: "The caller's view may be stale. If n2 trusts it, user/1 is activated twice. If n2 forwards " +
+					"the request, stale views can create a loop.",
+				Read: "local-and-remote-lookups",
 			})
 		}
 	})
 }
 
 func TestLocate_TellsThatNobodyHosts(t *testing.T) {
-	story.Bubble(t, "If no member hosts a kind, the caller is told so, and nothing is started.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "If no member hosts the kind, the lookup fails and no actor is started.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.locate(w.nodes[0], user1)
 		w.owner = func(_ *node, id cluster.Identity) (cluster.Member, error) {
@@ -128,9 +129,9 @@ func TestLocate_TellsThatNobodyHosts(t *testing.T) {
 			nobody, told := errors.AsType[*cluster.NoHostError](err)
 			if times, _ := w.started(cart1); !told || nobody.ID != cart1 || pid != nil || times != 0 {
 				s.Fatal(story.Failure{
-					Happened: "Node.Owner said that nobody hosts cart/1, and that was not passed on.",
-					Got:      fmt.Sprintf("%v, error %v; started %d times", pid, err, times), Want: "the error of Node.Owner",
-					Lesson: "That error says what to do about it. Another one in its place helps nobody.", Read: "here-or-there",
+					Happened: "Node.Owner reported that no member hosts cart/1, but its error was not returned.",
+					Got:      fmt.Sprintf("%v, error %v; started %d times", pid, err, times), Want: "the error from Node.Owner",
+					Lesson: "That error tells the caller how to react. Return it instead of replacing it.", Read: "local-and-remote-lookups",
 				})
 			}
 		}
@@ -138,23 +139,24 @@ func TestLocate_TellsThatNobodyHosts(t *testing.T) {
 }
 
 func TestLocate_AHundredCallersGetOneActor(t *testing.T) {
-	story.Seeds(t, 20, "A hundred callers on three members get one actor.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 20, "A hundred callers on three members get the same actor.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		owner, takes := w.nodes[rng.IntN(3)], time.Duration(10+rng.IntN(50))*time.Millisecond
 		w.owner = func(*node, cluster.Identity) (cluster.Member, error) { return owner.self, nil }
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return takes, nil }
 		wrong := story.Failure{
 			Misconception: "check-then-activate",
-			Happened:      fmt.Sprintf("A hundred callers ask for user/1, which belongs to %s and takes %v to start.", owner.self.ID, takes),
-			Lesson:        "Between your look and your note others look as well, and see nothing. Note first that somebody starts it; whoever comes then waits for that.",
-			Read:          "one-flight",
+			Happened:      fmt.Sprintf("A hundred callers looked up user/1, which belongs to %s and takes %v to start.", owner.self.ID, takes),
+			Lesson: "This is a check-then-act race. Record that a start is in progress before you call Start, " +
+				"so that later callers wait for it (singleflight).",
+			Read: "sharing-a-start",
 		}
 		var callers []*caller
 		for range 10 {
 			for range 10 {
 				callers = append(callers, w.dial(w.nodes[rng.IntN(3)], user1, patience))
 			}
-			s.Note("callers", "ten more ask for user/1")
+			s.Note("callers", "ten more look up user/1")
 			w.settle()
 			if n, _ := w.started(user1); n > 1 {
 				w.once(user1, 1, wrong)
@@ -175,7 +177,7 @@ func TestLocate_AHundredCallersGetOneActor(t *testing.T) {
 }
 
 func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
-	story.Bubble(t, "Who waits for a start that fails is told why; who comes later has it tried again.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Callers waiting for a failed start get its error, and the next caller retries.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		full := errors.New("out of memory")
 		n1 := w.nodes[0]
@@ -187,9 +189,9 @@ func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
 			pid, err := w.answer(c)
 			if times, _ := w.started(user1); !errors.Is(err, full) || pid != nil || times != 1 {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("Two callers waited for a start that failed; user/1 was started %d times.", times),
-					Got:      fmt.Sprintf("%v, error %v", pid, err), Want: "nil, error out of memory, for both; started once",
-					Lesson: "They waited for the same start, so they get the same answer.", Read: "a-failure-is-not-an-actor",
+					Happened: fmt.Sprintf("Two callers waited for a start that failed. user/1 was started %d times.", times),
+					Got:      fmt.Sprintf("%v, error %v", pid, err), Want: "nil, error out of memory for both; started once",
+					Lesson: "Callers that wait for the same start must get the same result.", Read: "failed-starts",
 				})
 			}
 		}
@@ -197,19 +199,19 @@ func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
 		if errors.Is(err, full) {
 			s.Fatal(story.Failure{
 				Misconception: "caches-the-error",
-				Happened:      "The first start failed. The next caller came later, when there was memory again.",
-				Got:           fmt.Sprintf("error %v, from the first start", err), Want: "a second start, which would have gone well",
-				Lesson: "A failure tells of one moment. Remembered, it makes user/1 unreachable until the member is restarted.",
-				Read:   "a-failure-is-not-an-actor",
+				Happened:      "The first start failed. The next caller arrived later, when memory was available again.",
+				Got:           fmt.Sprintf("error %v, from the first start", err), Want: "a second start, which would have succeeded",
+				Lesson: "A failure may be temporary. If you cache it, user/1 stays unreachable until the member restarts.",
+				Read:   "failed-starts",
 			})
 		}
 		w.need(pid, err)
-		w.once(user1, 2, story.Failure{Happened: "The first start of user/1 failed, the second went well.", Lesson: "One start for those who wait together.", Read: "a-failure-is-not-an-actor"})
+		w.once(user1, 2, story.Failure{Happened: "The first start of user/1 failed, and the second succeeded.", Lesson: "Concurrent callers must share one start.", Read: "failed-starts"})
 	})
 }
 
 func TestLocate_OneCallerGivesUp(t *testing.T) {
-	story.Bubble(t, "A caller that gives up gets its answer then, and the others get the actor.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A caller that times out returns promptly, and the others still get the actor.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		hasty := w.call(n1, user1, 10*time.Millisecond)
@@ -220,42 +222,42 @@ func TestLocate_OneCallerGivesUp(t *testing.T) {
 		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 			s.Fatal(story.Failure{
 				Misconception: "dies-with-the-first-caller",
-				Happened:      "The first caller had 10ms, the second 5s; the start took 100ms.",
-				Got:           fmt.Sprintf("the second got: %v", err), Want: "the PID",
-				Lesson: "Many wait for a start, and it belongs to none of them. The context that it runs with must not end when the first of them loses patience.",
-				Read:   "whose-start-is-it",
+				Happened:      "The first caller had a 10ms timeout and the second had 5s. The start took 100ms.",
+				Got:           fmt.Sprintf("the second caller got: %v", err), Want: "the PID",
+				Lesson: "A start is shared by all its callers. Run it with a context that isn't canceled when the first caller gives up.",
+				Read:   "timeouts-and-cancellation",
 			})
 		}
 		w.need(pid, err)
-		w.once(user1, 1, story.Failure{Happened: "Two callers shared a start, until one of them gave up.", Lesson: "The start goes on for the other.", Read: "whose-start-is-it"})
+		w.once(user1, 1, story.Failure{Happened: "Two callers shared a start, and one of them timed out.", Lesson: "The start must continue for the remaining caller.", Read: "timeouts-and-cancellation"})
 		if !errors.Is(hasty.err, context.DeadlineExceeded) || !errors.Is(hasty.err, actor.ErrNotDelivered) || hasty.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "waits-out-the-start",
-				Happened:      "The first caller had 10ms; the start took 100ms.",
-				Got:           fmt.Sprintf("after %v: %v, error %v", hasty.after, hasty.pid, hasty.err), Want: "after 10ms: an error that is context.DeadlineExceeded and actor.ErrNotDelivered",
-				Lesson: "A context bounds the call that it was given to. Wait for the start and for the context, whichever comes first.",
-				Read:   "whose-start-is-it",
+				Happened:      "The first caller had a 10ms timeout. The start took 100ms.",
+				Got:           fmt.Sprintf("after %v: %v, error %v", hasty.after, hasty.pid, hasty.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
+				Lesson: "A call must return when its context is done. Use select to wait for the start or the context, whichever comes first.",
+				Read:   "timeouts-and-cancellation",
 			})
 		}
 	})
 }
 
 func TestLocate_EveryCallerGivesUp(t *testing.T) {
-	story.Bubble(t, "A start that nobody waits for any more is still one.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A start is still tracked after all its callers have timed out.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
 		w.whole = true
 		w.await(w.call(n1, user1, 10*time.Millisecond))
-		s.Note("callers", "give up")
+		s.Note("callers", "time out")
 		testkit.Advance(10 * time.Millisecond)
 		got := w.locate(n1, user1)
 		testkit.Advance(time.Second)
 		forgets := story.Failure{
 			Misconception: "forgets-what-nobody-waits-for",
-			Happened:      "A caller gave up during a start that could not be ended, and another one came before it was over.",
-			Lesson:        "You stopped waiting; the start did not stop for that. Until it has returned, it may yet become an actor.",
-			Read:          "whose-start-is-it",
+			Happened:      "A caller timed out during a start that can't be canceled. Another caller arrived before the start finished.",
+			Lesson:        "The start keeps running when its callers stop waiting. Track it until it returns, because it may still produce an actor.",
+			Read:          "timeouts-and-cancellation",
 		}
 		w.once(user1, 1, forgets)
 		if again := w.locate(n1, user1); !again.Equal(got) {
@@ -266,13 +268,13 @@ func TestLocate_EveryCallerGivesUp(t *testing.T) {
 }
 
 func TestEnded_TheNextCallerGetsAnother(t *testing.T) {
-	story.Bubble(t, "An actor that has ended is replaced by the next call, and its late news harm nobody.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A stopped actor is replaced on the next lookup, and a late Ended call does no harm.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		first := w.locate(n1, user1)
 		w.end(user1)
 		w.news(n1, user1, first)
-		w.news(n1, cart1, first) // which n1 never heard of
+		w.news(n1, cart1, first) // an identity that n1 has never seen
 		w.settle()
 		next := w.call(n1, user1, patience)
 		testkit.Advance(time.Millisecond)
@@ -280,28 +282,28 @@ func TestEnded_TheNextCallerGetsAnother(t *testing.T) {
 		w.settle()
 		second, err := w.answer(next)
 		w.need(second, err)
-		w.once(user1, 2, story.Failure{Happened: "user/1 ended and was asked for again.", Lesson: "Forget who has ended. Two PIDs that are Equal are the same actor, even if they are two pointers.", Read: "ended"})
+		w.once(user1, 2, story.Failure{Happened: "user/1 stopped and was looked up again.", Lesson: "Remove the actor when it stops. Compare PIDs with Equal, because two different pointers can refer to the same actor.", Read: "when-an-actor-stops"})
 		w.news(n1, user1, first)
 		w.settle()
 		w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
 			Misconception: "ended-by-name",
-			Happened:      fmt.Sprintf("News of the end of %s came again, when %s had taken its place, and the next call started a third.", first.ID, second.ID),
-			Lesson:        "user/1 is a name, and what has ended is one actor of that name. Forget an actor, not a name.",
-			Read:          "ended",
+			Happened:      fmt.Sprintf("Ended was called again for %s after %s had replaced it. The next lookup started a third actor.", first.ID, second.ID),
+			Lesson:        "Ended refers to one activation of user/1, not to the identity. Remove the entry only if the PID matches.",
+			Read:          "when-an-actor-stops",
 		})
 	})
 }
 
 func TestEnded_BeforeItsStartReturned(t *testing.T) {
-	story.Bubble(t, "An actor that ended before its start returned is not remembered.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An actor that stops before Start returns is not kept in the table.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
 		w.ready = func(n *node, id cluster.Identity, pid *actor.PID) {
 			if times, _ := w.started(id); times == 1 {
 				w.end(id)
-				former := actor.NewPID(pid.Address, "user/1#0") // whose news comes late
+				former := actor.NewPID(pid.Address, "user/1#0") // an earlier activation, reported late
 				for _, ended := range []*actor.PID{pid, former} {
 					select {
 					case <-w.news(n, id, ended):
@@ -311,21 +313,22 @@ func TestEnded_BeforeItsStartReturned(t *testing.T) {
 			}
 		}
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return 0, nil }
-		w.await(w.call(n1, user1, patience)) // whatever it gets
+		w.await(w.call(n1, user1, patience)) // any result is acceptable
 		testkit.Advance(time.Millisecond)
 		got := w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
 			Misconception: "remembers-the-dead",
-			Happened:      fmt.Sprintf("user/1 ended as soon as it had started; Ended came before Start returned. The next caller got %s.", got.ID),
-			Lesson:        "An actor can be quicker than the return of what started it. News of an end that you cannot place yet must not be lost, or the dead stays in the table for good.",
-			Read:          "ended",
+			Happened:      fmt.Sprintf("user/1 stopped immediately, so Ended was called before Start returned. The next caller got %s.", got.ID),
+			Lesson: "An actor can stop before you learn its PID. Remember Ended calls that arrive during a " +
+				"start, or the dead PID stays in the table forever.",
+			Read: "when-an-actor-stops",
 		})
 	})
 }
 
-// What is not guaranteed: one actor, if members disagree about the owner.
+// Limitation: members that disagree on the owner start two actors.
 func TestLedger_TwoViewsTwoActors(t *testing.T) {
-	story.Seeds(t, 10, "A member with an old view starts an actor that lives elsewhere already.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A member with a stale view starts an actor that is already active elsewhere.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		late := w.nodes[1+rng.IntN(2)]
 		w.locate(w.nodes[0], user1)
@@ -335,13 +338,13 @@ func TestLedger_TwoViewsTwoActors(t *testing.T) {
 			}
 			return w.nodes[0].self, nil
 		}
-		s.Note(late.self.ID, "believes that it owns user/1")
+		s.Note(late.self.ID, "sees itself as the owner of user/1")
 		w.locate(late, user1)
 		if _, atOnce := w.started(user1); atOnce != 2 {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("n1 and %s both hold that they own user/1, and yet there was no second actor.", late.self.ID),
+				Happened: fmt.Sprintf("n1 and %s each see themselves as the owner of user/1, but no second actor was started.", late.self.ID),
 				Got:      atOnce, Want: 2,
-				Lesson: "A Locator goes by what Node.Owner says.", Read: "what-this-does-not-guarantee",
+				Lesson: "A Locator must follow Node.Owner.", Read: "what-this-does-not-guarantee",
 			})
 		}
 	})

@@ -12,7 +12,7 @@ import (
 )
 
 func TestLocate_ManyStartAtOnce(t *testing.T) {
-	story.Bubble(t, "A hundred actors that take 100ms to start have all started after 100ms.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A hundred actors that each take 100ms to start are all running after 100ms.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
@@ -35,22 +35,23 @@ func TestLocate_ManyStartAtOnce(t *testing.T) {
 		if found < len(callers) {
 			s.Fatal(story.Failure{
 				Misconception: "a-pool-of-starters",
-				Happened:      "A hundred carts were asked for at once, and each takes 100ms to start.",
+				Happened:      "A hundred carts were looked up concurrently, and each takes 100ms to start.",
 				Got:           fmt.Sprintf("%d after 100ms", found), Want: "all of them",
-				Lesson: "A start mostly waits: for a disk, for a database. Starts that queue for a few workers wait for each other as well, and one that hangs takes a worker along.",
-				Read:   "a-lock-is-not-a-queue",
+				Lesson: "A start spends most of its time waiting for I/O. With a fixed worker pool, starts queue " +
+					"behind each other, and one that hangs ties up a worker.",
+				Read: "starting-without-the-lock",
 			})
 		}
 	})
 }
 
 func TestLocate_TheOwnerMayChange(t *testing.T) {
-	story.Bubble(t, "Who owns an identity is looked up each time, also by a member on which its actor lives.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Every lookup checks the owner, even if the actor is active on this member.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
 		old := w.locate(n1, user1)
 		w.owner = func(*node, cluster.Identity) (cluster.Member, error) { return n2.self, nil }
-		s.Note("", "user/1 belongs to n2 from now on")
+		s.Note("", "user/1 now belongs to n2")
 		got := w.locate(n1, user1)
 		served, err := n1.Serve(t.Context(), user1)
 		_ = s.Did("n1: Serve(user/1)", err)
@@ -58,17 +59,17 @@ func TestLocate_TheOwnerMayChange(t *testing.T) {
 		if got.Address != n2.self.Address || !told || moved.Owner.ID != "n2" {
 			s.Fatal(story.Failure{
 				Misconception: "what-lives-here-stays-here",
-				Happened:      fmt.Sprintf("user/1 had been started on n1, as %s. Then n2 became its owner, and n1 was asked.", old),
-				Got:           fmt.Sprintf("Locate: %v; Serve: %v, error %v", got, served, err), Want: "Locate: the one on n2; Serve: a *cluster.MovedError that names n2",
-				Lesson: "Everybody else goes to n2 by now. Whoever still gets the one on n1 talks to another user/1 than they do.",
-				Read:   "here-or-there",
+				Happened:      fmt.Sprintf("user/1 was started on n1 as %s. Then n2 became its owner, and it was looked up on n1.", old),
+				Got:           fmt.Sprintf("Locate: %v; Serve: %v, error %v", got, served, err), Want: "Locate: the actor on n2; Serve: a *cluster.MovedError that names n2",
+				Lesson: "All other members now send to n2. A caller that still gets the actor on n1 is talking to a different user/1.",
+				Read:   "local-and-remote-lookups",
 			})
 		}
 	})
 }
 
 func TestLocate_OneCallerElsewhereGivesUp(t *testing.T) {
-	story.Bubble(t, "Also on a member that has to ask the owner, each caller waits as long as its own context says.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Each caller's own deadline applies to a remote lookup too.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n2 := w.nodes[1]
 		w.locate(n2, user2)
@@ -80,17 +81,19 @@ func TestLocate_OneCallerElsewhereGivesUp(t *testing.T) {
 		if err != nil || pid == nil || hasty.err == nil || hasty.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "asks-once-for-all",
-				Happened:      "Two callers asked n2 for user/1, which belongs to n1 and takes 100ms to start. The first had 10ms, the second 5s.",
-				Got:           fmt.Sprintf("the first: error %v after %v; the second: %v, error %v", hasty.err, hasty.after, pid, err), Want: "the first: an error after 10ms; the second: the PID",
-				Lesson: "A question that is asked for several belongs to one of them, with its context. The owner has all who ask wait for one start; nobody else needs to.",
-				Read:   "here-or-there",
+				Happened: "Two callers on n2 looked up user/1, which belongs to n1 and takes 100ms to start. The " +
+					"first had a 10ms timeout and the second had 5s.",
+				Got: fmt.Sprintf("the first: error %v after %v; the second: %v, error %v", hasty.err, hasty.after, pid, err), Want: "the first: an error after 10ms; the second: the PID",
+				Lesson: "A shared Ask runs with one caller's context, and fails for all callers when that expires. The " +
+					"owner already coalesces starts, so let each caller ask.",
+				Read: "local-and-remote-lookups",
 			})
 		}
 	})
 }
 
 func TestLocate_AStartMayTakeLong(t *testing.T) {
-	story.Bubble(t, "A caller that has an hour gets an actor that takes half an hour to start.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A caller with a one-hour deadline gets an actor that takes 30 minutes to start.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
@@ -100,10 +103,10 @@ func TestLocate_AStartMayTakeLong(t *testing.T) {
 		if pid, err := w.answer(c); err != nil || pid == nil {
 			s.Fatal(story.Failure{
 				Misconception: "long-enough-for-anybody",
-				Happened:      "user/1 took 30 minutes to start, for it had much to load. Its caller had an hour.",
+				Happened:      "user/1 took 30 minutes to load its state. Its caller had a one-hour timeout.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", c.after, pid, err), Want: "after 30m0s: the PID",
-				Lesson: "How long is too long is for the callers to say, each for itself. A limit of yours ends a start that somebody still waits for.",
-				Read:   "whose-start-is-it",
+				Lesson: "Each caller sets its own deadline. A timeout of your own would cancel a start that a caller is still waiting for.",
+				Read:   "timeouts-and-cancellation",
 			})
 		}
 	})

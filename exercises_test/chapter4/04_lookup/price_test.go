@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// asking is a node whose questions to others are counted, and take a millisecond.
+// asking is a node that counts its calls to Ask. Each call takes a millisecond.
 type asking struct {
 	*node
 	asks *atomic.Int64
@@ -29,7 +29,8 @@ func (a asking) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) 
 }
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "On each of three members a hundred callers ask for user/1 at the same time. It belongs to the first, which needs 0.1 s to start it. Later they all ask again.",
+	price.Tag(t, "On each of three members, a hundred callers look up user/1 concurrently. The first member owns it "+
+		"and takes 0.1s to start it. Later, they all look it up again.",
 		func(t *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			w := newWorld(t, s)
 			var asks atomic.Int64
@@ -52,18 +53,18 @@ func TestPrice(t *testing.T) {
 				return asks.Load() - before
 			}
 			first := price.Cost{
-				What: "questions while it starts", Is: all(), Least: int64(len(w.nodes) - 1), Why: "The other two members have to ask once each.",
+				What: "remote lookups during the start", Is: all(), Least: int64(len(w.nodes) - 1), Why: "Each of the other two members has to ask once.",
 			}
 			if first.Is > first.Least {
-				first.Source = "Callers on one member asked the same at the same time. Only at the owner do they wait together."
+				first.Source = "Callers on the same member sent identical lookups concurrently. Only the owner coalesces them."
 			}
-			again := price.Cost{What: "questions once it lives", Is: all(), Why: "Nothing has changed since they asked."}
+			again := price.Cost{What: "remote lookups after the start", Is: all(), Why: "Nothing has changed since the first lookups."}
 			if again.Is > 0 {
-				again.Source = "Nobody remembers where it lives but its owner. That is what 4.5 is about."
+				again.Source = "Only the owner remembers the PID. Exercise 4.5 adds a cache."
 			}
 			owner := w.nodes[0]
 			each := testing.AllocsPerRun(1000, func() { _, _ = owner.Locate(t.Context(), id) })
-			here := price.Allocated("allocations to find who lives here", each, "The PID is there. To prepare a start that is not needed costs something each time.")
+			here := price.Allocated("allocations per local lookup", each, "The PID is already known, so there is no need to prepare a start.")
 			return []price.Cost{first, again, here}
 		})
 }

@@ -14,27 +14,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// patience is how long a caller waits. A start takes less than a second.
+// patience is a caller's timeout. A start takes less than a second.
 const patience = 5 * time.Second
 
-// world is three members, and what they have started. Unless a test says
-// otherwise n1 owns everything.
+// world simulates three members and records the actors they start. By default, n1 owns
+// every identity.
 type world struct {
 	t     *testing.T
 	s     *story.Story
 	nodes []*node
-	over  chan struct{} // closed when the test ends: nothing takes time any more
+	over  chan struct{} // closed when the test ends, to release all waits
 
-	// The script, set before the world is used. Starts are counted from 1.
+	// These fields script the test. Set them before use. Starts are numbered from 1.
 	owner func(asked *node, id cluster.Identity) (cluster.Member, error)
 	start func(id cluster.Identity, nth int) (takes time.Duration, fault error)
-	whole bool                                               // starts go on when their context ends
+	whole bool                                               // starts ignore cancellation
 	ready func(n *node, id cluster.Identity, pid *actor.PID) // called before Start returns
 
 	mu     sync.Mutex
-	starts map[cluster.Identity]int // all that began
-	here   map[cluster.Identity]int // those that start or live
-	most   map[cluster.Identity]int // that there were at once
+	starts map[cluster.Identity]int // total starts
+	here   map[cluster.Identity]int // actors starting or running
+	most   map[cluster.Identity]int // peak value of here
 }
 
 func newWorld(t *testing.T, s *story.Story) *world {
@@ -52,7 +52,7 @@ func newWorld(t *testing.T, s *story.Story) *world {
 	return w
 }
 
-// node is one member: what its Locator sees of it, and the Locator.
+// node is one member. It implements lookup.Node for its own Locator.
 type node struct {
 	*lookup.Locator
 	world *world
@@ -65,14 +65,14 @@ func (n *node) Owner(id cluster.Identity) (cluster.Member, error) { return n.wor
 
 func (n *node) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error) {
 	if m.ID == n.self.ID {
-		return nil, fmt.Errorf("%s asks itself, over the network", m.ID)
+		return nil, fmt.Errorf("%s called Ask on itself", m.ID)
 	}
 	for _, other := range n.world.nodes {
 		if other.self.ID == m.ID {
 			return other.Serve(ctx, id)
 		}
 	}
-	return nil, fmt.Errorf("no member is called %q", m.ID)
+	return nil, fmt.Errorf("unknown member %q", m.ID)
 }
 
 func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
@@ -92,12 +92,12 @@ func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, erro
 		return nil, err
 	}
 	pid := actor.NewPID(n.self.Address, fmt.Sprintf("%s#%d", id, nth))
-	w.s.Note(n.self.ID, "%s lives", pid.ID)
+	w.s.Note(n.self.ID, "%s is running", pid.ID)
 	w.ready(n, id, pid)
 	return pid, nil
 }
 
-// wait lets d pass; without it nothing else happens meanwhile.
+// wait sleeps for d. If d is zero, it returns without yielding.
 func (w *world) wait(ctx context.Context, d time.Duration) error {
 	if d == 0 {
 		return nil
@@ -127,8 +127,8 @@ func (w *world) end(id cluster.Identity) {
 	w.here[id]--
 }
 
-// news tells n that an actor has ended, as it learns it from elsewhere; heard is
-// closed when that is done.
+// news calls n.Ended on a new goroutine. The returned channel is closed when the call
+// returns.
 func (w *world) news(n *node, id cluster.Identity, pid *actor.PID) (heard <-chan struct{}) {
 	w.s.Note(n.self.ID, "%s has ended", pid.ID)
 	done := make(chan struct{})
@@ -139,23 +139,23 @@ func (w *world) news(n *node, id cluster.Identity, pid *actor.PID) (heard <-chan
 	return done
 }
 
-// started returns how often id was started, and how many of its actors there
-// were at once.
+// started returns how many times id was started, and the peak number of its concurrent
+// activations.
 func (w *world) started(id cluster.Identity) (times, atOnce int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.starts[id], w.most[id]
 }
 
-// caller is somebody who waits for a PID.
+// caller is a call to Locate that may still be in progress.
 type caller struct {
 	done  chan struct{}
 	pid   *actor.PID
 	err   error
-	after time.Duration // that it waited
+	after time.Duration // how long the call took
 }
 
-// call has a caller ask n, and returns when it waits or is done.
+// call starts a lookup on n, and returns once the lookup has blocked or finished.
 func (w *world) call(n *node, id cluster.Identity, patience time.Duration) *caller {
 	w.t.Helper()
 	w.s.Note("callers", "ask %s for %s", n.self.ID, id)
@@ -177,18 +177,19 @@ func (w *world) dial(n *node, id cluster.Identity, patience time.Duration) *call
 	return c
 }
 
-// settle ends the test if somebody holds a lock and waits.
+// settle fails the test if a goroutine is blocked on a mutex.
 func (w *world) settle() {
 	w.t.Helper()
 	w.s.Settle(story.Failure{
 		Misconception: "one-lock-for-all",
-		Happened:      "Somebody waits for a lock that is not given back while an actor starts.",
-		Lesson:        "Whoever holds that lock waits for an actor, and with it everybody else on this member; or it was never unlocked. Hold it to look and to note, not to wait.",
-		Read:          "a-lock-is-not-a-queue",
+		Happened:      "A goroutine is blocked on a mutex that is held while an actor starts.",
+		Lesson: "Holding the lock during a start blocks every other lookup on the member. Hold it only to read " +
+			"and update the table, and make sure you unlock it.",
+		Read: "starting-without-the-lock",
 	})
 }
 
-// answer waits for what the caller gets.
+// answer waits for c and returns its result.
 func (w *world) answer(c *caller) (*actor.PID, error) {
 	w.t.Helper()
 	w.await(c)
@@ -197,7 +198,7 @@ func (w *world) answer(c *caller) (*actor.PID, error) {
 
 func (w *world) await(c *caller) {
 	w.t.Helper()
-	const tick = 5 * time.Millisecond // a start ends with one of them
+	const tick = 5 * time.Millisecond // starts finish on a tick
 	for began := time.Now(); time.Since(began) < 2*patience; w.settle() {
 		select {
 		case <-c.done:
@@ -206,12 +207,12 @@ func (w *world) await(c *caller) {
 		}
 	}
 	w.s.Fatal(story.Failure{
-		Happened: "A caller got no answer at all, neither the PID nor the end of its patience.",
-		Lesson:   "Somebody has to tell those who wait, whether the start went well or not; and whose context has ended waits no longer.", Read: "what-to-write",
+		Happened: "A lookup never returned, even after its deadline.",
+		Lesson:   "Wake the waiting callers whether the start succeeds or fails, and stop waiting when the caller's context is done.", Read: "what-to-write",
 	})
 }
 
-// locate asks n and requires an answer.
+// locate looks up id on n, and fails the test on error.
 func (w *world) locate(n *node, id cluster.Identity) *actor.PID {
 	w.t.Helper()
 	pid, err := w.answer(w.call(n, id, patience))
@@ -219,23 +220,23 @@ func (w *world) locate(n *node, id cluster.Identity) *actor.PID {
 	return pid
 }
 
-// need requires that a caller got a PID.
+// need fails the test unless a lookup returned a PID.
 func (w *world) need(pid *actor.PID, err error) {
 	w.t.Helper()
 	if err == nil && pid == nil {
-		err = errors.New("neither a PID nor an error")
+		err = errors.New("nil PID and nil error")
 	}
 	w.s.Need(err, story.Failure{
-		Happened: "A caller did not get the PID, although nothing went wrong.", Lesson: "The owner starts the actor, once, and everybody gets its PID.", Read: "what-to-write",
+		Happened: "A lookup that should have succeeded did not return a PID.", Lesson: "The owner must start the actor once and return its PID to every caller.", Read: "what-to-write",
 	})
 }
 
-// once requires that id was started that often, one after the other.
+// once checks that id was started the given number of times, with no overlap.
 func (w *world) once(id cluster.Identity, times int, f story.Failure) {
 	w.t.Helper()
 	if n, atOnce := w.started(id); n != times || atOnce > 1 {
-		f.Got = fmt.Sprintf("starts of %s: %d, actors at once: %d", id, n, atOnce)
-		f.Want = fmt.Sprintf("starts of %s: %d, actors at once: 1", id, times)
+		f.Got = fmt.Sprintf("starts of %s: %d, concurrent actors: %d", id, n, atOnce)
+		f.Want = fmt.Sprintf("starts of %s: %d, concurrent actors: 1", id, times)
 		w.s.Fatal(f)
 	}
 }

@@ -18,14 +18,14 @@ import (
 )
 
 func TestCache_HasWhatWasPut(t *testing.T) {
-	story.Bubble(t, "A cache has the PID that was put last, for each identity.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Get returns the latest PID stored for each identity.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
-		wrong := story.Failure{Lesson: "An identity is its kind and its name, and lives in one place.", Read: "what-to-write"}
+		w.works("Request failed, although the router returned no errors.")
+		wrong := story.Failure{Lesson: "Key the cache by the whole identity, and store one PID for each.", Read: "what-to-write"}
 		has := func(id cluster.Identity, want *actor.PID) {
 			t.Helper()
 			if got, ok := w.cache.Get(id); !got.Equal(want) || ok != (want != nil) {
-				wrong.Happened = fmt.Sprintf("Get(%s) is not what was put last.", id)
+				wrong.Happened = fmt.Sprintf("Get(%s) did not return the PID from the latest Put.", id)
 				wrong.Got, wrong.Want = fmt.Sprint(got, ", ", ok), fmt.Sprint(want, ", ", want != nil)
 				s.Fatal(wrong)
 			}
@@ -46,30 +46,30 @@ func TestCache_HasWhatWasPut(t *testing.T) {
 }
 
 func TestRequest_AHitAsksNobody(t *testing.T) {
-	story.Bubble(t, "Once it is known where user/1 lives, a request costs one message.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Once the PID of user/1 is cached, a request needs no lookup.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		for range 3 {
-			w.works("Nothing went wrong, and Request failed.")
+			w.works("Request failed, although the router returned no errors.")
 		}
 		w.counts(1, 3, story.Failure{
 			Misconception: "asks-each-time",
-			Happened:      "Three requests were made for user/1, which did not move.",
-			Lesson:        "A look-up is one more message to another member, with each request. What was found out once is good until somebody finds it wrong.",
-			Read:          "a-hit",
+			Happened:      "Three requests were sent to user/1, which did not move.",
+			Lesson:        "Each lookup is an extra round trip to another member. Reuse the cached PID until a delivery fails.",
+			Read:          "cache-hits",
 		})
 	})
 }
 
 func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
-	story.Bubble(t, "A request that finds its actor dead is served where the identity lives now.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request that hits a stale PID is retried at the actor's new location.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
-		s.Note("n1", "user/1 ends, and is started at n2")
+		w.works("Request failed, although the router returned no errors.")
+		s.Note("n1", "user/1 stops and is reactivated on n2")
 		moving := &cluster.MovedError{ID: user1, Owner: cluster.Member{ID: "n2"}}
 		w.locate = func(nth int) (*actor.PID, error) {
 			if nth == 2 {
-				return nil, moving // n1 has heard of the move already, the caller has not
+				return nil, moving // n1 knows about the move, but the caller doesn't yet
 			}
 			return at(2, "user/1"), nil
 		}
@@ -82,10 +82,10 @@ func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
 		reply, err := w.request(usualBudget)
 		dead := story.Failure{
 			Misconception: "same-door-again",
-			Happened:      "user/1 had ended at n1 and lived at n2. The request to it had five seconds.",
-			Got:           fmt.Sprintf("%v, error %v; tried at %s", reply, err, w.when(1)), Want: "the reply from n2",
-			Lesson: "Whoever knocks again at the same door gets the same answer. What has just proved wrong must not be asked a second time.",
-			Read:   "a-miss",
+			Happened:      "user/1 had stopped on n1 and was active on n2. The request had a 5s timeout.",
+			Got:           fmt.Sprintf("%v, error %v; attempts at %s", reply, err, w.when(1)), Want: "the reply from n2",
+			Lesson: "Retrying the same PID gives the same error. Invalidate it, and look up the identity again.",
+			Read:   "stale-entries",
 		}
 		if err != nil || reply != usualReply {
 			s.Fatal(dead)
@@ -93,16 +93,16 @@ func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
 		dead.Got, dead.Want = nil, nil
 		w.counts(3, 3, dead)
 		if pid, _ := w.cache.Get(user1); !pid.Equal(at(2, "user/1")) {
-			dead.Got, dead.Want = pid, "where it lives now"
+			dead.Got, dead.Want = pid, "the PID on n2"
 			s.Fatal(dead)
 		}
 	})
 }
 
 func TestRemoveIf_NeverDropsANewerOne(t *testing.T) {
-	story.Bubble(t, "Late news of an old PID leaves the new one alone.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "RemoveIf with a stale PID keeps the newer entry.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.cache.Put(user1, at(2, "user/1"))
 		s.Note("", "Put(user/1, n2)")
 		w.cache.RemoveIf(user1, at(1, "user/1"))
@@ -110,21 +110,21 @@ func TestRemoveIf_NeverDropsANewerOne(t *testing.T) {
 		if pid, ok := w.cache.Get(user1); !ok {
 			s.Fatal(story.Failure{
 				Misconception: "removes-by-identity",
-				Happened:      "user/1 is known to live at n2. Then somebody came back from n1, where it does not live any more.",
+				Happened:      "The cache had user/1 on n2. Then RemoveIf was called with its old PID on n1.",
 				Got:           fmt.Sprint(pid, ", ", ok), Want: at(2, "user/1"),
-				Lesson: "Many had the old PID, and each finds out for itself, one after the other. Each must remove what it has tried, and nothing else.",
-				Read:   "remove-what-you-tried",
+				Lesson: "Many requests used the old PID, and they fail at different times. Each must remove only the PID that it tried.",
+				Read:   "conditional-invalidation",
 			})
 		}
 		w.cache.RemoveIf(user1, at(2, "user/1#old"))
-		s.Note("", "RemoveIf(user/1, n2), of an actor that lived there before")
+		s.Note("", "RemoveIf(user/1, an older actor on n2)")
 		if pid, ok := w.cache.Get(user1); !ok {
 			s.Fatal(story.Failure{
 				Misconception: "an-actor-is-its-member",
-				Happened:      "user/1 was restarted on its member. Then somebody came back from the actor that had been there before.",
+				Happened:      "user/1 was reactivated on the same member. Then RemoveIf was called with the PID of the previous activation.",
 				Got:           fmt.Sprint(pid, ", ", ok), Want: at(2, "user/1"),
-				Lesson: "An address says which member, and an ID which of its actors. Two actors of one identity may live on one member, one after the other.",
-				Read:   "remove-what-you-tried",
+				Lesson: "Successive activations of an identity can run on the same member. Compare the whole PID, not just its address.",
+				Read:   "conditional-invalidation",
 			})
 		}
 		w.cache.RemoveIf(user2, at(2, "user/1"))
@@ -133,27 +133,27 @@ func TestRemoveIf_NeverDropsANewerOne(t *testing.T) {
 		if pid, ok := w.cache.Get(user1); ok {
 			s.Fatal(story.Failure{
 				Misconception: "compares-pointers",
-				Happened:      "user/1 was known to live at n2, and RemoveIf was called with a PID that says so.",
-				Got:           fmt.Sprint(pid, ", ", ok), Want: "nobody",
-				Lesson: "Each message brings PIDs of its own. Two pointers may mean one actor; PIDs know themselves whether they do.",
-				Read:   "remove-what-you-tried",
+				Happened:      "The cache had user/1 on n2, and RemoveIf was called with an equal PID.",
+				Got:           fmt.Sprint(pid, ", ", ok), Want: "no entry",
+				Lesson: "Every decoded message has its own PID values, so different pointers can refer to the same actor. Compare them with Equal.",
+				Read:   "conditional-invalidation",
 			})
 		}
 	})
 }
 
 func TestRequest_TwoFindTheSameDead(t *testing.T) {
-	story.Bubble(t, "Of two that find the same actor dead, only the first one asks where it is now.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "When two callers hit the same stale PID, only the first does a new lookup.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
-		s.Note("n1", "user/1 ends, and is started at n2")
+		w.works("Request failed, although the router returned no errors.")
+		s.Note("n1", "user/1 stops and is reactivated on n2")
 		w.locate = func(int) (*actor.PID, error) { return at(2, "user/1"), nil }
 		w.deliver = func(nth int, pid *actor.PID) (any, error) {
 			if !pid.Equal(at(1, "user/1")) {
 				return usualReply, nil
 			}
-			<-time.After(time.Duration(nth-1) * time.Second) // the bad news takes 1 s and 2 s
+			<-time.After(time.Duration(nth-1) * time.Second) // the errors arrive after 1s and 2s
 			return nil, errStopped
 		}
 		var callers sync.WaitGroup
@@ -162,22 +162,22 @@ func TestRequest_TwoFindTheSameDead(t *testing.T) {
 			callers.Go(func() { _, failed[i] = w.request(usualBudget) })
 		}
 		callers.Wait()
-		s.Need(errors.Join(failed...), story.Failure{Happened: "Two requests found user/1 dead at n1; it lived at n2.", Lesson: "Both have time enough to find it.", Read: "a-miss"})
+		s.Need(errors.Join(failed...), story.Failure{Happened: "Two requests hit a stale PID on n1. user/1 was active on n2.", Lesson: "Both requests have enough time to retry.", Read: "stale-entries"})
 		w.counts(2, 5, story.Failure{
 			Misconception: "removes-by-identity",
-			Happened:      "Two requests went to n1, where user/1 had ended. The first came back after 1s, the second after 2s.",
-			Lesson:        "When the second comes back, the first has long found n2. What the second tried was n1.",
-			Read:          "remove-what-you-tried",
+			Happened:      "Two requests went to n1, where user/1 had stopped. The first failed after 1s and the second after 2s.",
+			Lesson:        "By the time the second request fails, the first has cached the PID on n2. The second must invalidate only the PID on n1.",
+			Read:          "conditional-invalidation",
 		})
 	})
 }
 
 func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
-	story.Bubble(t, "When a member leaves, everything that lived there is forgotten, and nothing else.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "RemoveMember removes all of that member's entries, and no others.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.cache.Put(cart1, at(1, "cart/1"))
-		for member := 10; member < 20; member++ { // 10.0.0.1 is the beginning of theirs
+		for member := 10; member < 20; member++ { // these addresses have 10.0.0.1 as a prefix
 			id := cluster.NewClusterIdentity("user", fmt.Sprint(member))
 			w.cache.Put(id, at(member, id.String()))
 		}
@@ -196,37 +196,38 @@ func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
 		if one || two || left != 10 {
 			s.Fatal(story.Failure{
 				Misconception: "empties-the-cache",
-				Happened:      "n1 left. user/1 and cart/1 had lived there; ten others live at ten other members.",
-				Got:           fmt.Sprintf("user/1 known: %v, cart/1 known: %v, %d others known", one, two, left), Want: "false, false, 10 others",
-				Lesson: "What is forgotten has to be looked up again. With everything forgotten, all callers ask at once, in the moment in which a member is missing.",
-				Read:   "a-member-leaves",
+				Happened:      "n1, which hosted user/1 and cart/1, left. Ten other actors are on ten other members.",
+				Got:           fmt.Sprintf("user/1 cached: %v, cart/1 cached: %v, %d others cached", one, two, left), Want: "false, false, 10 others",
+				Lesson: "Every entry you remove costs a lookup. Clearing the whole cache causes a burst of lookups " +
+					"just when the cluster has lost a member.",
+				Read: "when-a-member-leaves",
 			})
 		}
 		if _, ok := w.cache.Get(neighbour); !ok {
 			s.Fatal(story.Failure{
 				Misconception: "a-member-is-a-machine",
-				Happened:      "The member at 10.0.0.1:8090 left. user/neighbour lives at 10.0.0.1:8091, and was forgotten.",
-				Lesson:        "Two members may run on one machine, at two ports. The whole address says who is meant.", Read: "a-member-leaves",
+				Happened:      "The member at 10.0.0.1:8090 left, and an entry for 10.0.0.1:8091 was removed.",
+				Lesson:        "Two members can run on one machine, on different ports. Compare the whole address.", Read: "when-a-member-leaves",
 			})
 		}
 		w.cache.RemoveMember("10.0.0.1:809")
 		s.Note("", "RemoveMember(10.0.0.1:809)")
 		if _, ok := w.cache.Get(neighbour); !ok {
 			s.Fatal(story.Failure{
-				Happened: "The member at 10.0.0.1:809 left. user/neighbour lives at 10.0.0.1:8091, and was forgotten.",
-				Lesson:   "Port 809 is not the beginning of port 8091. Compare the whole address.", Read: "a-member-leaves",
+				Happened: "The member at 10.0.0.1:809 left, and an entry for 10.0.0.1:8091 was removed.",
+				Lesson:   "Ports 809 and 8091 are different, although one is a prefix of the other. Compare the whole address.", Read: "when-a-member-leaves",
 			})
 		}
 	})
 }
 
 func TestRequest_LastsAsLongAsItsContext(t *testing.T) {
-	story.Bubble(t, "A request with time left outlasts a member that is away for a while.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request with enough time left survives a temporary outage.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		away := time.Now().Add(3 * time.Second)
-		s.Note("n1", "is away for 3s")
+		s.Note("n1", "is unavailable for 3s")
 		w.deliver = func(int, *actor.PID) (any, error) {
 			if time.Now().Before(away) {
 				return nil, errStopped
@@ -238,20 +239,20 @@ func TestRequest_LastsAsLongAsItsContext(t *testing.T) {
 		w.early(err, time.Since(began), usualBudget)
 		if err != nil || reply != usualReply {
 			s.Fatal(story.Failure{
-				Happened: "n1 was away for 3s. The request had 5s.",
-				Got:      fmt.Sprintf("%v, after tries at %s", err, w.when(1)), Want: "the reply, soon after 3s",
-				Lesson: "A member that is away is back at any moment. Pauses that only grow miss it.",
-				Read:   "the-pauses",
+				Happened: "n1 was unavailable for 3s. The request had a 5s timeout.",
+				Got:      fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "the reply, soon after 3s",
+				Lesson: "The member can recover at any moment. Cap the backoff, or you may sleep past the deadline.",
+				Read:   "backoff-and-jitter",
 			})
 		}
 	})
 }
 
 func TestRequest_EndsWithItsContext(t *testing.T) {
-	story.Bubble(t, "A request that nobody answers ends when its time is up, and says why.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request that keeps failing returns at its deadline, with the cause.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth == 2 {
 				return nil, actor.ErrMailboxFull
@@ -265,20 +266,20 @@ func TestRequest_EndsWithItsContext(t *testing.T) {
 		if took != 2*time.Second || errors.Is(err, errEndless) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrStopped) {
 			s.Fatal(story.Failure{
 				Misconception: "retries-for-ever",
-				Happened:      "user/1 had no room for a message at first, and then was stopped. The request had 2s.",
-				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error that is both context.DeadlineExceeded and actor.ErrStopped",
-				Lesson: "Nobody reads the answer any more when the caller's time is up. A pause that does not watch the context outlives it.",
-				Read:   "the-budget",
+				Happened:      "user/1 first had a full mailbox, and then was stopped. The request had a 2s timeout.",
+				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching both context.DeadlineExceeded and actor.ErrStopped",
+				Lesson: "The caller has no use for a reply after its deadline. Watch the context while you back off, and wrap the last attempt's error.",
+				Read:   "deadlines",
 			})
 		}
 	})
 }
 
 func TestRequest_BacksOff(t *testing.T) {
-	story.Bubble(t, "The longer somebody does not answer, the less often it is asked.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Retries back off exponentially.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errStopped }
 		began := time.Now()
 		_, err := w.bounded(usualBudget)
@@ -292,21 +293,22 @@ func TestRequest_BacksOff(t *testing.T) {
 		if tries := len(pauses) + 1; tries < 10 || tries > 60 || first > 50*time.Millisecond || longest < 4*first || longest > 300*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "no-pause",
-				Happened:      "user/1 did not answer for 5s.",
-				Got:           fmt.Sprintf("%d tries, the first pause %v, the longest %v", tries, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
-				Want:          "10 to 60 tries, the first pause at most 50ms, the longest at least four times that, and at most 300ms",
-				Lesson:        "Whoever is overloaded is not helped by callers that ask without pause; and whoever is back after a moment should not be kept waiting. Begin quickly, then slow down.",
-				Read:          "the-pauses",
+				Happened:      "Every delivery to user/1 failed for 5s.",
+				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", tries, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
+				Want:          "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
+				Lesson: "Immediate retries make an overload worse, and long delays waste time after a brief " +
+					"failure. Start with a short delay and increase it.",
+				Read: "backoff-and-jitter",
 			})
 		}
 	})
 }
 
 func TestRequest_ACrowdComesBackApart(t *testing.T) {
-	story.Bubble(t, "A hundred that failed at the same instant do not come back at the same instant.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A hundred requests that fail together do not retry together.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth <= 101 {
 				return nil, errStopped
@@ -330,21 +332,22 @@ func TestRequest_ACrowdComesBackApart(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "in-step",
 				Happened:      "A hundred requests failed at the same instant, because their member was gone.",
-				Got:           fmt.Sprintf("%d came back, %d of them at one instant", again, together), Want: "100 came back, each when it likes",
-				Lesson: "Callers that failed together and wait equally long come back together, and together they are what they ran into. Leave some of the pause to chance.",
-				Read:   "the-pauses",
+				Got:           fmt.Sprintf("%d retries, %d of them at the same instant", again, together), Want: "100 retries, spread over time",
+				Lesson: "Callers that fail together and back off for the same time also retry together, which " +
+					"recreates the overload (a thundering herd). Add random jitter to the backoff.",
+				Read: "backoff-and-jitter",
 			})
 		}
 	})
 }
 
 func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
-	story.Bubble(t, "Whoever is told to come back in 2s does not come back before.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request rejected with RetryAfter 2s is not retried sooner.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
-		busy := &actor.RejectedError{Reason: fmt.Errorf("%w: the lease of n1 is not over", actor.ErrNotDelivered), RetryAfter: 2 * time.Second}
-		s.Note("n2", "refuses for 2s")
+		w.works("Request failed, although the router returned no errors.")
+		busy := &actor.RejectedError{Reason: fmt.Errorf("%w: the lease of n1 has not expired", actor.ErrNotDelivered), RetryAfter: 2 * time.Second}
+		s.Note("n2", "rejects requests for 2s")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth == 2 {
 				return nil, fmt.Errorf("from n2: %w", busy)
@@ -356,13 +359,14 @@ func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
 		if err != nil || reply != usualReply || len(pauses) != 1 || pauses[0] < 2*time.Second || pauses[0] > 2500*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "asks-again-too-soon",
-				Happened:      "n2 refused the request, with RetryAfter 2s.",
-				Got:           fmt.Sprintf("%v, error %v, after pauses of %v", reply, err, pauses), Want: "the reply, after one pause of little more than 2s",
-				Lesson: "A member that says when it will be ready has counted: a lease runs out then, not before. Asking meanwhile is noise.",
-				Read:   "the-pauses",
+				Happened:      "n2 rejected the request with RetryAfter 2s.",
+				Got:           fmt.Sprintf("%v, error %v, after delays of %v", reply, err, pauses), Want: "the reply, after one delay of just over 2s",
+				Lesson: "RetryAfter is the earliest time at which a retry can succeed, for example because a lease " +
+					"expires then. Earlier retries only add load.",
+				Read: "backoff-and-jitter",
 			})
 		}
-		s.Note("n2", "refuses once more, and does not say for how long")
+		s.Note("n2", "rejects again, without a RetryAfter")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth == 4 {
 				return nil, &actor.RejectedError{Reason: actor.ErrNotDelivered}
@@ -373,23 +377,24 @@ func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
 		if pauses := w.pauses(3); err != nil || reply != usualReply || len(pauses) != 1 || pauses[0] < time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "told-nothing-it-waits-for-nothing",
-				Happened:      "n2 refused the request, with RetryAfter 0.",
-				Got:           fmt.Sprintf("%v, error %v, after pauses of %v", reply, err, pauses), Want: "the reply, after one pause of some milliseconds",
-				Lesson: "Whoever has counted nothing says 0. That makes your own pause longer by nothing, and not shorter.",
-				Read:   "the-pauses",
+				Happened:      "n2 rejected the request with RetryAfter 0.",
+				Got:           fmt.Sprintf("%v, error %v, after delays of %v", reply, err, pauses), Want: "the reply, after one delay of a few milliseconds",
+				Lesson: "A RetryAfter of zero means that the member has no estimate. Add RetryAfter to your backoff " +
+					"instead of replacing the backoff with it.",
+				Read: "backoff-and-jitter",
 			})
 		}
 	})
 }
 
 func TestRequest_AnUnknownOutcomeIsTheCallers(t *testing.T) {
-	story.Bubble(t, "What may have been executed is not sent again behind the caller's back.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request with an unknown outcome is not retried.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(nth int, _ *actor.PID) (any, error) {
 			if nth == 2 {
-				s.Note("n1", "takes 10 from user/1; the answer is lost")
+				s.Note("n1", "debits 10 from user/1; the reply is lost")
 				return nil, errUnknown
 			}
 			return usualReply, nil
@@ -397,60 +402,60 @@ func TestRequest_AnUnknownOutcomeIsTheCallers(t *testing.T) {
 		_, err := w.request(usualBudget)
 		wrong := story.Failure{
 			Misconception: "retries-the-unknown",
-			Happened:      "The message was delivered, and no answer came.",
-			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.tries)-1, err), Want: "1 delivery, and an error that is actor.ErrUnknownOutcome",
-			Lesson: "Sent again, it may be executed twice. Only the caller knows whether that is harmless; so it has to know that it might.",
-			Read:   "what-nobody-knows",
+			Happened:      "The message was delivered, but no reply arrived.",
+			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.tries)-1, err), Want: "1 delivery, and an error matching actor.ErrUnknownOutcome",
+			Lesson: "A retry could execute the message twice. Only the caller knows whether it is idempotent, so return the error.",
+			Read:   "which-errors-to-retry",
 		}
 		if !errors.Is(err, actor.ErrUnknownOutcome) || len(w.tries) != 2 {
 			s.Fatal(wrong)
 		}
-		w.works("The next request came in better times.")
+		w.works("The next request failed, although the router had recovered.")
 		w.counts(2, 3, story.Failure{
-			Happened: "The answer to a request to n1 was lost. Another request was made later.",
-			Lesson:   "A member that does not answer may be gone for good. A PID is good as long as somebody answers there.",
-			Read:     "what-nobody-knows",
+			Happened: "A reply from n1 was lost. Later, another request was sent.",
+			Lesson:   "A member that doesn't reply may have crashed. Invalidate the PID after an unknown outcome too.",
+			Read:     "which-errors-to-retry",
 		})
 	})
 }
 
 func TestRequest_AnErrorMayBeAnAnswer(t *testing.T) {
-	story.Bubble(t, "An actor that answers with an error has answered.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An error returned by the actor counts as a reply.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errOwn }
 		reply, err := w.request(usualBudget)
 		_ = s.Did("Request(user/1), which is frozen", err)
 		if !errors.Is(err, errOwn.Err) || reply != nil {
-			s.Fatal(story.Failure{Happened: "The actor replied with an error.", Got: fmt.Sprint(reply, ", ", err), Want: errOwn, Lesson: "The actor's error is for the caller.", Read: "what-nobody-knows"})
+			s.Fatal(story.Failure{Happened: "The actor replied with an error.", Got: fmt.Sprint(reply, ", ", err), Want: errOwn, Lesson: "Return the actor's error to the caller.", Read: "which-errors-to-retry"})
 		}
 		w.deliver = func(int, *actor.PID) (any, error) { return usualReply, nil }
-		w.works("The account is not frozen any more.")
+		w.works("A request failed after the account was unfrozen.")
 		w.counts(1, 3, story.Failure{
 			Misconception: "an-answer-is-a-failure",
-			Happened:      "user/1 replied with an error, to one of three requests.",
-			Lesson:        "It lives where it was thought to live, or it could not have replied. There is nothing to look up, and nothing to send again.",
-			Read:          "what-nobody-knows",
+			Happened:      "user/1 replied to one of three requests with an error.",
+			Lesson:        "The actor replied, so its PID is valid. There is no need to look it up again or to retry.",
+			Read:          "which-errors-to-retry",
 		})
 		refused := errors.New("cluster: kind is not registered")
 		w.cache.RemoveMember("10.0.0.1:8090")
 		w.locate = func(int) (*actor.PID, error) { return nil, refused }
 		began := time.Now()
 		if _, err := w.request(usualBudget); !errors.Is(err, refused) || time.Since(began) > 0 {
-			s.Fatal(story.Failure{Happened: "The router said what is wrong, and that was no actor.ErrNotDelivered.", Got: err, Want: refused, Lesson: "What waiting does not mend is told at once.", Read: "what-nobody-knows"})
+			s.Fatal(story.Failure{Happened: "Locate returned an error that does not match actor.ErrNotDelivered.", Got: err, Want: refused, Lesson: "If a retry can't help, return the error immediately.", Read: "which-errors-to-retry"})
 		}
 	})
 }
 
-// What is not guaranteed: that what was just put in is not old already.
+// Limitation: an entry may already be stale when it is stored.
 func TestLedger_ALateAnswerBringsALeaverBack(t *testing.T) {
-	story.Seeds(t, 10, "A look-up that began before a member left brings its PID back into the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A lookup that is in flight when a member leaves puts a stale PID back in the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		leaver := 1 + rng.IntN(3)
 		w.cache.RemoveMember(at(1, "").Address)
 		w.locate = func(int) (*actor.PID, error) {
-			s.Note("", "somebody looks for user/1: n%d has it", leaver)
+			s.Note("", "lookup of user/1 finds it on n%d", leaver)
 			_ = w.wait(t.Context(), time.Duration(10+rng.IntN(90))*time.Millisecond, nil)
 			return at(leaver, "user/1"), nil
 		}
@@ -462,11 +467,11 @@ func TestLedger_ALateAnswerBringsALeaverBack(t *testing.T) {
 		s.Note("", "n%d leaves: RemoveMember", leaver)
 		caller.Wait()
 		pid, ok := w.cache.Get(user1)
-		s.Note("", "the cache says: %v", pid)
+		s.Note("", "the cache has %v", pid)
 		if !ok || !pid.Equal(at(leaver, "user/1")) {
 			s.Fatal(story.Failure{
-				Happened: "The answer came after the member had left, and was not put into the cache.", Got: pid, Want: at(leaver, "user/1"),
-				Lesson: "A cache without epochs cannot know that an answer is late.", Read: "what-this-does-not-guarantee",
+				Happened: "The lookup returned after the member had left, and its result was not cached.", Got: pid, Want: at(leaver, "user/1"),
+				Lesson: "Without epochs, a cache can't detect that a result is stale.", Read: "what-this-does-not-guarantee",
 			})
 		}
 	})

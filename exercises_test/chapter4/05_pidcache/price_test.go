@@ -15,12 +15,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// moved is a router after user/1 has moved to member 2. A look-up takes longer than the first pauses
-// do, so their random lengths do not matter.
+// moved is a router for a cluster in which user/1 has moved to member 2. A lookup takes
+// longer than the first few backoff delays, so jitter doesn't affect the counts.
 type moved struct {
 	mu       sync.Mutex
 	lookUps  int
-	together int // look-ups that began while another was under way
+	together int // lookups that overlapped with another
 	looking  int
 	vain     int // messages to member 1
 }
@@ -51,7 +51,7 @@ func (m *moved) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
 }
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "The cache says that user/1 lives on member 1, and it has moved. A hundred callers send it a message at the same time. A look-up takes 50 ms.",
+	price.Tag(t, "user/1 has moved, but the cache still has it on member 1. A hundred callers send to it concurrently. A lookup takes 50ms.",
 		func(t *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			cache, router := pidcache.New(), new(moved)
 			cache.Put(user1, at(1, "user/1"))
@@ -62,16 +62,16 @@ func TestPrice(t *testing.T) {
 			}
 			callers.Wait()
 			for _, err := range errs {
-				s.Need(err, story.Failure{Happened: "user/1 has moved, and a request to it failed."})
+				s.Need(err, story.Failure{Happened: "A request to user/1 failed after it moved."})
 			}
-			lookUps := price.Cost{What: "look-ups", Is: int64(router.lookUps), Least: 1, Why: "One of them has to ask where user/1 lives now; the others can read it in the cache."}
+			lookUps := price.Cost{What: "lookups", Is: int64(router.lookUps), Least: 1, Why: "One caller has to look up the new PID. The others could read it from the cache."}
 			if router.together > 0 {
-				lookUps.Source = fmt.Sprintf("%d began while another look-up for user/1 was under way. Nobody waits for what another caller has asked already.", router.together)
+				lookUps.Source = fmt.Sprintf("%d started while another lookup of user/1 was in flight. Concurrent lookups are not coalesced.", router.together)
 			}
 			return []price.Cost{
 				lookUps,
-				{What: "messages to where it was", Is: int64(router.vain), Least: 1, Why: "Nobody tells the cache, so one of them has to find out.",
-					Source: "All were sent before the first of them came back."},
+				{What: "messages to the stale PID", Is: int64(router.vain), Least: 1, Why: "The cache isn't notified of the move, so one delivery has to fail.",
+					Source: "All of them were sent before the first one failed."},
 			}
 		})
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// slow is a world in which something takes long, unless its context ends.
+// slow is a world whose lookups or replies are delayed. Canceling the context ends the
+// delay.
 type slow struct {
 	*world
 	lookUp, answer time.Duration
@@ -35,9 +36,9 @@ func (w *slow) Deliver(ctx context.Context, _ *actor.PID, _ any) (any, error) {
 }
 
 func TestRequest_ASlowAnswerIsAnAnswer(t *testing.T) {
-	story.Bubble(t, "A caller that has an hour gets an answer that takes half an hour.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A caller with a one-hour deadline gets a reply that takes 30 minutes.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		began := time.Now()
@@ -45,19 +46,19 @@ func TestRequest_ASlowAnswerIsAnAnswer(t *testing.T) {
 		if err != nil || reply != usualReply {
 			s.Fatal(story.Failure{
 				Misconception: "a-time-limit-of-its-own",
-				Happened:      "user/1 worked on its answer for 30 minutes. The request had an hour.",
+				Happened:      "user/1 took 30 minutes to reply. The request had a one-hour timeout.",
 				Got:           fmt.Sprintf("after %v: %v, error %v", time.Since(began), reply, err), Want: "after 30m0s: the reply",
-				Lesson: "Only the caller knows how long an answer is worth waiting for. It has said so in its context.",
-				Read:   "the-budget",
+				Lesson: "Only the caller knows how long a reply is worth waiting for. Use its context, and add no timeout of your own.",
+				Read:   "deadlines",
 			})
 		}
 	})
 }
 
 func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
-	story.Bubble(t, "While it is looked up where user/1 lives, a request to user/2 is served.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A slow lookup of user/1 does not block a request to user/2.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.cache.Put(user2, at(2, "user/2"))
 		w.cache.RemoveMember(at(1, "").Address)
 		var caller sync.WaitGroup
@@ -65,7 +66,7 @@ func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
 			_, _ = pidcache.Request(t.Context(), w.cache, &slow{world: w, lookUp: time.Second}, user1, "ping")
 		})
 		w.settle()
-		s.Note("", "the router looks for user/1, which takes 1s")
+		s.Note("", "lookup of user/1 starts, and takes 1s")
 		began, took := time.Now(), time.Duration(0)
 		caller.Go(func() {
 			_, _ = pidcache.Request(t.Context(), w.cache, w, user2, "ping")
@@ -75,20 +76,20 @@ func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
 		if caller.Wait(); took > 0 {
 			s.Fatal(story.Failure{
 				Misconception: "looks-up-under-its-lock",
-				Happened:      "It was known where user/2 lives. A request to it came while the router looked for user/1.",
-				Got:           fmt.Sprintf("an answer after %v", took), Want: "an answer at once",
-				Lesson: "Look-ups that queue wait for each other, and for the slowest member of all.",
-				Read:   "a-hit",
+				Happened:      "The PID of user/2 was cached. A request to it arrived during a lookup of user/1.",
+				Got:           fmt.Sprintf("a reply after %v", took), Want: "an immediate reply",
+				Lesson: "If lookups are serialized, every request waits for the slowest member.",
+				Read:   "cache-hits",
 			})
 		}
 	})
 }
 
 func TestRequest_ToldToWaitTooLong(t *testing.T) {
-	story.Bubble(t, "Whoever is told to come back in a minute, and has 2s, is told after 2s that nothing came of it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A request returns at its deadline even if RetryAfter is longer.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) {
 			return nil, &actor.RejectedError{Reason: errStopped, RetryAfter: time.Minute}
 		}
@@ -97,20 +98,20 @@ func TestRequest_ToldToWaitTooLong(t *testing.T) {
 		if took := time.Since(began); took != 2*time.Second || !errors.Is(err, context.DeadlineExceeded) {
 			s.Fatal(story.Failure{
 				Misconception: "sleeps-as-told",
-				Happened:      "n1 refused the request, with RetryAfter 1m. The request had 2s.",
-				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error that is context.DeadlineExceeded",
-				Lesson: "Whoever answers says when it is worth asking again. It does not say how long your caller waits.",
-				Read:   "the-budget",
+				Happened:      "n1 rejected the request with RetryAfter 1m. The request had a 2s timeout.",
+				Got:           fmt.Sprintf("after %v: %v", took.Round(time.Millisecond), err), Want: "after 2s: an error matching context.DeadlineExceeded",
+				Lesson: "RetryAfter is the earliest useful time to retry. It doesn't extend the caller's deadline.",
+				Read:   "deadlines",
 			})
 		}
 	})
 }
 
 func TestRequest_BacksOffForAMinute(t *testing.T) {
-	story.Bubble(t, "A pause that has become as long as it may stays so.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Once the backoff reaches its maximum, it stays there.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
-		w.works("Nothing went wrong, and Request failed.")
+		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errStopped }
 		_, _ = w.request(mostTime - time.Second)
 		pauses := w.pauses(1)
@@ -120,14 +121,14 @@ func TestRequest_BacksOffForAMinute(t *testing.T) {
 			}
 			f := story.Failure{
 				Misconception: "doubles-for-ever",
-				Happened:      "user/1 did not answer for a minute.",
-				Got:           fmt.Sprintf("pause %d was %v", i+1, pause.Round(time.Microsecond)), Want: "pauses of some 250ms, to the end",
-				Lesson: "A number that is doubled sixty times does not fit into 64 bits: it becomes negative, then 0, and a pause of 0 is none. Stop doubling at the longest pause.",
-				Read:   "the-pauses",
+				Happened:      "Every delivery to user/1 failed for a minute.",
+				Got:           fmt.Sprintf("delay %d was %v", i+1, pause.Round(time.Microsecond)), Want: "delays of about 250ms until the deadline",
+				Lesson: "A duration that keeps doubling overflows int64, becoming negative and then zero. Stop doubling when you reach the maximum delay.",
+				Read:   "backoff-and-jitter",
 			}
-			if pause > time.Microsecond && pause < 50*time.Millisecond { // a number that overflows leaves none
-				f.Misconception, f.Want = "all-left-to-chance", "pauses of 125ms to 250ms, to the end"
-				f.Lesson = "Chance keeps callers apart, and the pause keeps them away. If all of it is left to chance, it may be none."
+			if pause > time.Microsecond && pause < 50*time.Millisecond { // an overflow would give no delay at all
+				f.Misconception, f.Want = "all-left-to-chance", "delays of 125ms to 250ms until the deadline"
+				f.Lesson = "Jitter spreads retries out, and backoff limits their rate. Randomize only half of the delay, so that it can't drop to zero."
 			}
 			s.Fatal(f)
 		}

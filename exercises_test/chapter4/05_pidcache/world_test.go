@@ -21,8 +21,8 @@ var (
 	cart1 = cluster.NewClusterIdentity("cart", "1")
 )
 
-// at is the PID of an actor on the member of that number, which makes a new
-// pointer each time, as PIDs do that come over the network.
+// at returns the PID of an actor on the given member. Each call returns a new pointer, as
+// decoding a PID from the network would.
 func at(member int, id string) *actor.PID {
 	return actor.NewPID(fmt.Sprintf("10.0.0.%d:8090", member), id)
 }
@@ -32,36 +32,35 @@ const (
 	usualBudget = 5 * time.Second
 )
 
-// What ends a Request that would not end: more tries than any budget has room
-// for, or more time.
+// These limits stop a Request that would otherwise retry forever.
 const (
 	mostTries = 2000
 	mostTime  = time.Minute
 )
 
 var (
-	errRestless = errors.New("the test ends a request that tried 2000 times")
-	errEndless  = errors.New("the test ends a request that goes on for a minute")
+	errRestless = errors.New("test aborted the request after 2000 attempts")
+	errEndless  = errors.New("test aborted the request after one minute")
 )
 
-// world is a router, and the cache that is used with it.
+// world is a scripted router and the cache under test.
 type world struct {
 	t     *testing.T
 	s     *story.Story
 	cache *pidcache.Cache
 	began time.Time
-	over  chan struct{} // closed when the test ends: nothing takes time any more
+	over  chan struct{} // closed when the test ends, to release all waits
 
-	// The script. Calls are counted from 1.
+	// These fields script the test. Calls are numbered from 1.
 	locate  func(nth int) (*actor.PID, error)
 	deliver func(nth int, pid *actor.PID) (any, error)
 
 	mu      sync.Mutex
 	located int
-	tries   []time.Duration // when each Deliver was, since the world began
+	tries   []time.Duration // time of each Deliver call, relative to began
 }
 
-// newWorld returns one in which everything is well: user/1 lives at member 1.
+// newWorld returns a healthy world, with user/1 active on member 1.
 func newWorld(t *testing.T, s *story.Story) *world {
 	w := &world{
 		t: t, s: s, cache: pidcache.New(), began: time.Now(), over: make(chan struct{}),
@@ -72,7 +71,7 @@ func newWorld(t *testing.T, s *story.Story) *world {
 	return w
 }
 
-// wait lets d pass, or returns an error of that class when ctx ends.
+// wait sleeps for d. If ctx is done first, it returns a timeout of the given class.
 func (w *world) wait(ctx context.Context, d time.Duration, class error) error {
 	select {
 	case <-time.After(d):
@@ -84,14 +83,15 @@ func (w *world) wait(ctx context.Context, d time.Duration, class error) error {
 	}
 }
 
-// settle ends the test if somebody waits for a lock while the router looks.
+// settle fails the test if a goroutine is blocked on a mutex during a lookup.
 func (w *world) settle() {
 	w.t.Helper()
 	w.s.Settle(story.Failure{
 		Misconception: "looks-up-under-its-lock",
-		Happened:      "Somebody waits for a lock of the cache that is not given back while the router looks for user/1.",
-		Lesson:        "A look-up is a message to another member, which may be away. Whoever holds the cache's lock meanwhile stops all requests, also those that need no look-up.",
-		Read:          "a-hit",
+		Happened:      "A goroutine is blocked on the cache's mutex, which is held during the lookup of user/1.",
+		Lesson: "A lookup calls another member, which may be unreachable. Holding the cache's lock during it " +
+			"blocks all requests, even cache hits.",
+		Read: "cache-hits",
 	})
 }
 
@@ -127,14 +127,14 @@ func (w *world) enough(nth int) error {
 	return nil
 }
 
-// request asks user/1 for the answer, within a budget.
+// request sends a request to user/1 with the given timeout.
 func (w *world) request(budget time.Duration) (any, error) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), budget)
 	defer cancel()
 	return pidcache.Request(ctx, w.cache, w, user1, "ping")
 }
 
-// bounded is request for what may not end by itself.
+// bounded is like request, but fails the test if Request retries in a tight loop.
 func (w *world) bounded(budget time.Duration) (any, error) {
 	w.t.Helper()
 	before := len(w.tries)
@@ -142,53 +142,53 @@ func (w *world) bounded(budget time.Duration) (any, error) {
 	if errors.Is(err, errRestless) {
 		w.s.Fatal(story.Failure{
 			Misconception: "no-pause",
-			Happened:      fmt.Sprintf("user/1 did not answer, and had to refuse %d messages of one caller within %v.", len(w.tries)-before, (w.tries[len(w.tries)-1] - w.tries[before]).Round(time.Millisecond)),
-			Lesson:        "Whoever is overloaded is not helped by callers that ask without pause.",
-			Read:          "the-pauses",
+			Happened:      fmt.Sprintf("While user/1 was unavailable, one caller made %d attempts within %v.", len(w.tries)-before, (w.tries[len(w.tries)-1] - w.tries[before]).Round(time.Millisecond)),
+			Lesson:        "Retrying without backoff makes an overload worse.",
+			Read:          "backoff-and-jitter",
 		})
 	}
 	return reply, err
 }
 
-// early fails for a request that ended with an error while there was time left.
+// early fails the test if a request gave up before its deadline.
 func (w *world) early(err error, took, budget time.Duration) {
 	w.t.Helper()
 	if err != nil && took < budget {
 		w.s.Fatal(story.Failure{
 			Misconception: "three-times-is-enough",
-			Happened:      fmt.Sprintf("user/1 did not answer. The request had %v and gave up after %v.", budget, took.Round(time.Millisecond)),
-			Got:           fmt.Sprintf("%v, after tries at %s", err, w.when(1)), Want: "tries until the time is up",
-			Lesson: "A number of tries is no length of time. The caller has said how long it waits.",
-			Read:   "the-budget",
+			Happened:      fmt.Sprintf("user/1 was unavailable. The request had a %v timeout but gave up after %v.", budget, took.Round(time.Millisecond)),
+			Got:           fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "retries until the deadline",
+			Lesson: "Don't limit the number of attempts. The caller's context determines how long to retry.",
+			Read:   "deadlines",
 		})
 	}
 }
 
-// works requires that a request is answered.
+// works fails the test unless a request gets the usual reply.
 func (w *world) works(why string) {
 	w.t.Helper()
 	reply, err := w.request(usualBudget)
 	if w.s.Need(w.s.Did("Request(user/1)", err), story.Failure{
-		Happened: why, Lesson: "Look into the cache, else ask the router; then deliver.", Read: "what-to-write",
+		Happened: why, Lesson: "Get the PID from the cache, or from the router on a miss. Then deliver the message.", Read: "what-to-write",
 	}); reply != usualReply {
-		w.s.Fatal(story.Failure{Happened: "Request returned something else than the actor's reply.", Got: reply, Want: usualReply, Lesson: "Hand the reply on.", Read: "what-to-write"})
+		w.s.Fatal(story.Failure{Happened: "Request did not return the actor's reply.", Got: reply, Want: usualReply, Lesson: "Return the reply unchanged.", Read: "what-to-write"})
 	}
 }
 
-// counts requires so many look-ups and deliveries.
+// counts checks the number of lookups and deliveries.
 func (w *world) counts(lookUps, deliveries int, f story.Failure) {
 	w.t.Helper()
 	w.mu.Lock()
 	located, tried := w.located, len(w.tries)
 	w.mu.Unlock()
 	if located != lookUps || tried != deliveries {
-		f.Got = fmt.Sprintf("%d look-ups, %d deliveries", located, tried)
-		f.Want = fmt.Sprintf("%d look-ups, %d deliveries", lookUps, deliveries)
+		f.Got = fmt.Sprintf("%d lookups, %d deliveries", located, tried)
+		f.Want = fmt.Sprintf("%d lookups, %d deliveries", lookUps, deliveries)
 		w.s.Fatal(f)
 	}
 }
 
-// when tells of the tries from that one on.
+// when formats the times of the attempts, starting at index from.
 func (w *world) when(from int) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -198,12 +198,12 @@ func (w *world) when(from int) string {
 	}
 	const most = 10
 	if n := len(times); n > most {
-		times = append(times[:most], fmt.Sprintf("… %d in all", n))
+		times = append(times[:most], fmt.Sprintf("… %d in total", n))
 	}
 	return strings.Join(times, " ")
 }
 
-// pauses are those between the tries from that one on.
+// pauses returns the delays between attempts, starting at index from.
 func (w *world) pauses(from int) []time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -214,7 +214,7 @@ func (w *world) pauses(from int) []time.Duration {
 	return pauses
 }
 
-// The errors of the library, as a router passes them on.
+// These are library errors, as a router would return them.
 var (
 	errStopped = fmt.Errorf("%w: user/1", actor.ErrStopped)
 	errUnknown = &actor.TimeoutError{After: time.Second, Class: actor.ErrUnknownOutcome}

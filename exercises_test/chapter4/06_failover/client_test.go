@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	pace   = 250 * time.Millisecond // between two deposits of a client
-	giveUp = 250 * time.Millisecond // a client waits so long for an answer
-	again  = 30 * time.Millisecond  // it looks again after so long if nobody says for how long
+	pace   = 250 * time.Millisecond // delay between a client's deposits
+	giveUp = 250 * time.Millisecond // a client's request timeout
+	again  = 30 * time.Millisecond  // retry delay when there is no RetryAfter
 )
 
-// deposit makes the next deposit to an account, and others after that.
+// deposit starts the next deposit to a. Each deposit schedules the one after it.
 func (w *world) deposit(a *account) {
 	a.last++
 	w.try(a, a.last)
 }
 
-// try sends a deposit to any process that runs. What was certainly not executed is sent
-// again; what may have been is left alone.
+// try sends a deposit through a random running process. It retries if the deposit was not
+// delivered, but not if the outcome is unknown.
 func (w *world) try(a *account, deposit int) {
 	next := func(d time.Duration, f func()) { w.client.After(d, f) }
 	up := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(name string) bool { return !w.now(name).proc.Running() })
@@ -58,8 +58,8 @@ func (w *world) try(a *account, deposit int) {
 	})
 }
 
-// gap returns the longest time without an acknowledged deposit in a part of the
-// run.
+// gap returns the longest interval between from and to in which no deposit was
+// acknowledged.
 func (a *account) gap(from, to time.Duration) (longest time.Duration) {
 	last := from
 	for _, k := range a.acked {
@@ -70,25 +70,25 @@ func (a *account) gap(from, to time.Duration) (longest time.Duration) {
 	return max(longest, to-last)
 }
 
-// ask has n pass a deposit on, and returns what becomes of it in time.
+// ask sends a deposit through n. The returned function reports the outcome so far.
 func (w *world) ask(n *node, a *account, deposit int) (outcome func() error) {
 	err := errLost
 	n.request(a.id, deposit, func(e error) { err = e })
 	return func() error { return err }
 }
 
-// errLost is what becomes of a request that nobody answers.
-var errLost = fmt.Errorf("no answer within %v: %w", giveUp, actor.ErrUnknownOutcome)
+// errLost is the outcome of a request that gets no reply.
+var errLost = fmt.Errorf("no reply within %v: %w", giveUp, actor.ErrUnknownOutcome)
 
-// serving fails unless all accounts were served in a part of the run.
+// serving fails the test unless every account was served between from and to.
 func (w *world) serving(from, to time.Duration, f story.Failure) {
 	for _, a := range w.accounts {
 		if gap := a.gap(from, to); gap >= to-from {
-			f.Happened = fmt.Sprintf("%s Nobody served %s from %.3fs to %.3fs.", f.Happened, a.id, from.Seconds(), to.Seconds())
+			f.Happened = fmt.Sprintf("%s %s was unavailable from %.3fs to %.3fs.", f.Happened, a.id, from.Seconds(), to.Seconds())
 			for _, n := range w.nodes {
 				if at := n.cache[a.id]; n.proc.Running() && at != "" && w.node(at).proc.Killed() {
-					f.Misconception, f.Read = "nobody-re-asks", "gone"
-					f.Lesson = fmt.Sprintf("%s goes on asking %s, which was killed. Change has to name who is gone.", n.id, at)
+					f.Misconception, f.Read = "nobody-re-asks", "reporting-departed-members"
+					f.Lesson = fmt.Sprintf("%s keeps sending to %s, which was killed. Change must return the members that are gone.", n.id, at)
 				}
 			}
 			w.s.Fatal(f)
@@ -96,7 +96,7 @@ func (w *world) serving(from, to time.Duration, f story.Failure) {
 	}
 }
 
-// starts runs until all accounts are served, for the first time.
+// starts runs the simulation until every account should have been served once.
 func (w *world) starts() {
 	id := w.accounts[0].id
 	w.Run(begun + time.Second)
@@ -106,10 +106,10 @@ func (w *world) starts() {
 			w.s.Need(failover.New(owner, term).Admit(time.Now(), failover.Lease{}, id), story.Failure{})
 			w.s.Fatal(story.Failure{
 				Misconception: "waits-for-ever",
-				Happened:      fmt.Sprintf("The cluster of three has begun, with leases, and nobody serves %s.", a.id),
+				Happened:      fmt.Sprintf("The three members have started and hold leases, but none of them serves %s.", a.id),
 				Got:           fmt.Sprintf("MayActivate on n1: %v; Admit on n1: %v", n.acts(), n.gate.Admit(time.Now(), n.lease, a.id)),
-				Want:          "an activation once the first term is over",
-				Lesson:        "A gate that never opens is safe, and of no use.", Read: "what-to-write",
+				Want:          "an activation after the first lease duration",
+				Lesson:        "A gate that never opens is safe, but useless.", Read: "what-to-write",
 			})
 		}
 	}

@@ -14,30 +14,30 @@ import (
 )
 
 const (
-	term     = 2 * time.Second        // of a lease
-	beat     = term / 8               // a member asks the registry for the next one
-	patience = 600 * time.Millisecond // of the registry, with a member that it does not hear of
-	tick     = 100 * time.Millisecond // the registry looks for such members
-	begun    = term + beat            // by then a new cluster serves
+	term     = 2 * time.Second        // lease duration
+	beat     = term / 8               // interval between lease renewals
+	patience = 600 * time.Millisecond // the lease service's failure-detection timeout
+	tick     = 100 * time.Millisecond // interval between checks for silent members
+	begun    = term + beat            // time by which a new cluster is serving
 )
 
-// world is a cluster of three processes, a registry that says who is a member
-// and gives leases, a database, and clients that make deposits.
+// world simulates three member processes, a lease service (the registry), a database, and
+// clients that make deposits.
 type world struct {
 	*sim.Sim
 	s        *story.Story
 	registry *registry
-	nodes    []*node // all that there ever were
+	nodes    []*node // every node ever started
 	client   *sim.Process
 	accounts []*account
-	database map[cluster.Identity][]int // the numbers of the deposits
+	database map[cluster.Identity][]int // deposit numbers, by account
 }
 
-// account is an identity, and what its client knows of it.
+// account is a client's record of one identity.
 type account struct {
 	id     cluster.Identity
 	choice *rand.Rand
-	last   int // the number of its newest deposit
+	last   int // number of the latest deposit
 	acked  []ack
 }
 
@@ -46,7 +46,7 @@ type ack struct {
 	at      time.Duration
 }
 
-// newWorld returns a cluster of n1, n2 and n3 that has just begun.
+// newWorld returns a newly started cluster of n1, n2 and n3.
 func newWorld(s *story.Story, r *rand.Rand, accounts int) *world {
 	w := &world{Sim: sim.New(r), s: s, database: make(map[cluster.Identity][]int)}
 	w.client = w.Process("client")
@@ -63,7 +63,7 @@ func newWorld(s *story.Story, r *rand.Rand, accounts int) *world {
 	return w
 }
 
-// now returns the newest node of a process.
+// now returns the latest incarnation of the named process.
 func (w *world) now(name string) *node {
 	for _, n := range slices.Backward(w.nodes) {
 		if n.proc.Name == name {
@@ -73,7 +73,7 @@ func (w *world) now(name string) *node {
 	return nil
 }
 
-// node returns the node with that ID.
+// node returns the node with the given ID.
 func (w *world) node(id string) *node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.id == id })]
 }
@@ -93,38 +93,38 @@ func (w *world) pause(name string, lasting time.Duration) {
 	w.s.Note(name, "paused")
 	n.proc.Pause()
 	w.At(w.Since()+lasting, func() {
-		w.s.Note(name, "wakes")
+		w.s.Note(name, "resumes")
 		n.proc.Resume()
 	})
 }
 
-// kill ends a process; another begins after a while.
+// kill kills a process and restarts it after the delay away.
 func (w *world) kill(name string, away time.Duration) {
 	n := w.now(name)
 	w.s.Note(name, "killed")
 	n.proc.Kill()
 	w.At(w.Since()+away, func() {
-		w.s.Note(name, "starts again")
+		w.s.Note(name, "restarts")
 		w.begin(w.Process(name), n.life+1).beats()
 	})
 }
 
-// cut cuts a process off from others.
+// cut temporarily partitions a process from the given others.
 func (w *world) cut(name string, lasting time.Duration, from ...string) {
 	w.s.Note(name, "cut off from %s", strings.Join(from, " "))
 	for _, other := range from {
 		w.Cut(name, other)
 	}
 	w.At(w.Since()+lasting, func() {
-		w.s.Note(name, "no longer cut off")
+		w.s.Note(name, "reconnected")
 		for _, other := range from {
 			w.Heal(name, other)
 		}
 	})
 }
 
-// nemesis plans faults for two of the three, which may overlap; they are over
-// within the time that is returned.
+// nemesis schedules faults, which may overlap, on two of the three members. It returns
+// the time at which the last fault ends.
 func (w *world) nemesis(r *rand.Rand) (over time.Duration) {
 	const longest = 3 * time.Second
 	names := []string{"n1", "n2", "n3"}
@@ -147,13 +147,13 @@ func (w *world) nemesis(r *rand.Rand) (over time.Duration) {
 	return over
 }
 
-// registry says who is a member. It goes by who asks in time, so it may be
-// wrong about who is not.
+// registry is the lease service. It removes members that don't renew in time, so it may
+// remove one that is still alive.
 type registry struct {
 	w     *world
 	proc  *sim.Process
 	view  *cluster.View
-	heard map[string]time.Time // by ID: when a member last asked
+	heard map[string]time.Time // time of each member's last renewal, by ID
 }
 
 func newRegistry(w *world) *registry {
@@ -162,13 +162,13 @@ func newRegistry(w *world) *registry {
 	return r
 }
 
-// join makes n a member.
+// join adds n to the view.
 func (r *registry) join(n *node) {
 	r.heard[n.id] = time.Now()
 	r.change(append(slices.Clone(r.view.Members), n.self()))
 }
 
-// look removes who has not asked for long.
+// look removes the members that have timed out.
 func (r *registry) look() {
 	r.proc.After(tick, r.look)
 	stay := slices.DeleteFunc(slices.Clone(r.view.Members), func(m cluster.Member) bool { return time.Since(r.heard[m.ID]) > patience })
@@ -177,7 +177,7 @@ func (r *registry) look() {
 	}
 }
 
-// change makes the next view, and has the members ask for it.
+// change publishes a new view and prompts the members to fetch it.
 func (r *registry) change(members []cluster.Member) {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.ID, b.ID) })
 	r.view = &cluster.View{Epoch: r.view.Epoch + 1, Members: members}
@@ -187,7 +187,7 @@ func (r *registry) change(members []cluster.Member) {
 	}
 }
 
-// asked answers a member: the view is also a lease for whoever is in it.
+// asked handles a renewal. The returned view is also a lease if the member is in it.
 func (r *registry) asked(id string) *cluster.View {
 	if _, member := r.view.Member(id); member {
 		r.heard[id] = time.Now()
@@ -195,7 +195,7 @@ func (r *registry) asked(id string) *cluster.View {
 	return r.view
 }
 
-// owner is a rendezvous of hashes, as in 4.3.
+// owner implements rendezvous hashing, as in 4.3.
 func owner(id cluster.Identity, members []cluster.Member) (best cluster.Member, err error) {
 	var most uint64
 	for _, m := range members {

@@ -14,7 +14,7 @@ import (
 )
 
 func TestFailover_ReachableAgain(t *testing.T) {
-	story.Seeds(t, 30, "A term after the others hear that a member is gone, all that it hosted is reachable through each of them.",
+	story.Seeds(t, 30, "One lease duration after a member is removed, its actors are reachable through every remaining member.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 4)
 			w.starts()
@@ -30,16 +30,16 @@ func TestFailover_ReachableAgain(t *testing.T) {
 				if gap := a.gap(killed, heard+term); victim.active[a.id] == nil && gap > term/2 {
 					s.Fatal(story.Failure{
 						Misconception: "stops-the-world",
-						Happened:      fmt.Sprintf("%s did not live on %s, which was killed, and was served by nobody for %v.", a.id, victim.id, gap),
-						Lesson:        "Only what the vanished member owned may be active there.", Read: "whose-lease",
+						Happened:      fmt.Sprintf("%s was not hosted on the killed member %s, but was unavailable for %v.", a.id, victim.id, gap),
+						Lesson:        "Only identities that the failed member owned can still be active on it.", Read: "waiting-for-previous-owners",
 					})
 				}
 			}
 		})
 }
 
-// reachable fails unless each account is reachable through each member that is
-// left.
+// reachable fails the test unless every account is reachable through every surviving
+// member.
 func (w *world) reachable(victim *node) {
 	type asked struct {
 		through *node
@@ -62,20 +62,20 @@ func (w *world) reachable(victim *node) {
 		}
 		f := story.Failure{
 			Misconception: "waits-for-ever",
-			Happened:      fmt.Sprintf("%s was killed, and all know that since a term ago. %s was asked for %s.", victim.id, q.through.id, q.of.id),
-			Got:           err, Want: "an answer",
-			Lesson: "By now the lease of the killed member is over, even if it was only paused.", Read: "whose-lease",
+			Happened:      fmt.Sprintf("%s was killed, and was removed from the view one lease duration ago. Then %s received a request for %s.", victim.id, q.through.id, q.of.id),
+			Got:           err, Want: "a reply",
+			Lesson: "The killed member's lease has expired by now, even if the member was only paused.", Read: "waiting-for-previous-owners",
 		}
 		if q.through.cache[q.of.id] == victim.id {
-			f.Misconception, f.Read = "nobody-re-asks", "gone"
-			f.Lesson = fmt.Sprintf("%s still has in its cache that the account lives on %s, and asks there. Change has to name who is gone.", q.through.id, victim.id)
+			f.Misconception, f.Read = "nobody-re-asks", "reporting-departed-members"
+			f.Lesson = fmt.Sprintf("%s still sends the account's requests to %s because of a stale cache entry. Change must return the members that are gone.", q.through.id, victim.id)
 		}
 		w.s.Fatal(f)
 	}
 }
 
 func TestFailover_WhoWakesRefuses(t *testing.T) {
-	story.Seeds(t, 30, "A member that was paused goes on if its lease is good, and refuses to act if it is over.",
+	story.Seeds(t, 30, "A paused member resumes serving if its lease is still valid, and rejects requests if it has expired.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 1)
 			w.starts()
@@ -90,16 +90,16 @@ func TestFailover_WhoWakesRefuses(t *testing.T) {
 			w.Run(w.Since() + giveUp)
 			if err := short(); err != nil || host.active[a.id] != activation {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("%s was paused for %v only, and then asked for %s, which lives there.", host.id, patience/3, a.id),
-					Got:      err, Want: "an answer of the activation that was there before",
-					Lesson: "A pause shorter than the lease does no harm. Whoever still has the right may go on.", Read: "leases",
+					Happened: fmt.Sprintf("%s was paused for only %v. Then it received a request for %s, which it hosts.", host.id, patience/3, a.id),
+					Got:      err, Want: "a reply from the existing activation",
+					Lesson: "A pause shorter than the lease is harmless. A member may keep serving while its lease is valid.", Read: "leases",
 				})
 			}
 
 			lasting := term + time.Duration(r.Int64N(int64(term)))
 			w.pause(host.proc.Name, lasting)
 			w.Run(w.Since() + lasting/2)
-			other.cache[a.id] = host.id // as it was, before anybody heard that host is gone
+			other.cache[a.id] = host.id // restore the entry from before host was removed
 			long := w.ask(other, a, -2)
 			s.Note(other.proc.Name, "asks %s for %s", host.id, a.id)
 			w.Run(w.Since() + lasting/2 + giveUp)
@@ -107,16 +107,16 @@ func TestFailover_WhoWakesRefuses(t *testing.T) {
 			if err := long(); !errors.Is(err, actor.ErrNotDelivered) || slices.Contains(w.database[a.id], -2) {
 				s.Fatal(story.Failure{
 					Misconception: "same-epoch-is-enough",
-					Happened:      fmt.Sprintf("%s was paused for %v. The first thing that it did when it woke was to serve %s.", host.id, lasting, a.id),
-					Got:           fmt.Sprint("error ", err), Want: "an actor.ErrNotDelivered",
-					Lesson: "It had heard of nothing newer. Only the clock could tell it that its lease was over.", Read: "leases",
+					Happened:      fmt.Sprintf("%s was paused for %v. As soon as it resumed, it served %s.", host.id, lasting, a.id),
+					Got:           fmt.Sprint("error ", err), Want: "an error matching actor.ErrNotDelivered",
+					Lesson: "The member hadn't seen a newer epoch. Only its clock could show that the lease had expired.", Read: "leases",
 				})
 			}
 		})
 }
 
 func TestFailover_OneActivationAtATime(t *testing.T) {
-	story.Seeds(t, 200, "Whatever is killed, paused or cut off, an identity is active on one member at a time, and nothing acknowledged is lost.",
+	story.Seeds(t, 200, "Despite crashes, pauses and partitions, an identity is active on one member at a time, and no acknowledged write is lost.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3)
 			w.starts()
@@ -124,24 +124,24 @@ func TestFailover_OneActivationAtATime(t *testing.T) {
 			w.Run(quiet + time.Second)
 			w.kept()
 			w.serving(quiet, quiet+time.Second, story.Failure{
-				Misconception: "waits-for-ever", Happened: "All faults are over.",
-				Lesson: "Once every old lease is over, nothing is left to wait for.", Read: "leases",
+				Misconception: "waits-for-ever", Happened: "All faults have ended.",
+				Lesson: "Once all the old leases have expired, there is no reason to keep waiting.", Read: "leases",
 			})
 		})
 }
 
-// What is not guaranteed: a lease is asked for before a write is sent, and the
-// database does not know of it.
+// Limitation: the lease is checked before a write is sent, and the database doesn't check
+// it again.
 func TestLedger_AWriteUnderWay(t *testing.T) {
 	const late = 5 * time.Second
-	story.Seeds(t, 10, "A write that was sent in time, and arrives after the failover, undoes what was acknowledged since.",
+	story.Seeds(t, 10, "A write that is sent under a valid lease but arrives after the failover overwrites newer data.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 1)
 			w.starts()
 			a := w.accounts[0]
 			host := w.host(a)
 			if !failover.MayActivate(time.Now(), host.lease, host.heard) {
-				s.Fatal(story.Failure{Happened: "A member that has a lease may not act.", Lesson: "It may, as long as it lasts.", Read: "leases"})
+				s.Fatal(story.Failure{Happened: "MayActivate returned false for a member with a valid lease.", Lesson: "A member may act until its lease expires.", Read: "leases"})
 			}
 			s.Note(host.proc.Name, "has a lease, sends a write")
 			write := append(slices.Clone(host.active[a.id].deposits), -1)
@@ -157,8 +157,8 @@ func TestLedger_AWriteUnderWay(t *testing.T) {
 				return
 			}
 			s.Fatal(story.Failure{
-				Happened: "A late write of a killed member took nothing back.",
-				Lesson:   "The database cannot tell the late write from a good one.", Read: "what-this-does-not-guarantee",
+				Happened: "A late write from a killed member did not overwrite anything.",
+				Lesson:   "The database can't distinguish a late write from a current one.", Read: "what-this-does-not-guarantee",
 			})
 		})
 }

@@ -21,16 +21,16 @@ var (
 	user2 = cluster.Identity{Kind: "user", Identity: "2"}
 )
 
-// noon is when the tests without a cluster begin.
+// noon returns the start time for tests that don't simulate a cluster.
 func noon() time.Time { return time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC) }
 
-// view returns a view of members that are up, or in the status that follows
-// their name: "n1", "n2 leaving".
+// view returns a view of the given members. Each is up unless a status follows its name,
+// as in "n2 leaving".
 func view(epoch uint64, members ...string) *cluster.View {
 	v := &cluster.View{Epoch: epoch}
 	for _, text := range members {
 		id, status, _ := strings.Cut(text, " ")
-		host, _, _ := strings.Cut(id, ".") // n5.2 is n5, started again
+		host, _, _ := strings.Cut(id, ".") // n5.2 is n5 after a restart
 		m := cluster.Member{ID: id, Address: host + ":8080", Kinds: []string{"user"}, Status: cluster.Up}
 		for _, s := range []cluster.Status{cluster.Joining, cluster.Leaving, cluster.Down} {
 			if s.String() == status {
@@ -42,8 +42,8 @@ func view(epoch uint64, members ...string) *cluster.View {
 	return v
 }
 
-// places is where identities live: with the first of a list that is up. It
-// counts how often it was asked.
+// places assigns each identity to the first member in its preference list that is up. It
+// counts the calls to owner.
 type places struct {
 	lists map[cluster.Identity]string
 	asked int
@@ -61,7 +61,7 @@ func (p *places) owner(id cluster.Identity, members []cluster.Member) (cluster.M
 	return cluster.Member{}, &cluster.NoHostError{ID: id, Members: members}
 }
 
-// gated is a gate, and what it was told. Its times count from noon on.
+// gated wraps a gate and traces the calls to it. Times are relative to noon.
 type gated struct {
 	s     *story.Story
 	gate  *failover.Gate
@@ -94,13 +94,13 @@ func list(v *cluster.View) string {
 	return strings.Join(names, ", ")
 }
 
-// admit asks for an activation by a good lease.
+// admit calls Admit with a valid lease.
 func (g *gated) admit(at time.Duration, id cluster.Identity) error {
 	now := noon().Add(at)
 	return g.s.Did(fmt.Sprintf("at %v: Admit(%s)", at, id), g.gate.Admit(now, failover.Lease{Epoch: g.epoch, Until: now.Add(term)}, id))
 }
 
-// opens fails unless id may be started from then on, and not before.
+// opens fails the test unless id is first admitted exactly at the given time.
 func (g *gated) opens(at time.Duration, id cluster.Identity, early, late story.Failure) {
 	const before = 700 * time.Millisecond
 	errs := map[time.Duration]error{}
@@ -116,7 +116,7 @@ func (g *gated) opens(at time.Duration, id cluster.Identity, early, late story.F
 	}
 }
 
-// retryable fails unless err tells the caller to come back after d.
+// retryable fails the test unless err is a rejection with RetryAfter d.
 func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 	rejected, ok := errors.AsType[*actor.RejectedError](err)
 	if ok && errors.Is(err, actor.ErrNotDelivered) && rejected.RetryAfter == d {
@@ -124,10 +124,10 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 	}
 	f := story.Failure{
 		Misconception: "an-error-is-an-error",
-		Happened:      fmt.Sprintf("Admit refused %s, %v before it may be started.", id, d),
-		Got:           fmt.Sprintf("%T: %v", err, err), Want: fmt.Sprintf("an *actor.RejectedError that is actor.ErrNotDelivered, with RetryAfter %v", d),
-		Lesson: "Nothing was executed, so a retry is safe. A caller who is told when need not guess, nor ask a hundred times.",
-		Read:   "come-back-later",
+		Happened:      fmt.Sprintf("Admit rejected %s, which can be activated in %v.", id, d),
+		Got:           fmt.Sprintf("%T: %v", err, err), Want: fmt.Sprintf("an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter %v", d),
+		Lesson: "Nothing was executed, so a retry is safe. An exact RetryAfter saves the caller from guessing or polling.",
+		Read:   "retryable-errors",
 	}
 	if !ok {
 		g.s.Need(err, f)
@@ -135,7 +135,7 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 	g.s.Fatal(f)
 }
 
-// unwritten returns an error while nothing is written at all.
+// unwritten returns the stub's error if the exercise is not implemented yet.
 func unwritten() error {
 	if err := failover.New(owner, term).Admit(noon(), failover.Lease{}, user1); todo.Is(err) {
 		return err
@@ -144,7 +144,7 @@ func unwritten() error {
 }
 
 func TestMayActivate_ALeaseIsForOneViewAndOneTerm(t *testing.T) {
-	s := story.Begin(t, "A member may act while it has a lease for the newest view that it has heard of.")
+	s := story.Begin(t, "A member may act only while it holds an unexpired lease for the latest epoch it has seen.")
 	lease := failover.Lease{Epoch: 7, Until: noon()}
 	for _, row := range []struct {
 		before        time.Duration
@@ -153,65 +153,66 @@ func TestMayActivate_ALeaseIsForOneViewAndOneTerm(t *testing.T) {
 		misconception string
 		why           string
 	}{
-		{time.Second, 7, true, "", "the lease is for this view, and not over"},
-		{time.Nanosecond, 7, true, "", "the lease is for this view, and not over"},
-		{0, 7, false, "same-epoch-is-enough", "the lease is over, as anybody else who waits for its end thinks"},
-		{-time.Hour, 7, false, "same-epoch-is-enough", "the lease was over an hour ago, and no news has come since"},
-		{time.Second, 8, false, "time-is-enough", "the lease is for an older view, in which more may belong to this member"},
-		{time.Second, 6, false, "time-is-enough", "the lease is for a view that this member does not know yet"},
+		{time.Second, 7, true, "", "the lease is for this epoch and has not expired"},
+		{time.Nanosecond, 7, true, "", "the lease is for this epoch and has not expired"},
+		{0, 7, false, "same-epoch-is-enough", "the lease expires at this instant, so another member may take over"},
+		{-time.Hour, 7, false, "same-epoch-is-enough", "the lease expired an hour ago, even though no newer view has arrived"},
+		{time.Second, 8, false, "time-is-enough", "the lease is for an older view, which may assign more identities to this member"},
+		{time.Second, 6, false, "time-is-enough", "the lease is for a view that this member hasn't seen yet"},
 	} {
 		now := lease.Until.Add(-row.before)
 		got := failover.MayActivate(now, lease, row.epoch)
-		s.Note("", "%v before the end of a lease for epoch 7, having heard of epoch %d: %v", row.before, row.epoch, got)
+		s.Note("", "lease for epoch 7 has %v left, latest epoch is %d: %v", row.before, row.epoch, got)
 		if got != row.want {
 			if !got {
 				s.Need(unwritten(), story.Failure{Read: "leases"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
-				Happened:      fmt.Sprintf("MayActivate, %v before the lease for epoch 7 is over, when epoch %d is the newest: %s.", row.before, row.epoch, row.why),
+				Happened:      fmt.Sprintf("MayActivate was called with %v left on a lease for epoch 7, and a latest epoch of %d: %s.", row.before, row.epoch, row.why),
 				Got:           got, Want: row.want,
-				Lesson: "Two things have to be true. The clock tells of time in which no news came. The epoch tells of news that no clock shows.",
-				Read:   "leases",
+				Lesson: "Check both conditions. The expiry time protects a member that missed a view change. The epoch " +
+					"protects one that saw a change before its lease expired.",
+				Read: "leases",
 			})
 		}
 	}
 }
 
 func TestChange_NamesWhoIsGone(t *testing.T) {
-	s := story.Begin(t, "Change returns each member that is gone, once, so that nobody goes on asking it.")
+	s := story.Begin(t, "Change returns each member that is gone exactly once.")
 	g := gate(s, (&places{}).owner)
 	for _, row := range []struct {
 		view *cluster.View
 		want string
 		why  string
 	}{
-		{view(1, "n1", "n2", "n3", "n4 joining"), "[]", "whoever is in the first view is not gone"},
-		{view(2, "n1", "n2 leaving", "n3", "n4"), "[]", "a member that is leaving still serves what it has"},
-		{view(3, "n1", "n3 down", "n4", "n5"), "[n2 n3]", "n2 is missing, and n3 is down; n5 has just come"},
-		{view(4, "n1", "n4", "n5"), "[]", "n3 was gone before"},
-		{view(3, "n1", "n4"), "[]", "that view is older than the one before"},
-		{view(4, "n1"), "[]", "that view is not newer than the one before"},
-		{view(6, "n1", "n5.2"), "[n4 n5]", "n4 is missing; n5 was started again, which makes it another member"},
+		{view(1, "n1", "n2", "n3", "n4 joining"), "[]", "no member can be gone in the first view"},
+		{view(2, "n1", "n2 leaving", "n3", "n4"), "[]", "a leaving member still serves its actors"},
+		{view(3, "n1", "n3 down", "n4", "n5"), "[n2 n3]", "n2 is missing, n3 is down, and n5 has just joined"},
+		{view(4, "n1", "n4", "n5"), "[]", "n3 was already reported"},
+		{view(3, "n1", "n4"), "[]", "this view is older than the current one"},
+		{view(4, "n1"), "[]", "this view is not newer than the current one"},
+		{view(6, "n1", "n5.2"), "[n4 n5]", "n4 is missing, and n5 restarted under a new ID"},
 	} {
 		if got := g.change(0, row.view); got != row.want {
 			if got == "[]" {
-				s.Need(unwritten(), story.Failure{Read: "gone"})
+				s.Need(unwritten(), story.Failure{Read: "reporting-departed-members"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: "nobody-re-asks",
-				Happened:      fmt.Sprintf("Change was given epoch %d with %s: %s.", row.view.Epoch, list(row.view), row.why),
+				Happened:      fmt.Sprintf("Change was called with epoch %d and members %s: %s.", row.view.Epoch, list(row.view), row.why),
 				Got:           got, Want: row.want,
-				Lesson: "Others keep in a cache where an identity lives. Nobody looks again for what they believe to know, until you tell them.",
-				Read:   "gone",
+				Lesson: "The caller uses this list to invalidate cached PIDs. Without it, requests keep going to members that are gone.",
+				Read:   "reporting-departed-members",
 			})
 		}
 	}
-	s.Need(g.admit(term, user1), story.Failure{Happened: "No owner of user/1 has ever vanished.", Read: "what-to-write"})
+	s.Need(g.admit(term, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
 }
 
 func TestAdmit_NeedsALease(t *testing.T) {
-	s := story.Begin(t, "Without a lease for its newest view a member starts nothing, and says so in a way that invites to try again.")
+	s := story.Begin(t, "Without a valid lease for the current view, Admit returns a retryable error.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n1"}}).owner)
 	lasts := noon().Add(time.Hour)
 	refused := func(what, misconception string, lease failover.Lease, now time.Time) {
@@ -221,64 +222,64 @@ func TestAdmit_NeedsALease(t *testing.T) {
 			return
 		}
 		f := story.Failure{
-			Misconception: "an-error-is-an-error", Happened: "Admit was asked " + what + ".",
+			Misconception: "an-error-is-an-error", Happened: "Admit was called " + what + ".",
 			Got:    fmt.Sprintf("%T: %v", err, err),
-			Want:   "an *actor.RejectedError that is actor.ErrNotDelivered, with RetryAfter up to a term",
-			Lesson: "Nothing was executed, so a retry is safe. A caller who is not told so must give up.", Read: "come-back-later",
+			Want:   "an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter at most one lease duration",
+			Lesson: "Nothing was executed, so a retry is safe. Unless the error shows that, the caller has to give up.", Read: "retryable-errors",
 		}
 		if err == nil {
 			f.Misconception, f.Read = misconception, "leases"
-			f.Lesson = "A lease is for one view and one term. The gate has to ask for both, each time."
+			f.Lesson = "A lease is valid for one epoch and a limited time. Admit must check both on every call."
 		}
 		if !ok {
 			s.Need(err, f)
 		}
 		s.Fatal(f)
 	}
-	refused("before the first view, by a lease of nothing", "time-is-enough", failover.Lease{Until: lasts}, noon())
+	refused("before the first view, with a lease for epoch 0", "time-is-enough", failover.Lease{Until: lasts}, noon())
 	g.change(0, view(3, "n1", "n2"))
 	late := noon().Add(term)
-	s.Need(s.Did("Admit by a good lease", g.gate.Admit(late, failover.Lease{Epoch: 3, Until: lasts}, user1)), story.Failure{
+	s.Need(s.Did("Admit with a valid lease", g.gate.Admit(late, failover.Lease{Epoch: 3, Until: lasts}, user1)), story.Failure{
 		Misconception: "waits-for-ever",
-		Happened:      "The only view is a term old, and this member has a lease for it.", Lesson: "Then there is nothing to wait for.", Read: "newcomers",
+		Happened:      "The only view is one lease duration old, and this member has a lease for it.", Lesson: "All older leases have expired, so there is no reason to wait.", Read: "new-members",
 	})
-	refused("by no lease at all", "", failover.Lease{}, late)
-	refused("by a lease that ends at that instant", "same-epoch-is-enough", failover.Lease{Epoch: 3, Until: late}, late)
-	refused("by a lease for the view before", "time-is-enough", failover.Lease{Epoch: 2, Until: lasts}, late)
-	refused("by a lease for a view that the gate has not been given", "time-is-enough", failover.Lease{Epoch: 4, Until: lasts}, late)
+	refused("with no lease", "", failover.Lease{}, late)
+	refused("with a lease that expires at that instant", "same-epoch-is-enough", failover.Lease{Epoch: 3, Until: late}, late)
+	refused("with a lease for the previous view", "time-is-enough", failover.Lease{Epoch: 2, Until: lasts}, late)
+	refused("with a lease for a view that the gate hasn't seen", "time-is-enough", failover.Lease{Epoch: 4, Until: lasts}, late)
 }
 
 func TestAdmit_WaitsForWhoVanished(t *testing.T) {
-	s := story.Begin(t, "What a vanished member owned may be started once its lease is over, and all else at once.")
+	s := story.Begin(t, "A failed member's identities wait for its lease to expire. All others are admitted immediately.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2"}}
 	g := gate(s, p.owner)
 	g.change(0, view(1, "n1", "n2", "n3"))
 	g.change(10*time.Second, view(2, "n2", "n3"))
 	s.Need(g.admit(10*time.Second, user2), story.Failure{
 		Misconception: "stops-the-world",
-		Happened:      "n1 vanished. user/2 belongs to n2, as it did before, and n2 refuses it.",
-		Lesson:        "Only what n1 owned may be active there. For all others there is nothing to wait for.", Read: "whose-lease",
+		Happened:      "n1 failed. user/2 has always belonged to n2, but Admit rejected it.",
+		Lesson:        "Only identities that n1 owned can still be active on it. The others don't need to wait.", Read: "waiting-for-previous-owners",
 	})
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "timeout-is-death",
-		Happened:      "n1, which owned user/1, was out of the view at 10s. It got its last lease before that, for 2s.",
-		Lesson:        "Out of the view is a guess about n1, not a fact. Its lease, not your timeout, says when it is safe.", Read: "leases",
+		Happened:      "n1, the owner of user/1, was removed from the view at 10s. It may have received a 2s lease just before that.",
+		Lesson:        "Removal from the view doesn't prove that n1 has stopped. It is safe to take over only when its lease has expired.", Read: "leases",
 	}, story.Failure{
 		Misconception: "waits-for-ever",
-		Happened:      "n1 vanished a term ago, so whatever lease it had is over, and user/1 is still refused.",
-		Lesson:        "Count from when the view changed, not from when somebody asks.", Read: "whose-lease",
+		Happened:      "n1 failed one lease duration ago, so its lease has expired, but user/1 is still rejected.",
+		Lesson:        "Measure the wait from the view change, not from the call to Admit.", Read: "waiting-for-previous-owners",
 	})
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
 	g.change(20500*time.Millisecond, view(4, "n3"))
 	g.opens(20*time.Second+term, user2, story.Failure{
 		Misconception: "timeout-is-death",
-		Happened:      "n2, which owned user/2, is down in the view of 20s, and not in the next one.",
-		Lesson:        "A member that the view calls down may be no more dead than one that the view leaves out.", Read: "leases",
-	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 is down since a term ago.", Lesson: "Its lease is over.", Read: "whose-lease"})
+		Happened:      "n2, the owner of user/2, was marked as down at 20s and is missing from the next view.",
+		Lesson:        "A member that is marked as down may still be running, just like one that is missing from the view.", Read: "leases",
+	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 has been down for one lease duration.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
 func TestAdmit_OwnerMayTakeItsTime(t *testing.T) {
-	story.Bubble(t, "While Owner is at work for one identity, the view changes and others are admitted.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A slow call to Owner does not block Change.", func(t *testing.T, s *story.Story) {
 		over := make(chan struct{})
 		t.Cleanup(func() { close(over) })
 		g := gate(s, func(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
@@ -289,16 +290,17 @@ func TestAdmit_OwnerMayTakeItsTime(t *testing.T) {
 		})
 		g.change(0, view(1, "n1", "n2"))
 		g.change(10*time.Second, view(2, "n2"))
-		s.Need(g.admit(10*time.Second+term, user2), story.Failure{Happened: "Whoever vanished did so a term ago.", Lesson: "Then there is nothing to wait for.", Read: "whose-lease"})
+		s.Need(g.admit(10*time.Second+term, user2), story.Failure{Happened: "The only failure was one lease duration ago.", Lesson: "All older leases have expired, so there is no reason to wait.", Read: "waiting-for-previous-owners"})
 		g.change(20*time.Second, view(3, "n3"))
 		go func() {
 			_ = g.gate.Admit(noon().Add(20*time.Second), failover.Lease{Epoch: 3, Until: noon().Add(time.Hour)}, user1)
 		}()
 		locked := story.Failure{
 			Misconception: "asks-under-its-lock",
-			Happened:      "Admit had asked Owner for user/1, and Owner took its time. Meanwhile somebody waits for a lock.",
-			Lesson:        "Owner is somebody else's code: it may be slow, or ask you something. Take what you need under the lock, and call without it.",
-			Read:          "come-back-later",
+			Happened:      "Admit called Owner for user/1, and Owner blocked. Another goroutine is now blocked on a mutex.",
+			Lesson: "Owner is a callback, so it may be slow or call back into the gate. Copy what you need " +
+				"under the lock, and unlock before you call it.",
+			Read: "concurrency",
 		}
 		s.Settle(locked)
 		go func() { _ = g.gate.Change(noon().Add(21*time.Second), view(4, "n3", "n4")) }()
@@ -307,7 +309,7 @@ func TestAdmit_OwnerMayTakeItsTime(t *testing.T) {
 }
 
 func TestAdmit_RemembersOlderOwners(t *testing.T) {
-	s := story.Begin(t, "An identity waits for everybody who owned it within the last term, not only for the last one.")
+	s := story.Begin(t, "An identity waits for every owner it had within the last lease duration, not just the latest.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n4 n2 n3"}}
 	g := gate(s, p.owner)
 	g.change(0, view(1, "n1", "n2", "n3"))
@@ -316,19 +318,19 @@ func TestAdmit_RemembersOlderOwners(t *testing.T) {
 	g.change(11*time.Second, view(4, "n2 leaving", "n3", "n4 leaving"))
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "only-the-last-owner",
-		Happened:      "user/1 belonged to n1, then to n2, then to n4, and now to n3. n1 vanished at 10s; n2 and n4 are still there, and never started it.",
-		Lesson:        "The owner before you may have waited, just as you do, for one that was there before it. Views change faster than leases end.",
-		Read:          "whose-lease",
+		Happened:      "user/1 moved from n1 to n2, n4 and then n3. n1 failed at 10s. n2 and n4 are still members, and never activated it.",
+		Lesson:        "The previous owner may itself have been waiting for an earlier one. Views can change faster than leases expire.",
+		Read:          "waiting-for-previous-owners",
 	}, story.Failure{
 		Misconception: "the-wait-begins-anew",
-		Happened:      "n1 vanished at 10s, and the view has changed twice since then. A term after 10s user/1 is still refused.",
-		Lesson:        "Each view has its own end. If every change began the wait anew, a restless cluster would never serve user/1 again.",
-		Read:          "whose-lease",
+		Happened:      "n1 failed at 10s, and the view has changed twice since. One lease duration after the failure, user/1 is still rejected.",
+		Lesson:        "Give each replaced view its own expiry time. If every change restarted the wait, membership churn could block user/1 forever.",
+		Read:          "waiting-for-previous-owners",
 	})
 }
 
 func TestAdmit_InARestlessCluster(t *testing.T) {
-	s := story.Begin(t, "However often the view changes meanwhile, an identity waits for its owner until a term has passed.")
+	s := story.Begin(t, "An identity waits a full lease duration for its failed owner, however often the view changes.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2"}}
 	g := gate(s, p.owner)
 	g.change(0, view(1, "n1", "n2"))
@@ -337,18 +339,18 @@ func TestAdmit_InARestlessCluster(t *testing.T) {
 	}
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "a-few-views-are-enough",
-		Happened:      "n1, which owned user/1, vanished at 10s. Then others came and went, one after another, 39 times.",
-		Lesson:        "The lease of n1 does not end sooner because much else happens. Only time says which view does not matter any more.", Read: "whose-lease",
+		Happened:      "n1, the owner of user/1, failed at 10s. Then the view changed 39 more times as other members came and went.",
+		Lesson:        "Membership churn doesn't shorten n1's lease. Discard old views by age, not by count.", Read: "waiting-for-previous-owners",
 	}, story.Failure{
-		Misconception: "the-wait-begins-anew", Happened: "n1 vanished a term ago. Whoever vanished after it never owned user/1.",
-		Lesson: "Each view has its own end.", Read: "whose-lease",
+		Misconception: "the-wait-begins-anew", Happened: "n1 failed one lease duration ago. None of the members that failed later ever owned user/1.",
+		Lesson: "Give each replaced view its own expiry time.", Read: "waiting-for-previous-owners",
 	})
 }
 
-// A member may keep a lease for a view that it owned something in, and not hear
-// of a second one before it vanishes.
+// A member may still hold a lease for an earlier view, because it can fail without ever
+// seeing the next one.
 func TestAdmit_EachViewHasItsOwnEnd(t *testing.T) {
-	s := story.Begin(t, "The wait counts from the change that took an identity from its owner, not from when the owner vanished.")
+	s := story.Begin(t, "The wait starts when an identity moves away from its owner, not when that owner fails.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n4 n1 n2", user2: "n1 n2"}}
 	g := gate(s, p.owner)
 	g.change(0, view(1, "n1", "n2"))
@@ -356,35 +358,35 @@ func TestAdmit_EachViewHasItsOwnEnd(t *testing.T) {
 	g.change(11*time.Second, view(3, "n2", "n4"))
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "only-the-last-owner",
-		Happened:      "user/1 belonged to n1 until 10s and to n4 since then. n1 vanished at 11s, and may never have heard of n4.",
-		Lesson:        "A paused n1 still has its lease for the first view.", Read: "whose-lease",
+		Happened:      "user/1 moved from n1 to n4 at 10s. n1 failed at 11s, possibly without seeing that change.",
+		Lesson:        "If n1 is only paused, it still holds its lease for the first view.", Read: "waiting-for-previous-owners",
 	}, story.Failure{
 		Misconception: "the-wait-begins-anew",
-		Happened:      "user/1 was taken from n1 at 10s, so n1 has had no lease for it since 12s. n4 may start it.",
-		Lesson:        "A lease is for one view. Those for the first view were over a term after the second.", Read: "whose-lease",
+		Happened:      "user/1 moved away from n1 at 10s, so n1's lease on it expired by 12s. n4 may now activate it.",
+		Lesson:        "A lease is for one view. Leases for the first view expire one lease duration after the second view replaces it.", Read: "waiting-for-previous-owners",
 	})
 	g.opens(11*time.Second+term, user2, story.Failure{
 		Misconception: "timeout-is-death",
-		Happened:      "user/2 belonged to n1 until n1 vanished, at 11s.", Lesson: "Until then n1 could get leases for it.", Read: "whose-lease",
-	}, story.Failure{Misconception: "waits-for-ever", Happened: "n1 vanished a term ago.", Lesson: "Its lease is over.", Read: "whose-lease"})
+		Happened:      "user/2 belonged to n1 until n1 failed at 11s.", Lesson: "n1 could have renewed its lease on user/2 until then.", Read: "waiting-for-previous-owners",
+	}, story.Failure{Misconception: "waits-for-ever", Happened: "n1 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
 func TestAdmit_TheNewcomerWaits(t *testing.T) {
-	s := story.Begin(t, "A member that has just begun waits for one term, for it does not know who vanished before it came.")
+	s := story.Begin(t, "A new member waits one lease duration, because it can't know which members failed before it joined.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n4"}}).owner)
 	g.change(10*time.Second, view(9, "n2", "n3", "n4"))
 	g.opens(10*time.Second+term, user1, story.Failure{
 		Misconception: "the-newcomer-knows-all",
-		Happened:      "n4 has just joined, at 10s. It is not told that n1, which owned user/1, vanished a moment before.",
-		Lesson:        "The first view that you see is not the first view that there was.", Read: "newcomers",
+		Happened:      "n4 joined at 10s. It can't see that n1, the owner of user/1, failed just before that.",
+		Lesson:        "The first view that a member sees is not necessarily the cluster's first view.", Read: "new-members",
 	}, story.Failure{
 		Misconception: "waits-for-ever",
-		Happened:      "n4 has been there for a term.", Lesson: "Whoever vanished before it came has no lease any more.", Read: "newcomers",
+		Happened:      "n4 has been a member for one lease duration.", Lesson: "Any member that failed before n4 joined has lost its lease by now.", Read: "new-members",
 	})
 }
 
 func TestAdmit_NobodyWaitsForWhoLeft(t *testing.T) {
-	s := story.Begin(t, "What was on a member that left politely may be started at once.")
+	s := story.Begin(t, "The identities of a member that left gracefully are admitted immediately.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2 n1"}}
 	g := gate(s, p.owner)
 	g.change(0, view(1, "n1", "n2", "n3"))
@@ -393,28 +395,29 @@ func TestAdmit_NobodyWaitsForWhoLeft(t *testing.T) {
 		view *cluster.View
 		what string
 	}{
-		{10 * time.Second, view(2, "n1 leaving", "n2", "n3"), "n1 is leaving, and can be asked to stop what it has"},
-		{10050 * time.Millisecond, view(3, "n1 down", "n2", "n3"), "n1 was seen leaving, and is down"},
-		{10100 * time.Millisecond, view(4, "n2", "n3"), "n1 was seen leaving, and is gone"},
-		{10200 * time.Millisecond, view(5, "n2", "n3", "n4"), "n1 was seen leaving, and was gone before n4 came"},
+		{10 * time.Second, view(2, "n1 leaving", "n2", "n3"), "n1 is leaving, and can be asked to stop its actors"},
+		{10050 * time.Millisecond, view(3, "n1 down", "n2", "n3"), "n1 was seen leaving and is now down"},
+		{10100 * time.Millisecond, view(4, "n2", "n3"), "n1 was seen leaving and is now gone"},
+		{10200 * time.Millisecond, view(5, "n2", "n3", "n4"), "n1 was seen leaving and was gone before n4 joined"},
 	} {
 		g.change(step.at, step.view)
 		s.Need(g.admit(step.at, user1), story.Failure{
 			Misconception: "gone-is-gone",
-			Happened:      "user/1 belonged to n1, and belongs to n2 now: " + step.what + ".",
-			Lesson:        "A member that leaves says so, stops what it has, and only then goes. Whoever waits for it makes politeness useless.",
-			Read:          "whoever-leaves",
+			Happened:      "user/1 moved from n1 to n2: " + step.what + ".",
+			Lesson: "A member that leaves gracefully stops its actors before it exits. Waiting for its lease " +
+				"would defeat the purpose of a graceful shutdown.",
+			Read: "graceful-departures",
 		})
 	}
 	g.change(20*time.Second, view(6, "n1", "n3 leaving"))
 	g.opens(20*time.Second+term, user2, story.Failure{
-		Misconception: "timeout-is-death", Happened: "n2, which owned user/2, has vanished at 20s. It is n3 that is leaving.",
-		Lesson: "That somebody else leaves says nothing about n2.", Read: "whoever-leaves",
-	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 vanished a term ago.", Lesson: "Its lease is over.", Read: "whose-lease"})
+		Misconception: "timeout-is-death", Happened: "n2, the owner of user/2, failed at 20s. The member that is leaving is n3.",
+		Lesson: "Check whether the previous owner itself was leaving. The status of other members is irrelevant.", Read: "graceful-departures",
+	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
 func TestGate_ForgetsViews(t *testing.T) {
-	s := story.Begin(t, "A gate keeps no more than it needs: views of the last term.")
+	s := story.Begin(t, "A gate keeps only the views from the last lease duration.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1"}}
 	g := gate(s, p.owner)
 	for i := range 100 {
@@ -422,24 +425,24 @@ func TestGate_ForgetsViews(t *testing.T) {
 	}
 	p.asked = 0
 	s.Need(g.admit(99*time.Minute, user1), story.Failure{
-		Misconception: "stops-the-world", Happened: "x98 vanished, which never owned user/1.", Lesson: "Ask who owned it.", Read: "whose-lease",
+		Misconception: "stops-the-world", Happened: "x98 failed, but it never owned user/1.", Lesson: "Call Owner to find out which member owned the identity.", Read: "waiting-for-previous-owners",
 	})
 	if p.asked > 5 {
 		s.Fatal(story.Failure{
 			Misconception: "keeps-every-view",
-			Happened:      "The view changed once a minute, a hundred times. Then the gate was asked about user/1.",
-			Got:           fmt.Sprintf("%d questions who owned it", p.asked), Want: "one or two",
-			Lesson: "After a term a view does not matter any more. A gate that keeps them all gets slower with each day.", Read: "whose-lease",
+			Happened:      "The view changed once a minute, a hundred times. Then Admit was called for user/1.",
+			Got:           fmt.Sprintf("%d calls to Owner", p.asked), Want: "one or two",
+			Lesson: "A replaced view is irrelevant after one lease duration. A gate that keeps every view gets slower over time.", Read: "waiting-for-previous-owners",
 		})
 	}
 }
 
 func TestGate_ConcurrentUse(t *testing.T) {
-	story.Bubble(t, "A gate may be asked while its view changes.", func(_ *testing.T, s *story.Story) {
+	story.Bubble(t, "Admit and Change are safe for concurrent use.", func(_ *testing.T, s *story.Story) {
 		g := failover.New(func(_ cluster.Identity, members []cluster.Member) (cluster.Member, error) { return members[0], nil }, term)
 		g.Change(noon(), view(1, "n1", "n2"))
 		lease := failover.Lease{Epoch: 1, Until: noon().Add(2 * term)}
-		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{Happened: "No owner of user/1 has vanished.", Read: "what-to-write"})
+		s.Need(g.Admit(noon().Add(term), lease, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
 		var callers sync.WaitGroup
 		var admitted sync.Map
 		for range 4 {
@@ -456,7 +459,7 @@ func TestGate_ConcurrentUse(t *testing.T) {
 		}
 		callers.Wait()
 		if _, wrong := admitted.Load(user1); wrong {
-			s.Fatal(story.Failure{Happened: "A lease that is over was admitted.", Lesson: "It is over in every view.", Read: "leases"})
+			s.Fatal(story.Failure{Happened: "Admit accepted an expired lease.", Lesson: "An expired lease is invalid in every view.", Read: "leases"})
 		}
 	})
 }

@@ -14,27 +14,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// node is one member of the cluster from its start to its end: the code around
-// a failover.Gate.
+// node is one incarnation of a member. It plays the role of the code that calls a
+// failover.Gate.
 type node struct {
 	w      *world
 	proc   *sim.Process
-	id     string // n1, and after a restart n1.2
+	id     string // n1, or n1.2 after a restart
 	life   int
 	gate   *failover.Gate
-	view   *cluster.View // nil before the first
+	view   *cluster.View // nil until the first view arrives
 	lease  failover.Lease
-	heard  uint64                           // the newest epoch
-	active map[cluster.Identity]*activation // of those that run here
-	cache  map[cluster.Identity]string      // on which member others are
-	over   bool                             // it is out of the view; the process goes on as another member
+	heard  uint64                           // the latest epoch seen
+	active map[cluster.Identity]*activation // local activations
+	cache  map[cluster.Identity]string      // member ID for each remote activation
+	over   bool                             // removed from the view; the process rejoins under a new ID
 }
 
-// activation has in memory what it has read from the database.
+// activation holds an in-memory copy of an account's database row.
 type activation struct{ deposits []int }
 
-// errRefused is a refusal that is none of the gate's: look again, and try again.
-var errRefused = fmt.Errorf("this member cannot serve that now: %w", actor.ErrNotDelivered)
+// errRefused is a retryable rejection that doesn't come from the gate.
+var errRefused = fmt.Errorf("this member can't serve the request now: %w", actor.ErrNotDelivered)
 
 func (w *world) begin(proc *sim.Process, life int) *node {
 	n := &node{
@@ -53,7 +53,7 @@ func (n *node) self() cluster.Member {
 	return cluster.Member{ID: n.id, Address: n.proc.Name + ":8080", Kinds: []string{"user"}, Status: cluster.Up}
 }
 
-// beats asks for a lease now and after each beat.
+// beats renews the lease now and then once per beat.
 func (n *node) beats() {
 	if n.over {
 		return
@@ -62,7 +62,7 @@ func (n *node) beats() {
 	n.proc.After(beat, n.beats)
 }
 
-// ask asks for a lease, which counts from now on.
+// ask requests a lease. The lease duration is measured from this moment.
 func (n *node) ask() {
 	sent := time.Now()
 	n.proc.Send(n.w.registry.proc, func() {
@@ -71,7 +71,7 @@ func (n *node) ask() {
 	})
 }
 
-// told takes the registry's answer.
+// told handles the lease service's response.
 func (n *node) told(view *cluster.View, sent time.Time) {
 	if n.over || n.view != nil && view.Epoch < n.view.Epoch {
 		return
@@ -87,13 +87,13 @@ func (n *node) told(view *cluster.View, sent time.Time) {
 	}
 }
 
-// install goes by a new view from now on.
+// install switches to a new view.
 func (n *node) install(view *cluster.View) {
 	var names []string
 	for _, m := range view.Members {
 		names = append(names, m.ID)
 	}
-	n.w.s.Note(n.proc.Name, "hears of %s", strings.Join(names, " "))
+	n.w.s.Note(n.proc.Name, "sees %s", strings.Join(names, " "))
 	n.view = view
 	for _, m := range n.gate.Change(time.Now(), view) {
 		for id, member := range n.cache {
@@ -109,10 +109,10 @@ func (n *node) install(view *cluster.View) {
 	}
 }
 
-// end is what a member does that the view is without: nothing any more. Its
-// process joins as another one.
+// end shuts down a member that was removed from the view. Its process rejoins as a new
+// member.
 func (n *node) end() {
-	n.w.s.Note(n.proc.Name, "hears that it is out")
+	n.w.s.Note(n.proc.Name, "learns it was removed")
 	n.over = true
 	clear(n.active)
 	n.proc.After(beat, func() { n.w.begin(n.proc, n.life+1).beats() })
@@ -125,7 +125,7 @@ func (n *node) stop(id cluster.Identity) {
 	}
 }
 
-// owns returns nil if the view gives id to n.
+// owns returns nil if the view assigns id to n.
 func (n *node) owns(id cluster.Identity) error {
 	o, err := owner(id, n.view.Members)
 	if err == nil && o.ID != n.id {
@@ -134,14 +134,14 @@ func (n *node) owns(id cluster.Identity) error {
 	return err
 }
 
-// acts reports whether n, asked now, would let an activation act.
+// acts reports whether MayActivate currently allows n to act.
 func (n *node) acts() bool { return failover.MayActivate(time.Now(), n.lease, n.heard) }
 
-// leased reports whether n has a lease, whatever its code says.
+// leased reports whether n really holds a valid lease, regardless of MayActivate.
 func (n *node) leased() bool { return n.lease.Epoch == n.heard && time.Now().Before(n.lease.Until) }
 
-// request passes a deposit on to where the account is, and reports what became
-// of it, unless that is lost.
+// request forwards a deposit to the account's member. It calls done with the outcome,
+// unless a message is lost.
 func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 	if n.over || n.view == nil {
 		done(errRefused)
@@ -169,8 +169,8 @@ func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 	})
 }
 
-// serve has the account handle a deposit, and activates it if it has to. It
-// reports once the deposit is in the database, or that it never will be.
+// serve applies a deposit, activating the account if necessary. It calls done once the
+// deposit is stored or rejected.
 func (n *node) serve(id cluster.Identity, deposit int, epoch uint64, done func(error)) {
 	n.heard = max(n.heard, epoch)
 	switch {
@@ -195,7 +195,7 @@ func (n *node) serve(id cluster.Identity, deposit int, epoch uint64, done func(e
 	}
 }
 
-// admit asks the gate, and checks what it says.
+// admit calls Admit and checks that any error is retryable.
 func (n *node) admit(id cluster.Identity) error {
 	err := n.gate.Admit(time.Now(), n.lease, id)
 	if err == nil {
@@ -204,17 +204,17 @@ func (n *node) admit(id cluster.Identity) error {
 	if rejected, ok := errors.AsType[*actor.RejectedError](err); !ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter <= 0 {
 		n.w.s.Need(err, story.Failure{
 			Misconception: "an-error-is-an-error",
-			Happened:      fmt.Sprintf("%s refused to start %s with an error that does not say that the caller may try again, nor when.", n.id, id),
-			Got:           fmt.Sprintf("%T: %v", err, err), Want: "an *actor.RejectedError that is actor.ErrNotDelivered, with RetryAfter",
-			Lesson: "Nothing was executed, so a retry is safe. A caller who is not told so must give up.",
-			Read:   "come-back-later",
+			Happened:      fmt.Sprintf("%s rejected the activation of %s with an error that doesn't show whether or when to retry.", n.id, id),
+			Got:           fmt.Sprintf("%T: %v", err, err), Want: "an *actor.RejectedError matching actor.ErrNotDelivered, with RetryAfter",
+			Lesson: "Nothing was executed, so a retry is safe. Unless the error shows that, the caller has to give up.",
+			Read:   "retryable-errors",
 		})
 	}
 	return err
 }
 
-// handOver asks all other members to let go of id, and goes on once all have. It
-// waits for ever for one that does not answer, which leaves the view one day.
+// handOver asks every other member to release id, and calls done once they all have. It
+// has no timeout, because an unresponsive member is eventually removed from the view.
 func (n *node) handOver(id cluster.Identity, done func()) {
 	epoch, waits := n.view.Epoch, 1
 	one := func() {
@@ -239,8 +239,9 @@ func (n *node) handOver(id cluster.Identity, done func()) {
 	n.proc.After(0, one)
 }
 
-// letGo stops id, which a view of that epoch gives to another member, and
-// promises never to start it by an older view. It returns the newest epoch.
+// letGo stops id, which the view with the given epoch assigns to another member, and
+// ensures that n never starts it under an older view. It returns the latest epoch that n
+// has seen.
 func (n *node) letGo(id cluster.Identity, epoch uint64) uint64 {
 	if n.heard = max(n.heard, epoch); n.view != nil && epoch >= n.view.Epoch {
 		n.stop(id)
@@ -248,7 +249,7 @@ func (n *node) letGo(id cluster.Identity, epoch uint64) uint64 {
 	return n.heard
 }
 
-// start activates id, if n may still do that.
+// start activates id if n is still allowed to.
 func (n *node) start(id cluster.Identity) {
 	if n.over || n.active[id] != nil || !n.acts() || n.owns(id) != nil || n.admit(id) != nil {
 		return
@@ -258,7 +259,7 @@ func (n *node) start(id cluster.Identity) {
 	n.active[id] = &activation{deposits: slices.Clone(n.w.database[id])}
 }
 
-// act has the activation handle a deposit: it writes back all that it knows.
+// act applies a deposit and writes the activation's entire state to the database.
 func (n *node) act(id cluster.Identity, deposit int) {
 	n.w.alone(n, id)
 	a := n.active[id]

@@ -10,7 +10,7 @@ import (
 )
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "One of three members is killed. Twelve clients go on making a deposit each 0.25 s. A lease lasts 2 s.",
+	price.Tag(t, "One of three members is killed while twelve clients each make a deposit every 0.25s. A lease lasts 2s.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			w := newWorld(s, r, 12)
 			w.starts()
@@ -30,13 +30,13 @@ func TestPrice(t *testing.T) {
 					elsewhere = max(elsewhere, gap)
 				}
 			}
-			served := price.Took("longest wait, users of that member", there, lease, "The member may only be paused. Then it may act until its lease is over, and nobody else may.")
+			served := price.Took("longest wait, that member's users", there, lease, "The member might only be paused, so no other member may take over until its lease expires.")
 			if there > lease+tick {
-				served.Source = "It takes a while until the others hear that it is gone. They do not know when its lease began, and wait for a whole one from then on."
+				served.Source = "Failure detection takes time. The other members don't know when the lease started, so they then wait a full lease duration."
 			}
-			others := price.Took("longest wait, other users", elsewhere, pace, "A client waits so long before its next deposit.")
+			others := price.Took("longest wait, other users", elsewhere, pace, "This is the interval between a client's deposits.")
 			if elsewhere > pace+tick/2 {
-				others.Source = "The view has changed, and their members need a lease for the new one before they go on."
+				others.Source = "The view changed, so their members need a lease for the new epoch before they continue."
 			}
 			return []price.Cost{served, others}
 		})

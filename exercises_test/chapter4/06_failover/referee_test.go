@@ -9,9 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// alone is the referee. It fails if n, where an account is active from now on,
-// has no lease, or if the account is active on another member that would let it
-// act, were it asked now.
+// alone checks the single-activation invariant when n is about to act for id. It fails
+// the test if n has no valid lease, or if id is also active on another member that would
+// let it act.
 func (w *world) alone(n *node, id cluster.Identity) {
 	if !n.leased() {
 		w.unleased(n, id)
@@ -20,8 +20,8 @@ func (w *world) alone(n *node, id cluster.Identity) {
 		if o == n || o.active[id] == nil {
 			continue
 		}
-		// A process that was killed cannot be asked. Had it only been paused, it
-		// would act as long as it had a lease.
+		// Treat a killed process as if it were only paused, in which case it would act
+		// until its lease expired.
 		switch {
 		case o.leased():
 			w.early(n, o, id)
@@ -31,56 +31,57 @@ func (w *world) alone(n *node, id cluster.Identity) {
 	}
 }
 
-// early tells the story of an account that is active on n although o may act.
+// early reports that id is active on n while o still holds a lease.
 func (w *world) early(n, o *node, id cluster.Identity) {
 	until := w.since(o.lease.Until)
 	w.s.Fatal(story.Failure{
 		Misconception: "timeout-is-death",
 		Happened:      fmt.Sprintf("%s was active on %s and on %s at the same time.", id, o.id, n.id),
 		Got:           fmt.Sprintf("an activation on %s at %.3fs, %.3fs too early", n.id, w.Since().Seconds(), (until - w.Since()).Seconds()),
-		Want:          fmt.Sprintf("none before %.3fs, when the lease of %s is over", until.Seconds(), o.id),
-		Lesson:        "A member that nobody hears of may only be paused, or cut off. Its lease, not your timeout, says when it is safe.",
-		Read:          "leases",
+		Want:          fmt.Sprintf("none before %.3fs, when the lease of %s expires", until.Seconds(), o.id),
+		Lesson: "A silent member may only be paused or partitioned. It is safe to take over when its lease " +
+			"expires, not when the failure detector times out.",
+		Read: "leases",
 	})
 }
 
-// unleased tells the story of n, which acts for an account by a lease that is
-// none.
+// unleased reports that n would act for id without a valid lease.
 func (w *world) unleased(n *node, id cluster.Identity) {
 	f := story.Failure{
 		Misconception: "same-epoch-is-enough",
-		Happened:      fmt.Sprintf("%s would let %s act at %.3fs, and its lease was over at %.3fs.", n.id, id, w.Since().Seconds(), w.since(n.lease.Until).Seconds()),
-		Lesson:        "Who was paused or cut off has heard of no newer epoch. Only the clock tells it that the world went on.",
+		Happened:      fmt.Sprintf("%s would let %s act at %.3fs, but its lease expired at %.3fs.", n.id, id, w.Since().Seconds(), w.since(n.lease.Until).Seconds()),
+		Lesson:        "A paused or partitioned member doesn't see newer epochs. Only its clock can show that the lease has expired.",
 		Read:          "leases",
 	}
 	if n.lease.Epoch != n.heard {
 		f.Misconception = "time-is-enough"
-		f.Happened = fmt.Sprintf("%s would let %s act by a lease for epoch %d, and has heard of epoch %d.", n.id, id, n.lease.Epoch, n.heard)
-		f.Lesson = "By the newer view it has let go of what it does not own any more. An old lease must not bring that back."
+		f.Happened = fmt.Sprintf("%s would let %s act under a lease for epoch %d, although it has seen epoch %d.", n.id, id, n.lease.Epoch, n.heard)
+		f.Lesson = "In the newer view, the member has released some identities. A lease for an old epoch must not let it reactivate them."
 	}
 	w.s.Fatal(f)
 }
 
-// since is an instant as the time since the run began.
+// since converts at to the time elapsed since the simulation started.
 func (w *world) since(at time.Time) time.Duration { return time.Until(at) + w.Since() }
 
-// kept fails unless all that was acknowledged is in the database.
+// kept fails the test unless every acknowledged deposit is in the database.
 func (w *world) kept() {
 	if lost := w.lost(); lost != "" {
 		w.s.Fatal(story.Failure{
 			Misconception: "timeout-is-death", Happened: lost,
-			Lesson: "Two activations have two memories. Whoever writes last takes back what the other has written.",
+			Lesson: "Two activations each have their own copy of the state. The last one to write overwrites the other's changes.",
 			Read:   "leases",
 		})
 	}
 }
 
-// lost names a deposit that was acknowledged and is not in the database.
+// lost describes an acknowledged deposit that is missing from the database, if there is
+// one.
 func (w *world) lost() string {
 	for _, a := range w.accounts {
 		for _, k := range a.acked {
 			if !slices.Contains(w.database[a.id], k.deposit) {
-				return fmt.Sprintf("Deposit %d to %s was acknowledged at %.3fs and is not in the database.", k.deposit, a.id, k.at.Seconds())
+				return fmt.Sprintf("Deposit %d to %s was acknowledged at %.3fs but is not in the database.", k.deposit, a.id, k.at.Seconds())
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// job is a message for a real actor. Those for one identity are numbered.
+// job is a message for a real actor. Jobs are numbered per identity.
 type job struct {
 	id    cluster.Identity
 	nth   int
@@ -23,25 +23,26 @@ type job struct {
 
 func (j job) String() string { return fmt.Sprint("job ", j.nth) }
 
-// host is a member with real actors, which does what the Passivator says.
+// host is a member that runs real actors under the control of a Passivator.
 type host struct {
 	s          *story.Story
 	system     *actor.System
 	passivator *eviction.Passivator
 
-	mu     sync.Mutex                      // one at a time: to queue, to start, to end
+	mu     sync.Mutex                      // serializes queueing, starting and stopping
 	starts int                             // guarded by mu, as are living and fault
-	living map[cluster.Identity]*actor.PID // from start to end
-	fault  string                          // the first that was seen
+	living map[cluster.Identity]*actor.PID // actors that have started and not yet ended
+	fault  string                          // the first failure
 
-	doing  sync.Mutex // guards what follows, and pids
+	doing  sync.Mutex // guards the fields below
 	pids   map[cluster.Identity]*actor.PID
-	done   map[cluster.Identity][]int // jobs by number, as they were done
-	ending map[cluster.Identity]int   // how often it was stopped
+	done   map[cluster.Identity][]int // job numbers, in order of completion
+	ending map[cluster.Identity]int   // number of times each identity was stopped
 }
 
 func newHost(t *testing.T, s *story.Story, policy eviction.Policy) *host {
-	// Each actor that blocks has a worker, so that when it begins is not up to the machine.
+	// Provide a worker for every actor that blocks, so that timing doesn't depend on the
+	// number of CPUs.
 	h := &host{s: s, system: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)), actor.WithWorkers(8)),
 		living: make(map[cluster.Identity]*actor.PID), pids: make(map[cluster.Identity]*actor.PID),
 		done: make(map[cluster.Identity][]int), ending: make(map[cluster.Identity]int)}
@@ -51,13 +52,13 @@ func newHost(t *testing.T, s *story.Story, policy eviction.Policy) *host {
 	running.Go(func() { h.passivator.Run(ctx) })
 	t.Cleanup(func() {
 		cancel()
-		_ = h.system.Shutdown(context.WithoutCancel(t.Context())) // actors end by themselves
+		_ = h.system.Shutdown(context.WithoutCancel(t.Context())) // the actors stop without a deadline
 		running.Wait()
 	})
 	return h
 }
 
-// send queues a job, for the actor that lives or else for a new one.
+// send queues a job, starting an actor first if necessary.
 func (h *host) send(j job) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -67,17 +68,17 @@ func (h *host) send(j job) {
 	h.queue(j)
 }
 
-// queue is send once somebody lives; h.mu is held.
+// queue delivers a job to an existing actor. h.mu must be held.
 func (h *host) queue(j job) {
 	if h.passivator.Deliver(j.id, j) {
-		h.s.Note(j.id.String(), "%v waits for the next", j)
+		h.s.Note(j.id.String(), "%v is buffered", j)
 		return
 	}
 	h.s.Note(j.id.String(), "%v is queued", j)
 	h.system.Send(h.living[j.id], j)
 }
 
-// start begins an actor; h.mu is held.
+// start starts an actor. h.mu must be held.
 func (h *host) start(id cluster.Identity) {
 	if err := h.passivator.Started(id); err != nil {
 		h.fail("Started(%s): %v", id, err)
@@ -95,7 +96,7 @@ func (h *host) start(id cluster.Identity) {
 	h.pids[id] = pid
 }
 
-// receive does jobs. An actor that stops saves its state, which takes a while.
+// receive runs jobs, and simulates a slow save when the actor stops.
 func (h *host) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case job:
@@ -111,7 +112,7 @@ func (h *host) receive(ctx actor.Context) {
 
 const saving = 330 * time.Millisecond
 
-// stop is what the Passivator calls, at any time.
+// stop is the Passivator's callback. It may be called at any time.
 func (h *host) stop(id cluster.Identity) {
 	h.doing.Lock()
 	pid := h.pids[id]
@@ -121,12 +122,12 @@ func (h *host) stop(id cluster.Identity) {
 	h.system.Poison(pid)
 }
 
-// ended starts the next actor if there is something for it to do.
+// ended starts a new activation if any messages were buffered.
 func (h *host) ended(id cluster.Identity, lost []actor.Envelope) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(lost) > 0 {
-		h.fail("%v of %s was queued behind the poison pill", lost[0].Message, id)
+		h.fail("%v for %s was queued behind the poison pill", lost[0].Message, id)
 	}
 	held := h.passivator.Ended(id)
 	h.s.Note(id.String(), "has ended")
@@ -140,7 +141,7 @@ func (h *host) ended(id cluster.Identity, lost []actor.Envelope) {
 	}
 }
 
-// fail remembers the first fault; h.mu is held.
+// fail records the first failure. h.mu must be held.
 func (h *host) fail(format string, args ...any) {
 	if h.fault == "" {
 		h.fault = fmt.Sprintf(format, args...)

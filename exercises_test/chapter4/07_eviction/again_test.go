@@ -9,7 +9,7 @@ import (
 )
 
 func TestEnded_WhatItReturnsIsTheCallers(t *testing.T) {
-	story.Bubble(t, "Messages that were handed back stay what they are, whatever is held after that.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "The slice that Ended returns is not modified by later calls.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
 		w.start(user(1))
@@ -25,21 +25,21 @@ func TestEnded_WhatItReturnsIsTheCallers(t *testing.T) {
 		if after := fmt.Sprint(first); after != before {
 			s.Fatal(story.Failure{
 				Misconception: "lends-its-list",
-				Happened:      "Ended returned two messages for user/1. Before the next actor had come to them, it was being stopped, too, and m3 was held.",
-				Got:           after + " in the list that was returned", Want: before,
-				Lesson: "A list that you return is not yours any more. Whoever has it may look at it later than you think.", Read: "the-gap",
+				Happened:      "Ended returned two messages for user/1. Before the next activation handled them, it was stopped too, and m3 was buffered.",
+				Got:           after + " in the returned slice", Want: before,
+				Lesson: "Once you return a slice, it belongs to the caller, which may read it much later. Don't reuse its memory.", Read: "messages-that-arrive-while-an-actor-is-stopping",
 			})
 		}
 	})
 }
 
 func TestRun_TwoReasonsAreOneEviction(t *testing.T) {
-	story.Bubble(t, "Whoever goes because it is idle makes room under the cap, in the same sweep.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Evicting an idle actor also counts toward the limit in the same sweep.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, eviction.Policy{Idle: idle, Sweep: sweep, Most: 3})
 		w.lingers = true
 		w.start(user(1))
 		w.start(user(2))
-		w.pass(idle + tick) // they are idle for long enough, and the sweep is still to come
+		w.pass(idle + tick) // now idle long enough, but not yet swept
 		for n := 3; n <= 5; n++ {
 			w.start(user(n))
 		}
@@ -47,9 +47,9 @@ func TestRun_TwoReasonsAreOneEviction(t *testing.T) {
 		if got, want := w.whom(), "[user/1 user/2]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "two-reasons-two-actors",
-				Happened:      "Five live, of which three may. user/1 and user/2 are idle for 10s; the others have just begun.",
+				Happened:      "Five actors are active, and the limit is three. user/1 and user/2 have been idle for 10s. The others have just started.",
 				Got:           got, Want: want,
-				Lesson: "Two too many, and two that go anyway: then three are left. Count who lives after each one that goes.", Read: "the-cap",
+				Lesson: "Evicting the two idle actors already brings the count down to three. Check the limit again after each eviction.", Read: "limiting-the-number-of-actors",
 			})
 		}
 	})

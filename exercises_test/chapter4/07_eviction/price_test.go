@@ -15,7 +15,7 @@ import (
 
 func TestPrice(t *testing.T) {
 	const most, messages = 10, 500
-	price.Tag(t, "Thirty users get 500 messages, some of them more than others. After each message there is a sweep, and ten may live.",
+	price.Tag(t, "Thirty users receive 500 messages, unevenly distributed. A sweep runs after each message, and the limit is ten actors.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			var order []int
 			for range messages {
@@ -41,7 +41,7 @@ func TestPrice(t *testing.T) {
 				mu.Unlock()
 				if !lives {
 					starts++
-					s.Need(p.Started(user(n)), story.Failure{Happened: "An actor has ended, and the next one may not start."})
+					s.Need(p.Started(user(n)), story.Failure{Happened: "Started rejected an actor after the previous one had ended."})
 				}
 				p.Deliver(user(n), "hello")
 				p.Handled(user(n), "hello")
@@ -49,14 +49,14 @@ func TestPrice(t *testing.T) {
 			}
 			return []price.Cost{{
 				What: "actors started", Is: int64(starts), Least: int64(foreseen(order, most)),
-				Why:    "Who knew the future would evict the one whose next message comes last.",
-				Source: "Who was used least recently is a guess. Some of them were needed again soon.",
+				Why:    "An optimal policy would know the future, and evict the actor whose next message is furthest away.",
+				Source: "Least recently used is a heuristic. Some of the evicted actors were needed again soon.",
 			}}
 		})
 }
 
-// foreseen returns how many starts there are if always the one is evicted whose next
-// message comes last. Belady, IBM Systems Journal 5(2), 1966.
+// foreseen returns the number of starts under the optimal policy, which evicts the actor
+// whose next message is furthest away. See Belady, IBM Systems Journal 5(2), 1966.
 func foreseen(order []int, most int) (starts int) {
 	var living []int
 	for i, n := range order {

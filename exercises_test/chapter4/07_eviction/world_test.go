@@ -17,28 +17,28 @@ import (
 const (
 	idle  = 10 * time.Second
 	sweep = time.Second
-	tick  = sweep / 4 // the test acts between two sweeps
+	tick  = sweep / 4 // lets the test act between sweeps
 )
 
 func user(n int) cluster.Identity { return cluster.NewClusterIdentity("user", fmt.Sprint(n)) }
 
-// world is a member that does nothing but what the test says, and whom its
-// Passivator has stopped.
+// world is a member driven entirely by the test. It records the actors that its
+// Passivator stops.
 type world struct {
 	*eviction.Passivator
 	t      *testing.T
 	s      *story.Story
 	began  time.Time
-	cancel context.CancelFunc // ends Run
-	ran    chan struct{}      // closed when it has
+	cancel context.CancelFunc // stops Run
+	ran    chan struct{}      // closed when Run returns
 	over   chan struct{}      // closed when the test ends
 
-	lingers bool // who is stopped does not end before the test says so
+	lingers bool // stopped actors don't end until the test ends them
 
 	mu      sync.Mutex
 	stopped []stop
 	dying   map[cluster.Identity]bool
-	twice   string // the first that was stopped when it was being stopped
+	twice   string // the first actor that was stopped while already stopping
 }
 
 type stop struct {
@@ -57,11 +57,12 @@ func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
 		w.Run(ctx)
 	}()
 	t.Cleanup(func() { close(w.over) })
-	w.pass(tick) // from here on between two sweeps
+	w.pass(tick) // offset the test from the sweeps
 	return w
 }
 
-// stop is what the Passivator calls. An actor without messages ends at once.
+// stop is the Passivator's callback. Unless w.lingers is set, the actor ends before stop
+// returns.
 func (w *world) stop(id cluster.Identity) {
 	w.s.Note(id.String(), "is stopped")
 	w.mu.Lock()
@@ -85,26 +86,26 @@ func (w *world) stop(id cluster.Identity) {
 	}
 }
 
-// end has an actor end, and returns what was held back for it.
+// end ends an actor and returns its buffered messages.
 func (w *world) end(id cluster.Identity) []any {
 	w.mu.Lock()
 	delete(w.dying, id)
 	w.mu.Unlock()
 	held := w.Ended(id)
-	w.s.Note(id.String(), "has ended, %d wait", len(held))
+	w.s.Note(id.String(), "has ended, %d buffered", len(held))
 	return held
 }
 
-// pass lets d pass, up to a tick.
+// pass advances the clock by d, rounded up to the next tick.
 func (w *world) pass(d time.Duration) {
 	w.t.Helper()
 	for end := w.now() + d; w.now() < end; {
 		<-time.After(tick - w.now()%tick)
 		w.s.Settle(story.Failure{
 			Misconception: "stops-under-its-lock",
-			Happened:      "Somebody waits for a lock that is not given back: stop was called with it, or it was never unlocked.",
-			Lesson:        "stop belongs to somebody else, who may call you back before it returns: an actor without messages ends at once. Decide under the lock, act without it.",
-			Read:          "stop-is-not-yours",
+			Happened:      "Deadlock: a goroutine is blocked on a mutex that was held while calling stop, or was never unlocked.",
+			Lesson:        "stop may call Ended before it returns, because an actor with an empty mailbox ends immediately. Unlock before you call stop.",
+			Read:          "calling-stop-safely",
 		})
 		w.mu.Lock()
 		twice := w.twice
@@ -112,32 +113,32 @@ func (w *world) pass(d time.Duration) {
 		if twice != "" {
 			w.s.Fatal(story.Failure{
 				Misconception: "stops-each-sweep",
-				Happened:      fmt.Sprintf("%s was being stopped, had not ended yet, and was stopped again.", twice),
-				Lesson:        "Whoever is being stopped is stopped already. Remember that, or each sweep queues one more poison pill.",
-				Read:          "who-is-idle",
+				Happened:      fmt.Sprintf("stop was called again for %s, which was already stopping.", twice),
+				Lesson:        "Keep track of the actors that are stopping, or every sweep will queue another poison pill.",
+				Read:          "when-an-actor-is-idle",
 			})
 		}
 	}
 }
 
-// start has an actor begin.
+// start starts an actor, and fails the test if Started rejects it.
 func (w *world) start(id cluster.Identity) {
 	w.t.Helper()
 	if err := w.Started(id); err != nil {
 		w.s.Need(w.s.Did(fmt.Sprintf("Started(%s)", id), err), story.Failure{
-			Happened: fmt.Sprintf("Started refused %s, although no actor of it lives.", id), Lesson: "One after the other is fine.", Read: "one-after-the-other",
+			Happened: fmt.Sprintf("Started rejected %s, although it has no actor.", id), Lesson: "A new activation may start once the previous one has ended.", Read: "one-activation-at-a-time",
 		})
 	}
 	w.s.Note(id.String(), "starts")
 }
 
-// queue has a message arrive, which requires that the actor takes it.
+// queue delivers a message, and fails the test if it is buffered.
 func (w *world) queue(id cluster.Identity, message any) {
 	w.t.Helper()
 	w.s.Note(id.String(), "gets %v", message)
 	if w.Deliver(id, message) {
 		w.s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("A message for %s was held back, although its actor lives and is not being stopped.", id), Lesson: "Only whoever stops gets nothing more.", Read: "the-gap",
+			Happened: fmt.Sprintf("A message for %s was buffered, although its actor is active and not stopping.", id), Lesson: "Buffer messages only while an actor is stopping.", Read: "messages-that-arrive-while-an-actor-is-stopping",
 		})
 	}
 }
@@ -153,7 +154,7 @@ func (w *world) use(id cluster.Identity, message any) {
 	w.handle(id, message)
 }
 
-// order returns who was stopped, one after the other.
+// order returns the stopped identities, in the order they were stopped.
 func (w *world) order() (ids []cluster.Identity) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -163,10 +164,10 @@ func (w *world) order() (ids []cluster.Identity) {
 	return ids
 }
 
-// whom returns who was stopped, in the order of their names.
+// whom formats the stopped identities, sorted by name.
 func (w *world) whom() string { return names(w.order()) }
 
-// names sorts identities by their names.
+// names sorts all by name and formats it.
 func names(all []cluster.Identity) string {
 	slices.SortFunc(all, func(a, b cluster.Identity) int { return strings.Compare(a.Identity, b.Identity) })
 	return fmt.Sprint(all)
@@ -174,7 +175,7 @@ func names(all []cluster.Identity) string {
 
 func (w *world) stops() int { return len(w.order()) }
 
-// spared requires that id was not stopped.
+// spared fails the test if id was stopped.
 func (w *world) spared(id cluster.Identity, f story.Failure) {
 	w.t.Helper()
 	w.mu.Lock()
@@ -186,13 +187,14 @@ func (w *world) spared(id cluster.Identity, f story.Failure) {
 	}
 }
 
-// evicted requires that id was stopped, idle after since or up to one sweep later.
+// evicted checks that id, idle from the time since, was stopped within one sweep of its
+// idle timeout.
 func (w *world) evicted(id cluster.Identity, since time.Duration, f story.Failure) {
 	w.t.Helper()
 	w.mu.Lock()
 	all := slices.DeleteFunc(slices.Clone(w.stopped), func(s stop) bool { return s.id != id })
 	w.mu.Unlock()
-	f.Want = fmt.Sprintf("stopped from %v to %v", since+idle, since+idle+sweep)
+	f.Want = fmt.Sprintf("stopped between %v and %v", since+idle, since+idle+sweep)
 	switch {
 	case len(all) == 0:
 		f.Got = "not stopped"
@@ -204,5 +206,5 @@ func (w *world) evicted(id cluster.Identity, since time.Duration, f story.Failur
 	w.s.Fatal(f)
 }
 
-// now is the time since the world began.
+// now returns the time since the world was created.
 func (w *world) now() time.Duration { return time.Since(w.began) }

@@ -16,7 +16,7 @@ import (
 )
 
 func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
-	story.Bubble(t, "From the first moment of a drain nothing new is let in, and whoever asks is told to try elsewhere.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "As soon as Drain is called, Admit rejects new activations with a retryable error.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		m.takes["Cordon"] = 2 * time.Second
 		m.letsGo(t)
@@ -24,20 +24,20 @@ func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
 		var drains sync.WaitGroup
 		var err error
 		drains.Go(func() { err = d.Drain(t.Context()) })
-		for _, when := range []string{"the member is being cordoned", "the drain is over"} {
+		for _, when := range []string{"the member is being cordoned", "the drain has finished"} {
 			testkit.Advance(time.Second)
 			answer := make(chan error, 1)
 			go func() { answer <- s.Did("Admit(user/2)", d.Admit(user(2))) }()
-			s.Settle(locked("Drain has begun, and Admit was asked for user/2."))
+			s.Settle(locked("Admit was called for user/2 during a drain."))
 			if got := <-answer; !errors.Is(got, actor.ErrNotDelivered) {
-				if when == "the drain is over" {
+				if when == "the drain has finished" {
 					drains.Wait()
 				}
-				s.Need(unwritten(got, err), story.Failure{Read: "nothing-new"})
+				s.Need(unwritten(got, err), story.Failure{Read: "rejecting-new-activations"})
 				s.Fatal(story.Failure{
 					Misconception: "everybody-is-welcome",
-					Happened:      "Drain has begun: " + when + ". Admit was asked for user/2.", Got: fmt.Sprint("error ", got), Want: "an actor.ErrNotDelivered",
-					Lesson: "What starts now has to be stopped in a moment. Refused with the right error, it starts elsewhere.", Read: "nothing-new",
+					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.", Got: fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
+					Lesson: "An actor that starts now would have to stop again right away. A retryable error lets the caller start it on another member.", Read: "rejecting-new-activations",
 				})
 			}
 			testkit.Advance(2 * time.Second)
@@ -45,7 +45,7 @@ func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
 	})
 }
 
-// unwritten returns what a stub said, if one of those did.
+// unwritten returns the first of errs that comes from a stub, or nil.
 func unwritten(errs ...error) error {
 	for _, err := range errs {
 		if _, stub := errors.AsType[*todo.UnwrittenError](err); stub {
@@ -56,7 +56,7 @@ func unwritten(errs ...error) error {
 }
 
 func TestDrain_TheViewChangesFirst(t *testing.T) {
-	story.Bubble(t, "First all others see that the member is leaving. Then it stops what it has. Then it goes.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Drain cordons the member, then stops its activations, then withdraws it.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1), user(2), user(3))
 		m.takes["Cordon"], m.takes["Withdraw"] = 500*time.Millisecond, 100*time.Millisecond
 		for n := range 3 {
@@ -69,16 +69,16 @@ func TestDrain_TheViewChangesFirst(t *testing.T) {
 			if stop.from < cordon.to {
 				s.Fatal(story.Failure{
 					Misconception: "the-view-comes-last",
-					Happened:      fmt.Sprintf("%s began at %v, when the others did not know yet that the member is leaving.", stop.what, stop.from),
-					Got:           fmt.Sprint("Cordon ended at ", cordon.to), Want: "Cordon ends before any Stop begins",
-					Lesson: "Until they know, they go on sending messages here, for which there is nobody any more.", Read: "the-steps",
+					Happened:      fmt.Sprintf("%s started at %v, before the other members knew that this one is leaving.", stop.what, stop.from),
+					Got:           fmt.Sprint("Cordon returned at ", cordon.to), Want: "Cordon returns before any Stop starts",
+					Lesson: "Until Cordon returns, the other members keep sending messages here, to actors that would no longer exist.", Read: "the-steps",
 				})
 			}
 			if withdraw.from < stop.to {
 				s.Fatal(story.Failure{
 					Misconception: "gone-before-it-is-empty",
-					Happened:      fmt.Sprintf("Withdraw began at %v, and %s ended at %v.", withdraw.from, stop.what, stop.to),
-					Lesson:        "Who is out of the view has nothing any more, so others may start it. Here it was still active.", Read: "the-steps",
+					Happened:      fmt.Sprintf("Withdraw started at %v, but %s didn't return until %v.", withdraw.from, stop.what, stop.to),
+					Lesson:        "Once a member is out of the view, the others may activate its identities. This one was still active here.", Read: "the-steps",
 				})
 			}
 		}
@@ -86,7 +86,7 @@ func TestDrain_TheViewChangesFirst(t *testing.T) {
 }
 
 func TestDrain_AllAtTheSameTime(t *testing.T) {
-	story.Bubble(t, "A drain takes as long as the slowest activation, not as long as all of them.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Drain stops all activations concurrently.", func(t *testing.T, s *story.Story) {
 		m := newMember(s)
 		for n := range 500 {
 			for _, id := range []cluster.Identity{user(n), {Kind: "order", Identity: fmt.Sprint(n)}} {
@@ -101,15 +101,15 @@ func TestDrain_AllAtTheSameTime(t *testing.T) {
 		if took := time.Since(begin); took > time.Second {
 			s.Fatal(story.Failure{
 				Misconception: "one-after-another",
-				Happened:      "A thousand activations take a second each to stop.", Got: took, Want: time.Second,
-				Lesson: "They do not need each other to stop. With so many of them, and a minute of time, it matters.", Read: "the-steps",
+				Happened:      "A thousand activations each take one second to stop.", Got: took, Want: time.Second,
+				Lesson: "The stops are independent. Run one after another, they would take far longer than a typical shutdown deadline.", Read: "the-steps",
 			})
 		}
 	})
 }
 
 func TestDrain_LooksAgain(t *testing.T) {
-	story.Bubble(t, "What was let in before, and starts while others stop, is stopped as well.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An activation that was admitted earlier but starts during the drain is stopped too.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		for n := 1; n <= 3; n++ {
 			m.takes["Stop "+user(n).String()] = time.Second
@@ -120,8 +120,8 @@ func TestDrain_LooksAgain(t *testing.T) {
 		for n := 1; n <= 3; n++ {
 			if stop := m.one("Stop "+user(n).String(), "looks-once"); withdraw.from < stop.to {
 				s.Fatal(story.Failure{
-					Misconception: "gone-before-it-is-empty", Happened: fmt.Sprintf("Withdraw began before %s had ended.", stop.what),
-					Lesson: "Who is out of the view must have nothing any more.", Read: "the-steps",
+					Misconception: "gone-before-it-is-empty", Happened: fmt.Sprintf("Withdraw started before %s had returned.", stop.what),
+					Lesson: "A member must have no activations left when it withdraws.", Read: "the-steps",
 				})
 			}
 		}
@@ -129,12 +129,12 @@ func TestDrain_LooksAgain(t *testing.T) {
 }
 
 func TestDrain_EveryStepIsTaken(t *testing.T) {
-	story.Bubble(t, "Whatever fails, and even if there is no time, every step is taken, and every error is told.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Drain runs every step and returns every error, even if steps fail or the context is canceled.", func(t *testing.T, s *story.Story) {
 		drained(t.Context(), newMember(s, user(1)))
 		cordon, stop1, stop2, withdraw := errors.New("no view"), errors.New("stuck"), errors.New("panicked"), errors.New("no store")
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		for range 20 { // of two things that are ready, select takes any
+		for range 20 { // select picks a ready case at random
 			for _, ctx := range []context.Context{t.Context(), ended} {
 				m := newMember(s, user(1), user(2), user(3))
 				m.fails = map[string]error{"Cordon": cordon, "Stop user/1": stop1, "Stop user/2": stop2, "Withdraw": withdraw}
@@ -149,7 +149,7 @@ func TestDrain_EveryStepIsTaken(t *testing.T) {
 }
 
 func TestDrain_NobodyUsesUpTheTime(t *testing.T) {
-	story.Bubble(t, "A drain ends by its deadline, and a step that hangs leaves time for those after it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Drain returns by its deadline, and a step that hangs leaves time for the later steps.", func(t *testing.T, s *story.Story) {
 		for _, limit := range []time.Duration{10 * time.Second, time.Second, 10 * time.Minute} {
 			misconception := "the-deadline-is-for-each"
 			if limit != 10*time.Second {
@@ -162,8 +162,8 @@ func TestDrain_NobodyUsesUpTheTime(t *testing.T) {
 	})
 }
 
-// hangs drains a member of which one step never ends, if it is named, and the others take
-// six tenths of the time.
+// hangs drains a member on which the step named by hanging, if any, never finishes. The
+// other steps take 60% of limit.
 func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconception string) {
 	t.Helper()
 	m := newMember(s, user(1), user(2))
@@ -177,33 +177,34 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 	cancel()
 	if took := time.Since(begin); took > limit {
 		s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("%s hangs until its ctx ends.", hanging), Got: took, Want: fmt.Sprint(limit, " at most"),
-			Lesson: "Whoever restarts the member waits until the deadline, and then kills it.", Read: "the-deadline",
+			Happened: fmt.Sprintf("%s hangs until its context is done.", hanging), Got: took, Want: fmt.Sprint(limit, " at most"),
+			Lesson: "The process is killed at the deadline, so Drain must return by then.", Read: "sharing-the-deadline",
 		})
 	}
-	s.Need(unwritten(err), story.Failure{Read: "the-deadline"})
+	s.Need(unwritten(err), story.Failure{Read: "sharing-the-deadline"})
 	if errors.Is(err, context.DeadlineExceeded) != (hanging != "") {
 		s.Fatal(story.Failure{
 			Misconception: "the-first-error-is-the-end",
-			Happened:      fmt.Sprintf("What hangs is %q. Of %v, Cordon takes %v, and the stop of user/2 takes %v.", hanging, limit, limit/5, limit*2/5),
-			Got:           err, Want: "a context.DeadlineExceeded if something hangs, and only then",
-			Lesson: "A step has enough time if the others do not need it, and is told about if it has not.", Read: "the-deadline",
+			Happened:      fmt.Sprintf("The hanging step is %q. Of the %v available, Cordon takes %v and stopping user/2 takes %v.", hanging, limit, limit/5, limit*2/5),
+			Got:           err, Want: "context.DeadlineExceeded if and only if a step hangs",
+			Lesson: "A step may use time that earlier steps didn't need. If a step does time out, return its error.", Read: "sharing-the-deadline",
 		})
 	}
 	for _, what := range []string{"Cordon", "Stop user/1", "Stop user/2", "Withdraw"} {
 		if st := m.one(what, "the-first-error-is-the-end"); !st.live {
 			s.Fatal(story.Failure{
 				Misconception: misconception,
-				Happened:      fmt.Sprintf("%s hung, and %s began at %v, when its ctx had ended.", hanging, what, st.from),
-				Got:           "no time at all", Want: fmt.Sprintf("a part of the %v for each step", limit),
-				Lesson: "A step without time is a step not taken. Give the first ones a share of what there is, be it a second or ten minutes.", Read: "the-deadline",
+				Happened:      fmt.Sprintf("%s hung, so %s started at %v with a context that had already expired.", hanging, what, st.from),
+				Got:           "0s", Want: fmt.Sprintf("a share of the %v for each step", limit),
+				Lesson: "A step with an expired context can't do anything. Give the earlier steps a fraction of the " +
+					"remaining time, whether that is a second or ten minutes.", Read: "sharing-the-deadline",
 			})
 		}
 	}
 }
 
 func TestDrain_TheLateHaveTimeToo(t *testing.T) {
-	story.Bubble(t, "Who shows up when the time of the stops is over has time to finish its work.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An activation that appears after the other stops have timed out still gets time to finish.", func(t *testing.T, s *story.Story) {
 		const limit = 16 * time.Second
 		m := newMember(s, user(1))
 		m.takes["Stop user/1"], m.takes["Stop user/2"] = 100*limit, limit/16
@@ -211,21 +212,21 @@ func TestDrain_TheLateHaveTimeToo(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
 		err := s.Did("Drain", admitting(m).Drain(ctx))
-		s.Need(unwritten(err), story.Failure{Read: "the-deadline"})
+		s.Need(unwritten(err), story.Failure{Read: "sharing-the-deadline"})
 		late, withdraw := m.one("Stop user/2", "looks-once"), m.one("Withdraw", "")
 		if took := late.to - late.from; took < limit/16 || !withdraw.live {
 			s.Fatal(story.Failure{
 				Misconception: "the-late-have-no-time",
-				Happened:      fmt.Sprintf("user/1 hung until its ctx ended, at %v. Then user/2 showed up, which takes %v to finish its work.", late.from, limit/16),
-				Got:           fmt.Sprintf("%v for user/2; Withdraw had time: %v", took, withdraw.live), Want: fmt.Sprintf("a part of the %v that were left for each", limit-late.from),
-				Lesson: "It was let in like the others. That somebody else has used up the time of the first ones is not its fault.", Read: "the-deadline",
+				Happened:      fmt.Sprintf("user/1 hung until its context expired at %v. Then user/2 appeared, and needs %v to finish its work.", late.from, limit/16),
+				Got:           fmt.Sprintf("%v for user/2; Withdraw had time left: %v", took, withdraw.live), Want: fmt.Sprintf("a share of the remaining %v for each", limit-late.from),
+				Lesson: "user/2 was admitted like any other activation. Give each round of stops a new timeout.", Read: "sharing-the-deadline",
 			})
 		}
 	})
 }
 
 func TestDrain_AsLongAsItTakes(t *testing.T) {
-	story.Bubble(t, "Without a deadline no step is cut short.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Without a deadline, no step is cut short.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		for _, what := range []string{"Cordon", "Stop user/1", "Withdraw"} {
 			m.takes[what] = 2 * time.Minute
@@ -233,14 +234,14 @@ func TestDrain_AsLongAsItTakes(t *testing.T) {
 		err := s.Did("Drain", admitting(m).Drain(t.Context()))
 		s.Need(err, story.Failure{
 			Misconception: "nobody-waits-for-ever",
-			Happened:      "Each step took two minutes, and the ctx of Drain had no deadline.",
-			Lesson:        "How long is too long is for the caller to say, who knows what the member is doing. Who has set no deadline wants none.", Read: "the-deadline",
+			Happened:      "Each step took two minutes, and the context passed to Drain had no deadline.",
+			Lesson:        "The caller decides how long a drain may take. If it sets no deadline, don't add one.", Read: "sharing-the-deadline",
 		})
 	})
 }
 
 func TestDrain_TwiceIsOnce(t *testing.T) {
-	story.Bubble(t, "Whoever calls Drain while it runs, or later, waits for it and gets the same answer.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A second call to Drain waits for the first and returns the same result.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		stuck := errors.New("stuck")
 		m.takes["Stop user/1"], m.fails["Stop user/1"] = time.Second, stuck
@@ -249,7 +250,7 @@ func TestDrain_TwiceIsOnce(t *testing.T) {
 		errs, took := make([]error, 4), make([]time.Duration, 4)
 		call := func(i int, ctx context.Context) {
 			begin := time.Now()
-			errs[i] = s.Did(fmt.Sprintf("call %d of Drain", i+1), d.Drain(ctx))
+			errs[i] = s.Did(fmt.Sprintf("Drain call %d", i+1), d.Drain(ctx))
 			took[i] = time.Since(begin)
 		}
 		var calls sync.WaitGroup
@@ -261,10 +262,10 @@ func TestDrain_TwiceIsOnce(t *testing.T) {
 			defer cancel()
 			call(2, ctx)
 		})
-		s.Settle(locked("Drain had been called 300ms before, and was called again, with a ctx of 100ms."))
+		s.Settle(locked("Drain was called again 300ms after the first call, with a 100ms timeout."))
 		calls.Wait()
 		call(3, t.Context())
-		s.Need(unwritten(errs...), story.Failure{Read: "twice"})
+		s.Need(unwritten(errs...), story.Failure{Read: "calling-drain-twice"})
 		m.one("Cordon", "twice-is-twice")
 		m.one("Stop user/1", "twice-is-twice")
 		m.one("Withdraw", "twice-is-twice")
@@ -273,17 +274,17 @@ func TestDrain_TwiceIsOnce(t *testing.T) {
 			took time.Duration
 			why  string
 		}{
-			{stuck, time.Second, "It is the first, and one stop took 1s and failed."},
-			{stuck, 700 * time.Millisecond, "It came after 300ms, and the first call had 700ms to go."},
-			{context.DeadlineExceeded, 100 * time.Millisecond, "It came after 300ms, with a ctx of 100ms."},
-			{stuck, 0, "It came when the drain was over."},
+			{stuck, time.Second, "It was the first call, and one stop failed after 1s."},
+			{stuck, 700 * time.Millisecond, "It started after 300ms, when the first call had 700ms to go."},
+			{context.DeadlineExceeded, 100 * time.Millisecond, "It started after 300ms, with a 100ms timeout."},
+			{stuck, 0, "It started after the drain had finished."},
 		} {
 			if !errors.Is(errs[i], want.err) || took[i] != want.took {
 				s.Fatal(story.Failure{
 					Misconception: "the-second-has-nothing-to-do",
-					Happened:      fmt.Sprintf("Call %d of Drain: %s", i+1, want.why),
+					Happened:      fmt.Sprintf("Drain call %d: %s", i+1, want.why),
 					Got:           fmt.Sprintf("%v after %v", errs[i], took[i]), Want: fmt.Sprintf("%v after %v", want.err, want.took),
-					Lesson: "Two may want the member to leave: a signal, and an operator. Both go on when Drain returns, and kill the process.", Read: "twice",
+					Lesson: "A signal handler and an operator may both call Drain. Each will exit the process when its call returns, so both calls must wait.", Read: "calling-drain-twice",
 				})
 			}
 		}
@@ -291,7 +292,7 @@ func TestDrain_TwiceIsOnce(t *testing.T) {
 }
 
 func TestDrainer_ConcurrentUse(t *testing.T) {
-	story.Bubble(t, "Of many that call Drain at the same time one drains, while others ask to be let in.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Concurrent calls to Drain and Admit drain the member exactly once.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		m.takes["Stop user/1"] = time.Second
 		m.letsGo(t)
@@ -303,9 +304,9 @@ func TestDrainer_ConcurrentUse(t *testing.T) {
 			callers.Go(func() { errs[i] = d.Drain(t.Context()) })
 			callers.Go(func() { _ = d.Admit(user(i)) })
 		}
-		s.Settle(locked("Eight called Drain at the same time, and sixteen asked Admit."))
+		s.Settle(locked("Eight goroutines called Drain while sixteen called Admit."))
 		callers.Wait()
-		s.Need(errors.Join(errs...), story.Failure{Happened: "Every step went well, and Drain returned an error.", Lesson: "All callers get the answer of the one.", Read: "twice"})
+		s.Need(errors.Join(errs...), story.Failure{Happened: "Drain returned an error although every step succeeded.", Lesson: "Every caller must get the result of the first call.", Read: "calling-drain-twice"})
 		m.one("Cordon", "twice-is-twice")
 		m.one("Stop user/1", "twice-is-twice")
 		m.one("Withdraw", "twice-is-twice")
@@ -313,7 +314,7 @@ func TestDrainer_ConcurrentUse(t *testing.T) {
 }
 
 func TestDrain_NothingToStop(t *testing.T) {
-	story.Bubble(t, "A member that hosts nothing leaves at once, with a deadline and without.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A member with no activations leaves immediately, whatever the deadline.", func(t *testing.T, s *story.Story) {
 		for _, limit := range []time.Duration{time.Second, time.Hour} {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			begin := time.Now()
@@ -324,7 +325,7 @@ func TestDrain_NothingToStop(t *testing.T) {
 			m.one("Withdraw", "")
 			if took := time.Since(begin); took != 0 {
 				s.Fatal(story.Failure{
-					Happened: "Nothing was active.", Got: took, Want: "no time at all", Lesson: "Wait for what happens, not for a while.", Read: "the-deadline",
+					Happened: "The member had no activations.", Got: took, Want: "0s", Lesson: "Wait for the steps to finish, not for a fixed time.", Read: "sharing-the-deadline",
 				})
 			}
 		}

@@ -16,33 +16,33 @@ import (
 
 func user(n int) cluster.Identity { return cluster.Identity{Kind: "user", Identity: fmt.Sprint(n)} }
 
-// step is something that a member was told to do, from when to when.
+// step records one call to the member, with its start and end times.
 type step struct {
 	what     string
 	from, to time.Duration
-	live     bool // its ctx had not ended when it began
+	live     bool // whether ctx was still valid at the start
 }
 
-// member is a drain.Member that takes time, fails on demand, and remembers. A step
-// that takes longer than its ctx ends with the error of that.
+// member is a fake drain.Member with scripted delays and errors. It records every step. A
+// step whose context expires returns the context's error.
 type member struct {
 	s     *story.Story
 	begin time.Time
-	takes map[string]time.Duration // by "Cordon", "Stop user/1" and so on; not at all by default
+	takes map[string]time.Duration // keyed by "Cordon", "Stop user/1" and so on; zero by default
 	fails map[string]error
-	late  map[cluster.Identity]time.Duration    // what was let in before, and shows up then
-	after map[cluster.Identity]cluster.Identity // or when the stop of another one has returned
+	late  map[cluster.Identity]time.Duration    // activations that appear at the given time
+	after map[cluster.Identity]cluster.Identity // activations that appear once the key's Stop returns
 
 	mu     sync.Mutex
 	active []cluster.Identity
 	steps  []step
-	tries  map[cluster.Identity]int // of Stop
+	tries  map[cluster.Identity]int // calls to Stop
 
-	over chan struct{} // closed when the test has ended; nil unless it lets go
+	over chan struct{} // closed when the test ends; nil unless letsGo was called
 }
 
-// endless is how often an activation can be told to stop. After that it is gone, so
-// that a drain which never gives up has an end.
+// endless is the number of failed stops after which an activation disappears, so that a
+// drain that retries forever still terminates.
 const endless = 100
 
 func newMember(s *story.Story, active ...cluster.Identity) *member {
@@ -53,24 +53,25 @@ func newMember(s *story.Story, active ...cluster.Identity) *member {
 	}
 }
 
-// letsGo has the steps end with the test, so that a lock that is held over one of
-// them is given back. A test that calls Settle needs that.
+// letsGo makes all steps return when the test ends, releasing any lock that is held
+// across them. Tests that call Settle need this.
 func (m *member) letsGo(t *testing.T) {
 	m.over = make(chan struct{})
 	t.Cleanup(func() { close(m.over) })
 }
 
-// locked is told of whoever waits for a lock while a drain is under way.
+// locked returns the failure for a goroutine that is blocked on a mutex during a drain.
 func locked(happened string) story.Failure {
 	return story.Failure{
 		Misconception: "the-lock-makes-them-wait",
-		Happened:      happened + " Somebody waits for a lock, which is held until the drain is over.",
-		Lesson:        "A drain takes seconds, and whoever waits for a lock does not see its own ctx end. Hold a lock while you look at something, not while you wait.",
-		Read:          "twice",
+		Happened:      happened + " A goroutine is blocked on a mutex that is held for the whole drain.",
+		Lesson: "A drain takes seconds, and a goroutine blocked on a mutex can't react to its context. Hold the " +
+			"lock only to read or update state, never while you wait.",
+		Read: "calling-drain-twice",
 	}
 }
 
-// cordoning is a drain.Member that is being cordoned until it is closed.
+// cordoning is a drain.Member whose Cordon blocks until the channel is closed.
 type cordoning chan struct{}
 
 func (c cordoning) Cordon(context.Context) error               { <-c; return nil }
@@ -78,13 +79,13 @@ func (cordoning) Activations() []cluster.Identity              { return nil }
 func (cordoning) Stop(context.Context, cluster.Identity) error { return nil }
 func (cordoning) Withdraw(context.Context) error               { return nil }
 
-// answers fails if Admit waits for the end of a drain. A client that asks would wait
-// as well, and the time of the test stand still.
+// answers fails the test if Admit blocks during a drain. That would block the clients on
+// a mutex, which stops the virtual clock.
 func answers(ctx context.Context, s *story.Story) {
 	m := make(cordoning)
 	defer close(m)
 	d := drain.New(m)
-	asked := locked("Drain had begun, and Admit was asked.")
+	asked := locked("Admit was called during a drain.")
 	go func() { _ = d.Drain(ctx) }()
 	s.Settle(asked)
 	go func() { _ = d.Admit(user(1)) }()
@@ -123,7 +124,7 @@ func (m *member) Stop(ctx context.Context, id cluster.Identity) error {
 
 func (m *member) do(ctx context.Context, what string) error {
 	done := step{what: what, from: time.Since(m.begin), live: ctx.Err() == nil}
-	m.s.Note("member", "%s begins", what)
+	m.s.Note("member", "%s starts", what)
 	err := m.fails[what]
 	if d := m.takes[what]; d > 0 {
 		select {
@@ -134,7 +135,7 @@ func (m *member) do(ctx context.Context, what string) error {
 			err = errors.New("the test is over")
 		}
 	}
-	m.s.Note("member", "%s ends%s", what, suffix(err))
+	m.s.Note("member", "%s returns%s", what, suffix(err))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	done.to = time.Since(m.begin)
@@ -149,7 +150,7 @@ func suffix(err error) string {
 	return ": " + err.Error()
 }
 
-// all returns the steps of that name, of which there should be so many.
+// all returns the steps named what, and fails the test unless their number equals many.
 func (m *member) all(what string, many int, misconception string) []step {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -157,48 +158,48 @@ func (m *member) all(what string, many int, misconception string) []step {
 	if len(found) >= endless {
 		m.s.Fatal(story.Failure{
 			Misconception: "until-nothing-is-left",
-			Happened:      what + " failed, and was called again and again.", Got: fmt.Sprint(len(found), " times or more"), Want: many,
-			Lesson: "What hangs is still active when its stop has failed. Whoever waits until nothing is left never comes to the next step.", Read: "the-steps",
+			Happened:      what + " failed and was retried indefinitely.", Got: fmt.Sprint(len(found), " times or more"), Want: many,
+			Lesson: "An activation that fails to stop is still listed. Stop each one only once, or you will never reach the next step.", Read: "the-steps",
 		})
 	}
 	if len(found) != many {
 		m.s.Fatal(story.Failure{
 			Misconception: misconception,
-			Happened:      fmt.Sprintf("Drain has returned. How often was %s called?", what),
+			Happened:      fmt.Sprintf("Drain called %s the wrong number of times.", what),
 			Got:           len(found), Want: many,
-			Lesson: "Whatever is left out, somebody else has to clear up; whatever is done twice was not needed.", Read: "the-steps",
+			Lesson: "Run every step exactly once. A skipped step leaves cleanup to the other members, and a repeated one is wasted.", Read: "the-steps",
 		})
 	}
 	return found
 }
 
-// one returns the only step of that name.
+// one returns the only step named what.
 func (m *member) one(what, misconception string) step { return m.all(what, 1, misconception)[0] }
 
-// admitting returns a Drainer of m that lets everything in.
+// admitting returns a new Drainer for m, after checking that it admits activations.
 func admitting(m *member) *drain.Drainer {
 	d := drain.New(m)
 	m.s.Need(m.s.Did("Admit(user/9)", d.Admit(user(9))), story.Failure{
-		Happened: "Admit refused, and nobody has called Drain.", Lesson: "A member that stays takes whatever comes.", Read: "nothing-new",
+		Happened: "Admit rejected an activation before Drain was called.", Lesson: "Admit must accept every activation until the drain starts.", Read: "rejecting-new-activations",
 	})
 	return d
 }
 
-// drained drains m, which must be no error.
+// drained drains m, and fails the test on error.
 func drained(ctx context.Context, m *member) {
 	m.s.Need(m.s.Did("Drain", admitting(m).Drain(ctx)), story.Failure{
-		Happened: "Every step went well, and Drain returned an error.", Lesson: "Join the errors of the steps; those of none are none.", Read: "the-steps",
+		Happened: "Drain returned an error although every step succeeded.", Lesson: "Combine the steps' errors with errors.Join, which returns nil if they are all nil.", Read: "the-steps",
 	})
 }
 
-// contains fails unless err is each of those.
+// contains fails the test unless err matches every error in want.
 func (m *member) contains(err error, want ...error) {
 	for _, w := range want {
 		if !errors.Is(err, w) {
 			m.s.Fatal(story.Failure{
 				Misconception: "the-first-error-is-the-end",
-				Happened:      "A step failed, and what Drain returned does not say so.", Got: err, Want: w,
-				Lesson: "Whoever reads the log of a failed restart wants to know all that went wrong.", Read: "the-steps",
+				Happened:      "A step failed, but the error from Drain doesn't include its error.", Got: err, Want: w,
+				Lesson: "An operator investigating a failed restart needs to see every error.", Read: "the-steps",
 			})
 		}
 	}

@@ -12,7 +12,8 @@ import (
 )
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "Ten users live on a member that leaves. user/1 needs 2 s to end, the others 0.1 s. user/11 was let in before, shows up 0.5 s later, and needs 1.5 s.",
+	price.Tag(t, "A member with ten users is drained. user/1 takes 2s to stop, and the others take 0.1s. user/11 was "+
+		"admitted earlier, appears 0.5s later, and takes 1.5s.",
 		func(t *testing.T, s *story.Story, _ *rand.Rand) []price.Cost {
 			const cordon, slowest = 100 * time.Millisecond, 2 * time.Second
 			m := newMember(s)
@@ -27,10 +28,10 @@ func TestPrice(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			s.Need(drain.New(m).Drain(ctx), story.Failure{Happened: "Every step went well, and Drain returned an error."})
-			took := price.Took("until the member is gone", time.Since(began), cordon+slowest, "The others are told first, which takes 0.1 s, and then the slowest needs its 2 s.")
+			s.Need(drain.New(m).Drain(ctx), story.Failure{Happened: "Drain returned an error although every step succeeded."})
+			took := price.Took("time to drain the member", time.Since(began), cordon+slowest, "Cordon takes 0.1s, and then the slowest activation takes 2s.")
 			if late := m.one("Stop "+user(11).String(), ""); late.from >= cordon+slowest {
-				took.Source = "user/11 waited to be stopped until all the others had ended."
+				took.Source = "user/11 wasn't stopped until all the others had finished."
 			}
 			return []price.Cost{took}
 		})

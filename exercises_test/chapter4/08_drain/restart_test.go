@@ -20,44 +20,43 @@ import (
 )
 
 const (
-	lag      = 30 * time.Millisecond  // the view is old for so long at most, and a message is under way
-	again    = 20 * time.Millisecond  // after a refusal a client tries again
-	patience = 500 * time.Millisecond // of a client with one request
-	limit    = 10 * time.Second       // for the drain of one member
+	lag      = 30 * time.Millisecond  // maximum view staleness plus message latency
+	again    = 20 * time.Millisecond  // a client's retry delay
+	patience = 500 * time.Millisecond // a client's request timeout
+	limit    = 10 * time.Second       // timeout for draining one member
 	users    = 12
-	slow     = 2000 * time.Millisecond // is what a request to user/0 takes
+	slow     = 2000 * time.Millisecond // duration of a request to user/0
 )
 
-// fleet is a cluster of servers that are replaced one after another, and clients.
+// fleet simulates a cluster and its clients during a rolling restart.
 type fleet struct {
 	s     *story.Story
 	mu    sync.Mutex
-	views []fleetView // the last is the newest
-	fault string      // what a client got that it could do nothing about; the first
+	views []fleetView // oldest first
+	fault string      // the first request that failed permanently
 }
 
-// fleetView is who is up, from an instant on.
+// fleetView lists the servers that are up as of a given time.
 type fleetView struct {
 	from time.Time
 	up   []*server
 }
 
-// server is one member of the fleet: a drain.Member, and what its drainer
-// protects.
+// server is one member of the fleet. It implements drain.Member for its own Drainer.
 type server struct {
 	fleet  *fleet
 	name   string
 	drain  *drain.Drainer
-	exited chan struct{} // closed when the process ends, with all that it has
+	exited chan struct{} // closed when the process exits
 
 	mu     sync.Mutex
 	active map[cluster.Identity]*activation
 }
 
-// activation handles one message after another.
+// activation handles one message at a time.
 type activation struct {
-	since    time.Time // it has started
-	free     time.Time // it has handled all that was queued
+	since    time.Time // when it finishes starting
+	free     time.Time // when it finishes its queued messages
 	stopping bool
 }
 
@@ -86,7 +85,7 @@ func (f *fleet) change(to func(up []*server) []*server) {
 	f.views = append(f.views, fleetView{time.Now(), to(up)})
 }
 
-// owner is where id lives, as somebody sees it whose view is that old.
+// owner returns the owner of id according to a view that is stale by old.
 func (f *fleet) owner(id cluster.Identity, old time.Duration) (best *server) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -150,7 +149,7 @@ func (sv *server) Stop(ctx context.Context, id cluster.Identity) error {
 	return nil
 }
 
-// Withdraw implements drain.Member: whoever is cordoned is out of these views.
+// Withdraw implements drain.Member. Cordon has already removed sv from the views.
 func (sv *server) Withdraw(context.Context) error {
 	sv.fleet.s.Note(sv.name, "withdraws")
 	return nil
@@ -168,12 +167,11 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// serve has an activation handle a message, which takes so long, and starts it
-// if need be.
+// serve handles a message that needs the duration takes, activating id if necessary.
 func (sv *server) serve(id cluster.Identity, starting, takes time.Duration) error {
 	select {
 	case <-sv.exited:
-		return fmt.Errorf("nobody listens at %s: %w", sv.name, actor.ErrNotDelivered)
+		return fmt.Errorf("connection to %s refused: %w", sv.name, actor.ErrNotDelivered)
 	default:
 	}
 	sv.mu.Lock()
@@ -201,14 +199,14 @@ func (sv *server) serve(id cluster.Identity, starting, takes time.Duration) erro
 		return nil
 	case <-sv.exited:
 		if !time.Now().Before(end) {
-			return nil // both at this instant: a drain waits for nothing longer than it has to
+			return nil // finished at the instant of the exit, as a prompt drain causes
 		}
 		return fmt.Errorf("%s exited while %s was active: %w", sv.name, id, actor.ErrUnknownOutcome)
 	}
 }
 
-// restart replaces a server as operators do: the new one is up, the old one is
-// drained, and its process ends.
+// restart replaces a server as a deployment would: it starts the new server, drains the
+// old one, and ends the old one's process.
 func (f *fleet) restart(old *server, name string) error {
 	f.join(name)
 	f.s.Note(name, "is up")
@@ -220,8 +218,8 @@ func (f *fleet) restart(old *server, name string) error {
 	return err
 }
 
-// client sends requests, one after another, until ctx ends. The first client has
-// a user of its own, whose requests take long.
+// client sends requests sequentially until ctx is done. The first client sends slow
+// requests to a dedicated user.
 func (f *fleet) client(ctx context.Context, first bool, r *rand.Rand) {
 	random := func(most time.Duration) time.Duration { return time.Duration(1 + r.Int64N(int64(most))) }
 	for ctx.Err() == nil {
@@ -234,13 +232,13 @@ func (f *fleet) client(ctx context.Context, first bool, r *rand.Rand) {
 	}
 }
 
-// request sends a request until it was executed. It fails if nobody knows whether
-// it was, or if that takes too long.
+// request retries a request until it is executed. It records a failure if the outcome is
+// unknown or the request times out.
 func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random func(time.Duration) time.Duration) {
 	end := time.Now().Add(left + takes)
 	for {
 		sv := f.owner(id, random(lag/2))
-		_ = pause(context.Background(), random(lag/2)) // it is under way
+		_ = pause(context.Background(), random(lag/2)) // network latency
 		err := sv.serve(id, random(15*time.Millisecond), takes)
 		switch {
 		case err == nil:
@@ -250,7 +248,7 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 			_ = pause(context.Background(), again+random(again))
 			continue
 		default:
-			err = fmt.Errorf("refused for %v: %w", left, err)
+			err = fmt.Errorf("rejected for %v: %w", left, err)
 		}
 		f.mu.Lock()
 		if f.fault == "" {
@@ -263,9 +261,9 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 }
 
 func TestDrain_ARollingRestartFailsNoRequest(t *testing.T) {
-	story.Seeds(t, 20, "Three members are replaced one after another, and no request fails.", func(t *testing.T, s *story.Story, r *rand.Rand) {
+	story.Seeds(t, 20, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story, r *rand.Rand) {
 		f := newFleet(s, 3)
-		s.Need(f.views[0].up[0].drain.Admit(user(0)), story.Failure{Happened: "Admit refused, and nobody has called Drain.", Read: "nothing-new"})
+		s.Need(f.views[0].up[0].drain.Admit(user(0)), story.Failure{Happened: "Admit rejected an activation before Drain was called.", Read: "rejecting-new-activations"})
 		answers(t.Context(), s)
 		ctx, cancel := context.WithCancel(t.Context())
 		var clients sync.WaitGroup
@@ -282,28 +280,28 @@ func TestDrain_ARollingRestartFailsNoRequest(t *testing.T) {
 		}
 		cancel()
 		clients.Wait()
-		s.Need(errors.Join(errs...), story.Failure{Happened: "Drain failed within 10s, and nothing takes longer than 2s.", Lesson: "Every step went well.", Read: "the-steps"})
+		s.Need(errors.Join(errs...), story.Failure{Happened: "Drain failed with a 10s timeout, although no step takes longer than 2s.", Lesson: "Every step should have succeeded.", Read: "the-steps"})
 		if f.fault != "" {
 			s.Fatal(story.Failure{
-				Misconception: "the-view-comes-last", Happened: f.fault, Got: "a failed request", Want: "none, as nothing was killed",
-				Lesson: "Where did the client think that it lives, and why? Who was still active when the process ended?", Read: "the-steps",
+				Misconception: "the-view-comes-last", Happened: f.fault, Got: "a failed request", Want: "none, because no member was killed",
+				Lesson: "Check which member the client sent to, and why. Were any activations still running when that process exited?", Read: "the-steps",
 			})
 		}
 		for n, old := range first {
 			if left := slices.Collect(maps.Keys(old.active)); len(left) > 0 {
 				s.Fatal(story.Failure{
-					Misconception: "looks-once", Happened: fmt.Sprintf("n%d has exited, and something was active there.", n+1), Got: left, Want: "nothing",
-					Lesson: "What was let in before the drain may start in the middle of it.", Read: "the-steps",
+					Misconception: "looks-once", Happened: fmt.Sprintf("n%d exited with activations still running.", n+1), Got: left, Want: "nothing",
+					Lesson: "An activation that was admitted before the drain may start in the middle of it.", Read: "the-steps",
 				})
 			}
 		}
 	})
 }
 
-// What is not guaranteed: a start that takes longer than the drain shows up when
-// nobody looks any more.
+// Limitation: an activation that takes longer to start than the whole drain is never
+// stopped.
 func TestLedger_AStartUnderWay(t *testing.T) {
-	story.Seeds(t, 10, "What was let in a moment before the drain, and is slow to start, is active nowhere that the drain sees it.",
+	story.Seeds(t, 10, "Drain misses an activation that was admitted just before it and is slow to start.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) {
 			f := newFleet(s, 1)
 			old := f.views[0].up[0]
@@ -314,13 +312,13 @@ func TestLedger_AStartUnderWay(t *testing.T) {
 				lost <- old.serve(id, time.Second+time.Duration(r.Int64N(int64(time.Second))), time.Millisecond)
 			}()
 			testkit.Advance(time.Millisecond)
-			s.Need(f.restart(old, "n2"), story.Failure{Happened: "There was nothing to stop, and Drain failed.", Read: "the-steps"})
+			s.Need(f.restart(old, "n2"), story.Failure{Happened: "Drain failed although there was nothing to stop.", Read: "the-steps"})
 			err := <-lost
 			s.Note(old.name, "request to %s: %v", id, err)
 			if !errors.Is(err, actor.ErrUnknownOutcome) {
 				s.Fatal(story.Failure{
-					Happened: "A request that started an activation slowly was not lost.", Got: err, Want: "an actor.ErrUnknownOutcome",
-					Lesson: "A Drainer knows what is active, and not what is about to be.", Read: "what-this-does-not-guarantee",
+					Happened: "The request that triggered the slow start was not lost.", Got: err, Want: "an error matching actor.ErrUnknownOutcome",
+					Lesson: "A Drainer sees only running activations, not those that are still starting.", Read: "what-this-does-not-guarantee",
 				})
 			}
 		})

@@ -15,26 +15,27 @@ import (
 )
 
 const (
-	beat    = term / 4                // a member asks all others so often
-	settled = term + 3*beat           // if all hear each other for so long, all is served
-	hasty   = 400 * time.Millisecond  // a member believes at the earliest then that one it does not hear of has vanished,
-	patient = 1200 * time.Millisecond // and at the latest then
+	beat    = term / 4                // interval between a member's heartbeats
+	settled = term + 3*beat           // time for a connected cluster to serve every identity
+	hasty   = 400 * time.Millisecond  // shortest failure-detection timeout
+	patient = 1200 * time.Millisecond // longest failure-detection timeout
 )
 
-// world is a cluster without a registry: each member makes its own view of those
-// that it hears of, and hosts what that gives to it, while it has a lease.
+// world simulates a cluster with no lease service. Each member builds its own view from
+// heartbeats and, while it holds a lease, hosts the identities that its view assigns to
+// it.
 type world struct {
 	*sim.Sim
 	s     *story.Story
 	nodes []*node // n1, n2 and so on
 	ids   []cluster.Identity
-	acts  map[cluster.Identity][]time.Duration // when each of them was active
+	acts  map[cluster.Identity][]time.Duration // times at which each identity was active
 
-	twice   string // what was active on two members
-	bridged bool   // that is no failure
+	twice   string // describes a duplicate activation
+	bridged bool   // duplicate activations are expected
 }
 
-// node is one member: the code around a minority.Quorum.
+// node is one member. It plays the role of the code that calls a minority.Quorum.
 type node struct {
 	w        *world
 	proc     *sim.Process
@@ -42,11 +43,11 @@ type node struct {
 	quorum   *minority.Quorum
 	patience time.Duration
 	view     *cluster.View
-	changed  time.Time            // when the view did
-	heard    map[string]time.Time // by ID
+	changed  time.Time            // time of the last view change
+	heard    map[string]time.Time // time of the last message from each member, by ID
 	active   map[cluster.Identity]bool
-	moving   map[cluster.Identity]bool // they are about to start
-	quiet    bool                      // it had no lease when it last looked
+	moving   map[cluster.Identity]bool // identities that are about to start
+	quiet    bool                      // had no lease at the last check
 }
 
 func newWorld(s *story.Story, r *rand.Rand, members int) *world {
@@ -74,7 +75,7 @@ func newWorld(s *story.Story, r *rand.Rand, members int) *world {
 	return w
 }
 
-// beats is what a member does again and again.
+// beats runs the member's periodic work and schedules the next run.
 func (n *node) beats() {
 	n.proc.After(beat, n.beats)
 	n.look()
@@ -95,7 +96,7 @@ func (n *node) beats() {
 	}
 }
 
-// look drops from the view whom n has not heard of for long.
+// look removes the members that have timed out from n's view.
 func (n *node) look() {
 	up := slices.DeleteFunc(slices.Clone(n.view.Members), func(m cluster.Member) bool {
 		return m.ID != n.id && time.Since(n.heard[m.ID]) > n.patience
@@ -105,8 +106,7 @@ func (n *node) look() {
 	}
 }
 
-// hears notes that somebody is there, who comes back into the view if he was not
-// in it.
+// hears records a message from o, and adds o back to the view if necessary.
 func (n *node) hears(o *node) {
 	n.heard[o.id] = time.Now()
 	if m, ok := o.view.Member(o.id); ok {
@@ -116,7 +116,7 @@ func (n *node) hears(o *node) {
 	}
 }
 
-// install goes by a new view from now on.
+// install switches to a new view.
 func (n *node) install(members []cluster.Member) {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.ID, b.ID) })
 	n.view = &cluster.View{Epoch: n.view.Epoch + 1, Members: members}
@@ -134,7 +134,7 @@ func (n *node) install(members []cluster.Member) {
 	}
 }
 
-// ask asks another member for its vote. Whoever is asked answers.
+// ask sends o a lease request, which o always grants.
 func (n *node) ask(o *node) {
 	sent := time.Now()
 	n.proc.Send(o.proc, func() {
@@ -142,8 +142,8 @@ func (n *node) ask(o *node) {
 		o.proc.Send(n.proc, func() {
 			n.hears(o)
 			n.w.s.Need(n.quorum.Granted(o.id, sent), story.Failure{
-				Happened: fmt.Sprintf("Granted on %s refused the answer of %s, which is up in its view.", n.id, o.id),
-				Lesson:   "Every elector has a vote, and so has everybody who is about to become one.", Read: "electors",
+				Happened: fmt.Sprintf("Granted on %s rejected a vote from %s, which is up in its view.", n.id, o.id),
+				Lesson:   "Accept votes from both current and proposed voters.", Read: "the-voting-set",
 			})
 		})
 	})
@@ -152,11 +152,11 @@ func (n *node) ask(o *node) {
 // leased reports whether n has a lease.
 func (n *node) leased() bool { return time.Now().Before(n.quorum.Until(time.Now())) }
 
-// lapse stops everything if the lease is over.
+// lapse stops all activations if the lease has expired.
 func (n *node) lapse() {
 	if quiet := !n.leased(); quiet != n.quiet {
 		n.quiet = quiet
-		n.w.s.Note(n.id, "%s", map[bool]string{true: "has no lease any more", false: "has a lease"}[quiet])
+		n.w.s.Note(n.id, "%s", map[bool]string{true: "loses its lease", false: "has a lease"}[quiet])
 	}
 	if n.quiet {
 		clear(n.active)
@@ -170,7 +170,7 @@ func (n *node) stop(id cluster.Identity) {
 	}
 }
 
-// owns reports whether the view gives id to n, by a rendezvous of hashes.
+// owns reports whether rendezvous hashing over n's view assigns id to n.
 func (n *node) owns(id cluster.Identity) bool {
 	var most uint64
 	best := ""
@@ -185,19 +185,19 @@ func (n *node) owns(id cluster.Identity) bool {
 	return best == n.id
 }
 
-// mayStart reports whether n may start id as far as it knows. A term after the
-// view has changed, the leases of those that vanished are over.
+// mayStart reports whether n considers it safe to start id. The leases of failed members
+// expire one lease duration after the view changes.
 func (n *node) mayStart(id cluster.Identity) bool {
 	return n.owns(id) && !n.active[id] && n.leased() && time.Since(n.changed) >= term
 }
 
-// start activates id once all others in the view have let go of it.
+// start activates id once every other member in the view has released it.
 func (n *node) start(id cluster.Identity) {
 	if n.moving[id] {
 		return
 	}
 	n.moving[id] = true
-	n.proc.After(beat/2, func() { delete(n.moving, id) }) // if somebody does not answer
+	n.proc.After(beat/2, func() { delete(n.moving, id) }) // retry if a member doesn't respond
 	epoch, waits := n.view.Epoch, len(n.view.Members)
 	one := func() {
 		if waits--; waits == 0 && n.view.Epoch == epoch && n.mayStart(id) {
@@ -223,7 +223,7 @@ func (w *world) node(id string) *node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.id == id })]
 }
 
-// gap returns the longest time in which id was not active, in a part of the run.
+// gap returns the longest interval between from and to in which id was not active.
 func (w *world) gap(id cluster.Identity, from, to time.Duration) (longest time.Duration) {
 	last := from
 	for _, at := range w.acts[id] {

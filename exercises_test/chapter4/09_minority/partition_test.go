@@ -12,14 +12,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// split is a partition of a world into two sides.
+// split is a network partition with two sides.
 type split struct {
 	w     *world
 	sides [2][]*node
 	from  time.Duration
 }
 
-// cut parts the members that are alive, at random; each side has one at least.
+// cut randomly partitions the live members into two non-empty sides.
 func (w *world) cut(r *rand.Rand) *split {
 	alive := slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.proc.Killed() })
 	r.Shuffle(len(alive), func(i, j int) { alive[i], alive[j] = alive[j], alive[i] })
@@ -30,7 +30,7 @@ func (w *world) cut(r *rand.Rand) *split {
 			w.Cut(a.id, b.id)
 		}
 	}
-	w.s.Note("", "cut: %s", p)
+	w.s.Note("", "partition: %s", p)
 	return p
 }
 
@@ -54,7 +54,7 @@ func names(nodes []*node) string {
 	return strings.Join(ids, " ")
 }
 
-// majority returns the side that has more than half, or nil.
+// majority returns the larger side, or nil if the sides are equal.
 func (p *split) majority() []*node {
 	switch a, b := p.sides[0], p.sides[1]; {
 	case len(a) > len(b):
@@ -65,8 +65,8 @@ func (p *split) majority() []*node {
 	return nil
 }
 
-// watch fails at the first instant until the end at which the majority has no
-// lease, or somebody else has one although a term has passed.
+// watch runs the simulation until end. It fails the test if a member of the majority
+// loses its lease, or if any other member still has one after a lease duration.
 func (p *split) watch(end time.Duration) {
 	strong := p.majority()
 	for p.w.Since() < end {
@@ -77,29 +77,29 @@ func (p *split) watch(end time.Duration) {
 			case slices.Contains(strong, n) && !leased:
 				p.w.s.Fatal(story.Failure{
 					Misconception: "stops-on-one-missed-beat",
-					Happened:      fmt.Sprintf("For %v the cluster is cut into %s. %s is on the larger side, and has no lease.", lasted, p, n.id),
-					Got:           fmt.Sprint("a lease until ", p.w.until(n)), Want: "a lease that goes on",
-					Lesson: "The larger side has a majority of all, and goes on without the others.", Read: "the-lease",
+					Happened:      fmt.Sprintf("For %v, the cluster has been partitioned into %s. %s is in the majority but has no lease.", lasted, p, n.id),
+					Got:           fmt.Sprint("a lease until ", p.w.until(n)), Want: "an uninterrupted lease",
+					Lesson: "The larger side has a majority of all the voters, so it must keep serving.", Read: "computing-the-lease",
 				})
 			case !slices.Contains(strong, n) && leased && lasted > term:
 				p.w.s.Fatal(story.Failure{
 					Misconception: "majority-of-the-visible",
-					Happened:      fmt.Sprintf("For %v the cluster is cut into %s. %s is not on a larger side, and still has a lease.", lasted, p, n.id),
-					Got:           fmt.Sprint("a lease until ", p.w.until(n)), Want: "none, a term after the cut",
-					Lesson: "It cannot know whether the others are dead or only cut off. If it goes on, so may they.", Read: "electors",
+					Happened:      fmt.Sprintf("For %v, the cluster has been partitioned into %s. %s is not in the majority but still has a lease.", lasted, p, n.id),
+					Got:           fmt.Sprint("a lease until ", p.w.until(n)), Want: "no lease, one lease duration after the partition",
+					Lesson: "It can't tell whether the others are dead or just unreachable. If it keeps serving, both sides may serve (split brain).", Read: "the-voting-set",
 				})
 			}
 		}
 	}
 }
 
-// until is when the lease of n is over, as the time since the run began.
+// until returns the expiry time of n's lease, relative to the start of the simulation.
 func (w *world) until(n *node) time.Duration {
 	return max(0, w.Since()+time.Until(n.quorum.Until(time.Now()))).Round(time.Millisecond)
 }
 
-// alone is the referee: it fails if id is active on n, and on another member that
-// has a lease.
+// alone checks the single-activation invariant. It fails the test if id, which is active
+// on n, is also active on another member that holds a lease.
 func (w *world) alone(n *node, id cluster.Identity) {
 	for _, o := range w.nodes {
 		if o != n && o.active[id] && o.leased() && !o.proc.Killed() {
@@ -109,22 +109,22 @@ func (w *world) alone(n *node, id cluster.Identity) {
 			w.s.Fatal(story.Failure{
 				Misconception: "majority-of-the-visible", Happened: w.twice,
 				Got: fmt.Sprintf("leases until %v and %v", w.until(o), w.until(n)), Want: "a lease on one side only",
-				Lesson: "Two majorities of the same electors have somebody in common. Two sides that have nobody in common cannot both have one.", Read: "electors",
+				Lesson: "Any two majorities of the same voters overlap, so two disjoint sides can't both have one.", Read: "the-voting-set",
 			})
 		}
 	}
 }
 
-// whole fails unless, after some time, all identities are active and all members
-// have a lease.
+// whole runs the simulation for the duration after, then checks that every live member
+// has a lease and every identity is active.
 func (w *world) whole(after time.Duration, misconception, happened string) {
 	w.Run(w.Since() + after)
 	for _, n := range w.nodes {
 		if !n.proc.Killed() && !n.leased() {
 			w.s.Fatal(story.Failure{
 				Misconception: misconception, Happened: fmt.Sprintf("%s %s has no lease.", happened, n.id),
-				Got: fmt.Sprint("a lease until ", w.until(n)), Want: "a lease again",
-				Lesson: "All members that are alive hear each other. What was before does not matter.", Read: "healing",
+				Got: fmt.Sprint("a lease until ", w.until(n)), Want: "a valid lease",
+				Lesson: "All live members can reach each other, so they must all get a lease, whatever happened earlier.", Read: "recovering-from-a-partition",
 			})
 		}
 	}
@@ -132,21 +132,21 @@ func (w *world) whole(after time.Duration, misconception, happened string) {
 	for _, id := range w.ids {
 		if w.gap(id, from, w.Since()) > beat+beat/2 {
 			w.s.Fatal(story.Failure{
-				Misconception: misconception, Happened: fmt.Sprintf("%s %s is active nowhere.", happened, id),
-				Lesson: "Its owner has a lease, and nobody else has it.", Read: "healing",
+				Misconception: misconception, Happened: fmt.Sprintf("%s %s is not active on any member.", happened, id),
+				Lesson: "Its owner should hold a lease and be able to activate it.", Read: "recovering-from-a-partition",
 			})
 		}
 	}
 }
 
-// begin runs until the new cluster serves everything.
+// begin runs the simulation until the new cluster serves every identity.
 func (w *world) begin() {
-	w.s.Need(w.nodes[0].quorum.Granted("n1", time.Now()), story.Failure{Happened: "n1 has no vote of its own.", Read: "electors"})
-	w.whole(settled, "", fmt.Sprintf("%d members have begun, and hear each other.", len(w.nodes)))
+	w.s.Need(w.nodes[0].quorum.Granted("n1", time.Now()), story.Failure{Happened: "Granted rejected n1's own vote.", Read: "the-voting-set"})
+	w.whole(settled, "", fmt.Sprintf("%d members have started and can reach each other.", len(w.nodes)))
 }
 
 func TestPartition_TheSmallerSideIsQuiet(t *testing.T) {
-	story.Seeds(t, 30, "A term after a cut the smaller side has no lease any more, and the larger one has it all the time.",
+	story.Seeds(t, 30, "In a partition, the minority loses its lease within one lease duration, and the majority never does.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
 			w.begin()
@@ -156,7 +156,7 @@ func TestPartition_TheSmallerSideIsQuiet(t *testing.T) {
 }
 
 func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
-	story.Seeds(t, 30, "Whoever is silent for less than a term stops nobody.",
+	story.Seeds(t, 30, "A pause shorter than the lease duration does not interrupt service.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
 			w.begin()
@@ -164,14 +164,14 @@ func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
 			s.Note(n.id, "paused")
 			n.proc.Pause()
 			p := &split{w: w, sides: [2][]*node{slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return o == n })}, from: w.Since()}
-			w.At(w.Since()+hasty-beat/2, func() { s.Note(n.id, "wakes"); n.proc.Resume() })
+			w.At(w.Since()+hasty-beat/2, func() { s.Note(n.id, "resumes"); n.proc.Resume() })
 			p.watch(w.Since() + 2*term)
 			for _, id := range w.ids {
 				if gap := w.gap(id, p.from, w.Since()); gap > hasty+beat {
 					s.Fatal(story.Failure{
 						Misconception: "stops-on-one-missed-beat",
-						Happened:      fmt.Sprintf("%s was silent for %v, and %s was active nowhere for %v.", n.id, hasty-beat/2, id, gap),
-						Lesson:        "A lease bridges what is short. That is what its term is for.", Read: "the-lease",
+						Happened:      fmt.Sprintf("%s was paused for %v, and %s was inactive for %v.", n.id, hasty-beat/2, id, gap),
+						Lesson:        "The lease duration exists so that members can ride out brief interruptions.", Read: "computing-the-lease",
 					})
 				}
 			}
@@ -179,7 +179,7 @@ func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
 }
 
 func TestPartition_NeverBothSides(t *testing.T) {
-	story.Seeds(t, 100, "Whatever is killed, paused or cut, an identity is active on one side only, and after that everywhere again.",
+	story.Seeds(t, 100, "Despite crashes, pauses and partitions, an identity is active on only one side, and the cluster recovers afterward.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
 			w.begin()
@@ -199,7 +199,7 @@ func TestPartition_NeverBothSides(t *testing.T) {
 				p.heal()
 				for _, n := range slices.Concat(p.sides[0], p.sides[1]) {
 					if !n.proc.Running() {
-						s.Note(n.id, "wakes")
+						s.Note(n.id, "resumes")
 						n.proc.Resume()
 					}
 				}
@@ -208,20 +208,20 @@ func TestPartition_NeverBothSides(t *testing.T) {
 		})
 }
 
-// What is not guaranteed: members on no side hear both.
+// Limitation: in a partial partition, one member can vote for both sides.
 func TestLedger_TheBridge(t *testing.T) {
-	story.Seeds(t, 10, "If two members do not hear each other, and a third one hears both, both have a majority.",
+	story.Seeds(t, 10, "If two members can't reach each other but both can reach a third, both have a majority.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3)
 			w.begin()
 			w.Cut("n1", "n3")
-			s.Note("", "n1 and n3 do not hear each other, n2 hears both")
+			s.Note("", "n1 and n3 are disconnected; n2 reaches both")
 			w.bridged = true
 			w.Run(w.Since() + patient + 2*term)
 			if w.twice == "" {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("n1 has a lease: %v; n3 has one: %v; and nothing was active on both.", w.nodes[0].leased(), w.nodes[2].leased()),
-					Lesson:   "Two of three answer each of them, which is all that a Quorum asks.", Read: "what-this-does-not-guarantee",
+					Happened: fmt.Sprintf("No identity was active on both n1 (has a lease: %v) and n3 (has a lease: %v).", w.nodes[0].leased(), w.nodes[2].leased()),
+					Lesson:   "Each of them gets two of three votes, which is all that a Quorum requires.", Read: "what-this-does-not-guarantee",
 				})
 			}
 			s.Note("", "%s", w.twice)

@@ -14,11 +14,11 @@ import (
 
 const term = time.Second
 
-// noon is when the tests without a cluster begin.
+// noon returns the start time for tests that don't simulate a cluster.
 func noon() time.Time { return time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC) }
 
-// view returns a view of members that are up, or in the status that follows
-// their name: "n1, n2 leaving".
+// view returns a view of the given members. Each is up unless a status follows its name,
+// as in "n1, n2 leaving".
 func view(epoch uint64, members string) *cluster.View {
 	v := &cluster.View{Epoch: epoch}
 	for text := range strings.SplitSeq(members, ", ") {
@@ -34,7 +34,7 @@ func view(epoch uint64, members string) *cluster.View {
 	return v
 }
 
-// voted is the quorum of n1, and what it was told. Its times count from noon on.
+// voted wraps n1's quorum and traces the calls to it. Times are relative to noon.
 type voted struct {
 	s      *story.Story
 	quorum *minority.Quorum
@@ -53,19 +53,19 @@ func (q *voted) change(at time.Duration, members string) {
 	q.s.Note("", "at %v: the view is %s", at, members)
 }
 
-// granted notes that members answered what was sent to them then, which has to
-// be no error.
+// granted records votes from members for a request sent at the given time, and fails the
+// test on error.
 func (q *voted) granted(sent time.Duration, members string) {
 	for id := range strings.SplitSeq(members, ", ") {
-		q.s.Need(q.s.Did(fmt.Sprintf("%s answers what was sent at %v", id, sent), q.quorum.Granted(id, noon().Add(sent))), story.Failure{
-			Happened: "Granted refused the answer of " + id + ", which is an elector, or is to be one.",
-			Lesson:   "Every elector has a vote, and so has everybody who is about to become one.", Read: "electors",
+		q.s.Need(q.s.Did(fmt.Sprintf("%s grants the request sent at %v", id, sent), q.quorum.Granted(id, noon().Add(sent))), story.Failure{
+			Happened: "Granted rejected a vote from " + id + ", which is a current or proposed voter.",
+			Lesson:   "Accept votes from both current and proposed voters.", Read: "the-voting-set",
 		})
 	}
 }
 
-// until fails unless, at some instant, the lease ends a term after since; never
-// means that there is none.
+// until checks that, at the given time, the lease expires one lease duration after since.
+// If since is never, it checks that there is no lease.
 func (q *voted) until(at, since time.Duration, f story.Failure) {
 	got := "none"
 	if end := q.quorum.Until(noon().Add(at)); !end.IsZero() {
@@ -75,7 +75,7 @@ func (q *voted) until(at, since time.Duration, f story.Failure) {
 	if since != never {
 		want = fmt.Sprint("until ", since+term)
 	}
-	q.s.Note("", "at %v the lease is %s", at, got)
+	q.s.Note("", "at %v: lease %s", at, got)
 	if got != want {
 		f.Got, f.Want = got, want
 		q.s.Fatal(f)
@@ -85,7 +85,7 @@ func (q *voted) until(at, since time.Duration, f story.Failure) {
 const never = time.Duration(-1)
 
 func TestUntil_CountsFromTheMajority(t *testing.T) {
-	s := story.Begin(t, "The lease lasts a term from the newest instant since which a majority was asked and has answered.")
+	s := story.Begin(t, "A lease runs from the latest send time for which a majority has voted.")
 	for _, row := range []struct{ members, wants string }{
 		{"n1", ""}, {"n1, n2, n3", "n2"}, {"n1, n2, n3, n4, n5", "n2, n4"}, {"n0, n1, n2", "n0"},
 	} {
@@ -94,51 +94,51 @@ func TestUntil_CountsFromTheMajority(t *testing.T) {
 		if row.wants == "" {
 			q.until(300*time.Millisecond, 300*time.Millisecond, story.Failure{
 				Misconception: "nobody-asks-himself",
-				Happened:      "n1 is the only member, which is a majority of one.",
-				Lesson:        "A member always answers itself, at once.", Read: "the-lease",
+				Happened:      "n1 is the only member, so it is a majority by itself.",
+				Lesson:        "A member always votes for itself, immediately.", Read: "computing-the-lease",
 			})
 			continue
 		}
 		if strings.Contains(row.members, ", n3") {
 			q.until(time.Millisecond, never, story.Failure{
 				Misconception: "one-answer-is-enough",
-				Happened:      fmt.Sprintf("Of %s, nobody but n1 itself has answered.", row.members),
-				Lesson:        "One vote is no majority of three.", Read: "the-lease",
+				Happened:      fmt.Sprintf("The voters are %s, and only n1 itself has voted.", row.members),
+				Lesson:        "One vote is not a majority of three or more.", Read: "computing-the-lease",
 			})
 		}
 		q.granted(10*time.Millisecond, row.wants)
 		q.until(20*time.Millisecond, 10*time.Millisecond, story.Failure{
 			Misconception: "stops-on-one-missed-beat",
-			Happened:      fmt.Sprintf("Of %s, a majority has answered what was sent at 10ms: %s, and n1 itself. The others have not.", row.members, row.wants),
-			Lesson:        "A majority is enough. Whoever waits for all has a lease only as long as nothing is ever late.", Read: "the-lease",
+			Happened:      fmt.Sprintf("The voters are %s. A majority, %s and n1 itself, granted the request sent at 10ms. The others did not.", row.members, row.wants),
+			Lesson:        "A majority is enough. If you require every vote, one late response costs you the lease.", Read: "computing-the-lease",
 		})
 	}
 }
 
 func TestUntil_TheNewestIsNotTheMajority(t *testing.T) {
-	s := story.Begin(t, "One quick answer does not make a lease longer than the majority has granted.")
+	s := story.Begin(t, "One recent vote does not extend the lease beyond what the majority has granted.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(100*time.Millisecond, "n2, n3")
 	q.granted(200*time.Millisecond, "n4")
 	q.until(250*time.Millisecond, 100*time.Millisecond, story.Failure{
 		Misconception: "one-answer-is-enough",
-		Happened:      "Since 200ms only n4 has answered n1. Since 100ms n2 and n3 have as well.",
-		Lesson:        "Sort the send times of the newest answers. How far back do you have to go until a majority has answered?", Read: "the-lease",
+		Happened:      "Only n4 has granted the request sent at 200ms. n2 and n3 granted the one sent at 100ms.",
+		Lesson:        "Sort the voters' latest send times. How far back do you have to go to include a majority?", Read: "computing-the-lease",
 	})
 	q.granted(200*time.Millisecond, "n3")
 	q.granted(50*time.Millisecond, "n3, n4")
 	q.until(250*time.Millisecond, 200*time.Millisecond, story.Failure{
 		Misconception: "trusts-arrival-order",
-		Happened:      "n3 and n4 had answered what was sent at 200ms. Then their answers to an older question arrived.",
-		Lesson:        "An old answer that comes late takes nothing back.", Read: "the-lease",
+		Happened:      "n3 and n4 granted the request sent at 200ms. Then their votes for an older request arrived.",
+		Lesson:        "A late vote for an old request must not replace a newer vote.", Read: "computing-the-lease",
 	})
 	q.until(450*time.Millisecond, 200*time.Millisecond, story.Failure{
-		Happened: "Some time has passed, and nobody has answered since.", Lesson: "A lease does not grow by itself.", Read: "the-lease",
+		Happened: "Time has passed, with no new votes.", Lesson: "Only new votes can extend a lease.", Read: "computing-the-lease",
 	})
 }
 
 func TestUntil_HalfIsNoMajority(t *testing.T) {
-	s := story.Begin(t, "Half of the electors is not a majority of them.")
+	s := story.Begin(t, "Exactly half of the voters is not a majority.")
 	for _, row := range []struct{ members, half, more string }{
 		{"n1, n2", "", "n2"}, {"n1, n2, n3, n4", "n2", "n3"}, {"n1, n2, n3, n4, n5, n6", "n2, n6", "n4"},
 	} {
@@ -149,8 +149,8 @@ func TestUntil_HalfIsNoMajority(t *testing.T) {
 		}
 		q.until(20*time.Millisecond, never, story.Failure{
 			Misconception: "half-is-enough",
-			Happened:      fmt.Sprintf("Of %s, one half has answered: n1 itself %s.", row.members, row.half),
-			Lesson:        "If one half could serve, the other half could serve as well.", Read: "the-lease",
+			Happened:      fmt.Sprintf("The voters are %s, and exactly half have voted: n1 %s.", row.members, row.half),
+			Lesson:        "If one half could serve, so could the other.", Read: "computing-the-lease",
 		})
 		q.granted(20*time.Millisecond, row.more)
 		if row.half != "" {
@@ -158,74 +158,74 @@ func TestUntil_HalfIsNoMajority(t *testing.T) {
 		}
 		q.until(30*time.Millisecond, 20*time.Millisecond, story.Failure{
 			Misconception: "stops-on-one-missed-beat",
-			Happened:      fmt.Sprintf("Of %s, more than half has answered: n1 itself, %s %s.", row.members, row.more, row.half), Lesson: "That is a majority.", Read: "the-lease",
+			Happened:      fmt.Sprintf("The voters are %s, and more than half have voted: n1, %s %s.", row.members, row.more, row.half), Lesson: "That is a majority.", Read: "computing-the-lease",
 		})
 	}
 }
 
 func TestGranted_OnlyElectorsCount(t *testing.T) {
-	s := story.Begin(t, "Only members that are up have a vote; an answer of anybody else is an error.")
+	s := story.Begin(t, "Only members that are up may vote. Any other vote is an error.")
 	q := quorum(s, "n1, n2, n3, n4 joining, n5 leaving, n6 down")
 	q.granted(10*time.Millisecond, "n2")
 	for _, id := range []string{"n4", "n5", "n6", "n7"} {
 		if err := s.Did(id+" answers", q.quorum.Granted(id, noon().Add(20*time.Millisecond))); err == nil {
 			s.Fatal(story.Failure{
 				Misconception: "every-vote-counts",
-				Happened:      id + " has no vote: of n1 to n6, n4 is joining, n5 is leaving and n6 is down, and nobody knows n7.",
+				Happened:      id + " is not a voter: n4 is joining, n5 is leaving, n6 is down, and n7 is not in the view.",
 				Got:           "no error", Want: "an error",
-				Lesson: "Who votes has to be the same on both sides of a partition. Whoever comes or goes just now is not.", Read: "electors",
+				Lesson: "Both sides of a partition must count the same voters, and they may disagree about members that are joining or leaving.", Read: "the-voting-set",
 			})
 		}
 	}
 	q.until(30*time.Millisecond, 10*time.Millisecond, story.Failure{
-		Misconception: "every-vote-counts", Happened: "n4 to n7, which have no vote, answered what was sent at 20ms.",
-		Lesson: "The lease counts from what electors have answered.", Read: "electors",
+		Misconception: "every-vote-counts", Happened: "n4 to n7, which are not voters, granted the request sent at 20ms.",
+		Lesson: "Only the votes of voters count toward the lease.", Read: "the-voting-set",
 	})
 }
 
 func TestUntil_WithoutAVoteOfItsOwn(t *testing.T) {
-	s := story.Begin(t, "A member that is no elector has a lease while a majority of the others answers, and does not count itself.")
+	s := story.Begin(t, "A member that is not a voter needs a majority of the voters, and does not count itself.")
 	for _, members := range []string{"n1 leaving, n2, n3", "n1 joining, n2, n3"} {
 		q := quorum(s, members)
 		q.granted(10*time.Millisecond, "n2")
 		q.until(20*time.Millisecond, never, story.Failure{
 			Misconception: "always-an-elector",
-			Happened:      fmt.Sprintf("Of %s, only n2 has answered.", members),
-			Lesson:        "The electors are n2 and n3, and one of two is no majority. Whoever has no vote cannot vote for itself either.", Read: "electors",
+			Happened:      fmt.Sprintf("The view is %s, and only n2 has voted.", members),
+			Lesson:        "The voters are n2 and n3, and one of two is not a majority. A member that isn't a voter can't vote for itself.", Read: "the-voting-set",
 		})
 		q.granted(15*time.Millisecond, "n3")
 		q.until(20*time.Millisecond, 10*time.Millisecond, story.Failure{
-			Happened: fmt.Sprintf("Of %s, n2 and n3 have answered.", members), Lesson: "These are all electors.", Read: "electors",
+			Happened: fmt.Sprintf("The view is %s, and n2 and n3 have voted.", members), Lesson: "Every voter has voted.", Read: "the-voting-set",
 		})
 	}
 }
 
 func TestQuorum_NobodyIsNoMajority(t *testing.T) {
-	s := story.Begin(t, "A member that has seen no view, or none in which somebody is up, has no electors and no lease.")
-	s.Need(s.Did("n1 answers itself", quorum(s, "n1").quorum.Granted("n1", noon())), story.Failure{
-		Happened: "Granted refused the answer of n1, the only member.", Lesson: "A member may be told of its own answer, too.", Read: "electors",
+	s := story.Begin(t, "Until a member has seen a view with a member that is up, it has no voters and no lease.")
+	s.Need(s.Did("n1 votes for itself", quorum(s, "n1").quorum.Granted("n1", noon())), story.Failure{
+		Happened: "Granted rejected a vote from n1, the only member.", Lesson: "Granted may also be called with the member's own vote.", Read: "the-voting-set",
 	})
 	q := &voted{s: s, quorum: minority.New("n1", term)}
 	for range 2 {
-		if err := s.Did("n1 answers itself", q.quorum.Granted("n1", noon())); err == nil {
+		if err := s.Did("n1 votes for itself", q.quorum.Granted("n1", noon())); err == nil {
 			s.Fatal(story.Failure{
-				Misconception: "every-vote-counts", Happened: "Nobody is up, and Granted took the answer of n1.",
-				Lesson: "An elector is somebody of whom a view says that he is up.", Read: "electors",
+				Misconception: "every-vote-counts", Happened: "No member is up, but Granted accepted a vote from n1.",
+				Lesson: "A member becomes a voter only when a view lists it as up.", Read: "the-voting-set",
 			})
 		}
 		q.until(time.Millisecond, never, story.Failure{
-			Misconception: "every-vote-counts", Happened: "Nobody is up.", Lesson: "Of nobody there is no majority.", Read: "the-lease",
+			Misconception: "every-vote-counts", Happened: "No member is up.", Lesson: "An empty voting set has no majority.", Read: "computing-the-lease",
 		})
 		q.change(0, "n1 joining")
 	}
 	q.change(time.Second, "n1")
 	q.until(1100*time.Millisecond, 1100*time.Millisecond, story.Failure{
-		Misconception: "nobody-asks-himself", Happened: "n1 is up now, and alone.", Lesson: "It is a majority of one.", Read: "the-lease",
+		Misconception: "nobody-asks-himself", Happened: "n1 is now up, and is the only member.", Lesson: "It is a majority by itself.", Read: "computing-the-lease",
 	})
 }
 
 func TestChange_OfTwoOneLeaves(t *testing.T) {
-	s := story.Begin(t, "Of two members, one can leave politely, and the other one goes on.")
+	s := story.Begin(t, "When one of two members leaves gracefully, the other keeps its lease.")
 	q := quorum(s, "n1, n2")
 	q.granted(900*time.Millisecond, "n2")
 	q.change(time.Second, "n1, n2 leaving")
@@ -233,34 +233,34 @@ func TestChange_OfTwoOneLeaves(t *testing.T) {
 	q.change(1500*time.Millisecond, "n1")
 	q.until(3*time.Second, 3*time.Second, story.Failure{
 		Misconception: "the-first-electors-for-ever",
-		Happened:      "n2 was leaving from 1s on, and answered what was sent at 1.1s. At 1.5s it was gone.",
-		Lesson:        "While it was leaving, n2 agreed that n1 alone is to be the elector. So did n1.", Read: "electors",
+		Happened:      "n2 started leaving at 1s, granted the request sent at 1.1s, and was gone at 1.5s.",
+		Lesson:        "While n2 was leaving, both members voted, which made n1 the only voter.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_WhoIsNotSeenIsStillCounted(t *testing.T) {
-	s := story.Begin(t, "A member that sees others vanish does not make a majority of those it still sees.")
+	s := story.Begin(t, "Unreachable members still count toward the size of the voting set.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
 	q.change(2*time.Second, "n1, n2")
 	q.granted(2100*time.Millisecond, "n2")
 	q.until(2200*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "majority-of-the-visible",
-		Happened:      "n1 and n2 are cut off from the other three, and see it at 2s. n2 has answered since. The others did so at 900ms for the last time.",
-		Lesson:        "The three on the other side count in the same way. If the electors are whoever one sees, both sides are a majority of themselves.",
-		Read:          "electors",
+		Happened:      "n1 and n2 are partitioned from the other three, and detect it at 2s. n2 has voted since then. The others last voted at 900ms.",
+		Lesson:        "The other side runs the same code. If each side counts only the members it can see, each has a majority (split brain).",
+		Read:          "the-voting-set",
 	})
 	q.change(4*time.Second, "n1, n2, n3, n4, n5")
 	q.granted(4100*time.Millisecond, "n2, n5")
 	q.until(4200*time.Millisecond, 4100*time.Millisecond, story.Failure{
 		Misconception: "never-restarts",
-		Happened:      "The partition has healed at 4s. n2 and n5 have answered what was sent at 4.1s.",
-		Lesson:        "A lease that is over can be had again. Nothing about the past speaks against a majority of now.", Read: "healing",
+		Happened:      "The partition healed at 4s. n2 and n5 granted the request sent at 4.1s.",
+		Lesson:        "An expired lease can be acquired again as soon as a majority votes.", Read: "recovering-from-a-partition",
 	})
 }
 
 func TestChange_FreshAnswersAreOldNews(t *testing.T) {
-	s := story.Begin(t, "That the others answered just before they vanished does not mean that they agree to be left out.")
+	s := story.Begin(t, "Votes from before a proposal do not count toward it.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
 	q.change(time.Second, "n1, n2")
@@ -269,13 +269,13 @@ func TestChange_FreshAnswersAreOldNews(t *testing.T) {
 	}
 	q.until(3*time.Second, 900*time.Millisecond, story.Failure{
 		Misconception: "yesterdays-majority",
-		Happened:      "n1 and n2 are cut off from the other three, and see it at 1s. The last answers of the others were 100ms old then.",
-		Lesson:        "Those answers say nothing about a change that came after them. Count no answers to what was sent before it.", Read: "electors",
+		Happened:      "n1 and n2 are partitioned from the other three, and detect it at 1s. The others' last votes were 100ms old at that point.",
+		Lesson:        "Those votes predate the proposal, so they can't approve it. Count only requests sent at or after the view change.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_TheMajorityGoesOnWithoutTheRest(t *testing.T) {
-	s := story.Begin(t, "If a majority agrees on fewer electors, a majority of those is enough from then on.")
+	s := story.Begin(t, "Once a majority approves a smaller voting set, a majority of that set is enough.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
 	q.change(time.Second, "n1, n2, n3")
@@ -284,20 +284,20 @@ func TestChange_TheMajorityGoesOnWithoutTheRest(t *testing.T) {
 	q.granted(2100*time.Millisecond, "n2")
 	q.until(2200*time.Millisecond, 2100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
-		Happened:      "n4 and n5 vanished at 1s; n1, n2 and n3 have answered since, which is a majority of five. n3 vanished at 2s, and n2 has answered since.",
-		Lesson:        "The three have agreed to be the electors, so two of them are a majority. Whoever counts five for ever stops at the third loss, one after another.",
-		Read:          "electors",
+		Happened:      "n4 and n5 failed at 1s. Then n1, n2 and n3, a majority of five, voted. n3 failed at 2s, and n2 has voted since.",
+		Lesson:        "The voting set shrank to three, so two are a majority. If it stayed at five, the third failure would always stop the cluster.",
+		Read:          "changing-the-voters",
 	})
 	q.change(3*time.Second, "n1")
 	q.granted(3100*time.Millisecond, "n1")
 	q.until(3200*time.Millisecond, 2100*time.Millisecond, story.Failure{
-		Misconception: "majority-of-the-visible", Happened: "Of n1 and n2, which were the electors, n2 vanished.",
-		Lesson: "One of two is no majority: n2 may think the same of n1.", Read: "electors",
+		Misconception: "majority-of-the-visible", Happened: "The voters were n1 and n2, and n2 failed.",
+		Lesson: "One of two is not a majority. From n2's side, it may look as though n1 failed.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_ARestartMakesAnotherElector(t *testing.T) {
-	s := story.Begin(t, "A member that is started again is another elector, in place of the one that it was.")
+	s := story.Begin(t, "A restarted member replaces its previous incarnation in the voting set.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
 	q.change(time.Second, "n1, n2, n3.2")
@@ -306,72 +306,72 @@ func TestChange_ARestartMakesAnotherElector(t *testing.T) {
 	q.granted(2100*time.Millisecond, "n3.2")
 	q.until(2200*time.Millisecond, 2100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
-		Happened:      "n3 was started again at 1s, as n3.2, and then n2 was. n3.2 has answered what was sent at 2.1s.",
-		Lesson:        "There were three all the time, and they were not the same three. Compare who they are, not how many.", Read: "electors",
+		Happened:      "n3 restarted as n3.2 at 1s, and n2 restarted at 2s. n3.2 granted the request sent at 2.1s.",
+		Lesson:        "There were always three voters, but not the same three. Compare their IDs, not their number.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_NobodyLosesALeaseByAJoin(t *testing.T) {
-	s := story.Begin(t, "The old electors decide until the new ones have been heard.")
+	s := story.Begin(t, "The current voters remain in charge until the proposed voters have voted.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
 	q.change(time.Second, "n1, n2, n3, n4, n5, n6")
 	q.until(1010*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "majority-of-the-visible",
-		Happened:      "n4, n5 and n6 have just come. n2 and n3 answered at 900ms.",
-		Lesson:        "Nobody has asked the newcomers yet. If they counted at once, each join would stop the cluster for a moment.", Read: "electors",
+		Happened:      "n4, n5 and n6 have just joined. n2 and n3 voted at 900ms.",
+		Lesson:        "The new members haven't been asked yet. If they counted immediately, every join could interrupt service.", Read: "changing-the-voters",
 	})
 	q.granted(1100*time.Millisecond, "n2, n3")
 	q.until(1200*time.Millisecond, 1100*time.Millisecond, story.Failure{
 		Misconception: "the-old-decide-alone",
-		Happened:      "n4, n5 and n6 have never answered. n2 and n3 have answered what was sent after they came.",
-		Lesson:        "Three of six are no majority. If the newcomers have died, who is left to give a lease?", Read: "electors",
+		Happened:      "n4, n5 and n6 joined but never voted. n2 and n3 granted a request sent after they joined.",
+		Lesson:        "Three of six is not a majority. If you switch now and the new members have crashed, no lease can ever be granted.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_BothMajoritiesAgree(t *testing.T) {
-	s := story.Begin(t, "New electors take over when a majority of the old ones and a majority of the new ones agree.")
+	s := story.Begin(t, "A new voting set takes effect when majorities of both the old and the new set have voted.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
 	q.change(time.Second, "n1, n2, n3, n4, n5, n6")
 	q.granted(1100*time.Millisecond, "n4, n5, n6")
 	q.until(1150*time.Millisecond, 900*time.Millisecond, story.Failure{
 		Misconception: "the-new-outvote-the-old",
-		Happened:      "n4, n5 and n6 have come, and answered what was sent at 1.1s. Of n1, n2 and n3, nobody but n1 has.",
-		Lesson:        "A majority of the new electors is not enough: n2 and n3 may be on the other side, and serve.", Read: "electors",
+		Happened:      "n4, n5 and n6 joined, and granted the request sent at 1.1s. Of the old voters n1, n2 and n3, only n1 did.",
+		Lesson:        "A majority of the new set is not enough, because n2 and n3 may be serving on the other side of a partition.", Read: "changing-the-voters",
 	})
 	q.granted(1200*time.Millisecond, "n2")
 	q.until(1250*time.Millisecond, 1100*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
-		Happened:      "n1 and n2, a majority of the old electors, agree, and n1, n2, n4, n5 and n6, a majority of the new ones, have answered since 1.1s.",
-		Lesson:        "The six are the electors now, and four of them make the lease.", Read: "electors",
+		Happened:      "Since 1.1s, a majority of the old set (n1, n2) and a majority of the new set (n1, n2, n4, n5, n6) have voted.",
+		Lesson:        "All six are now voters, so the lease needs four votes.", Read: "changing-the-voters",
 	})
 }
 
 func TestChange_AViewThatIsTakenBack(t *testing.T) {
-	s := story.Begin(t, "Electors that were proposed and taken back never take over, and an old view is ignored.")
+	s := story.Begin(t, "A withdrawn proposal never takes effect, and stale views are ignored.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
 	q.change(time.Second, "n1, n2, n3, n4, n5")
 	q.change(1100*time.Millisecond, "n1, n2, n3")
 	q.granted(1200*time.Millisecond, "n2")
 	q.until(1300*time.Millisecond, 1200*time.Millisecond, story.Failure{
-		Happened: "n4 and n5 came and vanished before anybody agreed. n2 has answered since.", Lesson: "Two of three are a majority.", Read: "electors",
+		Happened: "n4 and n5 joined, and failed before they were approved as voters. n2 has voted since.", Lesson: "Two of three is a majority.", Read: "changing-the-voters",
 	})
 	for _, epoch := range []uint64{q.epoch - 1, q.epoch} {
 		q.quorum.Change(noon().Add(1400*time.Millisecond), view(epoch, "n1"))
-		s.Note("", "the view is n1, of epoch %d, after epoch %d", epoch, q.epoch)
+		s.Note("", "view n1 with epoch %d arrives after epoch %d", epoch, q.epoch)
 		q.granted(1500*time.Millisecond, "n2")
 		q.granted(1600*time.Millisecond, "n1")
 		q.until(1700*time.Millisecond, 1500*time.Millisecond, story.Failure{
-			Misconception: "trusts-arrival-order", Happened: "A view that is not newer than the last one arrived.",
-			Lesson: "The epoch says which view is newer.", Read: "electors",
+			Misconception: "trusts-arrival-order", Happened: "Change was called with a view that is not newer than the current one.",
+			Lesson: "Compare epochs to decide which view is newer.", Read: "changing-the-voters",
 		})
 	}
 }
 
 func TestChange_TheSameProposalIsNoNewOne(t *testing.T) {
-	s := story.Begin(t, "A view that proposes the same electors as the one before does not begin anew.")
+	s := story.Begin(t, "A view that proposes the same voters again does not restart the vote.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
 	q.change(2*time.Second, "n1, n2, n3")
@@ -380,21 +380,23 @@ func TestChange_TheSameProposalIsNoNewOne(t *testing.T) {
 	q.granted(2900*time.Millisecond, "n3")
 	q.until(3100*time.Millisecond, 2900*time.Millisecond, story.Failure{
 		Misconception: "the-first-electors-for-ever",
-		Happened:      "n4 and n5 vanished at 2s. n2 answered what was sent at 2.1s, and n3 what was sent at 2.9s. In between the view changed, by n6, which is joining.",
-		Lesson:        "Since 2s the same three are to be the electors, and a majority of five has answered since. That n6 knocks at the door changes nothing.",
-		Read:          "electors",
+		Happened: "n4 and n5 failed at 2s. n2 granted the request sent at 2.1s, and n3 the one sent at 2.9s. " +
+			"Between their votes, n6 appeared as joining.",
+		Lesson: "The same three voters have been proposed since 2s, and a majority of the five has voted since " +
+			"then. A joining member doesn't change that.",
+		Read: "changing-the-voters",
 	})
 }
 
 func TestQuorum_ConcurrentUse(t *testing.T) {
-	story.Bubble(t, "A quorum may be told and asked by many at the same time.", func(_ *testing.T, s *story.Story) {
+	story.Bubble(t, "A Quorum is safe for concurrent use.", func(_ *testing.T, s *story.Story) {
 		q := quorum(s, "n1, n2, n3")
 		q.granted(0, "n2")
 		var callers sync.WaitGroup
 		for i := range 4 {
 			callers.Go(func() {
 				for n := range 100 {
-					_ = q.quorum.Granted("n2", noon().Add(time.Duration(i*100+99-n))) // the newest is never the last to arrive
+					_ = q.quorum.Granted("n2", noon().Add(time.Duration(i*100+99-n))) // the newest vote never arrives last
 					_ = q.quorum.Until(noon())
 				}
 			})
@@ -403,21 +405,21 @@ func TestQuorum_ConcurrentUse(t *testing.T) {
 			q.quorum.Change(noon(), view(n+2, "n1, n2, n3"))
 		}
 		callers.Wait()
-		q.until(term, 399, story.Failure{Happened: "Four goroutines told of 400 answers.", Lesson: "The newest counts, whoever tells of it.", Read: "the-lease"})
+		q.until(term, 399, story.Failure{Happened: "Four goroutines recorded 400 votes.", Lesson: "The newest vote must win, whichever goroutine records it.", Read: "computing-the-lease"})
 	})
 }
 
-// What is not guaranteed: that a cut stays where it is.
+// Limitation: a partition that shifts can leave both sides with a majority.
 func TestLedger_TheCutMoves(t *testing.T) {
-	s := story.Begin(t, "If a member changes sides after one side has agreed on its electors, both sides have a majority.")
+	s := story.Begin(t, "If a member switches sides after one side has changed its voters, both sides have a majority.")
 	const all = "n1, n2, n3, n4, n5"
 	n1, n3 := quorum(s, all), &voted{s: s, quorum: minority.New("n3", term)}
 	n3.change(0, all)
-	s.Note("", "cut: n1 n2 | n3 n4 n5, and n3 asks the two on its side")
+	s.Note("", "partition: n1 n2 | n3 n4 n5; n3 requests votes")
 	n1.change(time.Second, "n1, n2")
 	n3.change(time.Second, "n3, n4, n5")
 	n3.granted(2*time.Second, "n4, n5")
-	s.Note("", "n5 changes sides: n1 n2 n5 | n3 n4, and n3 and n1 ask those on theirs")
+	s.Note("", "n5 switches sides: n1 n2 n5 | n3 n4; n3 and n1 request votes")
 	n3.granted(5*time.Second, "n4")
 	n1.granted(5*time.Second, "n2, n5")
 	at := noon().Add(5 * time.Second)

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// scale is a store that weighs what is saved.
+// scale is a store that counts the bytes saved.
 type scale struct {
 	*store
 	bytes int
@@ -25,7 +25,7 @@ func (sc *scale) Save(ctx context.Context, id cluster.Identity, s state.Snapshot
 }
 
 func TestPrice(t *testing.T) {
-	price.Tag(t, "An account gets 300 deposits. The Request of each is 16 random bytes, written as 32 letters.",
+	price.Tag(t, "An account receives 300 deposits. Each request ID is 16 random bytes, written as 32 hex digits.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			const deposits, random = 300, 16
 			sc := &scale{store: newStore(t, s)}
@@ -34,7 +34,7 @@ func TestPrice(t *testing.T) {
 			for range deposits {
 				requests = append(requests, fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64()))
 				_, err := a.Apply(t.Context(), state.Deposit{Request: requests[len(requests)-1], Amount: 1})
-				s.Need(err, story.Failure{Happened: "A deposit failed, and the store works."})
+				s.Need(err, story.Failure{Happened: "A deposit failed although the store is healthy."})
 			}
 			last, _ := sc.stored()
 			known := 0
@@ -44,13 +44,13 @@ func TestPrice(t *testing.T) {
 			return []price.Cost{
 				{
 					What: "bytes saved", Is: int64(sc.bytes), Least: deposits * random,
-					Why:    "A deposit that comes again has to be known, so the 16 bytes of each are saved once.",
-					Source: "Each Save writes the whole snapshot, with the replies to the deposits before. A store that appends would get only what is new.",
+					Why:    "To detect duplicates, the 16 bytes of each request ID must be saved once.",
+					Source: "Every Save writes the whole snapshot, including earlier replies. An append-only log would write only the new data.",
 				},
 				{
-					What: "bytes of the last snapshot", Is: int64(len(last.Data)), Least: 100 * random,
-					Why:    "100 deposits have to be known when they come again.",
-					Source: fmt.Sprintf("It has the replies to %d deposits, in %d bytes each.", known, len(last.Data)/max(known, 1)),
+					What: "bytes in the last snapshot", Is: int64(len(last.Data)), Least: 100 * random,
+					Why:    "Duplicates of the last 100 deposits must be detected.",
+					Source: fmt.Sprintf("It holds the replies to %d deposits, at %d bytes each.", known, len(last.Data)/max(known, 1)),
 				},
 			}
 		})

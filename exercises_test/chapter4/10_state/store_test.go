@@ -15,30 +15,30 @@ import (
 
 var (
 	savings  = cluster.NewClusterIdentity("account", "savings")
-	errStore = errors.New("the store does not answer")
+	errStore = errors.New("the store is unavailable")
 )
 
-// fault is what goes wrong in one call of a store.
+// fault describes how one call to the store fails.
 type fault string
 
 const (
 	none   fault = ""
-	before fault = "fails"                   // and does nothing
-	after  fault = "happens, and then fails" // its answer is lost
+	before fault = "fails"                 // the call has no effect
+	after  fault = "is applied, but fails" // the response is lost
 )
 
-// store is a state.Store that follows a script. A Load takes 20ms. A Save takes 10ms,
-// and a microsecond more for each version: of calls that begin at once, which only an
-// account makes that does not wait for them, the order in which they happen is certain.
+// store is a scripted state.Store. Load takes 20ms. Save takes 10ms plus a microsecond
+// per version, which keeps the order deterministic if an account issues saves without
+// waiting for them.
 type store struct {
 	s    *story.Story
 	over chan struct{}
 
 	mu        sync.Mutex
 	snapshots map[cluster.Identity]state.Snapshot
-	loads     []fault // of the next calls
+	loads     []fault // faults for the upcoming calls
 	saves     []fault
-	saved     int // calls of Save, whatever came of them
+	saved     int // calls to Save, successful or not
 }
 
 func newStore(t *testing.T, s *story.Story) *store {
@@ -98,7 +98,7 @@ func (st *store) wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// next takes the first of a script.
+// next removes and returns the first fault in script.
 func next(script *[]fault) fault {
 	if len(*script) == 0 {
 		return none
@@ -108,7 +108,7 @@ func next(script *[]fault) fault {
 	return first
 }
 
-// script says what the next calls come to.
+// script sets the faults for the upcoming calls.
 func (st *store) script(loads, saves []fault) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -121,14 +121,14 @@ func (st *store) put(s state.Snapshot) {
 	st.snapshots[savings] = s
 }
 
-// stored is what is stored now, and how often Save was called.
+// stored returns the current snapshot and the number of calls to Save.
 func (st *store) stored() (s state.Snapshot, saves int) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	return st.snapshots[savings], st.saved
 }
 
-// bank has accounts, which are activations of one identity.
+// bank creates activations of a single account.
 type bank struct {
 	t *testing.T
 	s *story.Story
@@ -137,13 +137,13 @@ type bank struct {
 
 func newBank(t *testing.T, s *story.Story) *bank { return &bank{t, s, newStore(t, s)} }
 
-// open returns a new activation, which has loaded.
+// open returns a new activation that has loaded its state.
 func (b *bank) open(who string) *state.Account {
 	b.t.Helper()
 	a := state.NewAccount(savings, b.store)
 	err := a.Load(b.t.Context())
 	b.s.Note(who, "%s", outcome("loads", err))
-	b.s.Need(err, story.Failure{Happened: "An account could not be loaded, from a store that works.", Lesson: "Take over what is stored; nothing is an empty account.", Read: "what-to-write"})
+	b.s.Need(err, story.Failure{Happened: "Load failed although the store is healthy.", Lesson: "Decode the stored snapshot. If there is none, the account is empty.", Read: "what-to-write"})
 	return a
 }
 
@@ -154,18 +154,18 @@ func outcome(what string, err error) string {
 	return what
 }
 
-// deposit applies and notes it.
+// deposit applies a deposit and adds the result to the trace.
 func (b *bank) deposit(who string, a *state.Account, request string, amount int64) (state.Balance, error) {
 	got, err := a.Apply(b.t.Context(), state.Deposit{Request: request, Amount: amount})
 	if err != nil {
-		b.s.Note(who, "%s +%d: an error", request, amount)
+		b.s.Note(who, "%s +%d: error", request, amount)
 		return got, err
 	}
-	b.s.Note(who, "%s +%d: has %d", request, amount, got.Amount)
+	b.s.Note(who, "%s +%d: balance %d", request, amount, got.Amount)
 	return got, nil
 }
 
-// gets applies a deposit that nothing is wrong with, and requires that reply.
+// gets applies a valid deposit, and fails the test unless the reply is want.
 func (b *bank) gets(who string, a *state.Account, request string, amount int64, want state.Balance, f story.Failure) {
 	b.t.Helper()
 	got, err := b.deposit(who, a, request, amount)

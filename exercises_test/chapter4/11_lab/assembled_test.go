@@ -20,26 +20,27 @@ import (
 )
 
 const (
-	term = time.Second     // of a lease
-	ttl  = 3 * time.Second // after which a silent member is dropped from the view
+	term = time.Second     // lease duration
+	ttl  = 3 * time.Second // how long until a silent member is removed from the view
 )
 
-// ready ends the story unless everything that it needs is written.
+// ready fails the test unless the required exercises and the given optional ones are
+// implemented.
 func ready(s *story.Story, stretches ...string) {
-	s.Need(assembled.Ready(stretches...), story.Failure{Happened: "The lookup is not complete.", Lesson: "Solve the exercises one after another."})
+	s.Need(assembled.Ready(stretches...), story.Failure{Happened: "The lookup is incomplete.", Lesson: "Solve the earlier exercises first."})
 }
 
 func TestAssembled_KeepsWhatALookupPromises(t *testing.T) {
-	ready(story.Begin(t, "Your code passes the conformance suite of the library's own lookups."))
+	ready(story.Begin(t, "Your code passes the conformance suite for the library's own lookups."))
 	testkit.TestLookup(t, func(testing.TB) cluster.IdentityLookup { return assembled.New() })
 }
 
-// referee counts the activations that live at the same time.
+// referee checks for overlapping activations of an identity.
 type referee struct {
 	mu     sync.Mutex
-	lives  map[cluster.Identity]map[string]bool // on which addresses
+	lives  map[cluster.Identity]map[string]bool // addresses of each identity's activations
 	most   int
-	doubly string // the first identity that lived twice at a time, and where
+	doubly string // the identity with the most activations at once, and their addresses
 	starts map[cluster.Identity]int
 }
 
@@ -47,7 +48,7 @@ func newReferee() *referee {
 	return &referee{lives: make(map[cluster.Identity]map[string]bool), starts: make(map[cluster.Identity]int)}
 }
 
-// kind is that of actors that answer with their address.
+// kind returns a kind whose actors reply with their address.
 func (r *referee) kind() cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		id, _ := cluster.IdentityOf(ctx)
@@ -82,7 +83,7 @@ func (r *referee) ends(id cluster.Identity, address string) {
 	delete(r.lives[id], address)
 }
 
-// killed has nothing live on a node any more.
+// killed discards the activations on a killed node.
 func (r *referee) killed(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,7 +92,7 @@ func (r *referee) killed(address string) {
 	}
 }
 
-// on counts what lives on a node.
+// on returns the number of activations on a node.
 func (r *referee) on(address string) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -103,27 +104,27 @@ func (r *referee) on(address string) (n int) {
 	return n
 }
 
-// once ends the story if anything lived twice at a time.
+// once fails the test if any identity was ever active twice at the same time.
 func (r *referee) once(s *story.Story) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.most > 1 {
 		s.Fatal(story.Failure{
 			Happened: "An identity was active on two members at the same time.", Got: r.doubly, Want: "one member",
-			Lesson: "Exercises 4.6 and 4.9 keep two owners apart. Which of them let the second one in?", Read: "what-to-expect",
+			Lesson: "Exercises 4.6 and 4.9 prevent two owners from overlapping. Check which of them admitted the second activation.", Read: "what-to-expect",
 		})
 	}
 }
 
-// settle lets the electors of exercise 4.9 become those of the whole cluster. Until
-// the ones before have agreed, they are those whom a member found when it joined;
-// and of two, nobody may be lost.
+// settle waits for the voting set of exercise 4.9 to grow to the whole cluster. Until
+// then, a member's voters are the members it saw when it joined, and a set of two
+// tolerates no failures.
 func settle() { testkit.Advance(2 * term) }
 
 func user(n int) cluster.Identity { return cluster.Identity{Kind: "user", Identity: fmt.Sprint(n)} }
 
-// ask asks 30 users from a node, each for as long as that may take, and returns
-// how many live where.
+// ask sends requests to 30 users through the node from, with a shared timeout. It returns
+// the number of users at each address.
 func ask(t *testing.T, s *story.Story, from *testkit.Node, patience time.Duration) map[string]int {
 	homes := map[string]int{}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -132,8 +133,8 @@ func ask(t *testing.T, s *story.Story, from *testkit.Node, patience time.Duratio
 		home, err := cluster.Request[string](ctx, from.Cluster, user(n), "where", cluster.Idempotent())
 		if err != nil {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("%s did not answer within %v.", user(n), patience), Got: err, Want: "an answer, from wherever it lives",
-				Lesson: "A caller that has patience gets its answer. Which exercise refuses, or waits for ever?", Read: "what-to-expect",
+				Happened: fmt.Sprintf("%s did not reply within %v.", user(n), patience), Got: err, Want: "a reply from any member",
+				Lesson: "With this much time, the request should succeed. Check which exercise keeps rejecting it or waits forever.", Read: "what-to-expect",
 			})
 		}
 		homes[home]++
@@ -142,7 +143,7 @@ func ask(t *testing.T, s *story.Story, from *testkit.Node, patience time.Duratio
 }
 
 func TestAssembled_AKilledMemberIsReplaced(t *testing.T) {
-	story.Bubble(t, "What lived on a killed member is reachable again once its lease is over, and never lives twice.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A killed member's actors are reactivated after its lease expires, and are never active twice.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
 		r := newReferee()
@@ -151,21 +152,21 @@ func TestAssembled_AKilledMemberIsReplaced(t *testing.T) {
 		settle()
 		victim := testkit.NodeAddress(2)
 		if homes := ask(t, s, c.Node(0), time.Minute); homes[victim] == 0 {
-			s.Fatal(story.Failure{Happened: "None of 30 users lives on the third of three members.", Got: homes, Want: "about ten on each", Lesson: "Placement spreads them.", Read: "what-to-expect"})
+			s.Fatal(story.Failure{Happened: "None of the 30 users is hosted on the third member.", Got: homes, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
 		}
 		s.Note("n3", "is killed")
 		c.Kill(2)
 		r.killed(victim)
 		if homes := ask(t, s, c.Node(0), ttl+4*term); homes[victim] > 0 {
-			s.Fatal(story.Failure{Happened: "A killed member answers.", Got: homes, Want: "two homes", Lesson: "Whose PID was not forgotten?", Read: "what-to-expect"})
+			s.Fatal(story.Failure{Happened: "A killed member replied.", Got: homes, Want: "two hosts", Lesson: "Check that the killed member's PIDs are invalidated.", Read: "what-to-expect"})
 		}
-		s.Note("n1", "reaches everybody")
+		s.Note("n1", "reaches all users")
 		r.once(s)
 	})
 }
 
 func TestAssembled_LeavesPolitely(t *testing.T) {
-	story.Bubble(t, "In a rolling restart of three members no request fails.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
 		r := newReferee()
@@ -181,14 +182,14 @@ func TestAssembled_LeavesPolitely(t *testing.T) {
 		}
 		for n := range 3 {
 			if left := r.on(testkit.NodeAddress(n)); left > 0 {
-				s.Fatal(story.Failure{Happened: "A member left, and something lives there.", Got: left, Want: 0, Lesson: "Draining ends when everything has stopped.", Read: "what-to-expect"})
+				s.Fatal(story.Failure{Happened: "A member left with activations still running.", Got: left, Want: 0, Lesson: "A drain must not finish until every activation has stopped.", Read: "what-to-expect"})
 			}
 		}
 	})
 }
 
 func TestAssembled_TheIdleAreEvicted(t *testing.T) {
-	story.Bubble(t, "What nobody uses is evicted, and is there again when somebody does.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "Idle actors are evicted, and are reactivated by the next request.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
 		r := newReferee()
@@ -199,8 +200,8 @@ func TestAssembled_TheIdleAreEvicted(t *testing.T) {
 		testkit.Advance(12 * time.Second)
 		for n := range 3 {
 			if living := r.on(testkit.NodeAddress(n)); living > 0 {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("Nobody asked for 12 s, and node %d still has activations.", n+1), Got: living, Want: 0,
-					Lesson: "The policy says 10 s, and a sweep each second.", Read: "what-to-expect"})
+				s.Fatal(story.Failure{Happened: fmt.Sprintf("After 12s without requests, node %d still has activations.", n+1), Got: living, Want: 0,
+					Lesson: "The idle timeout is 10s, with a sweep every second.", Read: "what-to-expect"})
 			}
 		}
 		s.Note("", "all users were evicted")
@@ -211,9 +212,9 @@ func TestAssembled_TheIdleAreEvicted(t *testing.T) {
 
 func TestAssembled_AMinorityIsQuiet(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
-		t.Skip("it needs 4.9, which is a stretch")
+		t.Skip("requires the optional exercise 4.9")
 	}
-	story.Bubble(t, "A member that is cut off stops what it hosts before the others start it.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A partitioned member stops its actors before the other members reactivate them.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
 		r := newReferee()
@@ -225,28 +226,28 @@ func TestAssembled_AMinorityIsQuiet(t *testing.T) {
 		c.Pause(2)
 		testkit.Advance(2 * term)
 		if living := r.on(testkit.NodeAddress(2)); living > 0 {
-			s.Fatal(story.Failure{Happened: "A member was cut off for two terms, and has not stopped what it hosts.", Got: living, Want: 0,
-				Lesson: "Its lease is over, and the others will not wait for longer.", Read: "what-to-expect"})
+			s.Fatal(story.Failure{Happened: "A member has been partitioned for two lease durations, and its actors are still running.", Got: living, Want: 0,
+				Lesson: "Its lease has expired, so the other members are about to take over.", Read: "what-to-expect"})
 		}
 		ask(t, s, c.Node(0), ttl+4*term)
-		s.Note("n1", "reaches everybody")
+		s.Note("n1", "reaches all users")
 		r.once(s)
 		c.Resume(2)
 		c.AwaitMembers(3)
 		ask(t, s, c.Node(2), 10*time.Second)
-		s.Note("n3", "is back, and reaches everybody")
+		s.Note("n3", "rejoins and reaches all users")
 	})
 }
 
 func TestAssembled_WhoComesBackVotesUnderItsNewName(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
-		t.Skip("it needs 4.9, which is a stretch")
+		t.Skip("requires the optional exercise 4.9")
 	}
-	story.Bubble(t, "A member that was dropped and came back as another keeps its lease by one of two others.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A member that rejoins under a new ID can keep its lease with a vote from one of the other two.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
 		r := newReferee()
-		store := testkit.NewViewStore() // whose views drop a member for good: it comes back under another ID
+		store := testkit.NewViewStore() // removal is permanent, so the member rejoins under a new ID
 		sealed := testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 			adapted := *c
 			adapted.Provider = store.For(fmt.Sprint(node))
@@ -261,15 +262,15 @@ func TestAssembled_WhoComesBackVotesUnderItsNewName(t *testing.T) {
 		testkit.Advance(ttl + 2*term)
 		c.Resume(2)
 		c.AwaitMembers(3)
-		s.Note("n3", "is back")
+		s.Note("n3", "rejoins")
 		if homes := ask(t, s, c.Node(1), 10*time.Second); homes[testkit.NodeAddress(2)] == 0 {
-			s.Fatal(story.Failure{Happened: "Nothing lives on a member that came back.", Got: homes, Want: "about ten on each", Lesson: "Placement spreads them.", Read: "what-to-expect"})
+			s.Fatal(story.Failure{Happened: "The member that rejoined hosts no users.", Got: homes, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
 		}
-		s.Note("n3", "is cut from n1, and hears n2")
+		s.Note("n3", "is cut off from n1 but reaches n2")
 		c.Partition(0, 2)
 		testkit.Advance(3 * term)
 		ask(t, s, c.Node(1), term)
-		s.Note("n2", "reaches everybody")
+		s.Note("n2", "reaches all users")
 		r.once(s)
 	})
 }
@@ -298,9 +299,9 @@ func (v *vault) Save(_ context.Context, id cluster.Identity, s state.Snapshot) e
 
 func TestAssembled_NoAcknowledgedDepositIsLost(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.10") != nil {
-		t.Skip("it needs 4.10, which is a stretch")
+		t.Skip("requires the optional exercise 4.10")
 	}
-	story.Bubble(t, "A deposit that was acknowledged is in the account, whoever is killed.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "An acknowledged deposit survives when the account's host is killed.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.10")
 		kind := assembled.Account(&vault{saved: make(map[cluster.Identity]state.Snapshot)})
@@ -317,15 +318,15 @@ func TestAssembled_NoAcknowledgedDepositIsLost(t *testing.T) {
 		from := c.Node((home + 1) % 3)
 		for n := 1; n <= 20; n++ {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			// The same request again, if nobody knows what became of it.
+			// Retry with the same request ID if the outcome is unknown.
 			got, err := cluster.Request[*state.Balance](ctx, from.Cluster, id, &state.Deposit{Request: fmt.Sprint("r", n), Amount: 1}, cluster.Idempotent())
 			cancel()
 			if err != nil || got.Amount != int64(n) {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("Deposit %d of 1 was not added to what was acknowledged before.", n), Got: fmt.Sprint(got, ", ", err), Want: fmt.Sprint(n),
-					Lesson: "Save first, then answer. Load before you answer anything.", Read: "what-to-expect"})
+				s.Fatal(story.Failure{Happened: fmt.Sprintf("Deposit number %d, of 1, was not added to the previously acknowledged balance.", n), Got: fmt.Sprint(got, ", ", err), Want: fmt.Sprint(n),
+					Lesson: "Load the state before you handle a deposit, and save it before you reply.", Read: "what-to-expect"})
 			}
 			if n == 10 {
-				s.Note("", "the home of the account is killed")
+				s.Note("", "the account's host is killed")
 				c.Kill(home)
 			}
 		}

@@ -23,8 +23,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// office is a cluster that hosts the learner's shows, and a program outside of it that is
-// connected to a gateway. Between the two are two members and a client of the cluster.
+// office is a two-member cluster that hosts the learner's shows, a gateway running on a
+// cluster client, and an external gRPC connection to that gateway.
 type office struct {
 	t       *testing.T
 	s       *story.Story
@@ -32,23 +32,24 @@ type office struct {
 	kind    cluster.Kind
 	conn    *grpc.ClientConn
 
-	after atomic.Pointer[func(member int)] // called once when a member has executed a call
+	after atomic.Pointer[func(member int)] // called once, after a member executes the next call
 }
 
 const members = 2
 
-// open ends the test if the learner has no kind yet, or one without a service.
+// open starts an office. It fails the test if the learner's kind is missing or has no
+// service.
 func open(t *testing.T, s *story.Story) *office {
 	t.Helper()
 	s.Untimed()
 	o := &office{t: t, s: s}
 	var err error
 	o.kind, err = service.Kind()
-	s.Need(s.Did("Kind", err), story.Failure{Happened: "There is no kind.", Lesson: "Members host kinds.", Read: "the-virtual-actor"})
+	s.Need(s.Did("Kind", err), story.Failure{Happened: "Kind returned an error.", Lesson: "Members need the kind in order to host shows.", Read: "implementing-the-grain"})
 	if o.kind.Service == nil {
 		s.Fatal(story.Failure{
-			Happened: "The kind has no service.", Got: fmt.Sprintf("a kind %q without one", o.kind.Name), Want: "what the generated NewShowKind returns",
-			Lesson: "Only of a kind that knows its service can a gateway tell others which methods there are.", Read: "the-virtual-actor",
+			Happened: "The kind has no service.", Got: fmt.Sprintf("a kind %q without one", o.kind.Name), Want: "the result of the generated NewShowKind",
+			Lesson: "A gateway needs the kind's service descriptor to know which methods to expose.", Read: "implementing-the-grain",
 		})
 	}
 	o.cluster = testkit.NewCluster(t, members, testkit.WithKinds(o.kind), testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
@@ -67,7 +68,7 @@ func open(t *testing.T, s *story.Story) *office {
 	return o
 }
 
-// serve has a client of the cluster serve the kind, as any program can, and connects to it.
+// serve starts a gateway for the kind on a cluster client, and connects to it.
 func (o *office) serve() {
 	o.t.Helper()
 	server := grpc.NewServer()
@@ -80,12 +81,12 @@ func (o *office) serve() {
 			grpc.WithContextDialer(o.cluster.Network.Host("outside").Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	}
 	if err != nil {
-		o.s.Fatal(story.Failure{Happened: "The gateway does not serve the kind.", Got: err, Want: "no error", Lesson: "What does it say?", Read: "the-service"})
+		o.s.Fatal(story.Failure{Happened: "The gateway could not serve the kind.", Got: err, Want: "no error", Lesson: "Check your service definition against the error above.", Read: "defining-the-service"})
 	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_ = server.Serve(listener) // until it is stopped
+		_ = server.Serve(listener) // returns when the server is stopped
 	}()
 	o.t.Cleanup(func() {
 		_ = o.conn.Close()
@@ -94,8 +95,8 @@ func (o *office) serve() {
 	})
 }
 
-// loseReply has the answer to the next call get lost: the member has executed it, and the
-// connection breaks.
+// loseReply breaks the connection just after a member executes the next call, so that the
+// reply is lost.
 func (o *office) loseReply() {
 	lose := func(member int) { o.cluster.Network.Reset(host(members), host(member)) }
 	o.after.Store(&lose)
@@ -106,7 +107,7 @@ func host(node int) string {
 	return name
 }
 
-// listening is a connection that remembers the metadata of the last call.
+// listening is a connection that records the metadata of the last call.
 type listening struct {
 	grpc.ClientConnInterface
 	said metadata.MD
@@ -117,7 +118,7 @@ func (l *listening) Invoke(ctx context.Context, method string, args, reply any, 
 	return l.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
 }
 
-// within is a context for one call, of a caller that waits for a minute.
+// within returns a context with a one-minute timeout.
 func (o *office) within() context.Context {
 	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
 	o.t.Cleanup(cancel)
@@ -131,15 +132,15 @@ func (o *office) book(show string, seats int32) (int32, error) {
 	return free, err
 }
 
-// books is book for what has to work.
+// books calls book, and fails the test unless it succeeds with want free seats.
 func (o *office) books(show string, seats, want int32, f story.Failure) {
 	o.t.Helper()
 	free, err := o.book(show, seats)
-	if status.Code(err) == codes.InvalidArgument && strings.Contains(err.Error(), "which virtual actor") {
+	if status.Code(err) == codes.InvalidArgument && strings.Contains(err.Error(), "grain-identity") {
 		f = story.Failure{
 			Misconception: "the-address-is-enough",
-			Happened:      "The gateway does not know which show is meant.",
-			Lesson:        "You are connected to a gateway, and not to a show. All shows are behind it, under one address and one method.", Read: "the-call",
+			Happened:      "The gateway can't tell which show the call is for.",
+			Lesson:        "The connection leads to a gateway, which serves every show at the same address. Put the show's identity in the call's metadata.", Read: "calling-the-service",
 		}
 	}
 	o.s.Need(err, f)
@@ -149,15 +150,15 @@ func (o *office) books(show string, seats, want int32, f story.Failure) {
 	}
 }
 
-// free asks for the free seats as a program in another language does, which has nothing of
-// the learner's Go.
+// free calls Free as a client in another language would, without using the learner's Go
+// code.
 func (o *office) free(show string) (int32, error) {
 	free, err := o.call("Free", show)
 	o.noted(fmt.Sprintf("Free of %s, from Python", show), free, err)
 	return free, err
 }
 
-// frees is free for what has to work.
+// frees calls free, and fails the test unless it returns want.
 func (o *office) frees(show string, want int32, f story.Failure) {
 	o.t.Helper()
 	free, err := o.free(show)
@@ -173,8 +174,8 @@ func (o *office) call(method protoreflect.Name, show string) (int32, error) {
 	m := o.kind.Service.Methods().ByName(method)
 	if m == nil || o.kind.Service.FullName() != "theater.Show" {
 		o.s.Fatal(story.Failure{
-			Happened: fmt.Sprintf("Somebody calls %s of theater.Show.", method), Got: "no such method", Want: "the service of README.md",
-			Lesson: "Others have their own copy of the .proto file. They know your service by its names.", Read: "the-service",
+			Happened: fmt.Sprintf("A client called the method %s of theater.Show.", method), Got: "no such method", Want: "the service described in README.md",
+			Lesson: "Clients have their own copy of the .proto file, so your service must use the same names.", Read: "defining-the-service",
 		})
 	}
 	reply := dynamicpb.NewMessage(m.Output())
@@ -182,17 +183,18 @@ func (o *office) call(method protoreflect.Name, show string) (int32, error) {
 	err := o.conn.Invoke(ctx, fmt.Sprintf("/theater.Show/%s", method), dynamicpb.NewMessage(m.Input()), reply)
 	field := m.Output().Fields().ByName("free")
 	if field == nil || field.Kind() != protoreflect.Int32Kind {
-		o.s.Fatal(story.Failure{Happened: fmt.Sprintf("%s returns a %s.", method, m.Output().FullName()), Got: "no field free", Want: "Seats",
-			Lesson: "Others have their own copy of the .proto file. They know your service by its names.", Read: "the-service"})
+		o.s.Fatal(story.Failure{Happened: fmt.Sprintf("%s returns a %s.", method, m.Output().FullName()), Got: "no field named free", Want: "Seats",
+			Lesson: "Clients have their own copy of the .proto file, so your service must use the same names.", Read: "defining-the-service"})
 	}
-	return int32(reply.Get(field).Int()), err //nolint:gosec // it is an int32
+	return int32(reply.Get(field).Int()), err //nolint:gosec // the field is an int32
 }
 
-// noted notes a call and its answer; of an error only the code, as its text has times in it.
+// noted adds a call and its result to the trace. For an error it records only the code,
+// because the text contains timings.
 func (o *office) noted(call string, free int32, err error) {
 	if err != nil {
 		o.s.Note("", "%s: %s", call, status.Code(err))
 		return
 	}
-	o.s.Note("", "%s: %d are free", call, free)
+	o.s.Note("", "%s: %d free", call, free)
 }

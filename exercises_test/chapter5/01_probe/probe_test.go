@@ -12,101 +12,101 @@ func bench(t *testing.T, claim string) judge.Bench {
 	return judge.Bench{T: t, Story: story.Begin(t, claim), Exercise: "5.1", What: "a shop"}
 }
 
-// accepted requires first that the test passes on a shop that is right: without that it
-// is no news that it fails on others.
+// accepted checks that the learner's test passes on a correct shop. Otherwise, failing on
+// a buggy one would prove nothing.
 func accepted(t *testing.T, claim string) judge.Bench {
 	t.Helper()
 	b := bench(t, claim)
 	b.Accepts("prompt", story.Failure{
-		Happened: "It packs and ships at once.", Lesson: "A test that fails on what is right has nobody who believes it when it matters.", Read: "what-a-shop-promises",
+		Happened: "This shop packs and ships immediately.", Lesson: "If a test fails on correct code, people learn to ignore it.", Read: "the-shops-contract",
 	})
 	return b
 }
 
 func TestShop_OneThatIsRight(t *testing.T) {
-	accepted(t, "A test passes on what is right.")
+	accepted(t, "Your test passes on a correct implementation.")
 }
 
 func TestShop_OneThatTakesItsTime(t *testing.T) {
-	accepted(t, "A test waits for as long as was promised, and no longer.").Accepts("slow", story.Failure{
+	accepted(t, "Your test waits as long as the contract allows.").Accepts("slow", story.Failure{
 		Misconception: "polls-and-sleeps",
-		Happened:      "It takes 0.4 s for each step, and has half a second.",
-		Lesson:        "How long is a sleep that is long enough? A probe waits until something comes, or until it is late.",
-		Read:          "what-a-shop-promises",
+		Happened:      "This shop takes 0.4s per step, and the contract allows 0.5s.",
+		Lesson:        "Don't guess how long to sleep. A probe waits until a message arrives or the timeout expires.",
+		Read:          "the-shops-contract",
 	})
 }
 
 func TestShop_TheWrongOrder(t *testing.T) {
-	accepted(t, "A shop packs before it ships.").Catches(shipsFirst, story.Failure{
+	accepted(t, "Your test catches reports in the wrong order.").Catches(shipsFirst, story.Failure{
 		Misconception: "swallows-the-unexpected",
-		Happened:      "Shipped came first.",
-		Lesson:        "Who looks for one message and drops what is in the way sees neither order nor surplus.",
-		Read:          "expect-the-next-one",
+		Happened:      "Shipped arrived before Packed.",
+		Lesson:        "If you skip messages until one matches, you can't detect reordered or extra messages.",
+		Read:          "expecting-a-message",
 	})
 }
 
 func TestShop_Twice(t *testing.T) {
-	accepted(t, "A shop ships once.").Catches(shipsTwice, story.Failure{
+	accepted(t, "Your test catches a duplicate report.").Catches(shipsTwice, story.Failure{
 		Misconception: "stops-at-the-last",
-		Happened:      "Shipped came, and 0.3 s later it came again.",
-		Lesson:        "All that was wanted has come. What else has?",
-		Read:          "expect-nothing",
+		Happened:      "Shipped arrived, and arrived again 0.3s later.",
+		Lesson:        "After the expected messages, check that no more arrive.",
+		Read:          "expecting-no-message",
 	})
 }
 
 func TestShop_Never(t *testing.T) {
-	accepted(t, "A shop ships what it has packed.").Catches(neverShips, story.Failure{
+	accepted(t, "Your test catches a shop that never ships.").Catches(neverShips, story.Failure{
 		Misconception: "fails-in-another-goroutine",
-		Happened:      "Nothing came after Packed.",
-		Lesson:        "FailNow ends the goroutine that calls it. Whose test is that?",
-		Read:          "your-own-goroutine",
+		Happened:      "No message arrived after Packed.",
+		Lesson:        "FailNow stops only the goroutine that calls it. Make assertions on the test's own goroutine.",
+		Read:          "asserting-on-the-test-goroutine",
 	})
 }
 
 func TestShop_TheFailureSaysWhatIsMissing(t *testing.T) {
-	b := accepted(t, "A failure says what did not come.")
-	b.Catches(neverShips, story.Failure{Happened: "Nothing came after Packed.", Lesson: "Somebody has to notice.", Read: "your-own-goroutine"})
+	b := accepted(t, "Your test's failure message names the missing report.")
+	b.Catches(neverShips, story.Failure{Happened: "No message arrived after Packed.", Lesson: "The test must fail if a report is missing.", Read: "asserting-on-the-test-goroutine"})
 	if said := judge.Try(t, neverShips.Name); !said.Mentions("Shipped") {
 		b.Story.Fatal(story.Failure{
 			Misconception: "says-only-that-it-is-late",
-			Happened:      "Your test found that a shop does not ship, and did not say so.",
-			Got:           said, Want: "a failure with the word Shipped in it",
-			Lesson: "It is red tonight on somebody else's machine. What does he know from its last line?",
-			Read:   "the-words-of-a-failure",
+			Happened:      "Your test caught a shop that never ships, but its message doesn't explain the failure.",
+			Got:           said, Want: "a failure message that contains the word Shipped",
+			Lesson: "Someone else will see this failure in CI. The message should tell them what was expected.",
+			Read:   "useful-failure-messages",
 		})
 	}
 }
 
 func TestShop_SomebodyElsesOrder(t *testing.T) {
-	accepted(t, "A report is of the order that was made.").Catches(mixesOrders, story.Failure{
+	accepted(t, "Your test catches a report for the wrong order.").Catches(mixesOrders, story.Failure{
 		Misconception: "by-the-type-alone",
-		Happened:      "Order 7 is made, and 8 is packed and shipped.",
-		Lesson:        "A message has a type and a content.",
-		Read:          "what-a-shop-promises",
+		Happened:      "Order 7 was placed, but order 8 was packed and shipped.",
+		Lesson:        "Check the contents of each message as well as its type.",
+		Read:          "the-shops-contract",
 	})
 }
 
 func TestShop_TheSecondOrder(t *testing.T) {
-	accepted(t, "Each order has its own reports.").Catches(remembersTheFirst, story.Failure{
+	accepted(t, "Your test catches a bug that appears only on the second order.").Catches(remembersTheFirst, story.Failure{
 		Misconception: "one-order-is-enough",
-		Happened:      "The first order it gets right, and then it reports that one again.",
-		Lesson:        "An actor has state. Some mistakes need two messages to show.",
-		Read:          "what-a-shop-promises",
+		Happened:      "This shop handles the first order correctly, then reports the same ID for every later order.",
+		Lesson:        "Actors are stateful, so some bugs take more than one message to appear.",
+		Read:          "the-shops-contract",
 	})
 }
 
 func TestShop_Strangers(t *testing.T) {
-	accepted(t, "A shop reports itself.").Catches(byAStranger, story.Failure{
+	accepted(t, "Your test catches reports from the wrong sender.").Catches(byAStranger, story.Failure{
 		Misconception: "whoever-writes",
-		Happened:      "The reports are right, and nobody can answer them: their sender is not the shop.",
-		Lesson:        "The customer answers the sender of what he got. A probe knows who that is.",
-		Read:          "who-wrote",
+		Happened:      "The reports are correct, but their sender is not the shop.",
+		Lesson:        "A customer replies to the sender of a report. Check it with the probe's Sender method.",
+		Read:          "checking-the-sender",
 	})
 }
 
-// What is not guaranteed: that what comes later than the test waits is seen.
+// Limitation: a test can't see messages that arrive after it stops waiting.
 func TestLedger_WhatComesLater(t *testing.T) {
-	b := accepted(t, "A test that waits a second does not see what comes after it.")
+	b := accepted(t, "A test that waits for one second misses messages that arrive later.")
 	o := judge.Try(t, shipsAgainTomorrow.Name)
 	b.Story.Note("your test", "%s on a shop that %s", o.Ending, shipsAgainTomorrow.Does)
 }

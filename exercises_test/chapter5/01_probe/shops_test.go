@@ -10,22 +10,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// shop is right if all is zero.
+// shop is a shop with configurable bugs. It is correct if none is set.
 type shop struct {
 	reports *actor.PID
-	pace    time.Duration // of each step
+	pace    time.Duration // delay before each report
 
-	orders    int           // how many have come
-	first     int           // the ID of the first one
-	backwards bool          // it ships before it packs
-	again     time.Duration // after which it ships once more
+	orders    int           // number of orders received
+	first     int           // ID of the first order
+	backwards bool          // ships before it packs
+	again     time.Duration // delay before a duplicate Shipped
 	packsOnly bool
-	mixes     int  // the ID of a report is that much too high
-	remembers bool // it reports the first order for every one
-	stranger  bool // somebody else reports
+	mixes     int  // offset added to the ID in each report
+	remembers bool // always reports the first order's ID
+	stranger  bool // sends reports without a sender
 }
 
-// due is the report that a shop has come to.
+// due tells a shop to send a scheduled report.
 type due struct{ report any }
 
 func (s *shop) Receive(ctx actor.Context) {
@@ -67,7 +67,7 @@ func (s *shop) take(ctx actor.Context, id int) {
 	}
 }
 
-// subject has the learner's test look at shops like s, in a bubble.
+// subject runs the learner's test on copies of s, in a bubble.
 func subject(name, does string, s shop) judge.Subject {
 	return judge.Subject{Name: name, Does: does, Test: func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -89,11 +89,11 @@ const step = time.Millisecond
 var (
 	shipsFirst         = subject("ships-first", "ships before it packs", shop{pace: step, backwards: true})
 	shipsTwice         = subject("ships-twice", "ships twice", shop{pace: step, again: 300 * time.Millisecond})
-	neverShips         = subject("never-ships", "packs and never ships", shop{pace: step, packsOnly: true})
-	mixesOrders        = subject("mixes-orders", "reports another order than was made", shop{pace: step, mixes: 1})
-	remembersTheFirst  = subject("remembers-the-first", "reports its first order for every one", shop{pace: step, remembers: true})
-	byAStranger        = subject("by-a-stranger", "has somebody else report", shop{pace: step, stranger: true})
-	shipsAgainTomorrow = subject("ships-again-tomorrow", "ships once more a day later", shop{pace: step, again: 24 * time.Hour})
+	neverShips         = subject("never-ships", "packs but never ships", shop{pace: step, packsOnly: true})
+	mixesOrders        = subject("mixes-orders", "reports the wrong order ID", shop{pace: step, mixes: 1})
+	remembersTheFirst  = subject("remembers-the-first", "always reports the ID of its first order", shop{pace: step, remembers: true})
+	byAStranger        = subject("by-a-stranger", "is not the sender of its reports", shop{pace: step, stranger: true})
+	shipsAgainTomorrow = subject("ships-again-tomorrow", "ships again a day later", shop{pace: step, again: 24 * time.Hour})
 )
 
 func TestMain(m *testing.M) {

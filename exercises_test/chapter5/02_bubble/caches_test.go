@@ -10,21 +10,21 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/judge"
 )
 
-// flaws are what may be wrong with a sweeper. It is right if none is set.
+// flaws selects the bugs of a sweeper. The zero value is correct.
 type flaws struct {
-	limit      time.Duration // it forgets after that at the latest
-	late       bool          // it forgets after twice the time
-	all        bool          // it forgets the others with each one
-	byAge      bool          // a Get is no use
-	keeps      bool          // it only says that it forgets
-	again      bool          // it tells twice
-	never      bool          // it does not sweep
-	pins       bool          // what was read once is kept for ever
-	dropsLater bool          // it tells at its next sweep what was dropped
-	calculates int           // rounds of work for each sweep
+	limit      time.Duration // caps the idle timeout
+	late       bool          // doubles the idle timeout
+	all        bool          // removes all entries when one expires
+	byAge      bool          // Get doesn't count as a use
+	keeps      bool          // calls forgotten but keeps the entry
+	again      bool          // calls forgotten twice
+	never      bool          // never expires entries
+	pins       bool          // never expires an entry that has been read
+	dropsLater bool          // reports dropped keys at the next sweep
+	calculates int           // iterations of busywork per sweep
 }
 
-// sweeper looks at everything once a second.
+// sweeper is a cache that checks all its entries once a second.
 type sweeper struct {
 	flaws
 	idle      time.Duration
@@ -34,14 +34,14 @@ type sweeper struct {
 
 	mu      sync.Mutex
 	values  map[string]*value
-	dropped []string // not told yet
+	dropped []string // dropped but not yet reported
 }
 
 type value struct {
 	text string
 	used time.Time
 	read bool
-	told bool // it is kept, although it was said to be forgotten
+	told bool // reported as forgotten, but kept
 }
 
 func openSweeper(f flaws) bubble.Open {
@@ -150,7 +150,7 @@ func (s *sweeper) Close() {
 	s.sweeping.Wait()
 }
 
-// timers has a timer for each key, and a goroutine that tells what is forgotten.
+// timers is a cache with one timer per key. It calls forgotten from a separate goroutine.
 type timers struct {
 	idle    time.Duration
 	news    chan string
@@ -185,7 +185,7 @@ func (c *timers) Put(key, text string) {
 	c.use(key)
 }
 
-// use sets the alarm of key anew; c is locked.
+// use resets the timer for key. c.mu must be held.
 func (c *timers) use(key string) {
 	if old := c.alarms[key]; old != nil {
 		old.Stop()
@@ -201,7 +201,7 @@ func (c *timers) use(key string) {
 	c.alarms[key] = alarm
 }
 
-// forget takes key out; c is locked.
+// forget removes key. c.mu must be held.
 func (c *timers) forget(key string) {
 	if alarm := c.alarms[key]; alarm != nil {
 		alarm.Stop()
@@ -243,15 +243,15 @@ func subject(name, does string, open bubble.Open) judge.Subject {
 }
 
 var (
-	losesPatience     = subject("loses-patience", "forgets after thirty seconds at the latest", openSweeper(flaws{limit: 30 * time.Second}))
-	forgetsLate       = subject("forgets-late", "forgets after twice the time", openSweeper(flaws{late: true}))
-	forgetsAll        = subject("forgets-all", "forgets everything with each value", openSweeper(flaws{all: true}))
-	forgetsWhatIsRead = subject("forgets-what-is-read", "forgets what is read all the time", openSweeper(flaws{byAge: true}))
-	onlySaysSo        = subject("only-says-so", "says that it forgets, and does not", openSweeper(flaws{keeps: true}))
-	tellsTwice        = subject("tells-twice", "tells everything twice", openSweeper(flaws{again: true}))
-	neverForgets      = subject("never-forgets", "never forgets", openSweeper(flaws{never: true}))
-	dropsLater        = subject("drops-later", "tells only after a while what was dropped", openSweeper(flaws{dropsLater: true}))
-	pinsWhatIsRead    = subject("pins-what-is-read", "keeps for ever what was read once", openSweeper(flaws{pins: true}))
+	losesPatience     = subject("loses-patience", "caps the idle timeout at 30s", openSweeper(flaws{limit: 30 * time.Second}))
+	forgetsLate       = subject("forgets-late", "expires entries after twice the idle timeout", openSweeper(flaws{late: true}))
+	forgetsAll        = subject("forgets-all", "removes all entries when one expires", openSweeper(flaws{all: true}))
+	forgetsWhatIsRead = subject("forgets-what-is-read", "expires entries that are still being read", openSweeper(flaws{byAge: true}))
+	onlySaysSo        = subject("only-says-so", "reports entries as forgotten but keeps them", openSweeper(flaws{keeps: true}))
+	tellsTwice        = subject("tells-twice", "reports every expired entry twice", openSweeper(flaws{again: true}))
+	neverForgets      = subject("never-forgets", "never expires entries", openSweeper(flaws{never: true}))
+	dropsLater        = subject("drops-later", "reports dropped entries late", openSweeper(flaws{dropsLater: true}))
+	pinsWhatIsRead    = subject("pins-what-is-read", "never expires an entry that has been read", openSweeper(flaws{pins: true}))
 	slow              = subject("slow", "is slow", openSweeper(flaws{calculates: 1000}))
 )
 

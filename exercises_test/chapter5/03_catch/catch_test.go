@@ -7,134 +7,134 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// accepted requires first that the test passes on a Passivator that is right.
+// accepted checks that the learner's test passes on a correct Passivator.
 func accepted(t *testing.T, claim string) judge.Bench {
 	t.Helper()
 	b := judge.Bench{T: t, Story: story.Begin(t, claim), Exercise: "5.3", What: "a Passivator"}
 	b.Accepts("oldest-first", story.Failure{
-		Happened: "It does what the interface says.", Lesson: "Which of your expectations does nobody promise?", Read: "what-is-promised",
+		Happened: "It follows the interface's documentation.", Lesson: "Which of your assertions goes beyond the contract?", Read: "the-contract",
 	})
 	return b
 }
 
 func TestPassivator_OneThatIsRight(t *testing.T) {
-	accepted(t, "A test passes on what is right.")
+	accepted(t, "Your test passes on a correct implementation.")
 }
 
 func TestPassivator_AnotherThatIsRight(t *testing.T) {
-	accepted(t, "A test passes on all that is right, however it is built.").Accepts("newest-first", story.Failure{
+	accepted(t, "Your test passes on every correct implementation.").Accepts("newest-first", story.Failure{
 		Misconception: "one-order-of-many",
-		Happened:      "It names the actors of a sweep in another order, and nobody by a list that is empty, not nil.",
-		Lesson:        "Whoever changes the inside tomorrow breaks no promise, and has a red test.",
-		Read:          "what-is-promised",
+		Happened:      "Its Sweep returns actors in a different order, and returns an empty slice instead of nil.",
+		Lesson:        "A test that depends on implementation details fails after a harmless refactoring.",
+		Read:          "the-contract",
 	})
 }
 
 func TestPassivator_TheSameEachTime(t *testing.T) {
-	b := accepted(t, "A test does the same each time.")
+	b := accepted(t, "Your test is deterministic.")
 	f := story.Failure{
 		Misconception: "rolls-dice",
-		Happened:      "Whom it calls is not the same in each run.",
-		Lesson:        "What it finds today it may miss tomorrow. Who has chosen, and with which seed?",
-		Read:          "the-same-each-time",
+		Happened:      "Your test makes different calls in different runs.",
+		Lesson:        "A bug that it finds today could be missed tomorrow. If you use randomness, fix the seed.",
+		Read:          "determinism",
 	}
 	if judge.Try(t, again).Mentions(otherTimes) {
-		f.Misconception, f.Happened = "asks-the-clock", "It makes the same calls in each run, and not at the same times."
-		f.Lesson = "Time is a parameter. Who needs a clock to say what time it is?"
+		f.Misconception, f.Happened = "asks-the-clock", "Your test makes the same calls in each run, but with different times."
+		f.Lesson = "The time is a parameter, so you don't need to read the clock."
 	}
 	b.Accepts(again, f)
 }
 
 func TestPassivator_StopsNobody(t *testing.T) {
-	accepted(t, "An actor that is idle is stopped.").Catches(stopsNobody, story.Failure{
+	accepted(t, "Your test catches a Passivator that never stops idle actors.").Catches(stopsNobody, story.Failure{
 		Misconception: "accepts-all",
-		Happened:      "Its member fills up with actors that nobody needs.",
-		Lesson:        "To call a function is not to test it. What do you compare?",
-		Read:          "idle",
+		Happened:      "The member fills up with unused actors.",
+		Lesson:        "Calling a function doesn't test it. Check what it returns.",
+		Read:          "idle-actors",
 	})
 }
 
 func TestPassivator_ByTheDelivery(t *testing.T) {
-	accepted(t, "Idle is who has nothing to do, not who has been asked long ago.").Catches(byTheDelivery, story.Failure{
+	accepted(t, "Your test checks that idle time starts when a message is handled, not when it is delivered.").Catches(byTheDelivery, story.Failure{
 		Misconception: "handled-at-once",
-		Happened:      "An actor works on one message for twenty seconds, and is stopped as soon as it is done.",
-		Lesson:        "Between the delivery of a message and its end is time. In your test, too?",
-		Read:          "idle",
+		Happened:      "An actor spends 20s on one message, and is stopped as soon as it finishes.",
+		Lesson:        "Handling a message takes time. Let some pass between Deliver and Handled.",
+		Read:          "idle-actors",
 	})
 }
 
 func TestPassivator_StopsTheBusy(t *testing.T) {
-	accepted(t, "Who has a message to handle is not idle.").Catches(stopsTheBusy, story.Failure{
+	accepted(t, "Your test checks that an actor with a queued message is not idle.").Catches(stopsTheBusy, story.Failure{
 		Misconception: "one-message-at-a-time",
-		Happened:      "Two messages wait. When one is handled, the actor is taken for idle, and the other is lost.",
-		Lesson:        "One is a special case. What happens with two?",
-		Read:          "idle",
+		Happened:      "Two messages are queued. After the first is handled, the actor is treated as idle, and the second is lost.",
+		Lesson:        "A single message is a special case. Try two.",
+		Read:          "idle-actors",
 	})
 }
 
 func TestPassivator_NamesThemAgain(t *testing.T) {
-	accepted(t, "Who is to be stopped is named once.").Catches(namesThemAgain, story.Failure{
+	accepted(t, "Your test checks that Sweep returns each actor only once.").Catches(namesThemAgain, story.Failure{
 		Misconception: "one-sweep",
-		Happened:      "An actor takes a while to save its state. Each sweep has it stopped again, and the last stop hits its successor.",
-		Lesson:        "A sweep comes every second, whether the last one is through or not.",
-		Read:          "stopping",
+		Happened:      "While an actor is saving its state, every sweep stops it again. The last stop hits the next activation.",
+		Lesson:        "Sweeps keep running while actors are stopping. Sweep again before you call Ended.",
+		Read:          "stopping-actors",
 	})
 }
 
 func TestPassivator_FeedsTheDying(t *testing.T) {
-	accepted(t, "Who is being stopped gets no messages.").Catches(feedsTheDying, story.Failure{
+	accepted(t, "Your test checks that a stopping actor receives no messages.").Catches(feedsTheDying, story.Failure{
 		Misconception: "nobody-writes-to-the-dying",
-		Happened:      "A message goes to an actor that handles nothing any more.",
-		Lesson:        "The most interesting moments of a life are its first and its last.",
-		Read:          "stopping",
+		Happened:      "A message is delivered to an actor that will never handle it.",
+		Lesson:        "Bugs tend to hide at the start and the end of an actor's lifecycle.",
+		Read:          "stopping-actors",
 	})
 }
 
 func TestPassivator_HoldsAGrudge(t *testing.T) {
-	accepted(t, "Who has started again is like new.").Catches(holdsAGrudge, story.Failure{
+	accepted(t, "Your test checks that a reactivated actor works normally.").Catches(holdsAGrudge, story.Failure{
 		Misconception: "one-life",
-		Happened:      "A user who has been away for an hour is never answered again.",
-		Lesson:        "A virtual actor has many lives.",
-		Read:          "another-life",
+		Happened:      "A user who returns after an hour never gets a reply.",
+		Lesson:        "A virtual actor is activated many times. Start one again after it has ended.",
+		Read:          "reactivation",
 	})
 }
 
 func TestPassivator_OneKeepsAllAlive(t *testing.T) {
-	accepted(t, "Each actor is idle by itself.").Catches(oneKeepsAllLive, story.Failure{
+	accepted(t, "Your test checks that each actor has its own idle time.").Catches(oneKeepsAllLive, story.Failure{
 		Misconception: "one-actor",
 		Happened:      "One busy actor keeps a thousand idle ones in memory.",
-		Lesson:        "With one actor in your test, who could be mixed up?",
-		Read:          "idle",
+		Lesson:        "With only one actor, a test can't detect that actors affect each other.",
+		Read:          "idle-actors",
 	})
 }
 
 func TestPassivator_WritesToNobody(t *testing.T) {
-	accepted(t, "Who never started gets no messages.").Catches(writesToNobody, story.Failure{
-		Happened: "A message goes to an actor that is not there, and nobody starts it.",
-		Lesson:   "Begin your test before the beginning.",
-		Read:     "what-is-promised",
+	accepted(t, "Your test checks that an actor that never started receives no messages.").Catches(writesToNobody, story.Failure{
+		Happened: "A message is accepted for an actor that doesn't exist, so no actor is started for it.",
+		Lesson:   "Call Deliver before Started.",
+		Read:     "the-contract",
 	})
 }
 
 func TestPassivator_WritesToTheDead(t *testing.T) {
-	accepted(t, "Who has ended gets no messages.").Catches(writesToTheDead, story.Failure{
-		Happened: "A message goes to an actor that has ended, and nobody starts another.",
-		Lesson:   "Between the end of an actor and its next start somebody may write to it.",
-		Read:     "stopping",
+	accepted(t, "Your test checks that an actor that has ended receives no messages.").Catches(writesToTheDead, story.Failure{
+		Happened: "A message is accepted for an actor that has ended, so no new actor is started for it.",
+		Lesson:   "Messages can arrive between Ended and the next Started.",
+		Read:     "stopping-actors",
 	})
 }
 
 func TestPassivator_StopsEarly(t *testing.T) {
-	accepted(t, "Nobody is stopped before his time.").Catches(stopsEarly, story.Failure{
-		Happened: "An actor that is to be stopped after ten idle seconds is stopped after nine.",
-		Lesson:   "Look just before the time is over, and when it is.",
-		Read:     "idle",
+	accepted(t, "Your test catches a Passivator that stops actors early.").Catches(stopsEarly, story.Failure{
+		Happened: "With an idle timeout of 10s, an actor is stopped after 9s.",
+		Lesson:   "Test the boundary: sweep just before the timeout, and exactly at it.",
+		Read:     "idle-actors",
 	})
 }
 
-// What is not guaranteed: that there is no mistake that nobody has thought of.
+// Limitation: there may be bugs that the test's author didn't think of.
 func TestLedger_WhatNobodyThoughtOf(t *testing.T) {
-	b := accepted(t, "A test finds what its author has thought of.")
+	b := accepted(t, "A test finds only the bugs that its author thought of.")
 	found := 0
 	for _, s := range []judge.Subject{stopsNobody, byTheDelivery, stopsTheBusy, namesThemAgain, feedsTheDying, holdsAGrudge, oneKeepsAllLive,
 		writesToNobody, writesToTheDead, stopsEarly} {
@@ -142,5 +142,5 @@ func TestLedger_WhatNobodyThoughtOf(t *testing.T) {
 			found++
 		}
 	}
-	b.Story.Note("your test", "finds %d of 10 mistakes; nobody knows of how many", found)
+	b.Story.Note("your test", "finds %d of the 10 known bugs", found)
 }

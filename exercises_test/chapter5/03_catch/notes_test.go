@@ -12,19 +12,19 @@ import (
 	catch "github.com/protocluster/workshop/chapters/chapter5/03_catch"
 )
 
-// again is the subject of sameEachTime.
+// again is the name of the subject that runs sameEachTime.
 const again = "oldest-first-again"
 
-// otherTimes is what sameEachTime says of a test that differs in its times alone.
-const otherTimes = "at other times"
+// otherTimes appears in the failure from sameEachTime if only the times differ.
+const otherTimes = "at different times"
 
-// call is one that a test has made.
+// call records one call made by the learner's test.
 type call struct {
-	at       time.Duration // after the first
+	at       time.Duration // time since the first call
 	what, id string
 }
 
-// notes is a Passivator that writes down how it is called.
+// notes is a Passivator that records the calls to it.
 type notes struct {
 	catch.Passivator
 	first time.Time
@@ -67,9 +67,9 @@ func (n *notes) Ended(id string) {
 	n.Passivator.Ended(id)
 }
 
-// told is a line for each Passivator of a run: what it was called, with or without the
-// times. Which of them was first does not matter, nor does the order of the same call for several
-// actors at one time, as a test may go through a map.
+// told formats the calls of one run, with or without their times, as one line per
+// Passivator. Because a test may iterate over a map, it normalizes the order of the
+// Passivators, and of simultaneous calls to the same method.
 func told(run []*notes, times bool) string {
 	var lines []string
 	for _, n := range run {
@@ -94,13 +94,13 @@ func told(run []*notes, times bool) string {
 	return strings.Join(lines, "\n")
 }
 
-// sameEachTime runs the learner's test twenty times, and fails when it does something else.
+// sameEachTime runs the learner's test twenty times, and fails if the runs differ.
 func sameEachTime(t *testing.T) {
 	var first []*notes
 	for n := range 20 {
-		var mu sync.Mutex // the test may have parallel parts, with a Passivator each
+		var mu sync.Mutex // the test may have parallel subtests, each with its own Passivator
 		var run []*notes
-		t.Run("", func(t *testing.T) { // ends when all parts have
+		t.Run("", func(t *testing.T) { // waits for parallel subtests
 			t.Run("", func(t *testing.T) {
 				catch.TestPassivator(t, func(idle time.Duration) catch.Passivator {
 					mu.Lock()
@@ -115,9 +115,9 @@ func sameEachTime(t *testing.T) {
 		}
 		switch {
 		case told(run, false) != told(first, false):
-			t.Fatalf("run %d makes other calls than the first", n+1)
+			t.Fatalf("run %d made different calls than the first run", n+1)
 		case told(run, true) != told(first, true):
-			t.Fatalf("run %d makes the calls of the first %s", n+1, otherTimes)
+			t.Fatalf("run %d made the same calls as the first run, but %s", n+1, otherTimes)
 		}
 	}
 }

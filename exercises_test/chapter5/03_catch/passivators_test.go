@@ -10,22 +10,22 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/judge"
 )
 
-// flaws are what may be wrong. It is right if none is set.
+// flaws selects the bugs to inject. The zero value is correct.
 type flaws struct {
-	never       bool // nobody is ever idle
-	byDelivery  bool // idle from the last delivery on, whenever that was handled
-	oneMessage  bool // who has handled a message has no other
-	names       bool // each sweep names those who are being stopped again
-	toTheDying  bool // who is being stopped still gets messages
-	once        bool // who has ended once gets no messages in a later life
-	mixesUp     bool // who has work keeps all others busy
-	toNobody    bool // messages for somebody who never started go through
-	toTheDead   bool // and for somebody who has ended
-	early       bool // by a tenth of the time, and a second at least
-	newestFirst bool // which is no flaw
+	never       bool // never treats an actor as idle
+	byDelivery  bool // measures idle time from Deliver instead of Handled
+	oneMessage  bool // Handled clears all pending messages
+	names       bool // Sweep returns stopping actors again
+	toTheDying  bool // accepts messages for stopping actors
+	once        bool // rejects messages for reactivated actors
+	mixesUp     bool // one busy actor keeps all the others alive
+	toNobody    bool // accepts messages for actors that never started
+	toTheDead   bool // accepts messages for actors that have ended
+	early       bool // stops actors 10% early, or at least a second
+	newestFirst bool // reverses the result of Sweep, which is allowed
 }
 
-// right reports whether there is nothing wrong with it.
+// right reports whether f describes a correct implementation.
 func (f flaws) right() bool {
 	f.newestFirst = false
 	return f == flaws{}
@@ -34,11 +34,11 @@ func (f flaws) right() bool {
 type one struct {
 	id     string
 	queued int
-	since  time.Time // without work
+	since  time.Time // when it became idle
 	dying  bool
 }
 
-// list keeps all actors in the order in which they started.
+// list is a Passivator that keeps its actors in start order.
 type list struct {
 	flaws
 	idle   time.Duration
@@ -60,16 +60,16 @@ func (l *list) find(id string) *one {
 	return l.actors[i]
 }
 
-// cannotBe ends a test that says what cannot be: whatever came of it would look like a
-// mistake of the Passivator.
+// cannotBe panics if the learner's test makes an impossible call, whose effects would
+// otherwise look like a bug in the Passivator.
 func (l *list) cannotBe(what bool, format, id string) {
 	if what && l.right() {
-		panic(fmt.Sprintf("your test says that "+format, id))
+		panic(fmt.Sprintf("your test made an impossible call: "+format, id))
 	}
 }
 
 func (l *list) Started(id string, now time.Time) {
-	l.cannotBe(l.find(id) != nil, "%s has started, which has not ended since its last start", id)
+	l.cannotBe(l.find(id) != nil, "Started(%s), but that actor is still active", id)
 	l.actors = append(l.actors, &one{id: id, since: now})
 }
 
@@ -89,7 +89,7 @@ func (l *list) Deliver(id string, now time.Time) bool {
 
 func (l *list) Handled(id string, now time.Time) {
 	a := l.find(id)
-	l.cannotBe(a == nil || a.queued == 0, "%s has handled a message, and there was none for it", id)
+	l.cannotBe(a == nil || a.queued == 0, "Handled(%s), but that actor has no pending message", id)
 	for _, a := range l.actors {
 		if a.id != id && !l.mixesUp {
 			continue
@@ -119,7 +119,7 @@ func (l *list) Sweep(now time.Time) []string {
 		a.dying = true
 		idle = append(idle, a.id)
 	}
-	if l.newestFirst { // and nobody is an empty list, not nil
+	if l.newestFirst { // also returns an empty slice instead of nil
 		idle = append([]string{}, idle...)
 		slices.Reverse(idle)
 	}
@@ -127,7 +127,7 @@ func (l *list) Sweep(now time.Time) []string {
 }
 
 func (l *list) Ended(id string) {
-	l.cannotBe(l.find(id) == nil, "%s has ended, which does not live", id)
+	l.cannotBe(l.find(id) == nil, "Ended(%s), but that actor is not active", id)
 	l.ended[id] = true
 	l.actors = slices.DeleteFunc(l.actors, func(a *one) bool { return a.id == id })
 }
@@ -137,16 +137,16 @@ func subject(name, does string, f flaws) judge.Subject {
 }
 
 var (
-	stopsNobody     = subject("stops-nobody", "never stops anybody", flaws{never: true})
-	byTheDelivery   = subject("by-the-delivery", "takes an actor for idle that has worked on a message for long", flaws{byDelivery: true})
+	stopsNobody     = subject("stops-nobody", "never stops any actor", flaws{never: true})
+	byTheDelivery   = subject("by-the-delivery", "counts time spent handling a message as idle time", flaws{byDelivery: true})
 	stopsTheBusy    = subject("stops-the-busy", "forgets the second message when the first is handled", flaws{oneMessage: true})
-	namesThemAgain  = subject("names-them-again", "names who is being stopped in each sweep", flaws{names: true})
-	feedsTheDying   = subject("feeds-the-dying", "lets messages through to who is being stopped", flaws{toTheDying: true})
-	holdsAGrudge    = subject("holds-a-grudge", "refuses messages to who has ended once and has started again", flaws{once: true})
-	writesToNobody  = subject("writes-to-nobody", "lets messages through to who never started", flaws{toNobody: true})
-	writesToTheDead = subject("writes-to-the-dead", "lets messages through to who has ended", flaws{toTheDead: true})
-	stopsEarly      = subject("stops-early", "stops everybody too early", flaws{early: true})
-	oneKeepsAllLive = subject("one-keeps-all-alive", "takes the work of one actor for that of all", flaws{mixesUp: true})
+	namesThemAgain  = subject("names-them-again", "returns stopping actors from every sweep", flaws{names: true})
+	feedsTheDying   = subject("feeds-the-dying", "accepts messages for stopping actors", flaws{toTheDying: true})
+	holdsAGrudge    = subject("holds-a-grudge", "rejects messages for reactivated actors", flaws{once: true})
+	writesToNobody  = subject("writes-to-nobody", "accepts messages for actors that never started", flaws{toNobody: true})
+	writesToTheDead = subject("writes-to-the-dead", "accepts messages for actors that have ended", flaws{toTheDead: true})
+	stopsEarly      = subject("stops-early", "stops actors too early", flaws{early: true})
+	oneKeepsAllLive = subject("one-keeps-all-alive", "treats all actors as busy when one is", flaws{mixesUp: true})
 )
 
 func TestMain(m *testing.M) {

@@ -14,15 +14,15 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-// How often Break may run a world: a thousand tries and some more, and each time that it breaks
-// as often as there are parts of a schedule.
+// These limit how often Break may run a world: a generous multiple of Tries, plus one run
+// per subset of each failing schedule.
 const (
 	most   = 3 * nemesis.Tries
 	shrink = 1 << nemesis.Faults
 )
 
-// search has Break look at a failover, from several goroutines if it likes, and returns how
-// often that ran. Whoever runs it too often is stopped.
+// search runs Break on f and returns its result and the number of runs. Break may call
+// the world concurrently. If it exceeds the limit, the test fails.
 func search(s *story.Story, f failover, seed uint64) (found nemesis.Schedule, runs int64, err error) {
 	var all, broke atomic.Int64
 	tooMany := func() bool { return all.Load() > most+shrink*broke.Load() }
@@ -37,61 +37,61 @@ func search(s *story.Story, f failover, seed uint64) (found nemesis.Schedule, ru
 		return err
 	}
 	s.Returns(func() { found, err = nemesis.Break(world, seed) }, story.Failure{
-		Happened: "Break does not return.", Lesson: "What ends your loop?", Read: "find",
+		Happened: "Break did not return.", Lesson: "Check the exit condition of your loop.", Read: "searching",
 	})
 	if tooMany() {
 		s.Fatal(story.Failure{
 			Misconception: "tries-without-end",
-			Happened:      "Break ran the cluster again and again.",
-			Got:           fmt.Sprintf("%d runs, of which %d broke it", all.Load(), broke.Load()), Want: "a thousand tries, and then ErrHolds",
-			Lesson: "Nobody can show by trying that nothing breaks it. Somebody has to say when it is enough.",
-			Read:   "find",
+			Happened:      "Break ran the cluster too many times.",
+			Got:           fmt.Sprintf("%d runs, of which %d failed", all.Load(), broke.Load()), Want: "a thousand attempts, and then ErrHolds",
+			Lesson: "Random testing can't prove that a system is correct, so the search needs a limit.",
+			Read:   "searching",
 		})
 	}
 	return found, all.Load(), err
 }
 
-// mixedUp ends the test if there is a fault in found that nobody has thrown, or one twice:
-// that becomes of a slice from which somebody has deleted while another still reads it.
+// mixedUp fails the test if found contains a zero or duplicate fault. Both are symptoms
+// of deleting from a slice that is still in use.
 func mixedUp(s *story.Story, found nemesis.Schedule) {
 	for i, fault := range found {
 		if fault == (nemesis.Fault{}) || slices.Contains(found[:i], fault) {
 			s.Fatal(story.Failure{
 				Misconception: "deletes-in-place",
-				Happened:      "In the schedule that Break returned a fault is empty, or there twice.",
-				Got:           found, Want: "faults that were in a schedule of Random",
-				Lesson: "You take a fault away, and may need it again. What has become of the slice in which it was?",
-				Read:   "shrink",
+				Happened:      "The schedule that Break returned contains an empty or duplicate fault.",
+				Got:           found, Want: "faults from a schedule returned by Random",
+				Lesson: "You may need a fault again after you remove it. Check whether removing it modified the original slice.",
+				Read:   "shrinking",
 			})
 		}
 	}
 }
 
-// broken requires a schedule that breaks f.
+// broken runs Break, and fails the test unless the result breaks f.
 func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 	found, _, err := search(s, f, seed)
 	err = s.Did(fmt.Sprintf("Break with seed %d", seed), err)
 	if len(found) > 0 {
 		s.Need(err, story.Failure{
-			Happened: "Break returned a schedule, and an error as well.",
-			Lesson:   "Break was to find what breaks a world. Has it failed?",
-			Read:     "find",
+			Happened: "Break returned both a schedule and an error.",
+			Lesson:   "Finding a failing schedule means that Break succeeded. Return a nil error.",
+			Read:     "searching",
 		})
 	}
 	s.Need(err, story.Failure{
 		Misconception: "one-night",
-		Happened:      "Some of a thousand schedules break this failover.",
-		Lesson:        "It may be one in fourteen. Who tries one has learnt little.",
-		Read:          "find",
+		Happened:      "Some of a thousand random schedules break this failover.",
+		Lesson:        "As few as one schedule in fourteen may break it, so one attempt is not enough.",
+		Read:          "searching",
 	})
 	if f.world(found) == nil {
 		mixedUp(s, found)
 		s.Fatal(story.Failure{
 			Misconception: "chance-alone",
-			Happened:      "The cluster holds with the schedule that Break returned.",
-			Got:           found, Want: "one that breaks it",
-			Lesson: "The world says whether it was broken. Has anybody asked it?",
-			Read:   "find",
+			Happened:      "The schedule that Break returned does not break the cluster.",
+			Got:           found, Want: "a schedule that breaks it",
+			Lesson: "Call world to check whether a schedule breaks the cluster.",
+			Read:   "searching",
 		})
 	}
 	s.Note("nemesis", "%v", found)
@@ -99,36 +99,36 @@ func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 }
 
 func TestBreak_FindsWhatIsEasy(t *testing.T) {
-	s := story.Begin(t, "A member that is replaced too early is found out.")
+	s := story.Begin(t, "Break finds a failover that replaces a member too early.")
 	for seed := range uint64(20) {
 		broken(s, hasty, seed)
 	}
 }
 
 func TestBreak_FindsWhatIsRare(t *testing.T) {
-	s := story.Begin(t, "What takes two faults at the right moments is found, too.")
+	s := story.Begin(t, "Break finds a bug that needs two precisely timed faults.")
 	for seed := range uint64(10) {
 		broken(s, trusting, seed)
 	}
 }
 
 func TestBreak_ThreeAtMost(t *testing.T) {
-	s := story.Begin(t, "Three faults are enough.")
+	s := story.Begin(t, "Break returns at most three faults.")
 	for seed := range uint64(200) {
 		if found := broken(s, trusting, seed); len(found) > 3 {
 			s.Fatal(story.Failure{
 				Misconception: "twenty-faults",
-				Happened:      "The cluster breaks, and nobody can say of what.",
-				Got:           fmt.Sprintf("%d faults", len(found)), Want: "three at most",
-				Lesson: "Take one away. Does it still break?",
-				Read:   "shrink",
+				Happened:      "The schedule breaks the cluster, but it is too long to show why.",
+				Got:           fmt.Sprintf("%d faults", len(found)), Want: "at most three",
+				Lesson: "Shrink it: remove a fault, and check whether the rest still breaks the cluster.",
+				Read:   "shrinking",
 			})
 		}
 	}
 }
 
 func TestBreak_EachIsNeeded(t *testing.T) {
-	s := story.Begin(t, "Without any one of its faults a schedule breaks nothing.")
+	s := story.Begin(t, "Every fault in the returned schedule is necessary.")
 	for seed := range uint64(10) {
 		found := broken(s, trusting, seed)
 		for i, fault := range found {
@@ -136,17 +136,18 @@ func TestBreak_EachIsNeeded(t *testing.T) {
 				mixedUp(s, found)
 				s.Fatal(story.Failure{
 					Misconception: "by-halves",
-					Happened:      fmt.Sprintf("It also breaks without the fault %q.", nemesis.Schedule{fault}),
-					Got:           found, Want: "only what is needed",
-					Lesson: "Who has to understand it reads each fault, and asks what it does.",
-					Read:   "shrink",
+					Happened:      fmt.Sprintf("The schedule still breaks the cluster without the fault %q.", nemesis.Schedule{fault}),
+					Got:           found, Want: "only the necessary faults",
+					Lesson: "Each unnecessary fault is a false lead for the person debugging the failure.",
+					Read:   "shrinking",
 				})
 			}
 		}
 	}
 }
 
-// outnumbered is a world in which a cut makes up for a pause: it breaks with more pauses than cuts.
+// outnumbered is a world in which each cut cancels out a pause. It fails if there are
+// more pauses than cuts.
 func outnumbered(schedule nemesis.Schedule) error {
 	more := 0
 	for _, fault := range schedule {
@@ -163,51 +164,51 @@ func outnumbered(schedule nemesis.Schedule) error {
 }
 
 func TestBreak_OneFaultMakesUpForAnother(t *testing.T) {
-	s := story.Begin(t, "What was needed at first need not be needed in the end.")
+	s := story.Begin(t, "A fault that is necessary at first may become unnecessary during shrinking.")
 	s.Note("", "this world breaks if there are more pauses than cuts")
 	for seed := range uint64(50) {
 		found, err := nemesis.Break(outnumbered, seed)
-		s.Need(err, story.Failure{Happened: "One schedule in three breaks this world.", Lesson: "Who tries one has learnt little.", Read: "find"})
+		s.Need(err, story.Failure{Happened: "About one schedule in three breaks this world.", Lesson: "One attempt is not enough.", Read: "searching"})
 		if len(found) != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "once-around",
 				Happened:      "This world breaks if there are more pauses than cuts, so one pause is enough.",
 				Got:           found, Want: "one pause",
-				Lesson: "A fault was needed as long as another one was there. Who asks again when that is gone?",
-				Read:   "shrink",
+				Lesson: "A fault may be necessary only while another one is present. After each removal, check the remaining faults again.",
+				Read:   "shrinking",
 			})
 		}
 	}
 }
 
 func TestBreak_TheRightOneHolds(t *testing.T) {
-	s := story.Begin(t, "What is right is not broken.")
+	s := story.Begin(t, "Break returns ErrHolds for a correct failover.")
 	broken(s, hasty, 1)
 	for seed := range uint64(5) {
 		found, runs, err := search(s, right, seed)
 		if !errors.Is(err, nemesis.ErrHolds) {
 			s.Fatal(story.Failure{
 				Misconception: "breaks-the-right-one-too",
-				Happened:      "This failover waits for as long as a lease lasts, and no schedule breaks it.",
+				Happened:      "This failover waits for the lease to expire, so no schedule breaks it.",
 				Got:           fmt.Sprintf("%q, %v", found, err), Want: nemesis.ErrHolds,
-				Lesson: "After a thousand tries there are two cases. Which one is it?",
-				Read:   "find",
+				Lesson: "If none of the thousand schedules fails, return ErrHolds.",
+				Read:   "searching",
 			})
 		}
 		if runs < nemesis.Tries/2 {
 			s.Fatal(story.Failure{
 				Misconception: "gives-up-early",
-				Happened:      "Break said that this failover holds, and had hardly looked.",
-				Got:           fmt.Sprintf("%d tries", runs), Want: "a thousand",
-				Lesson: "A mistake that shows in one schedule of five hundred is a mistake. Who would have found it?",
-				Read:   "find",
+				Happened:      "Break returned ErrHolds after too few attempts.",
+				Got:           fmt.Sprintf("%d attempts", runs), Want: "a thousand",
+				Lesson: "Giving up early misses bugs that appear in only one schedule out of five hundred.",
+				Read:   "searching",
 			})
 		}
 	}
 }
 
 func TestBreak_TheSameSeedFindsTheSame(t *testing.T) {
-	s := story.Begin(t, "Who has the seed has the schedule.")
+	s := story.Begin(t, "The same seed produces the same schedule.")
 	for seed := range uint64(10) {
 		first, again := broken(s, hasty, seed), broken(s, hasty, seed)
 		if !slices.Equal(first, again) {
@@ -215,7 +216,7 @@ func TestBreak_TheSameSeedFindsTheSame(t *testing.T) {
 				Misconception: "another-one-each-time",
 				Happened:      fmt.Sprintf("Break was called twice with seed %d.", seed),
 				Got:           again, Want: first,
-				Lesson: "A mistake that shows once a week is mended by whoever can show it again.",
+				Lesson: "To fix a rare bug, you have to be able to reproduce it.",
 				Read:   "seeds",
 			})
 		}
@@ -223,7 +224,7 @@ func TestBreak_TheSameSeedFindsTheSame(t *testing.T) {
 }
 
 func TestBreak_AnotherSeedFindsOthers(t *testing.T) {
-	s := story.Begin(t, "Each seed looks elsewhere.")
+	s := story.Begin(t, "Different seeds explore different schedules.")
 	first := broken(s, trusting, 1)
 	for seed := uint64(2); seed < 12; seed++ {
 		if !slices.Equal(broken(s, trusting, seed), first) {
@@ -233,15 +234,16 @@ func TestBreak_AnotherSeedFindsOthers(t *testing.T) {
 	s.Fatal(story.Failure{
 		Misconception: "one-seed-for-all",
 		Happened:      "Ten seeds found the same schedule.",
-		Got:           first, Want: "others",
-		Lesson: "A search that runs each night should look each night at what nobody has seen.",
+		Got:           first, Want: "different schedules",
+		Lesson: "A nightly search should try new schedules every night.",
 		Read:   "seeds",
 	})
 }
 
-// TestBreak_OneLineIsEnough replays what Break finds, or the schedule in SCHEDULE.
+// TestBreak_OneLineIsEnough replays the schedule in $SCHEDULE, or else the one that Break
+// finds.
 func TestBreak_OneLineIsEnough(t *testing.T) {
-	s := story.Begin(t, "A schedule is a line that others can replay.")
+	s := story.Begin(t, "A schedule can be replayed from one line of text.")
 	line := broken(s, trusting, 1).String()
 	if theirs := os.Getenv("SCHEDULE"); theirs != "" {
 		line = theirs
@@ -257,20 +259,20 @@ func TestBreak_OneLineIsEnough(t *testing.T) {
 	}
 	s.Note("", "go tool workshop replay -schedule %q -run OneLine 1 5.4: %s", line, outcome)
 	if err == nil && os.Getenv("SCHEDULE") == "" {
-		t.Errorf("%s breaks nothing any more", line)
+		t.Errorf("schedule %s no longer breaks the cluster", line)
 	}
 }
 
-// What is not guaranteed: that what holds is right.
+// Limitation: ErrHolds doesn't prove that a failover is correct.
 func TestLedger_HoldsIsNotRight(t *testing.T) {
-	s := story.Begin(t, "A thousand tries that find nothing prove nothing.")
+	s := story.Begin(t, "A thousand passing schedules do not prove correctness.")
 	broken(s, hasty, 1)
-	late := failover{silence: 7 * time.Second, agree: lease - tick} // a tenth of a second too early, and seldom
+	late := failover{silence: 7 * time.Second, agree: lease - tick} // takes over 100ms too early, and only rarely
 	missed := 0
 	for seed := range uint64(10) {
 		if _, _, err := search(s, late, seed); errors.Is(err, nemesis.ErrHolds) {
 			missed++
 		}
 	}
-	s.Note("nemesis", "a thousand tries with each of 10 seeds: %d do not find that a failover is wrong by a tenth of a second", missed)
+	s.Note("nemesis", "%d of 10 seeds miss a failover that is 100ms too early, at a thousand attempts each", missed)
 }

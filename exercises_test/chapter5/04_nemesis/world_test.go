@@ -9,17 +9,17 @@ import (
 
 const (
 	tick  = 100 * time.Millisecond
-	beat  = 500 * time.Millisecond // between two heartbeats
-	lease = 2 * time.Second        // which each heartbeat renews
-	safe  = lease + tick           // of silence, after which the lease has lapsed
+	beat  = 500 * time.Millisecond // heartbeat interval
+	lease = 2 * time.Second        // lease duration; each heartbeat renews the lease
+	safe  = lease + tick           // silence after which the lease has certainly expired
 	end   = 12 * time.Second
 )
 
-// failover is how the members of a small cluster replace the one that hosts user/123.
-// It waits for long enough if both are safe.
+// failover configures when a three-member cluster replaces the host of user/123. It is
+// correct if both durations are at least safe.
 type failover struct {
-	silence time.Duration // after which a member wants to take over
-	agree   time.Duration // of silence, after which another agrees
+	silence time.Duration // silence after which a member tries to take over
+	agree   time.Duration // silence after which the third member agrees
 }
 
 var (
@@ -28,8 +28,9 @@ var (
 	trusting = failover{silence: safe, agree: time.Second}
 )
 
-// run plays a schedule and tells what happens. Each renewal of a lease is heard by whoever
-// can hear it; a successor needs one more member that has heard none for a while.
+// run simulates a schedule and reports events to tell. Every connected member sees each
+// lease renewal. To take over, a member needs the third member to have missed renewals
+// too.
 func (f failover) run(s nemesis.Schedule, tell func(at time.Duration, who int, what string)) error {
 	hit := func(what string, m int, now time.Duration) bool {
 		for _, fault := range s {
@@ -39,7 +40,7 @@ func (f failover) run(s nemesis.Schedule, tell func(at time.Duration, who int, w
 		}
 		return false
 	}
-	var heard, until [4]time.Duration // by member, from 1 on
+	var heard, until [4]time.Duration // indexed by member, starting at 1
 	host := 1
 	until[host] = lease
 	for now := time.Duration(0); now < end; now += tick {
@@ -55,14 +56,14 @@ func (f failover) run(s nemesis.Schedule, tell func(at time.Duration, who int, w
 		for m := 1; m <= 3; m++ {
 			other := 6 - host - m
 			if silent(m, f.silence) && silent(other, f.agree) {
-				tell(now, m, fmt.Sprintf("starts user/123: it has not heard of m%d for %v, nor has m%d for %v", host, now-heard[m], other, now-heard[other]))
+				tell(now, m, fmt.Sprintf("starts user/123: no heartbeat from m%d for %v; m%d has had none for %v", host, now-heard[m], other, now-heard[other]))
 				host, until[m] = m, now+lease
 				heard = [4]time.Duration{now, now, now, now}
 			}
 		}
 		for m := 1; m <= 3; m++ {
 			if m != host && now < until[m] && !hit("pause", m, now) {
-				tell(now, m, fmt.Sprintf("serves user/123 as well: its lease lasts until %v", until[m]))
+				tell(now, m, fmt.Sprintf("also serves user/123: its lease lasts until %v", until[m]))
 				return fmt.Errorf("m%d and m%d both serve user/123 at %v", m, host, now)
 			}
 		}

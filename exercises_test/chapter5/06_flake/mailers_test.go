@@ -11,15 +11,15 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/judge"
 )
 
-// flaws are what may be wrong. It is right if none is set.
+// flaws selects the bugs to inject. The zero value is correct.
 type flaws struct {
-	losesTheFirst  bool          // of all letters
-	losesTheSecond bool          // of each subscriber
-	twice          time.Duration // after which a second copy comes; 1 ns is at once
-	forgetsBob     bool          // whoever subscribes second
+	losesTheFirst  bool          // drops the first letter published
+	losesTheSecond bool          // drops the second letter published
+	twice          time.Duration // delay before a duplicate; 1ns is effectively immediate
+	forgetsBob     bool          // ignores the second subscriber
 }
 
-// mailer takes as long for each letter as its delay says.
+// mailer delivers each letter after the duration that delay returns.
 type mailer struct {
 	flaws
 	delay func(letter int) time.Duration
@@ -65,18 +65,18 @@ func (m *mailer) Inbox(name string) []string {
 	return slices.Clone(m.inboxes[name])
 }
 
-// more is how much longer a letter takes than the first: so that they keep their order, and any
-// number of them is in time.
+// more returns a letter's extra delay relative to the first letter. It keeps letters in
+// order, and is capped so that any number of them arrive in time.
 func more(letter int) time.Duration { return time.Duration(min(letter, 900)) * time.Microsecond }
 
-// usual is a delay of 1 to 8 ms, by the seed, and of each letter more than of the one before.
+// usual returns delays of 1 to 8ms, depending on the seed. Letters stay in order.
 func usual(seed int) func(letter int) time.Duration {
 	return func(letter int) time.Duration {
 		return time.Duration(1+seed%7)*time.Millisecond + more(letter)
 	}
 }
 
-// rare is usual but for some seeds.
+// rare is like usual, except that the seeds in slow use the given delays.
 func rare(slow map[int]time.Duration) func(seed int) func(letter int) time.Duration {
 	return func(seed int) func(letter int) time.Duration {
 		if d := slow[seed]; d > 0 {
@@ -86,25 +86,27 @@ func rare(slow map[int]time.Duration) func(seed int) func(letter int) time.Durat
 	}
 }
 
-// steady is the same delay in each run, so that a test finds what is wrong by more than luck.
+// steady returns the same delay in every run, so that catching a bug doesn't depend on
+// luck.
 func steady(d time.Duration) func(seed int) func(letter int) time.Duration {
 	return func(int) func(letter int) time.Duration {
 		return func(letter int) time.Duration { return d + more(letter) }
 	}
 }
 
-// overtaking has each letter arrive before the one that was sent before it.
+// overtaking returns delays that make letters arrive in reverse order.
 func overtaking(int) func(letter int) time.Duration {
 	return func(letter int) time.Duration { return time.Duration(40-10*min(letter, 3)) * time.Millisecond }
 }
 
-// subject runs the learner's test once for each seed, in a bubble, until it fails.
+// subject runs the learner's test in a bubble once per seed, stopping at the first
+// failure.
 func subject(name, does string, first, last int, f flaws, delay func(seed int) func(letter int) time.Duration) judge.Subject {
 	return judge.Subject{Name: name, Does: does, Test: func(t *testing.T) {
 		seed := first
 		defer func() {
 			if t.Failed() {
-				t.Logf("that was run %d", seed)
+				t.Logf("failed in run %d", seed)
 			}
 		}()
 		for ; seed <= last; seed++ {
@@ -120,9 +122,9 @@ var (
 	losesTheFirst  = subject("loses-the-first", "loses its very first letter", 1, 1, flaws{losesTheFirst: true}, quick)
 	losesTheSecond = subject("loses-the-second", "loses its second letter", 1, 1, flaws{losesTheSecond: true}, quick)
 	twiceAtOnce    = subject("twice-at-once", "delivers each letter twice", 1, 1, flaws{twice: time.Nanosecond}, quick)
-	twiceLater     = subject("twice-later", "delivers each letter again after 60 ms", 1, 1, flaws{twice: 60 * time.Millisecond}, quick)
-	forgetsBob     = subject("forgets-bob", "forgets its second subscriber", 1, 1, flaws{forgetsBob: true}, quick)
-	late           = subject("late", "takes 63 ms for a letter", 1, 1, flaws{}, steady(63*time.Millisecond))
+	twiceLater     = subject("twice-later", "delivers each letter again after 60ms", 1, 1, flaws{twice: 60 * time.Millisecond}, quick)
+	forgetsBob     = subject("forgets-bob", "ignores its second subscriber", 1, 1, flaws{forgetsBob: true}, quick)
+	late           = subject("late", "takes 63ms per letter", 1, 1, flaws{}, steady(63*time.Millisecond))
 	anHourLater    = subject("an-hour-later", "delivers each letter again after an hour", 1, 1, flaws{twice: time.Hour}, quick)
 )
 

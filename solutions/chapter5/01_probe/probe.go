@@ -1,4 +1,4 @@
-// Package probe is exercise 5.1: a test of a shop, with a probe that the shop writes to.
+// Package probe is exercise 5.1: testing an actor with a test probe.
 package probe
 
 import (
@@ -17,21 +17,21 @@ import (
 	//workshop:end
 )
 
-// Order is what a shop is sent.
+// Order is the message that places an order with a shop.
 type Order struct{ ID int }
 
-// Packed is the shop's first report of an order.
+// Packed is the shop's first report for an order.
 type Packed struct{ ID int }
 
-// Shipped is its second and last.
+// Shipped is the shop's second and final report for an order.
 type Shipped struct{ ID int }
 
-// Shop makes a shop that sends its reports to that actor.
+// Shop returns the props for a shop that sends its reports to the given actor.
 type Shop func(reports *actor.PID) *actor.Props
 
-// TestShop fails unless a shop keeps what it promises: of each order it reports first that
-// it is packed and then that it is shipped, each within half a second, itself, and
-// nothing more. A failure says what was missing or wrong.
+// TestShop checks that a shop follows its contract. For each order, the shop sends Packed
+// and then Shipped, each within half a second and with itself as the sender. It sends
+// nothing else. A failure message must name the report that was missing or wrong.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	//workshop:solution
 	probe := testkit.NewProbe(t, system)
@@ -40,7 +40,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 		probe.Send(pid, Order{ID: id})
 		require.Equal(t, Packed{ID: id}, testkit.Expect[Packed](probe))
 		require.Equal(t, Shipped{ID: id}, testkit.Expect[Shipped](probe))
-		require.True(t, pid.Equal(probe.Sender()), "%v reports, not the shop", probe.Sender())
+		require.True(t, pid.Equal(probe.Sender()), "sender is %v, want the shop", probe.Sender())
 	}
 	probe.ExpectNothing(time.Second)
 	//workshop:end

@@ -1,4 +1,4 @@
-// Package history is exercise 5.5: to say what "correct" means.
+// Package history is exercise 5.5: checking a history for linearizability.
 package history
 
 import (
@@ -12,15 +12,15 @@ import (
 	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
-// Op is what a client saw of one operation on a counter.
+// Op is one operation on a counter, as observed by a client.
 type Op struct {
 	Client string
-	Add    int // what it added, more than 0; 0: it read the counter
-	Read   int // what it read
-	// Start is when it was sent, and End when the answer came.
+	Add    int // amount added, which is positive; zero for a read
+	Read   int // value returned by a read
+	// Start is when the request was sent, and End is when the reply arrived.
 	Start, End time.Duration
-	// Unknown says that no answer came to an Add: it may have been done at any time after
-	// its start, also after End, or never.
+	// Unknown is true for an Add that got no reply. It may have taken effect at any time
+	// after Start, even after End, or never.
 	Unknown bool
 }
 
@@ -30,27 +30,28 @@ func (o Op) String() string {
 		what = fmt.Sprintf("reads %d", o.Read)
 	}
 	if o.Unknown {
-		return fmt.Sprintf("%s %s from %v on, and gets no answer", o.Client, what, o.Start)
+		return fmt.Sprintf("%s %s from %v, with no reply", o.Client, what, o.Start)
 	}
 	return fmt.Sprintf("%s %s from %v to %v", o.Client, what, o.Start, o.End)
 }
 
-// ErrImpossible says that no counter could have answered like this.
-var ErrImpossible = errors.New("history: no order of the operations explains what was read")
+// ErrImpossible is returned by [Check] for a history that is not linearizable.
+var ErrImpossible = errors.New("history: not linearizable: no order of the operations explains the reads")
 
-// Check returns nil if one counter, which begins at 0 and does one thing at a time, can have
-// answered like that: each operation happened at some instant between its start and its
-// end. Otherwise it returns ErrImpossible. There are 64 operations at most.
+// Check returns nil if ops is linearizable, and [ErrImpossible] otherwise. A history is
+// linearizable if a counter that starts at 0 could have produced it by executing each
+// operation atomically at some instant between its start and end. There are at most 64
+// operations.
 func Check(ops []Op) error {
 	//workshop:solution
-	seen := map[uint64]bool{} // sets of operations that have been tried as the first ones
+	seen := map[uint64]bool{} // sets of completed operations already explored
 	var explain func(done uint64, value int) bool
 	explain = func(done uint64, value int) bool {
 		if seen[done] {
 			return false
 		}
 		seen[done] = true
-		next := time.Duration(math.MaxInt64) // by then another one has happened
+		next := time.Duration(math.MaxInt64) // earliest end among the remaining operations
 		for i, op := range ops {
 			if done>>i&1 == 0 && !op.Unknown {
 				next = min(next, op.End)

@@ -1,4 +1,4 @@
-// Package flake is exercise 5.6: a test that fails in three of five hundred runs, to be mended.
+// Package flake is exercise 5.6: fixing a flaky test that fails in 3 of 500 runs.
 package flake
 
 import (
@@ -8,17 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Mailer delivers letters to whoever has subscribed.
+// Mailer delivers letters to its subscribers.
 type Mailer interface {
 	Subscribe(name string)
-	// Publish returns at once. Within 50 ms each subscriber has the letter, once. Letters may
-	// overtake each other.
+	// Publish returns immediately. Each subscriber receives the letter exactly once,
+	// within 50ms. Letters may arrive out of order.
 	Publish(letter string)
-	// Inbox returns what has come so far.
+	// Inbox returns the letters that the subscriber has received so far.
 	Inbox(name string) []string
 }
 
-// TestMailer fails unless each subscriber of a mailer gets each letter once.
+// TestMailer checks that every subscriber receives every letter exactly once.
 func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("ann")
 	m.Subscribe("bob")
@@ -28,11 +28,11 @@ func TestMailer(t *testing.T, m Mailer) {
 	const promised = 50 * time.Millisecond
 	time.Sleep(promised + time.Millisecond)
 	for _, name := range []string{"ann", "bob"} {
-		require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name), "what %s has after %v", name, promised)
+		require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name), "inbox of %s after %v", name, promised)
 	}
-	time.Sleep(promised) // a second copy would be there by now
+	time.Sleep(promised) // long enough for a duplicate to arrive
 	for _, name := range []string{"ann", "bob"} {
-		require.Len(t, m.Inbox(name), 2, "%s has no more than that", name)
+		require.Len(t, m.Inbox(name), 2, "%s must receive no more letters", name)
 	}
 	//workshop:end
 	//workshop:stub time.Sleep(10 * time.Millisecond) // long enough

@@ -1,5 +1,4 @@
-// Package kinds leaves the locking to a sync.Map, whose LoadOrStore looks and
-// writes in one step.
+// Package kinds uses a sync.Map, whose LoadOrStore checks and writes atomically.
 package kinds
 
 import (
@@ -11,26 +10,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Registry is what one member promises to host.
+// Registry holds the kinds that one member can host.
 type Registry struct {
-	byName sync.Map // of cluster.Kind
+	byName sync.Map // name to cluster.Kind
 }
 
 // New returns an empty registry.
 func New() *Registry { return new(Registry) }
 
-// Register adds a promise.
+// Register adds k to the registry.
 func (r *Registry) Register(k cluster.Kind) error {
 	if len(k.Name) == 0 || strings.Count(k.Name, "/") > 0 {
-		return fmt.Errorf("kinds: %q is no name for a kind", k.Name)
+		return fmt.Errorf("kinds: invalid kind name %q", k.Name)
 	}
 	if _, taken := r.byName.LoadOrStore(k.Name, k); taken {
-		return fmt.Errorf("kinds: there is a %q already", k.Name)
+		return fmt.Errorf("kinds: %q is already registered", k.Name)
 	}
 	return nil
 }
 
-// Lookup returns the kind of that name.
+// Lookup returns the kind with the given name.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
 	k, ok := r.byName.Load(name)
 	if !ok {
@@ -49,7 +48,7 @@ func (r *Registry) Kinds() []string {
 	return names
 }
 
-// Hosts returns those members that are up and promise the kind.
+// Hosts returns the members that are up and advertise kind.
 func Hosts(members []cluster.Member, kind string) []cluster.Member {
 	hosts := make([]cluster.Member, 0, len(members))
 	for _, m := range members {

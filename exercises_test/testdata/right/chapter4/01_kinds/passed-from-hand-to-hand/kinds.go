@@ -1,5 +1,5 @@
-// Package kinds has its map in a channel with room for one: whoever has taken it
-// out is alone with it, and puts it back.
+// Package kinds keeps its map in a channel of capacity one. Receiving the map acquires
+// it, and sending it back releases it.
 package kinds
 
 import (
@@ -11,11 +11,11 @@ import (
 )
 
 var (
-	errName  = errors.New("kinds: a name has one letter at least, and no slash")
+	errName  = errors.New("kinds: a name must be non-empty and contain no slash")
 	errTaken = errors.New("kinds: the name is taken")
 )
 
-// Registry is what one member promises to host.
+// Registry holds the kinds that one member can host.
 type Registry struct {
 	hand chan map[string]*cluster.Kind
 }
@@ -27,7 +27,7 @@ func New() *Registry {
 	return r
 }
 
-// Register adds a promise.
+// Register adds k to the registry.
 func (r *Registry) Register(k cluster.Kind) error {
 	if _, _, slash := strings.Cut(k.Name, "/"); slash || k.Name == "" {
 		return errName
@@ -41,7 +41,7 @@ func (r *Registry) Register(k cluster.Kind) error {
 	return nil
 }
 
-// Lookup returns the kind of that name.
+// Lookup returns the kind with the given name.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
 	kinds := <-r.hand
 	defer func() { r.hand <- kinds }()
@@ -63,8 +63,7 @@ func (r *Registry) Kinds() []string {
 	return names
 }
 
-// Hosts returns those members that are up and promise the kind, with nothing in
-// them that the given ones have as well.
+// Hosts returns deep copies of the members that are up and advertise kind.
 func Hosts(members []cluster.Member, kind string) []cluster.Member {
 	var hosts []cluster.Member
 	for _, m := range members {

@@ -1,4 +1,4 @@
-// Package members keeps what it heard last of each node in a list, sorted by ID.
+// Package members keeps the newest event for each node in a slice sorted by ID.
 package members
 
 import (
@@ -10,20 +10,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Event is what somebody says of a node.
+// Event reports the status of a node.
 type Event struct {
 	cluster.Member
 	Incarnation uint64
 }
 
-// Change is what a watcher of the view has to know.
+// Change notifies watchers that an incarnation has joined or left.
 type Change struct {
 	Member      cluster.Member
 	Incarnation uint64
 	Left        bool
 }
 
-// View is what one member knows of all.
+// View is one member's view of the cluster.
 type View struct {
 	heard []Event
 }
@@ -38,11 +38,11 @@ func compare(a, b Event) int {
 	return int(a.Status) - int(b.Status)
 }
 
-// Apply takes an event in and returns the changes that it makes.
+// Apply merges e into the view and returns the resulting changes.
 func (v *View) Apply(e Event) ([]Change, error) {
 	switch {
 	case e.ID == "":
-		return nil, errors.New("members: an event of nobody")
+		return nil, errors.New("members: event has no ID")
 	case e.Status > cluster.Down:
 		return nil, fmt.Errorf("members: %s has status %d", e.ID, e.Status)
 	}
@@ -74,7 +74,7 @@ func (v *View) Apply(e Event) ([]Change, error) {
 	return changes, nil
 }
 
-// Members returns those that are not down.
+// Members returns the members that are not down.
 func (v *View) Members() []cluster.Member {
 	members := []cluster.Member{}
 	for _, e := range v.heard {

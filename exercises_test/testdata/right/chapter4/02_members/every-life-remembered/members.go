@@ -1,5 +1,5 @@
-// Package members writes down all lives that it has heard of, and compares what
-// they made of the cluster before an event with what they make of it now.
+// Package members records every incarnation it has seen, and derives changes by comparing
+// a node's state before and after each event.
 package members
 
 import (
@@ -10,25 +10,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Event is what somebody says of a node.
+// Event reports the status of a node.
 type Event struct {
 	cluster.Member
 	Incarnation uint64
 }
 
-// Change is what a watcher of the view has to know.
+// Change notifies watchers that an incarnation has joined or left.
 type Change struct {
 	Member      cluster.Member
 	Incarnation uint64
 	Left        bool
 }
 
-// View is what one member knows of all.
+// View is one member's view of the cluster.
 type View struct {
 	lives map[string]map[uint64]cluster.Member // by ID and incarnation
 }
 
-// now returns the latest life of a node, and whether watchers were told of it.
+// now returns a node's latest incarnation, and reports whether it counts as joined.
 func (v *View) now(id string) (life uint64, m cluster.Member, joined bool) {
 	for n, at := range v.lives[id] {
 		if n >= life {
@@ -38,10 +38,10 @@ func (v *View) now(id string) (life uint64, m cluster.Member, joined bool) {
 	return life, m, m.Status == cluster.Up || m.Status == cluster.Leaving
 }
 
-// Apply takes an event in and returns the changes that it makes.
+// Apply merges e into the view and returns the resulting changes.
 func (v *View) Apply(e Event) ([]Change, error) {
 	if e.ID == "" || e.Status > cluster.Down {
-		return nil, fmt.Errorf("members: nonsense: %+v", e)
+		return nil, fmt.Errorf("members: invalid event: %+v", e)
 	}
 	if v.lives == nil {
 		v.lives = map[string]map[uint64]cluster.Member{}
@@ -57,7 +57,7 @@ func (v *View) Apply(e Event) ([]Change, error) {
 	var changes []Change
 	if was && (!is || life != oldLife) {
 		if life == oldLife {
-			old = m // its last word
+			old = m // its final state
 		}
 		changes = append(changes, Change{old, oldLife, true})
 	}
@@ -67,7 +67,7 @@ func (v *View) Apply(e Event) ([]Change, error) {
 	return changes, nil
 }
 
-// Members returns those that are not down.
+// Members returns the members that are not down.
 func (v *View) Members() []cluster.Member {
 	var members []cluster.Member
 	for _, id := range slices.Sorted(maps.Keys(v.lives)) {

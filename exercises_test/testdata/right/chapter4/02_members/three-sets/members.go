@@ -1,5 +1,5 @@
-// Package members has a set for each thing that may be known of a node: how far
-// its latest life is, who is there, and of whom watchers were told.
+// Package members uses three maps: the progress of each node's latest incarnation, the
+// current members, and the joins reported to watchers.
 package members
 
 import (
@@ -10,13 +10,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Event is what somebody says of a node.
+// Event reports the status of a node.
 type Event struct {
 	cluster.Member
 	Incarnation uint64
 }
 
-// Change is what a watcher of the view has to know.
+// Change notifies watchers that an incarnation has joined or left.
 type Change struct {
 	Member      cluster.Member
 	Incarnation uint64
@@ -28,14 +28,14 @@ type progress struct {
 	status cluster.Status
 }
 
-// View is what one member knows of all.
+// View is one member's view of the cluster.
 type View struct {
 	latest map[string]progress
 	there  map[string]cluster.Member
-	told   map[string]Change // who joined and has not left
+	told   map[string]Change // nodes that have joined and not left
 }
 
-// Apply takes an event in and returns the changes that it makes.
+// Apply merges e into the view and returns the resulting changes.
 func (v *View) Apply(e Event) (changes []Change, err error) {
 	if e.ID == "" {
 		return nil, errors.New("members: no ID")
@@ -71,7 +71,7 @@ func (v *View) Apply(e Event) (changes []Change, err error) {
 	return changes, nil
 }
 
-// Members returns those that are not down.
+// Members returns the members that are not down.
 func (v *View) Members() []cluster.Member {
 	members := make([]cluster.Member, 0, len(v.there))
 	for _, m := range v.there {

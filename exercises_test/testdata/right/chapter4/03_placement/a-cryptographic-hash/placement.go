@@ -1,4 +1,4 @@
-// Package placement compares the SHA-256 sums of a line of text.
+// Package placement uses SHA-256 sums as scores.
 package placement
 
 import (
@@ -27,7 +27,7 @@ func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error
 	}), nil
 }
 
-// sum is of "host:port/kind/identity": neither of the first two has a slash.
+// sum hashes "host:port/kind/identity". The first two parts never contain a slash.
 func sum(m cluster.Member, id cluster.Identity) [sha256.Size]byte {
 	return sha256.Sum256([]byte(m.Address + "/" + id.String()))
 }

@@ -1,5 +1,5 @@
-// Package placement draws a ticket for each member from a generator whose seed is
-// made of the member and the identity; the lowest ticket wins.
+// Package placement draws a ticket for each member from a random generator seeded with
+// the member and the identity. The lowest ticket wins.
 package placement
 
 import (

@@ -1,5 +1,5 @@
-// Package placement writes down all scores, sorts them and takes the first. What it
-// hashes says how long its parts are.
+// Package placement computes all the scores, sorts them and picks the first. It
+// length-prefixes the hashed strings.
 package placement
 
 import (
@@ -46,7 +46,7 @@ func score(parts ...string) uint64 {
 	return Mix(h.Sum64())
 }
 
-// Mix has each bit of z change half of the bits of the result.
+// Mix makes each bit of z affect about half the bits of the result.
 func Mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

@@ -1,5 +1,5 @@
-// Package lookup has a list of those who wait for a start: each has a channel of its
-// own, with room for the outcome.
+// Package lookup keeps a list of waiters for each start. Each waiter has its own buffered
+// channel for the result.
 package lookup
 
 import (
@@ -11,17 +11,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Node is what a Locator may do on its member. All methods may be called
-// concurrently.
+// Node gives a [Locator] access to its member. Its methods are safe for concurrent use.
 type Node interface {
-	// Self is the member itself.
+	// Self returns the local member.
 	Self() cluster.Member
-	// Owner is the member that hosts id.
+	// Owner returns the member that should host id.
 	Owner(id cluster.Identity) (cluster.Member, error)
-	// Start starts an actor for id, another one at each call, and returns once
-	// it has started, which may take long, or when ctx ends.
+	// Start starts a new actor for id on every call. It blocks until the actor has
+	// started, which may take a long time, or until ctx is done.
 	Start(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Ask has the Locator of m Serve id.
+	// Ask calls Serve for id on the Locator of member m.
 	Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error)
 }
 
@@ -30,14 +29,14 @@ type outcome struct {
 	err error
 }
 
-// slot is what is known of one identity: either it lives, or some wait.
+// slot holds either an identity's PID or the callers waiting for it.
 type slot struct {
 	pid     *actor.PID
 	waiting []chan outcome
 	ended   []*actor.PID
 }
 
-// Locator finds or makes the actor of an identity, for one member.
+// Locator finds or activates actors on behalf of one member.
 type Locator struct {
 	node Node
 
@@ -45,10 +44,10 @@ type Locator struct {
 	slots map[cluster.Identity]*slot
 }
 
-// New returns the locator of a member on which nothing lives yet.
+// New returns a Locator with no activations.
 func New(node Node) *Locator { return &Locator{node: node, slots: map[cluster.Identity]*slot{}} }
 
-// Locate returns the PID of id's actor, wherever it lives.
+// Locate returns the PID of id's actor, on whichever member hosts it.
 func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	owner, err := l.node.Owner(id)
 	switch {
@@ -60,7 +59,7 @@ func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return l.here(ctx, id)
 }
 
-// Serve answers another member's Node.Ask.
+// Serve handles another member's call to Node.Ask.
 func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	owner, err := l.node.Owner(id)
 	switch {
@@ -87,7 +86,7 @@ func (l *Locator) here(ctx context.Context, id cluster.Identity) (*actor.PID, er
 	case s == nil:
 		l.slots[id] = &slot{waiting: []chan outcome{mine}}
 		go l.start(context.Background(), id)
-	case s.pid != nil: // since the first look
+	case s.pid != nil: // started since the first check
 		mine <- outcome{pid: s.pid}
 	default:
 		s.waiting = append(s.waiting, mine)
@@ -121,7 +120,7 @@ func (l *Locator) start(ctx context.Context, id cluster.Identity) {
 	}
 }
 
-// Ended says that the actor pid of id has ended.
+// Ended records that pid, an actor of id, has stopped.
 func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package lookup puts a promise into a sync.Map; whoever's promise is the one that
-// stays has it kept.
+// Package lookup stores a promise for each identity in a sync.Map. The caller whose
+// promise is stored starts the actor.
 package lookup
 
 import (
@@ -11,42 +11,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Node is what a Locator may do on its member. All methods may be called
-// concurrently.
+// Node gives a [Locator] access to its member. Its methods are safe for concurrent use.
 type Node interface {
-	// Self is the member itself.
+	// Self returns the local member.
 	Self() cluster.Member
-	// Owner is the member that hosts id.
+	// Owner returns the member that should host id.
 	Owner(id cluster.Identity) (cluster.Member, error)
-	// Start starts an actor for id, another one at each call, and returns once
-	// it has started, which may take long, or when ctx ends.
+	// Start starts a new actor for id on every call. It blocks until the actor has
+	// started, which may take a long time, or until ctx is done.
 	Start(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Ask has the Locator of m Serve id.
+	// Ask calls Serve for id on the Locator of member m.
 	Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error)
 }
 
-// promise is of a PID. What it is may be read once kept is closed.
+// promise is a future PID. Its result may be read once kept is closed.
 type promise struct {
 	kept chan struct{}
 	pid  *actor.PID
 	err  error
 
-	graves sync.Map // of PIDs that ended before it was kept
+	graves sync.Map // PIDs that ended before the promise was fulfilled
 }
 
-// grave is what two PIDs that are equal have in common.
+// grave is a comparable form of a PID.
 type grave struct{ address, id string }
 
-// Locator finds or makes the actor of an identity, for one member.
+// Locator finds or activates actors on behalf of one member.
 type Locator struct {
 	node     Node
-	promises sync.Map // from cluster.Identity to *promise
+	promises sync.Map // cluster.Identity to *promise
 }
 
-// New returns the locator of a member on which nothing lives yet.
+// New returns a Locator with no activations.
 func New(node Node) *Locator { return &Locator{node: node} }
 
-// Locate returns the PID of id's actor, wherever it lives.
+// Locate returns the PID of id's actor, on whichever member hosts it.
 func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	pid, err := l.Serve(ctx, id)
 	if moved, ok := errors.AsType[*cluster.MovedError](err); ok && moved.Owner.ID != "" {
@@ -55,7 +54,7 @@ func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return pid, err
 }
 
-// Serve answers another member's Node.Ask.
+// Serve handles another member's call to Node.Ask.
 func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	if owner, err := l.node.Owner(id); err != nil {
 		return nil, err
@@ -94,14 +93,14 @@ func (l *Locator) keep(ctx context.Context, id cluster.Identity, p *promise) {
 	}
 }
 
-// Ended says that the actor pid of id has ended.
+// Ended records that pid, an actor of id, has stopped.
 func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
 	there, ok := l.promises.Load(id)
 	if !ok {
 		return
 	}
 	p := there.(*promise)
-	p.graves.Store(grave{pid.Address, pid.ID}, nil) // first, so that keep finds it, or else the promise is kept
+	p.graves.Store(grave{pid.Address, pid.ID}, nil) // store first: either keep sees it, or kept is already closed
 	select {
 	case <-p.kept:
 		if p.pid.Equal(pid) {

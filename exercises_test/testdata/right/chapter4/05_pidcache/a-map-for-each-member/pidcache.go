@@ -1,5 +1,5 @@
-// Package pidcache has a map for each member's address, so that one that leaves takes
-// its map along.
+// Package pidcache keeps one map per member address, so removing a member deletes a
+// single map.
 package pidcache
 
 import (
@@ -14,28 +14,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Router finds actors and delivers to them. Its methods may be called
-// concurrently.
+// Router locates actors and delivers messages to them. Its methods are safe for
+// concurrent use.
 type Router interface {
-	// Locate returns the PID of id's actor, which may take long.
+	// Locate returns the PID of id's actor. It may take a long time.
 	Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Deliver returns the reply to message. Its error is an
-	// actor.ErrNotDelivered if the message was definitely not executed, an
-	// actor.ErrUnknownOutcome if it may have been, or else what the actor
-	// replied.
+	// Deliver sends message to pid and returns the reply. The error matches
+	// [actor.ErrNotDelivered] if the message was definitely not executed, and
+	// [actor.ErrUnknownOutcome] if it may have been. Any other error is the actor's own
+	// reply.
 	Deliver(ctx context.Context, pid *actor.PID, message any) (any, error)
 }
 
-// Cache remembers where identities live.
+// Cache maps identities to PIDs.
 type Cache struct {
 	mu       sync.RWMutex
 	byMember map[string]map[cluster.Identity]*actor.PID
 }
 
-// New returns a cache that knows nothing.
+// New returns an empty cache.
 func New() *Cache { return &Cache{byMember: map[string]map[cluster.Identity]*actor.PID{}} }
 
-// Get returns the PID that is known of id; false if there is none.
+// Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -47,7 +47,7 @@ func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	return nil, false
 }
 
-// Put remembers that id lives at pid.
+// Put caches pid for id.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,7 +60,7 @@ func (c *Cache) Put(id cluster.Identity, pid *actor.PID) {
 	c.byMember[pid.Address][id] = pid
 }
 
-// RemoveIf forgets that id lives at pid.
+// RemoveIf removes the entry for id if it equals pid.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	if pid == nil {
 		return
@@ -72,14 +72,14 @@ func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	}
 }
 
-// RemoveMember forgets everything that lives at that address.
+// RemoveMember removes every entry with the given address.
 func (c *Cache) RemoveMember(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.byMember, address)
 }
 
-// Request delivers message to id, and tries again by calling itself.
+// Request delivers message to id, and retries recursively.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	return request(ctx, c, r, id, message, 5*time.Millisecond)
 }
@@ -115,6 +115,6 @@ func request(ctx context.Context, c *Cache, r Router, id cluster.Identity, messa
 	case <-timer.C:
 		return request(ctx, c, r, id, message, min(250*time.Millisecond, pause*2))
 	case <-ctx.Done():
-		return nil, fmt.Errorf("pidcache: %s: %w; the last try: %w", id, ctx.Err(), err)
+		return nil, fmt.Errorf("pidcache: %s: %w; last attempt: %w", id, ctx.Err(), err)
 	}
 }

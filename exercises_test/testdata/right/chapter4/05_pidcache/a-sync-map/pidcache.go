@@ -1,5 +1,4 @@
-// Package pidcache leaves the locking to a sync.Map, and has the pauses come out of
-// a sequence.
+// Package pidcache uses a sync.Map, and takes its backoff delays from an iterator.
 package pidcache
 
 import (
@@ -15,25 +14,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Router finds actors and delivers to them. Its methods may be called
-// concurrently.
+// Router locates actors and delivers messages to them. Its methods are safe for
+// concurrent use.
 type Router interface {
-	// Locate returns the PID of id's actor, which may take long.
+	// Locate returns the PID of id's actor. It may take a long time.
 	Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Deliver returns the reply to message. Its error is an
-	// actor.ErrNotDelivered if the message was definitely not executed, an
-	// actor.ErrUnknownOutcome if it may have been, or else what the actor
-	// replied.
+	// Deliver sends message to pid and returns the reply. The error matches
+	// [actor.ErrNotDelivered] if the message was definitely not executed, and
+	// [actor.ErrUnknownOutcome] if it may have been. Any other error is the actor's own
+	// reply.
 	Deliver(ctx context.Context, pid *actor.PID, message any) (any, error)
 }
 
-// Cache remembers where identities live.
+// Cache maps identities to PIDs.
 type Cache struct{ pids sync.Map }
 
-// New returns a cache that knows nothing.
+// New returns an empty cache.
 func New() *Cache { return new(Cache) }
 
-// Get returns the PID that is known of id; false if there is none.
+// Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	pid, ok := c.pids.Load(id)
 	if !ok {
@@ -42,17 +41,17 @@ func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	return pid.(*actor.PID), true
 }
 
-// Put remembers that id lives at pid.
+// Put caches pid for id.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) { c.pids.Store(id, pid) }
 
-// RemoveIf forgets that id lives at pid.
+// RemoveIf removes the entry for id if it equals pid.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	if known, ok := c.Get(id); ok && known.Equal(pid) {
-		c.pids.CompareAndDelete(id, known) // or else somebody has just put another
+		c.pids.CompareAndDelete(id, known) // does nothing if another caller just replaced the entry
 	}
 }
 
-// RemoveMember forgets everything that lives at that address.
+// RemoveMember removes every entry with the given address.
 func (c *Cache) RemoveMember(address string) {
 	for id, pid := range c.pids.Range {
 		if pid.(*actor.PID).Address == address {
@@ -61,12 +60,12 @@ func (c *Cache) RemoveMember(address string) {
 	}
 }
 
-// pauses is how long to wait after each try, for ever.
+// pauses yields an endless sequence of backoff delays.
 func pauses() iter.Seq[time.Duration] {
 	return func(yield func(time.Duration) bool) {
 		for ms := 5; yield(time.Duration(ms)*time.Millisecond*3/4 + time.Duration(rand.Intn(ms*500))*time.Microsecond); {
 			if ms *= 2; ms > 200 {
-				ms = 200 // which is 250 at most
+				ms = 200 // at most 250 with jitter
 			}
 		}
 	}

@@ -1,5 +1,4 @@
-// Package pidcache never writes to a map that others may read: whoever changes
-// something replaces the map.
+// Package pidcache uses a copy-on-write map.
 package pidcache
 
 import (
@@ -14,24 +13,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Router finds actors and delivers to them. Its methods may be called
-// concurrently.
+// Router locates actors and delivers messages to them. Its methods are safe for
+// concurrent use.
 type Router interface {
-	// Locate returns the PID of id's actor, which may take long.
+	// Locate returns the PID of id's actor. It may take a long time.
 	Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Deliver returns the reply to message. Its error is an
-	// actor.ErrNotDelivered if the message was definitely not executed, an
-	// actor.ErrUnknownOutcome if it may have been, or else what the actor
-	// replied.
+	// Deliver sends message to pid and returns the reply. The error matches
+	// [actor.ErrNotDelivered] if the message was definitely not executed, and
+	// [actor.ErrUnknownOutcome] if it may have been. Any other error is the actor's own
+	// reply.
 	Deliver(ctx context.Context, pid *actor.PID, message any) (any, error)
 }
 
 type pids map[cluster.Identity]*actor.PID
 
-// Cache remembers where identities live.
+// Cache maps identities to PIDs.
 type Cache struct{ now atomic.Pointer[pids] }
 
-// New returns a cache that knows nothing.
+// New returns an empty cache.
 func New() *Cache {
 	c := &Cache{}
 	c.now.Store(&pids{})
@@ -49,16 +48,16 @@ func (c *Cache) change(how func(pids)) {
 	}
 }
 
-// Get returns the PID that is known of id; false if there is none.
+// Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	pid, ok := (*c.now.Load())[id]
 	return pid, ok
 }
 
-// Put remembers that id lives at pid.
+// Put caches pid for id.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) { c.change(func(p pids) { p[id] = pid }) }
 
-// RemoveIf forgets that id lives at pid.
+// RemoveIf removes the entry for id if it equals pid.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	c.change(func(p pids) {
 		if p[id].Equal(pid) {
@@ -67,15 +66,15 @@ func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	})
 }
 
-// RemoveMember forgets everything that lives at that address.
+// RemoveMember removes every entry with the given address.
 func (c *Cache) RemoveMember(address string) {
 	c.change(func(p pids) {
 		maps.DeleteFunc(p, func(_ cluster.Identity, pid *actor.PID) bool { return pid.Address == address })
 	})
 }
 
-// Request delivers message to id. Whoever is told how long to wait waits so long, and
-// some time more if the pause would have been longer anyway.
+// Request delivers message to id. It waits for RetryAfter or for its own backoff,
+// whichever is longer.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 250*time.Millisecond) {
 		reply, err := once(ctx, c, r, id, message)

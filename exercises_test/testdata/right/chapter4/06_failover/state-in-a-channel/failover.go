@@ -1,5 +1,5 @@
-// Package failover keeps its state in a channel with one place. Each replaced view has a
-// list of its members that vanished, which every change brings up to date.
+// Package failover keeps its state in a channel of capacity one. Each replaced view lists
+// its failed members, and every change updates those lists.
 package failover
 
 import (
@@ -11,13 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Lease is the right to host what one view gives to its holder.
+// Lease is a time-limited right to host the identities that one view assigns to the
+// holder.
 type Lease struct {
 	Epoch uint64
 	Until time.Time
 }
 
-// Owner says to which of the members an identity belongs.
+// Owner returns the member that owns id.
 type Owner func(id cluster.Identity, members []cluster.Member) (cluster.Member, error)
 
 // MayActivate reports whether the holder of a lease may act on it.
@@ -28,7 +29,7 @@ func MayActivate(now time.Time, lease Lease, epoch uint64) bool {
 	return lease.Until.Sub(now) > 0
 }
 
-// Gate keeps one member from starting what may still be active elsewhere.
+// Gate prevents a member from activating an identity that may still be active elsewhere.
 type Gate struct {
 	owner Owner
 	term  time.Duration
@@ -38,26 +39,26 @@ type Gate struct {
 type state struct {
 	known bool
 	view  cluster.View
-	from  time.Time // the first start, a term after the first view
+	from  time.Time // earliest activation: one lease duration after the first view
 	past  []era
 }
 
-// era is a view that was replaced. It never changes.
+// era is an immutable record of a replaced view.
 type era struct {
 	members []cluster.Member
 	ends    time.Time
-	polite  map[string]bool // who was seen leaving later
-	feared  map[string]bool // who has vanished, and was not
+	polite  map[string]bool // members later seen leaving
+	feared  map[string]bool // members that disappeared without leaving
 }
 
-// New returns the gate of a member that knows no view yet.
+// New returns a gate that has no view yet.
 func New(owner Owner, term time.Duration) *Gate {
 	g := &Gate{owner: owner, term: term, state: make(chan state, 1)}
 	g.state <- state{}
 	return g
 }
 
-// Change takes a new view, and returns who is gone.
+// Change installs a new view and returns the members that are gone.
 func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
 	s := <-g.state
 	defer func() { g.state <- s }()
@@ -101,7 +102,7 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 	return gone
 }
 
-// Admit returns nil if the member may start an activation of id now.
+// Admit returns nil if this member may activate id now.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	s := <-g.state
 	g.state <- s
@@ -115,7 +116,7 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 		}
 	}
 	if now.Before(until) {
-		return g.again(until.Sub(now), "somebody may still have it")
+		return g.again(until.Sub(now), "it may still be active elsewhere")
 	}
 	return nil
 }

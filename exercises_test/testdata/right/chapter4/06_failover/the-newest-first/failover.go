@@ -1,5 +1,5 @@
-// Package failover looks at the replaced views from the newest to the oldest. The first
-// one whose owner has vanished says how long to wait, as it is closed last.
+// Package failover scans the replaced views from newest to oldest. The first view whose
+// owner has failed determines the wait, because it expires last.
 package failover
 
 import (
@@ -12,13 +12,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Lease is the right to host what one view gives to its holder.
+// Lease is a time-limited right to host the identities that one view assigns to the
+// holder.
 type Lease struct {
 	Epoch uint64
 	Until time.Time
 }
 
-// Owner says to which of the members an identity belongs.
+// Owner returns the member that owns id.
 type Owner func(id cluster.Identity, members []cluster.Member) (cluster.Member, error)
 
 // MayActivate reports whether the holder of a lease may act on it.
@@ -31,20 +32,20 @@ type seen struct {
 	replaced time.Time
 }
 
-// Gate keeps one member from starting what may still be active elsewhere.
+// Gate prevents a member from activating an identity that may still be active elsewhere.
 type Gate struct {
 	owner Owner
 	term  time.Duration
 
 	mu    sync.RWMutex
 	first time.Time
-	views []seen // the newest one first
+	views []seen // newest first
 }
 
-// New returns the gate of a member that knows no view yet.
+// New returns a gate that has no view yet.
 func New(owner Owner, term time.Duration) *Gate { return &Gate{owner: owner, term: term} }
 
-// Change takes a new view, and returns who is gone.
+// Change installs a new view and returns the members that are gone.
 func (g *Gate) Change(now time.Time, view *cluster.View) []cluster.Member {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -73,13 +74,13 @@ func (v seen) has(id string) bool {
 	return slices.ContainsFunc(v.Members, func(m cluster.Member) bool { return m.ID == id && m.Status < cluster.Down })
 }
 
-// Admit returns nil if the member may start an activation of id now.
+// Admit returns nil if this member may activate id now.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	g.mu.RLock()
 	views, first := g.views, g.first
 	g.mu.RUnlock()
 	if len(views) == 0 || !MayActivate(now, lease, views[0].Epoch) {
-		return &actor.RejectedError{Reason: fmt.Errorf("ask for a lease first: %w", actor.ErrNotDelivered), RetryAfter: g.term / 8}
+		return &actor.RejectedError{Reason: fmt.Errorf("no valid lease: %w", actor.ErrNotDelivered), RetryAfter: g.term / 8}
 	}
 	since := first
 	left := map[string]bool{}
@@ -96,7 +97,7 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 		}
 	}
 	if wait := g.term - now.Sub(since); wait > 0 {
-		return &actor.RejectedError{Reason: fmt.Errorf("%s had an owner: %w", id, actor.ErrNotDelivered), RetryAfter: wait}
+		return &actor.RejectedError{Reason: fmt.Errorf("%s may still have another owner: %w", id, actor.ErrNotDelivered), RetryAfter: wait}
 	}
 	return nil
 }

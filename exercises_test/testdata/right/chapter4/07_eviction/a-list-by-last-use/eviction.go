@@ -1,5 +1,5 @@
-// Package eviction keeps the living in a list, in which whoever is used moves to the
-// end. Who has to go stands in front.
+// Package eviction keeps the active actors in an LRU list. Using an actor moves it to the
+// back, so eviction candidates are at the front.
 package eviction
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Policy says when an actor is evicted.
+// Policy determines when actors are evicted.
 type Policy struct {
 	Idle  time.Duration
 	Sweep time.Duration
@@ -29,16 +29,16 @@ func quiet(message any) bool {
 	return false
 }
 
-// one is an actor, from Started to Ended.
+// one tracks an actor from Started until Ended.
 type one struct {
 	id   cluster.Identity
 	last time.Time
 	todo int
 	held []any
-	in   *list.Element // of living; nil while it is being stopped
+	in   *list.Element // element of living; nil while the actor is stopping
 }
 
-// Passivator evicts the actors of one member that nobody uses.
+// Passivator evicts the idle actors of one member.
 type Passivator struct {
 	policy Policy
 	stop   func(id cluster.Identity)
@@ -48,12 +48,12 @@ type Passivator struct {
 	living list.List
 }
 
-// New returns a Passivator on whose member nothing lives.
+// New returns a Passivator with no actors.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
 	return &Passivator{policy: p, stop: stop, all: map[cluster.Identity]*one{}}
 }
 
-// Run stops whom sweep names, until ctx ends.
+// Run stops the actors that sweep returns, until ctx is done.
 func (p *Passivator) Run(ctx context.Context) {
 	ticker := time.NewTicker(p.policy.Sweep)
 	defer ticker.Stop()
@@ -79,7 +79,7 @@ func (p *Passivator) sweep() []cluster.Identity {
 		tooMany := p.policy.Most != 0 && p.living.Len() > p.policy.Most
 		tooLong := p.policy.Idle != 0 && !o.last.Add(p.policy.Idle).After(now)
 		if !tooMany && !tooLong {
-			break // whoever comes next was used later
+			break // the remaining actors were used more recently
 		}
 		if o.todo == 0 {
 			p.living.Remove(e)
@@ -91,9 +91,9 @@ func (p *Passivator) sweep() []cluster.Identity {
 	return gone
 }
 
-var errTwo = errors.New("eviction: there is one already")
+var errTwo = errors.New("eviction: the identity already has an actor")
 
-// Started says that an actor of id begins.
+// Started records that an actor for id has started.
 func (p *Passivator) Started(id cluster.Identity) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +125,7 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) bool {
 	return false
 }
 
-// Handled is called when the handler of a message has returned.
+// Handled is called after the handler for a message returns.
 func (p *Passivator) Handled(id cluster.Identity, message any) {
 	if quiet(message) {
 		return
@@ -139,7 +139,7 @@ func (p *Passivator) Handled(id cluster.Identity, message any) {
 	}
 }
 
-// Ended says that the actor of id has ended.
+// Ended records that the actor for id has ended.
 func (p *Passivator) Ended(id cluster.Identity) []any {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package eviction has a lock for each actor, and a sync.Map that finds them. The sweep
-// looks at all of them first, and asks each one again before it goes.
+// Package eviction keeps the actors in a sync.Map, each with its own lock. A sweep
+// collects candidates first, and rechecks each one before evicting it.
 package eviction
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Policy says when an actor is evicted.
+// Policy determines when actors are evicted.
 type Policy struct {
 	Idle  time.Duration
 	Sweep time.Duration
@@ -45,19 +45,19 @@ type hosted struct {
 	later   []any
 }
 
-// Passivator evicts the actors of one member that nobody uses.
+// Passivator evicts the idle actors of one member.
 type Passivator struct {
 	policy Policy
 	stop   func(id cluster.Identity)
-	actors sync.Map // of *hosted, by cluster.Identity
+	actors sync.Map // cluster.Identity to *hosted
 }
 
-// New returns a Passivator on whose member nothing lives.
+// New returns a Passivator with no actors.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
 	return &Passivator{policy: p, stop: stop}
 }
 
-// Run stops whom sweep names, until ctx ends.
+// Run stops the actors that sweep returns, until ctx is done.
 func (p *Passivator) Run(ctx context.Context) {
 	ticker := time.NewTicker(p.policy.Sweep)
 	defer ticker.Stop()
@@ -110,15 +110,15 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 	return gone
 }
 
-// Started says that an actor of id begins.
+// Started records that an actor for id has started.
 func (p *Passivator) Started(id cluster.Identity) error {
 	if _, there := p.actors.LoadOrStore(id, &hosted{since: time.Now()}); there {
-		return fmt.Errorf("%s is still there", id)
+		return fmt.Errorf("%s is still active", id)
 	}
 	return nil
 }
 
-// find returns the actor of id, locked; nil if there is none.
+// find returns the actor for id with its lock held, or nil if there is none.
 func (p *Passivator) find(id cluster.Identity) *hosted {
 	found, ok := p.actors.Load(id)
 	if !ok {
@@ -151,7 +151,7 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) bool {
 	return false
 }
 
-// Handled is called when the handler of a message has returned.
+// Handled is called after the handler for a message returns.
 func (p *Passivator) Handled(id cluster.Identity, message any) {
 	if h := p.find(id); h != nil {
 		if !quiet(message) {
@@ -162,7 +162,7 @@ func (p *Passivator) Handled(id cluster.Identity, message any) {
 	}
 }
 
-// Ended says that the actor of id has ended.
+// Ended records that the actor for id has ended.
 func (p *Passivator) Ended(id cluster.Identity) []any {
 	h := p.find(id)
 	if h == nil {

@@ -1,5 +1,5 @@
-// Package drain has a list of steps, each with its share of the time. Who is late has a
-// step of its own, which the list gets while it is worked off.
+// Package drain works through a list of steps, each with a share of the time. Late
+// activations get an extra step, which is inserted along the way.
 package drain
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Member is what is drained.
+// Member is the member to drain.
 type Member interface {
 	Cordon(ctx context.Context) error
 	Activations() []cluster.Identity
@@ -22,21 +22,21 @@ type Member interface {
 	Withdraw(ctx context.Context) error
 }
 
-// Drainer takes one member out of the cluster.
+// Drainer gracefully removes one member from the cluster.
 type Drainer struct {
 	member Member
 
 	lock    sync.RWMutex
 	leaving bool
-	ended   context.Context // its cause is the error of the drain
+	ended   context.Context // its cause is the drain's error
 }
 
 var errNone = errors.New("no error")
 
-// New returns a Drainer that lets everything in.
+// New returns a Drainer for member. It admits all activations until Drain is called.
 func New(member Member) *Drainer { return &Drainer{member: member} }
 
-// Admit refuses once Drain has begun.
+// Admit rejects activations once Drain has been called.
 func (d *Drainer) Admit(id cluster.Identity) error {
 	d.lock.RLock()
 	defer d.lock.RUnlock()
@@ -46,7 +46,7 @@ func (d *Drainer) Admit(id cluster.Identity) error {
 	return nil
 }
 
-// Drain takes the member out.
+// Drain removes the member from the cluster.
 func (d *Drainer) Drain(ctx context.Context) error {
 	d.lock.Lock()
 	if d.leaving {
@@ -76,7 +76,7 @@ func (d *Drainer) Drain(ctx context.Context) error {
 }
 
 type step struct {
-	quarters time.Duration // of the time that is left when it begins
+	quarters time.Duration // share of the time remaining when the step starts
 	do       func(ctx context.Context) error
 }
 
@@ -92,7 +92,7 @@ func (d *Drainer) work(ctx context.Context) error {
 			return nil
 		}
 		stopped = append(stopped, active...)
-		plan = slices.Insert(plan, 0, step{3, stops}) // look again, with time of its own
+		plan = slices.Insert(plan, 0, step{3, stops}) // check again, with a new timeout
 		var all sync.WaitGroup
 		errs := make([]error, len(active))
 		for i := range active {

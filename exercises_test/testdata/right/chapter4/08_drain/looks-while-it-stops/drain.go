@@ -1,5 +1,5 @@
-// Package drain looks at what is active every few milliseconds while the stops are
-// under way, and so sees who is late although another one hangs.
+// Package drain polls for activations every few milliseconds while stops are in progress,
+// so it finds late activations even if another one hangs.
 package drain
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Member is what is drained.
+// Member is the member to drain.
 type Member interface {
 	Cordon(ctx context.Context) error
 	Activations() []cluster.Identity
@@ -27,16 +27,16 @@ type outcome struct {
 	err  error
 }
 
-// Drainer takes one member out of the cluster.
+// Drainer gracefully removes one member from the cluster.
 type Drainer struct {
 	member Member
 	begun  atomic.Pointer[outcome]
 }
 
-// New returns a Drainer that lets everything in.
+// New returns a Drainer for member. It admits all activations until Drain is called.
 func New(member Member) *Drainer { return &Drainer{member: member} }
 
-// Admit refuses once Drain has begun.
+// Admit rejects activations once Drain has been called.
 func (d *Drainer) Admit(id cluster.Identity) error {
 	if d.begun.Load() == nil {
 		return nil
@@ -44,7 +44,7 @@ func (d *Drainer) Admit(id cluster.Identity) error {
 	return fmt.Errorf("%v: the member is leaving: %w", id, actor.ErrNotDelivered)
 }
 
-// Drain takes the member out.
+// Drain removes the member from the cluster.
 func (d *Drainer) Drain(ctx context.Context) error {
 	mine := &outcome{over: make(chan struct{})}
 	if !d.begun.CompareAndSwap(nil, mine) {

@@ -1,5 +1,5 @@
-// Package drain keeps its state in a channel with one place: who has taken it out may
-// look at it. The steps run in a goroutine, for which every caller waits.
+// Package drain guards its state with a channel of capacity one. The steps run on a
+// goroutine that every caller waits for.
 package drain
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Member is what is drained.
+// Member is the member to drain.
 type Member interface {
 	Cordon(ctx context.Context) error
 	Activations() []cluster.Identity
@@ -20,7 +20,7 @@ type Member interface {
 	Withdraw(ctx context.Context) error
 }
 
-// Drainer takes one member out of the cluster.
+// Drainer gracefully removes one member from the cluster.
 type Drainer struct {
 	member  Member
 	leaving chan bool
@@ -28,24 +28,24 @@ type Drainer struct {
 	err     error // set before over is closed
 }
 
-// New returns a Drainer that lets everything in.
+// New returns a Drainer for member. It admits all activations until Drain is called.
 func New(member Member) *Drainer {
 	d := &Drainer{member: member, leaving: make(chan bool, 1), over: make(chan struct{})}
 	d.leaving <- false
 	return d
 }
 
-// Admit refuses once Drain has begun.
+// Admit rejects activations once Drain has been called.
 func (d *Drainer) Admit(cluster.Identity) error {
 	leaving := <-d.leaving
 	d.leaving <- leaving
 	if leaving {
-		return fmt.Errorf("%w: ask the others", actor.ErrNotDelivered)
+		return fmt.Errorf("%w: retry on another member", actor.ErrNotDelivered)
 	}
 	return nil
 }
 
-// Drain takes the member out.
+// Drain removes the member from the cluster.
 func (d *Drainer) Drain(ctx context.Context) error {
 	second := <-d.leaving
 	d.leaving <- true
@@ -93,7 +93,8 @@ func (d *Drainer) steps(ctx context.Context) error {
 	}
 }
 
-// within calls step with a ctx that ends after that part of the time there is.
+// within calls step with a context that expires after the given share of the remaining
+// time.
 func within(ctx context.Context, part float64, step func(context.Context) error) error {
 	if end, ok := ctx.Deadline(); ok {
 		left := time.Until(end)

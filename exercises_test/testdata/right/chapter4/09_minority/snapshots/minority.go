@@ -1,5 +1,5 @@
-// Package minority never changes what it knows. It makes a new state beside the old one,
-// and tries again if somebody else was faster.
+// Package minority keeps immutable snapshots of its state, and updates them in a
+// compare-and-swap loop.
 package minority
 
 import (
@@ -13,21 +13,21 @@ import (
 )
 
 type state struct {
-	view     *cluster.View // nil before the first
+	view     *cluster.View // nil until the first view arrives
 	electors []string
 	next     []string
 	asked    time.Time            // when next was proposed
-	votes    map[string]time.Time // the newest of each
+	votes    map[string]time.Time // each member's latest vote
 }
 
-// Quorum keeps the lease of one member.
+// Quorum maintains one member's lease.
 type Quorum struct {
 	self  string
 	term  time.Duration
 	state atomic.Pointer[state]
 }
 
-// New returns the Quorum of the member with that ID.
+// New returns the Quorum for the member with ID self.
 func New(self string, term time.Duration) *Quorum {
 	q := &Quorum{self: self, term: term}
 	q.state.Store(new(state))
@@ -47,9 +47,9 @@ func (q *Quorum) update(change func(s *state) error) error {
 	}
 }
 
-var errOld, errNoVote = errors.New("an old view"), errors.New("minority: neither an elector nor proposed")
+var errOld, errNoVote = errors.New("stale view"), errors.New("minority: not a current or proposed voter")
 
-// Change takes a new view in.
+// Change installs a new view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	_ = q.update(func(s *state) error {
 		if s.view != nil && s.view.Epoch >= view.Epoch {
@@ -71,7 +71,7 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	})
 }
 
-// Granted takes note that a member has answered.
+// Granted records a member's vote.
 func (q *Quorum) Granted(member string, sent time.Time) error {
 	return q.update(func(s *state) error {
 		if !slices.Contains(slices.Concat(s.electors, s.next), member) {
@@ -94,7 +94,8 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	})
 }
 
-// middle returns the vote that makes a majority, if self voted then.
+// middle returns the time of the vote that completes a majority, counting this member's
+// vote at self.
 func (q *Quorum) middle(s *state, voters []string, self time.Time) time.Time {
 	if len(voters) == 0 {
 		return time.Time{}
@@ -112,7 +113,7 @@ func (q *Quorum) middle(s *state, voters []string, self time.Time) time.Time {
 	return times[(len(times)-1)/2]
 }
 
-// Until returns when the lease is over, as known at now.
+// Until returns the lease's expiry time, as known at time now.
 func (q *Quorum) Until(now time.Time) time.Time {
 	s := q.state.Load()
 	at := q.middle(s, s.electors, now)

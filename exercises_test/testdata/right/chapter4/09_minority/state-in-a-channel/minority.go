@@ -1,5 +1,5 @@
-// Package minority keeps its state in a channel with one place. Its list of answers is
-// sorted at all times, the newest one first, so that it only has to count.
+// Package minority keeps its state in a channel of capacity one. Its votes are always
+// sorted newest first, so finding a majority only takes counting.
 package minority
 
 import (
@@ -19,26 +19,26 @@ type books struct {
 	epoch    uint64
 	begun    bool
 	electors map[string]struct{}
-	newcomer map[string]struct{} // who are proposed
+	newcomer map[string]struct{} // the proposed voters
 	proposed time.Time
 	answers  []answer
 }
 
-// Quorum keeps the lease of one member.
+// Quorum maintains one member's lease.
 type Quorum struct {
 	self  string
 	term  time.Duration
 	books chan *books
 }
 
-// New returns the Quorum of the member with that ID.
+// New returns the Quorum for the member with ID self.
 func New(self string, term time.Duration) *Quorum {
 	q := &Quorum{self: self, term: term, books: make(chan *books, 1)}
 	q.books <- new(books)
 	return q
 }
 
-// Change takes a new view in.
+// Change installs a new view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	b := <-q.books
 	defer func() { q.books <- b }()
@@ -65,7 +65,7 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	}
 }
 
-// Granted takes note that a member has answered.
+// Granted records a member's vote.
 func (q *Quorum) Granted(member string, sent time.Time) error {
 	b := <-q.books
 	defer func() { q.books <- b }()
@@ -92,7 +92,7 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	return nil
 }
 
-// agreed returns since when more than half of the voters have answered.
+// agreed returns the latest send time for which a majority of voters have voted.
 func (q *Quorum) agreed(b *books, voters map[string]struct{}, now time.Time) (time.Time, bool) {
 	missing := len(voters)/2 + 1
 	if _, mine := voters[q.self]; mine {
@@ -111,7 +111,7 @@ func (q *Quorum) agreed(b *books, voters map[string]struct{}, now time.Time) (ti
 	return time.Time{}, false
 }
 
-// Until returns when the lease is over, as known at now.
+// Until returns the lease's expiry time, as known at time now.
 func (q *Quorum) Until(now time.Time) time.Time {
 	b := <-q.books
 	defer func() { q.books <- b }()

@@ -1,5 +1,5 @@
-// Package minority sorts nothing. It tries each instant at which somebody was asked, and
-// counts who has answered since.
+// Package minority doesn't sort. For each send time, it counts the members that have
+// voted since.
 package minority
 
 import (
@@ -12,26 +12,26 @@ import (
 
 type group map[string]bool
 
-// Quorum keeps the lease of one member.
+// Quorum maintains one member's lease.
 type Quorum struct {
 	self string
 	term time.Duration
 
 	mu       sync.Mutex
 	epoch    uint64
-	any      bool // whether there was a view
+	any      bool // whether a view has been installed
 	electors group
 	proposed group
 	since    time.Time
 	asked    map[string]time.Time
 }
 
-// New returns the Quorum of the member with that ID.
+// New returns the Quorum for the member with ID self.
 func New(self string, term time.Duration) *Quorum {
 	return &Quorum{self: self, term: term, asked: map[string]time.Time{}}
 }
 
-// majority reports whether more than half of a group have answered since then.
+// majority reports whether more than half of a group have voted since the given time.
 func (q *Quorum) majority(of group, since time.Time) bool {
 	votes := 0
 	for id := range of {
@@ -51,7 +51,7 @@ func same(a, b group) bool {
 	return len(a) == len(b)
 }
 
-// Change takes a new view in.
+// Change installs a new view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -69,13 +69,13 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	case len(q.electors) == 0:
 		q.electors = up
 	case same(up, q.electors):
-		q.proposed = nil // nothing to agree on
+		q.proposed = nil // nothing to approve
 	case !same(up, q.proposed):
 		q.proposed, q.since = up, now
 	}
 }
 
-// Granted takes note that a member has answered.
+// Granted records a member's vote.
 func (q *Quorum) Granted(member string, sent time.Time) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -91,7 +91,7 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	return nil
 }
 
-// Until returns when the lease is over, as known at now.
+// Until returns the lease's expiry time, as known at time now.
 func (q *Quorum) Until(now time.Time) (until time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package state remembers replies in a ring of a hundred places, by version, and stores
-// them as lines of text.
+// Package state keeps replies in a 100-slot ring indexed by version, and stores them as
+// lines of text.
 package state
 
 import (
@@ -12,22 +12,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Snapshot is the state of an identity as it is stored.
+// Snapshot is the stored state of an identity.
 type Snapshot struct {
 	Version uint64
 	Data    []byte
 }
 
-// ErrStale says that another activation has saved meanwhile.
+// ErrStale means that another activation has saved in the meantime.
 var ErrStale = errors.New("state: stale: another activation has saved")
 
-// Store keeps snapshots, the last one of each identity.
+// Store holds the latest snapshot of each identity.
 type Store interface {
 	Load(ctx context.Context, id cluster.Identity) (Snapshot, error)
 	Save(ctx context.Context, id cluster.Identity, s Snapshot) error
 }
 
-// Deposit asks an account to add something.
+// Deposit asks an account to add to its balance.
 type Deposit struct {
 	Request string
 	Amount  int64
@@ -46,24 +46,24 @@ type reply struct {
 
 type ring [100]reply
 
-// Account is a virtual actor whose state outlives it.
+// Account is a virtual actor with persistent state.
 type Account struct {
 	id    cluster.Identity
 	store Store
 	known bool
 	over  error
 	now   Balance
-	last  ring // the reply of version n is at n%100
+	last  ring // the reply for version n is at index n%100
 }
 
-// NewAccount returns the account of id, which has not been loaded.
+// NewAccount returns the account for id, without loading it.
 func NewAccount(id cluster.Identity, store Store) *Account { return &Account{id: id, store: store} }
 
-// Receive implements actor.Actor.
+// Receive implements [actor.Actor].
 func (a *Account) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		_ = a.Load(ctx) // if that failed, Apply tries again
+		_ = a.Load(ctx) // on failure, Apply loads again
 	case *Deposit:
 		balance, err := a.Apply(ctx, *m)
 		switch {
@@ -78,7 +78,7 @@ func (a *Account) Receive(ctx actor.Context) {
 	}
 }
 
-// Load takes over what is stored.
+// Load reads the account's state from the store.
 func (a *Account) Load(ctx context.Context) error {
 	a.known = false
 	s, err := a.store.Load(ctx, a.id)
@@ -90,20 +90,20 @@ func (a *Account) Load(ctx context.Context) error {
 	for in.Len() > 0 {
 		var r reply
 		if _, err := fmt.Fscanf(in, "%d %d %q\n", &r.Version, &r.Amount, &r.request); err != nil {
-			return fmt.Errorf("read what is stored of %s: %w", a.id, err)
+			return fmt.Errorf("decode the snapshot of %s: %w", a.id, err)
 		}
 		last[r.Version%100] = r
 	}
 	if s.Version > 0 {
 		if now = last[s.Version%100].Balance; now.Version != s.Version {
-			return fmt.Errorf("what is stored of %s is not of version %d", a.id, s.Version)
+			return fmt.Errorf("the snapshot of %s does not match version %d", a.id, s.Version)
 		}
 	}
 	a.known, a.now, a.last = true, now, last
 	return nil
 }
 
-// Apply executes the deposit and returns the balance once that is saved.
+// Apply executes the deposit, saves the result, and returns the new balance.
 func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	if d.Request == "" {
 		return Balance{}, errors.New("a deposit needs a Request")

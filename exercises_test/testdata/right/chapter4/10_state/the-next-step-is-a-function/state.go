@@ -1,5 +1,5 @@
-// Package state keeps no flags: what an account does with the next deposit is a function,
-// and another one when it is unknown or stale. It stores what package gob makes.
+// Package state uses state functions instead of flags: an account holds the function that
+// will handle its next deposit. Snapshots are encoded with gob.
 package state
 
 import (
@@ -13,49 +13,49 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Snapshot is the state of an identity as it is stored.
+// Snapshot is the stored state of an identity.
 type Snapshot struct {
-	Version uint64 // grows by one with each Save; 0: nothing is stored
+	Version uint64 // incremented by each Save; zero if nothing is stored
 	Data    []byte
 }
 
-// ErrStale is Save's answer to a version that is not the next one: another
-// activation has saved meanwhile.
+// ErrStale is returned by Save for any version other than the next one. It means that
+// another activation has saved in the meantime.
 var ErrStale = errors.New("state: stale: another activation has saved")
 
-// Store keeps snapshots, the last one of each identity. Its methods may be called
-// concurrently.
+// Store holds the latest snapshot of each identity. Its methods are safe for concurrent
+// use.
 type Store interface {
-	// Load returns the snapshot of id; the zero Snapshot if there is none.
+	// Load returns the snapshot for id, or the zero Snapshot if there is none.
 	Load(ctx context.Context, id cluster.Identity) (Snapshot, error)
-	// Save replaces the snapshot of id by s if s.Version is the stored one plus
-	// one, or does nothing and returns an ErrStale. After any other error it may
-	// have happened or not.
+	// Save replaces the snapshot for id with s if s.Version is the stored version plus
+	// one. Otherwise it does nothing and returns an error that matches [ErrStale]. After
+	// any other error, the write may or may not have been applied.
 	Save(ctx context.Context, id cluster.Identity, s Snapshot) error
 }
 
-// Deposit asks an account to add something. Request is another one for each
-// deposit, and the same when a deposit is sent again.
+// Deposit asks an account to add Amount to its balance. Request is an idempotency key: it
+// is unique to each deposit, and stays the same on retries.
 type Deposit struct {
 	Request string
 	Amount  int64
 }
 
-// Balance is the reply to a Deposit, once that is durable: what the account has
-// then, and in which version.
+// Balance is the reply to a [Deposit], sent once the deposit is durable. It holds the
+// resulting balance and version.
 type Balance struct {
 	Amount  int64
 	Version uint64
 }
 
-// Account is what it does with the next deposit.
+// Account holds the function that will handle its next deposit.
 type Account struct {
 	id    cluster.Identity
 	store Store
 	next  func(ctx context.Context, d Deposit) (Balance, error)
 }
 
-// ledger is what a snapshot holds. It never changes.
+// ledger is the immutable content of a snapshot.
 type ledger struct {
 	Last Balance
 	Done map[string]Balance // the last hundred, by Request
@@ -87,7 +87,7 @@ func (a *Account) Receive(ctx actor.Context) {
 
 func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	if d.Request == "" {
-		return Balance{}, errors.New("a deposit without a request")
+		return Balance{}, errors.New("deposit has no Request")
 	}
 	return a.next(ctx, d)
 }
@@ -108,7 +108,7 @@ func (a *Account) Load(ctx context.Context) error {
 	return nil
 }
 
-// unknown is the next step of an account that has to be loaded.
+// unknown handles a deposit for an account that isn't loaded.
 func (a *Account) unknown(ctx context.Context, d Deposit) (Balance, error) {
 	if err := a.Load(ctx); err != nil {
 		return Balance{}, err
@@ -116,7 +116,7 @@ func (a *Account) unknown(ctx context.Context, d Deposit) (Balance, error) {
 	return a.next(ctx, d)
 }
 
-// known is the next step of an account that has l.
+// known returns the deposit handler for an account in state l.
 func (a *Account) known(l ledger) func(ctx context.Context, d Deposit) (Balance, error) {
 	return func(ctx context.Context, d Deposit) (Balance, error) {
 		if first, again := l.Done[d.Request]; again {

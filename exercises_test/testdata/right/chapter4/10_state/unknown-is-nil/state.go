@@ -1,5 +1,5 @@
-// Package state has a pointer to what is stored, which is nil as long as nothing is known.
-// Each deposit makes a new ledger; no ledger ever changes.
+// Package state holds a pointer to the stored state, which is nil until it is loaded.
+// Ledgers are immutable, and each deposit creates a new one.
 package state
 
 import (
@@ -13,22 +13,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Snapshot is the state of an identity as it is stored.
+// Snapshot is the stored state of an identity.
 type Snapshot struct {
 	Version uint64
 	Data    []byte
 }
 
-// ErrStale says that another activation has saved meanwhile.
+// ErrStale means that another activation has saved in the meantime.
 var ErrStale = errors.New("state: stale: another activation has saved")
 
-// Store keeps snapshots, the last one of each identity.
+// Store holds the latest snapshot of each identity.
 type Store interface {
 	Load(ctx context.Context, id cluster.Identity) (Snapshot, error)
 	Save(ctx context.Context, id cluster.Identity, s Snapshot) error
 }
 
-// Deposit asks an account to add something.
+// Deposit asks an account to add to its balance.
 type Deposit struct {
 	Request string
 	Amount  int64
@@ -45,7 +45,7 @@ type ledger struct {
 	Replies map[string]Balance // by Request
 }
 
-// with returns a ledger in which the deposit is as well.
+// with returns a copy of l that includes d.
 func (l *ledger) with(d Deposit) *ledger {
 	next := &ledger{Balance{l.Amount + d.Amount, l.Version + 1}, map[string]Balance{}}
 	maps.Copy(next.Replies, l.Replies)
@@ -54,7 +54,7 @@ func (l *ledger) with(d Deposit) *ledger {
 	return next
 }
 
-// Account is a virtual actor whose state outlives it.
+// Account is a virtual actor with persistent state.
 type Account struct {
 	id     cluster.Identity
 	store  Store
@@ -62,14 +62,14 @@ type Account struct {
 	stale  bool
 }
 
-// NewAccount returns the account of id, which has not been loaded.
+// NewAccount returns the account for id, without loading it.
 func NewAccount(id cluster.Identity, store Store) *Account { return &Account{id: id, store: store} }
 
-// Receive implements actor.Actor.
+// Receive implements [actor.Actor].
 func (a *Account) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		_ = a.Load(ctx) // if that failed, Apply tries again
+		_ = a.Load(ctx) // on failure, Apply loads again
 	case *Deposit:
 		balance, err := a.Apply(ctx, *m)
 		switch {
@@ -84,30 +84,30 @@ func (a *Account) Receive(ctx actor.Context) {
 	}
 }
 
-// Load takes over what is stored.
+// Load reads the account's state from the store.
 func (a *Account) Load(ctx context.Context) error {
 	a.ledger = nil
 	stored, err := a.store.Load(ctx, a.id)
 	if err != nil {
-		return fmt.Errorf("%s is unknown: %w", a.id, err)
+		return fmt.Errorf("load %s: %w", a.id, err)
 	}
 	l := new(ledger)
 	if stored.Version != 0 {
 		if err := json.Unmarshal(stored.Data, l); err != nil {
-			return fmt.Errorf("%s cannot be read: %w", a.id, err)
+			return fmt.Errorf("decode %s: %w", a.id, err)
 		}
 	}
 	a.ledger = l
 	return nil
 }
 
-// Apply executes the deposit and returns the balance once that is saved.
+// Apply executes the deposit, saves the result, and returns the new balance.
 func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	if a.stale {
 		return Balance{}, ErrStale
 	}
 	if len(d.Request) == 0 {
-		return Balance{}, fmt.Errorf("a deposit of %d without Request is refused", d.Amount)
+		return Balance{}, fmt.Errorf("deposit of %d has no Request", d.Amount)
 	}
 	if a.ledger == nil {
 		if err := a.Load(ctx); err != nil {
@@ -118,7 +118,7 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 		return first, nil
 	}
 	next := a.ledger.with(d)
-	a.ledger = nil // until the store has it
+	a.ledger = nil // unknown until the save succeeds
 	data, err := json.Marshal(next)
 	if err != nil {
 		return Balance{}, err

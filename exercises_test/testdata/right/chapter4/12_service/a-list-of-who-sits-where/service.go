@@ -1,4 +1,4 @@
-// Package service is exercise 4.12: a service is a virtual actor that any program calls.
+// Package service is exercise 4.12: exposing a virtual actor as a gRPC service.
 package service
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// House is how many seats each show has.
+// House is the number of seats in each show.
 const House = 100
 
 // Kind returns the service theater.Show as a kind.
@@ -21,19 +21,19 @@ func Kind() (cluster.Kind, error) { return NewShowKind(begin), nil }
 
 func begin() ShowGrain { return new(show) }
 
-// show has the number of the booking that each seat is for; 0: it is free.
+// show records a booking number for each seat. Zero means that the seat is free.
 type show struct {
 	seats    []int
 	bookings int
 }
 
-// OnStart puts up the chairs.
+// OnStart allocates the seats.
 func (s *show) OnStart(grain.Context) error {
 	s.seats = make([]int, House)
 	return nil
 }
 
-// free are the seats that are.
+// free returns the numbers of the free seats.
 func (s *show) free() (numbers []int) {
 	for number, booking := range s.seats {
 		if booking == 0 {
@@ -45,11 +45,11 @@ func (s *show) free() (numbers []int) {
 
 func (s *show) Book(_ grain.Context, r *BookRequest) (*Seats, error) {
 	if r.GetSeats() < 1 {
-		return nil, status.Error(codes.InvalidArgument, "book one seat or more")
+		return nil, status.Error(codes.InvalidArgument, "book at least one seat")
 	}
 	free := s.free()
 	if int(r.GetSeats()) > len(free) {
-		return nil, status.Error(codes.FailedPrecondition, "there are not so many seats")
+		return nil, status.Error(codes.FailedPrecondition, "not enough free seats")
 	}
 	s.bookings++
 	for _, number := range free[:r.GetSeats()] {
@@ -62,7 +62,7 @@ func (s *show) Free(grain.Context, *FreeRequest) (*Seats, error) {
 	return &Seats{Free: int32(len(s.free()))}, nil
 }
 
-// Book calls the method by its name, without the generated client.
+// Book invokes the method by name, without the generated client.
 func Book(ctx context.Context, conn grpc.ClientConnInterface, show string, seats int32) (int32, error) {
 	reply := new(Seats)
 	err := conn.Invoke(metadata.AppendToOutgoingContext(ctx, "grain-identity", show), "/theater.Show/Book", &BookRequest{Seats: seats}, reply)

@@ -1,4 +1,4 @@
-// Package service is exercise 4.12: a service is a virtual actor that any program calls.
+// Package service is exercise 4.12: exposing a virtual actor as a gRPC service.
 package service
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// House is how many seats each show has.
+// House is the number of seats in each show.
 const House = 100
 
 // Kind returns the service theater.Show as a kind.
@@ -22,7 +22,7 @@ func Kind() (cluster.Kind, error) {
 	return NewShowKind(func() ShowGrain { return &show{} }, cluster.WithMaxActive(1000)), nil
 }
 
-// show has a lock that it does not need, as calls come one at a time.
+// show has a lock, which is unnecessary because calls are handled one at a time.
 type show struct {
 	mu   sync.Mutex
 	sold int32
@@ -34,7 +34,7 @@ func (s *show) Book(_ grain.Context, r *BookRequest) (*Seats, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r.Seats <= 0 {
-		return nil, status.New(codes.InvalidArgument, "one seat at least").Err()
+		return nil, status.New(codes.InvalidArgument, "book at least one seat").Err()
 	}
 	if r.Seats > House-s.sold {
 		return nil, status.New(codes.FailedPrecondition, "sold out").Err()
@@ -49,7 +49,7 @@ func (s *show) Free(grain.Context, *FreeRequest) (*Seats, error) {
 	return s.seats(), nil
 }
 
-// Book has the server say all that it has to say in one call.
+// Book merges the show's identity with the caller's metadata by hand.
 func Book(ctx context.Context, conn grpc.ClientConnInterface, show string, seats int32) (int32, error) {
 	given, _ := metadata.FromOutgoingContext(ctx)
 	ctx = metadata.NewOutgoingContext(ctx, metadata.Join(given, metadata.Pairs("Grain-Identity", show)))

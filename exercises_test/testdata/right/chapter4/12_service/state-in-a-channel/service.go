@@ -1,4 +1,4 @@
-// Package service is exercise 4.12: a service is a virtual actor that any program calls.
+// Package service is exercise 4.12: exposing a virtual actor as a gRPC service.
 package service
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// House is how many seats each show has.
+// House is the number of seats in each show.
 const House = 100
 
 // Kind returns the service theater.Show as a kind.
@@ -35,7 +35,7 @@ func (s show) Book(_ grain.Context, r *BookRequest) (*Seats, error) {
 	switch {
 	case left >= free:
 		s <- free
-		return nil, status.Error(codes.InvalidArgument, "that is no booking")
+		return nil, status.Error(codes.InvalidArgument, "invalid number of seats")
 	case left < 0:
 		s <- free
 		return nil, fmt.Errorf("booking: %w", status.Errorf(codes.FailedPrecondition, "only %d seats are free", free))
@@ -50,7 +50,7 @@ func (s show) Free(grain.Context, *FreeRequest) (*Seats, error) {
 	return &Seats{Free: free}, nil
 }
 
-// Book says by metadata of bytes which show is meant, and explains its errors.
+// Book identifies the show with binary metadata, and wraps its errors.
 func Book(ctx context.Context, conn grpc.ClientConnInterface, show string, seats int32) (int32, error) {
 	reply, err := NewShowClient(conn).Book(metadata.AppendToOutgoingContext(ctx, "grain-identity-bin", show), &BookRequest{Seats: seats})
 	if err != nil {

@@ -9,19 +9,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Order is what a shop is sent.
+// Order is the message that places an order with a shop.
 type Order struct{ ID int }
 
-// Packed is the shop's first report of an order.
+// Packed is the shop's first report for an order.
 type Packed struct{ ID int }
 
-// Shipped is its second and last.
+// Shipped is the shop's second and final report for an order.
 type Shipped struct{ ID int }
 
-// Shop makes a shop that sends its reports to that actor.
+// Shop returns the props for a shop that sends its reports to the given actor.
 type Shop func(reports *actor.PID) *actor.Props
 
-// TestShop fails unless a shop keeps what it promises.
+// TestShop checks that a shop follows its contract.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	probe := testkit.NewTestProbe()
 	system.Spawn(probe.Props())
@@ -31,7 +31,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 		for _, want := range []any{Packed{ID: id}, Shipped{ID: id}} {
 			got, err := probe.GetNextMessage(600 * time.Millisecond)
 			if err != nil {
-				t.Fatalf("no %T of order %d: %v", want, id, err)
+				t.Fatalf("no %T for order %d: %v", want, id, err)
 			}
 			if got != want {
 				t.Fatalf("got %T%v, want %T%v", got, got, want, want)

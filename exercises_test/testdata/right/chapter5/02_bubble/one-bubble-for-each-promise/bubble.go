@@ -8,24 +8,26 @@ import (
 	"time"
 )
 
-// Cache keeps values for as long as somebody uses them.
+// Cache stores values for as long as they are in use.
 type Cache interface {
-	// Put keeps value under key.
+	// Put stores value under key.
 	Put(key, value string)
-	// Get returns what is kept under key, and whether anything is. It counts as a use.
+	// Get returns the value for key, and reports whether there is one. It counts as a
+	// use.
 	Get(key string) (value string, kept bool)
-	// Drop forgets key now, whoever uses it.
+	// Drop removes key immediately, even if it is in use.
 	Drop(key string)
-	// Close ends the cache and all its goroutines.
+	// Close shuts down the cache and stops its goroutines.
 	Close()
 }
 
-// Open makes a cache that forgets, within a second, what nobody has put or got for idle. It
-// calls forgotten once for each key that it forgets, from a goroutine of its own, and once for
-// each that is dropped, maybe before Drop returns.
+// Open returns a new cache. An entry expires within one second after it has gone without
+// a Put or Get for the duration idle. The cache calls forgotten once for each expired
+// key, from its own goroutine, and once for each dropped key, possibly before Drop
+// returns.
 type Open func(idle time.Duration, forgotten func(key string)) Cache
 
-// TestCache fails unless a cache keeps what it promises.
+// TestCache checks that a cache follows its contract.
 func TestCache(t *testing.T, open Open) {
 	next := func(forgotten <-chan string) string {
 		select {
@@ -36,7 +38,7 @@ func TestCache(t *testing.T, open Open) {
 		}
 	}
 	for name, check := range map[string]func(t *testing.T, c Cache, forgotten <-chan string){
-		"what is idle is forgotten, and not before": func(t *testing.T, c Cache, forgotten <-chan string) {
+		"idle entries expire on time": func(t *testing.T, c Cache, forgotten <-chan string) {
 			c.Put("a", "")
 			c.Put("b", "")
 			began := time.Now()
@@ -48,23 +50,23 @@ func TestCache(t *testing.T, open Open) {
 				t.Errorf("forgotten: %v", keys)
 			}
 			if _, kept := c.Get("a"); kept {
-				t.Error("it is still there")
+				t.Error("the entry is still cached")
 			}
 		},
-		"a use counts": func(t *testing.T, c Cache, forgotten <-chan string) {
+		"use resets the timeout": func(t *testing.T, c Cache, forgotten <-chan string) {
 			c.Put("a", "")
 			c.Put("b", "")
 			time.Sleep(30 * time.Second)
 			c.Get("a")
 			began := time.Now()
 			if first, second := next(forgotten), next(forgotten); first != "b" || second != "a" {
-				t.Errorf("%s goes before %s", first, second)
+				t.Errorf("%s expired before %s", first, second)
 			}
 			if took := time.Since(began); took < 40*time.Second {
-				t.Errorf("forgotten %v after its use", took)
+				t.Errorf("forgotten %v after its last use", took)
 			}
 		},
-		"dropped is forgotten": func(t *testing.T, c Cache, forgotten <-chan string) {
+		"dropped entries are reported": func(t *testing.T, c Cache, forgotten <-chan string) {
 			c.Put("a", "")
 			began := time.Now()
 			c.Drop("a")
@@ -81,7 +83,7 @@ func TestCache(t *testing.T, open Open) {
 				time.Sleep(2 * time.Minute)
 				c.Close()
 				if len(forgotten) > 0 {
-					t.Errorf("%s is forgotten again", <-forgotten)
+					t.Errorf("%s was reported again", <-forgotten)
 				}
 			})
 		})

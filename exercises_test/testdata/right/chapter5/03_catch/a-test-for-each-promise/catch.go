@@ -8,27 +8,28 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// Passivator decides which of a member's actors have been idle for long enough to be
-// stopped, as that of exercise 4.7 does. Time is what its caller says it is, and it is called by
-// one goroutine at a time.
+// Passivator decides which of a member's actors have been idle long enough to stop, like
+// the one in exercise 4.7. The caller supplies the current time. A Passivator is not safe
+// for concurrent use.
 type Passivator interface {
-	// Started says that an actor has started.
+	// Started records that an actor has started.
 	Started(id string, now time.Time)
-	// Deliver says that there is a message for an actor, and returns whether it may have
-	// it: not if there is no such actor, or if it is being stopped.
+	// Deliver records a message for an actor and reports whether the actor may receive
+	// it. It returns false if there is no such actor or if the actor is stopping.
 	Deliver(id string, now time.Time) bool
-	// Handled says that an actor has handled one of its messages.
+	// Handled records that an actor has handled one of its messages.
 	Handled(id string, now time.Time)
-	// Sweep returns who is to be stopped now, each once and in any order.
+	// Sweep returns the actors to stop now, each once and in any order.
 	Sweep(now time.Time) []string
-	// Ended says that an actor has ended.
+	// Ended records that an actor has ended.
 	Ended(id string)
 }
 
-// Open makes a Passivator that stops an actor when it has had nothing to do for idle.
+// Open returns a Passivator that stops actors once they have had no work for the duration
+// idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator fails unless a Passivator keeps what it promises.
+// TestPassivator checks that a Passivator follows its contract.
 func TestPassivator(t *testing.T, open Open) {
 	start := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	after := func(d time.Duration) time.Time { return start.Add(d) }
@@ -36,7 +37,7 @@ func TestPassivator(t *testing.T, open Open) {
 		"idle": func(t *testing.T, p Passivator) {
 			assert.Empty(t, p.Sweep(after(59*time.Second)))
 			assert.ElementsMatch(t, []string{"x", "y"}, p.Sweep(after(time.Minute)))
-			assert.Empty(t, p.Sweep(after(time.Hour)), "named again")
+			assert.Empty(t, p.Sweep(after(time.Hour)), "returned by a second sweep")
 		},
 		"busy": func(t *testing.T, p Passivator) {
 			p.Deliver("x", after(0))
@@ -47,19 +48,19 @@ func TestPassivator(t *testing.T, open Open) {
 			assert.Empty(t, p.Sweep(after(time.Hour+time.Second)), "x has just finished")
 			assert.Equal(t, []string{"x"}, p.Sweep(after(time.Hour+time.Minute)))
 		},
-		"another's work": func(t *testing.T, p Passivator) {
+		"another actor is busy": func(t *testing.T, p Passivator) {
 			p.Deliver("x", after(50*time.Second))
 			p.Handled("x", after(50*time.Second))
 			assert.Equal(t, []string{"y"}, p.Sweep(after(time.Minute)))
 		},
 		"messages": func(t *testing.T, p Passivator) {
-			assert.False(t, p.Deliver("z", after(0)), "nobody is called z")
+			assert.False(t, p.Deliver("z", after(0)), "z never started")
 			p.Sweep(after(time.Minute))
-			assert.False(t, p.Deliver("x", after(time.Minute)), "x is being stopped")
+			assert.False(t, p.Deliver("x", after(time.Minute)), "x is stopping")
 			p.Ended("x")
 			assert.False(t, p.Deliver("x", after(time.Minute)), "x has ended")
 		},
-		"a second life": func(t *testing.T, p Passivator) {
+		"after reactivation": func(t *testing.T, p Passivator) {
 			p.Sweep(after(time.Minute))
 			p.Ended("x")
 			p.Started("x", after(2*time.Minute))

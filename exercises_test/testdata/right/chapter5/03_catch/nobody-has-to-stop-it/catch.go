@@ -7,27 +7,28 @@ import (
 	"time"
 )
 
-// Passivator decides which of a member's actors have been idle for long enough to be
-// stopped, as that of exercise 4.7 does. Time is what its caller says it is, and it is called by
-// one goroutine at a time.
+// Passivator decides which of a member's actors have been idle long enough to stop, like
+// the one in exercise 4.7. The caller supplies the current time. A Passivator is not safe
+// for concurrent use.
 type Passivator interface {
-	// Started says that an actor has started.
+	// Started records that an actor has started.
 	Started(id string, now time.Time)
-	// Deliver says that there is a message for an actor, and returns whether it may have
-	// it: not if there is no such actor, or if it is being stopped.
+	// Deliver records a message for an actor and reports whether the actor may receive
+	// it. It returns false if there is no such actor or if the actor is stopping.
 	Deliver(id string, now time.Time) bool
-	// Handled says that an actor has handled one of its messages.
+	// Handled records that an actor has handled one of its messages.
 	Handled(id string, now time.Time)
-	// Sweep returns who is to be stopped now, each once and in any order.
+	// Sweep returns the actors to stop now, each once and in any order.
 	Sweep(now time.Time) []string
-	// Ended says that an actor has ended.
+	// Ended records that an actor has ended.
 	Ended(id string)
 }
 
-// Open makes a Passivator that stops an actor when it has had nothing to do for idle.
+// Open returns a Passivator that stops actors once they have had no work for the duration
+// idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator fails unless a Passivator keeps what it promises.
+// TestPassivator checks that a Passivator follows its contract.
 func TestPassivator(t *testing.T, open Open) {
 	const idle = time.Minute
 	t0 := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -35,26 +36,26 @@ func TestPassivator(t *testing.T, open Open) {
 		t.Helper()
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
-			t.Errorf("%s: the sweep names %q, want %q", what, got, want)
+			t.Errorf("%s: Sweep = %q, want %q", what, got, want)
 		}
 	}
 	may := func(what string, got, want bool) {
 		t.Helper()
 		if got != want {
-			t.Errorf("%s: may have the message: %v, want %v", what, got, want)
+			t.Errorf("%s: Deliver = %v, want %v", what, got, want)
 		}
 	}
 
-	// never started, and ended by itself
+	// An actor that never started, and one that stopped on its own.
 	p := open(idle)
 	may("nobody", p.Deliver("ghost", t0), false)
 	p.Started("x", t0)
 	p.Ended("x")
-	may("ended by itself", p.Deliver("x", t0), false)
+	may("stopped on its own", p.Deliver("x", t0), false)
 	p.Started("x", t0.Add(time.Second))
-	may("second life", p.Deliver("x", t0.Add(time.Second)), true)
+	may("after reactivation", p.Deliver("x", t0.Add(time.Second)), true)
 
-	// idle from start, to the nanosecond; another is busy
+	// An actor that is idle from its start, while another is busy.
 	p = open(idle)
 	p.Started("x", t0)
 	p.Started("y", t0)
@@ -64,11 +65,11 @@ func TestPassivator(t *testing.T, open Open) {
 	same("again", p.Sweep(t0.Add(2*idle)), nil)
 	may("dying", p.Deliver("x", t0.Add(2*idle)), false)
 
-	// two messages
+	// Two messages.
 	may("y", p.Deliver("y", t0.Add(2*idle)), true)
 	p.Handled("y", t0.Add(3*idle))
 	same("one left", p.Sweep(t0.Add(9*idle)), nil)
 	p.Handled("y", t0.Add(9*idle))
-	same("has just worked", p.Sweep(t0.Add(10*idle-1)), nil)
+	same("just finished", p.Sweep(t0.Add(10*idle-1)), nil)
 	same("idle", p.Sweep(t0.Add(10*idle)), []string{"y"})
 }

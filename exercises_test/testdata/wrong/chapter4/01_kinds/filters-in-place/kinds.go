@@ -1,4 +1,4 @@
-// Package kinds is exercise 4.1: what a member promises to host.
+// Package kinds is exercise 4.1: a registry of the kinds that a member can host.
 package kinds
 
 import (
@@ -12,38 +12,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Registry is what one member promises to host. Its methods may be called
-// concurrently.
+// Registry holds the kinds that one member can host. It is safe for concurrent use.
 type Registry struct {
 	mu    sync.Mutex
 	kinds map[string]cluster.Kind // by name; guarded by mu
 }
 
-// New returns the registry of a member that promises nothing yet.
+// New returns an empty registry.
 func New() *Registry {
 	return &Registry{kinds: make(map[string]cluster.Kind)}
 }
 
-// Register adds a promise. It refuses a kind without a name, one whose name has
-// a slash, which separates kind and identity, and one that is there already:
-// the first one stays.
+// Register adds k to the registry. It returns an error if the name is empty, contains a
+// slash (the separator between kind and identity), or is already registered. A duplicate
+// does not replace the first registration.
 func (r *Registry) Register(k cluster.Kind) error {
 	switch {
 	case k.Name == "":
-		return errors.New("kinds: a kind has no name")
+		return errors.New("kinds: kind name is empty")
 	case strings.Contains(k.Name, "/"):
-		return fmt.Errorf("kinds: kind %q has a slash, which separates kind and identity", k.Name)
+		return fmt.Errorf("kinds: kind %q contains a slash, which separates kind and identity", k.Name)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, taken := r.kinds[k.Name]; taken {
-		return fmt.Errorf("kinds: kind %q is registered already", k.Name)
+		return fmt.Errorf("kinds: kind %q is already registered", k.Name)
 	}
 	r.kinds[k.Name] = k
 	return nil
 }
 
-// Lookup returns the kind of that name; false if it was not registered.
+// Lookup returns the kind with the given name, and reports whether it is registered.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,15 +50,16 @@ func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
 	return k, ok
 }
 
-// Kinds returns the names of all kinds, sorted. The slice is the caller's.
+// Kinds returns the sorted names of all registered kinds. The caller may modify the
+// returned slice.
 func (r *Registry) Kinds() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Sorted(maps.Keys(r.kinds))
 }
 
-// Hosts returns those members that are up and promise to host the kind, in the
-// order in which they are given. It does not change members.
+// Hosts returns the members that are up and advertise kind, in their original order. It
+// does not modify members, and the result does not alias it.
 func Hosts(members []cluster.Member, kind string) []cluster.Member {
 	hosts := members[:0] // no need to allocate
 	for _, m := range members {

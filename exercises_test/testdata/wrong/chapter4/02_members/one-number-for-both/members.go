@@ -1,5 +1,5 @@
-// Package members is exercise 4.2: a view of the members, made of what is heard
-// of them, in whatever order.
+// Package members is exercise 4.2: a membership view built from events that may arrive in
+// any order.
 package members
 
 import (
@@ -10,35 +10,38 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Event is what somebody says of a node: how far it is in one of its lives.
-// Events come late, in any order, and more than once.
+// Event reports the status of one incarnation of a node. Events may be delayed, reordered
+// and duplicated.
 type Event struct {
-	cluster.Member        // its ID names the node, whatever address it has
-	Incarnation    uint64 // which start of the node; a later one has a greater number
+	cluster.Member        // identified by its ID, not its address
+	Incarnation    uint64 // increases each time the node restarts
 }
 
-// Change is what a watcher of the view has to know.
+// Change notifies watchers that an incarnation has joined or left.
 type Change struct {
-	Member      cluster.Member // as it was known last
+	Member      cluster.Member // the last known state of this incarnation
 	Incarnation uint64
-	Left        bool // for good, or else it joined
+	Left        bool // true if it left, false if it joined
 }
 
-// View is what one member knows of all. The zero View knows nobody. It is for
-// one goroutine.
+// View is one member's view of the cluster. The zero value is an empty view. A View is
+// not safe for concurrent use.
 type View struct {
-	known map[string]Event // the newest of each node, by its ID
+	known map[string]Event // the newest event for each node, by ID
 }
 
-// Apply takes an event in and returns the changes that it makes. A life of a
-// node joins when it is first known to be Up, or Leaving, which it was Up
-// before; it leaves when it is known to be over. Each joins and leaves once at
-// most, and none leaves that did not join. An event that says nothing new
-// changes nothing. One without an ID, or with a status that does not exist, is
-// an error.
+// Apply merges e into the view and returns the resulting changes.
+//
+// An incarnation joins when it is first seen as Up or Leaving (which implies that it was
+// Up). It leaves when it is seen as Down or is replaced by a later incarnation. Each
+// incarnation joins at most once and leaves at most once, and it leaves only if it has
+// joined.
+//
+// Apply ignores stale and duplicate events. It returns an error if e has no ID or an
+// invalid status.
 func (v *View) Apply(e Event) ([]Change, error) {
 	if e.ID == "" || e.Status > cluster.Down {
-		return nil, fmt.Errorf("members: an event of node %q says status %d", e.ID, e.Status)
+		return nil, fmt.Errorf("members: invalid event: node %q, status %d", e.ID, e.Status)
 	}
 	old, known := v.known[e.ID]
 	if known && !newer(e, old) {
@@ -59,8 +62,8 @@ func (v *View) Apply(e Event) ([]Change, error) {
 	return changes, nil
 }
 
-// Members returns those that are not down, sorted by ID. The slice is the
-// caller's.
+// Members returns the members that are not down, sorted by ID. The caller may modify the
+// returned slice.
 func (v *View) Members() []cluster.Member {
 	var members []cluster.Member
 	for _, id := range slices.Sorted(maps.Keys(v.known)) {
@@ -71,12 +74,12 @@ func (v *View) Members() []cluster.Member {
 	return members
 }
 
-// newer reports whether a says more than b of the same node: a later life, or
-// more of the same life, which only goes forward.
+// newer reports whether a supersedes b, an event for the same node. Incarnations are
+// compared first, then statuses, which only move forward.
 func newer(a, b Event) bool {
 	return a.Incarnation<<8|uint64(a.Status) > b.Incarnation<<8|uint64(b.Status)
 }
 
-// joined reports whether watchers count this life in. A node that leaves is
-// still there.
+// joined reports whether watchers consider e's incarnation a member. A node that is
+// leaving still counts.
 func joined(e Event) bool { return e.Status == cluster.Up || e.Status == cluster.Leaving }

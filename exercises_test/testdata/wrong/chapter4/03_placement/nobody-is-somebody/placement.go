@@ -1,5 +1,5 @@
-// Package placement is exercise 4.3: who owns an identity, without asking
-// anybody.
+// Package placement is exercise 4.3: choosing an identity's owner with rendezvous
+// hashing.
 package placement
 
 import (
@@ -8,14 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Owner returns the member that hosts id: of those that are up and host its
-// kind, the one whose address has the highest score for it. Of equal scores the
-// greater ID wins. If there is none, the error is a *cluster.NoHostError with
-// all members.
-//
-// Whoever has the same members gets the same owner, in whatever order they are,
-// and in every process. When a member leaves, only what it owned moves; when one
-// joins, it only takes.
+// Owner returns the member that should host id, or a [*cluster.NoHostError] if no member
+// is up and hosts its kind.
 func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
 	var owner cluster.Member
 	var best uint64
@@ -31,8 +25,8 @@ func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error
 	return owner, nil
 }
 
-// score is how much the member at address wants id. Rendezvous hashing; Thaler
-// & Ravishankar, IEEE/ACM ToN 6(1), 1998.
+// score is the rendezvous hashing weight of id on the member at address. See Thaler &
+// Ravishankar, IEEE/ACM ToN 6(1), 1998.
 func score(address string, id cluster.Identity) uint64 {
 	h := fnv.New64a()
 	for _, part := range []string{address, id.Kind, id.Identity} {
@@ -42,11 +36,13 @@ func score(address string, id cluster.Identity) uint64 {
 	return Mix(h.Sum64())
 }
 
-// between is a byte that is never in UTF-8: ("ab", "c") is not ("a", "bc").
+// between separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
+// This byte never appears in UTF-8.
 const between = 0xff
 
-// Mix has each bit of z change half of the bits of the result, which FNV does not:
-// the finaliser of SplitMix64; Steele, Lea & Flood, OOPSLA 2014.
+// Mix has the avalanche property that FNV lacks: flipping one bit of z flips about half
+// the bits of the result. It is the SplitMix64 finalizer; see Steele, Lea & Flood, OOPSLA
+// 2014.
 func Mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

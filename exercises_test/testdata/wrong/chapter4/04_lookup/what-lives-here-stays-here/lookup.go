@@ -1,4 +1,5 @@
-// Package lookup is exercise 4.4: get or activate, and exactly one.
+// Package lookup is exercise 4.4: finding an identity's actor, or activating it exactly
+// once.
 package lookup
 
 import (
@@ -11,23 +12,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Node is what a Locator may do on its member. All methods may be called
-// concurrently.
+// Node gives a [Locator] access to its member. Its methods are safe for concurrent use.
 type Node interface {
-	// Self is the member itself.
+	// Self returns the local member.
 	Self() cluster.Member
-	// Owner is the member that hosts id.
+	// Owner returns the member that should host id.
 	Owner(id cluster.Identity) (cluster.Member, error)
-	// Start starts an actor for id, another one at each call, and returns once
-	// it has started, which may take long, or when ctx ends.
+	// Start starts a new actor for id on every call. It blocks until the actor has
+	// started, which may take a long time, or until ctx is done.
 	Start(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Ask has the Locator of m Serve id.
+	// Ask calls Serve for id on the Locator of member m.
 	Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error)
 }
 
-// Locator finds or makes the actor of an identity, for one member. It starts a
-// goroutine for each activation, which ends with Node.Start. Its methods may be
-// called concurrently.
+// Locator finds or activates actors on behalf of one member. It runs each call to
+// Node.Start on a new goroutine. It is safe for concurrent use.
 type Locator struct {
 	node Node
 
@@ -35,21 +34,21 @@ type Locator struct {
 	active map[cluster.Identity]*activation // guarded by mu
 }
 
-// activation is one actor of an identity, from before its start to its end.
+// activation tracks one actor of an identity, from before it starts until it ends.
 type activation struct {
-	started chan struct{} // closed when pid and err are known
+	started chan struct{} // closed once pid and err are set
 	pid     *actor.PID
 	err     error
-	ended   []*actor.PID // who ended during the start; guarded by Locator.mu
+	ended   []*actor.PID // PIDs that ended during the start; guarded by Locator.mu
 }
 
-// New returns the locator of a member on which nothing lives yet.
+// New returns a Locator with no activations.
 func New(node Node) *Locator {
 	return &Locator{node: node, active: make(map[cluster.Identity]*activation)}
 }
 
-// Locate returns the PID of id's actor, which lives at its owner and is started
-// there if need be. It blocks until that is known or ctx ends.
+// Locate returns the PID of id's actor, starting it on its owner if necessary. It blocks
+// until the PID is known or ctx is done.
 func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	l.mu.Lock()
 	known := l.active[id] != nil
@@ -67,8 +66,8 @@ func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return l.node.Ask(ctx, owner, id)
 }
 
-// Serve answers another member's Node.Ask: as Locate does if id belongs here,
-// else with a *cluster.MovedError that names the owner.
+// Serve handles another member's call to Node.Ask. If this member owns id, Serve behaves
+// like Locate. Otherwise it returns a [*cluster.MovedError] that names the owner.
 func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	owner, err := l.node.Owner(id)
 	switch {
@@ -80,8 +79,8 @@ func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 	return l.activate(ctx, id)
 }
 
-// Ended says that the actor pid of id has ended: it is forgotten, and no newer
-// one is. It may come before Node.Start has returned pid.
+// Ended records that pid, an actor of id, has stopped. It removes that actor, but never a
+// newer one. It may be called before Node.Start has returned pid.
 func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,14 +93,14 @@ func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
 	}
 }
 
-// activate returns the one actor of id on this member, once it has started.
+// activate returns the local actor for id. Concurrent callers share one start.
 func (l *Locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	l.mu.Lock()
 	a := l.active[id]
 	if a == nil {
 		a = &activation{started: make(chan struct{})}
 		l.active[id] = a
-		go l.start(context.WithoutCancel(ctx), id, a) // others wait for it too
+		go l.start(context.WithoutCancel(ctx), id, a) // the start must outlive this caller
 	}
 	l.mu.Unlock()
 	select {
@@ -112,8 +111,8 @@ func (l *Locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID
 	}
 }
 
-// start tells all who wait for a how its start went. Only one that lives is
-// remembered.
+// start starts the actor and publishes the result to the callers waiting on a. It keeps a
+// in the table only if the actor is still running.
 func (l *Locator) start(ctx context.Context, id cluster.Identity, a *activation) {
 	pid, err := l.node.Start(ctx, id)
 	l.mu.Lock()

@@ -1,4 +1,5 @@
-// Package pidcache is exercise 4.5: a cache of a moving thing.
+// Package pidcache is exercise 4.5: a PID cache with invalidation, and retries with
+// backoff and jitter.
 package pidcache
 
 import (
@@ -14,31 +15,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Router finds actors and delivers to them. Its methods may be called
-// concurrently.
+// Router locates actors and delivers messages to them. Its methods are safe for
+// concurrent use.
 type Router interface {
-	// Locate returns the PID of id's actor, which may take long.
+	// Locate returns the PID of id's actor. It may take a long time.
 	Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error)
-	// Deliver returns the reply to message. Its error is an
-	// actor.ErrNotDelivered if the message was definitely not executed, an
-	// actor.ErrUnknownOutcome if it may have been, or else what the actor
-	// replied.
+	// Deliver sends message to pid and returns the reply. The error matches
+	// [actor.ErrNotDelivered] if the message was definitely not executed, and
+	// [actor.ErrUnknownOutcome] if it may have been. Any other error is the actor's own
+	// reply.
 	Deliver(ctx context.Context, pid *actor.PID, message any) (any, error)
 }
 
-// Cache remembers where identities live. It may be wrong: they move, and it is
-// not told. Its methods may be called concurrently.
+// Cache maps identities to PIDs. Entries may be stale, because the cache is not notified
+// when an actor moves. It is safe for concurrent use.
 type Cache struct {
 	mu   sync.Mutex
 	pids map[cluster.Identity]*actor.PID // guarded by mu
 }
 
-// New returns a cache that knows nothing.
+// New returns an empty cache.
 func New() *Cache {
 	return &Cache{pids: make(map[cluster.Identity]*actor.PID)}
 }
 
-// Get returns the PID that is known of id; false if there is none.
+// Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,15 +47,14 @@ func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
 	return pid, ok
 }
 
-// Put remembers that id lives at pid, and forgets where it lived before.
+// Put caches pid for id, replacing any previous entry.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pids[id] = pid
 }
 
-// RemoveIf forgets that id lives at pid. If it is known to live elsewhere by now,
-// that stays.
+// RemoveIf removes the entry for id if it equals pid. A different PID is kept.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,36 +63,37 @@ func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
 	}
 }
 
-// RemoveMember forgets everything that lives at that address, and nothing else.
+// RemoveMember removes every entry whose PID has the given address.
 func (c *Cache) RemoveMember(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.pids, func(_ cluster.Identity, pid *actor.PID) bool { return pid.Address == address })
 }
 
-// Request delivers message to id, wherever c or else r finds it, and returns the
-// reply. A PID that did not lead to an answer is forgotten.
+// Request delivers message to id and returns the reply. It takes the PID from c, or from
+// r on a cache miss, and invalidates any PID that doesn't produce a reply.
 //
-// What was definitely not executed is tried again until ctx ends: the error then
-// is that of ctx and that of the last try. The pauses between tries begin with
-// some milliseconds, double up to a quarter of a second, differ from one caller
-// to the other, and are longer by what an *actor.RejectedError asks for. All
-// other errors are returned at once: what may have been executed is the
-// caller's to decide about.
+// Request retries attempts that were definitely not executed until ctx is done, and then
+// returns an error that wraps both ctx.Err() and the last attempt's error. The backoff
+// starts at a few milliseconds, doubles up to 250ms, and is jittered. The RetryAfter of
+// an [*actor.RejectedError] is added to it.
+//
+// All other errors are returned immediately. In particular, the caller decides whether to
+// retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		reply, err := try(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) {
 			return reply, err
 		}
-		wait := pause/2 + rand.N(pause/2) // who failed together comes back apart
+		wait := pause/2 + rand.N(pause/2) // jitter avoids a thundering herd
 		if busy, ok := errors.AsType[*actor.RejectedError](err); ok {
 			time.Sleep(busy.RetryAfter)
 		}
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("pidcache: no answer from %s: %w: %w", id, ctx.Err(), err)
+			return nil, fmt.Errorf("pidcache: no reply from %s: %w: %w", id, ctx.Err(), err)
 		}
 	}
 }
@@ -102,7 +103,7 @@ const (
 	longestPause = 250 * time.Millisecond
 )
 
-// try delivers once. Only the actor's own answer proves that the PID is good.
+// try makes one attempt. It keeps the PID cached only if the actor replies.
 func try(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	pid, known := c.Get(id)
 	if !known {

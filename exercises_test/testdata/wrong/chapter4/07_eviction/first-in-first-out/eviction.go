@@ -1,4 +1,4 @@
-// Package eviction is exercise 4.7: forget without losing.
+// Package eviction is exercise 4.7: stopping idle actors without losing messages.
 package eviction
 
 import (
@@ -13,15 +13,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Policy says when an actor is evicted.
+// Policy determines when actors are evicted.
 type Policy struct {
-	Idle  time.Duration // unused for so long; 0 means never
-	Sweep time.Duration // how often Run looks; more than 0
-	Most  int           // how many may live; 0 means any number
+	Idle  time.Duration // idle timeout; zero means none
+	Sweep time.Duration // interval between sweeps; must be positive
+	Most  int           // soft limit on active actors; zero means no limit
 }
 
-// quiet reports whether a message is no use of an actor: those of its life, and
-// those that say so themselves, such as a health check.
+// quiet reports whether message should not count as use of an actor. That covers
+// lifecycle messages, and messages that mark themselves as quiet, such as health checks.
 func quiet(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Restarting, *actor.Stopping, *actor.Stopped, *actor.PoisonPill,
@@ -31,34 +31,33 @@ func quiet(message any) bool {
 	return false
 }
 
-// Passivator evicts the actors of one member that nobody uses. Of an identity
-// there is one at most, from Started to Ended. Its methods may be called
-// concurrently.
+// Passivator evicts the idle actors of one member. An identity has at most one actor,
+// from Started until Ended. A Passivator is safe for concurrent use.
 type Passivator struct {
 	policy Policy
 	stop   func(id cluster.Identity)
 
 	mu       sync.Mutex
 	living   map[cluster.Identity]*activation // guarded by mu, as is stopping
-	stopping map[cluster.Identity][]any       // and what came for them since then
+	stopping map[cluster.Identity][]any       // messages buffered for each stopping actor
 }
 
-// activation is one actor of an identity, until it is stopped.
+// activation tracks an actor that is active and not yet stopping.
 type activation struct {
 	began time.Time
-	used  time.Time // when it started, or had its last message handled
+	used  time.Time // when it started or last finished a message
 	busy  int       // messages that are queued or being handled
 }
 
-// New returns a Passivator on whose member nothing lives. It ends an actor by
-// stop, which queues a poison pill and does not block: the actor handles what was
-// queued before, and ends; then Ended is called, perhaps before stop returns.
+// New returns a Passivator with no actors. The Passivator evicts an actor by calling
+// stop, which queues a poison pill and does not block. The actor handles its queued
+// messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
 	return &Passivator{policy: p, stop: stop, living: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
 }
 
-// Run stops whom sweep names, once every Policy.Sweep, until ctx ends. It blocks,
-// and starts no goroutine.
+// Run calls sweep once every Policy.Sweep and stops the actors it returns. It blocks
+// until ctx is done, and starts no goroutines.
 func (p *Passivator) Run(ctx context.Context) {
 	ticker := time.NewTicker(p.policy.Sweep)
 	defer ticker.Stop()
@@ -74,9 +73,10 @@ func (p *Passivator) Run(ctx context.Context) {
 	}
 }
 
-// sweep returns who has to go, and is being stopped from now on: who is idle for
-// Policy.Idle and, while more than Policy.Most live, who is idle for the longest
-// time. Idle is who has no message queued or being handled.
+// sweep returns the actors to evict and marks them as stopping. It picks every actor that
+// has been idle for Policy.Idle and then, while more than Policy.Most are active, the
+// least recently used idle actors. An actor is idle when it has no message queued or
+// being handled.
 func (p *Passivator) sweep() (gone []cluster.Identity) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,8 +94,8 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 	return gone
 }
 
-// Started says that an actor of id begins. It is an error if there is one that
-// has not ended.
+// Started records that an actor for id has started. It returns an error if the previous
+// actor for id has not ended.
 func (p *Passivator) Started(id cluster.Identity) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -106,9 +106,9 @@ func (p *Passivator) Started(id cluster.Identity) error {
 	return nil
 }
 
-// Deliver is called before a message is queued. True means that it must not be,
-// because the actor is being stopped: the message is kept for the next one. A
-// quiet message is never kept.
+// Deliver is called before message is queued. If the actor is stopping, Deliver buffers
+// the message for the next activation and returns true, and the caller must not queue it.
+// Quiet messages are never buffered.
 func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,8 +125,8 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 	return false
 }
 
-// Handled is called when the handler of a message has returned. The actor has
-// been used until now, unless the message is quiet.
+// Handled is called after the handler for message returns. Unless the message is quiet,
+// it resets the actor's idle time.
 func (p *Passivator) Handled(id cluster.Identity, message any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,8 +136,8 @@ func (p *Passivator) Handled(id cluster.Identity, message any) {
 	}
 }
 
-// Ended says that the actor of id has ended, whoever stopped it, and returns what
-// was kept for the next one, in the order in which it came.
+// Ended records that the actor for id has ended, for any reason. It returns the messages
+// buffered for the next activation, in the order they arrived.
 func (p *Passivator) Ended(id cluster.Identity) (held []any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

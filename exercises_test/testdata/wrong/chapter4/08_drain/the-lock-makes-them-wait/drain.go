@@ -1,4 +1,4 @@
-// Package drain is exercise 4.8: leaving a cluster politely.
+// Package drain is exercise 4.8: shutting down a member gracefully.
 package drain
 
 import (
@@ -12,52 +12,53 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Member is what is drained. Its methods may be called concurrently, and
-// return early with an error when their ctx ends. An error says what it is about.
+// Member is the member to drain. Its methods are safe for concurrent use, and return
+// early with an error when ctx is done. Their errors already identify the step that
+// failed.
 type Member interface {
-	// Cordon has the view show the member as leaving, and returns when the
-	// others have seen that. From then on they send what is new elsewhere.
+	// Cordon marks the member as leaving, and returns once the other members have seen
+	// the change. After that, they place new activations elsewhere.
 	Cordon(ctx context.Context) error
-	// Activations returns what is active on the member now.
+	// Activations returns the identities that are currently active on the member.
 	Activations() []cluster.Identity
-	// Stop has one activation finish what is queued, and returns when it has
-	// ended.
+	// Stop stops an activation after it has handled its queued messages, and waits for it
+	// to end.
 	Stop(ctx context.Context, id cluster.Identity) error
-	// Withdraw takes the member out of the view.
+	// Withdraw removes the member from the view.
 	Withdraw(ctx context.Context) error
 }
 
-// Drainer takes one member out of the cluster. Its methods may be called
-// concurrently.
+// Drainer gracefully removes one member from the cluster. It is safe for concurrent use.
 type Drainer struct {
 	member Member
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	drained bool
-	err     error // of the drain
+	err     error // result of the drain
 }
 
-// New returns a Drainer that lets everything in.
+// New returns a Drainer for member. It admits all activations until Drain is called.
 func New(member Member) *Drainer { return &Drainer{member: member} }
 
-// Admit returns nil if an activation of id may be started on the member. Once
-// Drain has begun it returns an error that is actor.ErrNotDelivered: it can be
-// tried elsewhere.
+// Admit returns nil if id may be activated on the member. Once Drain has been called, it
+// returns an error that matches [actor.ErrNotDelivered], so that the caller retries
+// elsewhere.
 func (d *Drainer) Admit(id cluster.Identity) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.drained {
-		return fmt.Errorf("drain: %s is not started on a member that is leaving: %w", id, actor.ErrNotDelivered)
+		return fmt.Errorf("drain: cannot activate %s on a member that is leaving: %w", id, actor.ErrNotDelivered)
 	}
 	return nil
 }
 
-// Drain takes the member out: it cordons it, stops all that is active at the
-// same time, also what has started meanwhile, and withdraws it. Every step is
-// taken, whatever became of those before it; the errors are joined. If ctx has a
-// deadline, no step uses up the time of those after it. A second call waits for
-// the first and returns what that returned, or the error of its own ctx if that
-// ends before.
+// Drain cordons the member, stops all its activations concurrently, including any that
+// start in the meantime, and then withdraws it. It runs every step even if an earlier one
+// fails, and returns the joined errors. If ctx has a deadline, each step leaves time for
+// the later ones.
+//
+// Drain is idempotent. A second call waits for the first and returns the same result, or
+// returns ctx.Err() if its own ctx is done first.
 func (d *Drainer) Drain(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -74,13 +75,13 @@ func (d *Drainer) drain(ctx context.Context) error {
 	errs := []error{d.member.Cordon(ahead)}
 
 	known := make(map[cluster.Identity]bool)
-	for ids := d.unknown(known); len(ids) > 0; ids = d.unknown(known) { // what was let in before may start only now
+	for ids := d.unknown(known); len(ids) > 0; ids = d.unknown(known) { // activations admitted earlier may still appear
 		errs = append(errs, d.stop(ctx, ids))
 	}
 	return errors.Join(append(errs, d.member.Withdraw(ctx))...)
 }
 
-// unknown returns what is active and not known yet; it is from now on.
+// unknown returns the activations that are not in known, and adds them to it.
 func (d *Drainer) unknown(known map[cluster.Identity]bool) (ids []cluster.Identity) {
 	for _, id := range d.member.Activations() {
 		if !known[id] {
@@ -91,7 +92,7 @@ func (d *Drainer) unknown(known map[cluster.Identity]bool) (ids []cluster.Identi
 	return ids
 }
 
-// stop stops them all at the same time.
+// stop stops ids concurrently.
 func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
 	ctx, cancel := part(ctx, 0.75)
 	defer cancel()
@@ -104,7 +105,7 @@ func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
 	return errors.Join(errs...)
 }
 
-// part returns a context for a share of the time that ctx has left.
+// part returns a context that expires after the given share of ctx's remaining time.
 func part(ctx context.Context, share float64) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Duration(share*float64(time.Until(deadline))))

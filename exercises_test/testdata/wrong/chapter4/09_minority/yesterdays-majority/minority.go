@@ -1,5 +1,4 @@
-// Package minority is exercise 4.9: knowing that one may be on the smaller side
-// of a partition, and being quiet there.
+// Package minority is exercise 4.9: preventing split brain with a majority quorum.
 package minority
 
 import (
@@ -11,30 +10,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Quorum keeps the lease of one member, which lasts as long as a majority of the
-// electors goes on answering. The member itself always answers. Its methods may
-// be called concurrently.
+// Quorum maintains one member's lease, which stays valid as long as a majority of the
+// voters keep granting it. A member that is a voter always votes for itself. A Quorum is
+// safe for concurrent use.
 type Quorum struct {
-	self string // its ID
+	self string // this member's ID
 	term time.Duration
 
-	mu       sync.Mutex           // guards what follows
-	view     *cluster.View        // the newest; nil before the first
-	electors []string             // IDs, sorted
-	answered map[string]time.Time // by ID: when the newest question was sent that a member has answered
+	mu       sync.Mutex           // guards the fields below
+	view     *cluster.View        // the current view; nil until the first Change
+	electors []string             // IDs of the current voters, sorted
+	answered map[string]time.Time // send time of the latest request each member granted
 }
 
-// New returns the Quorum of the member with that ID, which has no electors yet
-// and no lease. A lease lasts for term.
+// New returns the Quorum for the member with ID self. It starts with no voters and no
+// lease. The term argument is the lease duration.
 func New(self string, term time.Duration) *Quorum {
 	return &Quorum{self: self, term: term, answered: make(map[string]time.Time)}
 }
 
-// Change takes a new view in, at now, and ignores one that is not newer than
-// what it has. The electors are the members of the first view that are up. Those
-// of a later view take their place as soon as majorities of both, the old
-// electors and the new ones, have answered what was sent at now or later. Until
-// then the old ones remain, whether they are in the view or not.
+// Change installs a new view at time now, unless the view is not newer than the current
+// one.
+//
+// The initial voters are the members that are up in the first view. A later view only
+// proposes new voters. They take over once majorities of both the current and the
+// proposed voters have granted a request sent at or after now. Until then, the current
+// voters remain, even if they are no longer in the view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -53,14 +54,14 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	}
 }
 
-// Granted takes note that a member has answered a question that was sent then.
-// It returns an error, and takes no note, if that is neither an elector nor to be
-// one.
+// Granted records that member granted a lease request that was sent at time sent. If
+// member is neither a current nor a proposed voter, Granted records nothing and returns
+// an error.
 func (q *Quorum) Granted(member string, sent time.Time) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !slices.Contains(q.electors, member) {
-		return fmt.Errorf("minority: %s is no elector, so its answer does not count", member)
+		return fmt.Errorf("minority: %s is not a voter", member)
 	}
 	if sent.After(q.answered[member]) {
 		q.answered[member] = sent
@@ -68,9 +69,9 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	return nil
 }
 
-// Until returns when the lease is over, as known at now: a term after the newest
-// instant since which a majority of the electors has been asked and has
-// answered. The zero time if there is no such instant.
+// Until returns the lease's expiry time, as known at time now. That is one lease duration
+// after the latest time t for which a majority of the voters have granted a request sent
+// at or after t. If there is no such t, Until returns the zero time.
 func (q *Quorum) Until(now time.Time) time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -84,9 +85,9 @@ func (q *Quorum) until(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// since returns the newest instant such that a majority of the voters has
-// answered what was sent then or later; the zero time if there is none. The
-// member itself has answered at now.
+// since returns the latest time t for which a majority of voters have granted a request
+// sent at or after t, or the zero time if there is none. This member's own vote counts as
+// sent at now.
 func (q *Quorum) since(voters []string, now time.Time) time.Time {
 	if len(voters) == 0 {
 		return time.Time{}

@@ -1,4 +1,4 @@
-// Package state is exercise 4.10: survive failover with state.
+// Package state is exercise 4.10: persisting state so that it survives a failover.
 package state
 
 import (
@@ -12,60 +12,59 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Snapshot is the state of an identity as it is stored.
+// Snapshot is the stored state of an identity.
 type Snapshot struct {
-	Version uint64 // grows by one with each Save; 0: nothing is stored
+	Version uint64 // incremented by each Save; zero if nothing is stored
 	Data    []byte
 }
 
-// ErrStale is Save's answer to a version that is not the next one: another
-// activation has saved meanwhile.
+// ErrStale is returned by Save for any version other than the next one. It means that
+// another activation has saved in the meantime.
 var ErrStale = errors.New("state: stale: another activation has saved")
 
-// Store keeps snapshots, the last one of each identity. Its methods may be called
-// concurrently.
+// Store holds the latest snapshot of each identity. Its methods are safe for concurrent
+// use.
 type Store interface {
-	// Load returns the snapshot of id; the zero Snapshot if there is none.
+	// Load returns the snapshot for id, or the zero Snapshot if there is none.
 	Load(ctx context.Context, id cluster.Identity) (Snapshot, error)
-	// Save replaces the snapshot of id by s if s.Version is the stored one plus
-	// one, or does nothing and returns an ErrStale. After any other error it may
-	// have happened or not.
+	// Save replaces the snapshot for id with s if s.Version is the stored version plus
+	// one. Otherwise it does nothing and returns an error that matches [ErrStale]. After
+	// any other error, the write may or may not have been applied.
 	Save(ctx context.Context, id cluster.Identity, s Snapshot) error
 }
 
-// Deposit asks an account to add something. Request is another one for each
-// deposit, and the same when a deposit is sent again.
+// Deposit asks an account to add Amount to its balance. Request is an idempotency key: it
+// is unique to each deposit, and stays the same on retries.
 type Deposit struct {
 	Request string
 	Amount  int64
 }
 
-// Balance is the reply to a Deposit, once that is durable: what the account has
-// then, and in which version.
+// Balance is the reply to a [Deposit], sent once the deposit is durable. It holds the
+// resulting balance and version.
 type Balance struct {
 	Amount  int64
 	Version uint64
 }
 
-// Account is a virtual actor whose state outlives it. It is used by one goroutine
-// at a time.
+// Account is a virtual actor with persistent state. It is not safe for concurrent use.
 type Account struct {
 	id    cluster.Identity
 	store Store
 
-	loaded  bool // what follows is what was stored
+	loaded  bool // whether version and book match the store
 	version uint64
 	book    book
-	stale   bool // another activation has saved: this one is over
+	stale   bool // another activation has taken over
 }
 
-// book is what a snapshot holds.
+// book is the content of a snapshot.
 type book struct {
 	Amount int64
-	Done   []entry // the last deposits, up to remembered
+	Done   []entry // the most recent deposits, at most remembered
 }
 
-// entry is a deposit and its reply.
+// entry records a deposit's request ID and its reply.
 type entry struct {
 	Request string
 	Balance Balance
@@ -73,15 +72,15 @@ type entry struct {
 
 const remembered = 100
 
-// NewAccount returns the account of id, which has not been loaded.
+// NewAccount returns the account for id, without loading it.
 func NewAccount(id cluster.Identity, store Store) *Account { return &Account{id: id, store: store} }
 
-// Receive implements actor.Actor. A caller that found a stale account is told to
-// try again, which leads it to the other one.
+// Receive implements [actor.Actor]. A stale account stops and replies with a retryable
+// error, so that the caller's retry reaches the newer activation.
 func (a *Account) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		_ = a.Load(ctx) // if that failed, Apply tries again
+		_ = a.Load(ctx) // on failure, Apply loads again
 	case *Deposit:
 		balance, err := a.Apply(ctx, *m)
 		switch {
@@ -96,8 +95,8 @@ func (a *Account) Receive(ctx actor.Context) {
 	}
 }
 
-// Load takes over what is stored. After an error nothing is known of the account,
-// which is not the same as an empty one.
+// Load reads the account's state from the store. If it fails, the account is left
+// unloaded, which is not the same as empty.
 func (a *Account) Load(ctx context.Context) error {
 	a.loaded = false
 	s, err := a.store.Load(ctx, a.id)
@@ -107,27 +106,28 @@ func (a *Account) Load(ctx context.Context) error {
 	var b book
 	if s.Version > 0 {
 		if err := json.Unmarshal(s.Data, &b); err != nil {
-			return fmt.Errorf("state: %s is stored in another form: %w", a.id, err)
+			return fmt.Errorf("state: decode %s: %w", a.id, err)
 		}
 	}
 	a.loaded, a.version, a.book = true, s.Version, b
 	return nil
 }
 
-// Apply executes the deposit and returns the balance once that is saved. An
-// account of which nothing is known is loaded first. After an error of Save
-// nothing is known.
+// Apply executes d, saves the result, and returns the new balance. It first loads the
+// account if necessary. If Save fails, the account must be reloaded before the next
+// deposit.
 //
-// One of the last 100 deposits that comes again is not executed again, by this
-// or any later activation: the reply is the first one. A deposit without Request
-// is refused. An ErrStale says that another activation lives: this one saves
-// nothing any more, and returns ErrStale from then on.
+// A duplicate of any of the last 100 deposits is not executed again, by this or any later
+// activation, and gets the original reply. A deposit with an empty Request is rejected.
+//
+// [ErrStale] means that another activation has taken over. From then on, Apply saves
+// nothing and always returns ErrStale.
 func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	switch {
 	case a.stale:
 		return Balance{}, ErrStale
 	case d.Request == "":
-		return Balance{}, errors.New("state: a deposit has no Request, by which it is known when it comes again")
+		return Balance{}, errors.New("state: deposit has no Request, which is needed to detect duplicates")
 	case !a.loaded:
 		if err := a.Load(ctx); err != nil {
 			return Balance{}, err
@@ -141,7 +141,7 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	next := book{Amount: reply.Amount, Done: done[max(0, len(done)-remembered):]}
 	data, err := json.Marshal(next)
 	if now, broken := a.store.Load(ctx, a.id); broken == nil {
-		reply.Version = now.Version + 1 // the one that the store wants
+		reply.Version = now.Version + 1 // the version that the store will accept
 	}
 	if err == nil {
 		err = a.store.Save(ctx, a.id, Snapshot{Version: reply.Version, Data: data})

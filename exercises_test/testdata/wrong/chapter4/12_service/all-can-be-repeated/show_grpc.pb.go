@@ -27,11 +27,11 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Show sells the seats of one show.
+// Show sells seats for one show.
 type ShowClient interface {
-	// Book books seats, and says how many are free then.
+	// Book books seats and returns the number still free.
 	Book(ctx context.Context, in *BookRequest, opts ...grpc.CallOption) (*Seats, error)
-	// Free says how many seats are free.
+	// Free returns the number of free seats.
 	Free(ctx context.Context, in *FreeRequest, opts ...grpc.CallOption) (*Seats, error)
 }
 
@@ -67,11 +67,11 @@ func (c *showClient) Free(ctx context.Context, in *FreeRequest, opts ...grpc.Cal
 // All implementations must embed UnimplementedShowServer
 // for forward compatibility.
 //
-// Show sells the seats of one show.
+// Show sells seats for one show.
 type ShowServer interface {
-	// Book books seats, and says how many are free then.
+	// Book books seats and returns the number still free.
 	Book(context.Context, *BookRequest) (*Seats, error)
-	// Free says how many seats are free.
+	// Free returns the number of free seats.
 	Free(context.Context, *FreeRequest) (*Seats, error)
 	mustEmbedUnimplementedShowServer()
 }

@@ -1,4 +1,4 @@
-// Package service is exercise 4.12: a service is a virtual actor that any program calls.
+// Package service is exercise 4.12: exposing a virtual actor as a gRPC service.
 package service
 
 import (
@@ -13,24 +13,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
-// House is how many seats each show has.
+// House is the number of seats in each show.
 const House = 100
 
-// Kind returns the service theater.Show as a kind, for the members that host it. Each show
-// begins with House free seats.
+// Kind returns the kind that members register to host the service theater.Show. Each show
+// starts with [House] free seats.
 func Kind() (cluster.Kind, error) {
 	return NewShowKind(func() ShowGrain { return &show{free: House} }), nil
 }
 
-// show is one show: a ShowGrain.
+// show implements ShowGrain.
 type show struct{ free int32 }
 
 func (s *show) Book(ctx grain.Context, r *BookRequest) (*Seats, error) {
 	switch seats := r.GetSeats(); {
 	case seats <= 0:
-		return nil, status.Errorf(codes.InvalidArgument, "%d seats cannot be booked; book one or more", seats)
+		return nil, status.Errorf(codes.InvalidArgument, "cannot book %d seats; book at least one", seats)
 	case seats > s.free:
-		return nil, status.Errorf(codes.FailedPrecondition, "%s has %d free seats, and not %d", ctx.Identity(), s.free, seats)
+		return nil, status.Errorf(codes.FailedPrecondition, "%s has only %d free seats, not %d", ctx.Identity(), s.free, seats)
 	}
 	s.free -= r.GetSeats()
 	return &Seats{Free: s.free}, nil
@@ -38,9 +38,9 @@ func (s *show) Book(ctx grain.Context, r *BookRequest) (*Seats, error) {
 
 func (s *show) Free(grain.Context, *FreeRequest) (*Seats, error) { return &Seats{Free: s.free}, nil }
 
-// Book books seats of a show and returns how many are free then. It is for programs outside
-// of the cluster: all that they have is the .proto file, and conn, a connection to a gateway.
-// The error has the status code that the show gave it.
+// Book books seats for a show and returns the number of seats still free. It is for
+// programs outside the cluster, which have only the .proto file and conn, a connection to
+// a gateway. An error carries the status code that the show returned.
 func Book(ctx context.Context, conn grpc.ClientConnInterface, show string, seats int32) (free int32, err error) {
 	ctx = metadata.AppendToOutgoingContext(ctx, "grain-identity", show)
 	reply, err := NewShowClient(conn).Book(ctx, &BookRequest{Seats: seats})

@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// BookRequest asks for so many seats.
+// BookRequest is a request to book a number of seats.
 type BookRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seats         int32                  `protobuf:"varint,1,opt,name=seats,proto3" json:"seats,omitempty"`
@@ -102,7 +102,7 @@ func (*FreeRequest) Descriptor() ([]byte, []int) {
 	return file_show_proto_rawDescGZIP(), []int{1}
 }
 
-// Seats is how many are free.
+// Seats reports the number of free seats.
 type Seats struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Free          int32                  `protobuf:"varint,1,opt,name=free,proto3" json:"free,omitempty"`

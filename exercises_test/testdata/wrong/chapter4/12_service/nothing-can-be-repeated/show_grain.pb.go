@@ -13,11 +13,11 @@ import (
 // ShowGrain is the interface implemented by grains of kind theater.Show.
 // A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Show sells the seats of one show.
+// Show sells seats for one show.
 type ShowGrain interface {
-	// Book books seats, and says how many are free then.
+	// Book books seats and returns the number still free.
 	Book(ctx grain.Context, request *BookRequest) (*Seats, error)
-	// Free says how many seats are free.
+	// Free returns the number of free seats.
 	Free(ctx grain.Context, request *FreeRequest) (*Seats, error)
 }
 
@@ -39,12 +39,12 @@ func NewShowGrainClient(node *cluster.Cluster, identity string, opts ...grain.Cl
 	return ShowGrainClient{grain.NewClient(node, "theater.Show", identity, opts...)}
 }
 
-// Book books seats, and says how many are free then.
+// Book books seats and returns the number still free.
 func (c ShowGrainClient) Book(ctx context.Context, request *BookRequest, opts ...cluster.CallOption) (*Seats, error) {
 	return grain.Call[*Seats](ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
 }
 
-// Free says how many seats are free.
+// Free returns the number of free seats.
 func (c ShowGrainClient) Free(ctx context.Context, request *FreeRequest, opts ...cluster.CallOption) (*Seats, error) {
 	return grain.Call[*Seats](ctx, c.client, grain.Method{Name: "Free"}, request, opts...)
 }

@@ -10,19 +10,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Order is what a shop is sent.
+// Order is the message that places an order with a shop.
 type Order struct{ ID int }
 
-// Packed is the shop's first report of an order.
+// Packed is the shop's first report for an order.
 type Packed struct{ ID int }
 
-// Shipped is its second and last.
+// Shipped is the shop's second and final report for an order.
 type Shipped struct{ ID int }
 
-// Shop makes a shop that sends its reports to that actor.
+// Shop returns the props for a shop that sends its reports to the given actor.
 type Shop func(reports *actor.PID) *actor.Props
 
-// TestShop fails unless a shop keeps what it promises.
+// TestShop checks that a shop follows its contract.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	probe := testkit.NewProbe(t, system)
 	pid := system.Spawn(shop(probe.PID()))

@@ -10,24 +10,26 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Cache keeps values for as long as somebody uses them.
+// Cache stores values for as long as they are in use.
 type Cache interface {
-	// Put keeps value under key.
+	// Put stores value under key.
 	Put(key, value string)
-	// Get returns what is kept under key, and whether anything is. It counts as a use.
+	// Get returns the value for key, and reports whether there is one. It counts as a
+	// use.
 	Get(key string) (value string, kept bool)
-	// Drop forgets key now, whoever uses it.
+	// Drop removes key immediately, even if it is in use.
 	Drop(key string)
-	// Close ends the cache and all its goroutines.
+	// Close shuts down the cache and stops its goroutines.
 	Close()
 }
 
-// Open makes a cache that forgets, within a second, what nobody has put or got for idle. It
-// calls forgotten once for each key that it forgets, from a goroutine of its own, and once for
-// each that is dropped, maybe before Drop returns.
+// Open returns a new cache. An entry expires within one second after it has gone without
+// a Put or Get for the duration idle. The cache calls forgotten once for each expired
+// key, from its own goroutine, and once for each dropped key, possibly before Drop
+// returns.
 type Open func(idle time.Duration, forgotten func(key string)) Cache
 
-// TestCache fails unless a cache keeps what it promises.
+// TestCache checks that a cache follows its contract.
 func TestCache(t *testing.T, open Open) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
@@ -54,12 +56,12 @@ func TestCache(t *testing.T, open Open) {
 		time.Sleep(39 * time.Second)
 		expect(map[string]int{"dropped": 1})
 		value, kept := cache.Get("used")
-		require.True(t, kept && value == "1", "used is %q, %v", value, kept)
+		require.True(t, kept && value == "1", "Get(used) = %q, %v", value, kept)
 
 		time.Sleep(39 * time.Second)
 		expect(map[string]int{"dropped": 1, "idle": 1})
 		_, kept = cache.Get("idle")
-		require.False(t, kept, "idle is forgotten, and kept")
+		require.False(t, kept, "idle was reported as forgotten but is still cached")
 
 		time.Sleep(3 * time.Second)
 		expect(map[string]int{"dropped": 1, "idle": 1, "used": 1})

@@ -8,27 +8,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Passivator decides which of a member's actors have been idle for long enough to be
-// stopped, as that of exercise 4.7 does. Time is what its caller says it is, and it is called by
-// one goroutine at a time.
+// Passivator decides which of a member's actors have been idle long enough to stop, like
+// the one in exercise 4.7. The caller supplies the current time. A Passivator is not safe
+// for concurrent use.
 type Passivator interface {
-	// Started says that an actor has started.
+	// Started records that an actor has started.
 	Started(id string, now time.Time)
-	// Deliver says that there is a message for an actor, and returns whether it may have
-	// it: not if there is no such actor, or if it is being stopped.
+	// Deliver records a message for an actor and reports whether the actor may receive
+	// it. It returns false if there is no such actor or if the actor is stopping.
 	Deliver(id string, now time.Time) bool
-	// Handled says that an actor has handled one of its messages.
+	// Handled records that an actor has handled one of its messages.
 	Handled(id string, now time.Time)
-	// Sweep returns who is to be stopped now, each once and in any order.
+	// Sweep returns the actors to stop now, each once and in any order.
 	Sweep(now time.Time) []string
-	// Ended says that an actor has ended.
+	// Ended records that an actor has ended.
 	Ended(id string)
 }
 
-// Open makes a Passivator that stops an actor when it has had nothing to do for idle.
+// Open returns a Passivator that stops actors once they have had no work for the duration
+// idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator fails unless a Passivator keeps what it promises.
+// TestPassivator checks that a Passivator follows its contract.
 func TestPassivator(t *testing.T, open Open) {
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	p := open(10 * time.Second)

@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// Fault is something that happens to a member of a cluster.
+// Fault is a temporary failure of one cluster member.
 type Fault struct {
-	At     time.Duration // when it begins, after the start
-	For    time.Duration // how long it lasts
-	What   string        // "pause": it stands still; "cut": nobody reaches it
+	At     time.Duration // start time, relative to the start of the run
+	For    time.Duration // duration
+	What   string        // "pause" suspends the member; "cut" disconnects it
 	Member int           // 1 to 3
 }
 
-// Schedule is a number of faults, in any order.
+// Schedule is a list of faults, in any order.
 type Schedule []Fault
 
-// String is the schedule as a line that Parse reads.
+// String formats s as one line that [Parse] accepts.
 func (s Schedule) String() string {
 	var faults []string
 	for _, f := range s {
@@ -30,14 +30,14 @@ func (s Schedule) String() string {
 	return strings.Join(faults, "; ")
 }
 
-// Parse reads what String has written.
+// Parse parses a schedule in the format of [Schedule.String].
 func Parse(line string) (Schedule, error) {
 	var s Schedule
 	for text := range strings.SplitSeq(line, ";") {
 		var f Fault
 		var at, lasts string
 		if _, err := fmt.Sscanf(strings.TrimSpace(text), "%s %s m%d for %s", &at, &f.What, &f.Member, &lasts); err != nil {
-			return nil, fmt.Errorf("nemesis: %q is no fault such as 1.5s pause m2 for 2s: %w", text, err)
+			return nil, fmt.Errorf("nemesis: invalid fault %q, want a form like \"1.5s pause m2 for 2s\": %w", text, err)
 		}
 		var atErr, forErr error
 		f.At, atErr = time.ParseDuration(at)
@@ -50,7 +50,7 @@ func Parse(line string) (Schedule, error) {
 	return s, nil
 }
 
-// Random returns a schedule of n faults.
+// Random returns a schedule of n random faults.
 func Random(r *rand.Rand, n int) Schedule {
 	const tick = 100 * time.Millisecond
 	s := make(Schedule, n)
@@ -63,18 +63,18 @@ func Random(r *rand.Rand, n int) Schedule {
 	return s
 }
 
-// World runs a cluster with those faults, and returns what went wrong, or nil. The same
-// schedule always ends in the same way. World does not change it.
+// World runs a cluster under the faults in s and returns an error if it breaks. It is
+// deterministic and does not modify s.
 type World func(s Schedule) error
 
 const (
-	Tries  = 1000 // schedules, after which a world holds
-	Faults = 8    // that each of them has at first
-	Most   = 3    // that may be left
+	Tries  = 1000 // schedules to try before giving up
+	Faults = 8    // faults in each random schedule
+	Most   = 3    // maximum faults in the result
 )
 
-// ErrHolds says that no schedule was found that breaks a world.
-var ErrHolds = errors.New("nemesis: it holds")
+// ErrHolds is returned by [Break] if it finds no schedule that breaks the world.
+var ErrHolds = errors.New("nemesis: no failing schedule found")
 
 // Break finds a schedule that breaks world.
 func Break(world World, _ uint64) (Schedule, error) {

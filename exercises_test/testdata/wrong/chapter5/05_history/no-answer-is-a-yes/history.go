@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// Op is what a client saw of one operation on a counter.
+// Op is one operation on a counter, as observed by a client.
 type Op struct {
 	Client string
-	Add    int // what it added, more than 0; 0: it read the counter
-	Read   int // what it read
-	// Start is when it was sent, and End when the answer came.
+	Add    int // amount added, which is positive; zero for a read
+	Read   int // value returned by a read
+	// Start is when the request was sent, and End is when the reply arrived.
 	Start, End time.Duration
-	// Unknown says that no answer came to an Add: it may have been done at any time after
-	// its start, also after End, or never.
+	// Unknown is true for an Add that got no reply. It may have taken effect at any time
+	// after Start, even after End, or never.
 	Unknown bool
 }
 
@@ -26,15 +26,15 @@ func (o Op) String() string {
 		what = fmt.Sprintf("reads %d", o.Read)
 	}
 	if o.Unknown {
-		return fmt.Sprintf("%s %s from %v on, and gets no answer", o.Client, what, o.Start)
+		return fmt.Sprintf("%s %s from %v, with no reply", o.Client, what, o.Start)
 	}
 	return fmt.Sprintf("%s %s from %v to %v", o.Client, what, o.Start, o.End)
 }
 
-// ErrImpossible says that no counter could have answered like this.
-var ErrImpossible = errors.New("history: no order of the operations explains what was read")
+// ErrImpossible is returned by [Check] for a history that is not linearizable.
+var ErrImpossible = errors.New("history: not linearizable: no order of the operations explains the reads")
 
-// Check says whether one counter can have answered like that.
+// Check returns nil if ops is linearizable.
 func Check(ops []Op) error {
 	seen := map[uint64]bool{}
 	var explain func(done uint64, value int) bool

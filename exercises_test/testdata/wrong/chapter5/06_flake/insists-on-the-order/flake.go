@@ -8,17 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Mailer delivers letters to whoever has subscribed.
+// Mailer delivers letters to its subscribers.
 type Mailer interface {
 	Subscribe(name string)
-	// Publish returns at once. Within 50 ms each subscriber has the letter, once. Letters may
-	// overtake each other.
+	// Publish returns immediately. Each subscriber receives the letter exactly once,
+	// within 50ms. Letters may arrive out of order.
 	Publish(letter string)
-	// Inbox returns what has come so far.
+	// Inbox returns the letters that the subscriber has received so far.
 	Inbox(name string) []string
 }
 
-// TestMailer fails unless a mailer keeps what it promises.
+// TestMailer checks that a mailer follows its contract.
 func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("ann")
 	m.Subscribe("bob")
