@@ -44,7 +44,7 @@ func (g *gate) Dial(ctx context.Context, address string) (net.Conn, error) {
 
 // Members form a cluster through a containerized Consul, and keep working when it is
 // replaced by a new, empty one.
-func TestConsul_InAContainer(t *testing.T) {
+func TestConsul_SurvivesContainerReplacement(t *testing.T) {
 	e := engineOf(t)
 	repository, tag, _ := strings.Cut(e.image(t, "CONSUL_IMAGE"), ":")
 	port := fmt.Sprint(freePort(t))

@@ -150,7 +150,7 @@ func (l *lab) get(path, host string) (int, string) {
 }
 
 // The library's lookup keeps its guarantees under every fault.
-func TestLab_TheLibraryKeepsItsPromises(t *testing.T) {
+func TestLab_LibraryKeepsGuarantees(t *testing.T) {
 	l := open(t)
 	l.does("up")
 	t.Run("join", func(t *testing.T) {
@@ -253,7 +253,7 @@ func wait(t *testing.T, d time.Duration) {
 // The checker must detect real violations. With a best-effort lookup, some users are
 // activated twice when the client and one member are on one side of a partition and
 // another client sends requests on the other.
-func TestLab_TheCheckFindsWhatIsBroken(t *testing.T) {
+func TestLab_CheckDetectsViolations(t *testing.T) {
 	l := open(t)
 	l.does("up", "-lookup", "disthash", "-forget") // with persistence, the store would stop the duplicates
 	for _, other := range []string{"consul", "member-1", "member-3"} {
@@ -286,7 +286,7 @@ func TestLab_TheCheckFindsWhatIsBroken(t *testing.T) {
 // Running Compose directly serves the same dashboard, without the fault buttons. That
 // must also work when the Docker client configures a proxy for every container, so
 // members must bypass the proxy to reach Consul and each other.
-func TestCompose_AloneServesThePage(t *testing.T) {
+func TestCompose_ServesDashboard(t *testing.T) {
 	l := open(t)
 	const proxy = "http://127.0.0.1:9" // nothing listens on this port
 	config := t.TempDir()

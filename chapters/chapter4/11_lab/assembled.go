@@ -17,8 +17,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// usualTerm is the default lease duration.
-const usualTerm = time.Second
+// defaultTerm is the default lease duration.
+const defaultTerm = time.Second
 
 // Config configures a [Lookup]. The zero value selects the defaults.
 type Config struct {
@@ -43,7 +43,7 @@ func New() *Lookup { return NewWith(Config{}) }
 // NewWith returns a lookup with the given configuration.
 func NewWith(c Config) *Lookup {
 	if c.Term <= 0 {
-		c.Term = usualTerm
+		c.Term = defaultTerm
 	}
 	if c.Eviction.Sweep <= 0 {
 		c.Eviction.Sweep = max(c.Eviction.Idle/10, 10*time.Millisecond)
@@ -71,7 +71,7 @@ func (l *Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	n.gate = failover.New(placement.Owner, holdTerms*n.term)
 	n.drainer = drain.New(n)
 	n.idle = eviction.New(l.config.Eviction, n.evict)
-	n.votes = written("4.9")
+	n.votes = implemented("4.9")
 	// A silent member is removed from the view only after its lease has expired, so no
 	// member that was removed before this node joined can still hold a lease. Backdate
 	// the first view to skip the initial wait.

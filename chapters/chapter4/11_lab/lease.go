@@ -53,9 +53,9 @@ func (n *locator) lease() failover.Lease {
 func (n *locator) keepLease() {
 	ticker := time.NewTicker(n.term / 4)
 	defer ticker.Stop()
-	asked := &questions{under: make(map[string]bool)}
+	requests := &leaseRequests{inFlight: make(map[string]bool)}
 	for {
-		n.renew(asked)
+		n.renew(requests)
 		if n.votes && !time.Now().Before(n.lease().Until) {
 			n.host.Retain(func(cluster.Identity) bool { return false })
 		}
@@ -68,42 +68,42 @@ func (n *locator) keepLease() {
 	}
 }
 
-// questions tracks the members that have a lease request in flight.
-type questions struct {
-	mu    sync.Mutex
-	under map[string]bool
+// leaseRequests tracks the members that have a lease request in flight.
+type leaseRequests struct {
+	mu       sync.Mutex
+	inFlight map[string]bool
 }
 
 // begin marks a request to member id as in flight. It returns false if one already is.
-func (q *questions) begin(id string) bool {
+func (q *leaseRequests) begin(id string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.under[id] {
+	if q.inFlight[id] {
 		return false
 	}
-	q.under[id] = true
+	q.inFlight[id] = true
 	return true
 }
 
-func (q *questions) end(id string) {
+func (q *leaseRequests) end(id string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	delete(q.under, id)
+	delete(q.inFlight, id)
 }
 
 // renew sends a lease request to every other member that has none in flight. A node that
 // isn't in the view, such as a client, needs no lease.
-func (n *locator) renew(asked *questions) {
+func (n *locator) renew(requests *leaseRequests) {
 	view, self, b := n.view.Load(), n.host.Self(), n.ballot.Load()
 	if _, member := view.Member(self.ID); !n.votes || !member || b.id != self.ID {
 		return
 	}
 	for _, m := range view.Members {
-		if m.ID == self.ID || !asked.begin(m.ID) {
+		if m.ID == self.ID || !requests.begin(m.ID) {
 			continue
 		}
 		n.tasks.Go(func() {
-			defer asked.end(m.ID)
+			defer requests.end(m.ID)
 			ctx, cancel := context.WithTimeout(n.ctx, n.term)
 			defer cancel()
 			sent := time.Now()

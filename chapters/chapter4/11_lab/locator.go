@@ -45,10 +45,10 @@ type locator struct {
 	votes   bool // whether 4.9 is implemented
 	ballot  atomic.Pointer[ballot]
 
-	view    atomic.Pointer[cluster.View] // the view computed by exercise 4.2; immutable
-	known   members.View                 // used only by Update, as is lives
-	lives   map[string]uint64            // the incarnation of each member in the view
-	leaving sync.Once
+	view         atomic.Pointer[cluster.View] // the view computed by exercise 4.2; immutable
+	known        members.View                 // used only by Update, as is incarnations
+	incarnations map[string]uint64            // the incarnation of each member in the view
+	leaving      sync.Once
 
 	mu    sync.Mutex
 	given map[cluster.Identity]uint64 // epoch in which each PID was last returned; guarded by mu
@@ -81,33 +81,33 @@ func (n *locator) Update(view *cluster.View) {
 // which it first appeared.
 func (n *locator) events(view *cluster.View) []members.Event {
 	var events []members.Event
-	lives := make(map[string]uint64)
+	incarnations := make(map[string]uint64)
 	for _, m := range view.Members {
-		life, ok := n.lives[m.ID]
+		incarnation, ok := n.incarnations[m.ID]
 		if !ok {
-			life = view.Epoch
+			incarnation = view.Epoch
 		}
-		lives[m.ID] = life
-		events = append(events, members.Event{Member: m, Incarnation: life})
+		incarnations[m.ID] = incarnation
+		events = append(events, members.Event{Member: m, Incarnation: incarnation})
 	}
-	for id, life := range n.lives {
-		if _, there := lives[id]; !there {
-			events = append(events, members.Event{Member: cluster.Member{ID: id, Status: cluster.Down}, Incarnation: life})
+	for id, incarnation := range n.incarnations {
+		if _, there := incarnations[id]; !there {
+			events = append(events, members.Event{Member: cluster.Member{ID: id, Status: cluster.Down}, Incarnation: incarnation})
 		}
 	}
-	n.lives = lives
+	n.incarnations = incarnations
 	return events
 }
 
 // Locate implements cluster.Locator.
 func (n *locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	view := n.view.Load()
-	if pid := n.remembered(id, view); pid != nil {
+	if pid := n.cached(id, view); pid != nil {
 		return pid, nil
 	}
 	pid, err := n.finder.Locate(ctx, id)
 	if err != nil {
-		return nil, n.explain(err)
+		return nil, n.withEpoch(err)
 	}
 	n.settle(id, pid)
 	n.cache.Put(id, pid)
@@ -117,9 +117,9 @@ func (n *locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return pid, nil
 }
 
-// remembered returns the cached PID at most once per view. A second lookup in the same
+// cached returns the cached PID at most once per view. A second lookup in the same
 // view means that the PID didn't work.
-func (n *locator) remembered(id cluster.Identity, view *cluster.View) *actor.PID {
+func (n *locator) cached(id cluster.Identity, view *cluster.View) *actor.PID {
 	pid, ok := n.cache.Get(id)
 	if !ok {
 		return nil
@@ -143,7 +143,7 @@ func (n *locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 	}
 	pid, err := n.finder.Serve(ctx, id)
 	if err != nil {
-		return nil, n.explain(err)
+		return nil, n.withEpoch(err)
 	}
 	n.settle(id, pid)
 	return pid, nil
@@ -157,8 +157,8 @@ func (n *locator) settle(id cluster.Identity, pid *actor.PID) {
 	}
 }
 
-// explain adds the current epoch to a MovedError that has none.
-func (n *locator) explain(err error) error {
+// withEpoch adds the current epoch to a MovedError that has none.
+func (n *locator) withEpoch(err error) error {
 	if moved, ok := errors.AsType[*cluster.MovedError](err); ok && moved.Epoch == 0 {
 		return &cluster.MovedError{ID: moved.ID, Owner: moved.Owner, Epoch: n.view.Load().Epoch}
 	}
@@ -212,7 +212,7 @@ func (n *locator) Start(ctx context.Context, id cluster.Identity) (*actor.PID, e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.ctx, cancel)()
-	if _, promised := n.kinds.Lookup(id.Kind); !promised {
+	if _, registered := n.kinds.Lookup(id.Kind); !registered {
 		return nil, fmt.Errorf("assembled: %s is not hosted here: %w", id, actor.ErrNotDelivered)
 	}
 	if err := n.admit(ctx, id); err != nil {

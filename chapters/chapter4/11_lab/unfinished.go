@@ -21,37 +21,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// stretches lists the optional exercises, which the lookup works without.
-var stretches = []string{"4.9", "4.10"} //nolint:gochecknoglobals // read-only table
+// optional lists the optional exercises, which the lookup works without.
+var optional = []string{"4.9", "4.10"} //nolint:gochecknoglobals // read-only table
 
 // Unfinished lists the exercises that are still stubs, in order.
 func Unfinished() []string {
-	var unwritten []string
+	var stubs []string
 	for _, p := range probes() {
 		if todo.Is(p.try()) {
-			unwritten = append(unwritten, p.exercise)
+			stubs = append(stubs, p.exercise)
 		}
 	}
-	return unwritten
+	return stubs
 }
 
 // missingCore lists the required exercises that are still stubs.
 func missingCore() []string {
-	return slices.DeleteFunc(Unfinished(), func(id string) bool { return slices.Contains(stretches, id) })
+	return slices.DeleteFunc(Unfinished(), func(id string) bool { return slices.Contains(optional, id) })
 }
 
 // Ready returns nil if all required exercises and the given optional ones are
 // implemented. Otherwise it returns the error of the first stub.
-func Ready(stretches ...string) error {
-	for _, id := range append(missingCore(), stretches...) {
-		if !written(id) {
+func Ready(optional ...string) error {
+	for _, id := range append(missingCore(), optional...) {
+		if !implemented(id) {
 			return todo.Error(id)
 		}
 	}
 	return nil
 }
 
-func written(exercise string) bool { return !slices.Contains(Unfinished(), exercise) }
+func implemented(exercise string) bool { return !slices.Contains(Unfinished(), exercise) }
 
 // probe calls a function of an exercise whose stub returns a todo error.
 type probe struct {
@@ -60,7 +60,7 @@ type probe struct {
 }
 
 func probes() []probe {
-	id, nothing := cluster.Identity{Kind: "probe", Identity: "1"}, probed{}
+	id, nothing := cluster.Identity{Kind: "probe", Identity: "1"}, noop{}
 	ctx, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // the probes never block
 	cancel()
 	return []probe{
@@ -84,26 +84,26 @@ func probes() []probe {
 	}
 }
 
-// probed is a no-op node, router, member and store.
-type probed struct{}
+// noop is a no-op node, router, member and store.
+type noop struct{}
 
-var errNothing = errors.New("assembled: not available in a probe")
+var errNoop = errors.New("assembled: not available in a probe")
 
-func (probed) Self() cluster.Member { return cluster.Member{} }
-func (probed) Owner(cluster.Identity) (cluster.Member, error) {
-	return cluster.Member{}, errNothing
+func (noop) Self() cluster.Member { return cluster.Member{} }
+func (noop) Owner(cluster.Identity) (cluster.Member, error) {
+	return cluster.Member{}, errNoop
 }
-func (probed) Start(context.Context, cluster.Identity) (*actor.PID, error) { return nil, errNothing }
-func (probed) Ask(context.Context, cluster.Member, cluster.Identity) (*actor.PID, error) {
-	return nil, errNothing
+func (noop) Start(context.Context, cluster.Identity) (*actor.PID, error) { return nil, errNoop }
+func (noop) Ask(context.Context, cluster.Member, cluster.Identity) (*actor.PID, error) {
+	return nil, errNoop
 }
-func (probed) Locate(context.Context, cluster.Identity) (*actor.PID, error) { return nil, errNothing }
-func (probed) Deliver(context.Context, *actor.PID, any) (any, error)        { return nil, errNothing }
-func (probed) Cordon(context.Context) error                                 { return nil }
-func (probed) Activations() []cluster.Identity                              { return nil }
-func (probed) Stop(context.Context, cluster.Identity) error                 { return nil }
-func (probed) Withdraw(context.Context) error                               { return nil }
-func (probed) Load(context.Context, cluster.Identity) (state.Snapshot, error) {
+func (noop) Locate(context.Context, cluster.Identity) (*actor.PID, error) { return nil, errNoop }
+func (noop) Deliver(context.Context, *actor.PID, any) (any, error)        { return nil, errNoop }
+func (noop) Cordon(context.Context) error                                 { return nil }
+func (noop) Activations() []cluster.Identity                              { return nil }
+func (noop) Stop(context.Context, cluster.Identity) error                 { return nil }
+func (noop) Withdraw(context.Context) error                               { return nil }
+func (noop) Load(context.Context, cluster.Identity) (state.Snapshot, error) {
 	return state.Snapshot{}, nil
 }
-func (probed) Save(context.Context, cluster.Identity, state.Snapshot) error { return nil }
+func (noop) Save(context.Context, cluster.Identity, state.Snapshot) error { return nil }

@@ -29,7 +29,7 @@ func register(s *story.Story, r *kinds.Registry, k cluster.Kind) {
 	})
 }
 
-func TestRegister_AKindIsFound(t *testing.T) {
+func TestLookup_FindsRegisteredKind(t *testing.T) {
 	s := story.Begin(t, "Lookup finds every registered kind, and no others.")
 	r := kinds.New()
 	user, order := kind("user"), kind("order")
@@ -65,7 +65,7 @@ func TestRegister_AKindIsFound(t *testing.T) {
 	}
 }
 
-func TestRegister_TheFirstStays(t *testing.T) {
+func TestRegister_RejectsDuplicate(t *testing.T) {
 	s := story.Begin(t, "Registering a kind twice returns an error and keeps the first registration.")
 	r := kinds.New()
 	first, second := kind("user"), kind("user")
@@ -85,7 +85,7 @@ func TestRegister_TheFirstStays(t *testing.T) {
 	}
 }
 
-func TestRegister_RefusesWhatIsNoName(t *testing.T) {
+func TestRegister_RejectsInvalidName(t *testing.T) {
 	s := story.Begin(t, "A kind's name must be non-empty and contain no slash.")
 	r := kinds.New()
 	register(s, r, kind("user"))
@@ -102,7 +102,7 @@ func TestRegister_RefusesWhatIsNoName(t *testing.T) {
 	}
 }
 
-func TestKinds_IsASortedCopy(t *testing.T) {
+func TestKinds_ReturnsSortedCopy(t *testing.T) {
 	s := story.Begin(t, "Kinds returns a sorted copy of the names.")
 	r := kinds.New()
 	want := []string{"cart", "order", "sensor", "user"}
@@ -130,7 +130,7 @@ func TestKinds_IsASortedCopy(t *testing.T) {
 	}
 }
 
-func TestRegistry_BelongsToOneMember(t *testing.T) {
+func TestRegistry_HasNoGlobalState(t *testing.T) {
 	s := story.Begin(t, "Two members in one process have independent registries.")
 	n1, n2 := kinds.New(), kinds.New()
 	register(s, n1, kind("private")) // a name that no other test uses
@@ -184,7 +184,7 @@ func TestRegistry_ConcurrentUse(t *testing.T) {
 
 // A heavily contended mutex is handed to its waiters in FIFO order. Every caller
 // therefore runs its first critical section before any caller runs a second one.
-func TestRegister_IsOneStep(t *testing.T) {
+func TestRegister_IsAtomic(t *testing.T) {
 	s := story.Begin(t, "Register is atomic, even when the lock is contended.")
 	r := kinds.New()
 	register(s, r, kind("user"))
@@ -222,7 +222,7 @@ func TestRegister_IsOneStep(t *testing.T) {
 	}
 }
 
-func TestHosts_OnlyWhoPromisedIsChosen(t *testing.T) {
+func TestHosts_FiltersByStatusAndKind(t *testing.T) {
 	s := story.Begin(t, "Hosts returns only members that are up and advertise the kind.")
 	user, both := kinds.New(), kinds.New()
 	register(s, user, kind("user"))
@@ -250,7 +250,7 @@ func TestHosts_OnlyWhoPromisedIsChosen(t *testing.T) {
 	}
 }
 
-func TestHosts_LeavesTheViewAlone(t *testing.T) {
+func TestHosts_DoesNotModifyInput(t *testing.T) {
 	s := story.Begin(t, "Hosts does not modify its input, and its result does not alias it.")
 	user, order := kinds.New(), kinds.New()
 	register(s, user, kind("user"))
@@ -277,7 +277,7 @@ func TestHosts_LeavesTheViewAlone(t *testing.T) {
 	}
 }
 
-func TestHosts_AKindIsItsWholeName(t *testing.T) {
+func TestHosts_MatchesExactName(t *testing.T) {
 	s := story.Begin(t, "Hosts matches kind names exactly.")
 	var members []cluster.Member
 	for i, promised := range []string{"superuser", "user", "users", "User"} {
@@ -295,7 +295,7 @@ func TestHosts_AKindIsItsWholeName(t *testing.T) {
 	}
 }
 
-func TestHosts_AllOfThemAreACopyToo(t *testing.T) {
+func TestHosts_ReturnsCopyWhenAllMatch(t *testing.T) {
 	s := story.Begin(t, "Hosts returns a copy even when every member matches.")
 	r := kinds.New()
 	register(s, r, kind("user"))
@@ -325,7 +325,7 @@ func ids(members []cluster.Member) string {
 }
 
 // Limitation: advertising a kind doesn't prove that a member is alive.
-func TestLedger_APromiseIsNotASignOfLife(t *testing.T) {
+func TestLimitation_CrashedMemberIsStillChosen(t *testing.T) {
 	story.Seeds(t, 10, "Hosts returns a crashed member until it is marked as down.", func(_ *testing.T, s *story.Story, rng *rand.Rand) {
 		r := kinds.New()
 		register(s, r, kind("user"))

@@ -13,23 +13,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// heard returns an event for the given node, incarnation, status and address.
-func heard(id string, life uint64, status cluster.Status, address string) members.Event {
-	return members.Event{Member: cluster.Member{ID: id, Address: address, Kinds: []string{"user"}, Status: status}, Incarnation: life}
+// event returns an event for the given node, incarnation, status and address.
+func event(id string, incarnation uint64, status cluster.Status, address string) members.Event {
+	return members.Event{Member: cluster.Member{ID: id, Address: address, Kinds: []string{"user"}, Status: status}, Incarnation: incarnation}
 }
 
 func text(e members.Event) string { return fmt.Sprintf("%s.%d %v", e.ID, e.Incarnation, e.Status) }
 
 // watched is a view together with the changes it has reported.
 type watched struct {
-	s    *story.Story
-	name string // the member that holds the view
-	view members.View
-	told []string
+	s       *story.Story
+	name    string // the member that holds the view
+	view    members.View
+	changes []string
 }
 
-// hear applies events and adds the resulting changes to the trace.
-func (w *watched) hear(events ...members.Event) {
+// apply applies events and adds the resulting changes to the trace.
+func (w *watched) apply(events ...members.Event) {
 	for _, e := range events {
 		changes, err := w.view.Apply(e)
 		if err != nil {
@@ -44,8 +44,8 @@ func (w *watched) hear(events ...members.Event) {
 			if c.Left {
 				what = "left"
 			}
-			w.told = append(w.told, fmt.Sprintf("%s.%d %s %s", c.Member.ID, c.Incarnation, what, c.Member.Address))
-			note += ", reports: " + w.told[len(w.told)-1]
+			w.changes = append(w.changes, fmt.Sprintf("%s.%d %s %s", c.Member.ID, c.Incarnation, what, c.Member.Address))
+			note += ", reports: " + w.changes[len(w.changes)-1]
 		}
 		w.s.Note(w.name, "%s", note)
 	}
@@ -68,7 +68,7 @@ func (w *watched) expect(want string, f story.Failure) {
 	}
 }
 
-func TestApply_EachStatusIsSeen(t *testing.T) {
+func TestApply_TracksEachStatus(t *testing.T) {
 	s := story.Begin(t, "A node appears as joining, up and leaving, and disappears when it is down.")
 	w := &watched{s: s}
 	for _, row := range []struct {
@@ -77,29 +77,29 @@ func TestApply_EachStatusIsSeen(t *testing.T) {
 	}{
 		{cluster.Joining, "[n1 joining at a]"}, {cluster.Up, "[n1 up at a]"}, {cluster.Leaving, "[n1 leaving at a]"}, {cluster.Down, "[]"},
 	} {
-		w.hear(heard("n1", 1, row.status, "a"))
+		w.apply(event("n1", 1, row.status, "a"))
 		w.expect(row.want, story.Failure{
 			Happened: fmt.Sprintf("The view is wrong after an event reported n1 as %v.", row.status),
 			Lesson:   "Members must list each member with its latest status, and omit members that are down.", Read: "what-to-write",
 		})
 	}
-	w.hear(heard("n3", 1, cluster.Up, "c"), heard("n2", 1, cluster.Up, "b"))
+	w.apply(event("n3", 1, cluster.Up, "c"), event("n2", 1, cluster.Up, "b"))
 	w.expect("[n2 up at b, n3 up at c]", story.Failure{
 		Happened: "Two nodes joined, first n3 and then n2.", Lesson: "Sort the members by ID, so that views with the same contents are equal.", Read: "what-to-write",
 	})
 }
 
 // Five events describe a restart. They can arrive in 120 different orders.
-func TestApply_AnyOrderGivesOneView(t *testing.T) {
+func TestApply_IsOrderIndependent(t *testing.T) {
 	s := story.Begin(t, "Five events produce the same view in any order.")
 	events := []members.Event{
-		heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Down, "a"),
-		heard("n1", 2, cluster.Joining, "b"), heard("n1", 2, cluster.Up, "b"),
+		event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Leaving, "a"), event("n1", 1, cluster.Down, "a"),
+		event("n1", 2, cluster.Joining, "b"), event("n1", 2, cluster.Up, "b"),
 	}
 	for i, order := range permutations(len(events)) {
 		w := &watched{s: s, name: fmt.Sprint("order ", i+1)}
 		for _, k := range order {
-			w.hear(events[k])
+			w.apply(events[k])
 		}
 		w.expect("[n1 up at b]", story.Failure{
 			Misconception: "trusts-arrival-order",
@@ -111,12 +111,12 @@ func TestApply_AnyOrderGivesOneView(t *testing.T) {
 	}
 }
 
-func TestApply_ALateEventRevivesNobody(t *testing.T) {
+func TestApply_IgnoresLateEventAfterDown(t *testing.T) {
 	s := story.Begin(t, "A late event does not revive an incarnation that is down.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "b"), heard("n1", 1, cluster.Down, "a"))
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n2", 1, cluster.Up, "b"), event("n1", 1, cluster.Down, "a"))
 	w.expect("[n2 up at b]", story.Failure{Happened: "n1 is down, and n2 is up.", Lesson: "Members must list the current members of the cluster.", Read: "what-to-write"})
-	w.hear(heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Up, "a"))
+	w.apply(event("n1", 1, cluster.Leaving, "a"), event("n1", 1, cluster.Up, "a"))
 	w.expect("[n2 up at b]", story.Failure{
 		Misconception: "forgets-the-dead",
 		Happened:      "n1 was down, but reappeared when two late events for the same incarnation arrived.",
@@ -125,16 +125,16 @@ func TestApply_ALateEventRevivesNobody(t *testing.T) {
 	})
 }
 
-func TestApply_ARestartIsANewLife(t *testing.T) {
+func TestApply_RestartedNodeRejoins(t *testing.T) {
 	s := story.Begin(t, "A restarted node rejoins, and events for its previous incarnation are ignored.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Down, "a"), heard("n1", 2, cluster.Joining, "a"), heard("n1", 2, cluster.Up, "a"))
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Down, "a"), event("n1", 2, cluster.Joining, "a"), event("n1", 2, cluster.Up, "a"))
 	w.expect("[n1 up at a]", story.Failure{
 		Misconception: "down-is-for-ever",
 		Happened:      "n1 went down and restarted, but it is missing from the view.",
 		Lesson:        "Down ends one incarnation, not the node. A higher incarnation number means that the node has restarted.", Read: "ordering-events",
 	})
-	w.hear(heard("n1", 1, cluster.Down, "a"), heard("n1", 1, cluster.Leaving, "a"))
+	w.apply(event("n1", 1, cluster.Down, "a"), event("n1", 1, cluster.Leaving, "a"))
 	w.expect("[n1 up at a]", story.Failure{
 		Misconception: "down-is-for-ever",
 		Happened:      "Late events for n1's first incarnation removed its second one.",
@@ -142,17 +142,17 @@ func TestApply_ARestartIsANewLife(t *testing.T) {
 	})
 }
 
-func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
+func TestApply_AcceptsAnyIncarnation(t *testing.T) {
 	s := story.Begin(t, "Any uint64 is a valid incarnation, and the higher one wins.")
 	const clock = 1_798_761_600_000_000_000 // nanoseconds since 1970
-	for _, life := range []struct{ former, later uint64 }{{clock, clock + 1}, {1<<63 - 1, 1 << 63}, {1, math.MaxUint64}} {
-		up, leaving := heard("n1", life.later, cluster.Up, "b"), heard("n1", life.former, cluster.Leaving, "a")
+	for _, incarnation := range []struct{ former, later uint64 }{{clock, clock + 1}, {1<<63 - 1, 1 << 63}, {1, math.MaxUint64}} {
+		up, leaving := event("n1", incarnation.later, cluster.Up, "b"), event("n1", incarnation.former, cluster.Leaving, "a")
 		for _, events := range [][]members.Event{{leaving, up}, {up, leaving}} {
 			w := &watched{s: s}
-			w.hear(events...)
+			w.apply(events...)
 			w.expect("[n1 up at b]", story.Failure{
 				Misconception: "one-number-for-both",
-				Happened:      fmt.Sprintf("n1 was leaving in incarnation %d, and is up in incarnation %d.", life.former, life.later),
+				Happened:      fmt.Sprintf("n1 was leaving in incarnation %d, and is up in incarnation %d.", incarnation.former, incarnation.later),
 				Lesson: "Some nodes use their start time as the incarnation. It can need all 64 bits, so don't " +
 					"pack a status into it or convert it to a float or an int.",
 				Read: "ordering-events",
@@ -160,7 +160,7 @@ func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
 		}
 	}
 	w := &watched{s: s}
-	w.hear(heard("n2", 0, cluster.Joining, "a"))
+	w.apply(event("n2", 0, cluster.Joining, "a"))
 	w.expect("[n2 joining at a]", story.Failure{
 		Misconception: "the-unknown-are-in-life-zero",
 		Happened:      "The first event for n2 reported it as joining, in incarnation 0.",
@@ -169,10 +169,10 @@ func TestApply_AnIncarnationIsAnyNumber(t *testing.T) {
 	})
 }
 
-func TestApply_AnAddressIsNoName(t *testing.T) {
+func TestApply_HandlesReusedAddress(t *testing.T) {
 	s := story.Begin(t, "Two nodes with the same address are still two members.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"))
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n2", 1, cluster.Up, "a"), event("n1", 1, cluster.Leaving, "a"))
 	f := story.Failure{
 		Misconception: "address-is-identity",
 		Happened:      "n2 started at address a while n1 was still listed there.",
@@ -180,22 +180,22 @@ func TestApply_AnAddressIsNoName(t *testing.T) {
 		Read:          "ids-and-addresses",
 	}
 	w.expect("[n1 leaving at a, n2 up at a]", f)
-	w.hear(heard("n1", 1, cluster.Down, "a"))
+	w.apply(event("n1", 1, cluster.Down, "a"))
 	w.expect("[n2 up at a]", f)
-	w.hear(heard("n2", 2, cluster.Up, "b"))
+	w.apply(event("n2", 2, cluster.Up, "b"))
 	f.Happened = "n2 restarted at a different address."
 	w.expect("[n2 up at b]", f)
 }
 
-func TestApply_TellsEachChangeOnce(t *testing.T) {
+func TestApply_ReportsEachChangeOnce(t *testing.T) {
 	s := story.Begin(t, "Each join and each departure is reported once, even if events are duplicated.")
 	w := &watched{s: s}
-	up, leaving, down := heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Down, "a")
-	w.hear(heard("n1", 1, cluster.Joining, "a"), up, up, up, leaving, up, leaving, down, down, leaving)
-	w.hear(heard("n2", 1, cluster.Joining, "b"), heard("n2", 1, cluster.Down, "b"))
-	w.hear(heard("n3", 1, cluster.Up, "c"), heard("n3", 2, cluster.Up, "c"), heard("n3", 1, cluster.Down, "c"))
+	up, leaving, down := event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Leaving, "a"), event("n1", 1, cluster.Down, "a")
+	w.apply(event("n1", 1, cluster.Joining, "a"), up, up, up, leaving, up, leaving, down, down, leaving)
+	w.apply(event("n2", 1, cluster.Joining, "b"), event("n2", 1, cluster.Down, "b"))
+	w.apply(event("n3", 1, cluster.Up, "c"), event("n3", 2, cluster.Up, "c"), event("n3", 1, cluster.Down, "c"))
 	want := "n1.1 joined at a; n1.1 left a; n3.1 joined at c; n3.1 left c; n3.2 joined at c"
-	if got := strings.Join(w.told, "; "); got != want {
+	if got := strings.Join(w.changes, "; "); got != want {
 		s.Fatal(story.Failure{
 			Misconception: "joins-each-time",
 			Happened:      "n1 joined and left, n2 never came up, and n3 started twice. Apply reported the wrong changes.",
@@ -207,12 +207,12 @@ func TestApply_TellsEachChangeOnce(t *testing.T) {
 	}
 }
 
-func TestApply_WhoLeavesWasUp(t *testing.T) {
+func TestApply_LeavingImpliesJoined(t *testing.T) {
 	s := story.Begin(t, "A node that is first seen as leaving is still reported as having joined.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Leaving, "a"), heard("n1", 1, cluster.Up, "a"), heard("n1", 1, cluster.Down, "a"))
+	w.apply(event("n1", 1, cluster.Leaving, "a"), event("n1", 1, cluster.Up, "a"), event("n1", 1, cluster.Down, "a"))
 	want := "n1.1 joined at a; n1.1 left a"
-	if got := strings.Join(w.told, "; "); got != want {
+	if got := strings.Join(w.changes, "; "); got != want {
 		s.Fatal(story.Failure{
 			Misconception: "only-up-joins",
 			Happened:      "The first event for n1 reported it as leaving. A late up event followed, and then a down event.",
@@ -223,11 +223,11 @@ func TestApply_WhoLeavesWasUp(t *testing.T) {
 	}
 }
 
-func TestApply_ARestartEndsTheFormerLife(t *testing.T) {
+func TestApply_RestartEndsOldIncarnation(t *testing.T) {
 	s := story.Begin(t, "A restart reports the previous incarnation as having left, even before the new one is up.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n1", 2, cluster.Joining, "b"))
-	got, want := strings.Join(w.told, "; "), "n1.1 joined at a; n1.1 left a"
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n1", 2, cluster.Joining, "b"))
+	got, want := strings.Join(w.changes, "; "), "n1.1 joined at a; n1.1 left a"
 	f := story.Failure{
 		Misconception: "who-is-joining-has-not-left",
 		Happened:      "n1 was up at a. Then its next incarnation was joining at b.",
@@ -244,16 +244,16 @@ func TestApply_ARestartEndsTheFormerLife(t *testing.T) {
 	}
 }
 
-func TestMembers_BelongToWhoAsks(t *testing.T) {
+func TestMembers_ReturnsCopy(t *testing.T) {
 	s := story.Begin(t, "Members returns a copy that the caller may modify.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"), heard("n2", 1, cluster.Up, "b"), heard("n3", 1, cluster.Up, "c"))
+	w.apply(event("n1", 1, cluster.Up, "a"), event("n2", 1, cluster.Up, "b"), event("n3", 1, cluster.Up, "c"))
 	want := "[n1 up at a, n2 up at b, n3 up at c]"
 	w.expect(want, story.Failure{Happened: "Three nodes are up.", Lesson: "Members must list the current members, sorted by ID.", Read: "what-to-write"})
-	lent := w.view.Members()
-	slices.Reverse(lent)
-	lent[0].Address = "stolen"
-	_ = append(lent[:1], cluster.Member{ID: "nobody"})
+	returned := w.view.Members()
+	slices.Reverse(returned)
+	returned[0].Address = "stolen"
+	_ = append(returned[:1], cluster.Member{ID: "nobody"})
 	s.Note("", "caller reverses and overwrites the returned slice")
 	f := story.Failure{
 		Misconception: "lends-its-own-list",
@@ -261,15 +261,15 @@ func TestMembers_BelongToWhoAsks(t *testing.T) {
 		Lesson:        "Returning your own slice shares it with the caller. Return a copy, or never use that slice again.", Read: "what-to-write",
 	}
 	w.expect(want, f)
-	w.hear(heard("n2", 1, cluster.Down, "b"))
+	w.apply(event("n2", 1, cluster.Down, "b"))
 	w.expect("[n1 up at a, n3 up at c]", f)
 }
 
-func TestApply_RefusesNonsense(t *testing.T) {
+func TestApply_RejectsInvalidEvent(t *testing.T) {
 	s := story.Begin(t, "An event with no ID or an invalid status returns an error and changes nothing.")
 	w := &watched{s: s}
-	w.hear(heard("n1", 1, cluster.Up, "a"))
-	for _, e := range []members.Event{heard("", 1, cluster.Up, "a"), heard("n1", 2, cluster.Down+1, "a")} {
+	w.apply(event("n1", 1, cluster.Up, "a"))
+	for _, e := range []members.Event{event("", 1, cluster.Up, "a"), event("n1", 2, cluster.Down+1, "a")} {
 		if _, err := w.view.Apply(e); err == nil {
 			s.Fatal(story.Failure{
 				Misconception: "every-event-is-sound",
@@ -284,14 +284,14 @@ func TestApply_RefusesNonsense(t *testing.T) {
 	}
 }
 
-// lives returns events for a few nodes that start and stop at random.
-func lives(r *rand.Rand) []members.Event {
+// randomEvents returns events for a few nodes that start and stop at random.
+func randomEvents(r *rand.Rand) []members.Event {
 	var events []members.Event
 	for n := range 4 {
-		for life := range 1 + r.Uint64N(3) {
+		for incarnation := range 1 + r.Uint64N(3) {
 			last := cluster.Status(r.IntN(4))
 			for status := cluster.Joining; status <= last; status++ {
-				events = append(events, heard(fmt.Sprint("n", n+1), life+1, status, fmt.Sprint("a", r.IntN(3))))
+				events = append(events, event(fmt.Sprint("n", n+1), incarnation+1, status, fmt.Sprint("a", r.IntN(3))))
 			}
 		}
 	}
@@ -307,14 +307,14 @@ func lives(r *rand.Rand) []members.Event {
 	return events
 }
 
-func TestApply_ManyLivesGiveOneView(t *testing.T) {
+func TestApply_ViewsConverge(t *testing.T) {
 	story.Seeds(t, 50, "Members that receive the same events converge, despite reordering and duplicates.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
-		events := lives(r)
+		events := randomEvents(r)
 		var first string
 		for n := range 3 {
 			w := &watched{s: s, name: fmt.Sprint("m", n+1)}
-			heard := append(shuffled(r, events), shuffled(r, events)[:len(events)/2]...)
-			w.hear(heard...)
+			event := append(shuffled(r, events), shuffled(r, events)[:len(events)/2]...)
+			w.apply(event...)
 			if n == 0 {
 				first = w.sees()
 			}
@@ -328,15 +328,15 @@ func TestApply_ManyLivesGiveOneView(t *testing.T) {
 }
 
 // Limitation: two members may have different views at the same moment.
-func TestLedger_ViewsDifferMeanwhile(t *testing.T) {
+func TestLimitation_ViewsDifferTemporarily(t *testing.T) {
 	story.Seeds(t, 10, "While an event is in flight, two members may have different views.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		m1, m2 := &watched{s: s, name: "m1"}, &watched{s: s, name: "m2"}
-		m1.hear(heard("n1", 1, cluster.Up, "a"))
-		m2.hear(heard("n1", 1, cluster.Up, "a"))
+		m1.apply(event("n1", 1, cluster.Up, "a"))
+		m2.apply(event("n1", 1, cluster.Up, "a"))
 		if r.IntN(2) == 0 {
 			m1, m2 = m2, m1
 		}
-		m1.hear(heard("n1", 1, cluster.Down, "a"))
+		m1.apply(event("n1", 1, cluster.Down, "a"))
 		if m1.sees() == m2.sees() {
 			s.Fatal(story.Failure{Happened: "Only one of two members learned that n1 is down, but both have the same view.", Got: m2.sees(), Want: "[n1 up at a]",
 				Lesson: "A view reflects only the events that its own member has received.", Read: "what-this-does-not-guarantee"})

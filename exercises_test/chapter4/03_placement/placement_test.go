@@ -48,7 +48,7 @@ func owner(s *story.Story, id cluster.Identity, members []cluster.Member) cluste
 	return m
 }
 
-func TestOwner_EveryMemberAgrees(t *testing.T) {
+func TestOwner_IsOrderIndependent(t *testing.T) {
 	story.Seeds(t, 10, "The owner does not depend on the order of the members.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		members := local(5)
 		for _, id := range users(100) {
@@ -67,7 +67,7 @@ func TestOwner_EveryMemberAgrees(t *testing.T) {
 	})
 }
 
-func TestOwner_ManyAskAtOnce(t *testing.T) {
+func TestOwner_ConcurrentUse(t *testing.T) {
 	s := story.Begin(t, "Owner is safe for concurrent use.")
 	members, ids := local(3), users(300)
 	alone := make([]string, len(ids))
@@ -94,23 +94,23 @@ func TestOwner_ManyAskAtOnce(t *testing.T) {
 	}
 }
 
-// asked is the environment variable that marks the test's child process.
-const asked = "WORKSHOP_ANOTHER_PROCESS"
+// childEnv is the environment variable that marks the test's child process.
+const childEnv = "WORKSHOP_ANOTHER_PROCESS"
 
-func TestOwner_AnotherProcessAgrees(t *testing.T) {
-	if os.Getenv(asked) != "" {
+func TestOwner_IsSameInEveryProcess(t *testing.T) {
+	if os.Getenv(childEnv) != "" {
 		fmt.Println(owners(story.Begin(t, "The child process prints its owners.")))
 		return
 	}
 	s := story.Begin(t, "Separate processes compute the same owner.")
 	want := owners(s)
 	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // runs the test binary itself
-	command.Env = append(os.Environ(), asked+"=1")
-	said, err := command.Output()
+	command.Env = append(os.Environ(), childEnv+"=1")
+	out, err := command.Output()
 	if err != nil {
-		t.Fatalf("child process failed: %v: %s", err, said)
+		t.Fatalf("child process failed: %v: %s", err, out)
 	}
-	got, _, _ := strings.Cut(string(said), "\n")
+	got, _, _ := strings.Cut(string(out), "\n")
 	s.Note("n1", "owners of user/1 to user/20: %s", want)
 	s.Note("n2", "owners of user/1 to user/20: %s", got)
 	if got != want {
@@ -160,7 +160,7 @@ func TestOwner_SpreadsEvenly(t *testing.T) {
 	}
 }
 
-func TestOwner_OnlyALeaversIdentitiesMove(t *testing.T) {
+func TestOwner_MinimizesMoves(t *testing.T) {
 	s := story.Begin(t, "When a member leaves, only its identities move. When it returns, the same identities move back.")
 	members := local(5)
 	without := members[:4]
@@ -203,7 +203,7 @@ func TestOwner_OnlyALeaversIdentitiesMove(t *testing.T) {
 	}
 }
 
-func TestOwner_OnlyWhoIsUpAndPromised(t *testing.T) {
+func TestOwner_SkipsIneligibleMembers(t *testing.T) {
 	s := story.Begin(t, "Only a member that is up and hosts the kind can own an identity.")
 	members := local(6)
 	members[1].Status, members[2].Status, members[3].Status = cluster.Joining, cluster.Leaving, cluster.Down
@@ -227,7 +227,7 @@ func TestOwner_OnlyWhoIsUpAndPromised(t *testing.T) {
 	}
 }
 
-func TestOwner_LeavesTheViewAlone(t *testing.T) {
+func TestOwner_DoesNotModifyInput(t *testing.T) {
 	s := story.Begin(t, "Owner does not modify the list of members.")
 	members := local(5)
 	slices.Reverse(members)
@@ -252,7 +252,7 @@ func TestOwner_LeavesTheViewAlone(t *testing.T) {
 	}
 }
 
-func TestOwner_EqualsAreToldApart(t *testing.T) {
+func TestOwner_BreaksTiesByGreaterID(t *testing.T) {
 	s := story.Begin(t, "Ties between equal scores are broken the same way everywhere.")
 	members := local(1)
 	members = append(members, members[0])
@@ -273,7 +273,7 @@ func TestOwner_EqualsAreToldApart(t *testing.T) {
 	}
 }
 
-func TestOwner_ARestartKeepsThePlace(t *testing.T) {
+func TestOwner_IsStableAcrossRestart(t *testing.T) {
 	s := story.Begin(t, "A member that restarts at the same address keeps its identities.")
 	before, after := local(3), local(3)
 	after[1].ID = "n2-restarted"
@@ -291,7 +291,7 @@ func TestOwner_ARestartKeepsThePlace(t *testing.T) {
 	}
 }
 
-func TestOwner_KindAndIdentityAreTwoThings(t *testing.T) {
+func TestOwner_HashesKindAndIdentity(t *testing.T) {
 	s := story.Begin(t, "Identities are placed independently, even if they share a part or concatenate to the same string.")
 	members := local(3)
 	for i := range members {
@@ -324,24 +324,24 @@ func TestOwner_KindAndIdentityAreTwoThings(t *testing.T) {
 	}
 }
 
-func TestOwner_NoSignBetweenIsSafe(t *testing.T) {
+func TestOwner_UsesUnambiguousSeparator(t *testing.T) {
 	s := story.Begin(t, "Identities are placed independently, whatever characters they contain.")
 	members := local(3)
-	for _, sign := range []string{":", "-", "_", ".", ",", ";", "|", "#", "@", "+", "=", " "} {
+	for _, sep := range []string{":", "-", "_", ".", ",", ";", "|", "#", "@", "+", "=", " "} {
 		for i := range members {
-			members[i].Kinds = []string{"user", "user" + sign + "eu"}
+			members[i].Kinds = []string{"user", "user" + sep + "eu"}
 		}
 		same, total := 0, 100
 		for i := range total {
-			one := owner(s, cluster.Identity{Kind: "user", Identity: fmt.Sprint("eu", sign, i)}, members)
-			if one.ID == owner(s, cluster.Identity{Kind: "user" + sign + "eu", Identity: fmt.Sprint(i)}, members).ID {
+			one := owner(s, cluster.Identity{Kind: "user", Identity: fmt.Sprint("eu", sep, i)}, members)
+			if one.ID == owner(s, cluster.Identity{Kind: "user" + sep + "eu", Identity: fmt.Sprint(i)}, members).ID {
 				same++
 			}
 		}
 		if same > total*3/4 {
 			s.Fatal(story.Failure{
 				Misconception: "a-sign-between",
-				Happened:      fmt.Sprintf("Pairs like user/eu%s1 and user%seu/1 are always placed on the same member.", sign, sign),
+				Happened:      fmt.Sprintf("Pairs like user/eu%s1 and user%seu/1 are always placed on the same member.", sep, sep),
 				Got:           fmt.Sprintf("%d of %d pairs", same, total), Want: fmt.Sprint("about ", total/3),
 				Lesson: "A character that can appear in a kind or an identity is ambiguous as a separator. Use a " +
 					"slash, which can't appear in a kind, or the byte 0xff, which can't appear in UTF-8 text.",
@@ -351,13 +351,13 @@ func TestOwner_NoSignBetweenIsSafe(t *testing.T) {
 	}
 }
 
-func TestOwner_NobodyIsAnError(t *testing.T) {
+func TestOwner_FailsWithoutHost(t *testing.T) {
 	s := story.Begin(t, "If no member can host the kind, the error includes the identity and the members.")
 	members, id := local(3), cluster.Identity{Kind: "sensor", Identity: "7"}
 	owner(s, users(1)[0], members)
 	got, err := placement.Owner(id, members)
-	nobody, ok := errors.AsType[*cluster.NoHostError](s.Did("Owner(sensor/7)", err))
-	if !ok || nobody.ID != id || len(nobody.Members) != len(members) {
+	noHost, ok := errors.AsType[*cluster.NoHostError](s.Did("Owner(sensor/7)", err))
+	if !ok || noHost.ID != id || len(noHost.Members) != len(members) {
 		s.Fatal(story.Failure{
 			Misconception: "nobody-is-somebody",
 			Happened:      "None of the three members hosts sensors.", Got: fmt.Sprintf("owner %q, error %v", got.ID, err), Want: "a *cluster.NoHostError with sensor/7 and the three members",
@@ -373,7 +373,7 @@ func TestOwner_NobodyIsAnError(t *testing.T) {
 }
 
 // Limitation: members with different views may compute different owners.
-func TestLedger_TwoViewsNameTwoOwners(t *testing.T) {
+func TestLimitation_ViewsDisagreeOnOwner(t *testing.T) {
 	story.Seeds(t, 10, "Members with different views may disagree on the owner of an identity.", func(_ *testing.T, s *story.Story, r *rand.Rand) {
 		members := local(4)
 		gone := r.IntN(len(members))

@@ -20,14 +20,14 @@ var (
 	cart1 = cluster.NewClusterIdentity("cart", "1")
 )
 
-func TestLocate_ASlowStartBlocksNobodyElse(t *testing.T) {
+func TestLocate_SlowStartDoesNotBlockOthers(t *testing.T) {
 	story.Bubble(t, "A slow start of user/1 does not delay a lookup of user/2.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
-		slow := w.call(n1, user1, patience)
+		slow := w.call(n1, user1, timeout)
 		testkit.Advance(time.Millisecond)
-		other := w.call(n1, user2, patience)
+		other := w.call(n1, user2, timeout)
 		if w.need(w.answer(other)); other.after > 0 {
 			s.Fatal(story.Failure{
 				Misconception: "one-lock-for-all",
@@ -73,7 +73,7 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 		n1, n2 := w.nodes[0], w.nodes[1]
 		first := w.locate(n2, user1)
 		w.end(user1)
-		w.news(n1, user1, first)
+		w.notifyEnded(n1, user1, first)
 		w.settle()
 		if got := w.locate(n2, user1); got.Equal(first) {
 			f := story.Failure{
@@ -92,7 +92,7 @@ func TestLocate_AsksTheOwnerEachTime(t *testing.T) {
 	})
 }
 
-func TestServe_OnlyWhatBelongsHere(t *testing.T) {
+func TestServe_RedirectsToOwner(t *testing.T) {
 	story.Bubble(t, "Serve redirects to the owner if the identity belongs to another member.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
@@ -103,8 +103,8 @@ func TestServe_OnlyWhatBelongsHere(t *testing.T) {
 		}
 		got, err = n2.Serve(t.Context(), user1)
 		_ = s.Did("n2: Serve(user/1)", err)
-		moved, told := errors.AsType[*cluster.MovedError](err)
-		if times, _ := w.started(user1); !told || moved.ID != user1 || moved.Owner.ID != "n1" || times != 1 {
+		moved, ok := errors.AsType[*cluster.MovedError](err)
+		if times, _ := w.started(user1); !ok || moved.ID != user1 || moved.Owner.ID != "n1" || times != 1 {
 			s.Fatal(story.Failure{
 				Misconception: "trusts-whoever-asks",
 				Happened:      fmt.Sprintf("n2 was asked to serve user/1, which belongs to n1. user/1 was started %d times.", times),
@@ -117,7 +117,7 @@ func TestServe_OnlyWhatBelongsHere(t *testing.T) {
 	})
 }
 
-func TestLocate_TellsThatNobodyHosts(t *testing.T) {
+func TestLocate_ReturnsOwnerError(t *testing.T) {
 	story.Bubble(t, "If no member hosts the kind, the lookup fails and no actor is started.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.locate(w.nodes[0], user1)
@@ -126,8 +126,8 @@ func TestLocate_TellsThatNobodyHosts(t *testing.T) {
 		}
 		for _, ask := range []func(context.Context, cluster.Identity) (*actor.PID, error){w.nodes[0].Locate, w.nodes[0].Serve} {
 			pid, err := ask(t.Context(), cart1)
-			nobody, told := errors.AsType[*cluster.NoHostError](err)
-			if times, _ := w.started(cart1); !told || nobody.ID != cart1 || pid != nil || times != 0 {
+			noHost, ok := errors.AsType[*cluster.NoHostError](err)
+			if times, _ := w.started(cart1); !ok || noHost.ID != cart1 || pid != nil || times != 0 {
 				s.Fatal(story.Failure{
 					Happened: "Node.Owner reported that no member hosts cart/1, but its error was not returned.",
 					Got:      fmt.Sprintf("%v, error %v; started %d times", pid, err, times), Want: "the error from Node.Owner",
@@ -138,7 +138,7 @@ func TestLocate_TellsThatNobodyHosts(t *testing.T) {
 	})
 }
 
-func TestLocate_AHundredCallersGetOneActor(t *testing.T) {
+func TestLocate_CoalescesConcurrentStarts(t *testing.T) {
 	story.Seeds(t, 20, "A hundred callers on three members get the same actor.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		owner, takes := w.nodes[rng.IntN(3)], time.Duration(10+rng.IntN(50))*time.Millisecond
@@ -154,7 +154,7 @@ func TestLocate_AHundredCallersGetOneActor(t *testing.T) {
 		var callers []*caller
 		for range 10 {
 			for range 10 {
-				callers = append(callers, w.dial(w.nodes[rng.IntN(3)], user1, patience))
+				callers = append(callers, w.dial(w.nodes[rng.IntN(3)], user1, timeout))
 			}
 			s.Note("callers", "ten more look up user/1")
 			w.settle()
@@ -176,7 +176,7 @@ func TestLocate_AHundredCallersGetOneActor(t *testing.T) {
 	})
 }
 
-func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
+func TestLocate_DoesNotCacheFailedStart(t *testing.T) {
 	story.Bubble(t, "Callers waiting for a failed start get its error, and the next caller retries.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		full := errors.New("out of memory")
@@ -185,7 +185,7 @@ func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
 		w.start = func(_ cluster.Identity, nth int) (time.Duration, error) {
 			return 100 * time.Millisecond, map[int]error{1: full}[nth]
 		}
-		for _, c := range []*caller{w.call(n1, user1, patience), w.call(n1, user1, patience)} {
+		for _, c := range []*caller{w.call(n1, user1, timeout), w.call(n1, user1, timeout)} {
 			pid, err := w.answer(c)
 			if times, _ := w.started(user1); !errors.Is(err, full) || pid != nil || times != 1 {
 				s.Fatal(story.Failure{
@@ -195,7 +195,7 @@ func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
 				})
 			}
 		}
-		pid, err := w.answer(w.call(n1, user1, patience))
+		pid, err := w.answer(w.call(n1, user1, timeout))
 		if errors.Is(err, full) {
 			s.Fatal(story.Failure{
 				Misconception: "caches-the-error",
@@ -210,15 +210,15 @@ func TestLocate_AFailedStartIsToldAndForgotten(t *testing.T) {
 	})
 }
 
-func TestLocate_OneCallerGivesUp(t *testing.T) {
+func TestLocate_OneCallerTimesOut(t *testing.T) {
 	story.Bubble(t, "A caller that times out returns promptly, and the others still get the actor.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
-		hasty := w.call(n1, user1, 10*time.Millisecond)
+		short := w.call(n1, user1, 10*time.Millisecond)
 		testkit.Advance(5 * time.Millisecond)
-		patient := w.call(n1, user1, patience)
-		pid, err := w.answer(patient)
-		w.await(hasty)
+		long := w.call(n1, user1, timeout)
+		pid, err := w.answer(long)
+		w.await(short)
 		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 			s.Fatal(story.Failure{
 				Misconception: "dies-with-the-first-caller",
@@ -230,11 +230,11 @@ func TestLocate_OneCallerGivesUp(t *testing.T) {
 		}
 		w.need(pid, err)
 		w.once(user1, 1, story.Failure{Happened: "Two callers shared a start, and one of them timed out.", Lesson: "The start must continue for the remaining caller.", Read: "timeouts-and-cancellation"})
-		if !errors.Is(hasty.err, context.DeadlineExceeded) || !errors.Is(hasty.err, actor.ErrNotDelivered) || hasty.after != 10*time.Millisecond {
+		if !errors.Is(short.err, context.DeadlineExceeded) || !errors.Is(short.err, actor.ErrNotDelivered) || short.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "waits-out-the-start",
 				Happened:      "The first caller had a 10ms timeout. The start took 100ms.",
-				Got:           fmt.Sprintf("after %v: %v, error %v", hasty.after, hasty.pid, hasty.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
+				Got:           fmt.Sprintf("after %v: %v, error %v", short.after, short.pid, short.err), Want: "after 10ms: an error matching context.DeadlineExceeded and actor.ErrNotDelivered",
 				Lesson: "A call must return when its context is done. Use select to wait for the start or the context, whichever comes first.",
 				Read:   "timeouts-and-cancellation",
 			})
@@ -242,12 +242,12 @@ func TestLocate_OneCallerGivesUp(t *testing.T) {
 	})
 }
 
-func TestLocate_EveryCallerGivesUp(t *testing.T) {
+func TestLocate_AllCallersTimeOut(t *testing.T) {
 	story.Bubble(t, "A start is still tracked after all its callers have timed out.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
-		w.whole = true
+		w.ignoreCancel = true
 		w.await(w.call(n1, user1, 10*time.Millisecond))
 		s.Note("callers", "time out")
 		testkit.Advance(10 * time.Millisecond)
@@ -267,23 +267,23 @@ func TestLocate_EveryCallerGivesUp(t *testing.T) {
 	})
 }
 
-func TestEnded_TheNextCallerGetsAnother(t *testing.T) {
+func TestEnded_AllowsReactivation(t *testing.T) {
 	story.Bubble(t, "A stopped actor is replaced on the next lookup, and a late Ended call does no harm.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		first := w.locate(n1, user1)
 		w.end(user1)
-		w.news(n1, user1, first)
-		w.news(n1, cart1, first) // an identity that n1 has never seen
+		w.notifyEnded(n1, user1, first)
+		w.notifyEnded(n1, cart1, first) // an identity that n1 has never seen
 		w.settle()
-		next := w.call(n1, user1, patience)
+		next := w.call(n1, user1, timeout)
 		testkit.Advance(time.Millisecond)
-		w.news(n1, user1, first)
+		w.notifyEnded(n1, user1, first)
 		w.settle()
 		second, err := w.answer(next)
 		w.need(second, err)
 		w.once(user1, 2, story.Failure{Happened: "user/1 stopped and was looked up again.", Lesson: "Remove the actor when it stops. Compare PIDs with Equal, because two different pointers can refer to the same actor.", Read: "when-an-actor-stops"})
-		w.news(n1, user1, first)
+		w.notifyEnded(n1, user1, first)
 		w.settle()
 		w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
@@ -295,7 +295,7 @@ func TestEnded_TheNextCallerGetsAnother(t *testing.T) {
 	})
 }
 
-func TestEnded_BeforeItsStartReturned(t *testing.T) {
+func TestEnded_BeforeStartReturns(t *testing.T) {
 	story.Bubble(t, "An actor that stops before Start returns is not kept in the table.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
@@ -306,14 +306,14 @@ func TestEnded_BeforeItsStartReturned(t *testing.T) {
 				former := actor.NewPID(pid.Address, "user/1#0") // an earlier activation, reported late
 				for _, ended := range []*actor.PID{pid, former} {
 					select {
-					case <-w.news(n, id, ended):
+					case <-w.notifyEnded(n, id, ended):
 					case <-w.over:
 					}
 				}
 			}
 		}
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return 0, nil }
-		w.await(w.call(n1, user1, patience)) // any result is acceptable
+		w.await(w.call(n1, user1, timeout)) // any result is acceptable
 		testkit.Advance(time.Millisecond)
 		got := w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
@@ -327,7 +327,7 @@ func TestEnded_BeforeItsStartReturned(t *testing.T) {
 }
 
 // Limitation: members that disagree on the owner start two actors.
-func TestLedger_TwoViewsTwoActors(t *testing.T) {
+func TestLimitation_StaleViewDuplicatesActor(t *testing.T) {
 	story.Seeds(t, 10, "A member with a stale view starts an actor that is already active elsewhere.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		late := w.nodes[1+rng.IntN(2)]
@@ -340,10 +340,10 @@ func TestLedger_TwoViewsTwoActors(t *testing.T) {
 		}
 		s.Note(late.self.ID, "sees itself as the owner of user/1")
 		w.locate(late, user1)
-		if _, atOnce := w.started(user1); atOnce != 2 {
+		if _, peak := w.started(user1); peak != 2 {
 			s.Fatal(story.Failure{
 				Happened: fmt.Sprintf("n1 and %s each see themselves as the owner of user/1, but no second actor was started.", late.self.ID),
-				Got:      atOnce, Want: 2,
+				Got:      peak, Want: 2,
 				Lesson: "A Locator must follow Node.Owner.", Read: "what-this-does-not-guarantee",
 			})
 		}

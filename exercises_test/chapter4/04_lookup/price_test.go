@@ -14,13 +14,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// asking is a node that counts its calls to Ask. Each call takes a millisecond.
-type asking struct {
+// countingNode is a node that counts its calls to Ask. Each call takes a millisecond.
+type countingNode struct {
 	*node
 	asks *atomic.Int64
 }
 
-func (a asking) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error) {
+func (a countingNode) Ask(ctx context.Context, m cluster.Member, id cluster.Identity) (*actor.PID, error) {
 	a.asks.Add(1)
 	if err := a.world.wait(ctx, time.Millisecond); err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func TestPrice(t *testing.T) {
 			w := newWorld(t, s)
 			var asks atomic.Int64
 			for _, n := range w.nodes {
-				n.Locator = lookup.New(asking{n, &asks})
+				n.Locator = lookup.New(countingNode{n, &asks})
 			}
 			id := cluster.NewClusterIdentity("user", "1")
 			all := func() int64 {
@@ -43,7 +43,7 @@ func TestPrice(t *testing.T) {
 				var callers []*caller
 				for _, n := range w.nodes {
 					for range 100 {
-						callers = append(callers, w.dial(n, id, patience))
+						callers = append(callers, w.dial(n, id, timeout))
 					}
 				}
 				for _, c := range callers {

@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// patience is a caller's timeout. A start takes less than a second.
-const patience = 5 * time.Second
+// timeout is a caller's timeout. A start takes less than a second.
+const timeout = 5 * time.Second
 
 // world simulates three members and records the actors they start. By default, n1 owns
 // every identity.
@@ -26,10 +26,10 @@ type world struct {
 	over  chan struct{} // closed when the test ends, to release all waits
 
 	// These fields script the test. Set them before use. Starts are numbered from 1.
-	owner func(asked *node, id cluster.Identity) (cluster.Member, error)
-	start func(id cluster.Identity, nth int) (takes time.Duration, fault error)
-	whole bool                                               // starts ignore cancellation
-	ready func(n *node, id cluster.Identity, pid *actor.PID) // called before Start returns
+	owner        func(asked *node, id cluster.Identity) (cluster.Member, error)
+	start        func(id cluster.Identity, nth int) (takes time.Duration, fault error)
+	ignoreCancel bool                                               // starts ignore cancellation
+	ready        func(n *node, id cluster.Identity, pid *actor.PID) // called before Start returns
 
 	mu     sync.Mutex
 	starts map[cluster.Identity]int // total starts
@@ -80,7 +80,7 @@ func (n *node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, erro
 	nth := w.begin(id)
 	w.s.Note(n.self.ID, "starts %s", id)
 	takes, err := w.start(id, nth)
-	if w.whole {
+	if w.ignoreCancel {
 		ctx = context.WithoutCancel(ctx)
 	}
 	if stopped := w.wait(ctx, takes); stopped != nil {
@@ -127,9 +127,9 @@ func (w *world) end(id cluster.Identity) {
 	w.here[id]--
 }
 
-// news calls n.Ended on a new goroutine. The returned channel is closed when the call
+// notifyEnded calls n.Ended on a new goroutine. The returned channel is closed when the call
 // returns.
-func (w *world) news(n *node, id cluster.Identity, pid *actor.PID) (heard <-chan struct{}) {
+func (w *world) notifyEnded(n *node, id cluster.Identity, pid *actor.PID) (heard <-chan struct{}) {
 	w.s.Note(n.self.ID, "%s has ended", pid.ID)
 	done := make(chan struct{})
 	go func() {
@@ -141,7 +141,7 @@ func (w *world) news(n *node, id cluster.Identity, pid *actor.PID) (heard <-chan
 
 // started returns how many times id was started, and the peak number of its concurrent
 // activations.
-func (w *world) started(id cluster.Identity) (times, atOnce int) {
+func (w *world) started(id cluster.Identity) (times, peak int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.starts[id], w.most[id]
@@ -156,19 +156,19 @@ type caller struct {
 }
 
 // call starts a lookup on n, and returns once the lookup has blocked or finished.
-func (w *world) call(n *node, id cluster.Identity, patience time.Duration) *caller {
+func (w *world) call(n *node, id cluster.Identity, timeout time.Duration) *caller {
 	w.t.Helper()
 	w.s.Note("callers", "ask %s for %s", n.self.ID, id)
-	c := w.dial(n, id, patience)
+	c := w.dial(n, id, timeout)
 	w.settle()
 	return c
 }
 
-func (w *world) dial(n *node, id cluster.Identity, patience time.Duration) *caller {
+func (w *world) dial(n *node, id cluster.Identity, timeout time.Duration) *caller {
 	c := &caller{done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
-		ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+		ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 		defer cancel()
 		began := time.Now()
 		c.pid, c.err = n.Locate(ctx, id)
@@ -199,7 +199,7 @@ func (w *world) answer(c *caller) (*actor.PID, error) {
 func (w *world) await(c *caller) {
 	w.t.Helper()
 	const tick = 5 * time.Millisecond // starts finish on a tick
-	for began := time.Now(); time.Since(began) < 2*patience; w.settle() {
+	for began := time.Now(); time.Since(began) < 2*timeout; w.settle() {
 		select {
 		case <-c.done:
 			return
@@ -215,7 +215,7 @@ func (w *world) await(c *caller) {
 // locate looks up id on n, and fails the test on error.
 func (w *world) locate(n *node, id cluster.Identity) *actor.PID {
 	w.t.Helper()
-	pid, err := w.answer(w.call(n, id, patience))
+	pid, err := w.answer(w.call(n, id, timeout))
 	w.need(pid, err)
 	return pid
 }
@@ -234,8 +234,8 @@ func (w *world) need(pid *actor.PID, err error) {
 // once checks that id was started the given number of times, with no overlap.
 func (w *world) once(id cluster.Identity, times int, f story.Failure) {
 	w.t.Helper()
-	if n, atOnce := w.started(id); n != times || atOnce > 1 {
-		f.Got = fmt.Sprintf("starts of %s: %d, concurrent actors: %d", id, n, atOnce)
+	if n, peak := w.started(id); n != times || peak > 1 {
+		f.Got = fmt.Sprintf("starts of %s: %d, concurrent actors: %d", id, n, peak)
 		f.Want = fmt.Sprintf("starts of %s: %d, concurrent actors: 1", id, times)
 		w.s.Fatal(f)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestCache_HasWhatWasPut(t *testing.T) {
+func TestCache_ReturnsLatestEntry(t *testing.T) {
 	story.Bubble(t, "Get returns the latest PID stored for each identity.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
@@ -45,7 +45,7 @@ func TestCache_HasWhatWasPut(t *testing.T) {
 	})
 }
 
-func TestRequest_AHitAsksNobody(t *testing.T) {
+func TestRequest_CacheHitSkipsLookup(t *testing.T) {
 	story.Bubble(t, "Once the PID of user/1 is cached, a request needs no lookup.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		for range 3 {
@@ -60,7 +60,7 @@ func TestRequest_AHitAsksNobody(t *testing.T) {
 	})
 }
 
-func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
+func TestRequest_ReplacesStalePID(t *testing.T) {
 	story.Bubble(t, "A request that hits a stale PID is retried at the actor's new location.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -79,7 +79,7 @@ func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
 			}
 			return usualReply, nil
 		}
-		reply, err := w.request(usualBudget)
+		reply, err := w.request(defaultTimeout)
 		dead := story.Failure{
 			Misconception: "same-door-again",
 			Happened:      "user/1 had stopped on n1 and was active on n2. The request had a 5s timeout.",
@@ -99,7 +99,7 @@ func TestRequest_ADeadPIDIsReplaced(t *testing.T) {
 	})
 }
 
-func TestRemoveIf_NeverDropsANewerOne(t *testing.T) {
+func TestRemoveIf_KeepsNewerEntry(t *testing.T) {
 	story.Bubble(t, "RemoveIf with a stale PID keeps the newer entry.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
@@ -142,7 +142,7 @@ func TestRemoveIf_NeverDropsANewerOne(t *testing.T) {
 	})
 }
 
-func TestRequest_TwoFindTheSameDead(t *testing.T) {
+func TestRequest_TwoCallersHitSameStalePID(t *testing.T) {
 	story.Bubble(t, "When two callers hit the same stale PID, only the first does a new lookup.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -159,7 +159,7 @@ func TestRequest_TwoFindTheSameDead(t *testing.T) {
 		var callers sync.WaitGroup
 		failed := make([]error, 2)
 		for i := range failed {
-			callers.Go(func() { _, failed[i] = w.request(usualBudget) })
+			callers.Go(func() { _, failed[i] = w.request(defaultTimeout) })
 		}
 		callers.Wait()
 		s.Need(errors.Join(failed...), story.Failure{Happened: "Two requests hit a stale PID on n1. user/1 was active on n2.", Lesson: "Both requests have enough time to retry.", Read: "stale-entries"})
@@ -172,7 +172,7 @@ func TestRequest_TwoFindTheSameDead(t *testing.T) {
 	})
 }
 
-func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
+func TestRemoveMember_KeepsOtherMembers(t *testing.T) {
 	story.Bubble(t, "RemoveMember removes all of that member's entries, and no others.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
@@ -181,8 +181,8 @@ func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
 			id := cluster.NewClusterIdentity("user", fmt.Sprint(member))
 			w.cache.Put(id, at(member, id.String()))
 		}
-		neighbour := cluster.NewClusterIdentity("user", "neighbour")
-		w.cache.Put(neighbour, actor.NewPID("10.0.0.1:8091", "user/neighbour"))
+		neighbor := cluster.NewClusterIdentity("user", "neighbor")
+		w.cache.Put(neighbor, actor.NewPID("10.0.0.1:8091", "user/neighbor"))
 		w.cache.RemoveMember("10.0.0.1:8090")
 		s.Note("", "RemoveMember(10.0.0.1:8090)")
 		_, one := w.cache.Get(user1)
@@ -203,7 +203,7 @@ func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
 				Read: "when-a-member-leaves",
 			})
 		}
-		if _, ok := w.cache.Get(neighbour); !ok {
+		if _, ok := w.cache.Get(neighbor); !ok {
 			s.Fatal(story.Failure{
 				Misconception: "a-member-is-a-machine",
 				Happened:      "The member at 10.0.0.1:8090 left, and an entry for 10.0.0.1:8091 was removed.",
@@ -212,7 +212,7 @@ func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
 		}
 		w.cache.RemoveMember("10.0.0.1:809")
 		s.Note("", "RemoveMember(10.0.0.1:809)")
-		if _, ok := w.cache.Get(neighbour); !ok {
+		if _, ok := w.cache.Get(neighbor); !ok {
 			s.Fatal(story.Failure{
 				Happened: "The member at 10.0.0.1:809 left, and an entry for 10.0.0.1:8091 was removed.",
 				Lesson:   "Ports 809 and 8091 are different, although one is a prefix of the other. Compare the whole address.", Read: "when-a-member-leaves",
@@ -221,7 +221,7 @@ func TestRemoveMember_ForgetsTheLeaverOnly(t *testing.T) {
 	})
 }
 
-func TestRequest_LastsAsLongAsItsContext(t *testing.T) {
+func TestRequest_RetriesThroughOutage(t *testing.T) {
 	story.Bubble(t, "A request with enough time left survives a temporary outage.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -235,8 +235,8 @@ func TestRequest_LastsAsLongAsItsContext(t *testing.T) {
 			return usualReply, nil
 		}
 		began := time.Now()
-		reply, err := w.bounded(usualBudget)
-		w.early(err, time.Since(began), usualBudget)
+		reply, err := w.bounded(defaultTimeout)
+		w.early(err, time.Since(began), defaultTimeout)
 		if err != nil || reply != usualReply {
 			s.Fatal(story.Failure{
 				Happened: "n1 was unavailable for 3s. The request had a 5s timeout.",
@@ -248,7 +248,7 @@ func TestRequest_LastsAsLongAsItsContext(t *testing.T) {
 	})
 }
 
-func TestRequest_EndsWithItsContext(t *testing.T) {
+func TestRequest_ReturnsAtDeadline(t *testing.T) {
 	story.Bubble(t, "A request that keeps failing returns at its deadline, with the cause.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -263,7 +263,7 @@ func TestRequest_EndsWithItsContext(t *testing.T) {
 		_, err := w.bounded(2 * time.Second)
 		took := time.Since(began)
 		w.early(err, took, 2*time.Second)
-		if took != 2*time.Second || errors.Is(err, errEndless) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrStopped) {
+		if took != 2*time.Second || errors.Is(err, errTooLong) || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrStopped) {
 			s.Fatal(story.Failure{
 				Misconception: "retries-for-ever",
 				Happened:      "user/1 first had a full mailbox, and then was stopped. The request had a 2s timeout.",
@@ -282,19 +282,19 @@ func TestRequest_BacksOff(t *testing.T) {
 		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errStopped }
 		began := time.Now()
-		_, err := w.bounded(usualBudget)
+		_, err := w.bounded(defaultTimeout)
 		_ = s.Did("Request(user/1), which is stopped", err)
-		w.early(err, time.Since(began), usualBudget)
+		w.early(err, time.Since(began), defaultTimeout)
 		pauses := w.pauses(1)
 		first, longest := time.Duration(0), time.Duration(0)
 		if len(pauses) > 0 {
 			first, longest = pauses[0], slices.Max(pauses)
 		}
-		if tries := len(pauses) + 1; tries < 10 || tries > 60 || first > 50*time.Millisecond || longest < 4*first || longest > 300*time.Millisecond {
+		if attempts := len(pauses) + 1; attempts < 10 || attempts > 60 || first > 50*time.Millisecond || longest < 4*first || longest > 300*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "no-pause",
 				Happened:      "Every delivery to user/1 failed for 5s.",
-				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", tries, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
+				Got:           fmt.Sprintf("%d attempts, first delay %v, longest delay %v", attempts, first.Round(time.Microsecond), longest.Round(time.Microsecond)),
 				Want:          "10 to 60 attempts, first delay at most 50ms, longest at least four times that and at most 300ms",
 				Lesson: "Immediate retries make an overload worse, and long delays waste time after a brief " +
 					"failure. Start with a short delay and increase it.",
@@ -304,7 +304,7 @@ func TestRequest_BacksOff(t *testing.T) {
 	})
 }
 
-func TestRequest_ACrowdComesBackApart(t *testing.T) {
+func TestRequest_BackoffHasJitter(t *testing.T) {
 	story.Bubble(t, "A hundred requests that fail together do not retry together.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -317,18 +317,18 @@ func TestRequest_ACrowdComesBackApart(t *testing.T) {
 		}
 		var callers sync.WaitGroup
 		for range 100 {
-			callers.Go(func() { _, _ = w.request(usualBudget) })
+			callers.Go(func() { _, _ = w.request(defaultTimeout) })
 		}
 		callers.Wait()
 		instants := make(map[time.Duration]int)
-		for _, at := range w.tries[min(101, len(w.tries)):] {
+		for _, at := range w.attempts[min(101, len(w.attempts)):] {
 			instants[at]++
 		}
 		together := 0
 		for _, n := range instants {
 			together = max(together, n)
 		}
-		if again := len(w.tries) - 101; again != 100 || together > 50 {
+		if again := len(w.attempts) - 101; again != 100 || together > 50 {
 			s.Fatal(story.Failure{
 				Misconception: "in-step",
 				Happened:      "A hundred requests failed at the same instant, because their member was gone.",
@@ -341,7 +341,7 @@ func TestRequest_ACrowdComesBackApart(t *testing.T) {
 	})
 }
 
-func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
+func TestRequest_HonorsRetryAfter(t *testing.T) {
 	story.Bubble(t, "A request rejected with RetryAfter 2s is not retried sooner.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -354,7 +354,7 @@ func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
 			}
 			return usualReply, nil
 		}
-		reply, err := w.request(usualBudget)
+		reply, err := w.request(defaultTimeout)
 		pauses := w.pauses(1)
 		if err != nil || reply != usualReply || len(pauses) != 1 || pauses[0] < 2*time.Second || pauses[0] > 2500*time.Millisecond {
 			s.Fatal(story.Failure{
@@ -373,7 +373,7 @@ func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
 			}
 			return usualReply, nil
 		}
-		reply, err = w.request(usualBudget)
+		reply, err = w.request(defaultTimeout)
 		if pauses := w.pauses(3); err != nil || reply != usualReply || len(pauses) != 1 || pauses[0] < time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "told-nothing-it-waits-for-nothing",
@@ -387,7 +387,7 @@ func TestRequest_WaitsAsLongAsItIsTold(t *testing.T) {
 	})
 }
 
-func TestRequest_AnUnknownOutcomeIsTheCallers(t *testing.T) {
+func TestRequest_DoesNotRetryUnknownOutcome(t *testing.T) {
 	story.Bubble(t, "A request with an unknown outcome is not retried.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -399,15 +399,15 @@ func TestRequest_AnUnknownOutcomeIsTheCallers(t *testing.T) {
 			}
 			return usualReply, nil
 		}
-		_, err := w.request(usualBudget)
+		_, err := w.request(defaultTimeout)
 		wrong := story.Failure{
 			Misconception: "retries-the-unknown",
 			Happened:      "The message was delivered, but no reply arrived.",
-			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.tries)-1, err), Want: "1 delivery, and an error matching actor.ErrUnknownOutcome",
+			Got:           fmt.Sprintf("%d deliveries, error %v", len(w.attempts)-1, err), Want: "1 delivery, and an error matching actor.ErrUnknownOutcome",
 			Lesson: "A retry could execute the message twice. Only the caller knows whether it is idempotent, so return the error.",
 			Read:   "which-errors-to-retry",
 		}
-		if !errors.Is(err, actor.ErrUnknownOutcome) || len(w.tries) != 2 {
+		if !errors.Is(err, actor.ErrUnknownOutcome) || len(w.attempts) != 2 {
 			s.Fatal(wrong)
 		}
 		w.works("The next request failed, although the router had recovered.")
@@ -419,12 +419,12 @@ func TestRequest_AnUnknownOutcomeIsTheCallers(t *testing.T) {
 	})
 }
 
-func TestRequest_AnErrorMayBeAnAnswer(t *testing.T) {
+func TestRequest_ReturnsActorError(t *testing.T) {
 	story.Bubble(t, "An error returned by the actor counts as a reply.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errOwn }
-		reply, err := w.request(usualBudget)
+		reply, err := w.request(defaultTimeout)
 		_ = s.Did("Request(user/1), which is frozen", err)
 		if !errors.Is(err, errOwn.Err) || reply != nil {
 			s.Fatal(story.Failure{Happened: "The actor replied with an error.", Got: fmt.Sprint(reply, ", ", err), Want: errOwn, Lesson: "Return the actor's error to the caller.", Read: "which-errors-to-retry"})
@@ -441,36 +441,36 @@ func TestRequest_AnErrorMayBeAnAnswer(t *testing.T) {
 		w.cache.RemoveMember("10.0.0.1:8090")
 		w.locate = func(int) (*actor.PID, error) { return nil, refused }
 		began := time.Now()
-		if _, err := w.request(usualBudget); !errors.Is(err, refused) || time.Since(began) > 0 {
+		if _, err := w.request(defaultTimeout); !errors.Is(err, refused) || time.Since(began) > 0 {
 			s.Fatal(story.Failure{Happened: "Locate returned an error that does not match actor.ErrNotDelivered.", Got: err, Want: refused, Lesson: "If a retry can't help, return the error immediately.", Read: "which-errors-to-retry"})
 		}
 	})
 }
 
 // Limitation: an entry may already be stale when it is stored.
-func TestLedger_ALateAnswerBringsALeaverBack(t *testing.T) {
+func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 	story.Seeds(t, 10, "A lookup that is in flight when a member leaves puts a stale PID back in the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
-		leaver := 1 + rng.IntN(3)
+		departed := 1 + rng.IntN(3)
 		w.cache.RemoveMember(at(1, "").Address)
 		w.locate = func(int) (*actor.PID, error) {
-			s.Note("", "lookup of user/1 finds it on n%d", leaver)
+			s.Note("", "lookup of user/1 finds it on n%d", departed)
 			_ = w.wait(t.Context(), time.Duration(10+rng.IntN(90))*time.Millisecond, nil)
-			return at(leaver, "user/1"), nil
+			return at(departed, "user/1"), nil
 		}
 		var caller sync.WaitGroup
-		caller.Go(func() { _, _ = w.request(usualBudget) })
+		caller.Go(func() { _, _ = w.request(defaultTimeout) })
 		testkit.Advance(time.Millisecond)
-		go w.cache.RemoveMember(at(leaver, "").Address)
+		go w.cache.RemoveMember(at(departed, "").Address)
 		w.settle()
-		s.Note("", "n%d leaves: RemoveMember", leaver)
+		s.Note("", "n%d leaves: RemoveMember", departed)
 		caller.Wait()
 		pid, ok := w.cache.Get(user1)
 		s.Note("", "the cache has %v", pid)
-		if !ok || !pid.Equal(at(leaver, "user/1")) {
+		if !ok || !pid.Equal(at(departed, "user/1")) {
 			s.Fatal(story.Failure{
-				Happened: "The lookup returned after the member had left, and its result was not cached.", Got: pid, Want: at(leaver, "user/1"),
+				Happened: "The lookup returned after the member had left, and its result was not cached.", Got: pid, Want: at(departed, "user/1"),
 				Lesson: "Without epochs, a cache can't detect that a result is stale.", Read: "what-this-does-not-guarantee",
 			})
 		}

@@ -19,15 +19,15 @@ import (
 // longer than the first few backoff delays, so jitter doesn't affect the counts.
 type moved struct {
 	mu       sync.Mutex
-	lookUps  int
+	lookups  int
 	together int // lookups that overlapped with another
 	looking  int
-	vain     int // messages to member 1
+	stale    int // messages to member 1
 }
 
 func (m *moved) Locate(context.Context, cluster.Identity) (*actor.PID, error) {
 	m.mu.Lock()
-	m.lookUps++
+	m.lookups++
 	if m.looking++; m.looking > 1 {
 		m.together++
 	}
@@ -46,7 +46,7 @@ func (m *moved) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.vain++
+	m.stale++
 	return nil, errStopped
 }
 
@@ -64,13 +64,13 @@ func TestPrice(t *testing.T) {
 			for _, err := range errs {
 				s.Need(err, story.Failure{Happened: "A request to user/1 failed after it moved."})
 			}
-			lookUps := price.Cost{What: "lookups", Is: int64(router.lookUps), Least: 1, Why: "One caller has to look up the new PID. The others could read it from the cache."}
+			lookups := price.Cost{What: "lookups", Is: int64(router.lookups), Least: 1, Why: "One caller has to look up the new PID. The others could read it from the cache."}
 			if router.together > 0 {
-				lookUps.Source = fmt.Sprintf("%d started while another lookup of user/1 was in flight. Concurrent lookups are not coalesced.", router.together)
+				lookups.Source = fmt.Sprintf("%d started while another lookup of user/1 was in flight. Concurrent lookups are not coalesced.", router.together)
 			}
 			return []price.Cost{
-				lookUps,
-				{What: "messages to the stale PID", Is: int64(router.vain), Least: 1, Why: "The cache isn't notified of the move, so one delivery has to fail.",
+				lookups,
+				{What: "messages to the stale PID", Is: int64(router.stale), Least: 1, Why: "The cache isn't notified of the move, so one delivery has to fail.",
 					Source: "All of them were sent before the first one failed."},
 			}
 		})

@@ -18,11 +18,11 @@ import (
 // delay.
 type slow struct {
 	*world
-	lookUp, answer time.Duration
+	lookupDelay, answer time.Duration
 }
 
 func (w *slow) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
-	if err := w.wait(ctx, w.lookUp, actor.ErrNotDelivered); err != nil {
+	if err := w.wait(ctx, w.lookupDelay, actor.ErrNotDelivered); err != nil {
 		return nil, err
 	}
 	return w.world.Locate(ctx, id)
@@ -35,7 +35,7 @@ func (w *slow) Deliver(ctx context.Context, _ *actor.PID, _ any) (any, error) {
 	return usualReply, nil
 }
 
-func TestRequest_ASlowAnswerIsAnAnswer(t *testing.T) {
+func TestRequest_WaitsForSlowReply(t *testing.T) {
 	story.Bubble(t, "A caller with a one-hour deadline gets a reply that takes 30 minutes.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
@@ -55,7 +55,7 @@ func TestRequest_ASlowAnswerIsAnAnswer(t *testing.T) {
 	})
 }
 
-func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
+func TestRequest_SlowLookupDoesNotBlockOthers(t *testing.T) {
 	story.Bubble(t, "A slow lookup of user/1 does not block a request to user/2.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
@@ -63,7 +63,7 @@ func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
 		w.cache.RemoveMember(at(1, "").Address)
 		var caller sync.WaitGroup
 		caller.Go(func() {
-			_, _ = pidcache.Request(t.Context(), w.cache, &slow{world: w, lookUp: time.Second}, user1, "ping")
+			_, _ = pidcache.Request(t.Context(), w.cache, &slow{world: w, lookupDelay: time.Second}, user1, "ping")
 		})
 		w.settle()
 		s.Note("", "lookup of user/1 starts, and takes 1s")
@@ -85,7 +85,7 @@ func TestRequest_ASlowLookUpBlocksNobodyElse(t *testing.T) {
 	})
 }
 
-func TestRequest_ToldToWaitTooLong(t *testing.T) {
+func TestRequest_DeadlineOverridesRetryAfter(t *testing.T) {
 	story.Bubble(t, "A request returns at its deadline even if RetryAfter is longer.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
@@ -107,13 +107,13 @@ func TestRequest_ToldToWaitTooLong(t *testing.T) {
 	})
 }
 
-func TestRequest_BacksOffForAMinute(t *testing.T) {
+func TestRequest_BackoffStaysAtMaximum(t *testing.T) {
 	story.Bubble(t, "Once the backoff reaches its maximum, it stays there.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
 		w.deliver = func(int, *actor.PID) (any, error) { return nil, errStopped }
-		_, _ = w.request(mostTime - time.Second)
+		_, _ = w.request(maxDuration - time.Second)
 		pauses := w.pauses(1)
 		for i, pause := range pauses {
 			if i < 10 || i == len(pauses)-1 || pause >= 50*time.Millisecond && pause <= 300*time.Millisecond {

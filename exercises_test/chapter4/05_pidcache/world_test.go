@@ -28,19 +28,19 @@ func at(member int, id string) *actor.PID {
 }
 
 const (
-	usualReply  = "pong"
-	usualBudget = 5 * time.Second
+	usualReply     = "pong"
+	defaultTimeout = 5 * time.Second
 )
 
 // These limits stop a Request that would otherwise retry forever.
 const (
-	mostTries = 2000
-	mostTime  = time.Minute
+	maxAttempts = 2000
+	maxDuration = time.Minute
 )
 
 var (
-	errRestless = errors.New("test aborted the request after 2000 attempts")
-	errEndless  = errors.New("test aborted the request after one minute")
+	errTooManyAttempts = errors.New("test aborted the request after 2000 attempts")
+	errTooLong         = errors.New("test aborted the request after one minute")
 )
 
 // world is a scripted router and the cache under test.
@@ -55,9 +55,9 @@ type world struct {
 	locate  func(nth int) (*actor.PID, error)
 	deliver func(nth int, pid *actor.PID) (any, error)
 
-	mu      sync.Mutex
-	located int
-	tries   []time.Duration // time of each Deliver call, relative to began
+	mu       sync.Mutex
+	located  int
+	attempts []time.Duration // time of each Deliver call, relative to began
 }
 
 // newWorld returns a healthy world, with user/1 active on member 1.
@@ -108,8 +108,8 @@ func (w *world) Locate(context.Context, cluster.Identity) (*actor.PID, error) {
 
 func (w *world) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
 	w.mu.Lock()
-	w.tries = append(w.tries, time.Since(w.began))
-	nth := len(w.tries)
+	w.attempts = append(w.attempts, time.Since(w.began))
+	nth := len(w.attempts)
 	w.mu.Unlock()
 	if err := w.enough(nth); err != nil {
 		return nil, err
@@ -119,30 +119,30 @@ func (w *world) Deliver(_ context.Context, pid *actor.PID, _ any) (any, error) {
 
 func (w *world) enough(nth int) error {
 	switch {
-	case nth > mostTries:
-		return errRestless
-	case time.Since(w.began) > mostTime:
-		return errEndless
+	case nth > maxAttempts:
+		return errTooManyAttempts
+	case time.Since(w.began) > maxDuration:
+		return errTooLong
 	}
 	return nil
 }
 
 // request sends a request to user/1 with the given timeout.
-func (w *world) request(budget time.Duration) (any, error) {
-	ctx, cancel := context.WithTimeout(w.t.Context(), budget)
+func (w *world) request(timeout time.Duration) (any, error) {
+	ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 	defer cancel()
 	return pidcache.Request(ctx, w.cache, w, user1, "ping")
 }
 
 // bounded is like request, but fails the test if Request retries in a tight loop.
-func (w *world) bounded(budget time.Duration) (any, error) {
+func (w *world) bounded(timeout time.Duration) (any, error) {
 	w.t.Helper()
-	before := len(w.tries)
-	reply, err := w.request(budget)
-	if errors.Is(err, errRestless) {
+	before := len(w.attempts)
+	reply, err := w.request(timeout)
+	if errors.Is(err, errTooManyAttempts) {
 		w.s.Fatal(story.Failure{
 			Misconception: "no-pause",
-			Happened:      fmt.Sprintf("While user/1 was unavailable, one caller made %d attempts within %v.", len(w.tries)-before, (w.tries[len(w.tries)-1] - w.tries[before]).Round(time.Millisecond)),
+			Happened:      fmt.Sprintf("While user/1 was unavailable, one caller made %d attempts within %v.", len(w.attempts)-before, (w.attempts[len(w.attempts)-1] - w.attempts[before]).Round(time.Millisecond)),
 			Lesson:        "Retrying without backoff makes an overload worse.",
 			Read:          "backoff-and-jitter",
 		})
@@ -151,12 +151,12 @@ func (w *world) bounded(budget time.Duration) (any, error) {
 }
 
 // early fails the test if a request gave up before its deadline.
-func (w *world) early(err error, took, budget time.Duration) {
+func (w *world) early(err error, took, timeout time.Duration) {
 	w.t.Helper()
-	if err != nil && took < budget {
+	if err != nil && took < timeout {
 		w.s.Fatal(story.Failure{
 			Misconception: "three-times-is-enough",
-			Happened:      fmt.Sprintf("user/1 was unavailable. The request had a %v timeout but gave up after %v.", budget, took.Round(time.Millisecond)),
+			Happened:      fmt.Sprintf("user/1 was unavailable. The request had a %v timeout but gave up after %v.", timeout, took.Round(time.Millisecond)),
 			Got:           fmt.Sprintf("%v, after attempts at %s", err, w.when(1)), Want: "retries until the deadline",
 			Lesson: "Don't limit the number of attempts. The caller's context determines how long to retry.",
 			Read:   "deadlines",
@@ -167,7 +167,7 @@ func (w *world) early(err error, took, budget time.Duration) {
 // works fails the test unless a request gets the usual reply.
 func (w *world) works(why string) {
 	w.t.Helper()
-	reply, err := w.request(usualBudget)
+	reply, err := w.request(defaultTimeout)
 	if w.s.Need(w.s.Did("Request(user/1)", err), story.Failure{
 		Happened: why, Lesson: "Get the PID from the cache, or from the router on a miss. Then deliver the message.", Read: "what-to-write",
 	}); reply != usualReply {
@@ -176,14 +176,14 @@ func (w *world) works(why string) {
 }
 
 // counts checks the number of lookups and deliveries.
-func (w *world) counts(lookUps, deliveries int, f story.Failure) {
+func (w *world) counts(lookups, deliveries int, f story.Failure) {
 	w.t.Helper()
 	w.mu.Lock()
-	located, tried := w.located, len(w.tries)
+	located, tried := w.located, len(w.attempts)
 	w.mu.Unlock()
-	if located != lookUps || tried != deliveries {
+	if located != lookups || tried != deliveries {
 		f.Got = fmt.Sprintf("%d lookups, %d deliveries", located, tried)
-		f.Want = fmt.Sprintf("%d lookups, %d deliveries", lookUps, deliveries)
+		f.Want = fmt.Sprintf("%d lookups, %d deliveries", lookups, deliveries)
 		w.s.Fatal(f)
 	}
 }
@@ -193,7 +193,7 @@ func (w *world) when(from int) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var times []string
-	for _, at := range w.tries[min(from, len(w.tries)):] {
+	for _, at := range w.attempts[min(from, len(w.attempts)):] {
 		times = append(times, at.Round(time.Millisecond).String())
 	}
 	const most = 10
@@ -208,8 +208,8 @@ func (w *world) pauses(from int) []time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var pauses []time.Duration
-	for i := from + 1; i < len(w.tries); i++ {
-		pauses = append(pauses, w.tries[i]-w.tries[i-1])
+	for i := from + 1; i < len(w.attempts); i++ {
+		pauses = append(pauses, w.attempts[i]-w.attempts[i-1])
 	}
 	return pauses
 }

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	pace   = 250 * time.Millisecond // delay between a client's deposits
-	giveUp = 250 * time.Millisecond // a client's request timeout
-	again  = 30 * time.Millisecond  // retry delay when there is no RetryAfter
+	pace           = 250 * time.Millisecond // delay between a client's deposits
+	requestTimeout = 250 * time.Millisecond // a client's request timeout
+	retryDelay     = 30 * time.Millisecond  // retry delay when there is no RetryAfter
 )
 
 // deposit starts the next deposit to a. Each deposit schedules the one after it.
@@ -30,7 +30,7 @@ func (w *world) try(a *account, deposit int) {
 	up := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(name string) bool { return !w.now(name).proc.Running() })
 	entry := w.now(up[a.choice.IntN(len(up))])
 	answered := false
-	next(giveUp, func() {
+	next(requestTimeout, func() {
 		if !answered {
 			answered = true
 			w.deposit(a)
@@ -51,7 +51,7 @@ func (w *world) try(a *account, deposit int) {
 				case rejected != nil:
 					next(rejected.RetryAfter, func() { w.try(a, deposit) })
 				default:
-					next(again, func() { w.try(a, deposit) })
+					next(retryDelay, func() { w.try(a, deposit) })
 				}
 			})
 		})
@@ -78,7 +78,7 @@ func (w *world) ask(n *node, a *account, deposit int) (outcome func() error) {
 }
 
 // errLost is the outcome of a request that gets no reply.
-var errLost = fmt.Errorf("no reply within %v: %w", giveUp, actor.ErrUnknownOutcome)
+var errLost = fmt.Errorf("no reply within %v: %w", requestTimeout, actor.ErrUnknownOutcome)
 
 // serving fails the test unless every account was served between from and to.
 func (w *world) serving(from, to time.Duration, f story.Failure) {
@@ -99,7 +99,7 @@ func (w *world) serving(from, to time.Duration, f story.Failure) {
 // starts runs the simulation until every account should have been served once.
 func (w *world) starts() {
 	id := w.accounts[0].id
-	w.Run(begun + time.Second)
+	w.Run(startup + time.Second)
 	for _, a := range w.accounts {
 		if len(a.acked) == 0 {
 			n := w.now("n1")

@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	term     = 2 * time.Second        // lease duration
-	beat     = term / 8               // interval between lease renewals
-	patience = 600 * time.Millisecond // the lease service's failure-detection timeout
-	tick     = 100 * time.Millisecond // interval between checks for silent members
-	begun    = term + beat            // time by which a new cluster is serving
+	term           = 2 * time.Second        // lease duration
+	beat           = term / 8               // interval between lease renewals
+	failureTimeout = 600 * time.Millisecond // the lease service's failure-detection timeout
+	tick           = 100 * time.Millisecond // interval between checks for silent members
+	startup        = term + beat            // time by which a new cluster is serving
 )
 
 // world simulates three member processes, a lease service (the registry), a database, and
@@ -105,7 +105,7 @@ func (w *world) kill(name string, away time.Duration) {
 	n.proc.Kill()
 	w.At(w.Since()+away, func() {
 		w.s.Note(name, "restarts")
-		w.begin(w.Process(name), n.life+1).beats()
+		w.begin(w.Process(name), n.incarnation+1).beats()
 	})
 }
 
@@ -129,7 +129,7 @@ func (w *world) nemesis(r *rand.Rand) (over time.Duration) {
 	const longest = 3 * time.Second
 	names := []string{"n1", "n2", "n3"}
 	for _, i := range r.Perm(len(names))[:2] {
-		name, at := names[i], begun+time.Duration(r.Int64N(int64(2*time.Second)))
+		name, at := names[i], startup+time.Duration(r.Int64N(int64(2*time.Second)))
 		lasting := 200*time.Millisecond + time.Duration(r.Int64N(int64(longest-200*time.Millisecond)))
 		others := slices.Delete(slices.Clone(names), i, i+1)
 		over = max(over, at+lasting)
@@ -150,28 +150,28 @@ func (w *world) nemesis(r *rand.Rand) (over time.Duration) {
 // registry is the lease service. It removes members that don't renew in time, so it may
 // remove one that is still alive.
 type registry struct {
-	w     *world
-	proc  *sim.Process
-	view  *cluster.View
-	heard map[string]time.Time // time of each member's last renewal, by ID
+	w        *world
+	proc     *sim.Process
+	view     *cluster.View
+	lastSeen map[string]time.Time // time of each member's last renewal, by ID
 }
 
 func newRegistry(w *world) *registry {
-	r := &registry{w: w, proc: w.Process("registry"), view: &cluster.View{}, heard: make(map[string]time.Time)}
+	r := &registry{w: w, proc: w.Process("registry"), view: &cluster.View{}, lastSeen: make(map[string]time.Time)}
 	r.proc.After(tick, r.look)
 	return r
 }
 
 // join adds n to the view.
 func (r *registry) join(n *node) {
-	r.heard[n.id] = time.Now()
+	r.lastSeen[n.id] = time.Now()
 	r.change(append(slices.Clone(r.view.Members), n.self()))
 }
 
 // look removes the members that have timed out.
 func (r *registry) look() {
 	r.proc.After(tick, r.look)
-	stay := slices.DeleteFunc(slices.Clone(r.view.Members), func(m cluster.Member) bool { return time.Since(r.heard[m.ID]) > patience })
+	stay := slices.DeleteFunc(slices.Clone(r.view.Members), func(m cluster.Member) bool { return time.Since(r.lastSeen[m.ID]) > failureTimeout })
 	if len(stay) < len(r.view.Members) {
 		r.change(stay)
 	}
@@ -190,7 +190,7 @@ func (r *registry) change(members []cluster.Member) {
 // asked handles a renewal. The returned view is also a lease if the member is in it.
 func (r *registry) asked(id string) *cluster.View {
 	if _, member := r.view.Member(id); member {
-		r.heard[id] = time.Now()
+		r.lastSeen[id] = time.Now()
 	}
 	return r.view
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestFailover_ReachableAgain(t *testing.T) {
+func TestFailover_ActorsBecomeReachable(t *testing.T) {
 	story.Seeds(t, 30, "One lease duration after a member is removed, its actors are reachable through every remaining member.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 4)
@@ -22,12 +22,12 @@ func TestFailover_ReachableAgain(t *testing.T) {
 			w.Run(w.Since() + time.Duration(r.Int64N(int64(time.Second))))
 			w.kill(victim.proc.Name, time.Minute)
 			killed := w.Since()
-			w.Run(killed + patience + tick + beat)
-			heard := w.Since()
-			w.Run(heard + term)
+			w.Run(killed + failureTimeout + tick + beat)
+			lastSeen := w.Since()
+			w.Run(lastSeen + term)
 			w.reachable(victim)
 			for _, a := range w.accounts {
-				if gap := a.gap(killed, heard+term); victim.active[a.id] == nil && gap > term/2 {
+				if gap := a.gap(killed, lastSeen+term); victim.active[a.id] == nil && gap > term/2 {
 					s.Fatal(story.Failure{
 						Misconception: "stops-the-world",
 						Happened:      fmt.Sprintf("%s was not hosted on the killed member %s, but was unavailable for %v.", a.id, victim.id, gap),
@@ -54,7 +54,7 @@ func (w *world) reachable(victim *node) {
 			}
 		}
 	}
-	w.Run(w.Since() + giveUp)
+	w.Run(w.Since() + requestTimeout)
 	for _, q := range all {
 		err := q.outcome()
 		if err == nil {
@@ -74,7 +74,7 @@ func (w *world) reachable(victim *node) {
 	}
 }
 
-func TestFailover_WhoWakesRefuses(t *testing.T) {
+func TestFailover_ResumedMemberRejectsExpiredLease(t *testing.T) {
 	story.Seeds(t, 30, "A paused member resumes serving if its lease is still valid, and rejects requests if it has expired.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 1)
@@ -84,13 +84,13 @@ func TestFailover_WhoWakesRefuses(t *testing.T) {
 			other := w.now(map[string]string{"n1": "n2", "n2": "n3", "n3": "n1"}[host.proc.Name])
 			activation := host.active[a.id]
 
-			w.pause(host.proc.Name, patience/3)
-			w.Run(w.Since() + patience/3 + 2*giveUp)
+			w.pause(host.proc.Name, failureTimeout/3)
+			w.Run(w.Since() + failureTimeout/3 + 2*requestTimeout)
 			short := w.ask(other, a, -1)
-			w.Run(w.Since() + giveUp)
+			w.Run(w.Since() + requestTimeout)
 			if err := short(); err != nil || host.active[a.id] != activation {
 				s.Fatal(story.Failure{
-					Happened: fmt.Sprintf("%s was paused for only %v. Then it received a request for %s, which it hosts.", host.id, patience/3, a.id),
+					Happened: fmt.Sprintf("%s was paused for only %v. Then it received a request for %s, which it hosts.", host.id, failureTimeout/3, a.id),
 					Got:      err, Want: "a reply from the existing activation",
 					Lesson: "A pause shorter than the lease is harmless. A member may keep serving while its lease is valid.", Read: "leases",
 				})
@@ -102,8 +102,8 @@ func TestFailover_WhoWakesRefuses(t *testing.T) {
 			other.cache[a.id] = host.id // restore the entry from before host was removed
 			long := w.ask(other, a, -2)
 			s.Note(other.proc.Name, "asks %s for %s", host.id, a.id)
-			w.Run(w.Since() + lasting/2 + giveUp)
-			w.kept()
+			w.Run(w.Since() + lasting/2 + requestTimeout)
+			w.checkDurable()
 			if err := long(); !errors.Is(err, actor.ErrNotDelivered) || slices.Contains(w.database[a.id], -2) {
 				s.Fatal(story.Failure{
 					Misconception: "same-epoch-is-enough",
@@ -122,7 +122,7 @@ func TestFailover_OneActivationAtATime(t *testing.T) {
 			w.starts()
 			quiet := w.nemesis(r) + term + 2*time.Second
 			w.Run(quiet + time.Second)
-			w.kept()
+			w.checkDurable()
 			w.serving(quiet, quiet+time.Second, story.Failure{
 				Misconception: "waits-for-ever", Happened: "All faults have ended.",
 				Lesson: "Once all the old leases have expired, there is no reason to keep waiting.", Read: "leases",
@@ -132,7 +132,7 @@ func TestFailover_OneActivationAtATime(t *testing.T) {
 
 // Limitation: the lease is checked before a write is sent, and the database doesn't check
 // it again.
-func TestLedger_AWriteUnderWay(t *testing.T) {
+func TestLimitation_InFlightWriteArrivesLate(t *testing.T) {
 	const late = 5 * time.Second
 	story.Seeds(t, 10, "A write that is sent under a valid lease but arrives after the failover overwrites newer data.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
@@ -140,13 +140,13 @@ func TestLedger_AWriteUnderWay(t *testing.T) {
 			w.starts()
 			a := w.accounts[0]
 			host := w.host(a)
-			if !failover.MayActivate(time.Now(), host.lease, host.heard) {
+			if !failover.MayActivate(time.Now(), host.lease, host.lastSeen) {
 				s.Fatal(story.Failure{Happened: "MayActivate returned false for a member with a valid lease.", Lesson: "A member may act until its lease expires.", Read: "leases"})
 			}
 			s.Note(host.proc.Name, "has a lease, sends a write")
 			write := append(slices.Clone(host.active[a.id].deposits), -1)
 			w.kill(host.proc.Name, time.Minute)
-			w.At(w.Since()+late-giveUp, w.client.Kill)
+			w.At(w.Since()+late-requestTimeout, w.client.Kill)
 			w.At(w.Since()+late, func() {
 				s.Note("database", "the write arrives")
 				w.database[a.id] = write

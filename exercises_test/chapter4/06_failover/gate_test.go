@@ -135,15 +135,15 @@ func (g *gated) retryable(err error, d time.Duration, id cluster.Identity) {
 	g.s.Fatal(f)
 }
 
-// unwritten returns the stub's error if the exercise is not implemented yet.
-func unwritten() error {
+// notImplemented returns the stub's error if the exercise is not implemented yet.
+func notImplemented() error {
 	if err := failover.New(owner, term).Admit(noon(), failover.Lease{}, user1); todo.Is(err) {
 		return err
 	}
 	return nil
 }
 
-func TestMayActivate_ALeaseIsForOneViewAndOneTerm(t *testing.T) {
+func TestMayActivate_ChecksEpochAndExpiry(t *testing.T) {
 	s := story.Begin(t, "A member may act only while it holds an unexpired lease for the latest epoch it has seen.")
 	lease := failover.Lease{Epoch: 7, Until: noon()}
 	for _, row := range []struct {
@@ -165,7 +165,7 @@ func TestMayActivate_ALeaseIsForOneViewAndOneTerm(t *testing.T) {
 		s.Note("", "lease for epoch 7 has %v left, latest epoch is %d: %v", row.before, row.epoch, got)
 		if got != row.want {
 			if !got {
-				s.Need(unwritten(), story.Failure{Read: "leases"})
+				s.Need(notImplemented(), story.Failure{Read: "leases"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
@@ -179,7 +179,7 @@ func TestMayActivate_ALeaseIsForOneViewAndOneTerm(t *testing.T) {
 	}
 }
 
-func TestChange_NamesWhoIsGone(t *testing.T) {
+func TestChange_ReturnsDepartedMembers(t *testing.T) {
 	s := story.Begin(t, "Change returns each member that is gone exactly once.")
 	g := gate(s, (&places{}).owner)
 	for _, row := range []struct {
@@ -197,7 +197,7 @@ func TestChange_NamesWhoIsGone(t *testing.T) {
 	} {
 		if got := g.change(0, row.view); got != row.want {
 			if got == "[]" {
-				s.Need(unwritten(), story.Failure{Read: "reporting-departed-members"})
+				s.Need(notImplemented(), story.Failure{Read: "reporting-departed-members"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: "nobody-re-asks",
@@ -211,11 +211,11 @@ func TestChange_NamesWhoIsGone(t *testing.T) {
 	s.Need(g.admit(term, user1), story.Failure{Happened: "No owner of user/1 has failed.", Read: "what-to-write"})
 }
 
-func TestAdmit_NeedsALease(t *testing.T) {
+func TestAdmit_RequiresValidLease(t *testing.T) {
 	s := story.Begin(t, "Without a valid lease for the current view, Admit returns a retryable error.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n1"}}).owner)
 	lasts := noon().Add(time.Hour)
-	refused := func(what, misconception string, lease failover.Lease, now time.Time) {
+	wantRejected := func(what, misconception string, lease failover.Lease, now time.Time) {
 		err := s.Did(what, g.gate.Admit(now, lease, user1))
 		rejected, ok := errors.AsType[*actor.RejectedError](err)
 		if err != nil && ok && errors.Is(err, actor.ErrNotDelivered) && rejected.RetryAfter >= 0 && rejected.RetryAfter <= term {
@@ -236,20 +236,20 @@ func TestAdmit_NeedsALease(t *testing.T) {
 		}
 		s.Fatal(f)
 	}
-	refused("before the first view, with a lease for epoch 0", "time-is-enough", failover.Lease{Until: lasts}, noon())
+	wantRejected("before the first view, with a lease for epoch 0", "time-is-enough", failover.Lease{Until: lasts}, noon())
 	g.change(0, view(3, "n1", "n2"))
 	late := noon().Add(term)
 	s.Need(s.Did("Admit with a valid lease", g.gate.Admit(late, failover.Lease{Epoch: 3, Until: lasts}, user1)), story.Failure{
 		Misconception: "waits-for-ever",
 		Happened:      "The only view is one lease duration old, and this member has a lease for it.", Lesson: "All older leases have expired, so there is no reason to wait.", Read: "new-members",
 	})
-	refused("with no lease", "", failover.Lease{}, late)
-	refused("with a lease that expires at that instant", "same-epoch-is-enough", failover.Lease{Epoch: 3, Until: late}, late)
-	refused("with a lease for the previous view", "time-is-enough", failover.Lease{Epoch: 2, Until: lasts}, late)
-	refused("with a lease for a view that the gate hasn't seen", "time-is-enough", failover.Lease{Epoch: 4, Until: lasts}, late)
+	wantRejected("with no lease", "", failover.Lease{}, late)
+	wantRejected("with a lease that expires at that instant", "same-epoch-is-enough", failover.Lease{Epoch: 3, Until: late}, late)
+	wantRejected("with a lease for the previous view", "time-is-enough", failover.Lease{Epoch: 2, Until: lasts}, late)
+	wantRejected("with a lease for a view that the gate hasn't seen", "time-is-enough", failover.Lease{Epoch: 4, Until: lasts}, late)
 }
 
-func TestAdmit_WaitsForWhoVanished(t *testing.T) {
+func TestAdmit_WaitsForFailedOwner(t *testing.T) {
 	s := story.Begin(t, "A failed member's identities wait for its lease to expire. All others are admitted immediately.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2"}}
 	g := gate(s, p.owner)
@@ -278,7 +278,7 @@ func TestAdmit_WaitsForWhoVanished(t *testing.T) {
 	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 has been down for one lease duration.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
-func TestAdmit_OwnerMayTakeItsTime(t *testing.T) {
+func TestAdmit_CallsOwnerWithoutLock(t *testing.T) {
 	story.Bubble(t, "A slow call to Owner does not block Change.", func(t *testing.T, s *story.Story) {
 		over := make(chan struct{})
 		t.Cleanup(func() { close(over) })
@@ -308,7 +308,7 @@ func TestAdmit_OwnerMayTakeItsTime(t *testing.T) {
 	})
 }
 
-func TestAdmit_RemembersOlderOwners(t *testing.T) {
+func TestAdmit_WaitsForEarlierOwners(t *testing.T) {
 	s := story.Begin(t, "An identity waits for every owner it had within the last lease duration, not just the latest.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n4 n2 n3"}}
 	g := gate(s, p.owner)
@@ -329,7 +329,7 @@ func TestAdmit_RemembersOlderOwners(t *testing.T) {
 	})
 }
 
-func TestAdmit_InARestlessCluster(t *testing.T) {
+func TestAdmit_WaitsDespiteChurn(t *testing.T) {
 	s := story.Begin(t, "An identity waits a full lease duration for its failed owner, however often the view changes.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2"}}
 	g := gate(s, p.owner)
@@ -349,7 +349,7 @@ func TestAdmit_InARestlessCluster(t *testing.T) {
 
 // A member may still hold a lease for an earlier view, because it can fail without ever
 // seeing the next one.
-func TestAdmit_EachViewHasItsOwnEnd(t *testing.T) {
+func TestAdmit_ViewsExpireIndependently(t *testing.T) {
 	s := story.Begin(t, "The wait starts when an identity moves away from its owner, not when that owner fails.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n4 n1 n2", user2: "n1 n2"}}
 	g := gate(s, p.owner)
@@ -371,7 +371,7 @@ func TestAdmit_EachViewHasItsOwnEnd(t *testing.T) {
 	}, story.Failure{Misconception: "waits-for-ever", Happened: "n1 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
-func TestAdmit_TheNewcomerWaits(t *testing.T) {
+func TestAdmit_NewMemberWaits(t *testing.T) {
 	s := story.Begin(t, "A new member waits one lease duration, because it can't know which members failed before it joined.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n4"}}).owner)
 	g.change(10*time.Second, view(9, "n2", "n3", "n4"))
@@ -385,7 +385,7 @@ func TestAdmit_TheNewcomerWaits(t *testing.T) {
 	})
 }
 
-func TestAdmit_NobodyWaitsForWhoLeft(t *testing.T) {
+func TestAdmit_NoWaitAfterGracefulLeave(t *testing.T) {
 	s := story.Begin(t, "The identities of a member that left gracefully are admitted immediately.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1 n2", user2: "n2 n1"}}
 	g := gate(s, p.owner)
@@ -416,7 +416,7 @@ func TestAdmit_NobodyWaitsForWhoLeft(t *testing.T) {
 	}, story.Failure{Misconception: "waits-for-ever", Happened: "n2 failed one lease duration ago.", Lesson: "Its lease has expired.", Read: "waiting-for-previous-owners"})
 }
 
-func TestGate_ForgetsViews(t *testing.T) {
+func TestGate_DiscardsExpiredViews(t *testing.T) {
 	s := story.Begin(t, "A gate keeps only the views from the last lease duration.")
 	p := &places{lists: map[cluster.Identity]string{user1: "n1"}}
 	g := gate(s, p.owner)

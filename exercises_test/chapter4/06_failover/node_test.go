@@ -17,32 +17,32 @@ import (
 // node is one incarnation of a member. It plays the role of the code that calls a
 // failover.Gate.
 type node struct {
-	w      *world
-	proc   *sim.Process
-	id     string // n1, or n1.2 after a restart
-	life   int
-	gate   *failover.Gate
-	view   *cluster.View // nil until the first view arrives
-	lease  failover.Lease
-	heard  uint64                           // the latest epoch seen
-	active map[cluster.Identity]*activation // local activations
-	cache  map[cluster.Identity]string      // member ID for each remote activation
-	over   bool                             // removed from the view; the process rejoins under a new ID
+	w           *world
+	proc        *sim.Process
+	id          string // n1, or n1.2 after a restart
+	incarnation int
+	gate        *failover.Gate
+	view        *cluster.View // nil until the first view arrives
+	lease       failover.Lease
+	lastSeen    uint64                           // the latest epoch seen
+	active      map[cluster.Identity]*activation // local activations
+	cache       map[cluster.Identity]string      // member ID for each remote activation
+	over        bool                             // removed from the view; the process rejoins under a new ID
 }
 
 // activation holds an in-memory copy of an account's database row.
 type activation struct{ deposits []int }
 
-// errRefused is a retryable rejection that doesn't come from the gate.
-var errRefused = fmt.Errorf("this member can't serve the request now: %w", actor.ErrNotDelivered)
+// errRejected is a retryable rejection that doesn't come from the gate.
+var errRejected = fmt.Errorf("this member can't serve the request now: %w", actor.ErrNotDelivered)
 
-func (w *world) begin(proc *sim.Process, life int) *node {
+func (w *world) begin(proc *sim.Process, incarnation int) *node {
 	n := &node{
-		w: w, proc: proc, id: proc.Name, life: life, gate: failover.New(owner, term),
+		w: w, proc: proc, id: proc.Name, incarnation: incarnation, gate: failover.New(owner, term),
 		active: make(map[cluster.Identity]*activation), cache: make(map[cluster.Identity]string),
 	}
-	if life > 1 {
-		n.id = fmt.Sprint(proc.Name, ".", life)
+	if incarnation > 1 {
+		n.id = fmt.Sprint(proc.Name, ".", incarnation)
 	}
 	w.nodes = append(w.nodes, n)
 	w.registry.join(n)
@@ -67,12 +67,12 @@ func (n *node) ask() {
 	sent := time.Now()
 	n.proc.Send(n.w.registry.proc, func() {
 		view := n.w.registry.asked(n.id)
-		n.w.registry.proc.Send(n.proc, func() { n.told(view, sent) })
+		n.w.registry.proc.Send(n.proc, func() { n.handleView(view, sent) })
 	})
 }
 
-// told handles the lease service's response.
-func (n *node) told(view *cluster.View, sent time.Time) {
+// handleView handles the lease service's response.
+func (n *node) handleView(view *cluster.View, sent time.Time) {
 	if n.over || n.view != nil && view.Epoch < n.view.Epoch {
 		return
 	}
@@ -80,7 +80,7 @@ func (n *node) told(view *cluster.View, sent time.Time) {
 		n.end()
 		return
 	}
-	n.heard = max(n.heard, view.Epoch)
+	n.lastSeen = max(n.lastSeen, view.Epoch)
 	n.lease = failover.Lease{Epoch: view.Epoch, Until: sent.Add(term)}
 	if n.view == nil || view.Epoch > n.view.Epoch {
 		n.install(view)
@@ -115,7 +115,7 @@ func (n *node) end() {
 	n.w.s.Note(n.proc.Name, "learns it was removed")
 	n.over = true
 	clear(n.active)
-	n.proc.After(beat, func() { n.w.begin(n.proc, n.life+1).beats() })
+	n.proc.After(beat, func() { n.w.begin(n.proc, n.incarnation+1).beats() })
 }
 
 func (n *node) stop(id cluster.Identity) {
@@ -135,16 +135,16 @@ func (n *node) owns(id cluster.Identity) error {
 }
 
 // acts reports whether MayActivate currently allows n to act.
-func (n *node) acts() bool { return failover.MayActivate(time.Now(), n.lease, n.heard) }
+func (n *node) acts() bool { return failover.MayActivate(time.Now(), n.lease, n.lastSeen) }
 
 // leased reports whether n really holds a valid lease, regardless of MayActivate.
-func (n *node) leased() bool { return n.lease.Epoch == n.heard && time.Now().Before(n.lease.Until) }
+func (n *node) leased() bool { return n.lease.Epoch == n.lastSeen && time.Now().Before(n.lease.Until) }
 
 // request forwards a deposit to the account's member. It calls done with the outcome,
 // unless a message is lost.
 func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 	if n.over || n.view == nil {
-		done(errRefused)
+		done(errRejected)
 		return
 	}
 	target := n.cache[id]
@@ -156,7 +156,7 @@ func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 		}
 		target = o.ID
 	}
-	to, epoch := n.w.node(target), n.heard
+	to, epoch := n.w.node(target), n.lastSeen
 	n.proc.Send(to.proc, func() {
 		to.serve(id, deposit, epoch, func(err error) {
 			to.proc.Send(n.proc, func() {
@@ -172,10 +172,10 @@ func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 // serve applies a deposit, activating the account if necessary. It calls done once the
 // deposit is stored or rejected.
 func (n *node) serve(id cluster.Identity, deposit int, epoch uint64, done func(error)) {
-	n.heard = max(n.heard, epoch)
+	n.lastSeen = max(n.lastSeen, epoch)
 	switch {
 	case n.over || n.view == nil || !n.acts():
-		done(errRefused)
+		done(errRejected)
 	case n.active[id] != nil:
 		n.act(id, deposit)
 		done(nil)
@@ -184,9 +184,9 @@ func (n *node) serve(id cluster.Identity, deposit int, epoch uint64, done func(e
 	case n.admit(id) != nil:
 		done(n.admit(id))
 	default:
-		n.handOver(id, func() {
+		n.handOff(id, func() {
 			if n.start(id); n.active[id] == nil {
-				done(errRefused)
+				done(errRejected)
 				return
 			}
 			n.act(id, deposit)
@@ -213,9 +213,9 @@ func (n *node) admit(id cluster.Identity) error {
 	return err
 }
 
-// handOver asks every other member to release id, and calls done once they all have. It
+// handOff asks every other member to release id, and calls done once they all have. It
 // has no timeout, because an unresponsive member is eventually removed from the view.
-func (n *node) handOver(id cluster.Identity, done func()) {
+func (n *node) handOff(id cluster.Identity, done func()) {
 	epoch, waits := n.view.Epoch, 1
 	one := func() {
 		if waits--; waits == 0 && n.view.Epoch == epoch {
@@ -229,9 +229,9 @@ func (n *node) handOver(id cluster.Identity, done func()) {
 		waits++
 		o := n.w.node(m.ID)
 		n.proc.Send(o.proc, func() {
-			newest := o.letGo(id, epoch)
+			newest := o.release(id, epoch)
 			o.proc.Send(n.proc, func() {
-				n.heard = max(n.heard, newest)
+				n.lastSeen = max(n.lastSeen, newest)
 				one()
 			})
 		})
@@ -239,14 +239,14 @@ func (n *node) handOver(id cluster.Identity, done func()) {
 	n.proc.After(0, one)
 }
 
-// letGo stops id, which the view with the given epoch assigns to another member, and
+// release stops id, which the view with the given epoch assigns to another member, and
 // ensures that n never starts it under an older view. It returns the latest epoch that n
 // has seen.
-func (n *node) letGo(id cluster.Identity, epoch uint64) uint64 {
-	if n.heard = max(n.heard, epoch); n.view != nil && epoch >= n.view.Epoch {
+func (n *node) release(id cluster.Identity, epoch uint64) uint64 {
+	if n.lastSeen = max(n.lastSeen, epoch); n.view != nil && epoch >= n.view.Epoch {
 		n.stop(id)
 	}
-	return n.heard
+	return n.lastSeen
 }
 
 // start activates id if n is still allowed to.
@@ -255,13 +255,13 @@ func (n *node) start(id cluster.Identity) {
 		return
 	}
 	n.w.s.Note(n.proc.Name, "starts %s, lease %.3fs", id, n.w.since(n.lease.Until).Seconds())
-	n.w.alone(n, id)
+	n.w.checkExclusive(n, id)
 	n.active[id] = &activation{deposits: slices.Clone(n.w.database[id])}
 }
 
 // act applies a deposit and writes the activation's entire state to the database.
 func (n *node) act(id cluster.Identity, deposit int) {
-	n.w.alone(n, id)
+	n.w.checkExclusive(n, id)
 	a := n.active[id]
 	a.deposits = append(a.deposits, deposit)
 	n.w.database[id] = slices.Clone(a.deposits)

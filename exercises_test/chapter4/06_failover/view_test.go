@@ -9,13 +9,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-func TestChange_LeavesTheViewAlone(t *testing.T) {
+func TestChange_DoesNotModifyView(t *testing.T) {
 	s := story.Begin(t, "Change does not modify the view, which is shared.")
 	g := gate(s, (&places{lists: map[cluster.Identity]string{user1: "n3"}}).owner)
 	for i, v := range []*cluster.View{view(1, "n1 down", "n2", "n3"), view(2, "n2 down", "n3 leaving", "n4"), view(3, "n4", "n5 joining")} {
 		before := fmt.Sprint(v.Members)
 		g.change(time.Duration(i)*term, v)
-		s.Need(unwritten(), story.Failure{Read: "reporting-departed-members"})
+		s.Need(notImplemented(), story.Failure{Read: "reporting-departed-members"})
 		_ = g.admit(time.Duration(i+1)*term, user1)
 		if after := fmt.Sprint(v.Members); after != before {
 			s.Fatal(story.Failure{

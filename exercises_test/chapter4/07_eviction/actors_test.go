@@ -30,8 +30,8 @@ type host struct {
 	passivator *eviction.Passivator
 
 	mu     sync.Mutex                      // serializes queueing, starting and stopping
-	starts int                             // guarded by mu, as are living and fault
-	living map[cluster.Identity]*actor.PID // actors that have started and not yet ended
+	starts int                             // guarded by mu, as are active and fault
+	active map[cluster.Identity]*actor.PID // actors that have started and not yet ended
 	fault  string                          // the first failure
 
 	doing  sync.Mutex // guards the fields below
@@ -44,7 +44,7 @@ func newHost(t *testing.T, s *story.Story, policy eviction.Policy) *host {
 	// Provide a worker for every actor that blocks, so that timing doesn't depend on the
 	// number of CPUs.
 	h := &host{s: s, system: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)), actor.WithWorkers(8)),
-		living: make(map[cluster.Identity]*actor.PID), pids: make(map[cluster.Identity]*actor.PID),
+		active: make(map[cluster.Identity]*actor.PID), pids: make(map[cluster.Identity]*actor.PID),
 		done: make(map[cluster.Identity][]int), ending: make(map[cluster.Identity]int)}
 	h.passivator = eviction.New(policy, h.stop)
 	var running sync.WaitGroup
@@ -62,7 +62,7 @@ func newHost(t *testing.T, s *story.Story, policy eviction.Policy) *host {
 func (h *host) send(j job) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.living[j.id] == nil {
+	if h.active[j.id] == nil {
 		h.start(j.id)
 	}
 	h.queue(j)
@@ -75,7 +75,7 @@ func (h *host) queue(j job) {
 		return
 	}
 	h.s.Note(j.id.String(), "%v is queued", j)
-	h.system.Send(h.living[j.id], j)
+	h.system.Send(h.active[j.id], j)
 }
 
 // start starts an actor. h.mu must be held.
@@ -90,7 +90,7 @@ func (h *host) start(id cluster.Identity) {
 	if err != nil {
 		h.fail("%v", err)
 	}
-	h.living[id] = pid
+	h.active[id] = pid
 	h.doing.Lock()
 	defer h.doing.Unlock()
 	h.pids[id] = pid
@@ -131,7 +131,7 @@ func (h *host) ended(id cluster.Identity, lost []actor.Envelope) {
 	}
 	held := h.passivator.Ended(id)
 	h.s.Note(id.String(), "has ended")
-	delete(h.living, id)
+	delete(h.active, id)
 	if len(held) == 0 {
 		return
 	}

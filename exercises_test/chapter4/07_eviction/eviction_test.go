@@ -24,7 +24,7 @@ func (probe) NotInfluenceReceiveTimeout() {}
 
 func (probe) String() string { return "a health check" }
 
-func TestStarted_OneAfterTheOther(t *testing.T) {
+func TestStarted_RejectsSecondActivation(t *testing.T) {
 	story.Bubble(t, "A new activation may start only after the previous one has ended.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
@@ -70,7 +70,7 @@ func TestStarted_OneAfterTheOther(t *testing.T) {
 	})
 }
 
-func TestRun_EvictsTheIdle(t *testing.T) {
+func TestRun_EvictsIdleActors(t *testing.T) {
 	story.Bubble(t, "An actor that has been idle for 10s is stopped at the next sweep.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
@@ -99,19 +99,19 @@ func TestRun_EvictsTheIdle(t *testing.T) {
 	})
 }
 
-func TestRun_NeverMeansNever(t *testing.T) {
+func TestRun_ZeroPolicyEvictsNothing(t *testing.T) {
 	story.Bubble(t, "A policy without Idle or Most never evicts an actor.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, eviction.Policy{Sweep: sweep})
 		w.start(user(1))
 		w.start(user(2))
 		w.pass(time.Minute)
-		if got := w.whom(); got != "[]" {
+		if got := w.stoppedNames(); got != "[]" {
 			s.Fatal(story.Failure{Happened: "The policy sets neither Idle nor Most.", Got: "stopped " + got, Want: "no actors stopped", Lesson: "A zero Idle means no idle timeout, and a zero Most means no limit.", Read: "when-an-actor-is-idle"})
 		}
 	})
 }
 
-func TestRun_NotWhileThereIsWork(t *testing.T) {
+func TestRun_KeepsBusyActors(t *testing.T) {
 	story.Bubble(t, "An actor is not idle while a message is queued or being handled, however long that takes.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.start(user(1))
@@ -155,7 +155,7 @@ func TestRun_NotWhileThereIsWork(t *testing.T) {
 	})
 }
 
-func TestRun_QuietMessagesKeepNobodyAwake(t *testing.T) {
+func TestRun_IgnoresQuietMessages(t *testing.T) {
 	story.Bubble(t, "Health checks and lifecycle messages don't count as use.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
@@ -183,7 +183,7 @@ func TestRun_QuietMessagesKeepNobodyAwake(t *testing.T) {
 	})
 }
 
-func TestDeliver_WhatComesInTheGapIsHeld(t *testing.T) {
+func TestDeliver_BuffersWhileStopping(t *testing.T) {
 	story.Bubble(t, "Messages that arrive while an actor is stopping go to the next activation, once and in order.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
@@ -242,7 +242,7 @@ func TestDeliver_WhatComesInTheGapIsHeld(t *testing.T) {
 	})
 }
 
-func TestRun_TheCapEvictsTheLeastRecentlyUsed(t *testing.T) {
+func TestRun_LimitEvictsLeastRecentlyUsed(t *testing.T) {
 	story.Bubble(t, "When there are too many actors, the least recently used are evicted.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, eviction.Policy{Sweep: sweep, Most: 3})
 		w.lingers = true
@@ -263,7 +263,7 @@ func TestRun_TheCapEvictsTheLeastRecentlyUsed(t *testing.T) {
 		least := story.Failure{
 			Misconception: "first-in-first-out",
 			Happened:      "The limit is three. user/1 to user/5 started in that order. Then user/1 was used, and user/2 is busy.",
-			Got:           w.whom(), Want: "user/3 and user/4",
+			Got:           w.stoppedNames(), Want: "user/3 and user/4",
 			Lesson: "The oldest actor may also be the busiest. The least recently used one is the best guess at which won't be needed.",
 			Read:   "limiting-the-number-of-actors",
 		}
@@ -275,27 +275,27 @@ func TestRun_TheCapEvictsTheLeastRecentlyUsed(t *testing.T) {
 			s.Fatal(story.Failure{
 				Misconception: "counts-the-dying",
 				Happened:      "The limit is three, and five actors were active. Two are stopping, which takes five sweeps.",
-				Got:           w.whom(), Want: "[user/3 user/4]",
+				Got:           w.stoppedNames(), Want: "[user/3 user/4]",
 				Lesson: "Stopping actors will soon be gone. If they count toward the limit, you evict more actors than necessary.",
 				Read:   "limiting-the-number-of-actors",
 			})
 		}
 		w.start(user(6))
 		w.pass(sweep)
-		if got, want := w.whom(), "[user/3 user/4 user/5]"; got != want {
+		if got, want := w.stoppedNames(), "[user/3 user/4 user/5]"; got != want {
 			s.Fatal(story.Failure{Happened: "The limit is three. user/1, user/2, user/5 and user/6 are active, and user/2 is busy.", Got: got, Want: want, Lesson: "One actor over the limit means one more eviction.", Read: "limiting-the-number-of-actors"})
 		}
 	})
 }
 
-func TestRun_StopMayEndTheActorAtOnce(t *testing.T) {
+func TestRun_StopMayCallEnded(t *testing.T) {
 	story.Bubble(t, "stop may call Ended before it returns.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		for n := range 3 {
 			w.start(user(n))
 		}
 		w.pass(idle + sweep)
-		if got := w.whom(); w.stops() != 3 {
+		if got := w.stoppedNames(); w.stops() != 3 {
 			s.Fatal(story.Failure{Happened: "Three actors were idle for 10s.", Got: got + " stopped", Want: "all three", Lesson: "Every idle actor must be stopped.", Read: "calling-stop-safely"})
 		}
 		for n := range 3 {
@@ -386,7 +386,7 @@ func TestPassivator_EveryMessageIsHandledOnce(t *testing.T) {
 }
 
 // Limitation: Most is a soft limit.
-func TestLedger_TheCapIsNoBound(t *testing.T) {
+func TestLimitation_LimitIsSoft(t *testing.T) {
 	story.Seeds(t, 10, "The number of actors can exceed Most between sweeps and while the actors are busy.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		most, started := 1+rng.IntN(3), 4+rng.IntN(4)
 		w := newWorld(t, s, eviction.Policy{Sweep: sweep, Most: most})
@@ -397,15 +397,15 @@ func TestLedger_TheCapIsNoBound(t *testing.T) {
 		w.pass(10 * sweep)
 		s.Note("", "10s later: %d active, limit %d", started-w.stops(), most)
 		if w.stops() > 0 {
-			s.Fatal(story.Failure{Happened: "An actor was stopped although all of them were busy.", Got: w.whom(), Want: "[]", Lesson: "Never evict a busy actor to meet the limit.", Read: "what-this-does-not-guarantee"})
+			s.Fatal(story.Failure{Happened: "An actor was stopped although all of them were busy.", Got: w.stoppedNames(), Want: "[]", Lesson: "Never evict a busy actor to meet the limit.", Read: "what-this-does-not-guarantee"})
 		}
 		for n := 1; n <= started; n++ {
 			w.handle(user(n), "work")
 			<-time.After(time.Millisecond)
 		}
 		w.pass(sweep)
-		if living := started - w.stops(); living != most {
-			s.Fatal(story.Failure{Happened: "All the actors have finished their work.", Got: fmt.Sprint(living, " active"), Want: fmt.Sprint(most, " active"), Lesson: "Now that they are idle, they can be evicted.", Read: "limiting-the-number-of-actors"})
+		if active := started - w.stops(); active != most {
+			s.Fatal(story.Failure{Happened: "All the actors have finished their work.", Got: fmt.Sprint(active, " active"), Want: fmt.Sprint(most, " active"), Lesson: "Now that they are idle, they can be evicted.", Read: "limiting-the-number-of-actors"})
 		}
 	})
 }

@@ -22,11 +22,11 @@ func TestPrice(t *testing.T) {
 				order = append(order, min(int(r.ExpFloat64()*8), 29))
 			}
 			var mu sync.Mutex
-			living := make(map[cluster.Identity]bool) // guarded by mu
+			active := make(map[cluster.Identity]bool) // guarded by mu
 			var p *eviction.Passivator
 			p = eviction.New(eviction.Policy{Sweep: sweep, Most: most}, func(id cluster.Identity) {
 				mu.Lock()
-				delete(living, id)
+				delete(active, id)
 				mu.Unlock()
 				p.Ended(id)
 			})
@@ -36,8 +36,8 @@ func TestPrice(t *testing.T) {
 			starts := 0
 			for _, n := range order {
 				mu.Lock()
-				lives := living[user(n)]
-				living[user(n)] = true
+				lives := active[user(n)]
+				active[user(n)] = true
 				mu.Unlock()
 				if !lives {
 					starts++
@@ -48,21 +48,21 @@ func TestPrice(t *testing.T) {
 				<-time.After(sweep)
 			}
 			return []price.Cost{{
-				What: "actors started", Is: int64(starts), Least: int64(foreseen(order, most)),
+				What: "actors started", Is: int64(starts), Least: int64(optimalStarts(order, most)),
 				Why:    "An optimal policy would know the future, and evict the actor whose next message is furthest away.",
 				Source: "Least recently used is a heuristic. Some of the evicted actors were needed again soon.",
 			}}
 		})
 }
 
-// foreseen returns the number of starts under the optimal policy, which evicts the actor
+// optimalStarts returns the number of starts under the optimal policy, which evicts the actor
 // whose next message is furthest away. See Belady, IBM Systems Journal 5(2), 1966.
-func foreseen(order []int, most int) (starts int) {
-	var living []int
+func optimalStarts(order []int, most int) (starts int) {
+	var active []int
 	for i, n := range order {
-		if !slices.Contains(living, n) {
+		if !slices.Contains(active, n) {
 			starts++
-			living = append(living, n)
+			active = append(active, n)
 		}
 		next := func(n int) int {
 			if at := slices.Index(order[i+1:], n); at >= 0 {
@@ -70,9 +70,9 @@ func foreseen(order []int, most int) (starts int) {
 			}
 			return len(order)
 		}
-		if len(living) > most {
-			last := slices.MaxFunc(living, func(a, b int) int { return next(a) - next(b) })
-			living = slices.DeleteFunc(living, func(n int) bool { return n == last })
+		if len(active) > most {
+			last := slices.MaxFunc(active, func(a, b int) int { return next(a) - next(b) })
+			active = slices.DeleteFunc(active, func(n int) bool { return n == last })
 		}
 	}
 	return starts

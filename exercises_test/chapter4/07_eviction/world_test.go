@@ -35,10 +35,10 @@ type world struct {
 
 	lingers bool // stopped actors don't end until the test ends them
 
-	mu      sync.Mutex
-	stopped []stop
-	dying   map[cluster.Identity]bool
-	twice   string // the first actor that was stopped while already stopping
+	mu       sync.Mutex
+	stopped  []stop
+	stopping map[cluster.Identity]bool
+	twice    string // the first actor that was stopped while already stopping
 }
 
 type stop struct {
@@ -48,7 +48,7 @@ type stop struct {
 
 func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
 	w := &world{t: t, s: s, began: time.Now(), ran: make(chan struct{}), over: make(chan struct{}),
-		dying: make(map[cluster.Identity]bool)}
+		stopping: make(map[cluster.Identity]bool)}
 	w.Passivator = eviction.New(policy, w.stop)
 	ctx, cancel := context.WithCancel(t.Context())
 	w.cancel = cancel
@@ -67,10 +67,10 @@ func (w *world) stop(id cluster.Identity) {
 	w.s.Note(id.String(), "is stopped")
 	w.mu.Lock()
 	w.stopped = append(w.stopped, stop{id, time.Since(w.began)})
-	if w.dying[id] && w.twice == "" {
+	if w.stopping[id] && w.twice == "" {
 		w.twice = id.String()
 	}
-	w.dying[id] = true
+	w.stopping[id] = true
 	w.mu.Unlock()
 	if w.lingers {
 		return
@@ -89,7 +89,7 @@ func (w *world) stop(id cluster.Identity) {
 // end ends an actor and returns its buffered messages.
 func (w *world) end(id cluster.Identity) []any {
 	w.mu.Lock()
-	delete(w.dying, id)
+	delete(w.stopping, id)
 	w.mu.Unlock()
 	held := w.Ended(id)
 	w.s.Note(id.String(), "has ended, %d buffered", len(held))
@@ -164,8 +164,8 @@ func (w *world) order() (ids []cluster.Identity) {
 	return ids
 }
 
-// whom formats the stopped identities, sorted by name.
-func (w *world) whom() string { return names(w.order()) }
+// stoppedNames formats the stopped identities, sorted by name.
+func (w *world) stoppedNames() string { return names(w.order()) }
 
 // names sorts all by name and formats it.
 func names(all []cluster.Identity) string {

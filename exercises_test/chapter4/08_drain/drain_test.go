@@ -15,11 +15,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
+func TestAdmit_RejectsDuringDrain(t *testing.T) {
 	story.Bubble(t, "As soon as Drain is called, Admit rejects new activations with a retryable error.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		m.takes["Cordon"] = 2 * time.Second
-		m.letsGo(t)
+		m.releaseOnCleanup(t)
 		d := admitting(m)
 		var drains sync.WaitGroup
 		var err error
@@ -33,7 +33,7 @@ func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
 				if when == "the drain has finished" {
 					drains.Wait()
 				}
-				s.Need(unwritten(got, err), story.Failure{Read: "rejecting-new-activations"})
+				s.Need(notImplemented(got, err), story.Failure{Read: "rejecting-new-activations"})
 				s.Fatal(story.Failure{
 					Misconception: "everybody-is-welcome",
 					Happened:      "Drain was called, and " + when + ". Then Admit was called for user/2.", Got: fmt.Sprint("error ", got), Want: "an error matching actor.ErrNotDelivered",
@@ -45,8 +45,8 @@ func TestAdmit_NothingNewOnceDrainHasBegun(t *testing.T) {
 	})
 }
 
-// unwritten returns the first of errs that comes from a stub, or nil.
-func unwritten(errs ...error) error {
+// notImplemented returns the first of errs that comes from a stub, or nil.
+func notImplemented(errs ...error) error {
 	for _, err := range errs {
 		if _, stub := errors.AsType[*todo.UnwrittenError](err); stub {
 			return err
@@ -55,7 +55,7 @@ func unwritten(errs ...error) error {
 	return nil
 }
 
-func TestDrain_TheViewChangesFirst(t *testing.T) {
+func TestDrain_RunsStepsInOrder(t *testing.T) {
 	story.Bubble(t, "Drain cordons the member, then stops its activations, then withdraws it.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1), user(2), user(3))
 		m.takes["Cordon"], m.takes["Withdraw"] = 500*time.Millisecond, 100*time.Millisecond
@@ -85,7 +85,7 @@ func TestDrain_TheViewChangesFirst(t *testing.T) {
 	})
 }
 
-func TestDrain_AllAtTheSameTime(t *testing.T) {
+func TestDrain_StopsConcurrently(t *testing.T) {
 	story.Bubble(t, "Drain stops all activations concurrently.", func(t *testing.T, s *story.Story) {
 		m := newMember(s)
 		for n := range 500 {
@@ -108,7 +108,7 @@ func TestDrain_AllAtTheSameTime(t *testing.T) {
 	})
 }
 
-func TestDrain_LooksAgain(t *testing.T) {
+func TestDrain_StopsLateActivations(t *testing.T) {
 	story.Bubble(t, "An activation that was admitted earlier but starts during the drain is stopped too.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		for n := 1; n <= 3; n++ {
@@ -128,7 +128,7 @@ func TestDrain_LooksAgain(t *testing.T) {
 	})
 }
 
-func TestDrain_EveryStepIsTaken(t *testing.T) {
+func TestDrain_ContinuesAfterErrors(t *testing.T) {
 	story.Bubble(t, "Drain runs every step and returns every error, even if steps fail or the context is canceled.", func(t *testing.T, s *story.Story) {
 		drained(t.Context(), newMember(s, user(1)))
 		cordon, stop1, stop2, withdraw := errors.New("no view"), errors.New("stuck"), errors.New("panicked"), errors.New("no store")
@@ -148,7 +148,7 @@ func TestDrain_EveryStepIsTaken(t *testing.T) {
 	})
 }
 
-func TestDrain_NobodyUsesUpTheTime(t *testing.T) {
+func TestDrain_SharesDeadlineBetweenSteps(t *testing.T) {
 	story.Bubble(t, "Drain returns by its deadline, and a step that hangs leaves time for the later steps.", func(t *testing.T, s *story.Story) {
 		for _, limit := range []time.Duration{10 * time.Second, time.Second, 10 * time.Minute} {
 			misconception := "the-deadline-is-for-each"
@@ -181,7 +181,7 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 			Lesson: "The process is killed at the deadline, so Drain must return by then.", Read: "sharing-the-deadline",
 		})
 	}
-	s.Need(unwritten(err), story.Failure{Read: "sharing-the-deadline"})
+	s.Need(notImplemented(err), story.Failure{Read: "sharing-the-deadline"})
 	if errors.Is(err, context.DeadlineExceeded) != (hanging != "") {
 		s.Fatal(story.Failure{
 			Misconception: "the-first-error-is-the-end",
@@ -203,7 +203,7 @@ func hangs(t *testing.T, s *story.Story, limit time.Duration, hanging, misconcep
 	}
 }
 
-func TestDrain_TheLateHaveTimeToo(t *testing.T) {
+func TestDrain_LateActivationsGetTimeToStop(t *testing.T) {
 	story.Bubble(t, "An activation that appears after the other stops have timed out still gets time to finish.", func(t *testing.T, s *story.Story) {
 		const limit = 16 * time.Second
 		m := newMember(s, user(1))
@@ -212,7 +212,7 @@ func TestDrain_TheLateHaveTimeToo(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
 		err := s.Did("Drain", admitting(m).Drain(ctx))
-		s.Need(unwritten(err), story.Failure{Read: "sharing-the-deadline"})
+		s.Need(notImplemented(err), story.Failure{Read: "sharing-the-deadline"})
 		late, withdraw := m.one("Stop user/2", "looks-once"), m.one("Withdraw", "")
 		if took := late.to - late.from; took < limit/16 || !withdraw.live {
 			s.Fatal(story.Failure{
@@ -225,7 +225,7 @@ func TestDrain_TheLateHaveTimeToo(t *testing.T) {
 	})
 }
 
-func TestDrain_AsLongAsItTakes(t *testing.T) {
+func TestDrain_HasNoDefaultTimeout(t *testing.T) {
 	story.Bubble(t, "Without a deadline, no step is cut short.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		for _, what := range []string{"Cordon", "Stop user/1", "Withdraw"} {
@@ -240,12 +240,12 @@ func TestDrain_AsLongAsItTakes(t *testing.T) {
 	})
 }
 
-func TestDrain_TwiceIsOnce(t *testing.T) {
+func TestDrain_IsIdempotent(t *testing.T) {
 	story.Bubble(t, "A second call to Drain waits for the first and returns the same result.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		stuck := errors.New("stuck")
 		m.takes["Stop user/1"], m.fails["Stop user/1"] = time.Second, stuck
-		m.letsGo(t)
+		m.releaseOnCleanup(t)
 		d := admitting(m)
 		errs, took := make([]error, 4), make([]time.Duration, 4)
 		call := func(i int, ctx context.Context) {
@@ -265,7 +265,7 @@ func TestDrain_TwiceIsOnce(t *testing.T) {
 		s.Settle(locked("Drain was called again 300ms after the first call, with a 100ms timeout."))
 		calls.Wait()
 		call(3, t.Context())
-		s.Need(unwritten(errs...), story.Failure{Read: "calling-drain-twice"})
+		s.Need(notImplemented(errs...), story.Failure{Read: "calling-drain-twice"})
 		m.one("Cordon", "twice-is-twice")
 		m.one("Stop user/1", "twice-is-twice")
 		m.one("Withdraw", "twice-is-twice")
@@ -295,7 +295,7 @@ func TestDrainer_ConcurrentUse(t *testing.T) {
 	story.Bubble(t, "Concurrent calls to Drain and Admit drain the member exactly once.", func(t *testing.T, s *story.Story) {
 		m := newMember(s, user(1))
 		m.takes["Stop user/1"] = time.Second
-		m.letsGo(t)
+		m.releaseOnCleanup(t)
 		d := admitting(m)
 		errs := make([]error, 8)
 		var callers sync.WaitGroup
@@ -313,7 +313,7 @@ func TestDrainer_ConcurrentUse(t *testing.T) {
 	})
 }
 
-func TestDrain_NothingToStop(t *testing.T) {
+func TestDrain_EmptyMemberLeavesImmediately(t *testing.T) {
 	story.Bubble(t, "A member with no activations leaves immediately, whatever the deadline.", func(t *testing.T, s *story.Story) {
 		for _, limit := range []time.Duration{time.Second, time.Hour} {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)

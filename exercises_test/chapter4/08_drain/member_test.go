@@ -33,29 +33,29 @@ type member struct {
 	late  map[cluster.Identity]time.Duration    // activations that appear at the given time
 	after map[cluster.Identity]cluster.Identity // activations that appear once the key's Stop returns
 
-	mu     sync.Mutex
-	active []cluster.Identity
-	steps  []step
-	tries  map[cluster.Identity]int // calls to Stop
+	mu       sync.Mutex
+	active   []cluster.Identity
+	steps    []step
+	attempts map[cluster.Identity]int // calls to Stop
 
 	over chan struct{} // closed when the test ends; nil unless letsGo was called
 }
 
-// endless is the number of failed stops after which an activation disappears, so that a
+// maxStopAttempts is the number of failed stops after which an activation disappears, so that a
 // drain that retries forever still terminates.
-const endless = 100
+const maxStopAttempts = 100
 
 func newMember(s *story.Story, active ...cluster.Identity) *member {
 	return &member{
 		s: s, begin: time.Now(), takes: make(map[string]time.Duration), fails: make(map[string]error),
 		late: make(map[cluster.Identity]time.Duration), after: make(map[cluster.Identity]cluster.Identity), active: active,
-		tries: make(map[cluster.Identity]int),
+		attempts: make(map[cluster.Identity]int),
 	}
 }
 
-// letsGo makes all steps return when the test ends, releasing any lock that is held
+// releaseOnCleanup makes all steps return when the test ends, releasing any lock that is held
 // across them. Tests that call Settle need this.
-func (m *member) letsGo(t *testing.T) {
+func (m *member) releaseOnCleanup(t *testing.T) {
 	m.over = make(chan struct{})
 	t.Cleanup(func() { close(m.over) })
 }
@@ -79,9 +79,9 @@ func (cordoning) Activations() []cluster.Identity              { return nil }
 func (cordoning) Stop(context.Context, cluster.Identity) error { return nil }
 func (cordoning) Withdraw(context.Context) error               { return nil }
 
-// answers fails the test if Admit blocks during a drain. That would block the clients on
+// checkAdmitDoesNotBlock fails the test if Admit blocks during a drain. That would block the clients on
 // a mutex, which stops the virtual clock.
-func answers(ctx context.Context, s *story.Story) {
+func checkAdmitDoesNotBlock(ctx context.Context, s *story.Story) {
 	m := make(cordoning)
 	defer close(m)
 	d := drain.New(m)
@@ -115,8 +115,8 @@ func (m *member) Stop(ctx context.Context, id cluster.Identity) error {
 		m.active = append(m.active, next)
 		delete(m.after, id)
 	}
-	m.tries[id]++
-	if err == nil || m.tries[id] == endless {
+	m.attempts[id]++
+	if err == nil || m.attempts[id] == maxStopAttempts {
 		m.active = slices.DeleteFunc(m.active, func(a cluster.Identity) bool { return a == id })
 	}
 	return err
@@ -155,7 +155,7 @@ func (m *member) all(what string, many int, misconception string) []step {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	found := slices.DeleteFunc(slices.Clone(m.steps), func(s step) bool { return s.what != what })
-	if len(found) >= endless {
+	if len(found) >= maxStopAttempts {
 		m.s.Fatal(story.Failure{
 			Misconception: "until-nothing-is-left",
 			Happened:      what + " failed and was retried indefinitely.", Got: fmt.Sprint(len(found), " times or more"), Want: many,

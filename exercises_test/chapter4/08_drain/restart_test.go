@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	lag      = 30 * time.Millisecond  // maximum view staleness plus message latency
-	again    = 20 * time.Millisecond  // a client's retry delay
-	patience = 500 * time.Millisecond // a client's request timeout
-	limit    = 10 * time.Second       // timeout for draining one member
-	users    = 12
-	slow     = 2000 * time.Millisecond // duration of a request to user/0
+	lag            = 30 * time.Millisecond  // maximum view staleness plus message latency
+	retryDelay     = 20 * time.Millisecond  // a client's retry delay
+	requestTimeout = 500 * time.Millisecond // a client's request timeout
+	limit          = 10 * time.Second       // timeout for draining one member
+	users          = 12
+	slow           = 2000 * time.Millisecond // duration of a request to user/0
 )
 
 // fleet simulates a cluster and its clients during a rolling restart.
@@ -226,7 +226,7 @@ func (f *fleet) client(ctx context.Context, first bool, r *rand.Rand) {
 		if first {
 			f.request(user(0), slow, slow, random)
 		} else {
-			f.request(user(1+r.IntN(users)), random(20*time.Millisecond), patience, random)
+			f.request(user(1+r.IntN(users)), random(20*time.Millisecond), requestTimeout, random)
 		}
 		_ = pause(ctx, random(100*time.Millisecond))
 	}
@@ -245,7 +245,7 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 			return
 		case !errors.Is(err, actor.ErrNotDelivered):
 		case time.Now().Before(end):
-			_ = pause(context.Background(), again+random(again))
+			_ = pause(context.Background(), retryDelay+random(retryDelay))
 			continue
 		default:
 			err = fmt.Errorf("rejected for %v: %w", left, err)
@@ -260,11 +260,11 @@ func (f *fleet) request(id cluster.Identity, takes, left time.Duration, random f
 	}
 }
 
-func TestDrain_ARollingRestartFailsNoRequest(t *testing.T) {
+func TestDrain_RollingRestartLosesNoRequests(t *testing.T) {
 	story.Seeds(t, 20, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story, r *rand.Rand) {
 		f := newFleet(s, 3)
 		s.Need(f.views[0].up[0].drain.Admit(user(0)), story.Failure{Happened: "Admit rejected an activation before Drain was called.", Read: "rejecting-new-activations"})
-		answers(t.Context(), s)
+		checkAdmitDoesNotBlock(t.Context(), s)
 		ctx, cancel := context.WithCancel(t.Context())
 		var clients sync.WaitGroup
 		for n := range 6 {
@@ -300,7 +300,7 @@ func TestDrain_ARollingRestartFailsNoRequest(t *testing.T) {
 
 // Limitation: an activation that takes longer to start than the whole drain is never
 // stopped.
-func TestLedger_AStartUnderWay(t *testing.T) {
+func TestLimitation_InFlightStartIsMissed(t *testing.T) {
 	story.Seeds(t, 10, "Drain misses an activation that was admitted just before it and is slow to start.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) {
 			f := newFleet(s, 1)

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	beat    = term / 4                // interval between a member's heartbeats
-	settled = term + 3*beat           // time for a connected cluster to serve every identity
-	hasty   = 400 * time.Millisecond  // shortest failure-detection timeout
-	patient = 1200 * time.Millisecond // longest failure-detection timeout
+	beat       = term / 4                // interval between a member's heartbeats
+	settled    = term + 3*beat           // time for a connected cluster to serve every identity
+	minTimeout = 400 * time.Millisecond  // shortest failure-detection timeout
+	maxTimeout = 1200 * time.Millisecond // longest failure-detection timeout
 )
 
 // world simulates a cluster with no lease service. Each member builds its own view from
@@ -31,23 +31,23 @@ type world struct {
 	ids   []cluster.Identity
 	acts  map[cluster.Identity][]time.Duration // times at which each identity was active
 
-	twice   string // describes a duplicate activation
-	bridged bool   // duplicate activations are expected
+	twice           string // describes a duplicate activation
+	allowDuplicates bool   // duplicate activations are expected
 }
 
 // node is one member. It plays the role of the code that calls a minority.Quorum.
 type node struct {
-	w        *world
-	proc     *sim.Process
-	id       string
-	quorum   *minority.Quorum
-	patience time.Duration
-	view     *cluster.View
-	changed  time.Time            // time of the last view change
-	heard    map[string]time.Time // time of the last message from each member, by ID
-	active   map[cluster.Identity]bool
-	moving   map[cluster.Identity]bool // identities that are about to start
-	quiet    bool                      // had no lease at the last check
+	w              *world
+	proc           *sim.Process
+	id             string
+	quorum         *minority.Quorum
+	failureTimeout time.Duration
+	view           *cluster.View
+	changed        time.Time            // time of the last view change
+	lastSeen       map[string]time.Time // time of the last message from each member, by ID
+	active         map[cluster.Identity]bool
+	moving         map[cluster.Identity]bool // identities that are about to start
+	leaseless      bool                      // had no lease at the last check
 }
 
 func newWorld(s *story.Story, r *rand.Rand, members int) *world {
@@ -61,12 +61,12 @@ func newWorld(s *story.Story, r *rand.Rand, members int) *world {
 	}
 	for i, id := range names {
 		n := &node{
-			w: w, proc: w.Process(id), id: id, quorum: minority.New(id, term), changed: time.Now(), quiet: true,
-			patience: hasty + time.Duration(r.Int64N(int64(patient-hasty))), view: view(1, strings.Join(names, ", ")),
-			heard: make(map[string]time.Time), active: make(map[cluster.Identity]bool), moving: make(map[cluster.Identity]bool),
+			w: w, proc: w.Process(id), id: id, quorum: minority.New(id, term), changed: time.Now(), leaseless: true,
+			failureTimeout: minTimeout + time.Duration(r.Int64N(int64(maxTimeout-minTimeout))), view: view(1, strings.Join(names, ", ")),
+			lastSeen: make(map[string]time.Time), active: make(map[cluster.Identity]bool), moving: make(map[cluster.Identity]bool),
 		}
 		for _, other := range names {
-			n.heard[other] = time.Now()
+			n.lastSeen[other] = time.Now()
 		}
 		n.quorum.Change(time.Now(), n.view)
 		w.nodes = append(w.nodes, n)
@@ -88,7 +88,7 @@ func (n *node) beats() {
 	for _, id := range n.w.ids {
 		switch {
 		case n.active[id]:
-			n.w.alone(n, id)
+			n.w.checkExclusive(n, id)
 			n.w.acts[id] = append(n.w.acts[id], n.w.Since())
 		case n.mayStart(id):
 			n.start(id)
@@ -99,16 +99,16 @@ func (n *node) beats() {
 // look removes the members that have timed out from n's view.
 func (n *node) look() {
 	up := slices.DeleteFunc(slices.Clone(n.view.Members), func(m cluster.Member) bool {
-		return m.ID != n.id && time.Since(n.heard[m.ID]) > n.patience
+		return m.ID != n.id && time.Since(n.lastSeen[m.ID]) > n.failureTimeout
 	})
 	if len(up) < len(n.view.Members) {
 		n.install(up)
 	}
 }
 
-// hears records a message from o, and adds o back to the view if necessary.
-func (n *node) hears(o *node) {
-	n.heard[o.id] = time.Now()
+// markSeen records a message from o, and adds o back to the view if necessary.
+func (n *node) markSeen(o *node) {
+	n.lastSeen[o.id] = time.Now()
 	if m, ok := o.view.Member(o.id); ok {
 		if _, known := n.view.Member(o.id); !known {
 			n.install(append(slices.Clone(n.view.Members), m))
@@ -138,9 +138,9 @@ func (n *node) install(members []cluster.Member) {
 func (n *node) ask(o *node) {
 	sent := time.Now()
 	n.proc.Send(o.proc, func() {
-		o.hears(n)
+		o.markSeen(n)
 		o.proc.Send(n.proc, func() {
-			n.hears(o)
+			n.markSeen(o)
 			n.w.s.Need(n.quorum.Granted(o.id, sent), story.Failure{
 				Happened: fmt.Sprintf("Granted on %s rejected a vote from %s, which is up in its view.", n.id, o.id),
 				Lesson:   "Accept votes from both current and proposed voters.", Read: "the-voting-set",
@@ -154,11 +154,11 @@ func (n *node) leased() bool { return time.Now().Before(n.quorum.Until(time.Now(
 
 // lapse stops all activations if the lease has expired.
 func (n *node) lapse() {
-	if quiet := !n.leased(); quiet != n.quiet {
-		n.quiet = quiet
-		n.w.s.Note(n.id, "%s", map[bool]string{true: "loses its lease", false: "has a lease"}[quiet])
+	if leaseless := !n.leased(); leaseless != n.leaseless {
+		n.leaseless = leaseless
+		n.w.s.Note(n.id, "%s", map[bool]string{true: "loses its lease", false: "has a lease"}[leaseless])
 	}
-	if n.quiet {
+	if n.leaseless {
 		clear(n.active)
 	}
 }
@@ -202,7 +202,7 @@ func (n *node) start(id cluster.Identity) {
 	one := func() {
 		if waits--; waits == 0 && n.view.Epoch == epoch && n.mayStart(id) {
 			n.w.s.Note(n.id, "starts %s", id)
-			n.w.alone(n, id)
+			n.w.checkExclusive(n, id)
 			n.active[id] = true
 			n.w.acts[id] = append(n.w.acts[id], n.w.Since())
 		}
@@ -211,7 +211,7 @@ func (n *node) start(id cluster.Identity) {
 		o := n.w.node(m.ID)
 		n.proc.Send(o.proc, func() {
 			if o != n {
-				o.hears(n)
+				o.markSeen(n)
 				o.stop(id)
 			}
 			o.proc.Send(n.proc, one)

@@ -98,14 +98,14 @@ func (w *world) until(n *node) time.Duration {
 	return max(0, w.Since()+time.Until(n.quorum.Until(time.Now()))).Round(time.Millisecond)
 }
 
-// alone checks the single-activation invariant. It fails the test if id, which is active
+// checkExclusive checks the single-activation invariant. It fails the test if id, which is active
 // on n, is also active on another member that holds a lease.
-func (w *world) alone(n *node, id cluster.Identity) {
+func (w *world) checkExclusive(n *node, id cluster.Identity) {
 	for _, o := range w.nodes {
 		if o != n && o.active[id] && o.leased() && !o.proc.Killed() {
 			w.twice = fmt.Sprintf("%s was active on %s and on %s at the same time.", id, o.id, n.id)
 		}
-		if w.twice != "" && !w.bridged {
+		if w.twice != "" && !w.allowDuplicates {
 			w.s.Fatal(story.Failure{
 				Misconception: "majority-of-the-visible", Happened: w.twice,
 				Got: fmt.Sprintf("leases until %v and %v", w.until(o), w.until(n)), Want: "a lease on one side only",
@@ -115,9 +115,9 @@ func (w *world) alone(n *node, id cluster.Identity) {
 	}
 }
 
-// whole runs the simulation for the duration after, then checks that every live member
+// checkRecovered runs the simulation for the duration after, then checks that every live member
 // has a lease and every identity is active.
-func (w *world) whole(after time.Duration, misconception, happened string) {
+func (w *world) checkRecovered(after time.Duration, misconception, happened string) {
 	w.Run(w.Since() + after)
 	for _, n := range w.nodes {
 		if !n.proc.Killed() && !n.leased() {
@@ -142,10 +142,10 @@ func (w *world) whole(after time.Duration, misconception, happened string) {
 // begin runs the simulation until the new cluster serves every identity.
 func (w *world) begin() {
 	w.s.Need(w.nodes[0].quorum.Granted("n1", time.Now()), story.Failure{Happened: "Granted rejected n1's own vote.", Read: "the-voting-set"})
-	w.whole(settled, "", fmt.Sprintf("%d members have started and can reach each other.", len(w.nodes)))
+	w.checkRecovered(settled, "", fmt.Sprintf("%d members have started and can reach each other.", len(w.nodes)))
 }
 
-func TestPartition_TheSmallerSideIsQuiet(t *testing.T) {
+func TestPartition_MinorityLosesLease(t *testing.T) {
 	story.Seeds(t, 30, "In a partition, the minority loses its lease within one lease duration, and the majority never does.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
@@ -155,7 +155,7 @@ func TestPartition_TheSmallerSideIsQuiet(t *testing.T) {
 		})
 }
 
-func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
+func TestPartition_ToleratesShortPause(t *testing.T) {
 	story.Seeds(t, 30, "A pause shorter than the lease duration does not interrupt service.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
@@ -164,13 +164,13 @@ func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
 			s.Note(n.id, "paused")
 			n.proc.Pause()
 			p := &split{w: w, sides: [2][]*node{slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return o == n })}, from: w.Since()}
-			w.At(w.Since()+hasty-beat/2, func() { s.Note(n.id, "resumes"); n.proc.Resume() })
+			w.At(w.Since()+minTimeout-beat/2, func() { s.Note(n.id, "resumes"); n.proc.Resume() })
 			p.watch(w.Since() + 2*term)
 			for _, id := range w.ids {
-				if gap := w.gap(id, p.from, w.Since()); gap > hasty+beat {
+				if gap := w.gap(id, p.from, w.Since()); gap > minTimeout+beat {
 					s.Fatal(story.Failure{
 						Misconception: "stops-on-one-missed-beat",
-						Happened:      fmt.Sprintf("%s was paused for %v, and %s was inactive for %v.", n.id, hasty-beat/2, id, gap),
+						Happened:      fmt.Sprintf("%s was paused for %v, and %s was inactive for %v.", n.id, minTimeout-beat/2, id, gap),
 						Lesson:        "The lease duration exists so that members can ride out brief interruptions.", Read: "computing-the-lease",
 					})
 				}
@@ -178,7 +178,7 @@ func TestPartition_AShortSilenceIsNoCut(t *testing.T) {
 		})
 }
 
-func TestPartition_NeverBothSides(t *testing.T) {
+func TestPartition_NoSplitBrain(t *testing.T) {
 	story.Seeds(t, 100, "Despite crashes, pauses and partitions, an identity is active on only one side, and the cluster recovers afterward.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3+r.IntN(3))
@@ -187,7 +187,7 @@ func TestPartition_NeverBothSides(t *testing.T) {
 				n := w.nodes[r.IntN(len(w.nodes))]
 				s.Note(n.id, "killed")
 				n.proc.Kill()
-				w.whole(patient+settled, "the-first-electors-for-ever", n.id+" was killed.")
+				w.checkRecovered(maxTimeout+settled, "the-first-electors-for-ever", n.id+" was killed.")
 			}
 			for range 1 + r.IntN(4)/3 {
 				p := w.cut(r)
@@ -203,21 +203,21 @@ func TestPartition_NeverBothSides(t *testing.T) {
 						n.proc.Resume()
 					}
 				}
-				w.whole(settled, "never-restarts", "The partition has healed.")
+				w.checkRecovered(settled, "never-restarts", "The partition has healed.")
 			}
 		})
 }
 
 // Limitation: in a partial partition, one member can vote for both sides.
-func TestLedger_TheBridge(t *testing.T) {
+func TestLimitation_PartialPartition(t *testing.T) {
 	story.Seeds(t, 10, "If two members can't reach each other but both can reach a third, both have a majority.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3)
 			w.begin()
 			w.Cut("n1", "n3")
 			s.Note("", "n1 and n3 are disconnected; n2 reaches both")
-			w.bridged = true
-			w.Run(w.Since() + patient + 2*term)
+			w.allowDuplicates = true
+			w.Run(w.Since() + maxTimeout + 2*term)
 			if w.twice == "" {
 				s.Fatal(story.Failure{
 					Happened: fmt.Sprintf("No identity was active on both n1 (has a lease: %v) and n3 (has a lease: %v).", w.nodes[0].leased(), w.nodes[2].leased()),

@@ -115,7 +115,7 @@ func TestUntil_CountsFromTheMajority(t *testing.T) {
 	}
 }
 
-func TestUntil_TheNewestIsNotTheMajority(t *testing.T) {
+func TestUntil_OneVoteDoesNotExtendLease(t *testing.T) {
 	s := story.Begin(t, "One recent vote does not extend the lease beyond what the majority has granted.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(100*time.Millisecond, "n2, n3")
@@ -137,7 +137,7 @@ func TestUntil_TheNewestIsNotTheMajority(t *testing.T) {
 	})
 }
 
-func TestUntil_HalfIsNoMajority(t *testing.T) {
+func TestUntil_HalfIsNotEnough(t *testing.T) {
 	s := story.Begin(t, "Exactly half of the voters is not a majority.")
 	for _, row := range []struct{ members, half, more string }{
 		{"n1, n2", "", "n2"}, {"n1, n2, n3, n4", "n2", "n3"}, {"n1, n2, n3, n4, n5, n6", "n2, n6", "n4"},
@@ -163,7 +163,7 @@ func TestUntil_HalfIsNoMajority(t *testing.T) {
 	}
 }
 
-func TestGranted_OnlyElectorsCount(t *testing.T) {
+func TestGranted_RejectsNonVoters(t *testing.T) {
 	s := story.Begin(t, "Only members that are up may vote. Any other vote is an error.")
 	q := quorum(s, "n1, n2, n3, n4 joining, n5 leaving, n6 down")
 	q.granted(10*time.Millisecond, "n2")
@@ -183,7 +183,7 @@ func TestGranted_OnlyElectorsCount(t *testing.T) {
 	})
 }
 
-func TestUntil_WithoutAVoteOfItsOwn(t *testing.T) {
+func TestUntil_NonVoterDoesNotCountItself(t *testing.T) {
 	s := story.Begin(t, "A member that is not a voter needs a majority of the voters, and does not count itself.")
 	for _, members := range []string{"n1 leaving, n2, n3", "n1 joining, n2, n3"} {
 		q := quorum(s, members)
@@ -200,7 +200,7 @@ func TestUntil_WithoutAVoteOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestQuorum_NobodyIsNoMajority(t *testing.T) {
+func TestQuorum_NoLeaseWithoutVoters(t *testing.T) {
 	s := story.Begin(t, "Until a member has seen a view with a member that is up, it has no voters and no lease.")
 	s.Need(s.Did("n1 votes for itself", quorum(s, "n1").quorum.Granted("n1", noon())), story.Failure{
 		Happened: "Granted rejected a vote from n1, the only member.", Lesson: "Granted may also be called with the member's own vote.", Read: "the-voting-set",
@@ -224,7 +224,7 @@ func TestQuorum_NobodyIsNoMajority(t *testing.T) {
 	})
 }
 
-func TestChange_OfTwoOneLeaves(t *testing.T) {
+func TestChange_OneOfTwoLeavesGracefully(t *testing.T) {
 	s := story.Begin(t, "When one of two members leaves gracefully, the other keeps its lease.")
 	q := quorum(s, "n1, n2")
 	q.granted(900*time.Millisecond, "n2")
@@ -238,7 +238,7 @@ func TestChange_OfTwoOneLeaves(t *testing.T) {
 	})
 }
 
-func TestChange_WhoIsNotSeenIsStillCounted(t *testing.T) {
+func TestChange_UnreachableVotersStillCount(t *testing.T) {
 	s := story.Begin(t, "Unreachable members still count toward the size of the voting set.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
@@ -259,7 +259,7 @@ func TestChange_WhoIsNotSeenIsStillCounted(t *testing.T) {
 	})
 }
 
-func TestChange_FreshAnswersAreOldNews(t *testing.T) {
+func TestChange_IgnoresVotesFromBeforeProposal(t *testing.T) {
 	s := story.Begin(t, "Votes from before a proposal do not count toward it.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
@@ -274,7 +274,7 @@ func TestChange_FreshAnswersAreOldNews(t *testing.T) {
 	})
 }
 
-func TestChange_TheMajorityGoesOnWithoutTheRest(t *testing.T) {
+func TestChange_MajorityShrinksVotingSet(t *testing.T) {
 	s := story.Begin(t, "Once a majority approves a smaller voting set, a majority of that set is enough.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
@@ -296,7 +296,7 @@ func TestChange_TheMajorityGoesOnWithoutTheRest(t *testing.T) {
 	})
 }
 
-func TestChange_ARestartMakesAnotherElector(t *testing.T) {
+func TestChange_RestartReplacesVoter(t *testing.T) {
 	s := story.Begin(t, "A restarted member replaces its previous incarnation in the voting set.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
@@ -311,7 +311,7 @@ func TestChange_ARestartMakesAnotherElector(t *testing.T) {
 	})
 }
 
-func TestChange_NobodyLosesALeaseByAJoin(t *testing.T) {
+func TestChange_JoinDoesNotInterruptLease(t *testing.T) {
 	s := story.Begin(t, "The current voters remain in charge until the proposed voters have voted.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
@@ -329,7 +329,7 @@ func TestChange_NobodyLosesALeaseByAJoin(t *testing.T) {
 	})
 }
 
-func TestChange_BothMajoritiesAgree(t *testing.T) {
+func TestChange_RequiresBothMajorities(t *testing.T) {
 	s := story.Begin(t, "A new voting set takes effect when majorities of both the old and the new set have voted.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
@@ -348,7 +348,7 @@ func TestChange_BothMajoritiesAgree(t *testing.T) {
 	})
 }
 
-func TestChange_AViewThatIsTakenBack(t *testing.T) {
+func TestChange_IgnoresWithdrawnAndStaleViews(t *testing.T) {
 	s := story.Begin(t, "A withdrawn proposal never takes effect, and stale views are ignored.")
 	q := quorum(s, "n1, n2, n3")
 	q.granted(900*time.Millisecond, "n2, n3")
@@ -370,7 +370,7 @@ func TestChange_AViewThatIsTakenBack(t *testing.T) {
 	}
 }
 
-func TestChange_TheSameProposalIsNoNewOne(t *testing.T) {
+func TestChange_RepeatedProposalKeepsVotes(t *testing.T) {
 	s := story.Begin(t, "A view that proposes the same voters again does not restart the vote.")
 	q := quorum(s, "n1, n2, n3, n4, n5")
 	q.granted(900*time.Millisecond, "n2, n3, n4, n5")
@@ -410,7 +410,7 @@ func TestQuorum_ConcurrentUse(t *testing.T) {
 }
 
 // Limitation: a partition that shifts can leave both sides with a majority.
-func TestLedger_TheCutMoves(t *testing.T) {
+func TestLimitation_ShiftingPartition(t *testing.T) {
 	s := story.Begin(t, "If a member switches sides after one side has changed its voters, both sides have a majority.")
 	const all = "n1, n2, n3, n4, n5"
 	n1, n3 := quorum(s, all), &voted{s: s, quorum: minority.New("n3", term)}

@@ -13,13 +13,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// scale is a store that counts the bytes saved.
-type scale struct {
+// countingStore is a store that counts the bytes saved.
+type countingStore struct {
 	*store
 	bytes int
 }
 
-func (sc *scale) Save(ctx context.Context, id cluster.Identity, s state.Snapshot) error {
+func (sc *countingStore) Save(ctx context.Context, id cluster.Identity, s state.Snapshot) error {
 	sc.bytes += len(s.Data)
 	return sc.store.Save(ctx, id, s)
 }
@@ -28,7 +28,7 @@ func TestPrice(t *testing.T) {
 	price.Tag(t, "An account receives 300 deposits. Each request ID is 16 random bytes, written as 32 hex digits.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			const deposits, random = 300, 16
-			sc := &scale{store: newStore(t, s)}
+			sc := &countingStore{store: newStore(t, s)}
 			a := state.NewAccount(savings, sc)
 			var requests []string
 			for range deposits {

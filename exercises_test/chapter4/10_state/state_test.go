@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestApply_AddsUp(t *testing.T) {
+func TestApply_AddsDeposits(t *testing.T) {
 	story.Bubble(t, "Deposits add up, within an activation and across activations.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		sum := story.Failure{Happened: "The balance is not the sum of the deposits, or the version is not their count.", Lesson: "Each deposit increments the version, and each activation continues from the stored state.", Read: "what-to-write"}
@@ -27,7 +27,7 @@ func TestApply_AddsUp(t *testing.T) {
 	})
 }
 
-func TestApply_EveryCentCounts(t *testing.T) {
+func TestApply_KeepsLargeBalancesExact(t *testing.T) {
 	story.Bubble(t, "Large balances are stored exactly.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		const large = 1<<60 + 1
@@ -43,7 +43,7 @@ func TestApply_EveryCentCounts(t *testing.T) {
 	})
 }
 
-func TestApply_IsSavedBeforeItReturns(t *testing.T) {
+func TestApply_SavesBeforeReturning(t *testing.T) {
 	story.Bubble(t, "A deposit is saved before it is acknowledged.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -68,7 +68,7 @@ func TestApply_IsSavedBeforeItReturns(t *testing.T) {
 	})
 }
 
-func TestApply_TheSameRequestIsExecutedOnce(t *testing.T) {
+func TestApply_DeduplicatesRequests(t *testing.T) {
 	story.Bubble(t, "A duplicate deposit is not executed again, and gets the original reply.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		first := b.open("first")
@@ -92,7 +92,7 @@ func TestApply_TheSameRequestIsExecutedOnce(t *testing.T) {
 	})
 }
 
-func TestApply_NotBeforeItIsLoaded(t *testing.T) {
+func TestApply_LoadsFirst(t *testing.T) {
 	story.Bubble(t, "The first deposit is added to the stored balance.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
@@ -106,7 +106,7 @@ func TestApply_NotBeforeItIsLoaded(t *testing.T) {
 	})
 }
 
-func TestLoad_AnErrorIsNoEmptyAccount(t *testing.T) {
+func TestLoad_FailureIsNotEmptyAccount(t *testing.T) {
 	story.Bubble(t, "An account that failed to load is not treated as empty.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		b.gets("first", b.open("first"), "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
@@ -149,7 +149,7 @@ func TestLoad_AnErrorIsNoEmptyAccount(t *testing.T) {
 	})
 }
 
-func TestApply_AFailedSaveAddsNothing(t *testing.T) {
+func TestApply_FailedSaveKeepsBalance(t *testing.T) {
 	story.Bubble(t, "A deposit that was not saved does not change the balance.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -166,7 +166,7 @@ func TestApply_AFailedSaveAddsNothing(t *testing.T) {
 	})
 }
 
-func TestApply_AFailedSaveMayHaveHappened(t *testing.T) {
+func TestApply_ReloadsAfterUnknownOutcome(t *testing.T) {
 	story.Bubble(t, "After a save with an unknown outcome, the account reloads its state.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -184,14 +184,14 @@ func TestApply_AFailedSaveMayHaveHappened(t *testing.T) {
 	})
 }
 
-func TestApply_AStaleWriterIsRefused(t *testing.T) {
+func TestApply_StaleActivationCannotSave(t *testing.T) {
 	story.Bubble(t, "An activation that has been replaced can't save.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		zombie := b.open("zombie")
 		f := story.Failure{Happened: "A deposit on the new activation failed.", Lesson: "The first activation to save the next version wins.", Read: "stale-activations"}
 		b.gets("zombie", zombie, "r0", 1, state.Balance{Amount: 1, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
-		heir := b.open("successor")
-		b.gets("successor", heir, "r1", 10, state.Balance{Amount: 11, Version: 2}, f)
+		successor := b.open("successor")
+		b.gets("successor", successor, "r1", 10, state.Balance{Amount: 11, Version: 2}, f)
 		got, err := b.deposit("zombie", zombie, "r2", 5)
 		blind := story.Failure{
 			Misconception: "the-last-writer-wins",
@@ -203,7 +203,7 @@ func TestApply_AStaleWriterIsRefused(t *testing.T) {
 		if !errors.Is(err, state.ErrStale) || got != (state.Balance{}) {
 			s.Fatal(blind)
 		}
-		b.gets("successor", heir, "r3", 1, state.Balance{Amount: 12, Version: 3}, blind)
+		b.gets("successor", successor, "r3", 1, state.Balance{Amount: 12, Version: 3}, blind)
 		before, saves := b.stored()
 		for _, again := range []struct{ request, happened string }{
 			{"r2", "An activation got ErrStale, and then received the same deposit again."},
@@ -223,7 +223,7 @@ func TestApply_AStaleWriterIsRefused(t *testing.T) {
 	})
 }
 
-func TestApply_EndsWithItsContext(t *testing.T) {
+func TestApply_ReturnsAtDeadline(t *testing.T) {
 	story.Bubble(t, "Apply returns at its deadline, even if the store is slow.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -253,7 +253,7 @@ func TestApply_EndsWithItsContext(t *testing.T) {
 	})
 }
 
-func TestApply_ADepositHasARequest(t *testing.T) {
+func TestApply_RejectsEmptyRequest(t *testing.T) {
 	story.Bubble(t, "A deposit without a request ID is rejected.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -270,7 +270,7 @@ func TestApply_ADepositHasARequest(t *testing.T) {
 	})
 }
 
-func TestApply_RemembersAHundred(t *testing.T) {
+func TestApply_RemembersLastHundredRequests(t *testing.T) {
 	story.Bubble(t, "The last 100 requests are remembered, and the snapshot does not grow without bound.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
 		a := b.open("first")
@@ -302,11 +302,11 @@ func TestApply_RemembersAHundred(t *testing.T) {
 	})
 }
 
-func TestReceive_AnAccountIsAnActor(t *testing.T) {
+func TestReceive_LoadsAndStopsWhenStale(t *testing.T) {
 	story.Bubble(t, "As an actor, an account loads before its first message and stops when it is stale.", func(t *testing.T, s *story.Story) {
 		b := newBank(t, s)
-		heir := b.open("successor")
-		b.gets("successor", heir, "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
+		successor := b.open("successor")
+		b.gets("successor", successor, "r1", 100, state.Balance{Amount: 100, Version: 1}, story.Failure{Happened: "The first deposit failed.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "what-to-write"})
 		system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
 		// nothing is running that could block it
 		t.Cleanup(func() { _ = system.Shutdown(context.WithoutCancel(t.Context())) })
@@ -340,21 +340,21 @@ func TestReceive_AnAccountIsAnActor(t *testing.T) {
 	})
 }
 
-func TestAccount_NothingAcknowledgedIsLost(t *testing.T) {
+func TestAccount_AppliesEachDepositOnce(t *testing.T) {
 	story.Seeds(t, 30, "Despite crashes, duplicate activations and store failures, each deposit is applied exactly once.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		b := newBank(t, s)
-		living := []*state.Account{b.open("n1")}
-		begin := func() { living = append(living, state.NewAccount(savings, b.store)) }
+		active := []*state.Account{b.open("n1")}
+		begin := func() { active = append(active, state.NewAccount(savings, b.store)) }
 		answers := make(map[string]state.Balance)
 		all, sum := orders(rng, 60)
 		for _, d := range all {
-			if len(living) < 3 && rng.IntN(8) == 0 { // a false failure detection starts another activation
+			if len(active) < 3 && rng.IntN(8) == 0 { // a false failure detection starts another activation
 				begin()
 			}
 			for try := 1; ; try++ {
-				b.script(chance(rng, before), chance(rng, before, after))
-				k := rng.IntN(len(living))
-				got, err := b.deposit(fmt.Sprint("n", 1+k), living[k], d.Request, d.Amount)
+				b.script(randomFault(rng, before), randomFault(rng, before, after))
+				k := rng.IntN(len(active))
+				got, err := b.deposit(fmt.Sprint("n", 1+k), active[k], d.Request, d.Amount)
 				if first, again := answers[d.Request]; err == nil && again && first != got {
 					s.Fatal(story.Failure{Happened: d.Request + " was retried and got a different reply.", Got: fmt.Sprintf("%+v", got), Want: fmt.Sprintf("%+v", first), Lesson: "A duplicate request must get the original reply.", Read: "deduplicating-requests"})
 				}
@@ -366,9 +366,9 @@ func TestAccount_NothingAcknowledgedIsLost(t *testing.T) {
 					s.Fatal(story.Failure{Happened: fmt.Sprintf("%s failed %d times, even on new activations.", d.Request, try), Got: err, Want: "a balance", Lesson: "The account must recover after a failure.", Read: "unknown-outcomes"})
 				}
 				if errors.Is(err, state.ErrStale) || rng.IntN(4) == 0 { // the activation stops or crashes
-					living = append(living[:k], living[k+1:]...)
+					active = append(active[:k], active[k+1:]...)
 				}
-				if len(living) == 0 {
+				if len(active) == 0 {
 					begin()
 				}
 			}
@@ -397,8 +397,8 @@ func orders(rng *rand.Rand, n int) (all []state.Deposit, sum int64) {
 	return all, sum
 }
 
-// chance returns the script for one call: one of faults at random, or none.
-func chance(rng *rand.Rand, faults ...fault) []fault {
+// randomFault returns the script for one call: one of faults at random, or none.
+func randomFault(rng *rand.Rand, faults ...fault) []fault {
 	if k := rng.IntN(10); k < len(faults) {
 		return []fault{faults[k]}
 	}
@@ -406,7 +406,7 @@ func chance(rng *rand.Rand, faults ...fault) []fault {
 }
 
 // Limitation: a very late duplicate is not detected.
-func TestLedger_AVeryLateCopyIsExecutedAgain(t *testing.T) {
+func TestLimitation_LateDuplicateIsExecuted(t *testing.T) {
 	story.Seeds(t, 5, "A duplicate that arrives after a hundred other deposits is executed again.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		b := newBank(t, s)
 		a := b.open("first")

@@ -26,30 +26,30 @@ const (
 
 // ready fails the test unless the required exercises and the given optional ones are
 // implemented.
-func ready(s *story.Story, stretches ...string) {
-	s.Need(assembled.Ready(stretches...), story.Failure{Happened: "The lookup is incomplete.", Lesson: "Solve the earlier exercises first."})
+func ready(s *story.Story, optional ...string) {
+	s.Need(assembled.Ready(optional...), story.Failure{Happened: "The lookup is incomplete.", Lesson: "Solve the earlier exercises first."})
 }
 
-func TestAssembled_KeepsWhatALookupPromises(t *testing.T) {
+func TestAssembled_PassesConformanceSuite(t *testing.T) {
 	ready(story.Begin(t, "Your code passes the conformance suite for the library's own lookups."))
 	testkit.TestLookup(t, func(testing.TB) cluster.IdentityLookup { return assembled.New() })
 }
 
-// referee checks for overlapping activations of an identity.
-type referee struct {
-	mu     sync.Mutex
-	lives  map[cluster.Identity]map[string]bool // addresses of each identity's activations
-	most   int
-	doubly string // the identity with the most activations at once, and their addresses
-	starts map[cluster.Identity]int
+// checker checks for overlapping activations of an identity.
+type checker struct {
+	mu        sync.Mutex
+	active    map[cluster.Identity]map[string]bool // addresses of each identity's activations
+	most      int
+	duplicate string // the identity with the most activations at once, and their addresses
+	starts    map[cluster.Identity]int
 }
 
-func newReferee() *referee {
-	return &referee{lives: make(map[cluster.Identity]map[string]bool), starts: make(map[cluster.Identity]int)}
+func newChecker() *checker {
+	return &checker{active: make(map[cluster.Identity]map[string]bool), starts: make(map[cluster.Identity]int)}
 }
 
 // kind returns a kind whose actors reply with their address.
-func (r *referee) kind() cluster.Kind {
+func (r *checker) kind() cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		id, _ := cluster.IdentityOf(ctx)
 		switch ctx.Message().(type) {
@@ -63,41 +63,41 @@ func (r *referee) kind() cluster.Kind {
 	}))
 }
 
-func (r *referee) begins(id cluster.Identity, address string) {
+func (r *checker) begins(id cluster.Identity, address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.starts[id]++
-	if r.lives[id] == nil {
-		r.lives[id] = make(map[string]bool)
+	if r.active[id] == nil {
+		r.active[id] = make(map[string]bool)
 	}
-	r.lives[id][address] = true
-	if n := len(r.lives[id]); n > r.most {
+	r.active[id][address] = true
+	if n := len(r.active[id]); n > r.most {
 		r.most = n
-		r.doubly = fmt.Sprint(id, " on ", slices.Sorted(maps.Keys(r.lives[id])))
+		r.duplicate = fmt.Sprint(id, " on ", slices.Sorted(maps.Keys(r.active[id])))
 	}
 }
 
-func (r *referee) ends(id cluster.Identity, address string) {
+func (r *checker) ends(id cluster.Identity, address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.lives[id], address)
+	delete(r.active[id], address)
 }
 
 // killed discards the activations on a killed node.
-func (r *referee) killed(address string) {
+func (r *checker) killed(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, lives := range r.lives {
-		delete(lives, address)
+	for _, active := range r.active {
+		delete(active, address)
 	}
 }
 
 // on returns the number of activations on a node.
-func (r *referee) on(address string) (n int) {
+func (r *checker) on(address string) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, lives := range r.lives {
-		if lives[address] {
+	for _, active := range r.active {
+		if active[address] {
 			n++
 		}
 	}
@@ -105,12 +105,12 @@ func (r *referee) on(address string) (n int) {
 }
 
 // once fails the test if any identity was ever active twice at the same time.
-func (r *referee) once(s *story.Story) {
+func (r *checker) once(s *story.Story) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.most > 1 {
 		s.Fatal(story.Failure{
-			Happened: "An identity was active on two members at the same time.", Got: r.doubly, Want: "one member",
+			Happened: "An identity was active on two members at the same time.", Got: r.duplicate, Want: "one member",
 			Lesson: "Exercises 4.6 and 4.9 prevent two owners from overlapping. Check which of them admitted the second activation.", Read: "what-to-expect",
 		})
 	}
@@ -125,51 +125,51 @@ func user(n int) cluster.Identity { return cluster.Identity{Kind: "user", Identi
 
 // ask sends requests to 30 users through the node from, with a shared timeout. It returns
 // the number of users at each address.
-func ask(t *testing.T, s *story.Story, from *testkit.Node, patience time.Duration) map[string]int {
-	homes := map[string]int{}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+func ask(t *testing.T, s *story.Story, from *testkit.Node, timeout time.Duration) map[string]int {
+	hosts := map[string]int{}
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	for n := range 30 {
 		home, err := cluster.Request[string](ctx, from.Cluster, user(n), "where", cluster.Idempotent())
 		if err != nil {
 			s.Fatal(story.Failure{
-				Happened: fmt.Sprintf("%s did not reply within %v.", user(n), patience), Got: err, Want: "a reply from any member",
+				Happened: fmt.Sprintf("%s did not reply within %v.", user(n), timeout), Got: err, Want: "a reply from any member",
 				Lesson: "With this much time, the request should succeed. Check which exercise keeps rejecting it or waits forever.", Read: "what-to-expect",
 			})
 		}
-		homes[home]++
+		hosts[home]++
 	}
-	return homes
+	return hosts
 }
 
-func TestAssembled_AKilledMemberIsReplaced(t *testing.T) {
+func TestAssembled_FailsOverAfterKill(t *testing.T) {
 	story.Bubble(t, "A killed member's actors are reactivated after its lease expires, and are never active twice.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newReferee()
+		r := newChecker()
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
 		victim := testkit.NodeAddress(2)
-		if homes := ask(t, s, c.Node(0), time.Minute); homes[victim] == 0 {
-			s.Fatal(story.Failure{Happened: "None of the 30 users is hosted on the third member.", Got: homes, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
+		if hosts := ask(t, s, c.Node(0), time.Minute); hosts[victim] == 0 {
+			s.Fatal(story.Failure{Happened: "None of the 30 users is hosted on the third member.", Got: hosts, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
 		}
 		s.Note("n3", "is killed")
 		c.Kill(2)
 		r.killed(victim)
-		if homes := ask(t, s, c.Node(0), ttl+4*term); homes[victim] > 0 {
-			s.Fatal(story.Failure{Happened: "A killed member replied.", Got: homes, Want: "two hosts", Lesson: "Check that the killed member's PIDs are invalidated.", Read: "what-to-expect"})
+		if hosts := ask(t, s, c.Node(0), ttl+4*term); hosts[victim] > 0 {
+			s.Fatal(story.Failure{Happened: "A killed member replied.", Got: hosts, Want: "two hosts", Lesson: "Check that the killed member's PIDs are invalidated.", Read: "what-to-expect"})
 		}
 		s.Note("n1", "reaches all users")
 		r.once(s)
 	})
 }
 
-func TestAssembled_LeavesPolitely(t *testing.T) {
+func TestAssembled_LeavesGracefully(t *testing.T) {
 	story.Bubble(t, "No request fails during a rolling restart of three members.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newReferee()
+		r := newChecker()
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		client := c.AddClient()
@@ -188,19 +188,19 @@ func TestAssembled_LeavesPolitely(t *testing.T) {
 	})
 }
 
-func TestAssembled_TheIdleAreEvicted(t *testing.T) {
+func TestAssembled_EvictsIdleActors(t *testing.T) {
 	story.Bubble(t, "Idle actors are evicted, and are reactivated by the next request.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s)
-		r := newReferee()
+		r := newChecker()
 		lookup := assembled.NewWith(assembled.Config{Eviction: eviction.Policy{Idle: 10 * time.Second, Sweep: time.Second}})
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(lookup), testkit.WithKinds(lookup.Kind(r.kind())))
 		defer c.Close()
 		ask(t, s, c.Node(0), time.Minute)
 		testkit.Advance(12 * time.Second)
 		for n := range 3 {
-			if living := r.on(testkit.NodeAddress(n)); living > 0 {
-				s.Fatal(story.Failure{Happened: fmt.Sprintf("After 12s without requests, node %d still has activations.", n+1), Got: living, Want: 0,
+			if active := r.on(testkit.NodeAddress(n)); active > 0 {
+				s.Fatal(story.Failure{Happened: fmt.Sprintf("After 12s without requests, node %d still has activations.", n+1), Got: active, Want: 0,
 					Lesson: "The idle timeout is 10s, with a sweep every second.", Read: "what-to-expect"})
 			}
 		}
@@ -210,14 +210,14 @@ func TestAssembled_TheIdleAreEvicted(t *testing.T) {
 	})
 }
 
-func TestAssembled_AMinorityIsQuiet(t *testing.T) {
+func TestAssembled_MinorityStopsServing(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
 		t.Skip("requires the optional exercise 4.9")
 	}
 	story.Bubble(t, "A partitioned member stops its actors before the other members reactivate them.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
-		r := newReferee()
+		r := newChecker()
 		c := testkit.NewCluster(t, 3, testkit.WithLookup(assembled.New()), testkit.WithKinds(r.kind()), testkit.WithTTL(ttl))
 		defer c.Close()
 		settle()
@@ -225,8 +225,8 @@ func TestAssembled_AMinorityIsQuiet(t *testing.T) {
 		s.Note("n3", "is cut off")
 		c.Pause(2)
 		testkit.Advance(2 * term)
-		if living := r.on(testkit.NodeAddress(2)); living > 0 {
-			s.Fatal(story.Failure{Happened: "A member has been partitioned for two lease durations, and its actors are still running.", Got: living, Want: 0,
+		if active := r.on(testkit.NodeAddress(2)); active > 0 {
+			s.Fatal(story.Failure{Happened: "A member has been partitioned for two lease durations, and its actors are still running.", Got: active, Want: 0,
 				Lesson: "Its lease has expired, so the other members are about to take over.", Read: "what-to-expect"})
 		}
 		ask(t, s, c.Node(0), ttl+4*term)
@@ -239,14 +239,14 @@ func TestAssembled_AMinorityIsQuiet(t *testing.T) {
 	})
 }
 
-func TestAssembled_WhoComesBackVotesUnderItsNewName(t *testing.T) {
+func TestAssembled_RejoinedMemberVotesUnderNewID(t *testing.T) {
 	if assembled.Ready() == nil && assembled.Ready("4.9") != nil {
 		t.Skip("requires the optional exercise 4.9")
 	}
 	story.Bubble(t, "A member that rejoins under a new ID can keep its lease with a vote from one of the other two.", func(t *testing.T, s *story.Story) {
 		s.Untimed()
 		ready(s, "4.9")
-		r := newReferee()
+		r := newChecker()
 		store := testkit.NewViewStore() // removal is permanent, so the member rejoins under a new ID
 		sealed := testkit.WithConfig(func(node int, c *cluster.Config) *cluster.Config {
 			adapted := *c
@@ -263,8 +263,8 @@ func TestAssembled_WhoComesBackVotesUnderItsNewName(t *testing.T) {
 		c.Resume(2)
 		c.AwaitMembers(3)
 		s.Note("n3", "rejoins")
-		if homes := ask(t, s, c.Node(1), 10*time.Second); homes[testkit.NodeAddress(2)] == 0 {
-			s.Fatal(story.Failure{Happened: "The member that rejoined hosts no users.", Got: homes, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
+		if hosts := ask(t, s, c.Node(1), 10*time.Second); hosts[testkit.NodeAddress(2)] == 0 {
+			s.Fatal(story.Failure{Happened: "The member that rejoined hosts no users.", Got: hosts, Want: "about ten on each", Lesson: "Placement should spread the users evenly.", Read: "what-to-expect"})
 		}
 		s.Note("n3", "is cut off from n1 but reaches n2")
 		c.Partition(0, 2)

@@ -107,14 +107,14 @@ func host(node int) string {
 	return name
 }
 
-// listening is a connection that records the metadata of the last call.
-type listening struct {
+// recordingConn is a connection that records the metadata of the last call.
+type recordingConn struct {
 	grpc.ClientConnInterface
-	said metadata.MD
+	sent metadata.MD
 }
 
-func (l *listening) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	l.said, _ = metadata.FromOutgoingContext(ctx)
+func (l *recordingConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+	l.sent, _ = metadata.FromOutgoingContext(ctx)
 	return l.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
 }
 

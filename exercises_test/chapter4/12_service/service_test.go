@@ -29,7 +29,7 @@ func TestShow_SellsSeats(t *testing.T) {
 	})
 }
 
-func TestShow_EachHasItsSeats(t *testing.T) {
+func TestShow_HasItsOwnSeats(t *testing.T) {
 	story.Bubble(t, "Each show has its own seats.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		own := story.Failure{
@@ -44,7 +44,7 @@ func TestShow_EachHasItsSeats(t *testing.T) {
 	})
 }
 
-func TestBook_AFullHouse(t *testing.T) {
+func TestBook_RejectsOverbooking(t *testing.T) {
 	story.Bubble(t, "Booking more seats than are free fails and books none.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", house-2, 2, story.Failure{Happened: "All seats but two were booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
@@ -81,7 +81,7 @@ func TestBook_AFullHouse(t *testing.T) {
 	})
 }
 
-func TestBook_OneSeatAtLeast(t *testing.T) {
+func TestBook_RequiresAtLeastOneSeat(t *testing.T) {
 	story.Bubble(t, "A booking must be for at least one seat.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "That is a valid booking.", Read: "rejecting-a-booking"})
@@ -107,7 +107,7 @@ func TestBook_OneSeatAtLeast(t *testing.T) {
 	})
 }
 
-func TestBook_IsNotExecutedTwice(t *testing.T) {
+func TestBook_IsNotRetried(t *testing.T) {
 	story.Bubble(t, "A booking whose reply is lost is not retried.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
@@ -126,7 +126,7 @@ func TestBook_IsNotExecutedTwice(t *testing.T) {
 	})
 }
 
-func TestFree_IsAskedAgain(t *testing.T) {
+func TestFree_IsRetried(t *testing.T) {
 	story.Bubble(t, "A call to Free whose reply is lost is retried transparently.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
@@ -144,7 +144,7 @@ func TestFree_IsAskedAgain(t *testing.T) {
 	})
 }
 
-func TestBook_EndsWithItsCaller(t *testing.T) {
+func TestBook_PropagatesDeadline(t *testing.T) {
 	story.Bubble(t, "Book returns at its caller's deadline.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		o.books("hamlet", 1, house-1, story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"})
@@ -168,24 +168,24 @@ func TestBook_EndsWithItsCaller(t *testing.T) {
 	})
 }
 
-func TestBook_SaysWhatItsCallerSays(t *testing.T) {
+func TestBook_PreservesMetadata(t *testing.T) {
 	story.Bubble(t, "The caller's metadata reaches the gateway along with the show's identity.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
-		conn := &listening{ClientConnInterface: o.conn}
+		conn := &recordingConn{ClientConnInterface: o.conn}
 		free, err := service.Book(metadata.AppendToOutgoingContext(o.within(), "authorization", "Bearer box-office"), conn, "hamlet", 1)
 		o.noted("Book(hamlet, 1), with a token", free, err)
 		s.Need(err, story.Failure{Happened: "An authenticated caller booked one seat.", Lesson: "That is a valid booking.", Read: "calling-the-service"})
-		if got := conn.said.Get("authorization"); len(got) != 1 || got[0] != "Bearer box-office" {
+		if got := conn.sent.Get("authorization"); len(got) != 1 || got[0] != "Bearer box-office" {
 			s.Fatal(story.Failure{
 				Misconception: "the-first-to-speak",
-				Happened:      "The caller's context had an authorization token in its metadata.", Got: fmt.Sprint("metadata sent: ", conn.said), Want: "the token as well",
+				Happened:      "The caller's context had an authorization token in its metadata.", Got: fmt.Sprint("metadata sent: ", conn.sent), Want: "the token as well",
 				Lesson: "Append to the existing metadata instead of replacing it. A gateway that requires a token would reject this call.", Read: "calling-the-service",
 			})
 		}
 	})
 }
 
-func TestShow_NoSeatTwice(t *testing.T) {
+func TestShow_SellsEachSeatOnce(t *testing.T) {
 	story.Seeds(t, 5, "In a random sequence of bookings, no seat is sold twice and none is lost.", func(t *testing.T, s *story.Story, r *rand.Rand) {
 		o := open(t, s)
 		free := map[string]int32{}
@@ -208,7 +208,7 @@ func TestShow_NoSeatTwice(t *testing.T) {
 }
 
 // Limitation: a show's state is not persisted.
-func TestLedger_AShowForgets(t *testing.T) {
+func TestLimitation_CrashLosesBookings(t *testing.T) {
 	story.Bubble(t, "A show loses its bookings when its member crashes.", func(t *testing.T, s *story.Story) {
 		o := open(t, s)
 		f := story.Failure{Happened: "One seat was booked.", Lesson: "No fault has been injected yet, so this should succeed.", Read: "implementing-the-grain"}

@@ -23,11 +23,11 @@ func accepted(t *testing.T, claim string) judge.Bench {
 	return b
 }
 
-func TestShop_OneThatIsRight(t *testing.T) {
+func TestShop_AcceptsCorrectShop(t *testing.T) {
 	accepted(t, "Your test passes on a correct implementation.")
 }
 
-func TestShop_OneThatTakesItsTime(t *testing.T) {
+func TestShop_AcceptsSlowShop(t *testing.T) {
 	accepted(t, "Your test waits as long as the contract allows.").Accepts("slow", story.Failure{
 		Misconception: "polls-and-sleeps",
 		Happened:      "This shop takes 0.4s per step, and the contract allows 0.5s.",
@@ -36,7 +36,7 @@ func TestShop_OneThatTakesItsTime(t *testing.T) {
 	})
 }
 
-func TestShop_TheWrongOrder(t *testing.T) {
+func TestShop_CatchesReorderedReports(t *testing.T) {
 	accepted(t, "Your test catches reports in the wrong order.").Catches(shipsFirst, story.Failure{
 		Misconception: "swallows-the-unexpected",
 		Happened:      "Shipped arrived before Packed.",
@@ -45,7 +45,7 @@ func TestShop_TheWrongOrder(t *testing.T) {
 	})
 }
 
-func TestShop_Twice(t *testing.T) {
+func TestShop_CatchesDuplicateReport(t *testing.T) {
 	accepted(t, "Your test catches a duplicate report.").Catches(shipsTwice, story.Failure{
 		Misconception: "stops-at-the-last",
 		Happened:      "Shipped arrived, and arrived again 0.3s later.",
@@ -54,7 +54,7 @@ func TestShop_Twice(t *testing.T) {
 	})
 }
 
-func TestShop_Never(t *testing.T) {
+func TestShop_CatchesMissingReport(t *testing.T) {
 	accepted(t, "Your test catches a shop that never ships.").Catches(neverShips, story.Failure{
 		Misconception: "fails-in-another-goroutine",
 		Happened:      "No message arrived after Packed.",
@@ -63,7 +63,7 @@ func TestShop_Never(t *testing.T) {
 	})
 }
 
-func TestShop_TheFailureSaysWhatIsMissing(t *testing.T) {
+func TestShop_FailureNamesMissingReport(t *testing.T) {
 	b := accepted(t, "Your test's failure message names the missing report.")
 	b.Catches(neverShips, story.Failure{Happened: "No message arrived after Packed.", Lesson: "The test must fail if a report is missing.", Read: "asserting-on-the-test-goroutine"})
 	if said := judge.Try(t, neverShips.Name); !said.Mentions("Shipped") {
@@ -77,7 +77,7 @@ func TestShop_TheFailureSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestShop_SomebodyElsesOrder(t *testing.T) {
+func TestShop_CatchesWrongOrderID(t *testing.T) {
 	accepted(t, "Your test catches a report for the wrong order.").Catches(mixesOrders, story.Failure{
 		Misconception: "by-the-type-alone",
 		Happened:      "Order 7 was placed, but order 8 was packed and shipped.",
@@ -86,7 +86,7 @@ func TestShop_SomebodyElsesOrder(t *testing.T) {
 	})
 }
 
-func TestShop_TheSecondOrder(t *testing.T) {
+func TestShop_CatchesBugInSecondOrder(t *testing.T) {
 	accepted(t, "Your test catches a bug that appears only on the second order.").Catches(remembersTheFirst, story.Failure{
 		Misconception: "one-order-is-enough",
 		Happened:      "This shop handles the first order correctly, then reports the same ID for every later order.",
@@ -95,8 +95,8 @@ func TestShop_TheSecondOrder(t *testing.T) {
 	})
 }
 
-func TestShop_Strangers(t *testing.T) {
-	accepted(t, "Your test catches reports from the wrong sender.").Catches(byAStranger, story.Failure{
+func TestShop_CatchesWrongSender(t *testing.T) {
+	accepted(t, "Your test catches reports from the wrong sender.").Catches(wrongSender, story.Failure{
 		Misconception: "whoever-writes",
 		Happened:      "The reports are correct, but their sender is not the shop.",
 		Lesson:        "A customer replies to the sender of a report. Check it with the probe's Sender method.",
@@ -105,7 +105,7 @@ func TestShop_Strangers(t *testing.T) {
 }
 
 // Limitation: a test can't see messages that arrive after it stops waiting.
-func TestLedger_WhatComesLater(t *testing.T) {
+func TestLimitation_LateMessagesAreMissed(t *testing.T) {
 	b := accepted(t, "A test that waits for one second misses messages that arrive later.")
 	o := judge.Try(t, shipsAgainTomorrow.Name)
 	b.Story.Note("your test", "%s on a shop that %s", o.Ending, shipsAgainTomorrow.Does)

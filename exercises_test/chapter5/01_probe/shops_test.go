@@ -22,7 +22,7 @@ type shop struct {
 	packsOnly bool
 	mixes     int  // offset added to the ID in each report
 	remembers bool // always reports the first order's ID
-	stranger  bool // sends reports without a sender
+	noSender  bool // sends reports without a sender
 }
 
 // due tells a shop to send a scheduled report.
@@ -40,7 +40,7 @@ func (s *shop) Receive(ctx actor.Context) {
 		}
 		s.take(ctx, id)
 	case due:
-		if s.stranger {
+		if s.noSender {
 			ctx.System().Send(s.reports, m.report)
 			return
 		}
@@ -92,13 +92,13 @@ var (
 	neverShips         = subject("never-ships", "packs but never ships", shop{pace: step, packsOnly: true})
 	mixesOrders        = subject("mixes-orders", "reports the wrong order ID", shop{pace: step, mixes: 1})
 	remembersTheFirst  = subject("remembers-the-first", "always reports the ID of its first order", shop{pace: step, remembers: true})
-	byAStranger        = subject("by-a-stranger", "is not the sender of its reports", shop{pace: step, stranger: true})
+	wrongSender        = subject("by-a-stranger", "is not the sender of its reports", shop{pace: step, noSender: true})
 	shipsAgainTomorrow = subject("ships-again-tomorrow", "ships again a day later", shop{pace: step, again: 24 * time.Hour})
 )
 
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("prompt", "", shop{pace: step}), subject("slow", "", shop{pace: 400 * time.Millisecond}),
-		shipsFirst, shipsTwice, neverShips, mixesOrders, remembersTheFirst, byAStranger, shipsAgainTomorrow,
+		shipsFirst, shipsTwice, neverShips, mixesOrders, remembersTheFirst, wrongSender, shipsAgainTomorrow,
 	})
 }

@@ -30,7 +30,7 @@ func accepted(t *testing.T, claim string) judge.Bench {
 	return b
 }
 
-func TestCache_OneThatIsRight(t *testing.T) {
+func TestCache_AcceptsCorrectCache(t *testing.T) {
 	b := judge.Bench{T: t, Story: story.Begin(t, "Your test passes on a correct implementation."), Exercise: "5.2", What: "a cache", Leaves: "nobody-closes-it"}
 	sweeps(b, story.Failure{
 		Misconception: "mixes-in-real-time",
@@ -40,7 +40,7 @@ func TestCache_OneThatIsRight(t *testing.T) {
 	})
 }
 
-func TestCache_OneThatTellsLater(t *testing.T) {
+func TestCache_AcceptsAsyncCallbacks(t *testing.T) {
 	accepted(t, "Your test waits for other goroutines before it asserts.").Accepts("timers", story.Failure{
 		Misconception: "asserts-before-all-is-quiet",
 		Happened:      "This cache calls forgotten from a separate goroutine.",
@@ -49,7 +49,7 @@ func TestCache_OneThatTellsLater(t *testing.T) {
 	})
 }
 
-func TestCache_TakesNoTime(t *testing.T) {
+func TestCache_UsesVirtualTime(t *testing.T) {
 	b := accepted(t, "Your test runs in virtual time.")
 	const most = time.Second // a bubble needs about a millisecond
 	if took := judge.Try(t, "sweeper").Took; took > most {
@@ -63,8 +63,8 @@ func TestCache_TakesNoTime(t *testing.T) {
 	}
 }
 
-func TestCache_LosesPatience(t *testing.T) {
-	accepted(t, "Your test catches a cache that expires entries early.").Catches(losesPatience, story.Failure{
+func TestCache_CatchesEarlyExpiry(t *testing.T) {
+	accepted(t, "Your test catches a cache that expires entries early.").Catches(expiresEarly, story.Failure{
 		Misconception: "shortens-the-time-outs",
 		Happened:      "This cache caps the idle timeout, which only shows when the timeout is long.",
 		Lesson:        "With virtual time, a test can use the same durations as production.",
@@ -72,8 +72,8 @@ func TestCache_LosesPatience(t *testing.T) {
 	})
 }
 
-func TestCache_ForgetsLate(t *testing.T) {
-	accepted(t, "Your test catches a cache that expires entries late.").Catches(forgetsLate, story.Failure{
+func TestCache_CatchesLateExpiry(t *testing.T) {
+	accepted(t, "Your test catches a cache that expires entries late.").Catches(expiresLate, story.Failure{
 		Misconception: "an-hour-costs-nothing",
 		Happened:      "An entry that should have expired is still there after 41s, but is gone after 81s.",
 		Lesson:        "Sleeping is free in a bubble, but if you wait longer than the contract allows, you miss late expiry.",
@@ -81,8 +81,8 @@ func TestCache_ForgetsLate(t *testing.T) {
 	})
 }
 
-func TestCache_ForgetsAllAtOnce(t *testing.T) {
-	accepted(t, "Your test catches a cache that expires entries that are in use.").Catches(forgetsAll, story.Failure{
+func TestCache_CatchesExpiryOfAllEntries(t *testing.T) {
+	accepted(t, "Your test catches a cache that expires entries that are in use.").Catches(expiresAll, story.Failure{
 		Misconception: "only-that-it-goes",
 		Happened:      "When one entry expires, this cache removes all the others too.",
 		Lesson:        "Test what must not happen as well as what must.",
@@ -90,8 +90,8 @@ func TestCache_ForgetsAllAtOnce(t *testing.T) {
 	})
 }
 
-func TestCache_ForgetsWhatIsRead(t *testing.T) {
-	accepted(t, "Your test checks that Get counts as a use.").Catches(forgetsWhatIsRead, story.Failure{
+func TestCache_CatchesExpiryDespiteReads(t *testing.T) {
+	accepted(t, "Your test checks that Get counts as a use.").Catches(ignoresReads, story.Failure{
 		Misconception: "a-get-is-no-use",
 		Happened:      "An entry that is read every few seconds still expires after 40s.",
 		Lesson:        "An active user's session must not expire.",
@@ -99,8 +99,8 @@ func TestCache_ForgetsWhatIsRead(t *testing.T) {
 	})
 }
 
-func TestCache_OnlySaysSo(t *testing.T) {
-	accepted(t, "Your test checks that an expired entry is really gone.").Catches(onlySaysSo, story.Failure{
+func TestCache_CatchesRetainedEntry(t *testing.T) {
+	accepted(t, "Your test checks that an expired entry is really gone.").Catches(keepsExpired, story.Failure{
 		Misconception: "believes-what-it-is-told",
 		Happened:      "This cache calls forgotten but keeps the entry.",
 		Lesson:        "Check the cache's contents as well as its callbacks.",
@@ -108,8 +108,8 @@ func TestCache_OnlySaysSo(t *testing.T) {
 	})
 }
 
-func TestCache_TellsTwice(t *testing.T) {
-	accepted(t, "Your test catches duplicate callbacks.").Catches(tellsTwice, story.Failure{
+func TestCache_CatchesDuplicateCallback(t *testing.T) {
+	accepted(t, "Your test catches duplicate callbacks.").Catches(reportsTwice, story.Failure{
 		Misconception: "told-at-least-once",
 		Happened:      "This cache calls forgotten for each expired entry, and again a second later.",
 		Lesson:        "A duplicate callback could close a new session that has the same key. Count the calls.",
@@ -117,26 +117,26 @@ func TestCache_TellsTwice(t *testing.T) {
 	})
 }
 
-func TestCache_NeverForgets(t *testing.T) {
-	accepted(t, "Your test catches a cache that never expires entries.").Catches(neverForgets, story.Failure{
+func TestCache_CatchesMissingExpiry(t *testing.T) {
+	accepted(t, "Your test catches a cache that never expires entries.").Catches(neverExpires, story.Failure{
 		Happened: "This cache keeps every entry forever.", Lesson: "Sleep past the idle timeout, then check the entry.", Read: "the-caches-contract",
 	})
 }
 
-func TestCache_PinsWhatIsRead(t *testing.T) {
+func TestCache_CatchesPinnedEntry(t *testing.T) {
 	accepted(t, "Your test checks that an entry still expires after it has been read.").Catches(pinsWhatIsRead, story.Failure{
 		Happened: "This cache keeps an entry forever once it has been read.", Lesson: "After a Get, sleep past the idle timeout again and check the entry.", Read: "the-caches-contract",
 	})
 }
 
-func TestCache_DropsLater(t *testing.T) {
+func TestCache_CatchesDelayedDrop(t *testing.T) {
 	accepted(t, "Your test checks that Drop takes effect immediately.").Catches(dropsLater, story.Failure{
 		Happened: "This cache calls forgotten up to a second after Drop.", Lesson: "Check before you sleep. synctest.Wait lets other goroutines run without advancing the clock.", Read: "waiting-for-other-goroutines",
 	})
 }
 
 // Limitation: a bubble can't measure performance.
-func TestLedger_VirtualTimeIsNoSpeed(t *testing.T) {
+func TestLimitation_VirtualTimeHidesSlowness(t *testing.T) {
 	b := accepted(t, "Computation takes no virtual time, however slow it is.")
 	o := judge.Try(t, slow.Name)
 	b.Story.Note("your test", "%s on a cache that %s", o.Ending, slow.Does)

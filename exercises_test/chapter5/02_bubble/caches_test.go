@@ -38,10 +38,10 @@ type sweeper struct {
 }
 
 type value struct {
-	text string
-	used time.Time
-	read bool
-	told bool // reported as forgotten, but kept
+	text     string
+	used     time.Time
+	read     bool
+	reported bool // reported as forgotten, but kept
 }
 
 func openSweeper(f flaws) bubble.Open {
@@ -85,7 +85,7 @@ func (s *sweeper) sweep(now time.Time) (gone []string) {
 		now = now.Add(time.Duration(n % 2)).Add(-time.Duration(n % 2))
 	}
 	for key, v := range s.values {
-		if !s.never && !v.told && (!s.pins || !v.read) && now.Sub(v.used) >= s.idle {
+		if !s.never && !v.reported && (!s.pins || !v.read) && now.Sub(v.used) >= s.idle {
 			gone = append(gone, key)
 		}
 	}
@@ -106,7 +106,7 @@ func (s *sweeper) sweep(now time.Time) (gone []string) {
 
 func (s *sweeper) forget(key string) {
 	if s.keeps {
-		s.values[key].told = true
+		s.values[key].reported = true
 		return
 	}
 	delete(s.values, key)
@@ -152,9 +152,9 @@ func (s *sweeper) Close() {
 
 // timers is a cache with one timer per key. It calls forgotten from a separate goroutine.
 type timers struct {
-	idle    time.Duration
-	news    chan string
-	telling sync.WaitGroup
+	idle      time.Duration
+	removed   chan string
+	notifiers sync.WaitGroup
 
 	mu     sync.Mutex
 	values map[string]string
@@ -162,16 +162,16 @@ type timers struct {
 }
 
 func openTimers(idle time.Duration, forgotten func(key string)) bubble.Cache {
-	c := &timers{idle: idle, news: make(chan string, 1000), values: map[string]string{}, alarms: map[string]*time.Timer{}}
-	heard := make(chan string)
-	c.telling.Go(func() {
-		defer close(heard)
-		for key := range c.news {
-			heard <- key
+	c := &timers{idle: idle, removed: make(chan string, 1000), values: map[string]string{}, alarms: map[string]*time.Timer{}}
+	relayed := make(chan string)
+	c.notifiers.Go(func() {
+		defer close(relayed)
+		for key := range c.removed {
+			relayed <- key
 		}
 	})
-	c.telling.Go(func() {
-		for key := range heard {
+	c.notifiers.Go(func() {
+		for key := range relayed {
 			forgotten(key)
 		}
 	})
@@ -207,7 +207,7 @@ func (c *timers) forget(key string) {
 		alarm.Stop()
 		delete(c.alarms, key)
 		delete(c.values, key)
-		c.news <- key
+		c.removed <- key
 	}
 }
 
@@ -234,8 +234,8 @@ func (c *timers) Close() {
 	}
 	clear(c.alarms)
 	c.mu.Unlock()
-	close(c.news)
-	c.telling.Wait()
+	close(c.removed)
+	c.notifiers.Wait()
 }
 
 func subject(name, does string, open bubble.Open) judge.Subject {
@@ -243,21 +243,21 @@ func subject(name, does string, open bubble.Open) judge.Subject {
 }
 
 var (
-	losesPatience     = subject("loses-patience", "caps the idle timeout at 30s", openSweeper(flaws{limit: 30 * time.Second}))
-	forgetsLate       = subject("forgets-late", "expires entries after twice the idle timeout", openSweeper(flaws{late: true}))
-	forgetsAll        = subject("forgets-all", "removes all entries when one expires", openSweeper(flaws{all: true}))
-	forgetsWhatIsRead = subject("forgets-what-is-read", "expires entries that are still being read", openSweeper(flaws{byAge: true}))
-	onlySaysSo        = subject("only-says-so", "reports entries as forgotten but keeps them", openSweeper(flaws{keeps: true}))
-	tellsTwice        = subject("tells-twice", "reports every expired entry twice", openSweeper(flaws{again: true}))
-	neverForgets      = subject("never-forgets", "never expires entries", openSweeper(flaws{never: true}))
-	dropsLater        = subject("drops-later", "reports dropped entries late", openSweeper(flaws{dropsLater: true}))
-	pinsWhatIsRead    = subject("pins-what-is-read", "never expires an entry that has been read", openSweeper(flaws{pins: true}))
-	slow              = subject("slow", "is slow", openSweeper(flaws{calculates: 1000}))
+	expiresEarly   = subject("loses-patience", "caps the idle timeout at 30s", openSweeper(flaws{limit: 30 * time.Second}))
+	expiresLate    = subject("forgets-late", "expires entries after twice the idle timeout", openSweeper(flaws{late: true}))
+	expiresAll     = subject("forgets-all", "removes all entries when one expires", openSweeper(flaws{all: true}))
+	ignoresReads   = subject("forgets-what-is-read", "expires entries that are still being read", openSweeper(flaws{byAge: true}))
+	keepsExpired   = subject("only-says-so", "reports entries as forgotten but keeps them", openSweeper(flaws{keeps: true}))
+	reportsTwice   = subject("tells-twice", "reports every expired entry twice", openSweeper(flaws{again: true}))
+	neverExpires   = subject("never-forgets", "never expires entries", openSweeper(flaws{never: true}))
+	dropsLater     = subject("drops-later", "reports dropped entries late", openSweeper(flaws{dropsLater: true}))
+	pinsWhatIsRead = subject("pins-what-is-read", "never expires an entry that has been read", openSweeper(flaws{pins: true}))
+	slow           = subject("slow", "is slow", openSweeper(flaws{calculates: 1000}))
 )
 
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("sweeper", "", openSweeper(flaws{})), subject("timers", "", openTimers),
-		losesPatience, forgetsLate, forgetsAll, forgetsWhatIsRead, onlySaysSo, tellsTwice, neverForgets, pinsWhatIsRead, dropsLater, slow,
+		expiresEarly, expiresLate, expiresAll, ignoresReads, keepsExpired, reportsTwice, neverExpires, pinsWhatIsRead, dropsLater, slow,
 	})
 }

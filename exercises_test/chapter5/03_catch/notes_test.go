@@ -67,10 +67,10 @@ func (n *notes) Ended(id string) {
 	n.Passivator.Ended(id)
 }
 
-// told formats the calls of one run, with or without their times, as one line per
+// formatCalls formats the calls of one run, with or without their times, as one line per
 // Passivator. Because a test may iterate over a map, it normalizes the order of the
 // Passivators, and of simultaneous calls to the same method.
-func told(run []*notes, times bool) string {
+func formatCalls(run []*notes, times bool) string {
 	var lines []string
 	for _, n := range run {
 		calls := slices.Clone(n.calls)
@@ -114,9 +114,9 @@ func sameEachTime(t *testing.T) {
 			first = run
 		}
 		switch {
-		case told(run, false) != told(first, false):
+		case formatCalls(run, false) != formatCalls(first, false):
 			t.Fatalf("run %d made different calls than the first run", n+1)
-		case told(run, true) != told(first, true):
+		case formatCalls(run, true) != formatCalls(first, true):
 			t.Fatalf("run %d made the same calls as the first run, but %s", n+1, otherTimes)
 		}
 	}

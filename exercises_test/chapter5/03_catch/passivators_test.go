@@ -12,17 +12,17 @@ import (
 
 // flaws selects the bugs to inject. The zero value is correct.
 type flaws struct {
-	never       bool // never treats an actor as idle
-	byDelivery  bool // measures idle time from Deliver instead of Handled
-	oneMessage  bool // Handled clears all pending messages
-	names       bool // Sweep returns stopping actors again
-	toTheDying  bool // accepts messages for stopping actors
-	once        bool // rejects messages for reactivated actors
-	mixesUp     bool // one busy actor keeps all the others alive
-	toNobody    bool // accepts messages for actors that never started
-	toTheDead   bool // accepts messages for actors that have ended
-	early       bool // stops actors 10% early, or at least a second
-	newestFirst bool // reverses the result of Sweep, which is allowed
+	never         bool // never treats an actor as idle
+	byDelivery    bool // measures idle time from Deliver instead of Handled
+	oneMessage    bool // Handled clears all pending messages
+	names         bool // Sweep returns stopping actors again
+	whileStopping bool // accepts messages for stopping actors
+	once          bool // rejects messages for reactivated actors
+	mixesUp       bool // one busy actor keeps all the others alive
+	beforeStart   bool // accepts messages for actors that never started
+	afterEnd      bool // accepts messages for actors that have ended
+	early         bool // stops actors 10% early, or at least a second
+	newestFirst   bool // reverses the result of Sweep, which is allowed
 }
 
 // right reports whether f describes a correct implementation.
@@ -32,10 +32,10 @@ func (f flaws) right() bool {
 }
 
 type one struct {
-	id     string
-	queued int
-	since  time.Time // when it became idle
-	dying  bool
+	id       string
+	queued   int
+	since    time.Time // when it became idle
+	stopping bool
 }
 
 // list is a Passivator that keeps its actors in start order.
@@ -60,25 +60,25 @@ func (l *list) find(id string) *one {
 	return l.actors[i]
 }
 
-// cannotBe panics if the learner's test makes an impossible call, whose effects would
+// panicIf panics if the learner's test makes an impossible call, whose effects would
 // otherwise look like a bug in the Passivator.
-func (l *list) cannotBe(what bool, format, id string) {
+func (l *list) panicIf(what bool, format, id string) {
 	if what && l.right() {
 		panic(fmt.Sprintf("your test made an impossible call: "+format, id))
 	}
 }
 
 func (l *list) Started(id string, now time.Time) {
-	l.cannotBe(l.find(id) != nil, "Started(%s), but that actor is still active", id)
+	l.panicIf(l.find(id) != nil, "Started(%s), but that actor is still active", id)
 	l.actors = append(l.actors, &one{id: id, since: now})
 }
 
 func (l *list) Deliver(id string, now time.Time) bool {
 	a := l.find(id)
-	if a == nil && (l.toNobody && !l.ended[id] || l.toTheDead && l.ended[id]) {
+	if a == nil && (l.beforeStart && !l.ended[id] || l.afterEnd && l.ended[id]) {
 		return true
 	}
-	if a == nil || a.dying && !l.toTheDying || l.once && l.ended[id] {
+	if a == nil || a.stopping && !l.whileStopping || l.once && l.ended[id] {
 		return false
 	}
 	if a.queued++; l.byDelivery {
@@ -89,7 +89,7 @@ func (l *list) Deliver(id string, now time.Time) bool {
 
 func (l *list) Handled(id string, now time.Time) {
 	a := l.find(id)
-	l.cannotBe(a == nil || a.queued == 0, "Handled(%s), but that actor has no pending message", id)
+	l.panicIf(a == nil || a.queued == 0, "Handled(%s), but that actor has no pending message", id)
 	for _, a := range l.actors {
 		if a.id != id && !l.mixesUp {
 			continue
@@ -113,10 +113,10 @@ func (l *list) Sweep(now time.Time) []string {
 	}
 	busy := func(a *one) bool { return a.queued > 0 }
 	for _, a := range l.actors {
-		if l.never || busy(a) || l.mixesUp && slices.ContainsFunc(l.actors, busy) || now.Sub(a.since) < l.idle || a.dying && !l.names {
+		if l.never || busy(a) || l.mixesUp && slices.ContainsFunc(l.actors, busy) || now.Sub(a.since) < l.idle || a.stopping && !l.names {
 			continue
 		}
-		a.dying = true
+		a.stopping = true
 		idle = append(idle, a.id)
 	}
 	if l.newestFirst { // also returns an empty slice instead of nil
@@ -127,7 +127,7 @@ func (l *list) Sweep(now time.Time) []string {
 }
 
 func (l *list) Ended(id string) {
-	l.cannotBe(l.find(id) == nil, "Ended(%s), but that actor is not active", id)
+	l.panicIf(l.find(id) == nil, "Ended(%s), but that actor is not active", id)
 	l.ended[id] = true
 	l.actors = slices.DeleteFunc(l.actors, func(a *one) bool { return a.id == id })
 }
@@ -137,23 +137,23 @@ func subject(name, does string, f flaws) judge.Subject {
 }
 
 var (
-	stopsNobody     = subject("stops-nobody", "never stops any actor", flaws{never: true})
-	byTheDelivery   = subject("by-the-delivery", "counts time spent handling a message as idle time", flaws{byDelivery: true})
-	stopsTheBusy    = subject("stops-the-busy", "forgets the second message when the first is handled", flaws{oneMessage: true})
-	namesThemAgain  = subject("names-them-again", "returns stopping actors from every sweep", flaws{names: true})
-	feedsTheDying   = subject("feeds-the-dying", "accepts messages for stopping actors", flaws{toTheDying: true})
-	holdsAGrudge    = subject("holds-a-grudge", "rejects messages for reactivated actors", flaws{once: true})
-	writesToNobody  = subject("writes-to-nobody", "accepts messages for actors that never started", flaws{toNobody: true})
-	writesToTheDead = subject("writes-to-the-dead", "accepts messages for actors that have ended", flaws{toTheDead: true})
-	stopsEarly      = subject("stops-early", "stops actors too early", flaws{early: true})
-	oneKeepsAllLive = subject("one-keeps-all-alive", "treats all actors as busy when one is", flaws{mixesUp: true})
+	neverStops            = subject("stops-nobody", "never stops any actor", flaws{never: true})
+	idleFromDelivery      = subject("by-the-delivery", "counts time spent handling a message as idle time", flaws{byDelivery: true})
+	stopsTheBusy          = subject("stops-the-busy", "forgets the second message when the first is handled", flaws{oneMessage: true})
+	stopsAgain            = subject("names-them-again", "returns stopping actors from every sweep", flaws{names: true})
+	deliversWhileStopping = subject("feeds-the-dying", "accepts messages for stopping actors", flaws{whileStopping: true})
+	rejectsReactivated    = subject("holds-a-grudge", "rejects messages for reactivated actors", flaws{once: true})
+	deliversBeforeStart   = subject("writes-to-nobody", "accepts messages for actors that never started", flaws{beforeStart: true})
+	deliversAfterEnd      = subject("writes-to-the-dead", "accepts messages for actors that have ended", flaws{afterEnd: true})
+	stopsEarly            = subject("stops-early", "stops actors too early", flaws{early: true})
+	sharesIdleTime        = subject("one-keeps-all-alive", "treats all actors as busy when one is", flaws{mixesUp: true})
 )
 
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("oldest-first", "", flaws{}), subject("newest-first", "", flaws{newestFirst: true}),
 		{Name: again, Test: sameEachTime},
-		stopsNobody, byTheDelivery, stopsTheBusy, namesThemAgain, feedsTheDying, holdsAGrudge, oneKeepsAllLive,
-		writesToNobody, writesToTheDead, stopsEarly,
+		neverStops, idleFromDelivery, stopsTheBusy, stopsAgain, deliversWhileStopping, rejectsReactivated, sharesIdleTime,
+		deliversBeforeStart, deliversAfterEnd, stopsEarly,
 	})
 }

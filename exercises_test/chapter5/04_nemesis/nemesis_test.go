@@ -98,21 +98,21 @@ func broken(s *story.Story, f failover, seed uint64) nemesis.Schedule {
 	return found
 }
 
-func TestBreak_FindsWhatIsEasy(t *testing.T) {
+func TestBreak_FindsCommonBug(t *testing.T) {
 	s := story.Begin(t, "Break finds a failover that replaces a member too early.")
 	for seed := range uint64(20) {
 		broken(s, hasty, seed)
 	}
 }
 
-func TestBreak_FindsWhatIsRare(t *testing.T) {
+func TestBreak_FindsRareBug(t *testing.T) {
 	s := story.Begin(t, "Break finds a bug that needs two precisely timed faults.")
 	for seed := range uint64(10) {
 		broken(s, trusting, seed)
 	}
 }
 
-func TestBreak_ThreeAtMost(t *testing.T) {
+func TestBreak_ReturnsAtMostThreeFaults(t *testing.T) {
 	s := story.Begin(t, "Break returns at most three faults.")
 	for seed := range uint64(200) {
 		if found := broken(s, trusting, seed); len(found) > 3 {
@@ -127,7 +127,7 @@ func TestBreak_ThreeAtMost(t *testing.T) {
 	}
 }
 
-func TestBreak_EachIsNeeded(t *testing.T) {
+func TestBreak_ReturnsMinimalSchedule(t *testing.T) {
 	s := story.Begin(t, "Every fault in the returned schedule is necessary.")
 	for seed := range uint64(10) {
 		found := broken(s, trusting, seed)
@@ -163,7 +163,7 @@ func outnumbered(schedule nemesis.Schedule) error {
 	return nil
 }
 
-func TestBreak_OneFaultMakesUpForAnother(t *testing.T) {
+func TestBreak_RechecksAfterEachRemoval(t *testing.T) {
 	s := story.Begin(t, "A fault that is necessary at first may become unnecessary during shrinking.")
 	s.Note("", "this world breaks if there are more pauses than cuts")
 	for seed := range uint64(50) {
@@ -181,7 +181,7 @@ func TestBreak_OneFaultMakesUpForAnother(t *testing.T) {
 	}
 }
 
-func TestBreak_TheRightOneHolds(t *testing.T) {
+func TestBreak_AcceptsCorrectFailover(t *testing.T) {
 	s := story.Begin(t, "Break returns ErrHolds for a correct failover.")
 	broken(s, hasty, 1)
 	for seed := range uint64(5) {
@@ -207,7 +207,7 @@ func TestBreak_TheRightOneHolds(t *testing.T) {
 	}
 }
 
-func TestBreak_TheSameSeedFindsTheSame(t *testing.T) {
+func TestBreak_IsDeterministic(t *testing.T) {
 	s := story.Begin(t, "The same seed produces the same schedule.")
 	for seed := range uint64(10) {
 		first, again := broken(s, hasty, seed), broken(s, hasty, seed)
@@ -223,7 +223,7 @@ func TestBreak_TheSameSeedFindsTheSame(t *testing.T) {
 	}
 }
 
-func TestBreak_AnotherSeedFindsOthers(t *testing.T) {
+func TestBreak_VariesWithSeed(t *testing.T) {
 	s := story.Begin(t, "Different seeds explore different schedules.")
 	first := broken(s, trusting, 1)
 	for seed := uint64(2); seed < 12; seed++ {
@@ -240,9 +240,9 @@ func TestBreak_AnotherSeedFindsOthers(t *testing.T) {
 	})
 }
 
-// TestBreak_OneLineIsEnough replays the schedule in $SCHEDULE, or else the one that Break
+// TestBreak_ReplaysFromOneLine replays the schedule in $SCHEDULE, or else the one that Break
 // finds.
-func TestBreak_OneLineIsEnough(t *testing.T) {
+func TestBreak_ReplaysFromOneLine(t *testing.T) {
 	s := story.Begin(t, "A schedule can be replayed from one line of text.")
 	line := broken(s, trusting, 1).String()
 	if theirs := os.Getenv("SCHEDULE"); theirs != "" {
@@ -264,7 +264,7 @@ func TestBreak_OneLineIsEnough(t *testing.T) {
 }
 
 // Limitation: ErrHolds doesn't prove that a failover is correct.
-func TestLedger_HoldsIsNotRight(t *testing.T) {
+func TestLimitation_PassingIsNotProof(t *testing.T) {
 	s := story.Begin(t, "A thousand passing schedules do not prove correctness.")
 	broken(s, hasty, 1)
 	late := failover{silence: 7 * time.Second, agree: lease - tick} // takes over 100ms too early, and only rarely

@@ -67,14 +67,14 @@ var slow = story.Failure{
 	Read: "pruning-the-search",
 }
 
-func TestCheck_OneAfterTheOther(t *testing.T) {
+func TestCheck_AcceptsSequentialHistory(t *testing.T) {
 	s := story.Begin(t, "A sequential history is accepted.")
 	possible(s, []history.Op{add("ann", 2, 0, 10), read("bob", 2, 20, 30), add("bob", 3, 40, 50), read("ann", 5, 60, 70)}, story.Failure{
 		Happened: "No operations overlap.", Lesson: "Apply the operations in order: 2 plus 3 is 5.", Read: "ordering-operations",
 	})
 }
 
-func TestCheck_WhoStartsLaterMayBeFirst(t *testing.T) {
+func TestCheck_LaterStartMayComeFirst(t *testing.T) {
 	s := story.Begin(t, "Of two overlapping operations, the one that starts later may take effect first.")
 	possible(s, []history.Op{add("ann", 1, 0, 100), read("bob", 0, 10, 90)}, story.Failure{
 		Misconception: "in-the-order-of-the-start",
@@ -84,7 +84,7 @@ func TestCheck_WhoStartsLaterMayBeFirst(t *testing.T) {
 	})
 }
 
-func TestCheck_WhoEndsLaterMayBeFirst(t *testing.T) {
+func TestCheck_LaterEndMayComeFirst(t *testing.T) {
 	s := story.Begin(t, "Of two overlapping operations, the one that ends later may take effect first.")
 	possible(s, []history.Op{add("ann", 1, 0, 100), read("bob", 1, 10, 90)}, story.Failure{
 		Misconception: "in-the-order-of-the-end",
@@ -94,7 +94,7 @@ func TestCheck_WhoEndsLaterMayBeFirst(t *testing.T) {
 	})
 }
 
-func TestCheck_NoAnswerMayBeAYes(t *testing.T) {
+func TestCheck_UnknownAddMayApply(t *testing.T) {
 	s := story.Begin(t, "An operation with no reply may have taken effect.")
 	possible(s, []history.Op{lost("ann", 5, 0, 100), read("bob", 0, 200, 210), read("bob", 5, 300, 310)}, story.Failure{
 		Misconception: "no-answer-is-a-no",
@@ -104,7 +104,7 @@ func TestCheck_NoAnswerMayBeAYes(t *testing.T) {
 	})
 }
 
-func TestCheck_NoAnswerMayBeANo(t *testing.T) {
+func TestCheck_UnknownAddMayBeLost(t *testing.T) {
 	s := story.Begin(t, "An operation with no reply may never take effect.")
 	possible(s, []history.Op{lost("ann", 5, 0, 100), read("bob", 0, 200, 210), add("bob", 1, 220, 230), read("bob", 1, 300, 310)}, story.Failure{
 		Misconception: "no-answer-is-a-yes",
@@ -114,7 +114,7 @@ func TestCheck_NoAnswerMayBeANo(t *testing.T) {
 	})
 }
 
-func TestCheck_AnOldValue(t *testing.T) {
+func TestCheck_RejectsStaleRead(t *testing.T) {
 	s := story.Begin(t, "A stale read is rejected.")
 	impossible(s, []history.Op{add("ann", 1, 0, 10), read("bob", 0, 20, 30)}, story.Failure{
 		Misconception: "ignores-real-time",
@@ -124,7 +124,7 @@ func TestCheck_AnOldValue(t *testing.T) {
 	})
 }
 
-func TestCheck_BackAndForth(t *testing.T) {
+func TestCheck_RejectsReadGoingBackward(t *testing.T) {
 	s := story.Begin(t, "Once a value has been read, a later read can't return an older one.")
 	impossible(s, []history.Op{add("ann", 1, 0, 100), read("bob", 1, 10, 20), read("cid", 0, 30, 40)}, story.Failure{
 		Misconception: "each-read-by-itself",
@@ -134,7 +134,7 @@ func TestCheck_BackAndForth(t *testing.T) {
 	})
 }
 
-func TestCheck_OneOrderForAll(t *testing.T) {
+func TestCheck_RequiresSingleOrder(t *testing.T) {
 	s := story.Begin(t, "All clients must observe the same order.")
 	impossible(s, []history.Op{add("ann", 2, 0, 100), add("bob", 3, 0, 100), read("cid", 2, 10, 20), read("dan", 3, 30, 40)}, story.Failure{
 		Misconception: "a-counter-only-grows",
@@ -144,7 +144,7 @@ func TestCheck_OneOrderForAll(t *testing.T) {
 	})
 }
 
-func TestCheck_LostOnTheWay(t *testing.T) {
+func TestCheck_RejectsTemporarilyLostAdd(t *testing.T) {
 	s := story.Begin(t, "An acknowledged Add must not be missing, even temporarily.")
 	impossible(s, []history.Op{add("ann", 1, 0, 10), add("bob", 2, 0, 10), read("cid", 2, 20, 30), read("cid", 3, 40, 50)}, story.Failure{
 		Misconception: "the-sum-is-right",
@@ -154,14 +154,14 @@ func TestCheck_LostOnTheWay(t *testing.T) {
 	})
 }
 
-func TestCheck_Twice(t *testing.T) {
+func TestCheck_RejectsDoubleApply(t *testing.T) {
 	s := story.Begin(t, "An operation takes effect at most once.")
 	impossible(s, []history.Op{lost("ann", 5, 0, 100), read("bob", 10, 200, 210)}, story.Failure{
 		Happened: "ann's Add of 5 got no reply, and then bob read 10.", Lesson: "The Add may have taken effect, but only once.", Read: "operations-with-no-reply",
 	})
 }
 
-func TestCheck_FromNowhere(t *testing.T) {
+func TestCheck_RejectsReadFromFuture(t *testing.T) {
 	s := story.Begin(t, "A read can't see an Add that starts after it ends.")
 	impossible(s, []history.Op{read("bob", 1, 0, 10), add("ann", 1, 20, 30)}, story.Failure{
 		Happened: "bob read 1 before ann sent her Add.", Lesson: "An operation can't take effect before it starts.", Read: "ordering-operations",
@@ -174,7 +174,7 @@ func TestCheck_FromNowhere(t *testing.T) {
 	})
 }
 
-func TestCheck_FortyOperations(t *testing.T) {
+func TestCheck_ScalesToFortyOperations(t *testing.T) {
 	s := story.Begin(t, "Check is fast on about forty operations from four clients.")
 	var ops []history.Op
 	for n := range 9 {
@@ -191,7 +191,7 @@ func TestCheck_FortyOperations(t *testing.T) {
 }
 
 // Histories generated by a real counter are always linearizable.
-func TestCheck_WhatACounterDoes(t *testing.T) {
+func TestCheck_AcceptsGeneratedHistories(t *testing.T) {
 	story.Seeds(t, 50, "Every history from a correct counter is accepted.", func(t *testing.T, s *story.Story, r *rand.Rand) {
 		ops, value := []history.Op{}, 0
 		for n := range 24 {
@@ -215,7 +215,7 @@ func TestCheck_WhatACounterDoes(t *testing.T) {
 }
 
 // Limitation: a linearizable history doesn't prove that the counter is correct.
-func TestLedger_PossibleIsNotRight(t *testing.T) {
+func TestLimitation_UnobservedLoss(t *testing.T) {
 	s := story.Begin(t, "A history reveals only what the clients observed.")
 	possible(s, []history.Op{add("ann", 1, 0, 10), add("ann", 1, 20, 30)}, story.Failure{Happened: "The history contains no reads.", Lesson: "Without reads, nothing can contradict an ordering.", Read: "what-this-does-not-guarantee"})
 	s.Note("", "the counter lost both Adds, and no client noticed")

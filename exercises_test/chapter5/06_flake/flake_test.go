@@ -18,11 +18,11 @@ func accepted(t *testing.T, claim string) judge.Bench {
 	return b
 }
 
-func TestMailer_FiveHundredRuns(t *testing.T) {
+func TestMailer_PassesFiveHundredRuns(t *testing.T) {
 	accepted(t, "Your test passes on every run.")
 }
 
-func TestMailer_TheNextFiveHundred(t *testing.T) {
+func TestMailer_PassesFiveHundredMore(t *testing.T) {
 	accepted(t, "Your test waits as long as the contract allows.").Accepts("the-next-five-hundred", story.Failure{
 		Misconception: "sleeps-longer",
 		Happened:      "In run 733, a letter takes 49ms.",
@@ -31,7 +31,7 @@ func TestMailer_TheNextFiveHundred(t *testing.T) {
 	})
 }
 
-func TestMailer_AnyOrder(t *testing.T) {
+func TestMailer_AcceptsAnyOrder(t *testing.T) {
 	accepted(t, "Your test requires no more than the contract does.").Accepts("overtaking", story.Failure{
 		Misconception: "insists-on-the-order",
 		Happened:      "goodbye arrives before hello.",
@@ -40,7 +40,7 @@ func TestMailer_AnyOrder(t *testing.T) {
 	})
 }
 
-func TestMailer_LosesTheFirst(t *testing.T) {
+func TestMailer_CatchesLostFirstLetter(t *testing.T) {
 	accepted(t, "Your test catches a lost first letter.").Catches(losesTheFirst, story.Failure{
 		Misconception: "tries-again",
 		Happened:      "The very first letter is lost, and all later ones arrive.",
@@ -49,7 +49,7 @@ func TestMailer_LosesTheFirst(t *testing.T) {
 	})
 }
 
-func TestMailer_LosesTheSecond(t *testing.T) {
+func TestMailer_CatchesLostSecondLetter(t *testing.T) {
 	accepted(t, "Your test checks every letter.").Catches(losesTheSecond, story.Failure{
 		Misconception: "deletes-the-assertion",
 		Happened:      "hello arrives, but goodbye does not.",
@@ -58,7 +58,7 @@ func TestMailer_LosesTheSecond(t *testing.T) {
 	})
 }
 
-func TestMailer_TwiceAtOnce(t *testing.T) {
+func TestMailer_CatchesImmediateDuplicate(t *testing.T) {
 	accepted(t, "Your test catches duplicate letters.").Catches(twiceAtOnce, story.Failure{
 		Misconception: "contains-is-enough",
 		Happened:      "Every letter arrives twice.",
@@ -67,7 +67,7 @@ func TestMailer_TwiceAtOnce(t *testing.T) {
 	})
 }
 
-func TestMailer_TwiceLater(t *testing.T) {
+func TestMailer_CatchesDelayedDuplicate(t *testing.T) {
 	accepted(t, "Your test catches duplicates that arrive later.").Catches(twiceLater, story.Failure{
 		Misconception: "stops-when-it-is-green",
 		Happened:      "The inboxes are correct after 9ms. After 70ms, they contain every letter twice.",
@@ -76,7 +76,7 @@ func TestMailer_TwiceLater(t *testing.T) {
 	})
 }
 
-func TestMailer_ForgetsBob(t *testing.T) {
+func TestMailer_CatchesMissedSubscriber(t *testing.T) {
 	accepted(t, "Your test checks every subscriber.").Catches(forgetsBob, story.Failure{
 		Misconception: "looks-at-one",
 		Happened:      "ann receives every letter, and bob receives none.",
@@ -85,7 +85,7 @@ func TestMailer_ForgetsBob(t *testing.T) {
 	})
 }
 
-func TestMailer_Late(t *testing.T) {
+func TestMailer_CatchesLateDelivery(t *testing.T) {
 	accepted(t, "Your test catches letters that take longer than 50ms.").Catches(late, story.Failure{
 		Misconception: "skips-the-bad-days",
 		Happened:      "Each letter takes 63ms.",
@@ -95,7 +95,7 @@ func TestMailer_Late(t *testing.T) {
 }
 
 // Limitation: a thousand runs may not be enough.
-func TestLedger_AThousandRuns(t *testing.T) {
+func TestLimitation_RareBugsAreMissed(t *testing.T) {
 	b := accepted(t, "A thousand runs can miss a bug that appears once in ten thousand.")
 	o := judge.Try(t, anHourLater.Name)
 	b.Story.Note("your test", "%s on a mailer that %s", o.Ending, anHourLater.Does)

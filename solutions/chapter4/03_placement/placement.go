@@ -49,14 +49,14 @@ func score(address string, id cluster.Identity) uint64 {
 	h := fnv.New64a()
 	for _, part := range []string{address, id.Kind, id.Identity} {
 		h.Write([]byte(part))
-		h.Write([]byte{between})
+		h.Write([]byte{separator})
 	}
 	return Mix(h.Sum64())
 }
 
-// between separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
+// separator separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
 // This byte never appears in UTF-8.
-const between = 0xff
+const separator = 0xff
 
 //workshop:end
 

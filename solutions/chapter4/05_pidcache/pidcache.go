@@ -101,7 +101,7 @@ func (c *Cache) RemoveMember(address string) {
 // retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	//workshop:solution
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		reply, err := try(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) {
 			return reply, err
@@ -123,8 +123,8 @@ func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, messa
 //workshop:solution
 
 const (
-	firstPause   = 5 * time.Millisecond
-	longestPause = 250 * time.Millisecond
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 250 * time.Millisecond
 )
 
 // try makes one attempt. It keeps the PID cached only if the actor replies.

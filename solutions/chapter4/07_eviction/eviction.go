@@ -42,7 +42,7 @@ type Passivator struct {
 	//workshop:solution
 
 	mu       sync.Mutex
-	living   map[cluster.Identity]*activation // guarded by mu, as is stopping
+	active   map[cluster.Identity]*activation // guarded by mu, as is stopping
 	stopping map[cluster.Identity][]any       // messages buffered for each stopping actor
 	//workshop:end
 	//workshop:stub // Add your fields here.
@@ -63,7 +63,7 @@ type activation struct {
 // messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
 	//workshop:solution
-	return &Passivator{policy: p, stop: stop, living: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
+	return &Passivator{policy: p, stop: stop, active: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
 	//workshop:end
 	//workshop:stub return &Passivator{policy: p, stop: stop}
 }
@@ -93,13 +93,13 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	longest := func(x, y cluster.Identity) int { return p.living[x].used.Compare(p.living[y].used) }
-	for _, id := range slices.SortedFunc(maps.Keys(p.living), longest) {
-		a := p.living[id]
+	longest := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
+	for _, id := range slices.SortedFunc(maps.Keys(p.active), longest) {
+		a := p.active[id]
 		due := p.policy.Idle > 0 && time.Since(a.used) >= p.policy.Idle
-		surplus := p.policy.Most > 0 && len(p.living) > p.policy.Most
+		surplus := p.policy.Most > 0 && len(p.active) > p.policy.Most
 		if a.busy == 0 && (due || surplus) {
-			delete(p.living, id)
+			delete(p.active, id)
 			p.stopping[id] = nil
 			gone = append(gone, id)
 		}
@@ -115,10 +115,10 @@ func (p *Passivator) Started(id cluster.Identity) error {
 	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if _, stopping := p.stopping[id]; stopping || p.living[id] != nil {
+	if _, stopping := p.stopping[id]; stopping || p.active[id] != nil {
 		return fmt.Errorf("eviction: %s has not ended yet", id)
 	}
-	p.living[id] = &activation{used: time.Now()}
+	p.active[id] = &activation{used: time.Now()}
 	return nil
 	//workshop:end
 	//workshop:stub return todo.Error("4.7")
@@ -138,7 +138,7 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 		p.stopping[id] = append(kept, message)
 		return true
 	}
-	if a := p.living[id]; a != nil {
+	if a := p.active[id]; a != nil {
 		a.busy++
 	}
 	return false
@@ -152,7 +152,7 @@ func (p *Passivator) Handled(id cluster.Identity, message any) {
 	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if a := p.living[id]; a != nil && !quiet(message) {
+	if a := p.active[id]; a != nil && !quiet(message) {
 		a.busy--
 		a.used = time.Now()
 	}
@@ -167,7 +167,7 @@ func (p *Passivator) Ended(id cluster.Identity) (held []any) {
 	defer p.mu.Unlock()
 	held = p.stopping[id]
 	delete(p.stopping, id)
-	delete(p.living, id)
+	delete(p.active, id)
 	return held
 	//workshop:end
 	//workshop:stub return nil

@@ -47,8 +47,8 @@ type state struct {
 type era struct {
 	members []cluster.Member
 	ends    time.Time
-	polite  map[string]bool // members later seen leaving
-	feared  map[string]bool // members that disappeared without leaving
+	leaving map[string]bool // members later seen leaving
+	failed  map[string]bool // members that disappeared without leaving
 }
 
 // New returns a gate that has no view yet.
@@ -83,18 +83,18 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 		if !now.Before(e.ends) {
 			continue
 		}
-		e.polite = maps.Clone(e.polite)
-		if e.polite == nil {
-			e.polite = make(map[string]bool)
+		e.leaving = maps.Clone(e.leaving)
+		if e.leaving == nil {
+			e.leaving = make(map[string]bool)
 		}
 		for _, m := range view.Members {
 			if m.Status == cluster.Leaving {
-				e.polite[m.ID] = true
+				e.leaving[m.ID] = true
 			}
 		}
-		e.feared = make(map[string]bool)
+		e.failed = make(map[string]bool)
 		for _, m := range e.members {
-			e.feared[m.ID] = !there[m.ID] && !e.polite[m.ID]
+			e.failed[m.ID] = !there[m.ID] && !e.leaving[m.ID]
 		}
 		past = append(past, e)
 	}
@@ -111,7 +111,7 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	}
 	until := s.from
 	for _, e := range s.past {
-		if owner, err := g.owner(id, e.members); err == nil && e.feared[owner.ID] && e.ends.After(until) {
+		if owner, err := g.owner(id, e.members); err == nil && e.failed[owner.ID] && e.ends.After(until) {
 			until = e.ends
 		}
 	}

@@ -29,12 +29,12 @@ func key(id cluster.Identity) uint64 {
 	h := fnv.New64a()
 	for _, part := range []string{id.Kind, id.Identity} {
 		h.Write([]byte(part))
-		h.Write([]byte{between})
+		h.Write([]byte{separator})
 	}
 	return Mix(h.Sum64())
 }
 
-const between = 0xff
+const separator = 0xff
 
 // Mix has the avalanche property that FNV lacks: flipping one bit of z flips about half
 // the bits of the result. It is the SplitMix64 finalizer; see Steele, Lea & Flood, OOPSLA

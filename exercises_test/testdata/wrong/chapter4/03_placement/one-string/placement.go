@@ -35,14 +35,14 @@ func score(address string, id cluster.Identity) uint64 {
 	h := fnv.New64a()
 	for _, part := range []string{address, id.Kind + id.Identity} {
 		h.Write([]byte(part))
-		h.Write([]byte{between})
+		h.Write([]byte{separator})
 	}
 	return Mix(h.Sum64())
 }
 
-// between separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
+// separator separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
 // This byte never appears in UTF-8.
-const between = 0xff
+const separator = 0xff
 
 // Mix has the avalanche property that FNV lacks: flipping one bit of z flips about half
 // the bits of the result. It is the SplitMix64 finalizer; see Steele, Lea & Flood, OOPSLA

@@ -81,7 +81,7 @@ func (c *Cache) RemoveMember(address string) {
 // All other errors are returned immediately. In particular, the caller decides whether to
 // retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		reply, err := try(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) {
 			return reply, err
@@ -99,8 +99,8 @@ func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, messa
 }
 
 const (
-	firstPause   = 5 * time.Millisecond
-	longestPause = 250 * time.Millisecond
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 250 * time.Millisecond
 )
 
 // try makes one attempt. It keeps the PID cached only if the actor replies.

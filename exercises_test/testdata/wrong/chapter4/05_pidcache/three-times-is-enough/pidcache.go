@@ -82,7 +82,7 @@ func (c *Cache) RemoveMember(address string) {
 // retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	const most = 3
-	for n, pause := 1, firstPause; ; n, pause = n+1, min(2*pause, longestPause) {
+	for n, pause := 1, minBackoff; ; n, pause = n+1, min(2*pause, maxBackoff) {
 		reply, err := try(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) || n == most {
 			return reply, err
@@ -100,8 +100,8 @@ func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, messa
 }
 
 const (
-	firstPause   = 5 * time.Millisecond
-	longestPause = 250 * time.Millisecond
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = 250 * time.Millisecond
 )
 
 // try makes one attempt. It keeps the PID cached only if the actor replies.

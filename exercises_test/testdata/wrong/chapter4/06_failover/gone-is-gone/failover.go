@@ -42,8 +42,8 @@ type Gate struct {
 
 // replaced is a view that has been superseded.
 type replaced struct {
-	view   *cluster.View // nil stands for all views from before this member joined
-	closed time.Time     // when the last lease for this view expires
+	view    *cluster.View // nil stands for all views from before this member joined
+	expires time.Time     // when the last lease for this view expires
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,
@@ -67,8 +67,8 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 			}
 		}
 	}
-	open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.closed) })
-	g.views = append(open, replaced{view: g.view, closed: now.Add(g.term)})
+	open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
+	g.views = append(open, replaced{view: g.view, expires: now.Add(g.term)})
 	g.view = view
 	return gone
 }
@@ -90,8 +90,8 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	}
 	var wait time.Duration
 	for _, r := range views {
-		if r.view == nil || g.vanished(id, r.view, view) {
-			wait = max(wait, r.closed.Sub(now))
+		if r.view == nil || g.ownerFailed(id, r.view, view) {
+			wait = max(wait, r.expires.Sub(now))
 		}
 	}
 	if wait > 0 {
@@ -101,8 +101,8 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return nil
 }
 
-// vanished reports whether the owner of id in before is absent from newest.
-func (g *Gate) vanished(id cluster.Identity, before, newest *cluster.View) bool {
+// ownerFailed reports whether the owner of id in before is absent from newest.
+func (g *Gate) ownerFailed(id cluster.Identity, before, newest *cluster.View) bool {
 	owner, err := g.owner(id, before.Members)
 	return err == nil && !present(owner, newest)
 }

@@ -61,7 +61,7 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 			}
 		}
 	}
-	open := slices.DeleteFunc(slices.Clone(g.views), func(closed time.Time) bool { return !now.Before(closed) })
+	open := slices.DeleteFunc(slices.Clone(g.views), func(expires time.Time) bool { return !now.Before(expires) })
 	g.views = append(open, now.Add(g.term))
 	g.view = view
 	return gone
@@ -83,8 +83,8 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 		return &actor.RejectedError{Reason: reason, RetryAfter: g.term / 4} // enough time to renew the lease
 	}
 	var wait time.Duration
-	for _, closed := range views {
-		wait = max(wait, closed.Sub(now))
+	for _, expires := range views {
+		wait = max(wait, expires.Sub(now))
 	}
 	if wait > 0 {
 		reason := fmt.Errorf("failover: %s may still be active on a failed member: %w", id, actor.ErrNotDelivered)

@@ -42,8 +42,8 @@ type Gate struct {
 
 // replaced is a view that has been superseded.
 type replaced struct {
-	view   *cluster.View
-	closed time.Time // when the last lease for this view expires
+	view    *cluster.View
+	expires time.Time // when the last lease for this view expires
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,
@@ -66,8 +66,8 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 				gone = append(gone, m)
 			}
 		}
-		open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.closed) })
-		g.views = append(open, replaced{view: g.view, closed: now.Add(g.term)})
+		open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
+		g.views = append(open, replaced{view: g.view, expires: now.Add(g.term)})
 	}
 	g.view = view
 	return gone
@@ -90,8 +90,8 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	}
 	var wait time.Duration
 	for i, r := range views {
-		if g.vanished(id, views[i:], view) {
-			wait = max(wait, r.closed.Sub(now))
+		if g.ownerFailed(id, views[i:], view) {
+			wait = max(wait, r.expires.Sub(now))
 		}
 	}
 	if wait > 0 {
@@ -101,9 +101,9 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return nil
 }
 
-// vanished reports whether the owner of id in views[0] has failed, meaning that it is
+// ownerFailed reports whether the owner of id in views[0] has failed, meaning that it is
 // absent from newest and was never seen leaving.
-func (g *Gate) vanished(id cluster.Identity, views []replaced, newest *cluster.View) bool {
+func (g *Gate) ownerFailed(id cluster.Identity, views []replaced, newest *cluster.View) bool {
 	owner, err := g.owner(id, views[0].view.Members)
 	if err != nil || present(owner, newest) {
 		return false

@@ -42,8 +42,8 @@ type Gate struct {
 
 // replaced is a view that has been superseded.
 type replaced struct {
-	view   *cluster.View // nil stands for all views from before this member joined
-	closed time.Time     // when the last lease for this view expires
+	view    *cluster.View // nil stands for all views from before this member joined
+	expires time.Time     // when the last lease for this view expires
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,
@@ -67,10 +67,10 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 			}
 		}
 	}
-	open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.closed) })
+	open := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
 	g.views = append(open, replaced{view: g.view})
 	for i := range g.views {
-		g.views[i].closed = now.Add(g.term)
+		g.views[i].expires = now.Add(g.term)
 	}
 	g.view = view
 	return gone
@@ -93,8 +93,8 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	}
 	var wait time.Duration
 	for i, r := range views {
-		if r.view == nil || g.vanished(id, views[i:], view) {
-			wait = max(wait, r.closed.Sub(now))
+		if r.view == nil || g.ownerFailed(id, views[i:], view) {
+			wait = max(wait, r.expires.Sub(now))
 		}
 	}
 	if wait > 0 {
@@ -104,9 +104,9 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return nil
 }
 
-// vanished reports whether the owner of id in views[0] has failed, meaning that it is
+// ownerFailed reports whether the owner of id in views[0] has failed, meaning that it is
 // absent from newest and was never seen leaving.
-func (g *Gate) vanished(id cluster.Identity, views []replaced, newest *cluster.View) bool {
+func (g *Gate) ownerFailed(id cluster.Identity, views []replaced, newest *cluster.View) bool {
 	owner, err := g.owner(id, views[0].view.Members)
 	if err != nil || present(owner, newest) {
 		return false

@@ -88,7 +88,7 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	}
 	var wait time.Duration
 	for i, r := range views {
-		if r.view != nil && g.vanished(id, views[i:], view) {
+		if r.view != nil && g.ownerFailed(id, views[i:], view) {
 			wait = g.term
 		}
 	}
@@ -99,9 +99,9 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return nil
 }
 
-// vanished reports whether the owner of id in views[0] has failed, meaning that it is
+// ownerFailed reports whether the owner of id in views[0] has failed, meaning that it is
 // absent from newest and was never seen leaving.
-func (g *Gate) vanished(id cluster.Identity, views []replaced, newest *cluster.View) bool {
+func (g *Gate) ownerFailed(id cluster.Identity, views []replaced, newest *cluster.View) bool {
 	owner, err := g.owner(id, views[0].view.Members)
 	if err != nil || present(owner, newest) {
 		return false

@@ -38,7 +38,7 @@ type Passivator struct {
 	stop   func(id cluster.Identity)
 
 	mu       sync.Mutex
-	living   map[cluster.Identity]*activation // guarded by mu, as is stopping
+	active   map[cluster.Identity]*activation // guarded by mu, as is stopping
 	stopping map[cluster.Identity][]any       // messages buffered for each stopping actor
 }
 
@@ -52,7 +52,7 @@ type activation struct {
 // stop, which queues a poison pill and does not block. The actor handles its queued
 // messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
-	return &Passivator{policy: p, stop: stop, living: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
+	return &Passivator{policy: p, stop: stop, active: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
 }
 
 // Run calls sweep once every Policy.Sweep and stops the actors it returns. It blocks
@@ -79,13 +79,13 @@ func (p *Passivator) Run(ctx context.Context) {
 func (p *Passivator) sweep() (gone []cluster.Identity) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	longest := func(x, y cluster.Identity) int { return p.living[x].used.Compare(p.living[y].used) }
-	for _, id := range slices.SortedFunc(maps.Keys(p.living), longest) {
-		a := p.living[id]
+	longest := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
+	for _, id := range slices.SortedFunc(maps.Keys(p.active), longest) {
+		a := p.active[id]
 		due := p.policy.Idle > 0 && time.Since(a.used) >= p.policy.Idle
-		surplus := p.policy.Most > 0 && len(p.living) > p.policy.Most
+		surplus := p.policy.Most > 0 && len(p.active) > p.policy.Most
 		if a.busy == 0 && (due || surplus) {
-			delete(p.living, id)
+			delete(p.active, id)
 			p.stopping[id] = nil
 			gone = append(gone, id)
 		}
@@ -98,10 +98,10 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 func (p *Passivator) Started(id cluster.Identity) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if _, stopping := p.stopping[id]; stopping || p.living[id] != nil {
+	if _, stopping := p.stopping[id]; stopping || p.active[id] != nil {
 		return fmt.Errorf("eviction: %s has not ended yet", id)
 	}
-	p.living[id] = &activation{used: time.Now()}
+	p.active[id] = &activation{used: time.Now()}
 	return nil
 }
 
@@ -137,10 +137,10 @@ func (p *Passivator) Handled(id cluster.Identity, message any) {
 
 // of returns the record for id, creating it if necessary. p.mu must be held.
 func (p *Passivator) of(id cluster.Identity) *activation {
-	a := p.living[id]
+	a := p.active[id]
 	if a == nil {
 		a = &activation{used: time.Now()}
-		p.living[id] = a
+		p.active[id] = a
 	}
 	return a
 }
@@ -152,6 +152,6 @@ func (p *Passivator) Ended(id cluster.Identity) (held []any) {
 	defer p.mu.Unlock()
 	held = p.stopping[id]
 	delete(p.stopping, id)
-	delete(p.living, id)
+	delete(p.active, id)
 	return held
 }

@@ -38,7 +38,7 @@ type Passivator struct {
 	stop   func(id cluster.Identity)
 
 	mu       sync.Mutex
-	living   map[cluster.Identity]*activation // guarded by mu, as is stopping
+	active   map[cluster.Identity]*activation // guarded by mu, as is stopping
 	stopping map[cluster.Identity][]any       // messages buffered for each stopping actor
 }
 
@@ -52,7 +52,7 @@ type activation struct {
 // stop, which queues a poison pill and does not block. The actor handles its queued
 // messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
-	return &Passivator{policy: p, stop: stop, living: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
+	return &Passivator{policy: p, stop: stop, active: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
 }
 
 // Run calls sweep once every Policy.Sweep and stops the actors it returns. It blocks
@@ -79,13 +79,13 @@ func (p *Passivator) Run(ctx context.Context) {
 func (p *Passivator) sweep() (gone []cluster.Identity) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	longest := func(x, y cluster.Identity) int { return p.living[x].used.Compare(p.living[y].used) }
-	for _, id := range slices.SortedFunc(maps.Keys(p.living), longest) {
-		a := p.living[id]
+	longest := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
+	for _, id := range slices.SortedFunc(maps.Keys(p.active), longest) {
+		a := p.active[id]
 		due := p.policy.Idle > 0 && time.Since(a.used) >= p.policy.Idle
-		surplus := p.policy.Most > 0 && len(p.living) > p.policy.Most
+		surplus := p.policy.Most > 0 && len(p.active) > p.policy.Most
 		if a.busy == 0 && (due || surplus) {
-			delete(p.living, id)
+			delete(p.active, id)
 			p.stopping[id] = nil
 			gone = append(gone, id)
 		}
@@ -98,10 +98,10 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 func (p *Passivator) Started(id cluster.Identity) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.living[id] != nil {
+	if p.active[id] != nil {
 		return fmt.Errorf("eviction: %s has not ended yet", id)
 	}
-	p.living[id] = &activation{used: time.Now()}
+	p.active[id] = &activation{used: time.Now()}
 	return nil
 }
 
@@ -118,7 +118,7 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 		p.stopping[id] = append(kept, message)
 		return true
 	}
-	if a := p.living[id]; a != nil {
+	if a := p.active[id]; a != nil {
 		a.busy++
 	}
 	return false
@@ -129,7 +129,7 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 func (p *Passivator) Handled(id cluster.Identity, message any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if a := p.living[id]; a != nil && !quiet(message) {
+	if a := p.active[id]; a != nil && !quiet(message) {
 		a.busy--
 		a.used = time.Now()
 	}
@@ -142,6 +142,6 @@ func (p *Passivator) Ended(id cluster.Identity) (held []any) {
 	defer p.mu.Unlock()
 	held = p.stopping[id]
 	delete(p.stopping, id)
-	delete(p.living, id)
+	delete(p.active, id)
 	return held
 }

@@ -77,13 +77,13 @@ func (d *Drainer) Drain(ctx context.Context) error {
 	}
 }
 
-// patience is the default timeout for a drain.
-const patience = 30 * time.Second
+// defaultTimeout is the default timeout for a drain.
+const defaultTimeout = 30 * time.Second
 
 func (d *Drainer) drain(ctx context.Context) error {
 	if _, ok := ctx.Deadline(); !ok {
 		var end context.CancelFunc
-		ctx, end = context.WithTimeout(ctx, patience)
+		ctx, end = context.WithTimeout(ctx, defaultTimeout)
 		defer end()
 	}
 	ahead, cancel := part(ctx, 0.25)

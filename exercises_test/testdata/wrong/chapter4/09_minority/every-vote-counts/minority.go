@@ -18,16 +18,16 @@ type Quorum struct {
 
 	mu       sync.Mutex           // guards the fields below
 	view     *cluster.View        // the current view; nil until the first Change
-	electors []string             // IDs of the current voters, sorted
+	voters   []string             // IDs of the current voters, sorted
 	next     []string             // IDs of the proposed voters, or nil
 	proposed time.Time            // when next was proposed
-	answered map[string]time.Time // send time of the latest request each member granted
+	votes    map[string]time.Time // send time of the latest request each member granted
 }
 
 // New returns the Quorum for the member with ID self. It starts with no voters and no
 // lease. The term argument is the lease duration.
 func New(self string, term time.Duration) *Quorum {
-	return &Quorum{self: self, term: term, answered: make(map[string]time.Time)}
+	return &Quorum{self: self, term: term, votes: make(map[string]time.Time)}
 }
 
 // Change installs a new view at time now, unless the view is not newer than the current
@@ -49,8 +49,8 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 		up = append(up, m.ID)
 	}
 	switch {
-	case len(q.electors) == 0:
-		q.electors = up
+	case len(q.voters) == 0:
+		q.voters = up
 	case !slices.Equal(up, q.next):
 		q.next, q.proposed = up, now
 	}
@@ -62,12 +62,12 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 func (q *Quorum) Granted(member string, sent time.Time) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if sent.After(q.answered[member]) {
-		q.answered[member] = sent
+	if sent.After(q.votes[member]) {
+		q.votes[member] = sent
 	}
 	agree := func(voters []string) bool { return !q.since(voters, sent).Before(q.proposed) }
-	if len(q.next) > 0 && agree(q.electors) && agree(q.next) {
-		q.electors, q.next = q.next, nil
+	if len(q.next) > 0 && agree(q.voters) && agree(q.next) {
+		q.voters, q.next = q.next, nil
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 func (q *Quorum) Until(now time.Time) time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if at := q.since(q.electors, now); !at.IsZero() {
+	if at := q.since(q.voters, now); !at.IsZero() {
 		return at.Add(q.term)
 	}
 	return time.Time{}
@@ -93,7 +93,7 @@ func (q *Quorum) since(voters []string, now time.Time) time.Time {
 	}
 	times := make([]time.Time, len(voters))
 	for i, id := range voters {
-		if times[i] = q.answered[id]; id == q.self {
+		if times[i] = q.votes[id]; id == q.self {
 			times[i] = now
 		}
 	}

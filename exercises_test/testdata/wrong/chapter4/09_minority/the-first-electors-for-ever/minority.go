@@ -17,16 +17,16 @@ type Quorum struct {
 	self string // this member's ID
 	term time.Duration
 
-	mu       sync.Mutex           // guards the fields below
-	view     *cluster.View        // the current view; nil until the first Change
-	electors []string             // IDs of the current voters, sorted
-	answered map[string]time.Time // send time of the latest request each member granted
+	mu     sync.Mutex           // guards the fields below
+	view   *cluster.View        // the current view; nil until the first Change
+	voters []string             // IDs of the current voters, sorted
+	votes  map[string]time.Time // send time of the latest request each member granted
 }
 
 // New returns the Quorum for the member with ID self. It starts with no voters and no
 // lease. The term argument is the lease duration.
 func New(self string, term time.Duration) *Quorum {
-	return &Quorum{self: self, term: term, answered: make(map[string]time.Time)}
+	return &Quorum{self: self, term: term, votes: make(map[string]time.Time)}
 }
 
 // Change installs a new view at time now, unless the view is not newer than the current
@@ -49,8 +49,8 @@ func (q *Quorum) Change(_ time.Time, view *cluster.View) {
 			up = append(up, m.ID)
 		}
 	}
-	if len(q.electors) == 0 {
-		q.electors = up
+	if len(q.voters) == 0 {
+		q.voters = up
 	}
 }
 
@@ -61,11 +61,11 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	known := func(m cluster.Member) bool { return m.ID == member && m.Status == cluster.Up }
-	if !slices.Contains(q.electors, member) && (q.view == nil || !slices.ContainsFunc(q.view.Members, known)) {
+	if !slices.Contains(q.voters, member) && (q.view == nil || !slices.ContainsFunc(q.view.Members, known)) {
 		return fmt.Errorf("minority: %s is not a voter", member)
 	}
-	if sent.After(q.answered[member]) {
-		q.answered[member] = sent
+	if sent.After(q.votes[member]) {
+		q.votes[member] = sent
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 func (q *Quorum) Until(now time.Time) time.Time {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if at := q.since(q.electors, now); !at.IsZero() {
+	if at := q.since(q.voters, now); !at.IsZero() {
 		return at.Add(q.term)
 	}
 	return time.Time{}
@@ -91,7 +91,7 @@ func (q *Quorum) since(voters []string, now time.Time) time.Time {
 	}
 	times := make([]time.Time, len(voters))
 	for i, id := range voters {
-		if times[i] = q.answered[id]; id == q.self {
+		if times[i] = q.votes[id]; id == q.self {
 			times[i] = now
 		}
 	}

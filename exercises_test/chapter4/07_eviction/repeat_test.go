@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
-func TestEnded_WhatItReturnsIsTheCallers(t *testing.T) {
+func TestEnded_DoesNotReuseBuffer(t *testing.T) {
 	story.Bubble(t, "The slice that Ended returns is not modified by later calls.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
 		w.lingers = true
@@ -33,7 +33,7 @@ func TestEnded_WhatItReturnsIsTheCallers(t *testing.T) {
 	})
 }
 
-func TestRun_TwoReasonsAreOneEviction(t *testing.T) {
+func TestRun_IdleEvictionCountsTowardLimit(t *testing.T) {
 	story.Bubble(t, "Evicting an idle actor also counts toward the limit in the same sweep.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, eviction.Policy{Idle: idle, Sweep: sweep, Most: 3})
 		w.lingers = true
@@ -44,7 +44,7 @@ func TestRun_TwoReasonsAreOneEviction(t *testing.T) {
 			w.start(user(n))
 		}
 		w.pass(sweep)
-		if got, want := w.whom(), "[user/1 user/2]"; got != want {
+		if got, want := w.stoppedNames(), "[user/1 user/2]"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "two-reasons-two-actors",
 				Happened:      "Five actors are active, and the limit is three. user/1 and user/2 have been idle for 10s. The others have just started.",

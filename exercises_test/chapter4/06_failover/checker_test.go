@@ -9,10 +9,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// alone checks the single-activation invariant when n is about to act for id. It fails
+// checkExclusive checks the single-activation invariant when n is about to act for id. It fails
 // the test if n has no valid lease, or if id is also active on another member that would
 // let it act.
-func (w *world) alone(n *node, id cluster.Identity) {
+func (w *world) checkExclusive(n *node, id cluster.Identity) {
 	if !n.leased() {
 		w.unleased(n, id)
 	}
@@ -53,9 +53,9 @@ func (w *world) unleased(n *node, id cluster.Identity) {
 		Lesson:        "A paused or partitioned member doesn't see newer epochs. Only its clock can show that the lease has expired.",
 		Read:          "leases",
 	}
-	if n.lease.Epoch != n.heard {
+	if n.lease.Epoch != n.lastSeen {
 		f.Misconception = "time-is-enough"
-		f.Happened = fmt.Sprintf("%s would let %s act under a lease for epoch %d, although it has seen epoch %d.", n.id, id, n.lease.Epoch, n.heard)
+		f.Happened = fmt.Sprintf("%s would let %s act under a lease for epoch %d, although it has seen epoch %d.", n.id, id, n.lease.Epoch, n.lastSeen)
 		f.Lesson = "In the newer view, the member has released some identities. A lease for an old epoch must not let it reactivate them."
 	}
 	w.s.Fatal(f)
@@ -64,8 +64,8 @@ func (w *world) unleased(n *node, id cluster.Identity) {
 // since converts at to the time elapsed since the simulation started.
 func (w *world) since(at time.Time) time.Duration { return time.Until(at) + w.Since() }
 
-// kept fails the test unless every acknowledged deposit is in the database.
-func (w *world) kept() {
+// checkDurable fails the test unless every acknowledged deposit is in the database.
+func (w *world) checkDurable() {
 	if lost := w.lost(); lost != "" {
 		w.s.Fatal(story.Failure{
 			Misconception: "timeout-is-death", Happened: lost,

@@ -11,14 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestLocate_ManyStartAtOnce(t *testing.T) {
+func TestLocate_StartsRunConcurrently(t *testing.T) {
 	story.Bubble(t, "A hundred actors that each take 100ms to start are all running after 100ms.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
 		var callers []*caller
 		for i := range 100 {
-			callers = append(callers, w.dial(n1, cluster.NewClusterIdentity("cart", fmt.Sprint(i)), patience))
+			callers = append(callers, w.dial(n1, cluster.NewClusterIdentity("cart", fmt.Sprint(i)), timeout))
 		}
 		s.Note("callers", "ask n1 for cart/0 to cart/99")
 		w.settle()
@@ -45,7 +45,7 @@ func TestLocate_ManyStartAtOnce(t *testing.T) {
 	})
 }
 
-func TestLocate_TheOwnerMayChange(t *testing.T) {
+func TestLocate_FollowsOwnerChange(t *testing.T) {
 	story.Bubble(t, "Every lookup checks the owner, even if the actor is active on this member.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1, n2 := w.nodes[0], w.nodes[1]
@@ -55,8 +55,8 @@ func TestLocate_TheOwnerMayChange(t *testing.T) {
 		got := w.locate(n1, user1)
 		served, err := n1.Serve(t.Context(), user1)
 		_ = s.Did("n1: Serve(user/1)", err)
-		moved, told := errors.AsType[*cluster.MovedError](err)
-		if got.Address != n2.self.Address || !told || moved.Owner.ID != "n2" {
+		moved, ok := errors.AsType[*cluster.MovedError](err)
+		if got.Address != n2.self.Address || !ok || moved.Owner.ID != "n2" {
 			s.Fatal(story.Failure{
 				Misconception: "what-lives-here-stays-here",
 				Happened:      fmt.Sprintf("user/1 was started on n1 as %s. Then n2 became its owner, and it was looked up on n1.", old),
@@ -68,22 +68,22 @@ func TestLocate_TheOwnerMayChange(t *testing.T) {
 	})
 }
 
-func TestLocate_OneCallerElsewhereGivesUp(t *testing.T) {
+func TestLocate_RemoteCallerTimesOut(t *testing.T) {
 	story.Bubble(t, "Each caller's own deadline applies to a remote lookup too.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n2 := w.nodes[1]
 		w.locate(n2, user2)
-		hasty := w.call(n2, user1, 10*time.Millisecond)
+		short := w.call(n2, user1, 10*time.Millisecond)
 		testkit.Advance(5 * time.Millisecond)
-		patient := w.call(n2, user1, patience)
-		pid, err := w.answer(patient)
-		w.await(hasty)
-		if err != nil || pid == nil || hasty.err == nil || hasty.after != 10*time.Millisecond {
+		long := w.call(n2, user1, timeout)
+		pid, err := w.answer(long)
+		w.await(short)
+		if err != nil || pid == nil || short.err == nil || short.after != 10*time.Millisecond {
 			s.Fatal(story.Failure{
 				Misconception: "asks-once-for-all",
 				Happened: "Two callers on n2 looked up user/1, which belongs to n1 and takes 100ms to start. The " +
 					"first had a 10ms timeout and the second had 5s.",
-				Got: fmt.Sprintf("the first: error %v after %v; the second: %v, error %v", hasty.err, hasty.after, pid, err), Want: "the first: an error after 10ms; the second: the PID",
+				Got: fmt.Sprintf("the first: error %v after %v; the second: %v, error %v", short.err, short.after, pid, err), Want: "the first: an error after 10ms; the second: the PID",
 				Lesson: "A shared Ask runs with one caller's context, and fails for all callers when that expires. The " +
 					"owner already coalesces starts, so let each caller ask.",
 				Read: "local-and-remote-lookups",
@@ -92,7 +92,7 @@ func TestLocate_OneCallerElsewhereGivesUp(t *testing.T) {
 	})
 }
 
-func TestLocate_AStartMayTakeLong(t *testing.T) {
+func TestLocate_StartHasNoTimeout(t *testing.T) {
 	story.Bubble(t, "A caller with a one-hour deadline gets an actor that takes 30 minutes to start.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
