@@ -63,10 +63,10 @@ const (
 
 const usage = `Usage:
 
-  member [flags]              run a member of a cluster
+  member [flags]              run one member of a cluster
   member -load N [flags]      run a client that generates load
   member -probe TARGET        check a running member (accepts the -tls flags)
-  member admin COMMAND        inspect a cluster or drain a member
+  member admin COMMAND        inspect a cluster or drain its members
   member state KIND/IDENTITY  print a virtual actor's stored state
 
 On SIGTERM or SIGINT, a member finishes its queued work, leaves the cluster and

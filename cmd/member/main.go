@@ -63,12 +63,8 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	ctx, leave := context.WithCancel(ctx) // "member admin drain" also triggers a shutdown
 	defer leave()
 	reporter := c.dashboard.reporter(c.name, leave)
-	logger := slog.New(reporter.Log(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr})))
-	if c.name != "" {
-		logger = logger.With("name", c.name)
-	}
-	system := actor.NewSystem(actor.WithLogger(logger))
-	logger = system.Logger() // never blocks
+	system := actor.NewSystem(actor.WithLogger(c.logger(reporter.Log(c.logHandler(out)))))
+	logger := system.Logger() // never blocks
 	c.tls.logger = logger
 	c.warn(logger, os.Environ())
 	closeStore, err := c.openStore(ctx, logger)
@@ -109,6 +105,19 @@ func run(ctx context.Context, c *config, out io.Writer) error {
 	c.up(ctx, node, health, logger)
 	closeGateway()
 	return c.leave(ctx, node, logger)
+}
+
+// logHandler returns a handler that writes JSON lines to out.
+func (c *config) logHandler(out io.Writer) slog.Handler {
+	return slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr})
+}
+
+// logger returns a logger that adds the member's name, if it has one, to each record.
+func (c *config) logger(handler slog.Handler) *slog.Logger {
+	if c.name == "" {
+		return slog.New(handler)
+	}
+	return slog.New(handler).With("name", c.name)
 }
 
 // up logs that the member is up and tracks its readiness until ctx is done.

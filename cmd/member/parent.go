@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"log/slog"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
 )
@@ -24,10 +23,6 @@ func (c *config) runParent(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	logger := slog.New(slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr}))
-	if c.name != "" {
-		logger = logger.With("name", c.name)
-	}
-	parent.Run(&parent.Config{TLS: secure, Logger: logger})
+	parent.Run(&parent.Config{TLS: secure, Logger: c.logger(c.logHandler(out))})
 	return nil
 }

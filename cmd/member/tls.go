@@ -59,7 +59,7 @@ func (c *tlsConfig) load() (*tls.Config, error) {
 // is disabled.
 //
 // A member's certificate names the host by which other nodes reach it, not the loopback
-// address. For a loopback address, which only this machine can serve, toward therefore
+// address. For a loopback address, which only this machine can serve, it therefore
 // accepts any certificate issued by a trusted CA.
 func (c *tlsConfig) clientConfig(address string) (*tls.Config, error) {
 	config, err := c.load()
