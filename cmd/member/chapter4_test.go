@@ -24,7 +24,7 @@ func TestRun_Chapter4UsesLearnerCode(t *testing.T) {
 	log := &upWatcher{cancel: cancel}
 	err = run(ctx, c, log)
 	if unwritten := assembled.Ready(); unwritten != nil {
-		if err == nil || !strings.Contains(err.Error(), "are not written yet; go tool workshop next") {
+		if err == nil || !strings.Contains(err.Error(), "are not implemented yet") {
 			t.Errorf("error = %v, want one that lists the exercises", err)
 		}
 		return

@@ -78,7 +78,7 @@ func TestConfig_ReportsAllErrors(t *testing.T) {
 			},
 			[]string{
 				"-seeds does not apply to -provider consul; remove it, or use -provider automanaged",
-				"begins with ftp; write host:port", `write it as "rooms"`, "/nowhere/token", `unknown -lookup "magic"`,
+				"unsupported scheme ftp; use host:port", `write it as "rooms"`, "/nowhere/token", `unknown -lookup "magic"`,
 			},
 		},
 		{
@@ -90,7 +90,7 @@ func TestConfig_ReportsAllErrors(t *testing.T) {
 		},
 		{
 			"kubernetes", []string{"-provider", "kubernetes", "-kubernetes", "10.0.0.1:6443", "-kubernetes-token-file", "/nowhere/token", "-etcd", "x:1"},
-			[]string{`"10.0.0.1:6443" is no URL`, "/nowhere/token", "-etcd does not apply to -provider kubernetes"},
+			[]string{`"10.0.0.1:6443" is not a URL`, "/nowhere/token", "-etcd does not apply to -provider kubernetes"},
 		},
 	}
 	for _, row := range rows {

@@ -11,13 +11,13 @@ import (
 // replaces the names of Go options with the flags that set them.
 func forOperator(text string) string {
 	return strings.NewReplacer(
-		"by WithToken, WithTokenFile,", "by -consul-token-file,",
+		"WithToken, WithTokenFile,", "-consul-token-file,",
 		"WithTokenFile", "-consul-token-file",
 		"WithToken", "-consul-token-file",
 		"WithAddress", "-consul",
-		"WithPrefix", "-consul-prefix",
+		"WithMaxIdentityBytes", "-max-identity-bytes",
 		"WithEndpoints", "-etcd",
-		"set them by Username and Password or PasswordFile", "set them by -etcd-user and -etcd-password-file",
+		"check Username, Password, PasswordFile", "check -etcd-user, -etcd-password-file",
 		"set Username and a password", "set -etcd-user and -etcd-password-file",
 		"set Username", "set -etcd-user",
 		"set Password, PasswordFile", "set -etcd-password-file",
@@ -34,8 +34,8 @@ func forOperator(text string) string {
 		"disthash.New()", "-lookup "+lookupDisthash,
 		"consul.New()", "-provider "+providerConsul,
 		"set Config.Address to host:port of any node",
-		"add -at host:port of any member, or set MEMBER_ADDRESS as the member of this machine has it",
-		"not joined; call Join or Connect first", "it has not begun to join yet",
+		"add -at host:port of any member, or set MEMBER_ADDRESS to the address of the local member",
+		"not joined; call Join or Connect first", "the node has not started joining yet",
 	).Replace(redact(text))
 }
 

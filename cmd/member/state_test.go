@@ -44,7 +44,7 @@ func TestShowState(t *testing.T) {
 		{"stored identity", []string{"-store", path, "user/a/b"}, []string{"user/a/b, version 1, saved ", "state at version 1, type 3:\n{\n  \"Count\": 5\n}\n", "event 1, ", `: "hello"`}},
 		{"unknown identity", []string{"-store", path, "user/c"}, []string{"member: no stored state for user/c"}},
 		{"no identity", []string{"-store", path}, []string{"member state -store shop.db user/123"}},
-		{"no kind", []string{"-store", path, "123"}, []string{"write it as kind/identity"}},
+		{"no kind", []string{"-store", path, "123"}, []string{"use the form kind/identity"}},
 		{"no store", []string{"user/123"}, []string{"member state -store shop.db user/123"}},
 		{"missing file", []string{"-store", path + "x", "user/123"}, []string{"member: -store: ", "its directory exists"}},
 	}
