@@ -84,27 +84,27 @@ func BenchmarkTell(b *testing.B) {
 func BenchmarkAsk(b *testing.B) { benchmarkAsk(b) }
 
 // BenchmarkAskGuarded is BenchmarkAsk with a guard. The difference is the guard's cost.
-func BenchmarkAskGuarded(b *testing.B) { benchmarkAsk(b, actor.WithGuard(new(validity))) }
+func BenchmarkAskGuarded(b *testing.B) { benchmarkAsk(b, actor.WithGuard(new(minimalLease))) }
 
-// validity is the cheapest possible lease.
-type validity struct{ lapsed atomic.Bool }
+// minimalLease is the cheapest possible lease.
+type minimalLease struct{ expired atomic.Bool }
 
-func (v *validity) Admit(*actor.PID) bool { return !v.lapsed.Load() }
+func (v *minimalLease) Admit(*actor.PID) bool { return !v.expired.Load() }
 
 func benchmarkAsk(b *testing.B, opts ...actor.PropsOption) {
 	b.Helper()
-	for _, row := range []struct{ askers, actors int }{{1, 1}, {64, 1}, {64, 64}} {
-		b.Run(fmt.Sprintf("%dto%d", row.askers, row.actors), func(b *testing.B) {
+	for _, row := range []struct{ callerCount, actors int }{{1, 1}, {64, 1}, {64, 64}} {
+		b.Run(fmt.Sprintf("%dto%d", row.callerCount, row.actors), func(b *testing.B) {
 			s := benchSystem(b)
 			pids := make([]*actor.PID, row.actors)
 			for i := range pids {
 				pids[i] = s.Spawn(actor.PropsFromProducer(func() actor.Actor { return &counter{} }, opts...))
 			}
 			m := &tick{}
-			each := b.N/row.askers + 1
+			each := b.N/row.callerCount + 1
 			var asked sync.WaitGroup
 			b.ResetTimer()
-			for from := range row.askers {
+			for from := range row.callerCount {
 				asked.Go(func() {
 					for range each {
 						if _, err := s.Ask(context.Background(), pids[from%row.actors], m); err != nil {
@@ -154,7 +154,7 @@ func BenchmarkSpawn(b *testing.B) {
 // and fencing token.
 func BenchmarkSpawnGuarded(b *testing.B) {
 	s := benchSystem(b)
-	props := actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(validity)))
+	props := actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(minimalLease)))
 	b.ResetTimer()
 	for n := range b.N {
 		s.Spawn(props.With(actor.WithFence(actor.Token{Epoch: 1, Counter: uint64(n)})))
@@ -164,7 +164,7 @@ func BenchmarkSpawnGuarded(b *testing.B) {
 // BenchmarkSuspend suspends and resumes an actor that has never created a context.
 func BenchmarkSuspend(b *testing.B) {
 	s := benchSystem(b)
-	pid := s.Spawn(actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(validity))))
+	pid := s.Spawn(actor.PropsFromProducer(func() actor.Actor { return &counter{} }, actor.WithGuard(new(minimalLease))))
 	b.ResetTimer()
 	for range b.N {
 		s.Suspend(pid)

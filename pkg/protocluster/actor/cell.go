@@ -21,17 +21,17 @@ const (
 	// defaultMailboxLimit applies when no limit is set. It keeps a mailbox's queue under
 	// 32 MB.
 	defaultMailboxLimit = 1 << 20
-	// Buffers that hold more than lean messages are freed if the actor is idle after
+	// Buffers that hold more than retainedCap messages are freed if the actor is idle after
 	// linger. Freeing them immediately would mean growing them again for every burst.
-	lean   = 8
-	linger = 10 * time.Second
+	retainedCap = 8
+	trimDelay   = 10 * time.Second
 )
 
 // phase is a cell's lifecycle state.
 type phase uint8
 
 const (
-	unborn     phase = iota // spawned, but *Started has not been handled
+	notStarted phase = iota // spawned, but *Started has not been handled
 	running                 // handling messages
 	finishing               // running only continuations before it stops
 	failing                 // waiting for the supervisor's directive
@@ -71,7 +71,7 @@ type cell struct {
 	actor    Actor
 	receive  ReceiveFunc // if nil, actor.Receive is called directly
 	run      messages    // messages taken from user
-	telling  any         // the lifecycle or timer message being handled, if any
+	current  any         // the lifecycle or timer message being handled, if any
 	extras   *extras
 	pending  atomic.Int32            // len(extras.pending); any goroutine may read
 	awaits   atomic.Pointer[awaited] // handlers waiting for this actor to start or stop; may be nil
@@ -106,7 +106,7 @@ type extras struct {
 	pending   []*continuation // continuations that have not run yet
 	timers    timers.Owner    // the actor's timers in the Scheduler
 	timer     *receiveTimer
-	failures  map[*cell][]past // recent failures of its children, and its own if it is a root actor
+	failures  map[*cell][]pastFailure // recent failures of its children, and its own if it is a root actor
 	lastUsed  time.Time
 	reason    error // the failure that is stopping the actor, if any
 	failed    bool  // it had failed when told to stop, so its state may be inconsistent
@@ -213,11 +213,11 @@ func (c *cell) pause() {
 
 // fetch moves the queued messages into c.run and reports whether there are any.
 func (c *cell) fetch() bool {
-	roomy := c.run.Roomy(lean)
+	large := c.run.CapExceeds(retainedCap)
 	c.user.Swap(&c.run)
-	if (roomy || c.run.Roomy(lean)) && !c.trimming {
+	if (large || c.run.CapExceeds(retainedCap)) && !c.trimming {
 		c.trimming = true
-		time.AfterFunc(linger, func() { c.postSystem(inTurn(c.trim)) })
+		time.AfterFunc(trimDelay, func() { c.postSystem(inTurn(c.trim)) })
 	}
 	return !c.run.Empty()
 }
@@ -241,7 +241,7 @@ func (c *cell) deliver() {
 		message = m.message
 		c.ticked(m)
 	default:
-		if with.sender == nil || !with.lapsed() {
+		if with.sender == nil || !with.expired() {
 			invoke(Context{cell: c, message: message, sender: with.sender, meta: with.meta, number: c.life.Number()})
 		}
 	}
@@ -256,12 +256,12 @@ func (c *cell) deliver() {
 	c.run.Done()
 }
 
-// lapsed reports whether the message is a request whose caller has stopped waiting. For a
+// expired reports whether the message is a request whose caller has stopped waiting. For a
 // remote caller, that means its deadline has passed. Such requests are skipped, because
 // an overloaded actor would otherwise never catch up.
-func (a attached) lapsed() bool {
+func (a attached) expired() bool {
 	if f := a.sender.future; f != nil {
-		return f.state.Load()&lapsed != 0
+		return f.state.Load()&expired != 0
 	}
 	return a.meta != nil && !a.meta.Deadline.IsZero() && time.Until(a.meta.Deadline) <= 0 && a.sender.IsFuture()
 }
@@ -281,14 +281,14 @@ func (c *cell) tell(message any) {
 	if _, last := message.(*Stopped); c.life.Killed() && !last {
 		return
 	}
-	c.telling = message
+	c.current = message
 	ctx := Context{cell: c, message: message, number: c.life.Number()}
 	if f := c.props.lifecycle; f != nil {
 		f(ctx, invoke)
 	} else {
 		invoke(ctx)
 	}
-	c.telling = nil
+	c.current = nil
 }
 
 // hook is like tell, but logs a panic and continues, so that a handler cannot interrupt a
@@ -296,7 +296,7 @@ func (c *cell) tell(message any) {
 func (c *cell) hook(message any) {
 	defer func() {
 		if v := recover(); v != nil {
-			c.telling = nil
+			c.current = nil
 			c.system.logger.Error("actor: lifecycle handler panicked", "pid", c.pid.String(),
 				"message", fmt.Sprintf("%T", message), "panic", v, "stack", string(debug.Stack()))
 		}
@@ -313,8 +313,8 @@ func (c *cell) failed(v any) {
 		v = errors.New("handler called runtime.Goexit, possibly through FailNow")
 	}
 	reason := &PanicError{Value: v, Stack: string(debug.Stack())}
-	message, with := c.telling, attached{}
-	if c.telling = nil; message == nil {
+	message, with := c.current, attached{}
+	if c.current = nil; message == nil {
 		message, with = c.run.Last()
 	}
 	c.system.logger.Error("actor: handler panicked", "pid", c.pid.String(),

@@ -16,7 +16,7 @@ import (
 
 // Messages are handled one at a time, exactly once and in each sender's order, while
 // other actors are stopped and watched.
-func TestMailbox_KeepsTheOrderOfEachSender(t *testing.T) {
+func TestMailbox_PreservesSenderOrder(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const senders, receivers, each = 6, 4, 1000
 		type item struct{ from, n int }
@@ -155,7 +155,7 @@ func TestMailbox_DefaultLimit(t *testing.T) {
 }
 
 // On a single processor, the sender must yield for the receiver to run.
-func TestMailbox_ASenderDoesNotRunFarAhead(t *testing.T) {
+func TestMailbox_FastSenderYields(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const messages, most = 200_000, 10_000
 	bubble(t, func(t *testing.T, s *actor.System) {
@@ -221,7 +221,7 @@ func heap() int {
 	return int(m.HeapAlloc)
 }
 
-func TestActor_IdleCostsLittleAndNoGoroutine(t *testing.T) {
+func TestActor_IdleFootprint(t *testing.T) {
 	const actors = 20_000
 	bubble(t, func(t *testing.T, s *actor.System) {
 		props := actor.PropsFromProducer(func() actor.Actor { return actor.ReceiveFunc(silent) })
@@ -254,7 +254,7 @@ func TestActor_IdleCostsLittleAndNoGoroutine(t *testing.T) {
 }
 
 // A mailbox releases the memory of a burst, whatever its size.
-func TestActor_GivesTheMemoryOfABurstBack(t *testing.T) {
+func TestActor_ReleasesMemoryAfterBurst(t *testing.T) {
 	for _, burst := range []int{1_000, 100_000} {
 		t.Run(fmt.Sprint(burst), func(t *testing.T) {
 			actors := 100_000 / burst

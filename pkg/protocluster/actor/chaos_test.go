@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// mob is a set of actors that perform random operations on one another.
-type mob struct {
+// randomActors is a set of actors that perform random operations on one another.
+type randomActors struct {
 	strategies []actor.Strategy
 	lease      lease // guards every second actor
 
@@ -23,14 +23,14 @@ type mob struct {
 	pids []*actor.PID
 }
 
-func (m *mob) any() *actor.PID {
+func (m *randomActors) any() *actor.PID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.pids[rand.IntN(len(m.pids))]
 }
 
 // join adds the actor that spawn starts.
-func (m *mob) join(spawn func(*actor.Props) *actor.PID) {
+func (m *randomActors) join(spawn func(*actor.Props) *actor.PID) {
 	strategy := m.strategies[rand.IntN(len(m.strategies))]
 	props := actor.PropsFromFunc(m.receive, actor.WithMailboxLimit(50), actor.WithSupervisor(strategy))
 	if rand.IntN(2) == 0 {
@@ -42,24 +42,24 @@ func (m *mob) join(spawn func(*actor.Props) *actor.PID) {
 	m.pids = append(m.pids, pid)
 }
 
-func (m *mob) receive(ctx actor.Context) {
+func (m *randomActors) receive(ctx actor.Context) {
 	switch n := ctx.Message().(type) {
 	case *actor.Stopping, *actor.Restarting:
 		if rand.IntN(5) == 0 {
 			m.join(ctx.Spawn)
 		}
-		m.stumble(ctx, 10)
+		m.misbehave(ctx, 10)
 	case *actor.Stopped:
-		m.stumble(ctx, 10)
+		m.misbehave(ctx, 10)
 	case *actor.Started:
-		m.stumble(ctx, 40)
+		m.misbehave(ctx, 40)
 	case int:
 		m.act(ctx, n)
-		m.stumble(ctx, 40)
+		m.misbehave(ctx, 40)
 	}
 }
 
-func (m *mob) act(ctx actor.Context, what int) {
+func (m *randomActors) act(ctx actor.Context, what int) {
 	switch what {
 	case 0, 1, 2:
 		m.join(ctx.Spawn)
@@ -77,7 +77,7 @@ func (m *mob) act(ctx actor.Context, what int) {
 		ctx.UnstashAll()
 	case 10:
 		f := ctx.RequestFuture(m.any(), rand.IntN(25), 3*time.Millisecond)
-		ctx.ReenterAfter(f, func(any, error) { m.stumble(ctx, 10) })
+		ctx.ReenterAfter(f, func(any, error) { m.misbehave(ctx, 10) })
 	case 11:
 		ctx.SetReceiveTimeout(time.Millisecond)
 	case 12:
@@ -93,8 +93,8 @@ func (m *mob) act(ctx actor.Context, what int) {
 	}
 }
 
-// stumble occasionally misbehaves.
-func (m *mob) stumble(ctx actor.Context, odds int) {
+// misbehave occasionally misbehaves.
+func (m *randomActors) misbehave(ctx actor.Context, odds int) {
 	switch rand.IntN(odds) {
 	case 0:
 		panic("stumbled")
@@ -114,7 +114,7 @@ func (m *mob) stumble(ctx actor.Context, odds int) {
 }
 
 // flap revokes the lease and later restores it.
-func (m *mob) flap(s *actor.System) {
+func (m *randomActors) flap(s *actor.System) {
 	each := func(what func(*actor.PID)) {
 		m.mu.Lock()
 		pids := slices.Clone(m.pids)
@@ -123,20 +123,20 @@ func (m *mob) flap(s *actor.System) {
 			what(pid)
 		}
 	}
-	m.lease.lapsed.Store(true)
+	m.lease.expired.Store(true)
 	each(s.Suspend)
 	pass(time.Millisecond)
-	m.lease.lapsed.Store(false)
+	m.lease.expired.Store(false)
 	each(s.Resume)
 }
 
 // Shutdown stops all actors and leaks nothing, whatever they are doing.
-func TestSystem_EndsWhateverItsActorsDo(t *testing.T) {
+func TestSystem_ShutdownAfterRandomActivity(t *testing.T) {
 	for round := range 10 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			random := func(error) actor.Directive { return actor.Directive(rand.IntN(4)) }
 			bubble(t, func(t *testing.T, s *actor.System) {
-				m := &mob{strategies: []actor.Strategy{
+				m := &randomActors{strategies: []actor.Strategy{
 					{}, {AllForOne: true}, {Backoff: time.Millisecond},
 					{Decide: random}, {AllForOne: true, Backoff: time.Millisecond, Decide: random},
 				}}

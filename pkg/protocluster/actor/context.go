@@ -38,7 +38,7 @@ var _ context.Context = Context{}
 //
 //go:noinline
 func (c Context) Message() any {
-	if v, ok := c.message.(*valued); ok {
+	if v, ok := c.message.(*messageWithValues); ok {
 		return v.message
 	}
 	return c.message
@@ -78,8 +78,8 @@ func (c Context) Envelope() Envelope { return Envelope{c.Message(), c.sender, c.
 // WithMessage returns a copy of c with the message replaced. It is intended for
 // middleware.
 func (c Context) WithMessage(message any) Context {
-	if v, ok := c.message.(*valued); ok {
-		message = &valued{v.values, message}
+	if v, ok := c.message.(*messageWithValues); ok {
+		message = &messageWithValues{v.values, message}
 	}
 	c.message = message
 	return c
@@ -103,7 +103,7 @@ func (c Context) Request(to *PID, message any) {
 // [Context.ReenterAfter] to continue without blocking.
 func (c Context) RequestFuture(to *PID, message any, timeout time.Duration) *Future {
 	f := c.cell.system.NewFuture(timeout)
-	f.asker.Store(c.asker(to))
+	f.requester.Store(c.requester(to))
 	c.send(to, f.envelope(message))
 	return f
 }
@@ -199,7 +199,7 @@ func spawnFrom(from Context, p *Props, name string) (*PID, error) {
 	switch {
 	case parent.phase >= stopping:
 		parent.stopChild(child)
-	case parent.phase == finishing && parent.props.poisonsAll:
+	case parent.phase == finishing && parent.props.poisonChildren:
 		child.poison()
 	}
 	return &child.pid, nil
@@ -306,8 +306,8 @@ func (c Context) Value(key any) any {
 	switch key {
 	case cellKey{}:
 		return c.cell
-	case askerKey{}:
-		return c.asker(nil)
+	case requesterKey{}:
+		return c.requester(nil)
 	case grains.Waiting{}:
 		return c.waiting()
 	case contextKey{}:
@@ -315,13 +315,13 @@ func (c Context) Value(key any) any {
 	case grains.Failed{}:
 		return c.cell.extras != nil && c.cell.extras.failed
 	}
-	if v, ok := c.message.(*valued); ok {
+	if v, ok := c.message.(*messageWithValues); ok {
 		return v.values.Value(key)
 	}
 	if v := c.cell.props.value.get(key); v != nil {
 		return v
 	}
-	if c.endless() {
+	if c.neverDone() {
 		return nil
 	}
 	deadline, _ := c.Deadline()
@@ -330,16 +330,16 @@ func (c Context) Value(key any) any {
 
 // scope returns the context that implements Done and Err.
 func (c Context) scope() context.Context {
-	if c.endless() {
+	if c.neverDone() {
 		return context.Background() //nolint:forbidigo // this context is never done
 	}
 	deadline, _ := c.Deadline()
 	return c.cell.life.Context(c.number, deadline)
 }
 
-// endless reports whether the message is *Stopping or *Stopped. Both are handled after
+// neverDone reports whether the message is *Stopping or *Stopped. Both are handled after
 // the actor's lifetime has ended.
-func (c Context) endless() bool {
+func (c Context) neverDone() bool {
 	switch c.message.(type) {
 	case *Stopping, *Stopped:
 		return true

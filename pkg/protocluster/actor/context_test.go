@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestContext_KnowsItsSurroundings(t *testing.T) {
+func TestContext_Accessors(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		parent := spawn(t, s, nil, "parent", actor.PropsFromFunc(echo))
 		child := spawn(t, s, parent, "child", actor.PropsFromFunc(echo))

@@ -19,8 +19,8 @@ import (
 // the actor it is about to wait for.
 
 const (
-	callersMost  = 16      // maximum length of a chain
-	callersBytes = 2 << 10 // maximum size of the chains sent to another node
+	maxCallers      = 16      // maximum length of a chain
+	maxCallersBytes = 2 << 10 // maximum size of the chains sent to another node
 )
 
 // A CycleError reports a deadlock: a handler would have waited for its own actor,
@@ -46,8 +46,8 @@ func (e *CycleError) Is(target error) bool {
 	return target == ErrNotDelivered && !e.sent || target == ErrUnknownOutcome && e.sent
 }
 
-// asker is a handler that has made a request.
-type asker struct {
+// requester is a handler that has made a request.
+type requester struct {
 	cell    *cell
 	to      *PID // the target of the request
 	sender  *PID // sender and meta belong to the message being handled
@@ -56,10 +56,10 @@ type asker struct {
 	blocked func() // if non-nil, called when the handler blocks; guarded by the future's mu
 }
 
-type askerKey struct{}
+type requesterKey struct{}
 
-func (c Context) asker(to *PID) *asker {
-	a := &asker{cell: c.cell, to: to, sender: c.sender, meta: c.meta}
+func (c Context) requester(to *PID) *requester {
+	a := &requester{cell: c.cell, to: to, sender: c.sender, meta: c.meta}
 	switch c.message.(type) {
 	case *Started, *Stopping:
 		a.hook = c.number
@@ -100,7 +100,7 @@ func (c *cell) awaited(hook uint64) *awaited {
 // having sent them. It may be called from any goroutine while that message is being
 // handled.
 func (c Context) OnBehalf(e Envelope) Context {
-	if f := FutureOf(e.Sender); (f == nil || f.asker.Load() == nil) && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
+	if f := FutureOf(e.Sender); (f == nil || f.requester.Load() == nil) && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
 		return c // no handler is waiting for e
 	}
 	w := c.cell.awaited(c.number)
@@ -110,7 +110,7 @@ func (c Context) OnBehalf(e Envelope) Context {
 	asked := slices.Clone(w.asked)
 	w.mu.Unlock()
 	for _, f := range asked {
-		f.look()
+		f.checkCycle()
 	}
 	return c
 }
@@ -123,9 +123,9 @@ func (e Envelope) over() bool {
 	return e.Meta != nil && !e.Meta.Deadline.IsZero() && time.Until(e.Meta.Deadline) <= 0
 }
 
-// those returns the waiting requests. If f is not nil, it is checked for a cycle again
+// waiters returns the waiting requests. If f is not nil, it is checked for a cycle again
 // whenever a request is added.
-func (w *awaited) those(f *Future) []Envelope {
+func (w *awaited) waiters(f *Future) []Envelope {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if f != nil && !slices.Contains(w.asked, f) {
@@ -138,7 +138,7 @@ func (w *awaited) those(f *Future) []Envelope {
 func (f *Future) blocks() bool { return f.state.Load()&blocking != 0 }
 
 // block records that a is now blocked on f, and fails f if that completes a cycle.
-func (f *Future) block(a *asker) {
+func (f *Future) block(a *requester) {
 	f.mu.Lock()
 	f.state.Or(blocking)
 	blocked := a.blocked
@@ -147,19 +147,19 @@ func (f *Future) block(a *asker) {
 	if blocked != nil {
 		blocked()
 	}
-	f.look()
+	f.checkCycle()
 }
 
-// look fails f if the target of its request is waiting for the requester. If a handler in
+// checkCycle fails f if the target of its request is waiting for the requester. If a handler in
 // the chain has not blocked yet, the check is repeated when it does.
-func (f *Future) look() {
-	a := f.asker.Load()
+func (f *Future) checkCycle() {
+	a := f.requester.Load()
 	if a == nil || a.to == nil {
 		return
 	}
 	to := f.system.known(a.to)
-	if way := f.way(to, f, callersMost); way != nil {
-		f.drop(to, way)
+	if cyclePath := f.cyclePath(to, f, maxCallers); cyclePath != nil {
+		f.drop(to, cyclePath)
 	}
 }
 
@@ -168,7 +168,7 @@ func (f *Future) look() {
 func (f *Future) blocksOr(then func()) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	a := f.asker.Load()
+	a := f.requester.Load()
 	if a == nil || f.blocks() {
 		return a != nil
 	}
@@ -184,66 +184,66 @@ func (f *Future) blocksOr(then func()) bool {
 
 // drop fails f with a CycleError. A local request is then skipped; one that was sent to
 // another node may still run.
-func (f *Future) drop(to *PID, way []*PID) {
+func (f *Future) drop(to *PID, cyclePath []*PID) {
 	e := &CycleError{sent: f.state.Load()&sent != 0 && cellOf(to) == nil}
-	for _, pid := range slices.Backward(way) {
-		e.Actors = append(e.Actors, text(pid))
+	for _, pid := range slices.Backward(cyclePath) {
+		e.Actors = append(e.Actors, displayName(pid))
 	}
-	e.Actors = append(e.Actors, text(to))
+	e.Actors = append(e.Actors, displayName(to))
 	f.end(nil, func() error {
-		f.state.Or(lapsed)
+		f.state.Or(expired)
 		return e
 	})
 }
 
-// way follows the chain of handlers blocked on f, up to the given length. If it reaches
+// cyclePath follows the chain of handlers blocked on f, up to the given length. If it reaches
 // to, it returns the chain with to as the last element; otherwise it returns nil. The
 // result depends on which handlers have blocked so far, so asked is checked again when
 // more of them do.
-func (f *Future) way(to *PID, asked *Future, most int) []*PID {
-	a := f.asker.Load()
-	if most == 0 || a == nil || !f.blocksOr(asked.look) {
+func (f *Future) cyclePath(to *PID, asked *Future, limit int) []*PID {
+	a := f.requester.Load()
+	if limit == 0 || a == nil || !f.blocksOr(asked.checkCycle) {
 		return nil
 	}
 	self := &a.cell.pid
 	if same(self, to) {
 		return []*PID{self}
 	}
-	way := a.way(to, asked, most-1)
-	if way == nil {
+	cyclePath := a.cyclePath(to, asked, limit-1)
+	if cyclePath == nil {
 		return nil
 	}
-	return append([]*PID{self}, way...)
+	return append([]*PID{self}, cyclePath...)
 }
 
-// way is like Future.way for the callers that are waiting for a.
-func (a *asker) way(to *PID, asked *Future, most int) []*PID {
+// cyclePath is like Future.cyclePath for the callers that are waiting for a.
+func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
 	if a.hook == 0 {
-		return a.cell.system.way(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, most)
+		return a.cell.system.cyclePath(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, limit)
 	}
-	for _, e := range a.cell.awaited(a.hook).those(asked) {
-		if way := a.cell.system.way(e, to, asked, most); way != nil {
-			return way
+	for _, e := range a.cell.awaited(a.hook).waiters(asked) {
+		if cyclePath := a.cell.system.cyclePath(e, to, asked, limit); cyclePath != nil {
+			return cyclePath
 		}
 	}
 	return nil
 }
 
-// way is like Future.way for the callers that are waiting for a reply to e.
-func (s *System) way(e Envelope, to *PID, asked *Future, most int) []*PID {
-	if f := FutureOf(e.Sender); f != nil && f.asker.Load() != nil {
-		return f.way(to, asked, most)
+// cyclePath is like Future.cyclePath for the callers that are waiting for a reply to e.
+func (s *System) cyclePath(e Envelope, to *PID, asked *Future, limit int) []*PID {
+	if f := FutureOf(e.Sender); f != nil && f.requester.Load() != nil {
+		return f.cyclePath(to, asked, limit)
 	}
 	for _, chain := range e.Meta.callers() {
-		var way []*PID
+		var cyclePath []*PID
 		for line := range strings.SplitSeq(chain, "\n") {
 			address, id, ok := strings.Cut(line, "/")
 			if !ok {
 				break
 			}
-			way = append(way, s.known(NewPID(address, id)))
-			if same(way[len(way)-1], to) {
-				return way
+			cyclePath = append(cyclePath, s.known(NewPID(address, id)))
+			if same(cyclePath[len(cyclePath)-1], to) {
+				return cyclePath
 			}
 		}
 	}
@@ -259,11 +259,11 @@ func (m *Meta) callers() []string {
 	return strings.Split(m.Header[grains.Callers], "\n\n")
 }
 
-// telling returns e with a header that lists the handlers waiting for its reply, for
+// withCallers returns e with a header that lists the handlers waiting for its reply, for
 // delivery to another node.
-func (s *System) telling(e Envelope) Envelope {
+func (s *System) withCallers(e Envelope) Envelope {
 	f := FutureOf(e.Sender)
-	if f == nil || f.asker.Load() == nil {
+	if f == nil || f.requester.Load() == nil {
 		return e
 	}
 	callers := f.callers()
@@ -283,25 +283,25 @@ func (s *System) telling(e Envelope) Envelope {
 // on its own line, followed by the handler that waits for it. Blank lines separate
 // chains.
 func (f *Future) callers() string {
-	text := strings.Join(f.chains(callersMost), "\n\n")
-	if len(text) > callersBytes {
-		text = strings.TrimRight(text[:max(0, strings.LastIndexByte(text[:callersBytes], '\n'))], "\n")
+	text := strings.Join(f.chains(maxCallers), "\n\n")
+	if len(text) > maxCallersBytes {
+		text = strings.TrimRight(text[:max(0, strings.LastIndexByte(text[:maxCallersBytes], '\n'))], "\n")
 	}
 	return text
 }
 
-func (f *Future) chains(most int) []string {
-	a := f.asker.Load()
-	if most == 0 || a == nil || !f.blocks() {
+func (f *Future) chains(limit int) []string {
+	a := f.requester.Load()
+	if limit == 0 || a == nil || !f.blocks() {
 		return nil
 	}
 	s, self := a.cell.system, &a.cell.pid
 	address := self.Address
-	if s.outside.Load().local(address) {
+	if s.attachment.Load().local(address) {
 		address = s.Address()
 	}
 	line := strings.ToValidUTF8(address+"/"+self.ID, "\uFFFD")
-	chains := a.chains(most - 1)
+	chains := a.chains(limit - 1)
 	if len(chains) == 0 {
 		return []string{line}
 	}
@@ -312,19 +312,19 @@ func (f *Future) chains(most int) []string {
 }
 
 // chains returns the chains of handlers that are waiting for a.
-func (a *asker) chains(most int) (chains []string) {
+func (a *requester) chains(limit int) (chains []string) {
 	waits := []Envelope{{Sender: a.sender, Meta: a.meta}}
 	if a.hook != 0 {
-		waits = a.cell.awaited(a.hook).those(nil)
+		waits = a.cell.awaited(a.hook).waiters(nil)
 	}
 	for _, e := range waits {
-		if f := FutureOf(e.Sender); f != nil && f.asker.Load() != nil {
-			chains = append(chains, f.chains(most)...)
+		if f := FutureOf(e.Sender); f != nil && f.requester.Load() != nil {
+			chains = append(chains, f.chains(limit)...)
 			continue
 		}
 		for _, chain := range e.Meta.callers() {
-			if lines := strings.SplitN(chain, "\n", most+1); most > 0 {
-				chains = append(chains, strings.Join(lines[:min(most, len(lines))], "\n"))
+			if lines := strings.SplitN(chain, "\n", limit+1); limit > 0 {
+				chains = append(chains, strings.Join(lines[:min(limit, len(lines))], "\n"))
 			}
 		}
 	}
@@ -338,7 +338,7 @@ func (c Context) waiting() string {
 		return ""
 	}
 	f := &Future{system: c.cell.system}
-	f.asker.Store(c.asker(nil))
+	f.requester.Store(c.requester(nil))
 	f.state.Store(blocking)
 	return f.callers()
 }
@@ -363,16 +363,16 @@ func same(p, q *PID) bool {
 	return p.Equal(q)
 }
 
-// text returns an actor's name for error messages. A virtual actor is named by its
+// displayName returns an actor's name for error messages. A virtual actor is named by its
 // identity.
-func text(pid *PID) string {
-	const most = 100
+func displayName(pid *PID) string {
+	const limit = 100
 	s := pid.String()
 	if kind, name, ok := grains.Parse(pid.ID); ok {
 		s = kind + "/" + name
 	}
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
+	if len(s) > limit {
+		s = strings.ToValidUTF8(s[:limit], "") + "…"
 	}
 	return s
 }

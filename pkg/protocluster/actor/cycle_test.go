@@ -53,7 +53,7 @@ func relay(w wait, through ...*actor.PID) do {
 	}
 }
 
-func TestCycle_FailsAtOnceByName(t *testing.T) {
+func TestCycle_FailsImmediatelyAndNamesActors(t *testing.T) {
 	for _, w := range waits {
 		t.Run(w.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, s *actor.System) {
@@ -109,7 +109,7 @@ func TestCycle_IsNotExecuted(t *testing.T) {
 }
 
 // A caller that does not block may be called back.
-func TestCycle_ThatBlocksNobodyIsLegal(t *testing.T) {
+func TestCycle_NonblockingIsAllowed(t *testing.T) {
 	ask := waits[0].ask
 	rows := []struct {
 		name  string
@@ -169,7 +169,7 @@ func TestCycle_ThatBlocksNobodyIsLegal(t *testing.T) {
 }
 
 // An actor that has replied may call its caller.
-func TestCycle_AnswerFirst(t *testing.T) {
+func TestCycle_RespondFirst(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		a, b := s.Spawn(j.puppet("a")), s.Spawn(j.puppet("b"))
@@ -191,7 +191,7 @@ func TestCycle_AnswerFirst(t *testing.T) {
 }
 
 // With arbitrary call chains, no request blocks for long and all actors end up idle.
-func TestCycle_AnyPlan(t *testing.T) {
+func TestCycle_ArbitraryChains(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		pids := make([]*actor.PID, 5)

@@ -65,7 +65,7 @@ func TestEscalate_FromManyChildrenAtOnce(t *testing.T) {
 
 // While a supervisor waits for a decision on a minor failure, another child may fail more
 // seriously.
-func TestEscalate_EachFailureIsDecidedAbout(t *testing.T) {
+func TestEscalate_DecidesEachFailure(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		top := spawn(t, s, nil, "top", j.puppet("top", actor.WithSupervisor(actor.Strategy{Decide: func(reason error) actor.Directive {

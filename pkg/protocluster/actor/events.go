@@ -43,10 +43,10 @@ func (s *EventStream) Subscribe(handler func(event any)) (unsubscribe func()) {
 func (s *EventStream) Publish(event any) {
 	if _, lost := event.(*DeadLetter); lost {
 		me := dispatch.Self()
-		if !s.beginLetter(me) {
+		if !s.beginDeadLetter(me) {
 			return
 		}
-		defer s.endLetter(me)
+		defer s.endDeadLetter(me)
 	}
 	s.mu.Lock()
 	handlers := s.handlers
@@ -56,9 +56,9 @@ func (s *EventStream) Publish(event any) {
 	}
 }
 
-// beginLetter records that a goroutine is publishing a dead letter. It returns false if
+// beginDeadLetter records that a goroutine is publishing a dead letter. It returns false if
 // the goroutine is already publishing one.
-func (s *EventStream) beginLetter(me uintptr) bool {
+func (s *EventStream) beginDeadLetter(me uintptr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if slices.Contains(s.letters, me) {
@@ -68,7 +68,7 @@ func (s *EventStream) beginLetter(me uintptr) bool {
 	return true
 }
 
-func (s *EventStream) endLetter(me uintptr) {
+func (s *EventStream) endDeadLetter(me uintptr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.letters = slices.DeleteFunc(s.letters, func(other uintptr) bool { return other == me })

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestEventStream_KeepsTheOrderOfSubscribers(t *testing.T) {
+func TestEventStream_SubscriberOrder(t *testing.T) {
 	var events actor.EventStream
 	var got []string
 	note := func(name string) func(any) { return func(e any) { got = append(got, name+fmt.Sprint(e)) } }
@@ -45,7 +45,7 @@ func TestEventStream_AHandlerMaySubscribeAndPublish(t *testing.T) {
 }
 
 // Otherwise, a subscriber that forwards to a stopped or full actor would loop forever.
-func TestDeadLetter_OfASubscriberIsNotPublished(t *testing.T) {
+func TestDeadLetter_DoesNotRecurse(t *testing.T) {
 	system := newSystem(t)
 	full := system.Spawn(actor.PropsFromFunc(func(actor.Context) {}))
 	if err := system.StopAndWait(t.Context(), full); err != nil {

@@ -12,11 +12,11 @@ import (
 // A Future is a pending reply. It completes exactly once, with a value or an error. Any
 // number of goroutines may wait for it.
 type Future struct {
-	pid    PID
-	system *System
-	meta   Meta                  // the request's metadata
-	state  atomic.Uint32         // the bits below; value is immutable once complete is set
-	asker  atomic.Pointer[asker] // nil if no handler made the request, or after completion
+	pid       PID
+	system    *System
+	meta      Meta                      // the request's metadata
+	state     atomic.Uint32             // the bits below; value is immutable once complete is set
+	requester atomic.Pointer[requester] // nil if no handler made the request, or after completion
 
 	mu    sync.Mutex
 	value any                        // the result or error; before completion, the Route of a remote request
@@ -32,7 +32,7 @@ const (
 	late             // the request must no longer be sent
 	complete
 	failed
-	lapsed   // the caller has stopped waiting, so the request must be skipped
+	expired  // the caller has stopped waiting, so the request must be skipped
 	blocking // a handler is blocked on the future
 )
 
@@ -81,7 +81,7 @@ func (f *Future) expire(after time.Duration, why error) {
 	}
 	if f.end(nil, func() error {
 		t := &TimeoutError{After: after, Class: ErrNotDelivered, Cause: cause}
-		if f.state.Or(late|lapsed)&sent != 0 {
+		if f.state.Or(late|expired)&sent != 0 {
 			t.Class, t.Cause = ErrUnknownOutcome, nil
 		}
 		if errors.Is(why, context.DeadlineExceeded) {
@@ -89,7 +89,7 @@ func (f *Future) expire(after time.Duration, why error) {
 		}
 		return fmt.Errorf("%w: %w", t.Class, why)
 	}) {
-		f.giveUp(why, route, id)
+		f.notifyCanceled(why, route, id)
 	}
 }
 
@@ -144,8 +144,8 @@ func (f *Future) end(value any, err func() error) bool {
 		done |= failed
 	}
 	f.state.Or(done)
-	if f.asker.Load() != nil {
-		f.asker.Store(nil) // break the chain so that earlier requests can be collected
+	if f.requester.Load() != nil {
+		f.requester.Store(nil) // break the chain so that earlier requests can be collected
 	}
 	if f.done != nil {
 		close(f.done)
@@ -221,14 +221,14 @@ func (f *Future) Wait(ctx context.Context) (any, error) {
 // waitUntil waits for f to complete. It returns an error if ctx is done or the given time
 // passes first. A zero time means no limit.
 func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
-	done, own := f.enlist()
+	done, own := f.addWaiter()
 	if done == nil {
 		return nil
 	}
 	if c, ok := ctx.Value(cellKey{}).(*cell); ok {
 		defer c.Yield()()
 	}
-	if a := f.asker.Load(); a != nil && !f.blocks() && a.cell.InTurn() {
+	if a := f.requester.Load(); a != nil && !f.blocks() && a.cell.InTurn() {
 		f.block(a)
 		defer f.state.And(^uint32(blocking))
 	}
@@ -241,11 +241,11 @@ func (f *Future) waitUntil(ctx context.Context, until time.Time) error {
 	return nil
 }
 
-// enlist returns a channel that becomes ready when f completes, or nil if f is already
+// addWaiter returns a channel that becomes ready when f completes, or nil if f is already
 // complete. If own is true, the caller has exclusive use of the channel and should return
 // it to System.wakers. Most futures have one waiter, so pooling avoids allocating a
 // channel.
-func (f *Future) enlist() (done chan struct{}, own bool) {
+func (f *Future) addWaiter() (done chan struct{}, own bool) {
 	if f.Completed() {
 		return nil, false // the common case for a local actor
 	}

@@ -26,7 +26,7 @@ func echo(ctx actor.Context) {
 
 func silent(actor.Context) {}
 
-func TestFuture_AnyNumberMayWait(t *testing.T) {
+func TestFuture_ManyWaiters(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		f := s.NewFuture(time.Minute)
 		var wg sync.WaitGroup
@@ -54,7 +54,7 @@ func TestFuture_AnyNumberMayWait(t *testing.T) {
 	})
 }
 
-func TestFuture_TimesOutByClass(t *testing.T) {
+func TestFuture_TimeoutClass(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		deaf := s.Spawn(actor.PropsFromFunc(silent))
 		ask := func(ctx context.Context, cancel context.CancelFunc) error {
@@ -117,22 +117,22 @@ func result(f *actor.Future) error {
 	return err
 }
 
-// road is a Route with a fixed explanation.
-type road struct{ err error }
+// fixedRoute is a Route with a fixed explanation.
+type fixedRoute struct{ err error }
 
-func (r road) Explain() error { return r.err }
+func (r fixedRoute) Explain() error { return r.err }
 
-func TestFuture_ATimeOutSaysWhatKeptTheRequest(t *testing.T) {
+func TestFuture_TimeoutIncludesRouteError(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		closed := errors.New("road closed")
 		f := s.NewFuture(time.Second)
-		f.SetRoute(road{closed})
+		f.SetRoute(fixedRoute{closed})
 		_, err := f.Result()
 		if want := "actor: not delivered: no reply within 1s: road closed"; !errors.Is(err, closed) || err.Error() != want {
 			t.Errorf("Result = %v, want %s", err, want)
 		}
 		sent := s.NewFuture(time.Second)
-		sent.SetRoute(road{closed})
+		sent.SetRoute(fixedRoute{closed})
 		sent.MarkSent()
 		if err := result(sent); errors.Is(err, closed) {
 			t.Errorf("Result = %v, want no route error once the request was sent", err)
@@ -141,7 +141,7 @@ func TestFuture_ATimeOutSaysWhatKeptTheRequest(t *testing.T) {
 }
 
 // Either the request is sent or the caller gets ErrNotDelivered, but never both.
-func TestFuture_MarkSentIsAtomicWithTheEnd(t *testing.T) {
+func TestFuture_MarkSentIsAtomicWithExpiry(t *testing.T) {
 	s := newSystem(t)
 	for range 300 {
 		f := s.NewFuture(time.Microsecond)
@@ -156,7 +156,7 @@ func TestFuture_MarkSentIsAtomicWithTheEnd(t *testing.T) {
 	}
 }
 
-func TestFuture_ALateReplyIsADeadLetter(t *testing.T) {
+func TestFuture_LateReplyIsDeadLetter(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)
@@ -174,7 +174,7 @@ func TestFuture_ALateReplyIsADeadLetter(t *testing.T) {
 }
 
 // A request is not handled if its caller stopped waiting before it was queued.
-func TestFuture_NobodyWaits_NothingIsSent(t *testing.T) {
+func TestFuture_ExpiredRequestIsNotSent(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it"))
@@ -222,7 +222,7 @@ func TestFuture_ErrorReplies(t *testing.T) {
 	})
 }
 
-func TestAsk_NamesAReplyOfAnotherType(t *testing.T) {
+func TestAsk_WrongReplyType(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := spawn(t, s, nil, "it", actor.PropsFromFunc(echo))
 		_, err := actor.Ask[string](t.Context(), s, pid, 7)
@@ -304,7 +304,7 @@ func TestFuture_PipeTo(t *testing.T) {
 	})
 }
 
-func TestFuture_IsKnownOutsideByAnIDWhileItWaits(t *testing.T) {
+func TestFuture_PublishedUntilComplete(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		f := s.NewFuture(time.Second)
 		if f.PID().ID != "" {
@@ -358,7 +358,7 @@ func TestReenterAfter_RunsAsAMessage(t *testing.T) {
 	})
 }
 
-func TestReenterAfter_AnswersTheAsker(t *testing.T) {
+func TestReenterAfter_RepliesToCaller(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		other := s.Spawn(actor.PropsFromFunc(echo))
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -372,7 +372,7 @@ func TestReenterAfter_AnswersTheAsker(t *testing.T) {
 	})
 }
 
-func TestReenterAfter_OnlyInTheSameLife(t *testing.T) {
+func TestReenterAfter_OnlyInSameInstance(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		for name, end := range map[string]func(pid *actor.PID){
 			"stop":    func(pid *actor.PID) { s.Stop(pid) },

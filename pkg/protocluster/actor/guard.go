@@ -3,7 +3,7 @@ package actor
 import (
 	"fmt"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/outputgate"
 )
 
 // A Guard decides whether an actor may continue to run, typically by checking that its
@@ -103,7 +103,7 @@ func (c *cell) returned(sender *PID) {
 type guarded struct {
 	cell
 
-	replies holdback.Queue[reply]
+	replies outputgate.Queue[reply]
 }
 
 type reply struct {
@@ -111,13 +111,13 @@ type reply struct {
 	Envelope
 }
 
-// Admit implements holdback.Keeper.
+// Admit implements outputgate.Gate.
 func (g *guarded) Admit() bool { return !g.life.Killed() && g.guard.Admit(&g.pid) }
 
-// Send implements holdback.Keeper.
+// Send implements outputgate.Gate.
 func (g *guarded) Send(v reply) { _ = g.system.SendEnvelope(v.to, v.Envelope) }
 
-// Drop implements holdback.Keeper. It tells a waiting caller that no reply will arrive,
+// Drop implements outputgate.Gate. It tells a waiting caller that no reply will arrive,
 // which needs no approval from the guard.
 func (g *guarded) Drop(v reply) {
 	if v.to.IsFuture() {

@@ -15,23 +15,23 @@ import (
 
 // lease is a Guard that admits until it expires.
 type lease struct {
-	lapsed atomic.Bool
-	asked  atomic.Int32
+	expired atomic.Bool
+	asked   atomic.Int32
 }
 
 func (l *lease) Admit(*actor.PID) bool {
 	l.asked.Add(1)
-	return !l.lapsed.Load()
+	return !l.expired.Load()
 }
 
-// lapse expires the lease and suspends the actor, as a node would.
-func (l *lease) lapse(s *actor.System, pid *actor.PID) {
-	l.lapsed.Store(true)
+// expire expires the lease and suspends the actor, as a node would.
+func (l *lease) expire(s *actor.System, pid *actor.PID) {
+	l.expired.Store(true)
 	s.Suspend(pid)
 }
 
-func (l *lease) regain(s *actor.System, pid *actor.PID) {
-	l.lapsed.Store(false)
+func (l *lease) renew(s *actor.System, pid *actor.PID) {
+	l.expired.Store(false)
 	s.Resume(pid)
 }
 
@@ -46,8 +46,8 @@ func guarded(t *testing.T, f func(t *testing.T, s *actor.System, j *journal, l *
 	})
 }
 
-// noteReply records the result of f.
-func (j *journal) noteReply(name string, f *actor.Future) {
+// recordReply records the result of f.
+func (j *journal) recordReply(name string, f *actor.Future) {
 	go func() {
 		reply, err := f.Result()
 		if err != nil {
@@ -60,30 +60,30 @@ func (j *journal) noteReply(name string, f *actor.Future) {
 // answer returns a do that responds with v.
 func answer(v any) do { return func(ctx actor.Context) { ctx.Respond(v) } }
 
-func TestGuard_HoldsMessagesBack(t *testing.T) {
+func TestGuard_BlocksMessages(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		sends(s, pid, "a", "b")
 		j.check(t, "it: a, it: b")
-		l.lapsed.Store(true)
+		l.expired.Store(true)
 		sends(s, pid, "c", "d")
 		asked := l.asked.Load()
 		s.Poison(pid)
 		j.check(t, "")
-		l.lapsed.Store(false) // without a call to Resume
+		l.expired.Store(false) // without a call to Resume
 		s.Send(pid, "e")
 		j.check(t, "")
 		if n := l.asked.Load() - asked; n > 1 {
 			t.Errorf("the guard was consulted %d extra times while the actor was blocked", n-1)
 		}
-		l.lapsed.Store(true)
+		l.expired.Store(true)
 		s.Resume(pid)
 		j.check(t, "")
-		l.regain(s, pid)
+		l.renew(s, pid)
 		j.check(t, "it: c, it: d, it: Stopping, it: Stopped")
 	})
 }
 
-func TestGuard_IsAskedOnlyForWhatTheActorHandles(t *testing.T) {
+func TestGuard_AdmitCallCount(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		if n := l.asked.Load(); n != 0 {
 			t.Errorf("the guard was consulted %d times at start, want 0", n)
@@ -113,7 +113,7 @@ func TestGuard_IsAskedOnlyForWhatTheActorHandles(t *testing.T) {
 	})
 }
 
-func TestGuard_HoldsBackWhatElseAnActorIsTold(t *testing.T) {
+func TestGuard_BlocksNotifications(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		child := spawn(t, s, pid, "child", actor.PropsFromFunc(silent))
 		f := s.NewFuture(0)
@@ -122,21 +122,21 @@ func TestGuard_HoldsBackWhatElseAnActorIsTold(t *testing.T) {
 			ctx.SetReceiveTimeout(time.Second)
 		}))
 		synctest.Wait()
-		l.lapse(s, pid)
+		l.expire(s, pid)
 		testkit.Advance(10 * time.Second)
 		j.check(t, "")
 		s.Stop(child)
 		synctest.Wait()
 		f.Complete(nil)
 		j.check(t, "")
-		l.regain(s, pid)
+		l.renew(s, pid)
 		j.check(t, "it: Terminated child, it: continued")
 		testkit.Advance(time.Second)
 		j.check(t, "it: ReceiveTimeout")
 	})
 }
 
-func TestGuard_StopEndsOneThatIsHeldBack(t *testing.T) {
+func TestGuard_StopWhileBlocked(t *testing.T) {
 	var left []any
 	var reason error
 	after := actor.WithAfterStop(func(_ *actor.PID, why error, _ bool, undelivered []actor.Envelope) {
@@ -148,7 +148,7 @@ func TestGuard_StopEndsOneThatIsHeldBack(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		child := spawn(t, s, pid, "child", j.puppet("child"))
 		j.take()
-		l.lapse(s, pid)
+		l.expire(s, pid)
 		sends(s, pid, "a", "b")
 		s.Stop(child)
 		j.check(t, "child: Stopping, child: Stopped")
@@ -160,20 +160,20 @@ func TestGuard_StopEndsOneThatIsHeldBack(t *testing.T) {
 	}, after)
 }
 
-func TestGuard_RestartsOneThatIsHeldBack(t *testing.T) {
+func TestGuard_RestartWhileBlocked(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		s.Send(pid, do(func(actor.Context) {
-			l.lapsed.Store(true)
+			l.expired.Store(true)
 			panic("oops")
 		}))
 		s.Send(pid, "a")
 		j.check(t, "it: Restarting, it: Started")
-		l.regain(s, pid)
+		l.renew(s, pid)
 		j.check(t, "it: a")
 	})
 }
 
-func TestGuard_OfNoneThatIsThere(t *testing.T) {
+func TestGuard_MissingActor(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		pid := spawn(t, s, nil, "it", j.puppet("it"))
@@ -193,13 +193,13 @@ func TestGuard_OfNoneThatIsThere(t *testing.T) {
 	})
 }
 
-// referee is a lease that counts its decisions.
-type referee struct {
+// countingLease is a lease that counts its decisions.
+type countingLease struct {
 	lease
 	yes, no atomic.Int32
 }
 
-func (r *referee) Admit(self *actor.PID) bool {
+func (r *countingLease) Admit(self *actor.PID) bool {
 	ok := r.lease.Admit(self)
 	if ok {
 		r.yes.Add(1)
@@ -213,9 +213,9 @@ func (r *referee) Admit(self *actor.PID) bool {
 // when admitted, a running handler's context is canceled on expiry, and each reply
 // arrives once.
 func TestGuard_LosesNothing(t *testing.T) {
-	const askers, each = 4, 300
+	const callerCount, each = 4, 300
 	bubble(t, func(t *testing.T, s *actor.System) {
-		var r referee
+		var r countingLease
 		var handled, replies, wrong atomic.Int32
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			n, ok := ctx.Message().(int)
@@ -225,7 +225,7 @@ func TestGuard_LosesNothing(t *testing.T) {
 			if handled.Add(1) > r.yes.Load() {
 				t.Error("a message was handled without being admitted")
 			}
-			if r.lapsed.Load() {
+			if r.expired.Load() {
 				select {
 				case <-ctx.Done():
 				case <-time.After(100 * time.Nanosecond): // fires only when all goroutines are blocked
@@ -246,7 +246,7 @@ func TestGuard_LosesNothing(t *testing.T) {
 			}
 		}, actor.WithGuard(&r)))
 		var asked, flapping sync.WaitGroup
-		for from := range askers {
+		for from := range callerCount {
 			asked.Go(func() {
 				for n := range each {
 					want := from*each*4 + n
@@ -269,17 +269,17 @@ func TestGuard_LosesNothing(t *testing.T) {
 					return
 				default:
 				}
-				r.lapse(s, pid)
+				r.expire(s, pid)
 				pass(time.Microsecond)
-				r.regain(s, pid)
+				r.renew(s, pid)
 				pass(10 * time.Microsecond)
 			}
 		})
 		asked.Wait()
 		close(done)
 		flapping.Wait()
-		if h, n := handled.Load(), replies.Load(); h != askers*each || n != askers*each {
-			t.Errorf("of %d messages, %d were handled, %d got their reply and %d got the wrong one", askers*each, h, n, wrong.Load())
+		if h, n := handled.Load(), replies.Load(); h != callerCount*each || n != callerCount*each {
+			t.Errorf("of %d messages, %d were handled, %d got their reply and %d got the wrong one", callerCount*each, h, n, wrong.Load())
 		}
 		if r.no.Load() == 0 {
 			t.Error("the guard never refused, so the test is vacuous")

@@ -20,7 +20,7 @@ var contexts = map[string]func(ctx actor.Context) context.Context{
 	"a background context": func(actor.Context) context.Context { return context.Background() },
 }
 
-func TestShutdown_ByAHandler(t *testing.T) {
+func TestShutdown_FromHandler(t *testing.T) {
 	for name, of := range contexts {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, s *actor.System) {
@@ -56,7 +56,7 @@ func TestShutdown_ByAHandler(t *testing.T) {
 
 // The last lifecycle messages, and dead-letter subscribers that run during the stop, also
 // count as the actor's handler.
-func TestShutdown_ByTheLastHandler(t *testing.T) {
+func TestShutdown_FromStoppingActor(t *testing.T) {
 	for _, when := range []string{"Stopping", "Stopped", "DeadLetter"} {
 		t.Run(when, func(t *testing.T) {
 			bubble(t, func(t *testing.T, s *actor.System) {
@@ -92,7 +92,7 @@ func TestShutdown_ByTheLastHandler(t *testing.T) {
 
 // A handler's context is canceled when its actor is told to stop, but the other actors
 // must still have time to save their state.
-func TestShutdown_WithTheContextOfAHandler(t *testing.T) {
+func TestShutdown_WithHandlerContext(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		saved := make(chan struct{})
@@ -110,7 +110,7 @@ func TestShutdown_WithTheContextOfAHandler(t *testing.T) {
 	})
 }
 
-func TestStopAndWait_ForOneself(t *testing.T) {
+func TestStopAndWait_Self(t *testing.T) {
 	for name, of := range contexts {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, s *actor.System) {

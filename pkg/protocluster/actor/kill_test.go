@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestKill_SavesNothing(t *testing.T) {
+func TestKill_SkipsStopping(t *testing.T) {
 	var left []any
 	after := actor.WithAfterStop(func(_ *actor.PID, _ error, _ bool, undelivered []actor.Envelope) {
 		for _, e := range undelivered {
@@ -44,17 +44,17 @@ func TestKill_SavesNothing(t *testing.T) {
 	}, after)
 }
 
-func TestKill_DropsKeptReplies(t *testing.T) {
+func TestKill_DropsHeldReplies(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		var kept actor.Context
 		early := s.RequestFuture(pid, do(func(ctx actor.Context) { kept = ctx }), time.Minute)
 		reply := s.RequestFuture(pid, do(func(ctx actor.Context) {
 			ctx.Respond("reply")
-			l.lapse(s, pid)
+			l.expire(s, pid)
 		}), time.Minute)
 		synctest.Wait()
 		s.Kill(pid)
-		l.regain(s, pid)
+		l.renew(s, pid)
 		j.check(t, "it: Stopped")
 		kept.Respond("late")
 		for _, f := range []*actor.Future{early, reply} {
@@ -66,7 +66,7 @@ func TestKill_DropsKeptReplies(t *testing.T) {
 }
 
 // After Kill returns, the actor handles only Stopped, whatever state it was in.
-func TestKill_OfActorsInAnyState(t *testing.T) {
+func TestKill_InAnyState(t *testing.T) {
 	rows := []struct {
 		name  string
 		begin do
@@ -126,7 +126,7 @@ func TestKill_WhileARestartIsDelayed(t *testing.T) {
 }
 
 // Kill cancels a pending restart.
-func TestKill_OfOneThatIsToRestart(t *testing.T) {
+func TestKill_CancelsPendingRestart(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		parent := s.Spawn(actor.PropsFromFunc(echo, actor.WithSupervisor(actor.Strategy{AllForOne: true})))
@@ -159,7 +159,7 @@ func TestKill_BeforeTheStart(t *testing.T) {
 }
 
 // A child spawned while its parent is being killed is killed too.
-func TestKill_OfAParentThatSpawns(t *testing.T) {
+func TestKill_WhileSpawning(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

@@ -4,7 +4,7 @@ package actor
 // message.
 func (c *cell) handleSystem() {
 	c.alerts.Add(-1)
-	if c.phase == unborn {
+	if c.phase == notStarted {
 		c.create()
 		return
 	}
@@ -153,7 +153,7 @@ func (c *cell) settle() {
 // messages that were already queued are treated as undelivered.
 func (c *cell) end() {
 	defer c.system.ended()
-	defer c.tellWatchers()
+	defer c.notifyWatchers()
 	c.cancelReceiveTimeout()
 	c.system.scheduler.timers.End(&c.extras.timers)
 	if !c.extras.behind.Empty() {
@@ -171,8 +171,8 @@ func (c *cell) end() {
 		rest = unhandled(rest, message, with)
 	}
 	c.system.registry.Remove(c.pid.ID)
-	c.run, c.actor, c.receive, c.telling = messages{}, nil, nil, nil
-	c.handOn(rest)
+	c.run, c.actor, c.receive, c.current = messages{}, nil, nil, nil
+	c.disposeUndelivered(rest)
 }
 
 // unhandled appends message to rest unless it is meaningful only to this actor.
@@ -183,9 +183,9 @@ func unhandled(rest []Envelope, message any, with attached) []Envelope {
 	return append(rest, Envelope{message, with.sender, with.meta})
 }
 
-// handOn passes unhandled messages to the AfterStop hook, or rejects them if there is
+// disposeUndelivered passes unhandled messages to the AfterStop hook, or rejects them if there is
 // none.
-func (c *cell) handOn(rest []Envelope) {
+func (c *cell) disposeUndelivered(rest []Envelope) {
 	defer func() {
 		if v := recover(); v != nil {
 			c.system.logger.Error("actor: after-stop hook or dead-letter handler panicked", "pid", c.pid.String(), "panic", v)
@@ -200,10 +200,10 @@ func (c *cell) handOn(rest []Envelope) {
 	}
 }
 
-// tellWatchers sends *Terminated to the parent and to all watchers, including those whose
+// notifyWatchers sends *Terminated to the parent and to all watchers, including those whose
 // Watch is still queued. The parent is notified first, so that its own Watch does not
 // produce a duplicate.
-func (c *cell) tellWatchers() {
+func (c *cell) notifyWatchers() {
 	terminated := &Terminated{Who: &c.pid, Reason: c.extras.reason}
 	if p := c.parent; p != nil {
 		p.postSystem(inTurn(func() { p.childEnded(c, terminated) }))
@@ -239,7 +239,7 @@ func (c *cell) terminated(m *Terminated) {
 		return
 	}
 	if m, watched := c.unwatch(m); watched {
-		c.tellTerminated(m)
+		c.deliverTerminated(m)
 	}
 }
 
@@ -262,14 +262,14 @@ func (c *cell) childEnded(child *cell, m *Terminated) {
 	delete(c.extras.children, child)
 	delete(c.extras.failures, child)
 	m, _ = c.unwatch(m)
-	if c.phase != restarting && (c.phase != finishing || !c.props.poisonsAll) {
-		c.tellTerminated(m)
+	if c.phase != restarting && (c.phase != finishing || !c.props.poisonChildren) {
+		c.deliverTerminated(m)
 	}
 }
 
-// tellTerminated delivers m now, or queues it until the actor can run. A stopping actor
+// deliverTerminated delivers m now, or queues it until the actor can run. A stopping actor
 // does not receive it.
-func (c *cell) tellTerminated(m *Terminated) {
+func (c *cell) deliverTerminated(m *Terminated) {
 	switch {
 	case (c.phase == running || c.phase == finishing) && c.admitted():
 		c.tell(m)

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestLifecycle_ChildrenEndBeforeTheirParent(t *testing.T) {
+func TestLifecycle_ChildrenStopBeforeParent(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		parent := spawn(t, s, nil, "parent", j.puppet("parent"))
@@ -28,7 +28,7 @@ func TestLifecycle_ChildrenEndBeforeTheirParent(t *testing.T) {
 	})
 }
 
-func TestLifecycle_RestartReplacesTheInstanceAndEndsItsChildren(t *testing.T) {
+func TestLifecycle_RestartReplacesInstanceAndStopsChildren(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		instances := 0
@@ -68,7 +68,7 @@ func TestLifecycle_SystemMessagesGoFirst(t *testing.T) {
 	})
 }
 
-func TestLifecycle_PoisonPillDrainsWhatCameBefore(t *testing.T) {
+func TestLifecycle_PoisonPillDrainsMailbox(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)
@@ -115,7 +115,7 @@ func TestWithPoisonedChildren(t *testing.T) {
 	})
 }
 
-func TestLifecycle_StopBeforeTheBirthStillSeesAWholeLife(t *testing.T) {
+func TestLifecycle_StopBeforeStart(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		gate := make(chan struct{})
@@ -127,7 +127,7 @@ func TestLifecycle_StopBeforeTheBirthStillSeesAWholeLife(t *testing.T) {
 	}, actor.WithWorkers(1))
 }
 
-func TestLifecycle_AParentHearsOfEachChildOnce(t *testing.T) {
+func TestLifecycle_OneTerminatedPerChild(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		parent := spawn(t, s, nil, "parent", j.puppet("parent"))
@@ -139,7 +139,7 @@ func TestLifecycle_AParentHearsOfEachChildOnce(t *testing.T) {
 	})
 }
 
-func TestLifecycle_AWatchThatMeetsTheEndAddsNothing(t *testing.T) {
+func TestLifecycle_WatchDuringStopIsNotDuplicated(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const children = 300
 		told := map[string]int{}
@@ -172,7 +172,7 @@ func TestLifecycle_AWatchThatMeetsTheEndAddsNothing(t *testing.T) {
 
 // A parent may reuse a child's name as soon as it is free, which is before it receives
 // Terminated.
-func TestLifecycle_ANameIsUsedAgainAtOnce(t *testing.T) {
+func TestLifecycle_NameIsReusableImmediately(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		parent := spawn(t, s, nil, "parent", j.puppet("parent"))
@@ -234,7 +234,7 @@ func TestLifecycle_TerminatedWaitsWhileTheActorIsSuspended(t *testing.T) {
 	}, actor.WithGuardian(actor.Strategy{Backoff: time.Minute, MaxBackoff: time.Minute}))
 }
 
-func TestLifecycle_AHookThatFailsStopsNothing(t *testing.T) {
+func TestLifecycle_ContinuesAfterHookPanic(t *testing.T) {
 	faults := map[string]func(){
 		"panic": func() { panic("in the hook") },
 		"ended": runtime.Goexit,
@@ -297,7 +297,7 @@ func TestLifecycle_SpawnWhileStopping(t *testing.T) {
 	})
 }
 
-func TestLifecycle_TreesEndBottomUp(t *testing.T) {
+func TestLifecycle_TreesStopBottomUp(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var mu sync.Mutex
 		ended := map[string]bool{}
@@ -340,7 +340,7 @@ func TestLifecycle_TreesEndBottomUp(t *testing.T) {
 	}, actor.WithWorkers(8))
 }
 
-func TestAfterStop_GetsWhatWasNotHandled(t *testing.T) {
+func TestAfterStop_GetsUndeliveredMessages(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)
@@ -375,7 +375,7 @@ func TestAfterStop_GetsWhatWasNotHandled(t *testing.T) {
 }
 
 // Any message after *Started counts as progress.
-func TestAfterStop_SaysWhetherTheActorGotOn(t *testing.T) {
+func TestAfterStop_ReportsProgress(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		for _, row := range []struct {
 			messages []any
@@ -400,7 +400,7 @@ func TestAfterStop_SaysWhetherTheActorGotOn(t *testing.T) {
 
 // The lifecycle hook runs outside all middleware, sees only lifecycle messages, and
 // decides whether the actor sees them.
-func TestLifecycle_IsAroundTheMiddleware(t *testing.T) {
+func TestWithLifecycle_WrapsMiddleware(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		props := j.puppet("it",
@@ -425,7 +425,7 @@ func TestLifecycle_IsAroundTheMiddleware(t *testing.T) {
 	})
 }
 
-func TestAfterStop_SaysWhyAndMayFail(t *testing.T) {
+func TestAfterStop_GetsReasonAndMayPanic(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var reason error
 		gate := make(chan struct{})

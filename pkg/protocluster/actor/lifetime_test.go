@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestContext_CarriesTheAskersDeadline(t *testing.T) {
+func TestContext_HasCallerDeadline(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(echo))
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -66,7 +66,7 @@ func TestContext_OutlivesTheHandler(t *testing.T) {
 	})
 }
 
-func TestContext_IsDoneWhenTheActorIsToStop(t *testing.T) {
+func TestContext_CanceledByStop(t *testing.T) {
 	ends := map[string]func(s *actor.System, parent, pid *actor.PID){
 		"Stop":            func(s *actor.System, _, pid *actor.PID) { s.Stop(pid) },
 		"Stop its parent": func(s *actor.System, parent, _ *actor.PID) { s.Stop(parent) },
@@ -87,7 +87,7 @@ func TestContext_IsDoneWhenTheActorIsToStop(t *testing.T) {
 	}
 }
 
-func TestContext_IsNotDoneByAPoisonPillThatWaits(t *testing.T) {
+func TestContext_NotCanceledByQueuedPoisonPill(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it"))
@@ -105,7 +105,7 @@ func TestContext_IsNotDoneByAPoisonPillThatWaits(t *testing.T) {
 }
 
 // Cleanup in Stopping needs a context that is not done.
-func TestContext_OfTheLastMessagesIsNeverDone(t *testing.T) {
+func TestContext_NeverDoneInStoppingOrStopped(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var kept []actor.Context
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -184,10 +184,10 @@ func TestProps_CopiesHaveTheirOwnValues(t *testing.T) {
 
 // Package context starts a goroutine for each child of a context type that it does not
 // recognize.
-func TestContext_IsUnderstoodByPackageContext(t *testing.T) {
+func TestContext_DerivedContextsNeedNoGoroutine(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(echo))
-		look := do(func(ctx actor.Context) {
+		checkCycle := do(func(ctx actor.Context) {
 			for range 100 {
 				child, cancel := context.WithTimeout(ctx, time.Hour)
 				defer cancel()
@@ -197,8 +197,8 @@ func TestContext_IsUnderstoodByPackageContext(t *testing.T) {
 				t.Errorf("%d goroutines, want none", n)
 			}
 		})
-		s.Send(pid, look)
-		s.RequestFuture(pid, look, time.Hour)
+		s.Send(pid, checkCycle)
+		s.RequestFuture(pid, checkCycle, time.Hour)
 		synctest.Wait()
 	})
 }

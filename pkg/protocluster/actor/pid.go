@@ -65,7 +65,7 @@ func (p *PID) key() pidKey {
 // key returns the key of pid, treating all of s's own addresses as equal.
 func (s *System) key(pid *PID) pidKey {
 	key := pid.key()
-	if c := cellOf(pid); c != nil && c.system == s || s.outside.Load().local(key.address) {
+	if c := cellOf(pid); c != nil && c.system == s || s.attachment.Load().local(key.address) {
 		key.address = ""
 	}
 	return key

@@ -30,7 +30,7 @@ type common struct {
 	afterStop      AfterStop
 	unasked        func(ctx Context, reply any) (taken bool)
 	reentry        func(ctx Context, then Continuation) Continuation
-	poisonsAll     bool // a PoisonPill is passed on to the children
+	poisonChildren bool // a PoisonPill is passed on to the children
 	incomplete     bool // one of the options was nil
 }
 
@@ -130,7 +130,7 @@ func WithMailboxLimit(n int) PropsOption { return func(p *Props) { p.own().mailb
 // they handle their queued messages before they stop. By default, they stop after their
 // current message. While the actor waits for them, it rejects new messages and does not
 // receive their [Terminated] messages.
-func WithPoisonedChildren() PropsOption { return func(p *Props) { p.own().poisonsAll = true } }
+func WithPoisonedChildren() PropsOption { return func(p *Props) { p.own().poisonChildren = true } }
 
 // WithReceiveTimeout sets the actor's initial receive timeout. See
 // [Context.SetReceiveTimeout].

@@ -35,7 +35,7 @@ func (j *journal) sent(name string) func(actor.SendFunc) actor.SendFunc {
 	}
 }
 
-func TestMiddleware_OfReceiving(t *testing.T) {
+func TestReceiverMiddleware(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it", actor.WithReceiverMiddleware(j.received("a"), j.received("b")), actor.WithReceiverMiddleware(j.received("c"))))
@@ -44,7 +44,7 @@ func TestMiddleware_OfReceiving(t *testing.T) {
 	})
 }
 
-func TestMiddleware_OfSending(t *testing.T) {
+func TestSenderMiddleware(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		other := s.Spawn(j.puppet("other"))
@@ -64,7 +64,7 @@ func TestMiddleware_OfSending(t *testing.T) {
 	})
 }
 
-func TestMiddleware_OfSpawning(t *testing.T) {
+func TestSpawnMiddleware(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		no := errors.New("no twins")

@@ -66,7 +66,7 @@ func TestReceiveTimeout_NotWhileMessagesWait(t *testing.T) {
 	})
 }
 
-func TestReceiveTimeout_OfProps_IsSetAgainByARestart(t *testing.T) {
+func TestReceiveTimeout_RestartRestoresPropsValue(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it", actor.WithReceiveTimeout(time.Minute)))

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// finishWithin limits how long a poisoned actor waits for its continuations, since a
+// finishTimeout limits how long a poisoned actor waits for its continuations, since a
 // future may never complete.
-const finishWithin = 30 * time.Second
+const finishTimeout = 30 * time.Second
 
 // A Continuation is a function that [Context.ReenterAfter] calls with the result of a
 // [Future].
@@ -110,7 +110,7 @@ func (c *cell) abandon() {
 // poisoned stops the actor once it has no pending continuations, held replies or poisoned
 // children.
 func (c *cell) poisoned() {
-	if c.props.poisonsAll && c.extras != nil {
+	if c.props.poisonChildren && c.extras != nil {
 		for child := range c.extras.children {
 			child.poison()
 		}
@@ -121,7 +121,7 @@ func (c *cell) poisoned() {
 	}
 	c.phase = finishing
 	c.ensureExtras()
-	c.hurry()
+	c.startFinishTimer()
 }
 
 // Finish stops a local actor after its current message and its pending continuations,
@@ -153,16 +153,16 @@ func (c *cell) unfinished() bool {
 }
 
 func (c *cell) awaitsChildren() bool {
-	return c.props.poisonsAll && c.extras != nil && len(c.extras.children) > 0
+	return c.props.poisonChildren && c.extras != nil && len(c.extras.children) > 0
 }
 
-// hurry limits the wait for continuations and for the guard. The wait for children is
+// startFinishTimer limits the wait for continuations and for the guard. The wait for children is
 // unlimited, because they are making progress.
-func (c *cell) hurry() {
-	time.AfterFunc(finishWithin, func() {
+func (c *cell) startFinishTimer() {
+	time.AfterFunc(finishTimeout, func() {
 		c.postSystem(inTurn(func() {
 			if c.awaitsChildren() {
-				c.hurry()
+				c.startFinishTimer()
 				return
 			}
 			c.beginStop(nil)
@@ -185,8 +185,8 @@ func (c *cell) finish() {
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)
 			c.returned(with.sender)
-		} else if c.props.poisonsAll && c.props.afterStop == nil {
-			c.handOn(unhandled(nil, message, with))
+		} else if c.props.poisonChildren && c.props.afterStop == nil {
+			c.disposeUndelivered(unhandled(nil, message, with))
 		} else {
 			c.extras.behind.Add(message, with)
 		}

@@ -17,7 +17,7 @@ import (
 func Reenter[R any](c Context, f func(ctx context.Context) (R, error), then func(value R, err error)) {
 	done := c.System().NewFuture(0)
 	go func() {
-		o := outcome[R]{err: errNothing}
+		o := outcome[R]{err: errGoexit}
 		defer func() {
 			if v := recover(); v != nil {
 				o.err = &PanicError{Value: v, Stack: string(debug.Stack())}
@@ -39,4 +39,4 @@ type outcome[R any] struct {
 	err   error
 }
 
-var errNothing = errors.New("actor: function called runtime.Goexit, possibly through FailNow")
+var errGoexit = errors.New("actor: function called runtime.Goexit, possibly through FailNow")

@@ -26,7 +26,7 @@ func after(j *journal, d time.Duration) do {
 	}
 }
 
-func TestReenterAfter_APoisonPillWaits(t *testing.T) {
+func TestReenterAfter_PoisonPillWaits(t *testing.T) {
 	for _, guard := range []bool{false, true} {
 		bubble(t, func(t *testing.T, s *actor.System) {
 			j := new(journal)
@@ -107,7 +107,7 @@ func TestFinish_Children(t *testing.T) {
 	})
 }
 
-func TestReenterAfter_APoisonPillDoesNotWaitForEver(t *testing.T) {
+func TestReenterAfter_PoisonPillWaitIsBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		pid := s.Spawn(j.puppet("it"))
@@ -121,7 +121,7 @@ func TestReenterAfter_APoisonPillDoesNotWaitForEver(t *testing.T) {
 }
 
 // A caller is notified immediately when its reply will never be sent.
-func TestReenterAfter_IsCutShort(t *testing.T) {
+func TestReenterAfter_Interrupted(t *testing.T) {
 	for name, cut := range map[string]func(s *actor.System, pid *actor.PID){
 		"stop":    func(s *actor.System, pid *actor.PID) { s.Stop(pid) },
 		"kill":    func(s *actor.System, pid *actor.PID) { s.Kill(pid) },

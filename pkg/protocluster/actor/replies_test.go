@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestGuard_RepliesLeaveAfterTheHandler(t *testing.T) {
+func TestGuard_HoldsRepliesUntilHandlerReturns(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		other := s.Spawn(j.puppet("other"))
 		gate := make(chan struct{})
@@ -19,56 +19,56 @@ func TestGuard_RepliesLeaveAfterTheHandler(t *testing.T) {
 			<-gate
 		})
 		j.take()
-		j.noteReply("asker", s.RequestFuture(pid, wait, 0))
+		j.recordReply("caller", s.RequestFuture(pid, wait, 0))
 		j.check(t, "other: at once")
 		gate <- struct{}{}
-		j.check(t, "asker got reply")
+		j.check(t, "caller got reply")
 
-		j.noteReply("asker", s.RequestFuture(pid, wait, 0))
+		j.recordReply("caller", s.RequestFuture(pid, wait, 0))
 		j.check(t, "other: at once")
-		l.lapse(s, pid)
+		l.expire(s, pid)
 		gate <- struct{}{}
 		s.Send(pid, "next")
 		j.check(t, "")
 		s.Resume(pid) // the guard still refuses
 		j.check(t, "")
-		l.regain(s, pid)
-		if got, want := sorted(j.take()), "asker got reply, it: next"; got != want {
+		l.renew(s, pid)
+		if got, want := sorted(j.take()), "caller got reply, it: next"; got != want {
 			t.Errorf("journal: got %s, want %s", got, want)
 		}
 	})
 }
 
 // Held replies are sent in order, before the actor handles more messages.
-func TestGuard_KeptRepliesStayInOrder(t *testing.T) {
+func TestGuard_HeldRepliesStayInOrder(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
-		asker := s.Spawn(j.puppet("asker"))
+		requester := s.Spawn(j.puppet("caller"))
 		j.take()
-		request := func(m any) { _ = s.SendEnvelope(pid, actor.Envelope{Message: m, Sender: asker}) }
+		request := func(m any) { _ = s.SendEnvelope(pid, actor.Envelope{Message: m, Sender: requester}) }
 		request(do(func(ctx actor.Context) {
 			ctx.Respond("1")
 			ctx.Send(ctx.Sender(), "2")
 			ctx.Send(actor.NewPID(s.Address(), ctx.Sender().ID), "3")
-			l.lapse(s, pid)
+			l.expire(s, pid)
 		}))
 		request(do(func(ctx actor.Context) { ctx.Respond("4") }))
 		j.check(t, "")
-		l.regain(s, pid)
-		j.check(t, "asker: 1, asker: 2, asker: 3, asker: 4")
+		l.renew(s, pid)
+		j.check(t, "caller: 1, caller: 2, caller: 3, caller: 4")
 	})
 }
 
-func TestGuard_KeepsTheNewsOfAPanic(t *testing.T) {
+func TestGuard_HoldsPanicError(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		f := s.RequestFuture(pid, do(func(ctx actor.Context) {
-			l.lapse(s, pid)
+			l.expire(s, pid)
 			panic("oops")
 		}), 0)
 		synctest.Wait()
 		if f.Completed() {
 			t.Error("the panic was reported although the lease has expired")
 		}
-		l.regain(s, pid)
+		l.renew(s, pid)
 		if _, ok := errors.AsType[*actor.PanicError](result(f)); !ok {
 			t.Errorf("Result = %v, want a PanicError", result(f))
 		}
@@ -98,7 +98,7 @@ func TestGuard_LateReplies(t *testing.T) {
 		if v, err := first.Result(); v != "first" || err != nil {
 			t.Errorf("Result = %v, %v, want first", v, err)
 		}
-		l.lapse(s, pid)
+		l.expire(s, pid)
 		late[1].Respond("second")
 		gate <- struct{}{}
 		late[2].Respond(errors.New("third"))
@@ -106,7 +106,7 @@ func TestGuard_LateReplies(t *testing.T) {
 		if second.Completed() || third.Completed() {
 			t.Error("a reply was sent although the lease has expired")
 		}
-		l.regain(s, pid)
+		l.renew(s, pid)
 		if v, err := second.Result(); v != "second" || err != nil {
 			t.Errorf("Result = %v, %v, want second", v, err)
 		}
@@ -123,7 +123,7 @@ func TestGuard_RepliesOfAContinuation(t *testing.T) {
 		reply := s.RequestFuture(pid, do(func(ctx actor.Context) {
 			ctx.ReenterAfter(f, func(any, error) {
 				ctx.Respond("reply")
-				l.lapse(s, pid)
+				l.expire(s, pid)
 			})
 		}), 0)
 		synctest.Wait()
@@ -132,7 +132,7 @@ func TestGuard_RepliesOfAContinuation(t *testing.T) {
 		if reply.Completed() {
 			t.Error("the reply was sent although the lease expired during the continuation")
 		}
-		l.regain(s, pid)
+		l.renew(s, pid)
 		if v, err := reply.Result(); v != "reply" || err != nil {
 			t.Errorf("Result = %v, %v, want the reply", v, err)
 		}
@@ -141,28 +141,28 @@ func TestGuard_RepliesOfAContinuation(t *testing.T) {
 
 // A stopping actor sends its held replies if the guard admits them, and drops them
 // otherwise.
-func TestGuard_RepliesOfOneThatHasStopped(t *testing.T) {
-	for _, lapsed := range []bool{false, true} {
+func TestGuard_RepliesOfStoppedActor(t *testing.T) {
+	for _, expired := range []bool{false, true} {
 		guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 			var kept actor.Context
 			early := s.RequestFuture(pid, do(func(ctx actor.Context) {
 				ctx.Respond("early")
-				l.lapsed.Store(true)
+				l.expired.Store(true)
 			}), time.Minute)
 			synctest.Wait()
-			l.lapsed.Store(false)
+			l.expired.Store(false)
 			s.Resume(pid)
 			late := s.RequestFuture(pid, do(func(ctx actor.Context) { kept = ctx }), time.Minute)
 			lost := s.RequestFuture(pid, do(func(ctx actor.Context) {
 				ctx.Respond("lost")
-				l.lapsed.Store(true)
+				l.expired.Store(true)
 			}), time.Minute)
 			synctest.Wait()
 			s.Stop(pid)
-			l.lapsed.Store(lapsed)
+			l.expired.Store(expired)
 			synctest.Wait()
 			kept.Respond("late")
-			l.lapsed.Store(false)
+			l.expired.Store(false)
 			s.Resume(pid)
 			synctest.Wait()
 			if v, err := early.Result(); v != "early" || err != nil {
@@ -170,8 +170,8 @@ func TestGuard_RepliesOfOneThatHasStopped(t *testing.T) {
 			}
 			for name, f := range map[string]*actor.Future{"lost": lost, "late": late} {
 				v, err := f.Result()
-				if lapsed && !errors.Is(err, actor.ErrUnknownOutcome) || !lapsed && v != name {
-					t.Errorf("expired %v: Result = %v, %v for %s", lapsed, v, err, name)
+				if expired && !errors.Is(err, actor.ErrUnknownOutcome) || !expired && v != name {
+					t.Errorf("expired %v: Result = %v, %v for %s", expired, v, err, name)
 				}
 			}
 		})
@@ -179,13 +179,13 @@ func TestGuard_RepliesOfOneThatHasStopped(t *testing.T) {
 }
 
 // A finishing actor waits for the lease that lets it send its held replies.
-func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
+func TestGuard_FinishWaitsForHeldReplies(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		for _, v := range []string{"a", "b"} {
 			f := s.RequestFuture(pid, do(func(ctx actor.Context) {
 				ctx.Respond(v)
 				s.Finish(pid)
-				l.lapse(s, pid)
+				l.expire(s, pid)
 			}), time.Minute)
 			sends(s, pid, "behind")
 			j.check(t, "")
@@ -194,7 +194,7 @@ func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
 			if f.Completed() {
 				t.Error("the reply was sent without a lease")
 			}
-			l.regain(s, pid)
+			l.renew(s, pid)
 			if reply, err := f.Result(); reply != v || err != nil {
 				t.Errorf("Result = %v, %v, want %s", reply, err, v)
 			}
@@ -206,12 +206,12 @@ func TestGuard_FinishWaitsForKeptReplies(t *testing.T) {
 }
 
 // A caller is notified immediately when its reply is dropped.
-func TestGuard_TellsOfRepliesThatAreDropped(t *testing.T) {
+func TestGuard_ReportsDroppedReplies(t *testing.T) {
 	for name, end := range map[string]func(*actor.System, *actor.PID){"Stop": (*actor.System).Stop, "Kill": (*actor.System).Kill} {
 		guarded(t, func(t *testing.T, s *actor.System, _ *journal, l *lease, pid *actor.PID) {
 			f := s.RequestFuture(pid, do(func(ctx actor.Context) {
 				ctx.Respond("reply")
-				l.lapse(s, pid)
+				l.expire(s, pid)
 			}), time.Minute)
 			synctest.Wait()
 			end(s, pid)

@@ -80,7 +80,7 @@ func TestScheduler_TimersOfAnActor(t *testing.T) {
 }
 
 // A queued tick is not passed on to the next actor with the same name.
-func TestScheduler_ATickDiesWithItsActor(t *testing.T) {
+func TestScheduler_DropsTickOfStoppedActor(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)

@@ -55,9 +55,9 @@ func (s *System) AskWith(ctx context.Context, until time.Time, to *PID, message 
 	}
 	end, until, over := timers.End(ctx, until)
 	f.meta.Deadline = end
-	if a, ok := ctx.Value(askerKey{}).(*asker); ok && over == nil && a.cell.InTurn() {
+	if a, ok := ctx.Value(requesterKey{}).(*requester); ok && over == nil && a.cell.InTurn() {
 		a.to = to
-		f.asker.Store(a)
+		f.requester.Store(a)
 		f.block(a)
 	}
 	if over == nil && s.SendEnvelope(to, f.envelope(message)) == nil && cellOf(to) != nil { // an error fails the future
@@ -124,11 +124,11 @@ func (s *System) send(to *PID, e Envelope) error {
 		}
 		return nil
 	}
-	if o := s.outside.Load(); !o.local(to.Address) {
+	if o := s.attachment.Load(); !o.local(to.Address) {
 		if o.transport == nil {
 			return fmt.Errorf("actor: %v is on another node, but this system has no remote: %w", to, ErrNotDelivered)
 		}
-		return o.transport.Deliver(to, s.telling(e))
+		return o.transport.Deliver(to, s.withCallers(e))
 	}
 	pid := s.registry.Get(to.ID)
 	if c := cellOf(pid); c != nil && to != pid {
@@ -159,7 +159,7 @@ func (s *System) local(pid *PID) *cell {
 	if c := cellOf(pid); pid == nil || c != nil && c.system == s && c.work.Load() != over {
 		return c
 	}
-	if !s.outside.Load().local(pid.Address) {
+	if !s.attachment.Load().local(pid.Address) {
 		return nil
 	}
 	return cellOf(s.registry.Get(pid.ID))
@@ -172,7 +172,7 @@ func cellOf(pid *PID) *cell {
 	return pid.cell.Load()
 }
 
-func (o *outside) local(address string) bool {
+func (o *attachment) local(address string) bool {
 	return address == o.address || address == localAddress || address == ""
 }
 
@@ -235,7 +235,7 @@ func (s *System) Publish(pid *PID) string {
 
 // sendSystem sends m to an actor. A future accepts only *Terminated.
 func (s *System) sendSystem(to *PID, m SystemMessage) {
-	switch c, f, o := cellOf(to), FutureOf(to), s.outside.Load(); {
+	switch c, f, o := cellOf(to), FutureOf(to), s.attachment.Load(); {
 	case c != nil && c.system == s && c.postSystem(m):
 	case f != nil && f.system == s:
 		s.deliverSystem(to, to, m)
@@ -244,7 +244,7 @@ func (s *System) sendSystem(to *PID, m SystemMessage) {
 	case to != nil && o.transport != nil:
 		o.transport.DeliverSystem(to, m)
 	default:
-		s.answerFor(to, m)
+		s.answerWatch(to, m)
 	}
 }
 
@@ -256,11 +256,11 @@ func (s *System) deliverSystem(pid, to *PID, m SystemMessage) {
 		pid.future.Complete(t)
 		return
 	}
-	s.answerFor(to, m)
+	s.answerWatch(to, m)
 }
 
-// answerFor replies to a Watch of a nonexistent actor with *Terminated.
-func (s *System) answerFor(to *PID, m SystemMessage) {
+// answerWatch replies to a Watch of a nonexistent actor with *Terminated.
+func (s *System) answerWatch(to *PID, m SystemMessage) {
 	if w, ok := m.(*Watch); ok {
 		s.sendSystem(w.Watcher, &Terminated{Who: to, Reason: ErrNoActor})
 	}

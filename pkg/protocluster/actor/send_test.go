@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestSend_WhatNobodyTakesIsADeadLetter(t *testing.T) {
+func TestSend_UndeliverableIsDeadLetter(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		gone := s.Spawn(actor.PropsFromFunc(silent))
 		if err := s.StopAndWait(t.Context(), gone); err != nil {
@@ -115,7 +115,7 @@ func TestRequest_ForwardAndRespond(t *testing.T) {
 	})
 }
 
-func TestSend_ThePIDOfADeadActorFindsItsSuccessor(t *testing.T) {
+func TestSend_StalePIDReachesSuccessor(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		for _, opts := range [][]actor.PropsOption{nil, {actor.WithMailboxLimit(2)}} {
 			pid := spawn(t, s, nil, "it", actor.PropsFromFunc(echo, opts...))
@@ -139,7 +139,7 @@ func TestSend_ThePIDOfADeadActorFindsItsSuccessor(t *testing.T) {
 
 // Messages sent while an actor is being replaced are handled exactly once, by the old
 // actor or the new one.
-func TestHandleMissing_NothingIsLostOrDoubledInTheGap(t *testing.T) {
+func TestHandleMissing_ExactlyOnceDuringRespawn(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const senders, each = 8, 400
 		type item struct{ from, n int }
@@ -236,7 +236,7 @@ func (w *wire) DeliverSystem(to *actor.PID, m actor.SystemMessage) {
 	w.add("%T to %v", m, to)
 }
 
-func TestTransport_GetsWhatIsForOtherNodes(t *testing.T) {
+func TestTransport_GetsRemoteMessages(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var w wire
 		before := spawn(t, s, nil, "before", actor.PropsFromFunc(echo))
@@ -268,12 +268,12 @@ func TestReceive_FromTheWire(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var w wire
 		s.Attach("here:1", &w)
-		asker := actor.NewPID("there:1", "$future-1")
+		requester := actor.NewPID("there:1", "$future-1")
 		it := spawn(t, s, nil, "it", actor.PropsFromFunc(echo))
-		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: asker}); err != nil {
+		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: requester}); err != nil {
 			t.Errorf("Receive = %v, want nil", err)
 		}
-		if err := s.Receive("nobody", actor.Envelope{Message: "hello", Sender: asker}); !errors.Is(err, actor.ErrNoActor) {
+		if err := s.Receive("nobody", actor.Envelope{Message: "hello", Sender: requester}); !errors.Is(err, actor.ErrNoActor) {
 			t.Errorf("Receive = %v, want %v", err, actor.ErrNoActor)
 		}
 		w.check(t, "hello to there:1/$future-1")
@@ -284,7 +284,7 @@ func TestReceive_FromTheWire(t *testing.T) {
 		// A remote caller is told that its queued message was not handled.
 		gate := make(chan struct{})
 		s.Send(it, do(func(actor.Context) { <-gate }))
-		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: asker}); err != nil {
+		if err := s.Receive("it", actor.Envelope{Message: "hello", Sender: requester}); err != nil {
 			t.Errorf("Receive = %v, want nil", err)
 		}
 		synctest.Wait()
@@ -353,7 +353,7 @@ func TestWatch_Local(t *testing.T) {
 	})
 }
 
-func TestWatch_SaysWhy(t *testing.T) {
+func TestWatch_ReportsReason(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		reasons := make(chan error, 1)
 		watcher := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {

@@ -61,8 +61,8 @@ type failure struct {
 	number      uint64 // system-wide sequence number
 }
 
-// past is an earlier failure that counts toward MaxRestarts.
-type past struct {
+// pastFailure is an earlier failure that counts toward MaxRestarts.
+type pastFailure struct {
 	at          time.Time
 	incarnation uint64
 }
@@ -97,11 +97,11 @@ func (s *Strategy) decide(parent, child *cell, f failure) {
 		delay = s.delay(n)
 	}
 	if !s.AllForOne || parent == nil {
-		child.obey(directive, delay, f)
+		child.applyDirective(directive, delay, f)
 		return
 	}
 	for c := range parent.extras.children {
-		c.obey(directive, delay, f)
+		c.applyDirective(directive, delay, f)
 	}
 }
 
@@ -123,17 +123,17 @@ func (s *Strategy) directive(child *cell, reason error) (d Directive) {
 // within the window. The history is stored in the parent, or in child if it is a root
 // actor.
 func countFailure(parent, child *cell, incarnation uint64, window time.Duration) int {
-	book := child
+	historyOwner := child
 	if parent != nil {
-		book = parent
+		historyOwner = parent
 	}
-	extras, now := book.ensureExtras(), time.Now()
+	extras, now := historyOwner.ensureExtras(), time.Now()
 	if extras.failures == nil {
-		extras.failures = make(map[*cell][]past)
+		extras.failures = make(map[*cell][]pastFailure)
 	}
-	all := slices.DeleteFunc(extras.failures[child], func(p past) bool { return now.Sub(p.at) > window })
+	all := slices.DeleteFunc(extras.failures[child], func(p pastFailure) bool { return now.Sub(p.at) > window })
 	if n := len(all); n == 0 || all[n-1].incarnation != incarnation {
-		all = append(all, past{now, incarnation})
+		all = append(all, pastFailure{now, incarnation})
 	}
 	extras.failures[child] = all
 	return len(all)
@@ -145,7 +145,7 @@ func (s *Strategy) delay(n int) time.Duration {
 	return d - d/10 + rand.N(d/5+1)
 }
 
-func (c *cell) obey(d Directive, delay time.Duration, f failure) {
+func (c *cell) applyDirective(d Directive, delay time.Duration, f failure) {
 	switch {
 	case d == DirectiveResume:
 		c.postSystem(inTurn(func() { c.resume(f.reason) }))

@@ -67,7 +67,7 @@ func TestStrategy_Directives(t *testing.T) {
 	}
 }
 
-func TestStrategy_OfTheGuardian(t *testing.T) {
+func TestStrategy_Guardian(t *testing.T) {
 	rows := []struct {
 		name   string
 		decide func(error) actor.Directive
@@ -92,7 +92,7 @@ func TestStrategy_OfTheGuardian(t *testing.T) {
 	}
 }
 
-func TestStrategy_DecidesByTheFailure(t *testing.T) {
+func TestStrategy_DecideGetsFailure(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		worst := errors.New("the worst")
 		var j journal
@@ -184,7 +184,7 @@ func TestStrategy_BacksOff(t *testing.T) {
 	}, actor.WithGuardian(actor.Strategy{MaxRestarts: 6, Within: time.Hour, Backoff: time.Second, MaxBackoff: 10 * time.Second}))
 }
 
-func TestStrategy_ASuspendedActorHandlesNothingButItsStop(t *testing.T) {
+func TestStrategy_SuspendedActorHandlesOnlyStop(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it"))
@@ -279,7 +279,7 @@ func TestFailure_InStartedOrInTheProducer(t *testing.T) {
 	}
 }
 
-func TestFailure_AProducerThatAlwaysFailsIsGivenUp(t *testing.T) {
+func TestFailure_ProducerReachesRestartLimit(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		produced := 0
@@ -299,7 +299,7 @@ func TestFailure_AProducerThatAlwaysFailsIsGivenUp(t *testing.T) {
 	})
 }
 
-func TestFailure_IsToldToTheAskerAndToNobodyElse(t *testing.T) {
+func TestFailure_ReportedOnlyToCaller(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(new(journal).puppet("it"))
 		reason := errors.New("out of eggs")
@@ -336,7 +336,7 @@ func TestFailure_IsToldToTheAskerAndToNobodyElse(t *testing.T) {
 
 // A failure is attributed to the message that caused it, even after a lifecycle handler
 // has failed.
-func TestFailure_AfterOneOfAHook(t *testing.T) {
+func TestFailure_AfterHookFailure(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestSuspend_EndsTheContextOfWhatIsUnderWay(t *testing.T) {
+func TestSuspend_CancelsCurrentContext(t *testing.T) {
 	for _, guard := range []bool{true, false} {
 		var l lease
 		var opts []actor.PropsOption
@@ -34,9 +34,9 @@ func TestSuspend_EndsTheContextOfWhatIsUnderWay(t *testing.T) {
 			})
 			s.RequestFuture(pid, wait, time.Hour)
 			synctest.Wait()
-			l.lapse(s, pid)
+			l.expire(s, pid)
 			j.check(t, "done: context canceled, actor: suspended: context canceled")
-			l.regain(s, pid)
+			l.renew(s, pid)
 			s.RequestFuture(pid, do(func(ctx actor.Context) {
 				if !errors.Is(context.Cause(old), actor.ErrSuspended) {
 					t.Errorf("cause of the old context = %v, want %v", context.Cause(old), actor.ErrSuspended)
@@ -54,10 +54,10 @@ func TestSuspend_EndsTheContextOfWhatIsUnderWay(t *testing.T) {
 }
 
 // A context that is first used after Suspend is already done.
-func TestSuspend_ComesBeforeTheQuestion(t *testing.T) {
+func TestSuspend_BeforeContextIsUsed(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
 		s.Send(pid, do(func(ctx actor.Context) {
-			l.lapse(s, pid)
+			l.expire(s, pid)
 			if err := context.Cause(ctx); !errors.Is(err, actor.ErrSuspended) || !errors.Is(err, context.Canceled) {
 				t.Errorf("cause = %v, want %v", err, actor.ErrSuspended)
 			}
@@ -66,7 +66,7 @@ func TestSuspend_ComesBeforeTheQuestion(t *testing.T) {
 			}
 		}))
 		synctest.Wait()
-		l.regain(s, pid)
+		l.renew(s, pid)
 		s.Send(pid, do(func(ctx actor.Context) {
 			if ctx.Err() != nil || context.Cause(ctx) != nil {
 				t.Errorf("Err after the Resume = %v, cause %v, want nil", ctx.Err(), context.Cause(ctx))
@@ -76,17 +76,17 @@ func TestSuspend_ComesBeforeTheQuestion(t *testing.T) {
 	})
 }
 
-// ticking is a Guard that calls Suspend right after it admits a message.
-type ticking struct{ s *actor.System }
+// suspendingGuard is a Guard that calls Suspend right after it admits a message.
+type suspendingGuard struct{ s *actor.System }
 
-func (g ticking) Admit(self *actor.PID) bool {
+func (g suspendingGuard) Admit(self *actor.PID) bool {
 	g.s.Suspend(self)
 	return true
 }
 
-func TestSuspend_ComesRightAfterTheYes(t *testing.T) {
+func TestSuspend_RightAfterAdmit(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
-		pid := s.Spawn(actor.PropsFromFunc(echo, actor.WithGuard(ticking{s})))
+		pid := s.Spawn(actor.PropsFromFunc(echo, actor.WithGuard(suspendingGuard{s})))
 		for range 3 {
 			s.Send(pid, do(func(ctx actor.Context) {
 				if !errors.Is(context.Cause(ctx), actor.ErrSuspended) {
@@ -99,7 +99,7 @@ func TestSuspend_ComesRightAfterTheYes(t *testing.T) {
 }
 
 // An actor that restarts with an expired lease can still load its state.
-func TestSuspend_LeavesStartedAlone(t *testing.T) {
+func TestSuspend_DoesNotAffectStarted(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var l lease
 		starts := 0
@@ -114,7 +114,7 @@ func TestSuspend_LeavesStartedAlone(t *testing.T) {
 			}
 		}, actor.WithGuard(&l)))
 		s.Send(pid, do(func(ctx actor.Context) {
-			l.lapse(s, pid)
+			l.expire(s, pid)
 			panic(ctx.Err())
 		}))
 		synctest.Wait()

@@ -25,35 +25,35 @@ type System struct {
 	// Root is the system itself. It exists for compatibility with Proto.Actor.
 	Root *System
 
-	id        string
-	renamed   atomic.Pointer[string] // the ID set by Rename, or nil
-	logger    *slog.Logger
-	events    EventStream
-	overflow  overflowLog
-	guardian  *Strategy
-	failures  atomic.Uint64 // total number of actor failures
-	workers   *dispatch.Pool
-	registry  *names.Registry[*PID]
-	scheduler Scheduler
-	wakers    sync.Pool // channels with a buffer of one; see Future.enlist
-	alarms    timers.Alarms
-	serial    atomic.Uint64 // counter for generated names
-	outside   atomic.Pointer[outside]
+	id         string
+	renamed    atomic.Pointer[string] // the ID set by Rename, or nil
+	logger     *slog.Logger
+	events     EventStream
+	overflow   overflowLog
+	guardian   *Strategy
+	failures   atomic.Uint64 // total number of actor failures
+	workers    *dispatch.Pool
+	registry   *names.Registry[*PID]
+	scheduler  Scheduler
+	wakers     sync.Pool // channels with a buffer of one; see Future.addWaiter
+	alarms     timers.Alarms
+	serial     atomic.Uint64 // counter for generated names
+	attachment atomic.Pointer[attachment]
 
-	missing names.Takers[Envelope]
-	quits   quits
+	missing       names.Fallbacks[Envelope]
+	cancellations cancellations
 
-	mu       sync.Mutex
-	stopping bool
-	alone    bool // a handler called Shutdown, so no caller waits to close the workers
-	live     int  // number of actors that have not stopped
+	mu           sync.Mutex
+	stopping     bool
+	selfShutdown bool // a handler called Shutdown, so no caller waits to close the workers
+	live         int  // number of actors that have not stopped
 
 	gone   chan struct{} // closed when shutdown has stopped all actors or timed out
 	finish func()        // closes gone
 }
 
-// outside holds the system's address and its transport to other nodes.
-type outside struct {
+// attachment holds the system's address and its transport to other nodes.
+type attachment struct {
 	address   string
 	transport Transport // nil until Attach is called
 }
@@ -99,7 +99,7 @@ func NewSystem(opts ...SystemOption) *System {
 	s.events.Subscribe(s.overflow.observe)
 	s.wakers.New = func() any { return make(chan struct{}, 1) }
 	s.finish = sync.OnceFunc(func() { close(s.gone) })
-	s.outside.Store(&outside{address: localAddress})
+	s.attachment.Store(&attachment{address: localAddress})
 	return s
 }
 
@@ -117,7 +117,7 @@ func (s *System) ID() string {
 func (s *System) Rename(id string) { s.renamed.Store(&id) }
 
 // Address returns the node's host:port, or "local" until [System.Attach] is called.
-func (s *System) Address() string { return s.outside.Load().address }
+func (s *System) Address() string { return s.attachment.Load().address }
 
 // Logger returns the system's logger.
 func (s *System) Logger() *slog.Logger { return s.logger }
@@ -131,7 +131,7 @@ func (s *System) Scheduler() *Scheduler { return &s.scheduler }
 // Attach sets the system's address and its transport to other nodes. PIDs created
 // afterward have that address.
 func (s *System) Attach(address string, t Transport) {
-	s.outside.Store(&outside{address, t})
+	s.attachment.Store(&attachment{address, t})
 }
 
 // nextID generates a name that no other incarnation of this node has used.
@@ -212,7 +212,7 @@ func (s *System) ended() {
 	defer s.mu.Unlock()
 	if s.live--; s.live == 0 && s.stopping {
 		s.finish()
-		if s.alone {
+		if s.selfShutdown {
 			s.workers.Close()
 		}
 	}
@@ -302,7 +302,7 @@ func (t *Terminated) ended() bool {
 func (s *System) Shutdown(ctx context.Context) error {
 	called := s.caller() != nil
 	s.mu.Lock()
-	s.stopping, s.alone = true, s.alone || called
+	s.stopping, s.selfShutdown = true, s.selfShutdown || called
 	if s.live == 0 {
 		s.finish()
 	}
@@ -319,19 +319,19 @@ func (s *System) Shutdown(ctx context.Context) error {
 	}
 	if c, ok := ctx.Value(cellKey{}).(*cell); ok && c.system == s {
 		var cancel context.CancelFunc
-		ctx, cancel = outlast(ctx)
+		ctx, cancel = shutdownContext(ctx)
 		defer cancel()
 	}
 	err := waitFor(ctx, s.gone, "actors")
 	if err != nil {
-		err = fmt.Errorf("%w; the handlers of %v have not returned", err, s.atWork())
+		err = fmt.Errorf("%w; the handlers of %v have not returned", err, s.busyActors())
 	}
 	s.finish() // give up on the remaining actors
 	return errors.Join(err, waitFor(ctx, s.workers.Close(), "workers"))
 }
 
-// atWork returns up to three actors that are running or scheduled to run.
-func (s *System) atWork() (some []*PID) {
+// busyActors returns up to three actors that are running or scheduled to run.
+func (s *System) busyActors() (some []*PID) {
 	for pid := range s.registry.All() {
 		if c := cellOf(pid); c != nil && c.work.Load() == busy && len(some) < 3 {
 			some = append(some, pid)
@@ -340,11 +340,11 @@ func (s *System) atWork() (some []*PID) {
 	return some
 }
 
-// outlast detaches ctx from the actor it belongs to, which Shutdown is about to stop. The
+// shutdownContext detaches ctx from the actor it belongs to, which Shutdown is about to stop. The
 // result expires at ctx's deadline or after a grace period, whichever is earlier.
-func outlast(ctx context.Context) (context.Context, context.CancelFunc) {
-	const farewell = 5 * time.Second
-	end := time.Now().Add(farewell)
+func shutdownContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	const gracePeriod = 5 * time.Second
+	end := time.Now().Add(gracePeriod)
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(end) {
 		end = deadline
 	}

@@ -12,7 +12,7 @@ func TestSpawn_AllocatesOneCell(t *testing.T) {
 	for i := range cap(names) {
 		names = append(names, strconv.Itoa(i))
 	}
-	for what, opts := range map[string][]PropsOption{"an actor": nil, "a guarded actor": {WithGuard(new(incapable))}} {
+	for what, opts := range map[string][]PropsOption{"an actor": nil, "a guarded actor": {WithGuard(new(nopGuard))}} {
 		props := PropsFromFunc(func(Context) {}, opts...)
 		if n := testing.AllocsPerRun(1000, func() {
 			if _, err := s.spawn(props, nil, names[0]); err != nil { // never woken, so nothing else allocates
@@ -28,6 +28,6 @@ func TestSpawn_AllocatesOneCell(t *testing.T) {
 	}
 }
 
-type incapable struct{}
+type nopGuard struct{}
 
-func (*incapable) Admit(*PID) bool { return false }
+func (*nopGuard) Admit(*PID) bool { return false }

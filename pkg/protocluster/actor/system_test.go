@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestSystem_IDIsNewEachTime(t *testing.T) {
+func TestSystem_IDIsUnique(t *testing.T) {
 	a, b := newSystem(t), newSystem(t)
 	if a.ID() == b.ID() || a.ID() == "" {
 		t.Errorf("IDs = %q, %q, want two", a.ID(), b.ID())
@@ -46,7 +46,7 @@ func TestSystem_SpawnNamed(t *testing.T) {
 	})
 }
 
-func TestSpawn_SaysWhyItReturnsNil(t *testing.T) {
+func TestSpawn_LogsError(t *testing.T) {
 	var log strings.Builder
 	bubble(t, func(t *testing.T, s *actor.System) {
 		if pid := s.Spawn(actor.PropsFromFunc(nil)); pid != nil {
@@ -65,7 +65,7 @@ func TestSpawn_SaysWhyItReturnsNil(t *testing.T) {
 	}
 }
 
-func TestSystem_OneOfManyGetsTheName(t *testing.T) {
+func TestSystem_ConcurrentSpawnNamed(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		for round := range 20 {
 			var got atomic.Int32
@@ -146,7 +146,7 @@ func TestShutdown_IsBounded(t *testing.T) {
 	})
 }
 
-func TestShutdown_WhileAllSpawn(t *testing.T) {
+func TestShutdown_DuringSpawns(t *testing.T) {
 	bubble(t, func(t *testing.T, _ *actor.System) {
 		for range 20 {
 			s := newSystem(t)
@@ -183,7 +183,7 @@ func TestShutdown_WhileAllSpawn(t *testing.T) {
 }
 
 // A bubble fails if any of its goroutines leak.
-func TestShutdown_LeavesNothingBehind(t *testing.T) {
+func TestShutdown_DoesNotLeak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for range 1000 {
 			s := actor.NewSystem()

@@ -2,9 +2,9 @@ package actor
 
 import "context"
 
-// valued wraps the message of a Context that has its own values. A field in Context would
+// messageWithValues wraps the message of a Context that has its own values. A field in Context would
 // make every message pay for the feature.
-type valued struct {
+type messageWithValues struct {
 	values  context.Context //nolint:containedctx // used only for its values
 	message any
 }
@@ -14,7 +14,7 @@ type contextKey struct{}
 // WithValues returns a copy of c that has the values of ctx, which must be derived from
 // c. Cancellation and the deadline are unchanged. It is intended for middleware.
 func (c Context) WithValues(ctx context.Context) Context {
-	c.message = &valued{ctx, c.Message()}
+	c.message = &messageWithValues{ctx, c.Message()}
 	return c
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Terminated carries the PID that was watched, whichever form of the local address it
 // uses.
-func TestWatch_HoweverItIsWritten(t *testing.T) {
+func TestWatch_AnyLocalAddress(t *testing.T) {
 	const here = "here:1"
 	for _, when := range []string{"before", "after"} { // relative to Attach
 		for _, address := range []string{"", "local", here} {

@@ -55,7 +55,7 @@ func inside(function string) (n int) {
 	return n
 }
 
-func TestDispatcher_BoundsWhoComputes(t *testing.T) {
+func TestDispatcher_LimitsConcurrency(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var g gauge
 		var j journal
@@ -73,7 +73,7 @@ func TestDispatcher_BoundsWhoComputes(t *testing.T) {
 }
 
 // A chain of blocking requests needs one worker per actor, and gets them without delay.
-func TestDispatcher_AHandlerThatAsksGivesItsPlaceAway(t *testing.T) {
+func TestDispatcher_AskYieldsWorker(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const length = 100
 		start := time.Now()
@@ -138,7 +138,7 @@ func TestDispatcher_ReplacesHandlersThatBlock(t *testing.T) {
 }
 
 // Extra workers also exit when handlers yield voluntarily and all resume at once.
-func TestDispatcher_ExcessWorkersEnd(t *testing.T) {
+func TestDispatcher_ExcessWorkersExit(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var g gauge
 		f := s.NewFuture(0)
@@ -170,7 +170,7 @@ func TestDispatcher_ExcessWorkersEnd(t *testing.T) {
 }
 
 // A goroutine that outlives its handler does not affect the worker limit when it waits.
-func TestDispatcher_AGoroutineThatOutlivesItsTurnHoldsNoPlace(t *testing.T) {
+func TestDispatcher_DetachedGoroutineHoldsNoWorker(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var g gauge
 		var j journal
@@ -194,7 +194,7 @@ func TestDispatcher_AGoroutineThatOutlivesItsTurnHoldsNoPlace(t *testing.T) {
 	}, actor.WithWorkers(1))
 }
 
-func TestDispatcher_AHandlerMayEndItsGoroutine(t *testing.T) {
+func TestDispatcher_HandlerCallsGoexit(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		pid := s.Spawn(j.puppet("it"))
@@ -213,7 +213,7 @@ func TestDispatcher_AHandlerMayEndItsGoroutine(t *testing.T) {
 }
 
 // An actor whose mailbox is never empty does not starve the others.
-func TestDispatcher_TakesTurns(t *testing.T) {
+func TestDispatcher_IsFair(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		stop := false
 		busy := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -234,7 +234,7 @@ func TestDispatcher_TakesTurns(t *testing.T) {
 	}, actor.WithWorkers(1))
 }
 
-func TestDispatcher_GivesTurnsUnderLoad(t *testing.T) {
+func TestDispatcher_UnderLoad(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		const actors, each = 50, 200
 		var handled atomic.Int32

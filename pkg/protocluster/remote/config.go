@@ -189,10 +189,10 @@ func fill[T comparable](field *T, value T) {
 func (c *Config) Validate() error {
 	d := c.complete()
 	_, types := NewTypes(d.Types...)
-	faults := []error{types}
+	errs := []error{types}
 	check := func(ok bool, format string, args ...any) {
 		if !ok {
-			faults = append(faults, fmt.Errorf("remote: "+format, args...))
+			errs = append(errs, fmt.Errorf("remote: "+format, args...))
 		}
 	}
 	if !d.Client {
@@ -213,7 +213,7 @@ func (c *Config) Validate() error {
 	for name, props := range d.Kinds {
 		check(name != "" && props != nil, "kind %q needs a name and props; add them in WithKinds", name)
 	}
-	faults = append(faults, link.CheckServices(d.Services))
+	errs = append(errs, link.CheckServices(d.Services))
 	check(d.Lanes >= 1 && d.Lanes <= link.MaxLanes, "invalid lane count %d; use 1 to %d", d.Lanes, link.MaxLanes)
 	check(d.MaxMessageBytes >= link.MinMessageBytes && d.MaxMessageBytes <= link.MaxMessageBytes,
 		"invalid message size limit %d; use %d to %d", d.MaxMessageBytes, link.MinMessageBytes, link.MaxMessageBytes)
@@ -221,7 +221,7 @@ func (c *Config) Validate() error {
 		"a queue of %d bytes cannot hold a message of %d bytes; raise WithQueueBytes", d.QueueBytes, d.MaxMessageBytes)
 	check(d.Heartbeat > 0 && d.DeadAfter >= 2*d.Heartbeat,
 		"DeadAfter (%v) must be at least twice Heartbeat (%v), which must be positive", d.DeadAfter, d.Heartbeat)
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // dialable reports whether address has a specific host and a valid port.

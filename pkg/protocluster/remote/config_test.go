@@ -34,11 +34,11 @@ func TestValidate(t *testing.T) {
 		{"kind without props", remote.Configure("x", 1, remote.WithKinds(map[string]*actor.Props{"k": nil})), []string{`kind "k"`}},
 		{"types", remote.Configure("x", 1, remote.WithTypes(nil)), []string{"got nil"}},
 		{"TLS", remote.Configure("x", 1, remote.WithTLS(&tls.Config{})), []string{"set Certificates", "set RootCAs"}},
-		{"service", remote.Configure("x", 1, remote.WithService(&parrotDesc, polly(nil))), nil},
+		{"service", remote.Configure("x", 1, remote.WithService(&echoDesc, prefixFunc(nil))), nil},
 		{"nil service", remote.Configure("x", 1, remote.WithService(nil, 1)), []string{"no description", "WithService"}},
-		{"service of another type", remote.Configure("x", 1, remote.WithService(&parrotDesc, 1)), []string{"int does not implement remote_test.parrot"}},
-		{"service twice", remote.Configure("x", 1, remote.WithService(&parrotDesc, polly(nil)), remote.WithService(&parrotDesc, polly(nil))),
-			[]string{"two services are named test.Parrot"}},
+		{"service of another type", remote.Configure("x", 1, remote.WithService(&echoDesc, 1)), []string{"int does not implement remote_test.echoService"}},
+		{"service twice", remote.Configure("x", 1, remote.WithService(&echoDesc, prefixFunc(nil)), remote.WithService(&echoDesc, prefixFunc(nil))),
+			[]string{"two services are named test.Echo"}},
 		{"everything", remote.Configure("", -1, remote.WithMaxMessageBytes(1), remote.WithQueueBytes(-1),
 			func(c *remote.Config) { c.Lanes, c.Heartbeat, c.DeadAfter = 17, 2*time.Second, time.Second }),
 			[]string{"the host is empty", "port -1", "lane count 17", "message size limit 1;", "WithQueueBytes", "DeadAfter (1s)"}},
@@ -57,7 +57,7 @@ func TestValidate(t *testing.T) {
 
 func TestWithCopies(t *testing.T) {
 	base := remote.Configure("x", 1, remote.WithTypes(1))
-	copied := base.With(remote.WithTypes(2), remote.WithService(&parrotDesc, polly(nil)), remote.WithKinds(map[string]*actor.Props{"k": nil}), remote.WithoutListener())
+	copied := base.With(remote.WithTypes(2), remote.WithService(&echoDesc, prefixFunc(nil)), remote.WithKinds(map[string]*actor.Props{"k": nil}), remote.WithoutListener())
 	if len(base.Types) != 1 || len(base.Services) != 0 || base.Kinds != nil || base.Client {
 		t.Errorf("the original became %+v", base)
 	}
@@ -67,7 +67,7 @@ func TestWithCopies(t *testing.T) {
 }
 
 // Two nodes can share a Config, and a failed Start can be retried.
-func TestStartReportsEveryFault(t *testing.T) {
+func TestStartReportsAllErrors(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		config := remote.Configure("a", 4000, remote.WithNetwork(n.Host("a")))
 		first, second := start(t, config), prepare(t, config)

@@ -289,13 +289,13 @@ func TestRestartedNode(t *testing.T) {
 		a := start(t, on(n, "a"))
 		b := start(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
 		b.echo(t, "x")
-		told := make(chan error, 2)
+		logged := make(chan error, 2)
 		a.spawn(t, "watcher", func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
 			case *actor.Started:
 				ctx.Watch(b.at("x"))
 			case *actor.Terminated:
-				told <- m.Reason
+				logged <- m.Reason
 			}
 		})
 		testkit.Advance(time.Second)
@@ -303,7 +303,7 @@ func TestRestartedNode(t *testing.T) {
 		again := start(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
 		again.echo(t, "x")
 		begin := time.Now()
-		if err := <-told; !errors.Is(err, actor.ErrStopped) || time.Since(begin) > time.Second {
+		if err := <-logged; !errors.Is(err, actor.ErrStopped) || time.Since(begin) > time.Second {
 			t.Errorf("got Terminated with %v after %v, want ErrStopped within a second", err, time.Since(begin))
 		}
 		if got, err := a.ask(t, b.at("x"), 1, time.Second); got != 1 || err != nil {
@@ -312,7 +312,7 @@ func TestRestartedNode(t *testing.T) {
 	})
 }
 
-func TestDisconnectIsForGood(t *testing.T) {
+func TestDisconnectIsPermanent(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		b.spawn(t, "silent", func(actor.Context) {})

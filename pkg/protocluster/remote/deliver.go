@@ -27,7 +27,7 @@ func (r *Remote) Deliver(to *actor.PID, e actor.Envelope) error {
 		}
 	}
 	if err = l.Push(&p, e.Message); err != nil && reply {
-		r.apologize(to, e.Message, err)
+		r.reportLostReply(to, e.Message, err)
 	}
 	return err
 }
@@ -45,10 +45,10 @@ func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
 	return r.system.StandIn(sender, wait).PID()
 }
 
-// apologize tells a waiting caller why its reply could not be sent.
-func (r *Remote) apologize(to *actor.PID, reply any, why error) {
+// reportLostReply tells a waiting caller why its reply could not be sent.
+func (r *Remote) reportLostReply(to *actor.PID, reply any, why error) {
 	if l, err := r.endpoint.Link(to.Address, true); err == nil {
-		_ = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.Instead(reply, why)) // best effort
+		_ = l.Push(&wire.Parcel{Target: to.ID, Reply: true}, wire.ReplyFailure(reply, why)) // best effort
 	}
 }
 
@@ -56,8 +56,8 @@ func (r *Remote) apologize(to *actor.PID, reply any, why error) {
 // queued, or that the peer returned.
 func (r inbound) Undelivered(address string, m wire.Message, reason error) {
 	letter := &actor.DeadLetter{To: actor.NewPID(address, m.To), Message: m.Message, Reason: reason}
-	if letter.To.IsFuture() && wire.Unfit(reason) {
-		r.apologize(letter.To, m.Message, reason)
+	if letter.To.IsFuture() && wire.Unsendable(reason) {
+		r.reportLostReply(letter.To, m.Message, reason)
 	}
 	if m.From != "" {
 		letter.Sender = actor.NewPID(r.Address(), m.From)

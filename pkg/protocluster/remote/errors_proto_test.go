@@ -57,7 +57,7 @@ func newRefusal(t *testing.T, why string) refusal {
 }
 
 // errors.AsType finds a protobuf error from another node, even if it is wrapped.
-func TestErrorsOfActors_Protobuf(t *testing.T) {
+func TestActorErrors_Protobuf(t *testing.T) {
 	r := newRefusal(t, "too late")
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))

@@ -32,7 +32,7 @@ var (
 
 // errors.Is and errors.AsType give the same results for an actor's error on another node
 // as on its own.
-func TestErrorsOfActors(t *testing.T) {
+func TestActorErrors(t *testing.T) {
 	types := remote.WithTypes(&shortage{}, errShop, errOwnType)
 	errs := map[string]error{
 		"plain": errSoldOut, "derived": errForGood, "wrapped": fmt.Errorf("cart 7: %w", errForGood),
@@ -67,7 +67,7 @@ func TestErrorsOfActors(t *testing.T) {
 	})
 }
 
-func TestErrorsOfOneText(t *testing.T) {
+func TestErrorsWithSameText(t *testing.T) {
 	_, err := remote.NewTypes(errShop, errShop, errSoldOut, &shortage{}, &shortage{})
 	require.NoError(t, err)
 	_, err = remote.NewTypes(errShop, errCustomer)

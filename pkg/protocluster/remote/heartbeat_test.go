@@ -74,7 +74,7 @@ func TestHeartbeats(t *testing.T) {
 }
 
 // An idle node gets the full timeout to reconnect.
-func TestQuietNodeComesBack(t *testing.T) {
+func TestIdleNodeReconnects(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		at := func() *remote.Config { return remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))) }
 		a, b := start(t, on(n, "a")), start(t, at())
@@ -96,7 +96,7 @@ func TestQuietNodeComesBack(t *testing.T) {
 }
 
 // Slow, large messages do not replace heartbeats.
-func TestHeartbeatsBesideLargeMessages(t *testing.T) {
+func TestHeartbeatsDuringLargeMessages(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		var came atomic.Int64
@@ -122,7 +122,7 @@ func TestHeartbeatsBesideLargeMessages(t *testing.T) {
 
 // The error for a connected node that falls silent mentions the silence, not dial
 // attempts.
-func TestSilentNodeIsGivenUp(t *testing.T) {
+func TestSilentNodeTimesOut(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		b.echo(t, "echo")

@@ -166,7 +166,7 @@ func TestBadHTTP(t *testing.T) {
 }
 
 // Dialing a listener that speaks another protocol does not hang.
-func TestDialledNodeIsNoNode(t *testing.T) {
+func TestDialWrongProtocol(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		l, err := n.Host("web").Listen(t.Context(), ":80")
 		if err != nil {

@@ -91,13 +91,13 @@ func TestBetweenProcesses(t *testing.T) {
 	if got, err := a.ask(t, echo, "hi", 10*time.Second); got != "hi" || err != nil {
 		t.Fatalf("got %v, %v, want hi", got, err)
 	}
-	told := make(chan error, 1)
+	logged := make(chan error, 1)
 	a.spawn(t, "watcher", func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
 			ctx.Watch(echo)
 		case *actor.Terminated:
-			told <- m.Reason
+			logged <- m.Reason
 		}
 	})
 	if _, err := a.ask(t, echo, "again", 10*time.Second); err != nil {
@@ -109,7 +109,7 @@ func TestBetweenProcesses(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	select {
-	case err := <-told:
+	case err := <-logged:
 		if !errors.Is(err, remote.ErrUnreachable) {
 			t.Errorf("got Terminated with %v, want ErrUnreachable", err)
 		}
@@ -119,7 +119,7 @@ func TestBetweenProcesses(t *testing.T) {
 }
 
 // A TLS handshake on a plaintext port is logged over real sockets too.
-func TestTLSMeetsPlainTextOnLoopback(t *testing.T) {
+func TestTLSToPlaintextOnLoopback(t *testing.T) {
 	b, said := logged(t, remote.Configure("127.0.0.1", 0))
 	conn, err := remote.TCP{}.Dial(t.Context(), b.Address())
 	if err != nil {

@@ -26,7 +26,7 @@ type (
 )
 
 // When a reply cannot be sent, the caller promptly gets an error that explains the fix.
-func TestReplyThatCannotCross(t *testing.T) {
+func TestUnsendableReply(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		types := remote.WithTypes(&wanted{}, bill{}, order{})
 		a := start(t, on(n, "a", types, remote.WithMaxMessageBytes(256<<10)))
@@ -79,7 +79,7 @@ func TestErrorWithALongText(t *testing.T) {
 }
 
 // A node logs unsendable fields at startup.
-func TestWarnsOfFieldsThatCannotCross(t *testing.T) {
+func TestWarnsAboutUnsendableFields(t *testing.T) {
 	type job struct {
 		Name string
 		Done chan int
@@ -97,7 +97,7 @@ func TestWarnsOfFieldsThatCannotCross(t *testing.T) {
 }
 
 // The sending node logs each unsendable type once.
-func TestWarnsOfTypesThatCannotCross(t *testing.T) {
+func TestWarnsAboutUnsendableTypes(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		var log bytes.Buffer
 		system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))

@@ -70,7 +70,7 @@ func (exhausted) Dial(context.Context, string) (net.Conn, error) {
 
 // The cause of a connection failure is logged once, within five seconds, by each node
 // that can detect it.
-func TestReach_TheCauseIsTold(t *testing.T) {
+func TestReach_LogsCause(t *testing.T) {
 	shows := func(host string, valid time.Duration) func(*authority) *tls.Config {
 		return func(ca *authority) *tls.Config { return ca.tls(host, valid) }
 	}
@@ -80,27 +80,27 @@ func TestReach_TheCauseIsTold(t *testing.T) {
 		return c
 	}
 	for _, row := range []struct {
-		name         string
-		a, b         func(ca *authority) *tls.Config // their TLS configurations
-		prepare      func(n *testkit.Network)
-		network      func(remote.Network) remote.Network
-		asker, asked string // what a and b must log
+		name             string
+		a, b             func(ca *authority) *tls.Config // their TLS configurations
+		prepare          func(n *testkit.Network)
+		network          func(remote.Network) remote.Network
+		requester, asked string // what a and b must log
 	}{
-		{name: "refused", prepare: func(n *testkit.Network) { n.Kill("b") }, asker: "connection refused: nothing is listening there"},
-		{name: "no answer", prepare: func(n *testkit.Network) { n.Crash("b") }, asker: "check the address and any firewall"},
-		{name: "no descriptors", network: func(n remote.Network) remote.Network { return exhausted{n} }, asker: "too many open files: this process"},
+		{name: "refused", prepare: func(n *testkit.Network) { n.Kill("b") }, requester: "connection refused: nothing is listening there"},
+		{name: "no answer", prepare: func(n *testkit.Network) { n.Crash("b") }, requester: "check the address and any firewall"},
+		{name: "no descriptors", network: func(n remote.Network) remote.Network { return exhausted{n} }, requester: "too many open files: this process"},
 		{name: "expired", a: shows("a", time.Hour), b: shows("b", -time.Hour),
-			asker: "certificate has expired or is not yet valid", asked: "remote error: tls: "},
+			requester: "certificate has expired or is not yet valid", asked: "remote error: tls: "},
 		{name: "dialer's certificate expired", a: shows("a", -time.Hour), b: shows("b", time.Hour),
-			asker: "the peer rejected this node's certificate because it has expired", asked: "certificate has expired"},
+			requester: "the peer rejected this node's certificate because it has expired", asked: "certificate has expired"},
 		{name: "wrong host", a: shows("a", time.Hour), b: shows("c", time.Hour),
-			asker: "certificate does not match the host", asked: "remote error: tls: "},
+			requester: "certificate does not match the host", asked: "remote error: tls: "},
 		{name: "another authority", a: trustsNobody, b: shows("b", time.Hour),
-			asker: "not signed by a CA that this node trusts", asked: "remote error: tls: "},
+			requester: "not signed by a CA that this node trusts", asked: "remote error: tls: "},
 		{name: "plain text meets TLS", b: shows("b", time.Hour),
-			asker: "does it expect TLS", asked: "first record does not look like a TLS handshake"},
+			requester: "does it expect TLS", asked: "first record does not look like a TLS handshake"},
 		{name: "TLS meets plain text", a: shows("a", time.Hour),
-			asker: "the peer uses plaintext, but this node uses TLS", asked: "the peer uses TLS, but this node uses plaintext"},
+			requester: "the peer uses plaintext, but this node uses TLS", asked: "the peer uses TLS, but this node uses plaintext"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
@@ -131,7 +131,7 @@ func TestReach_TheCauseIsTold(t *testing.T) {
 						t.Errorf("%s logged %d lines containing %q, want 1:\n%s", who, len(lines), says, j.text.String())
 					}
 				}
-				check("the dialer", ours, "b:4000", row.asker)
+				check("the dialer", ours, "b:4000", row.requester)
 				check("the listener", theirs, "a", row.asked)
 			})
 		})
@@ -140,7 +140,7 @@ func TestReach_TheCauseIsTold(t *testing.T) {
 
 // An undialable node is told so by a node that it has dialed. Messages, watches and
 // requests still reach it, in order.
-func TestReach_OverTheOthersConnection(t *testing.T) {
+func TestReach_UsesInboundConnection(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, ours := logged(t, remote.Configure("a", 4000, remote.WithNetwork(n.Host("a"))))
 		b, theirs := logged(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b")), remote.WithAdvertised("b:4001")))
@@ -200,7 +200,7 @@ func TestReach_OverTheOthersConnection(t *testing.T) {
 
 // A brief disconnect of an undialable node ends no watches and loses no unsent messages,
 // because that node reconnects.
-func TestReach_TheOthersConnectionBreaks(t *testing.T) {
+func TestReach_InboundConnectionBreaks(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, remote.Configure("a", 4000, remote.WithNetwork(n.Host("a"))))
 		b := start(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b")), remote.WithAdvertised("b:4001")))
@@ -247,10 +247,10 @@ func TestReach_TheOthersConnectionBreaks(t *testing.T) {
 }
 
 // Once an undialable node is gone, watchers of its actors are notified promptly.
-func TestReach_TheOtherIsGone(t *testing.T) {
+func TestReach_UndialablePeerIsGone(t *testing.T) {
 	for name, row := range map[string]struct {
-		end  func(t *testing.T, n *testkit.Network, a, b *node)
-		told time.Duration // at most
+		end    func(t *testing.T, n *testkit.Network, a, b *node)
+		logged time.Duration // at most
 	}{
 		"disconnected": {func(_ *testing.T, _ *testkit.Network, a, _ *node) {
 			a.Disconnect("b:4001", "", errors.New("removed from the cluster"))
@@ -271,20 +271,20 @@ func TestReach_TheOtherIsGone(t *testing.T) {
 				b.echo(t, "echo")
 				b.system.Send(a.at("x"), 1)
 				testkit.Advance(time.Second)
-				told := make(chan struct{}, 10)
+				logged := make(chan struct{}, 10)
 				a.spawn(t, "watcher", func(ctx actor.Context) {
 					switch ctx.Message().(type) {
 					case *actor.Started:
 						ctx.Watch(actor.NewPID("b:4001", "echo"))
 					case *actor.Terminated:
-						told <- struct{}{}
+						logged <- struct{}{}
 					}
 				})
 				testkit.Advance(3 * time.Second) // until b is known to be undialable
 				row.end(t, n, a, b)
-				testkit.Advance(row.told)
-				if len(told) != 1 {
-					t.Errorf("the watcher was notified %d times within %v, want once", len(told), row.told)
+				testkit.Advance(row.logged)
+				if len(logged) != 1 {
+					t.Errorf("the watcher was notified %d times within %v, want once", len(logged), row.logged)
 				}
 			})
 		})
@@ -301,7 +301,7 @@ func isSequence(list []int) bool {
 }
 
 // A slow connection attempt does not trigger a second dial.
-func TestReach_SlowIsDialledOnce(t *testing.T) {
+func TestReach_SlowPeerIsDialedOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		b.echo(t, "echo")
@@ -319,7 +319,7 @@ func TestReach_SlowIsDialledOnce(t *testing.T) {
 
 // Only nodes that are connected to a suspect probe it, since only they can report back to
 // it. Otherwise, a slow network would make all nodes dial each other.
-func TestReach_StrangersDoNotTry(t *testing.T) {
+func TestReach_UnconnectedNodesDoNotProbe(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, friend, stranger := start(t, on(n, "a")), start(t, on(n, "friend")), start(t, on(n, "stranger"))
 		b, theirs := logged(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b")), remote.WithAdvertised("b:4001")))

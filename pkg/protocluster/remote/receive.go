@@ -16,14 +16,14 @@ type inbound struct{ *Remote }
 // undeliverable message and continues with the rest.
 func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotepb.Signal) {
 	for batch.Next() {
-		if batch.HandRun(r.system) {
+		if batch.DeliverRun(r.system) {
 			continue
 		}
 		m, err := batch.Message()
 		if err == nil {
-			err = r.hand(from, m)
+			err = r.deliverMessage(from, m)
 		} else {
-			err = r.unread(m, err)
+			err = r.undecodable(m, err)
 		}
 		if err != nil {
 			bounces = append(bounces, r.endpoint.Bounce(m, err))
@@ -32,17 +32,17 @@ func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotep
 	return bounces
 }
 
-// unread handles a message that could not be decoded. If it is a reply, the waiting
+// undecodable handles a message that could not be decoded. If it is a reply, the waiting
 // caller gets ErrReplyLost.
-func (r inbound) unread(m wire.Message, err error) error {
-	lost := wire.Instead(nil, err)
+func (r inbound) undecodable(m wire.Message, err error) error {
+	lost := wire.ReplyFailure(nil, err)
 	if !actor.NewPID("", m.To).IsFuture() || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
 		return err
 	}
 	return lost
 }
 
-func (r inbound) hand(from link.Peer, m wire.Message) (err error) {
+func (r inbound) deliverMessage(from link.Peer, m wire.Message) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = wire.Fault(ErrMalformed, "panic while delivering a message: %v", v)
@@ -80,4 +80,4 @@ func (r *Remote) MayStop(address string) error {
 }
 
 // GaveUp notifies interested handlers that a caller at address has stopped waiting.
-func (r inbound) GaveUp(address, asker string) { r.system.GaveUp(actor.NewPID(address, asker)) }
+func (r inbound) GaveUp(address, requester string) { r.system.GaveUp(actor.NewPID(address, requester)) }

@@ -40,13 +40,13 @@ type Remote struct {
 
 // New returns a Remote for system. Call [Remote.Start] to start it.
 func New(system *actor.System, config *Config) *Remote {
-	sparing := config.Heartbeat == 0
+	adaptive := config.Heartbeat == 0
 	config = config.complete()
 	types, _ := NewTypes(config.Types...) // Start reports the error
 	wire.TellLosses(types, func(text string) { system.Logger().Warn(text) })
-	wire.Foretell(types)
+	wire.CheckRegistered(types)
 	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}),
-		warnings: &warnings{system: system, told: map[string]bool{}}}
+		warnings: &warnings{system: system, logged: map[string]bool{}}}
 	clientCertificates := !config.Client && config.TLS != nil && link.AcceptsClientCertificates(config.TLS)
 	if clientCertificates {
 		system.Logger().Warn("remote: this TLS configuration cannot tell members from clients whose certificates name a member's host; " +
@@ -56,7 +56,7 @@ func New(system *actor.System, config *Config) *Remote {
 		System: system.ID(), Cluster: config.Cluster, Client: config.Client, Types: types, TLS: config.TLS,
 		Dial: config.Network.Dial, DialFilter: config.DialFilter, Services: config.Services, Lanes: config.Lanes,
 		MaxMessageBytes: config.MaxMessageBytes, QueueBytes: config.QueueBytes,
-		Heartbeat: config.Heartbeat, Sparing: sparing, DeadAfter: config.DeadAfter, ClientCertificates: clientCertificates,
+		Heartbeat: config.Heartbeat, AdaptiveHeartbeat: adaptive, DeadAfter: config.DeadAfter, ClientCertificates: clientCertificates,
 	})
 	return r
 }
@@ -65,13 +65,13 @@ func New(system *actor.System, config *Config) *Remote {
 // system. It reports all configuration errors together, and may be called again after an
 // error. ctx applies only to Start itself.
 func (r *Remote) Start(ctx context.Context) error {
-	faults := r.config.Validate()
+	errs := r.config.Validate()
 	address, listener, err := r.listen(ctx)
 	r.mu.Lock()
 	if r.phase != fresh {
 		err = errors.New("remote: already started; create a new Remote for each start")
 	}
-	if err = errors.Join(faults, err); err == nil {
+	if err = errors.Join(errs, err); err == nil {
 		err = r.claim()
 	}
 	if err != nil {

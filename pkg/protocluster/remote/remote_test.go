@@ -35,7 +35,7 @@ func TestAskTakesOneRoundTrip(t *testing.T) {
 	})
 }
 
-func TestMetaTravels(t *testing.T) {
+func TestMetaIsDelivered(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		n.Shape(testkit.Link{Latency: 10 * time.Millisecond})
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
@@ -64,7 +64,7 @@ func TestMetaTravels(t *testing.T) {
 	})
 }
 
-func TestRepliesThatAreErrors(t *testing.T) {
+func TestErrorReplies(t *testing.T) {
 	app := errors.New("out of stock")
 	for _, row := range []struct {
 		name  string
@@ -116,7 +116,7 @@ type gate struct{}
 
 func (gate) MarshalJSON() ([]byte, error) { return nil, errors.New("the gate is shut") }
 
-func TestRefusedAtTheSender(t *testing.T) {
+func TestRejectedBySender(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a", remote.WithTypes(gate{}))), start(t, on(n, "b"))
 		b.echo(t, "echo")
@@ -258,7 +258,7 @@ func TestStopAndPoison(t *testing.T) {
 }
 
 // An unreachable actor may still be running.
-func TestStopOfAnActorThatMayGoOn(t *testing.T) {
+func TestStopUnreachableActor(t *testing.T) {
 	evicted := errors.New("evicted")
 	for _, end := range []func(s *actor.System, ctx context.Context, pid *actor.PID) error{
 		(*actor.System).StopAndWait, (*actor.System).PoisonAndWait,
@@ -399,7 +399,7 @@ func TestStartStop(t *testing.T) {
 }
 
 // Messages sent before Stop are delivered if the peer is connected.
-func TestStopSendsWhatWaits(t *testing.T) {
+func TestStopFlushesQueue(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		client := start(t, on(n, "c", remote.WithoutListener()))
@@ -432,7 +432,7 @@ func TestStopSendsWhatWaits(t *testing.T) {
 }
 
 // A peer that has stopped reading does not block Stop.
-func TestStopEnds(t *testing.T) {
+func TestStopIsBounded(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		b.echo(t, "echo")

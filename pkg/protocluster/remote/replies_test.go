@@ -35,15 +35,15 @@ func TestRepliesOfAllSizes(t *testing.T) {
 	})
 }
 
-// mute is a network on which every dial fails.
-type mute struct{ remote.Network }
+// undialable is a network on which every dial fails.
+type undialable struct{ remote.Network }
 
-func (mute) Dial(context.Context, string) (net.Conn, error) { return nil, errors.New("muted") }
+func (undialable) Dial(context.Context, string) (net.Conn, error) { return nil, errors.New("muted") }
 
 // A reply uses the connection that carried its request.
 func TestRepliesNeedNoConnectionOfTheirOwn(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
-		a, b := start(t, on(n, "a")), start(t, on(n, "b", remote.WithNetwork(mute{n.Host("b")})))
+		a, b := start(t, on(n, "a")), start(t, on(n, "b", remote.WithNetwork(undialable{n.Host("b")})))
 		b.echo(t, "echo")
 		for i := range 3 {
 			if got, err := a.ask(t, b.at("echo"), i, time.Second); got != i || err != nil {
@@ -90,7 +90,7 @@ func TestRepliesOfALeavingNode(t *testing.T) {
 func TestLaneOfALeavingNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))
-		i := intrude(t, n, b.Address())
+		i := dialRaw(t, n, b.Address())
 		i.greet("")
 		lanes := []remotepb.Remote_ConnectClient{i.join(0)}
 		testkit.Advance(time.Second)

@@ -16,18 +16,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// parrot is a service with one stream that echoes its input with a prefix.
-type parrot interface {
+// echoService is a service with one stream that echoes its input with a prefix.
+type echoService interface {
 	Prefix(ctx context.Context) string
 }
 
-type polly func(ctx context.Context) string
+type prefixFunc func(ctx context.Context) string
 
-func (p polly) Prefix(ctx context.Context) string { return p(ctx) }
+func (p prefixFunc) Prefix(ctx context.Context) string { return p(ctx) }
 
-var parrotDesc = grpc.ServiceDesc{
-	ServiceName: "test.Parrot",
-	HandlerType: (*parrot)(nil),
+var echoDesc = grpc.ServiceDesc{
+	ServiceName: "test.Echo",
+	HandlerType: (*echoService)(nil),
 	Streams: []grpc.StreamDesc{{
 		StreamName: "Talk", ServerStreams: true, ClientStreams: true,
 		Handler: func(impl any, s grpc.ServerStream) error {
@@ -38,7 +38,7 @@ var parrotDesc = grpc.ServiceDesc{
 				} else if err != nil {
 					return err
 				}
-				m.Value = impl.(parrot).Prefix(s.Context()) + m.Value
+				m.Value = impl.(echoService).Prefix(s.Context()) + m.Value
 				if err := s.SendMsg(&m); err != nil {
 					return err
 				}
@@ -47,7 +47,7 @@ var parrotDesc = grpc.ServiceDesc{
 	}},
 }
 
-// talk sends "hello" to the parrot at address over a dedicated connection.
+// talk sends "hello" to the echo service at address over a dedicated connection.
 func talk(t testing.TB, from *node, address string) (string, error) {
 	t.Helper()
 	conn, err := from.Dial(address)
@@ -57,7 +57,7 @@ func talk(t testing.TB, from *node, address string) (string, error) {
 	t.Cleanup(func() { _ = conn.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	t.Cleanup(cancel)
-	s, err := conn.NewStream(ctx, &parrotDesc.Streams[0], "/test.Parrot/Talk")
+	s, err := conn.NewStream(ctx, &echoDesc.Streams[0], "/test.Echo/Talk")
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +71,7 @@ func talk(t testing.TB, from *node, address string) (string, error) {
 
 func TestService(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
-		b := start(t, on(n, "b", remote.WithService(&parrotDesc, polly(func(context.Context) string { return "b: " }))))
+		b := start(t, on(n, "b", remote.WithService(&echoDesc, prefixFunc(func(context.Context) string { return "b: " }))))
 		a := start(t, on(n, "a", remote.WithDialFilter(func(string) error { return errors.New("not yours") })))
 		if got, err := talk(t, a, b.Address()); got != "b: hello" || err != nil {
 			t.Errorf("the service returned %q, %v, want %q", got, err, "b: hello")
@@ -91,8 +91,8 @@ func TestService(t *testing.T) {
 func TestService_SeveralNodes(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		shared := remote.Configure("b", 0, remote.WithNetwork(n.Host("b")))
-		one := start(t, shared.With(remote.WithService(&parrotDesc, polly(func(context.Context) string { return "one: " }))))
-		two := start(t, shared.With(remote.WithService(&parrotDesc, polly(func(context.Context) string { return "two: " }))))
+		one := start(t, shared.With(remote.WithService(&echoDesc, prefixFunc(func(context.Context) string { return "one: " }))))
+		two := start(t, shared.With(remote.WithService(&echoDesc, prefixFunc(func(context.Context) string { return "two: " }))))
 		for want, node := range map[string]*node{"one: hello": one, "two: hello": two} {
 			if got, err := talk(t, one, node.Address()); got != want || err != nil {
 				t.Errorf("the service returned %q, %v, want %q", got, err, want)
@@ -108,7 +108,7 @@ func TestService_SeveralNodes(t *testing.T) {
 func TestService_Stop(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		ended := false
-		b := start(t, on(n, "b", remote.WithService(&parrotDesc, polly(func(ctx context.Context) string {
+		b := start(t, on(n, "b", remote.WithService(&echoDesc, prefixFunc(func(ctx context.Context) string {
 			<-ctx.Done()
 			ended = true
 			return ""
@@ -135,7 +135,7 @@ func TestService_StopsItsNode(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		var b *node
 		stopped := make(chan error, 1)
-		b = start(t, on(n, "b", remote.WithService(&parrotDesc, polly(func(ctx context.Context) string {
+		b = start(t, on(n, "b", remote.WithService(&echoDesc, prefixFunc(func(ctx context.Context) string {
 			stopped <- b.Stop(context.WithoutCancel(ctx))
 			return ""
 		}))))
@@ -148,10 +148,10 @@ func TestService_StopsItsNode(t *testing.T) {
 }
 
 // One connection carries many concurrent calls, with messages up to the size limit.
-func TestService_Room(t *testing.T) {
+func TestService_Capacity(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		large := remote.WithMaxMessageBytes(10 << 20)
-		b := start(t, on(n, "b", large, remote.WithService(&parrotDesc, polly(func(context.Context) string { return "" }))))
+		b := start(t, on(n, "b", large, remote.WithService(&echoDesc, prefixFunc(func(context.Context) string { return "" }))))
 		conn, err := start(t, on(n, "a", large)).Dial(b.Address())
 		if err != nil {
 			t.Fatal(err)
@@ -160,7 +160,7 @@ func TestService_Room(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		for i := range 200 {
-			s, err := conn.NewStream(ctx, &parrotDesc.Streams[0], "/test.Parrot/Talk")
+			s, err := conn.NewStream(ctx, &echoDesc.Streams[0], "/test.Echo/Talk")
 			if err != nil {
 				t.Fatalf("call %d: %v", i, err)
 			}
@@ -195,13 +195,13 @@ func TestVerify(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
 				ca := newAuthority(t)
 				var b *node
-				verify := polly(func(ctx context.Context) string {
+				verify := prefixFunc(func(ctx context.Context) string {
 					if err := b.Verify(ctx, row.address); err != nil {
 						return err.Error()
 					}
 					return "yes: "
 				})
-				ofB, ofA := on(n, "b", remote.WithService(&parrotDesc, verify)), on(n, "a")
+				ofB, ofA := on(n, "b", remote.WithService(&echoDesc, verify)), on(n, "a")
 				if row.secure {
 					ofB, ofA = ofB.With(remote.WithTLS(ca.tls("b", time.Hour))), ofA.With(remote.WithTLS(ca.tls("a", time.Hour)))
 				}

@@ -118,11 +118,11 @@ func TestMutualTLS(t *testing.T) {
 					}
 					return
 				}
-				told := false
+				logged := false
 				for _, text := range row.want {
-					told = told || err != nil && strings.Contains(err.Error(), text)
+					logged = logged || err != nil && strings.Contains(err.Error(), text)
 				}
-				if !told || !errors.Is(err, actor.ErrNotDelivered) {
+				if !logged || !errors.Is(err, actor.ErrNotDelivered) {
 					t.Errorf("got %v, want ErrNotDelivered containing %q", err, row.want)
 				}
 			})
@@ -131,7 +131,7 @@ func TestMutualTLS(t *testing.T) {
 }
 
 // A caller that waits until the link gives up also gets the reason.
-func TestTLS_WhoGaveUpSaysWhy(t *testing.T) {
+func TestTLS_TimeoutIncludesCause(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b", remote.WithTLS(newAuthority(t).tls("b", time.Hour))))
 		_, err := start(t, on(n, "a")).ask(t, b.at("echo"), 1, time.Minute)
@@ -173,7 +173,7 @@ func TestTLS_OneGetCertificateIsEnough(t *testing.T) {
 
 // A GetCertificate that selects by server name may have no certificate for outbound
 // connections.
-func TestTLS_GetCertificateWithoutOne(t *testing.T) {
+func TestTLS_GetCertificateReturnsNil(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		ca := newAuthority(t)
 		picky := ca.tls("a", time.Hour)

@@ -17,17 +17,17 @@ type warnings struct {
 	system *actor.System
 	end    func()
 
-	mu   sync.Mutex
-	told map[string]bool // by type
+	mu     sync.Mutex
+	logged map[string]bool // by type
 }
 
 func (w *warnings) begin() {
-	w.end = w.system.Events().Subscribe(w.hear)
+	w.end = w.system.Events().Subscribe(w.observe)
 }
 
-func (w *warnings) hear(event any) {
+func (w *warnings) observe(event any) {
 	letter, ok := event.(*actor.DeadLetter)
-	if !ok || !wire.Unfit(letter.Reason) && !errors.Is(letter.Reason, ErrReplyLost) {
+	if !ok || !wire.Unsendable(letter.Reason) && !errors.Is(letter.Reason, ErrReplyLost) {
 		return
 	}
 	typ := fmt.Sprintf("%T", letter.Message)
@@ -43,9 +43,9 @@ func (w *warnings) hear(event any) {
 func (w *warnings) first(key string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.told[key] || len(w.told) >= maxWarned {
+	if w.logged[key] || len(w.logged) >= maxWarned {
 		return false
 	}
-	w.told[key] = true
+	w.logged[key] = true
 	return true
 }

@@ -76,7 +76,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-func TestWatchOfAnActorThatIsNot(t *testing.T) {
+func TestWatchMissingActor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		for to, want := range map[*actor.PID]error{
@@ -105,7 +105,7 @@ func TestUnwatch(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))
 		b.echo(t, "x")
-		told := false
+		logged := false
 		w := a.spawn(t, "watcher", func(ctx actor.Context) {
 			switch ctx.Message().(type) {
 			case *actor.Started:
@@ -113,7 +113,7 @@ func TestUnwatch(t *testing.T) {
 			case string:
 				ctx.Unwatch(b.at("x"))
 			case *actor.Terminated:
-				told = true
+				logged = true
 			}
 		})
 		testkit.Advance(time.Second)
@@ -123,7 +123,7 @@ func TestUnwatch(t *testing.T) {
 		testkit.Advance(time.Second)
 		b.system.Stop(b.at("x"))
 		testkit.Advance(time.Second)
-		if told {
+		if logged {
 			t.Error("got Terminated after Unwatch")
 		}
 		if got := a.Rejected(); len(got) != 0 {

@@ -72,10 +72,10 @@ func ConsistentHash() Routing {
 			return nil
 		}
 		key := h.Hash()
-		best, most := 0, uint64(0)
+		best, bestScore := 0, uint64(0)
 		for i, r := range routees {
-			if score := score(r, key); score >= most {
-				best, most = i, score
+			if score := score(r, key); score >= bestScore {
+				best, bestScore = i, score
 			}
 		}
 		return routees[best : best+1]

@@ -22,8 +22,8 @@ type key string
 
 func (k key) Hash() string { return string(k) }
 
-// office is a system whose routees record their messages.
-type office struct {
+// testSystem is a system whose routees record their messages.
+type testSystem struct {
 	*actor.System
 
 	mu  sync.Mutex
@@ -31,10 +31,10 @@ type office struct {
 }
 
 // bubble runs f in a synctest bubble with a new office.
-func bubble(t *testing.T, f func(t *testing.T, o *office)) {
+func bubble(t *testing.T, f func(t *testing.T, o *testSystem)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		o := &office{System: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), got: map[string][]any{}}
+		o := &testSystem{System: actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), got: map[string][]any{}}
 		defer func() {
 			if err := o.Shutdown(context.Background()); err != nil {
 				t.Error(err)
@@ -44,7 +44,7 @@ func bubble(t *testing.T, f func(t *testing.T, o *office)) {
 	})
 }
 
-func (o *office) clerk() *actor.Props {
+func (o *testSystem) routee() *actor.Props {
 	return actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case int, string, key:
@@ -58,12 +58,12 @@ func (o *office) clerk() *actor.Props {
 	})
 }
 
-// clerks starts n actors named a, b and so on.
-func (o *office) clerks(t testing.TB, n int) []*actor.PID {
+// spawnRoutees starts n actors named a, b and so on.
+func (o *testSystem) spawnRoutees(t testing.TB, n int) []*actor.PID {
 	t.Helper()
 	var pids []*actor.PID
 	for i := range n {
-		pid, err := o.SpawnNamed(o.clerk(), string(rune('a'+i)))
+		pid, err := o.SpawnNamed(o.routee(), string(rune('a'+i)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,7 +73,7 @@ func (o *office) clerks(t testing.TB, n int) []*actor.PID {
 }
 
 // taken returns the messages received since the last call, sorted by routee.
-func (o *office) taken() string {
+func (o *testSystem) taken() string {
 	synctest.Wait()
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -85,14 +85,14 @@ func (o *office) taken() string {
 	return strings.Join(all, " ")
 }
 
-func (o *office) check(t testing.TB, want string) {
+func (o *testSystem) check(t testing.TB, want string) {
 	t.Helper()
 	if got := o.taken(); got != want {
 		t.Errorf("the routees got %s, want %s", got, want)
 	}
 }
 
-func (o *office) routees(t testing.TB, pid *actor.PID) []*actor.PID {
+func (o *testSystem) routees(t testing.TB, pid *actor.PID) []*actor.PID {
 	t.Helper()
 	reply, err := actor.Ask[*router.Routees](t.Context(), o.System, pid, &router.GetRoutees{})
 	if err != nil {
@@ -102,8 +102,8 @@ func (o *office) routees(t testing.TB, pid *actor.PID) []*actor.PID {
 }
 
 func TestRoundRobin(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		pid := o.Spawn(router.NewRoundRobinGroup(o.clerks(t, 3)...))
+	bubble(t, func(t *testing.T, o *testSystem) {
+		pid := o.Spawn(router.NewRoundRobinGroup(o.spawnRoutees(t, 3)...))
 		for n := range 7 {
 			o.Send(pid, n)
 		}
@@ -112,9 +112,9 @@ func TestRoundRobin(t *testing.T) {
 }
 
 func TestRandom_Spreads(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
+	bubble(t, func(t *testing.T, o *testSystem) {
 		const routees, each = 5, 1000
-		pid := o.Spawn(router.NewRandomGroup(o.clerks(t, routees)...))
+		pid := o.Spawn(router.NewRandomGroup(o.spawnRoutees(t, routees)...))
 		for n := range routees * each {
 			o.Send(pid, n)
 		}
@@ -128,19 +128,19 @@ func TestRandom_Spreads(t *testing.T) {
 }
 
 func TestToAll_AndBroadcast(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		clerks := o.clerks(t, 3)
-		o.Send(o.Spawn(router.NewBroadcastGroup(clerks...)), "x")
+	bubble(t, func(t *testing.T, o *testSystem) {
+		spawnRoutees := o.spawnRoutees(t, 3)
+		o.Send(o.Spawn(router.NewBroadcastGroup(spawnRoutees...)), "x")
 		o.check(t, "a[x] b[x] c[x]")
-		o.Send(o.Spawn(router.NewRoundRobinGroup(clerks...)), &router.Broadcast{Message: "y"})
+		o.Send(o.Spawn(router.NewRoundRobinGroup(spawnRoutees...)), &router.Broadcast{Message: "y"})
 		o.check(t, "a[y] b[y] c[y]")
 	})
 }
 
 func TestConsistentHash(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
+	bubble(t, func(t *testing.T, o *testSystem) {
 		const keys = 3000
-		pid := o.Spawn(router.NewConsistentHashGroup(o.clerks(t, 5)...))
+		pid := o.Spawn(router.NewConsistentHashGroup(o.spawnRoutees(t, 5)...))
 		where := func() map[key]string {
 			at := map[key]string{}
 			for n := range keys {
@@ -182,14 +182,14 @@ func TestConsistentHash(t *testing.T) {
 	})
 }
 
-func TestGroup_ForgetsThoseThatEnd(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		clerks := o.clerks(t, 3)
-		clerks[1] = actor.NewPID("", clerks[1].ID)
-		pid := o.Spawn(router.NewRoundRobinGroup(clerks...))
+func TestGroup_RemovesStoppedRoutees(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
+		spawnRoutees := o.spawnRoutees(t, 3)
+		spawnRoutees[1] = actor.NewPID("", spawnRoutees[1].ID)
+		pid := o.Spawn(router.NewRoundRobinGroup(spawnRoutees...))
 		o.Send(pid, 1)
 		o.check(t, "a[1]")
-		if err := o.StopAndWait(t.Context(), clerks[1]); err != nil {
+		if err := o.StopAndWait(t.Context(), spawnRoutees[1]); err != nil {
 			t.Error(err)
 		}
 		synctest.Wait()
@@ -197,11 +197,11 @@ func TestGroup_ForgetsThoseThatEnd(t *testing.T) {
 			o.Send(pid, n)
 		}
 		o.check(t, "a[1 3] c[0 2]")
-		if got := o.routees(t, pid); len(got) != 2 || !got[0].Equal(clerks[0]) || !got[1].Equal(clerks[2]) {
+		if got := o.routees(t, pid); len(got) != 2 || !got[0].Equal(spawnRoutees[0]) || !got[1].Equal(spawnRoutees[2]) {
 			t.Errorf("routees = %v, want a and c", got)
 		}
-		o.Stop(clerks[0])
-		o.Stop(clerks[2])
+		o.Stop(spawnRoutees[0])
+		o.Stop(spawnRoutees[2])
 		synctest.Wait()
 		if _, err := o.Ask(t.Context(), pid, 1); !errors.Is(err, actor.ErrNotDelivered) {
 			t.Errorf("Ask without routees = %v, want %v", err, actor.ErrNotDelivered)
@@ -209,23 +209,23 @@ func TestGroup_ForgetsThoseThatEnd(t *testing.T) {
 	})
 }
 
-func TestGroup_LivesApartFromItsRoutees(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		clerks := o.clerks(t, 2)
-		pid := o.Spawn(router.NewRandomGroup(clerks...))
+func TestGroup_IsIndependentOfRoutees(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
+		spawnRoutees := o.spawnRoutees(t, 2)
+		pid := o.Spawn(router.NewRandomGroup(spawnRoutees...))
 		if err := o.PoisonAndWait(t.Context(), pid); err != nil {
 			t.Error(err)
 		}
-		for _, clerk := range clerks {
-			if id, err := o.Ask(t.Context(), clerk, 1); id != clerk.ID || err != nil {
-				t.Errorf("Ask = %v, %v, want %s", id, err, clerk.ID)
+		for _, routee := range spawnRoutees {
+			if id, err := o.Ask(t.Context(), routee, 1); id != routee.ID || err != nil {
+				t.Errorf("Ask = %v, %v, want %s", id, err, routee.ID)
 			}
 		}
 	})
 }
 
-func TestPool_APoisonPillWaitsForTheRoutees(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
+func TestPool_PoisonPillWaitsForRoutees(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
 		handled := 0
 		pool := o.Spawn(router.NewRoundRobinPool(1, actor.PropsFromFunc(func(ctx actor.Context) {
 			if _, ok := ctx.Message().(int); ok {
@@ -247,11 +247,11 @@ type badKey struct{}
 
 func (badKey) Hash() string { panic("oops") }
 
-func TestRouter_SaysWhyItCannotRoute(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
+func TestRouter_RoutingErrors(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
 		var letters []string
 		o.Events().Subscribe(func(event any) { letters = append(letters, event.(*actor.DeadLetter).Reason.Error()) })
-		hash := o.Spawn(router.NewConsistentHashPool(1, o.clerk()))
+		hash := o.Spawn(router.NewConsistentHashPool(1, o.routee()))
 		before := o.routees(t, hash)
 		for _, c := range []struct {
 			router  *actor.PID
@@ -281,12 +281,12 @@ func TestRouter_SaysWhyItCannotRoute(t *testing.T) {
 	})
 }
 
-func TestRouter_TakesItsMessagesAsValuesToo(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		clerks := o.clerks(t, 3)
-		group := o.Spawn(router.NewRoundRobinGroup(clerks[:2]...))
-		o.Send(group, router.AddRoutee{PID: clerks[2]})
-		o.Send(group, router.RemoveRoutee{PID: clerks[0]})
+func TestRouter_AcceptsValueMessages(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
+		spawnRoutees := o.spawnRoutees(t, 3)
+		group := o.Spawn(router.NewRoundRobinGroup(spawnRoutees[:2]...))
+		o.Send(group, router.AddRoutee{PID: spawnRoutees[2]})
+		o.Send(group, router.RemoveRoutee{PID: spawnRoutees[0]})
 		o.Send(group, router.Broadcast{Message: 1})
 		o.check(t, "b[1] c[1]")
 		if r, err := actor.Ask[*router.Routees](t.Context(), o.System, group, router.GetRoutees{}); err != nil || len(r.PIDs) != 2 {
@@ -308,8 +308,8 @@ func TestPools(t *testing.T) {
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, o *office) {
-				pid := o.Spawn(row.props(4, o.clerk()))
+			bubble(t, func(t *testing.T, o *testSystem) {
+				pid := o.Spawn(row.props(4, o.routee()))
 				routees := o.routees(t, pid)
 				if len(routees) != 4 {
 					t.Fatalf("%d routees, want 4", len(routees))
@@ -335,9 +335,9 @@ func TestPools(t *testing.T) {
 	}
 }
 
-func TestRouter_HasNoStateOfOthers(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
-		props := router.NewRoundRobinGroup(o.clerks(t, 2)...)
+func TestRouter_SharesNoState(t *testing.T) {
+	bubble(t, func(t *testing.T, o *testSystem) {
+		props := router.NewRoundRobinGroup(o.spawnRoutees(t, 2)...)
 		o.Send(o.Spawn(props), 1)
 		o.Send(o.Spawn(props), 2)
 		synctest.Wait()
@@ -354,10 +354,10 @@ func (m item) Hash() string { return fmt.Sprint(m.from) }
 
 // A router preserves each sender's order and does not forward its own lifecycle messages.
 func TestRouter_ForwardsInOrder(t *testing.T) {
-	bubble(t, func(t *testing.T, o *office) {
+	bubble(t, func(t *testing.T, o *testSystem) {
 		const senders, each = 4, 300
 		var next [senders]int // each element is used by only one routee
-		clerk := actor.PropsFromFunc(func(ctx actor.Context) {
+		routee := actor.PropsFromFunc(func(ctx actor.Context) {
 			switch m := ctx.Message().(type) {
 			case *actor.Started, *actor.Stopping, *actor.Stopped:
 			case item:
@@ -369,7 +369,7 @@ func TestRouter_ForwardsInOrder(t *testing.T) {
 				t.Errorf("a routee got %T", m)
 			}
 		})
-		pid := o.Spawn(router.NewConsistentHashPool(3, clerk).With(actor.WithReceiveTimeout(time.Second)))
+		pid := o.Spawn(router.NewConsistentHashPool(3, routee).With(actor.WithReceiveTimeout(time.Second)))
 		var wg sync.WaitGroup
 		for from := range senders {
 			wg.Go(func() {

@@ -36,7 +36,7 @@ func TestLatch(t *testing.T) {
 	})
 }
 
-func TestLatch_OpenIsFree(t *testing.T) {
+func TestLatch_OpenDoesNotAllocate(t *testing.T) {
 	if n := testing.AllocsPerRun(100, func() {
 		var l background.Latch
 		l.Open()

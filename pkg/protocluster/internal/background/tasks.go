@@ -95,17 +95,17 @@ func (t *Tasks) Go(what string, f func(ctx context.Context)) (cancel context.Can
 	go func() {
 		defer t.Leave(what)
 		defer cancel()
-		stretch(0)
+		growStack(0)
 		f(ctx)
 	}()
 	return cancel
 }
 
-// stretch grows a new goroutine's stack to 8 KB in one step. Lookups need more than the
+// growStack grows a new goroutine's stack to 8 KB in one step. Lookups need more than the
 // initial 2 KB, and growing the stack twice with twenty frames on it costs more.
 //
 //go:noinline
-func stretch(i int) byte {
+func growStack(i int) byte {
 	var room [4 << 10]byte
 	return room[i]
 }

@@ -10,8 +10,8 @@ import (
 // is replaced by a spare one. That happens immediately if a processor is idle, and
 // otherwise, since the turn may be CPU-bound, after a number of checks.
 const (
-	patrol      = time.Millisecond
-	patrolLooks = 20
+	patrol    = time.Millisecond
+	maxChecks = 20
 )
 
 // mark records each worker's current turn. The caller must hold p.mu.
@@ -33,11 +33,11 @@ func (p *Pool) patrol() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.watching = false
-	p.settle()
-	if !p.waits() || p.closed || p.idle > 0 {
+	p.updateAble()
+	if !p.hasJobs() || p.closed || p.idle > 0 {
 		return
 	}
-	if !idle && p.looks < patrolLooks {
+	if !idle && p.looks < maxChecks {
 		p.looks++ // keep the marks, so that only workers stuck throughout are replaced
 	} else {
 		p.looks = 0
@@ -47,7 +47,7 @@ func (p *Pool) patrol() {
 		p.mark()
 	}
 	p.watch()
-	p.settle()
+	p.updateAble()
 }
 
 // replace gives w's slot to another worker if w is still in the marked turn. The caller
@@ -61,8 +61,8 @@ func (p *Pool) replace(w *worker) {
 		return
 	}
 	w.stuck = true
-	p.away++
-	if p.room() > 0 {
+	p.blocked++
+	if p.freeSlots() > 0 {
 		p.hire()
 	}
 }

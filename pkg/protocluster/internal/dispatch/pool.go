@@ -7,7 +7,7 @@
 // trip takes 0.1 ms when idle and 411 ms next to 16 CPU-bound goroutines.
 //
 // Start reading at pool.go and worker.go. shard.go implements the run queue, yield.go
-// chooses how goroutines yield, monitor.go detects blocked turns, and caller.go
+// chooses how goroutines yield, patrol.go detects blocked turns, and caller.go
 // identifies the current job.
 package dispatch
 
@@ -39,16 +39,16 @@ type Turner interface{ TakeTurn() }
 // check all shards afterward.
 type Pool struct {
 	limit   int
-	shares  []share
+	shards  []shard
 	seeking atomic.Int64 // workers that are about to check the run queue
 	able    atomic.Bool  // whether employ would have an effect; written with mu held
-	manner  manner
+	yielder yielder
 	_       [64]byte // keeps the read-mostly fields above on their own cache line
 
 	mu       sync.Mutex
 	work     sync.Cond // signaled when a job is pushed or the pool closes
 	idle     int       // waiting workers that have not been signaled
-	away     int       // workers whose turn is blocked
+	blocked  int       // workers whose turn is blocked
 	workers  []*worker
 	watching bool // a check for blocked turns is scheduled
 	looks    int  // consecutive checks that found no idle processor
@@ -56,8 +56,8 @@ type Pool struct {
 	running  sync.WaitGroup
 }
 
-// sharesMax limits the number of shards that an idle worker has to scan.
-const sharesMax = 32
+// maxShards limits the number of shards that an idle worker has to scan.
+const maxShards = 32
 
 // New returns a pool that runs at most limit jobs at once. Zero means twice GOMAXPROCS.
 // Workers start on demand and stop at Close.
@@ -66,7 +66,7 @@ func New(limit int) *Pool {
 	if limit <= 0 {
 		limit = 2 * processors
 	}
-	p := &Pool{limit: limit, shares: make([]share, min(processors, sharesMax))}
+	p := &Pool{limit: limit, shards: make([]shard, min(processors, maxShards))}
 	p.work.L = &p.mu
 	p.able.Store(true)
 	return p
@@ -75,21 +75,21 @@ func New(limit int) *Pool {
 // Push queues j for a turn, unless the pool is closed. Jobs pushed on one processor start
 // in order, provided that a single worker takes them.
 func (p *Pool) Push(j *Job) {
-	p.share(processor()).push(j)
-	p.help()
+	p.shard(processor()).push(j)
+	p.ensureWorker()
 }
 
 // GiveWay yields a few times, or until done returns true. A goroutine that has pushed a
 // job calls it before waiting for the result. The job usually finishes in the meantime,
 // which avoids parking and waking the goroutine.
-func (p *Pool) GiveWay(done func() bool) { p.manner.ask(done) }
+func (p *Pool) GiveWay(done func() bool) { p.yielder.ask(done) }
 
-func (p *Pool) share(i int) *share { return &p.shares[i%len(p.shares)] }
+func (p *Pool) shard(i int) *shard { return &p.shards[i%len(p.shards)] }
 
-// waits reports whether any job is queued.
-func (p *Pool) waits() bool {
-	for i := range p.shares {
-		if !p.shares[i].empty() {
+// hasJobs reports whether any job is queued.
+func (p *Pool) hasJobs() bool {
+	for i := range p.shards {
+		if !p.shards[i].empty() {
 			return true
 		}
 	}
@@ -100,60 +100,60 @@ func (p *Pool) waits() bool {
 // is none.
 func (p *Pool) take() *Job {
 	here := processor()
-	for i := range p.shares {
-		if j := p.share(here + i).pop(); j != nil {
+	for i := range p.shards {
+		if j := p.shard(here + i).pop(); j != nil {
 			return j
 		}
 	}
 	return nil
 }
 
-// help wakes or starts a worker if one is needed.
-func (p *Pool) help() {
+// ensureWorker wakes or starts a worker if one is needed.
+func (p *Pool) ensureWorker() {
 	if p.seeking.Load() == 0 && p.able.Load() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.employ()
+		p.wakeWorker()
 	}
 }
 
-// employ wakes or starts one worker, which wakes the next if jobs remain. Short jobs thus
+// wakeWorker wakes or starts one worker, which wakes the next if jobs remain. Short jobs thus
 // finish before a second worker wakes. The caller must hold p.mu.
-func (p *Pool) employ() {
+func (p *Pool) wakeWorker() {
 	switch {
 	case p.closed || p.seeking.Load() > 0:
 	case p.idle > 0:
 		p.idle--
 		p.seeking.Add(1)
 		p.work.Signal()
-	case p.room() > 0:
+	case p.freeSlots() > 0:
 		p.hire()
 	case !p.watching:
 		p.looks = 0
 		p.mark()
 		p.watch()
 	}
-	p.settle()
+	p.updateAble()
 }
 
-// room returns the number of free slots, which is negative if too many workers are
+// freeSlots returns the number of free slots, which is negative if too many workers are
 // running. The caller must hold p.mu.
-func (p *Pool) room() int { return p.limit - (len(p.workers) - p.away) }
+func (p *Pool) freeSlots() int { return p.limit - (len(p.workers) - p.blocked) }
 
-// settle recomputes p.able. The caller must hold p.mu.
-func (p *Pool) settle() {
-	able := !p.closed && (p.idle > 0 || p.room() > 0 || !p.watching)
+// updateAble recomputes p.able. The caller must hold p.mu.
+func (p *Pool) updateAble() {
+	able := !p.closed && (p.idle > 0 || p.freeSlots() > 0 || !p.watching)
 	if able != p.able.Load() {
 		p.able.Store(able)
 	}
 }
 
-// reconsider calls settle and then finds a worker for any queued jobs. The caller must
+// reschedule calls settle and then finds a worker for any queued jobs. The caller must
 // hold p.mu.
-func (p *Pool) reconsider() {
-	p.settle()
-	if p.waits() {
-		p.employ()
+func (p *Pool) reschedule() {
+	p.updateAble()
+	if p.hasJobs() {
+		p.wakeWorker()
 	}
 }
 
@@ -170,10 +170,10 @@ func (p *Pool) hire() {
 func (p *Pool) Close() (gone <-chan struct{}) {
 	p.mu.Lock()
 	p.closed = true
-	for i := range p.shares {
-		p.shares[i].close()
+	for i := range p.shards {
+		p.shards[i].close()
 	}
-	p.settle()
+	p.updateAble()
 	p.work.Broadcast()
 	p.mu.Unlock()
 	done := make(chan struct{})

@@ -12,20 +12,20 @@ func (f turner) TakeTurn() { f() }
 
 // Push wakes no worker while one is about to check the queue. That worker must then wake
 // another for the remaining jobs, because its own turn may block on them.
-func TestPool_WhoLingeredFindsAnotherForTheRest(t *testing.T) {
+func TestPool_LingerWakesAnotherWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New(2)
-		p.shares = make([]share, sharesMax)
+		p.shards = make([]shard, maxShards)
 		var turns atomic.Int64
-		for i := range p.shares {
-			p.shares[i].push(&Job{Turn: turner(func() { turns.Add(1) })})
+		for i := range p.shards {
+			p.shards[i].push(&Job{Turn: turner(func() { turns.Add(1) })})
 		}
 		if w := (&worker{pool: p}); w.linger() == nil {
 			t.Error("linger() = nil, but jobs are queued")
 		}
 		synctest.Wait()
-		if n := turns.Load(); n != sharesMax-1 {
-			t.Errorf("%d jobs ran, want %d (all but the one taken)", n, sharesMax-1)
+		if n := turns.Load(); n != maxShards-1 {
+			t.Errorf("%d jobs ran, want %d (all but the one taken)", n, maxShards-1)
 		}
 		<-p.Close()
 	})
@@ -33,7 +33,7 @@ func TestPool_WhoLingeredFindsAnotherForTheRest(t *testing.T) {
 
 // A worker that has finished the marked turn must not be replaced, because it would not
 // notice until after another turn.
-func TestPatrol_LeavesWhoHasGoneOn(t *testing.T) {
+func TestPatrol_ReplacesOnlyStuckWorkers(t *testing.T) {
 	for _, row := range []struct {
 		name        string
 		seen, turns uint64
@@ -52,18 +52,18 @@ func TestPatrol_LeavesWhoHasGoneOn(t *testing.T) {
 		w.turns.Store(row.turns)
 		p.closed = true // keep workers from starting
 		p.replace(w)
-		if w.stuck != row.stuck || w.stuck && !w.displaced.Load() || p.away == 1 != row.stuck {
-			t.Errorf("%s: stuck %v, displaced %v, %d away; want stuck %v", row.name, w.stuck, w.displaced.Load(), p.away, row.stuck)
+		if w.stuck != row.stuck || w.stuck && !w.displaced.Load() || p.blocked == 1 != row.stuck {
+			t.Errorf("%s: stuck %v, displaced %v, %d away; want stuck %v", row.name, w.stuck, w.displaced.Load(), p.blocked, row.stuck)
 		}
 		<-p.Close()
 	}
 }
 
 // A shard whose processor has no worker is not starved, however busy the others are.
-func TestPool_LooksAtTheOtherShares(t *testing.T) {
+func TestPool_StealsFromOtherShards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := New(1)
-		p.shares = make([]share, sharesMax)
+		p.shards = make([]shard, maxShards)
 		var busy Job
 		var turns, before atomic.Int64
 		stop := make(chan struct{})
@@ -75,9 +75,9 @@ func TestPool_LooksAtTheOtherShares(t *testing.T) {
 				p.Push(&busy)
 			}
 		})
-		left := int64(len(p.shares))
-		for i := range p.shares {
-			p.shares[i].push(&Job{Turn: turner(func() {
+		left := int64(len(p.shards))
+		for i := range p.shards {
+			p.shards[i].push(&Job{Turn: turner(func() {
 				before.Store(turns.Load())
 				if left--; left == 0 {
 					close(stop)
@@ -89,7 +89,7 @@ func TestPool_LooksAtTheOtherShares(t *testing.T) {
 		if left != 0 {
 			t.Fatalf("%d jobs are still queued", left)
 		}
-		if most := int64(elsewhere * (len(p.shares) + 1)); before.Load() > most {
+		if most := int64(stealEvery * (len(p.shards) + 1)); before.Load() > most {
 			t.Errorf("the last job waited for %d turns, want at most %d", before.Load(), most)
 		}
 		<-p.Close()

@@ -69,7 +69,7 @@ func (g *gauge) check(t testing.TB, limit, total int) {
 	}
 }
 
-func TestPool_BoundsWhoComputes(t *testing.T) {
+func TestPool_LimitsConcurrency(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		for range 200 {
@@ -79,7 +79,7 @@ func TestPool_BoundsWhoComputes(t *testing.T) {
 	})
 }
 
-func TestPool_YieldGivesThePlaceAwayAtOnce(t *testing.T) {
+func TestPool_YieldFreesSlot(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		start := time.Now()
@@ -107,7 +107,7 @@ func TestPool_YieldGivesThePlaceAwayAtOnce(t *testing.T) {
 
 // A worker that finds several jobs wakes the next worker immediately, so jobs up to the
 // pool's limit can wait for one another.
-func TestPool_FillsItsPlacesAtOnce(t *testing.T) {
+func TestPool_StartsWorkersImmediately(t *testing.T) {
 	const places = 4
 	bubble(t, places, func(t *testing.T, p *dispatch.Pool) {
 		start := time.Now()
@@ -129,7 +129,7 @@ func TestPool_FillsItsPlacesAtOnce(t *testing.T) {
 	})
 }
 
-func TestPool_ReplacesWhatBlocks(t *testing.T) {
+func TestPool_ReplacesBlockedWorkers(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		gate := make(chan struct{})
@@ -154,7 +154,7 @@ func TestPool_ReplacesWhatBlocks(t *testing.T) {
 
 // A job that is pushed just as the last worker goes idle must still run. The jobs push
 // one another, and are few enough that workers go idle repeatedly.
-func TestPool_LeavesNoJobLying(t *testing.T) {
+func TestPool_NoLostWakeup(t *testing.T) {
 	for _, limit := range []int{1, 2, 4} {
 		bubble(t, limit, func(t *testing.T, p *dispatch.Pool) {
 			const players, hits = 3, 3000
@@ -224,7 +224,7 @@ func TestPool_AJobPushesItself(t *testing.T) {
 }
 
 // Yield frees the slot even if the turn has been classified as CPU-bound.
-func TestPool_YieldFindsSomebodyForWhatWaits(t *testing.T) {
+func TestPool_YieldWakesWorker(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		start, first, second, done := time.Now(), make(chan struct{}), make(chan struct{}), false
 		push(p, func(j *job) {
@@ -244,7 +244,7 @@ func TestPool_YieldFindsSomebodyForWhatWaits(t *testing.T) {
 }
 
 // A worker that was replaced exits after its turn, even if jobs are queued.
-func TestPool_WhoGoesOnLeaves(t *testing.T) {
+func TestPool_ReplacedWorkerExits(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		gate := make(chan struct{})
@@ -262,7 +262,7 @@ func TestPool_WhoGoesOnLeaves(t *testing.T) {
 }
 
 // A goroutine that outlives its turn can neither release nor reclaim the worker's slot.
-func TestPool_YieldIsOverWithTheTurn(t *testing.T) {
+func TestPool_YieldEndsWithTurn(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		late := make(chan struct{})
@@ -302,7 +302,7 @@ func TestPool_YieldIsOverWithTheTurn(t *testing.T) {
 	})
 }
 
-func TestPool_ATurnMayEndItsGoroutine(t *testing.T) {
+func TestPool_TurnCallsGoexit(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var g gauge
 		for range 20 {
@@ -317,7 +317,7 @@ func TestPool_ATurnMayEndItsGoroutine(t *testing.T) {
 	})
 }
 
-func TestPool_CloseGivesNoMoreTurns(t *testing.T) {
+func TestPool_CloseDropsQueuedJobs(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, p *dispatch.Pool) {
 		var turns atomic.Int32
 		gate := make(chan struct{})

@@ -7,7 +7,7 @@ type worker struct {
 	pool      *Pool
 	looks     uint64        // number of times it checked the run queue
 	lingers   uint64        // number of times it yielded
-	inVain    int           // consecutive yields that found no work or were skipped
+	missed    int           // consecutive yields that found no work or were skipped
 	turns     atomic.Uint64 // odd during a turn
 	displaced atomic.Bool   // another worker has its slot; written with pool.mu held
 	self      uintptr       // its goroutine; set before the first turn, with pool.mu held
@@ -23,10 +23,10 @@ type worker struct {
 const (
 	// At this interval, a worker checks another processor's shard first, because that
 	// processor may have no worker.
-	elsewhere = 16
+	stealEvery = 16
 	// After this many consecutive yields without work, a worker yields only at this
 	// interval.
-	fruitless = 16
+	maxMisses = 16
 )
 
 // serve runs turns until the pool closes or has too many workers.
@@ -67,7 +67,7 @@ func (w *worker) next() *Job {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.back()
+	w.reclaim()
 	return w.seek()
 }
 
@@ -75,12 +75,12 @@ func (w *worker) next() *Job {
 // It returns nil if it finds none.
 func (w *worker) look() *Job {
 	p := w.pool
-	if w.looks++; w.looks%elsewhere == 0 {
-		if j := p.share(int(w.looks / elsewhere)).pop(); j != nil {
+	if w.looks++; w.looks%stealEvery == 0 {
+		if j := p.shard(int(w.looks / stealEvery)).pop(); j != nil {
 			return j
 		}
 	}
-	return p.share(processor()).pop()
+	return p.shard(processor()).pop()
 }
 
 // linger yields to recently woken goroutines, which often push the next job. Their jobs
@@ -89,20 +89,20 @@ func (w *worker) look() *Job {
 // current processor, or nil.
 func (w *worker) linger() *Job {
 	p := w.pool
-	if w.inVain++; w.inVain > fruitless && w.inVain%fruitless != 0 {
+	if w.missed++; w.missed > maxMisses && w.missed%maxMisses != 0 {
 		return nil
 	}
 	p.seeking.Add(1)
 	w.lingers++
-	p.manner.linger(w.lingers)
-	j := p.share(processor()).pop()
+	p.yielder.linger(w.lingers)
+	j := p.shard(processor()).pop()
 	p.seeking.Add(-1)
 	if j == nil {
-		p.manner.inVain()
+		p.yielder.missed()
 		return nil // seek checks all shards
 	}
-	if w.inVain = 0; p.waits() {
-		p.help()
+	if w.missed = 0; p.hasJobs() {
+		p.ensureWorker()
 	}
 	return j
 }
@@ -111,16 +111,16 @@ func (w *worker) linger() *Job {
 // p.mu.
 func (w *worker) seek() *Job {
 	p := w.pool
-	for !p.closed && p.room() >= 0 {
+	for !p.closed && p.freeSlots() >= 0 {
 		if j := p.take(); j != nil {
-			p.reconsider()
+			p.reschedule()
 			return j
 		}
 		p.idle++
-		p.settle()
-		if p.waits() { // pushed before able was set
+		p.updateAble()
+		if p.hasJobs() { // pushed before able was set
 			p.idle--
-			p.settle()
+			p.updateAble()
 			continue
 		}
 		p.work.Wait()
@@ -129,11 +129,11 @@ func (w *worker) seek() *Job {
 	return nil
 }
 
-// back reclaims the worker's slot if it was given away. The caller must hold p.mu.
-func (w *worker) back() {
+// reclaim reclaims the worker's slot if it was given away. The caller must hold p.mu.
+func (w *worker) reclaim() {
 	if w.stuck || w.released > 0 {
 		w.stuck, w.released = false, 0
-		w.pool.away--
+		w.pool.blocked--
 	}
 	w.displaced.Store(false)
 }
@@ -143,11 +143,11 @@ func (w *worker) leave() {
 	p := w.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	w.back()
+	w.reclaim()
 	last := p.workers[len(p.workers)-1]
 	p.workers[w.place], last.place = last, w.place
 	p.workers = p.workers[:len(p.workers)-1]
-	p.reconsider()
+	p.reschedule()
 }
 
 // Yield gives the slot of j's worker to another worker until resume is called. Call it
@@ -162,10 +162,10 @@ func (j *Job) Yield() (resume func()) {
 	defer p.mu.Unlock()
 	turn := w.turns.Load()
 	if w.released++; w.released == 1 && !w.stuck {
-		p.away++
+		p.blocked++
 		w.displaced.Store(true)
 	}
-	p.reconsider()
+	p.reschedule()
 	return func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -173,8 +173,8 @@ func (j *Job) Yield() (resume func()) {
 			return // called by a goroutine that outlived the turn
 		}
 		if w.released--; w.released == 0 && !w.stuck {
-			p.away--
-			p.settle()
+			p.blocked--
+			p.updateAble()
 		}
 	}
 }

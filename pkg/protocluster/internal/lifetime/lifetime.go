@@ -21,12 +21,12 @@ var ErrSuspended = fmt.Errorf("actor: suspended: %w", context.Canceled)
 // A Lifetime spans all messages of one actor. The zero value is ready to use. Only the
 // actor may call Next and Number. The other methods may be called from any goroutine.
 type Lifetime struct {
-	number  uint64                 // the current message's number
-	orders  atomic.Uint64          // flags, and the first message number after the last suspension
-	current atomic.Pointer[family] // the newest contexts; nil until one is requested
+	number  uint64                     // the current message's number
+	state   atomic.Uint64              // flags, and the first message number after the last suspension
+	current atomic.Pointer[generation] // the newest contexts; nil until one is requested
 }
 
-// Flags in Lifetime.orders. The remaining bits hold a message number that only increases.
+// Flags in Lifetime.state. The remaining bits hold a message number that only increases.
 const (
 	suspended = 1 << iota // since the last call to Next
 	stopped
@@ -35,10 +35,10 @@ const (
 	flagCount = 3
 )
 
-// family holds the contexts of all messages between two suspensions.
+// generation holds the contexts of all messages between two suspensions.
 //
 //nolint:containedctx // its purpose is to hold contexts
-type family struct {
+type generation struct {
 	from   uint64 // the first message number it covers
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -52,8 +52,8 @@ type family struct {
 // Next affects only earlier messages, and a later one affects this message too.
 func (l *Lifetime) Next() uint64 {
 	l.number++
-	for o := l.orders.Load(); o&suspended != 0; o = l.orders.Load() {
-		l.orders.CompareAndSwap(o, l.number<<flagCount|o&(flags^suspended))
+	for o := l.state.Load(); o&suspended != 0; o = l.state.Load() {
+		l.state.CompareAndSwap(o, l.number<<flagCount|o&(flags^suspended))
 	}
 	return l.number
 }
@@ -62,7 +62,7 @@ func (l *Lifetime) Next() uint64 {
 func (l *Lifetime) Number() uint64 { return l.number }
 
 // Suspend cancels the contexts of all messages started so far.
-func (l *Lifetime) Suspend() { l.end(l.orders.Or(suspended) >> flagCount) }
+func (l *Lifetime) Suspend() { l.end(l.state.Or(suspended) >> flagCount) }
 
 // end cancels the current contexts if they start at from.
 func (l *Lifetime) end(from uint64) {
@@ -78,19 +78,19 @@ func (l *Lifetime) Stop() { l.stop(stopped) }
 func (l *Lifetime) Kill() { l.stop(stopped | killed) }
 
 func (l *Lifetime) stop(how uint64) {
-	l.orders.Or(how)
+	l.state.Or(how)
 	if f := l.current.Load(); f != nil {
 		f.cancel(nil)
 	}
 }
 
 // Killed reports whether Kill has been called.
-func (l *Lifetime) Killed() bool { return l.orders.Load()&killed != 0 }
+func (l *Lifetime) Killed() bool { return l.state.Load()&killed != 0 }
 
 // Context returns the context for a message number. If deadline is not zero, the context
 // also expires then.
 func (l *Lifetime) Context(number uint64, deadline time.Time) context.Context {
-	f := l.family(number)
+	f := l.generation(number)
 	if deadline.IsZero() {
 		return f.ctx
 	}
@@ -116,7 +116,7 @@ func (l *Lifetime) Value(number uint64, deadline time.Time, key any) any {
 
 // cause returns the reason that the contexts for number are canceled, or nil.
 func (l *Lifetime) cause(number uint64) error {
-	switch o := l.orders.Load(); {
+	switch o := l.state.Load(); {
 	case o&stopped != 0:
 		return context.Canceled
 	case o&suspended != 0 || number < o>>flagCount:
@@ -125,15 +125,15 @@ func (l *Lifetime) cause(number uint64) error {
 	return nil
 }
 
-func (l *Lifetime) family(number uint64) *family {
+func (l *Lifetime) generation(number uint64) *generation {
 	for {
 		old := l.current.Load()
-		from := l.orders.Load() >> flagCount // loaded second, so that old cannot be newer
+		from := l.state.Load() >> flagCount // loaded second, so that old cannot be newer
 		fresh := number >= from
 		if fresh && old != nil && old.from == from {
 			return old
 		}
-		f := &family{from: from}
+		f := &generation{from: from}
 		f.ctx, f.cancel = context.WithCancelCause(context.Background()) //nolint:forbidigo // its lifetime is independent of any caller
 		if fresh && !l.current.CompareAndSwap(old, f) {
 			f.cancel(nil)

@@ -18,7 +18,7 @@ func causeOf(l *lifetime.Lifetime, number uint64) error {
 	return context.Cause(l.Context(number, never))
 }
 
-func TestLifetime_StopIsForGood(t *testing.T) {
+func TestLifetime_StopIsPermanent(t *testing.T) {
 	for name, end := range map[string]func(*lifetime.Lifetime){"Stop": (*lifetime.Lifetime).Stop, "Kill": (*lifetime.Lifetime).Kill} {
 		for _, asked := range []bool{true, false} { // whether a context was created beforehand
 			var l lifetime.Lifetime
@@ -46,7 +46,7 @@ func TestLifetime_StopIsForGood(t *testing.T) {
 	}
 }
 
-func TestLifetime_SuspendEndsWhatWasBegun(t *testing.T) {
+func TestLifetime_SuspendCancelsEarlierContexts(t *testing.T) {
 	for _, asked := range []bool{true, false} {
 		var l lifetime.Lifetime
 		first := l.Next()
@@ -142,7 +142,7 @@ func (c asContext) Done() <-chan struct{}       { return c.ctx().Done() }
 func (c asContext) Err() error                  { return c.ctx().Err() }
 func (c asContext) Value(key any) any           { return c.life.Value(c.number, never, key) }
 
-func TestLifetime_WhoNeverAsksMakesNothing(t *testing.T) {
+func TestLifetime_UnusedAllocatesNothing(t *testing.T) {
 	var l lifetime.Lifetime
 	allocs := testing.AllocsPerRun(100, func() {
 		l.Next()

@@ -8,10 +8,10 @@ import (
 )
 
 // A slow Suspend must still cancel the earlier contexts, and must not cancel later ones.
-func TestLifetime_ASlowSuspend(t *testing.T) {
+func TestLifetime_SlowSuspend(t *testing.T) {
 	var l Lifetime
 	before := l.Context(l.Next(), time.Time{})
-	l.orders.Or(suspended) // the first half of Suspend
+	l.state.Or(suspended) // the first half of Suspend
 	since := l.Context(l.Next(), time.Time{})
 	if !errors.Is(context.Cause(before), ErrSuspended) {
 		t.Errorf("cause = %v, want %v", context.Cause(before), ErrSuspended)

@@ -51,7 +51,7 @@ func (e *Endpoint) newServer() *grpc.Server {
 
 // Connect serves a stream opened by another node.
 func (e service) Connect(st remotepb.Remote_ConnectServer) (err error) {
-	defer e.survive(&err)
+	defer e.recoverPanic(&err)
 	f, err := e.first(st)
 	switch {
 	case err != nil:
@@ -91,7 +91,7 @@ func (e service) hello(st remotepb.Remote_ConnectServer, h *remotepb.Hello) erro
 	if err = e.admit(st.Context(), s, int(h.Lanes)); err == nil {
 		err = st.Send(&remotepb.Frame{Welcome: &remotepb.Welcome{
 			System: e.config.System, Session: s.secret, MaxMessageBytes: uint64(e.config.MaxMessageBytes),
-			Patience: uint64(e.config.DeadAfter)}})
+			SilenceTimeout: uint64(e.config.DeadAfter)}})
 	}
 	if err != nil {
 		s.fail(err)
@@ -131,7 +131,7 @@ func (e service) join(st stream, j *remotepb.Join) error {
 // identify validates a peer's Hello.
 func (e *Endpoint) identify(ctx context.Context, h *remotepb.Hello) (Peer, error) {
 	p := Peer{Address: h.Address, System: h.System, Client: h.Address == "", limit: int(min(h.MaxMessageBytes, MaxMessageBytes)),
-		patience: time.Duration(h.Patience)}
+		silenceTimeout: time.Duration(h.SilenceTimeout)}
 	host, _, err := net.SplitHostPort(h.Address)
 	switch {
 	case h.Version != version:
@@ -187,7 +187,7 @@ func (e *Endpoint) admit(ctx context.Context, s *session, lanes int) error {
 func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	known := e.ways[s.Address]
+	known := e.routes[s.Address]
 	l := known.link
 	switch {
 	case !e.open:
@@ -199,7 +199,7 @@ func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	case s.Client && (l == nil || l.over()):
 		l = newLink(e, s.Address, true, lanes)
 	case !s.Client && l != nil:
-		poke(l.kick) // the peer is up, so dial it now
+		wakeUp(l.kick) // the peer is up, so dial it now
 	}
 	if s.Client {
 		s.link = l
@@ -208,12 +208,12 @@ func (e *Endpoint) register(s *session, lanes int) (old *session, err error) {
 	}
 	e.sessions[s.secret] = s
 	e.accepted++
-	e.change(s.Address, func(w *way) { w.accepted, w.link, w.both = s, l, false })
+	e.change(s.Address, func(w *route) { w.accepted, w.link, w.both = s, l, false })
 	return nil, nil
 }
 
-// survive recovers from a panic and turns it into an error that ends one stream.
-func (e *Endpoint) survive(err *error) {
+// recoverPanic recovers from a panic and turns it into an error that ends one stream.
+func (e *Endpoint) recoverPanic(err *error) {
 	if v := recover(); v != nil {
 		*err = e.violation("panic", codes.Internal, "panic while handling a frame: %v", v)
 	}

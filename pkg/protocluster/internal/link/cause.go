@@ -33,8 +33,8 @@ func (c cause) String() string {
 //
 //nolint:gochecknoglobals // read-only table
 var hints = []struct {
-	says, hint string
-	blame      blame
+	contains, hint string
+	blame          blame
 }{
 	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", local},
 	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", refused},
@@ -60,9 +60,9 @@ func Explain(err error) string { return explain(err).String() }
 
 // explain classifies the error of a call on a new connection.
 func explain(err error) cause {
-	c := cause{text: bare(reason(err))}
+	c := cause{text: stripGRPC(reason(err))}
 	for _, h := range hints {
-		if strings.Contains(c.text, h.says) {
+		if strings.Contains(c.text, h.contains) {
 			c.hint, c.blame = h.hint, h.blame
 			break
 		}
@@ -70,8 +70,8 @@ func explain(err error) cause {
 	return c
 }
 
-// bare strips gRPC's wrapping from a connection error message.
-func bare(text string) string {
+// stripGRPC strips gRPC's wrapping from a connection error message.
+func stripGRPC(text string) string {
 	if _, quoted, ok := strings.Cut(text, `connection error: desc = `); ok {
 		if inner, err := strconv.QuotedPrefix(quoted); err == nil {
 			text, _ = strconv.Unquote(inner)

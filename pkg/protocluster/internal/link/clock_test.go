@@ -20,7 +20,7 @@ func set(t time.Time, seconds int64) time.Time {
 	return t
 }
 
-func TestClock_TheTimeOfDayIsSet(t *testing.T) {
+func TestClock_IgnoresWallClockSteps(t *testing.T) {
 	base := time.Now() // times in a bubble have no monotonic reading
 	for _, step := range []int64{30, -30, 3600} {
 		synctest.Test(t, func(t *testing.T) {
@@ -31,12 +31,12 @@ func TestClock_TheTimeOfDayIsSet(t *testing.T) {
 			s.e.clock = clock{began: base, now: func() time.Time { return set(base.Add(time.Since(begin)), ahead.Load()) }}
 			l := newLink(s.e, "client-y", true, 1)
 			s.e.remember(s)
-			s.e.change(l.address, func(w *way) { w.link = l })
+			s.e.change(l.address, func(w *route) { w.link = l })
 			ctx, cancel := context.WithCancel(t.Context())
 			go s.e.beat(ctx)
 			defer cancel()
 			<-time.After(1500 * time.Millisecond)
-			s.hear()
+			s.observe()
 			ahead.Store(step)
 			<-time.After(3 * time.Second)
 			if s.over() || l.over() {

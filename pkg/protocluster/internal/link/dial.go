@@ -16,24 +16,24 @@ import (
 )
 
 const (
-	version      = 2 // the version of the protocol in remote.proto
-	streamWindow = 1 << 20
-	connWindow   = 4 << 20
-	leanBuffer   = 4 << 10 // read and write buffer size for low-traffic connections; gRPC's default is 32 KiB
+	version         = 2 // the version of the protocol in remote.proto
+	streamWindow    = 1 << 20
+	connWindow      = 4 << 20
+	smallConnBuffer = 4 << 10 // read and write buffer size for low-traffic connections; gRPC's default is 32 KiB
 )
 
 // Dial returns a dedicated connection to address, tuned for small messages. The first
 // call establishes the connection, and fails if it cannot.
 func (e *Endpoint) Dial(address string) (*grpc.ClientConn, error) {
-	return e.dial(address, grpc.WithReadBufferSize(leanBuffer), grpc.WithWriteBufferSize(leanBuffer),
+	return e.dial(address, grpc.WithReadBufferSize(smallConnBuffer), grpc.WithWriteBufferSize(smallConnBuffer),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(e.config.MaxMessageBytes+wire.BatchBytes)))
 }
 
 // dial returns a new connection that triggers a probe of address if it cannot be
 // established.
 func (e *Endpoint) dial(address string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
-	secure := wary{clientTLS(e.config.TLS), func() { e.scout.raise(address, false) }}
-	return e.client(address, e.attentive, secure, opts...)
+	secure := probingCreds{clientTLS(e.config.TLS), func() { e.prober.raise(address, false) }}
+	return e.client(address, e.dialAndProbe, secure, opts...)
 }
 
 func (e *Endpoint) client(address string, dial func(context.Context, string) (net.Conn, error), secure credentials.TransportCredentials,
@@ -60,14 +60,14 @@ func (l *Link) connect(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	late := time.AfterFunc(c.DeadAfter, cancel)
-	slow := time.AfterFunc(hesitation, func() { l.e.scout.raise(l.address, false) })
-	s, streams, err := l.greet(ctx, remotepb.NewRemoteClient(conn))
+	slow := time.AfterFunc(slowDial, func() { l.e.prober.raise(l.address, false) })
+	s, streams, err := l.handshake(ctx, remotepb.NewRemoteClient(conn))
 	slow.Stop()
 	if !late.Stop() {
 		return status.Errorf(codes.DeadlineExceeded, "no response from %s within %v", l.address, c.DeadAfter)
 	}
 	if err != nil && !refusal.Lasting(err) {
-		l.e.scout.raise(l.address, false)
+		l.e.prober.raise(l.address, false)
 	}
 	if err == nil {
 		err = l.up(s)
@@ -86,12 +86,12 @@ func (l *Link) connect(ctx context.Context) error {
 	return s.err
 }
 
-// greet opens a session's streams, starting with the control stream.
-func (l *Link) greet(ctx context.Context, client remotepb.RemoteClient) (*session, []stream, error) {
+// handshake opens a session's streams, starting with the control stream.
+func (l *Link) handshake(ctx context.Context, client remotepb.RemoteClient) (*session, []stream, error) {
 	e := l.e
 	hello := &remotepb.Hello{Version: version, Cluster: e.config.Cluster, System: e.config.System, Address: e.node.Address(),
 		Lanes: uint32(len(l.lanes)), MaxMessageBytes: uint64(e.config.MaxMessageBytes),
-		Patience: uint64(e.config.DeadAfter)}
+		SilenceTimeout: uint64(e.config.DeadAfter)}
 	if e.config.Client {
 		hello.Address = ""
 	}
@@ -108,7 +108,7 @@ func (l *Link) greet(ctx context.Context, client remotepb.RemoteClient) (*sessio
 		return nil, nil, status.Errorf(codes.FailedPrecondition, "%s did not answer Hello with Welcome", l.address)
 	}
 	p := Peer{Address: l.address, System: f.Welcome.System, limit: int(min(f.Welcome.MaxMessageBytes, MaxMessageBytes)),
-		patience: time.Duration(f.Welcome.Patience)}
+		silenceTimeout: time.Duration(f.Welcome.SilenceTimeout)}
 	streams := []stream{control}
 	for i := range l.lanes {
 		st, err := client.Connect(ctx)

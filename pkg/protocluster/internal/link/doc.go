@@ -28,5 +28,5 @@
 // Start reading at endpoint.go and link.go. Sessions are established in dial.go and
 // accept.go, and run in session.go. Outbound data passes through lane.go, outlet.go,
 // outbox.go and codec.go, and signals.go handles the control stream. Reachability is in
-// prober.go and detour.go.
+// prober.go and inbound.go.
 package link

@@ -54,37 +54,37 @@ type Node interface {
 	// Terminated notifies a local watcher that an actor at address is gone.
 	Terminated(address string, w Watch, reason error)
 	// GaveUp reports that a caller at address has stopped waiting for its reply.
-	GaveUp(address, asker string)
+	GaveUp(address, requester string)
 }
 
 // Config is the part of remote.Config that an [Endpoint] needs. It must be valid and have
 // its defaults filled in.
 type Config struct {
-	System          string // the node's ID, which changes at every start
-	Cluster         string
-	Client          bool
-	Types           *wire.Types
-	TLS             *tls.Config
-	Dial            func(ctx context.Context, address string) (net.Conn, error)
-	DialFilter      func(address string) error
-	Services        []Service
-	Lanes           int
-	MaxMessageBytes int
-	QueueBytes      int
-	Heartbeat       time.Duration
-	Sparing         bool // skip heartbeats that the peer's timeout does not require
-	DeadAfter       time.Duration
+	System            string // the node's ID, which changes at every start
+	Cluster           string
+	Client            bool
+	Types             *wire.Types
+	TLS               *tls.Config
+	Dial              func(ctx context.Context, address string) (net.Conn, error)
+	DialFilter        func(address string) error
+	Services          []Service
+	Lanes             int
+	MaxMessageBytes   int
+	QueueBytes        int
+	Heartbeat         time.Duration
+	AdaptiveHeartbeat bool // skip heartbeats that the peer's timeout does not require
+	DeadAfter         time.Duration
 
 	ClientCertificates bool // see AcceptsClientCertificates
 }
 
 // A Peer is the node at the other end of a connection.
 type Peer struct {
-	Address  string        // the address in the PIDs of its actors
-	System   string        // its ID, which changes at every start
-	Client   bool          // whether it is a client
-	limit    int           // the largest message it accepts, in bytes
-	patience time.Duration // how long it tolerates silence; 0 if unknown
+	Address        string        // the address in the PIDs of its actors
+	System         string        // its ID, which changes at every start
+	Client         bool          // whether it is a client
+	limit          int           // the largest message it accepts, in bytes
+	silenceTimeout time.Duration // how long it tolerates silence; 0 if unknown
 }
 
 // A Watch holds the IDs of a watching actor and a watched actor.
@@ -93,16 +93,16 @@ type Watch struct{ Watcher, Watched string }
 // An Endpoint manages all of a node's connections. It is safe for concurrent use.
 type Endpoint struct {
 	clock
-	node    Node
-	config  Config
-	seed    maphash.Seed
-	buffers buffers
-	batches sync.Pool           // empty *wire.Batch values
-	parcels sync.Pool           // *[]byte buffers for encoding messages
-	lend    func(n int) *[]byte // buffers.Get
-	recent  *recent             // lock-free cache of address lookups
-	scout   *scout
-	notices notices
+	node       Node
+	config     Config
+	seed       maphash.Seed
+	buffers    buffers
+	batches    sync.Pool           // empty *wire.Batch values
+	parcels    sync.Pool           // *[]byte buffers for encoding messages
+	lend       func(n int) *[]byte // buffers.Get
+	routeCache *routeCache         // lock-free cache of address lookups
+	prober     *prober
+	notices    notices
 
 	leaving chan struct{}  // closed when Leave begins
 	work    sync.WaitGroup // tracks every goroutine
@@ -112,7 +112,7 @@ type Endpoint struct {
 
 	mu       sync.RWMutex
 	open     bool
-	ways     map[string]way      // by address
+	routes   map[string]route    // by address
 	accepted int                 // number of inbound sessions
 	sessions map[string]*session // all sessions, by secret
 	dead     map[string]error    // systems that are permanently gone, with the reason
@@ -123,11 +123,11 @@ type Endpoint struct {
 func New(node Node, config Config) *Endpoint {
 	e := &Endpoint{
 		clock: clock{began: time.Now()}, node: node, config: config, seed: maphash.MakeSeed(), leaving: make(chan struct{}),
-		parcels: sync.Pool{New: func() any { return new([]byte) }},
-		recent:  newRecent(), ways: map[string]way{}, sessions: map[string]*session{},
+		parcels:    sync.Pool{New: func() any { return new([]byte) }},
+		routeCache: newRouteCache(), routes: map[string]route{}, sessions: map[string]*session{},
 		dead: map[string]error{}, rejected: map[string]int{},
 	}
-	e.scout = newScout(e)
+	e.prober = newProber(e)
 	e.lend = e.buffers.Get
 	e.batches.New = func() any { return &wire.Batch{Lend: e.lend} }
 	return e
@@ -141,13 +141,13 @@ func (e *Endpoint) Open(ctx context.Context) {
 	ctx, e.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	e.open, e.server = true, e.newServer()
 	e.run = func(l *Link) { e.work.Go(func() { l.run(ctx) }) }
-	e.scout.open(func(d *doubt) { e.work.Go(func() { e.scout.resolve(ctx, d) }) })
+	e.prober.open(func(d *suspect) { e.work.Go(func() { e.prober.resolve(ctx, d) }) })
 	e.work.Go(func() { e.beat(ctx) })
 }
 
 // Serve starts accepting connections on l. It must be called after Open.
 func (e *Endpoint) Serve(l net.Listener) {
-	e.work.Go(func() { _ = e.server.Serve(door{l, e}) }) // returns at Close
+	e.work.Go(func() { _ = e.server.Serve(listener{l, e}) }) // returns at Close
 }
 
 // Link returns the link to address, creating it if the address may be dialed. A reply to
@@ -157,7 +157,7 @@ func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 	w := e.known(address)
 	l := w.outward(reply)
 	switch {
-	case l != nil && (l != w.link || !l.over() || !l.tidy()):
+	case l != nil && (l != w.link || !l.over() || !l.expire()):
 		return l, nil
 	case strings.HasPrefix(address, ClientPrefix):
 		return nil, wire.Fault(wire.ErrUnreachable, "%s is a client that is not connected to this node", address)
@@ -171,32 +171,32 @@ func (e *Endpoint) Link(address string, reply bool) (*Link, error) {
 	if !e.open {
 		return nil, e.stopping()
 	}
-	if now := e.ways[address].link; now != nil && now != w.link {
+	if now := e.routes[address].link; now != nil && now != w.link {
 		return now, nil
 	}
 	l = newLink(e, address, false, e.config.Lanes)
-	e.change(address, func(w *way) { w.link = l })
+	e.change(address, func(w *route) { w.link = l })
 	e.run(l)
 	return l, nil
 }
 
 // known returns this node's connections to address.
-func (e *Endpoint) known(address string) way { return e.recent.find(address, e.lookUp) }
+func (e *Endpoint) known(address string) route { return e.routeCache.find(address, e.lookUp) }
 
-func (e *Endpoint) lookUp(address string) way {
+func (e *Endpoint) lookUp(address string) route {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	return e.ways[address]
+	return e.routes[address]
 }
 
 // change updates this node's connections to address. The caller must hold e.mu.
-func (e *Endpoint) change(address string, change func(w *way)) {
-	w := e.ways[address]
+func (e *Endpoint) change(address string, change func(w *route)) {
+	w := e.routes[address]
 	change(&w)
-	if e.ways[address] = w; w == (way{}) {
-		delete(e.ways, address)
+	if e.routes[address] = w; w == (route{}) {
+		delete(e.routes, address)
 	}
-	e.recent.changed()
+	e.routeCache.changed()
 }
 
 // Unwatch cancels a watch of an actor at address.
@@ -234,9 +234,9 @@ func (e *Endpoint) Disconnect(address, system string, reason error) {
 		}
 		e.dead[system] = reason
 	}
-	w := e.ways[address]
+	w := e.routes[address]
 	if w.both && system == "" { // do not wait for a new session
-		e.change(address, func(w *way) { w.both = false })
+		e.change(address, func(w *route) { w.both = false })
 	}
 	e.mu.Unlock()
 	if s := w.accepted; s != nil && (system == "" || s.System == system) {
@@ -283,17 +283,17 @@ func (e *Endpoint) forget(s *session) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	delete(e.sessions, s.secret)
-	if e.ways[s.Address].accepted == s {
+	if e.routes[s.Address].accepted == s {
 		e.accepted--
-		e.change(s.Address, func(w *way) { w.accepted, w.both = nil, false })
+		e.change(s.Address, func(w *route) { w.accepted, w.both = nil, false })
 	}
 }
 
-func (e *Endpoint) everything() ([]*session, []*Link) {
+func (e *Endpoint) snapshot() ([]*session, []*Link) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	var links []*Link
-	for _, w := range e.ways {
+	for _, w := range e.routes {
 		if w.link != nil {
 			links = append(links, w.link)
 		}
@@ -317,22 +317,22 @@ func (e *Endpoint) beat(ctx context.Context) {
 		if last = now; late {
 			woke = now
 		}
-		e.scout.age(now)
-		sessions, links := e.everything()
+		e.prober.age(now)
+		sessions, links := e.snapshot()
 		for _, s := range sessions {
 			if silence := s.silence(); silence > e.config.DeadAfter && now-woke >= e.config.Heartbeat {
 				s.fail(wire.Fault(wire.ErrUnreachable, "%s has been silent for %v", s.Address, silence.Round(time.Millisecond)))
 			}
 			if s.due() || late {
 				s.control.beat.Store(true)
-				poke(s.control.wake)
+				wakeUp(s.control.wake)
 			}
 		}
 		for _, l := range links {
-			if l.tidy() {
+			if l.expire() {
 				e.mu.Lock()
-				if e.ways[l.address].link == l {
-					e.change(l.address, func(w *way) { w.link = nil })
+				if e.routes[l.address].link == l {
+					e.change(l.address, func(w *route) { w.link = nil })
 				}
 				e.mu.Unlock()
 			}
@@ -351,7 +351,7 @@ func (e *Endpoint) Leave(ctx context.Context) error {
 	e.open = false
 	e.mu.Unlock()
 	close(e.leaving)
-	sessions, links := e.everything()
+	sessions, links := e.snapshot()
 	var ends []<-chan struct{} // closed once the peers have read the Goodbye
 	for _, s := range sessions {
 		ends = append(ends, s.ended)
@@ -376,14 +376,14 @@ func (e *Endpoint) Leave(ctx context.Context) error {
 // Close closes all connections and waits for all goroutines. It must be called after
 // Leave.
 func (e *Endpoint) Close() {
-	sessions, links := e.everything()
+	sessions, links := e.snapshot()
 	for _, s := range sessions {
 		s.fail(e.stopping())
 	}
 	for _, l := range links {
 		l.close(e.stopping(), 0)
 	}
-	e.scout.open(nil)
+	e.prober.open(nil)
 	e.cancel()
 	e.server.Stop()
 	e.work.Wait()

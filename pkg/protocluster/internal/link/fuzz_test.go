@@ -9,25 +9,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// nobody is a Node without actors, so every message bounces.
-type nobody struct{}
+// emptyNode is a Node without actors, so every message bounces.
+type emptyNode struct{}
 
-func (nobody) Address() string { return "127.0.0.1:1" }
+func (emptyNode) Address() string { return "127.0.0.1:1" }
 
-func (nobody) Logger() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func (emptyNode) Logger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-func (nobody) Receive(_ Peer, b *wire.Reader) []*remotepb.Signal {
+func (emptyNode) Receive(_ Peer, b *wire.Reader) []*remotepb.Signal {
 	return slices.Repeat([]*remotepb.Signal{{Kind: remotepb.Signal_BOUNCE}}, b.Len())
 }
-func (nobody) Undelivered(string, wire.Message, error) {}
-func (nobody) Watched(string, Watch)                   {}
-func (nobody) Unwatched(string, Watch)                 {}
-func (nobody) GaveUp(string, string)                   {}
-func (nobody) Terminated(string, Watch, error)         {}
+func (emptyNode) Undelivered(string, wire.Message, error) {}
+func (emptyNode) Watched(string, Watch)                   {}
+func (emptyNode) Unwatched(string, Watch)                 {}
+func (emptyNode) GaveUp(string, string)                   {}
+func (emptyNode) Terminated(string, Watch, error)         {}
 
 // fuzzed returns a client session for handling fabricated frames. It sends nothing.
 func fuzzed() *session {
-	e := New(nobody{}, Config{System: "me", QueueBytes: 16 << 20})
+	e := New(emptyNode{}, Config{System: "me", QueueBytes: 16 << 20})
 	return newSession(e, Peer{Address: "client-x", System: "x", Client: true, limit: 1 << 20}, nil, 1)
 }
 

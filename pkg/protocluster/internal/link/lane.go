@@ -41,7 +41,7 @@ func (l *lane) push(p *wire.Parcel) error {
 		l.queue[len(l.queue)-1].Add(p)
 	}
 	var o *outlet // non-nil if this goroutine sends
-	if err == nil && idle && l.outlet.atRest() {
+	if err == nil && idle && l.outlet.trySendDirect() {
 		o = l.outlet
 	}
 	l.mu.Unlock()
@@ -49,7 +49,7 @@ func (l *lane) push(p *wire.Parcel) error {
 	case o != nil:
 		o.sendNow()
 	case err == nil && idle:
-		poke(l.wake)
+		wakeUp(l.wake)
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (l *lane) write(s *session, st stream) error {
 	return nil
 }
 
-func poke(wake chan struct{}) {
+func wakeUp(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:

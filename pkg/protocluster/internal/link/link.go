@@ -34,7 +34,7 @@ const (
 	idle       state = iota // waiting for the client to connect
 	connecting              // dialing
 	up                      // has a session
-	resting                 // backing off before the next dial
+	backingOff              // backing off before the next dial
 	closed                  // rejects messages until the link is removed
 )
 
@@ -100,7 +100,7 @@ func (l *Link) Push(p *wire.Parcel, message any) error {
 
 // run connects and reconnects until the link is closed.
 func (l *Link) run(ctx context.Context) {
-	for l.dialling() {
+	for l.startDial() {
 		err := l.connect(ctx)
 		wait, final := l.down(err)
 		if final != nil {
@@ -122,8 +122,8 @@ func (l *Link) run(ctx context.Context) {
 	}
 }
 
-// dialling starts a connection attempt. It returns false if the link is closed.
-func (l *Link) dialling() bool {
+// startDial starts a connection attempt. It returns false if the link is closed.
+func (l *Link) startDial() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.state == closed {
@@ -186,7 +186,7 @@ func (l *Link) down(err error) (wait time.Duration, final error) {
 		return 0, wire.Fault(wire.ErrUnreachable, "gave up on %s%s: %s", l.address, after, strings.TrimPrefix(Explain(err), "remote: "))
 	}
 	wait = min(left, backoff.Half(backoff.Delay(l.attempt+1, minBackoff, maxBackoff)))
-	if l.state, l.err, l.retry = resting, err, l.e.read()+wait; l.passive {
+	if l.state, l.err, l.retry = backingOff, err, l.e.read()+wait; l.passive {
 		l.state = idle
 	}
 	return wait, nil
@@ -220,9 +220,9 @@ func (l *Link) close(err error, hold time.Duration) {
 	}
 }
 
-// tidy closes a link whose client has been disconnected for too long, and reports whether
+// expire closes a link whose client has been disconnected for too long, and reports whether
 // the link may be removed.
-func (l *Link) tidy() bool {
+func (l *Link) expire() bool {
 	now := l.e.read()
 	l.mu.Lock()
 	state, silent, held := l.state, now-l.heard > l.e.config.DeadAfter, now < l.retry
@@ -287,9 +287,9 @@ func (l *Link) unwatch(w Watch) bool {
 }
 
 // GiveUp notifies the peer, if it is connected, that a local caller has stopped waiting.
-func (l *Link) GiveUp(asker string) {
+func (l *Link) GiveUp(requester string) {
 	if s, _ := l.peer(); s != nil {
-		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: asker})
+		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: requester})
 	}
 }
 
@@ -305,7 +305,7 @@ func (l *Link) Explain() error {
 		doing = fmt.Sprintf("is being dialed, attempt %d", l.attempt)
 	case up:
 		doing = fmt.Sprintf("is connected but slow: %d bytes are queued", l.queued.Load())
-	case resting:
+	case backingOff:
 		doing = fmt.Sprintf("will be dialed again in %v, attempt %d", (l.retry - l.e.read()).Round(time.Millisecond), l.attempt+1)
 	case closed:
 		return l.err

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	noticeAgain = time.Minute // minimum interval between identical warnings
-	maxNotices  = 1024
+	noticeInterval = time.Minute // minimum interval between identical warnings
+	maxNotices     = 1024
 )
 
 // notices suppresses repeated warnings.
 type notices struct {
-	mu   sync.Mutex
-	told map[notice]time.Duration // when each was last logged
+	mu     sync.Mutex
+	logged map[notice]time.Duration // when each was last logged
 }
 
 type notice struct{ text, peer, kind string }
@@ -23,20 +23,20 @@ type notice struct{ text, peer, kind string }
 func (t *notices) fresh(n notice, now time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old := func(_ notice, at time.Duration) bool { return now-at >= noticeAgain }
-	if at, told := t.told[n]; told && !old(n, at) {
+	old := func(_ notice, at time.Duration) bool { return now-at >= noticeInterval }
+	if at, logged := t.logged[n]; logged && !old(n, at) {
 		return false
 	}
-	if len(t.told) >= maxNotices {
-		maps.DeleteFunc(t.told, old)
+	if len(t.logged) >= maxNotices {
+		maps.DeleteFunc(t.logged, old)
 	}
-	if t.told == nil {
-		t.told = make(map[notice]time.Duration)
+	if t.logged == nil {
+		t.logged = make(map[notice]time.Duration)
 	}
-	if len(t.told) >= maxNotices {
+	if len(t.logged) >= maxNotices {
 		return false // keep a peer from filling the disk with distinct warnings
 	}
-	t.told[n] = now
+	t.logged[n] = now
 	return true
 }
 

@@ -40,7 +40,7 @@ func (o *outbox) push(s *remotepb.Signal) bool {
 		o.signals, o.bytes = append(o.signals, s), o.bytes+size
 	}
 	o.mu.Unlock()
-	poke(o.wake)
+	wakeUp(o.wake)
 	return ok
 }
 

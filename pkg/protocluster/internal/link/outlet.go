@@ -7,9 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// loneFrames is the number of consecutive single-message frames after which senders write
+// directSendThreshold is the number of consecutive single-message frames after which senders write
 // directly. A lower threshold would shrink the batches of concurrent senders.
-const loneFrames = 16
+const directSendThreshold = 16
 
 // An outlet writes a lane's batches to one session. It is also the mem.BufferPool for its
 // frames, which is how it learns that gRPC has written them.
@@ -18,34 +18,34 @@ type outlet struct {
 	stream
 	lane *lane
 
-	flying  atomic.Int32 // buffers that gRPC has not written yet
-	sending sync.Mutex   // held by the goroutine that is sending
-	singles int          // consecutive single-message frames; guarded by sending
+	inFlight atomic.Int32 // buffers that gRPC has not written yet
+	sending  sync.Mutex   // held by the goroutine that is sending
+	singles  int          // consecutive single-message frames; guarded by sending
 }
 
-// atRest reports whether the caller should send directly. If so, it has locked o.sending
+// trySendDirect reports whether the caller should send directly. If so, it has locked o.sending
 // and the caller must call sendNow. Direct sending requires that no other goroutine is
 // sending, that messages arrive one at a time, and that gRPC has written all earlier
 // frames, so that it will not block.
-func (o *outlet) atRest() bool {
-	if o == nil || o.flying.Load() > 0 || !o.sending.TryLock() {
+func (o *outlet) trySendDirect() bool {
+	if o == nil || o.inFlight.Load() > 0 || !o.sending.TryLock() {
 		return false
 	}
-	if o.singles < loneFrames {
+	if o.singles < directSendThreshold {
 		o.sending.Unlock()
 		return false
 	}
 	return true
 }
 
-// sendNow sends the next batch. It must be called after atRest returns true.
+// sendNow sends the next batch. It must be called after trySendDirect returns true.
 func (o *outlet) sendNow() {
 	_, more, err := o.send()
 	if err != nil {
 		o.fail(err)
 	}
 	if more {
-		poke(o.lane.wake)
+		wakeUp(o.lane.wake)
 	}
 }
 
@@ -93,9 +93,9 @@ func (o *outlet) write(b *wire.Batch) error {
 		f.frame = e.buffers.Get(b.FrameSize() - size)
 		*f.frame = b.AppendHead((*f.frame)[:0])
 		f.payload = b.Detach()
-		o.flying.Add(1)
+		o.inFlight.Add(1)
 	}
-	o.flying.Add(1)
+	o.inFlight.Add(1)
 	return o.SendMsg(f)
 }
 
@@ -104,6 +104,6 @@ func (o *outlet) Get(n int) *[]byte { return o.e.buffers.Get(n) }
 
 // Put implements mem.BufferPool.
 func (o *outlet) Put(piece *[]byte) {
-	o.flying.Add(-1)
+	o.inFlight.Add(-1)
 	o.e.buffers.Put(piece)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// wired is a stream that accepts frames and writes them on request.
-type wired struct {
+// fakeStream is a stream that accepts frames and writes them on request.
+type fakeStream struct {
 	stream
 	codec codec
 	holds chan struct{} // if not nil, senders block on it
@@ -22,10 +22,10 @@ type wired struct {
 
 	mu           sync.Mutex
 	taken        []mem.BufferSlice // frames not yet written
-	sent, atOnce int               // all frames, and those sent directly by push
+	sent, direct int               // all frames, and those sent directly by push
 }
 
-func (w *wired) SendMsg(m any) error {
+func (w *fakeStream) SendMsg(m any) error {
 	if w.holds != nil {
 		<-w.holds
 	}
@@ -37,29 +37,29 @@ func (w *wired) SendMsg(m any) error {
 	defer w.mu.Unlock()
 	w.taken, w.sent = append(w.taken, frame), w.sent+1
 	if strings.Contains(string(debug.Stack()), "(*lane).push") {
-		w.atOnce++
+		w.direct++
 	}
 	return nil
 }
 
 // count returns the number of frames sent in total, and directly by push.
-func (w *wired) count() (sent, atOnce int) {
+func (w *fakeStream) count() (sent, direct int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.sent, w.atOnce
+	return w.sent, w.direct
 }
 
 // left checks the number of frames sent in addition to those from one.
-func (w *wired) left(t *testing.T, want int) {
+func (w *fakeStream) left(t *testing.T, want int) {
 	t.Helper()
 	synctest.Wait()
-	if sent, _ := w.count(); sent != loneFrames+want {
-		t.Errorf("%d frames were sent, want %d", sent, loneFrames+want)
+	if sent, _ := w.count(); sent != directSendThreshold+want {
+		t.Errorf("%d frames were sent, want %d", sent, directSendThreshold+want)
 	}
 }
 
 // written marks all accepted frames as written.
-func (w *wired) written() {
+func (w *fakeStream) written() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, frame := range w.taken {
@@ -69,7 +69,7 @@ func (w *wired) written() {
 }
 
 // onLane runs f in a bubble with a lane whose writer is running.
-func onLane(t *testing.T, f func(t *testing.T, l *lane, w *wired)) {
+func onLane(t *testing.T, f func(t *testing.T, l *lane, w *fakeStream)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := fuzzed()
@@ -78,7 +78,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *wired)) {
 			t.Fatal(err)
 		}
 		s.e.config.Types, s.e.config.MaxMessageBytes = types, 1<<20
-		w := &wired{codec: newCodec(&s.e.buffers)}
+		w := &fakeStream{codec: newCodec(&s.e.buffers)}
 		l := newReplies(s, 1).lanes[0]
 		go func() {
 			if err := l.write(s, w); err != nil {
@@ -91,7 +91,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *wired)) {
 }
 
 // push queues a message and reports whether it was sent directly.
-func (w *wired) push(t *testing.T, l *lane, message any) (atOnce bool) {
+func (w *fakeStream) push(t *testing.T, l *lane, message any) (direct bool) {
 	t.Helper()
 	_, before := w.count()
 	if err := l.link.Push(&wire.Parcel{Target: "it"}, message); err != nil {
@@ -102,9 +102,9 @@ func (w *wired) push(t *testing.T, l *lane, message any) (atOnce bool) {
 }
 
 // one pushes single messages until the lane switches to direct sending.
-func (w *wired) one(t *testing.T, l *lane) {
+func (w *fakeStream) one(t *testing.T, l *lane) {
 	t.Helper()
-	for range loneFrames {
+	for range directSendThreshold {
 		if w.push(t, l, "hi") {
 			t.Error("the first messages did not wait for the writer")
 		}
@@ -113,8 +113,8 @@ func (w *wired) one(t *testing.T, l *lane) {
 	}
 }
 
-func TestOutlet_SendsAtOnceWhatComesAlone(t *testing.T) {
-	onLane(t, func(t *testing.T, l *lane, w *wired) {
+func TestOutlet_SendsSingleMessagesDirectly(t *testing.T) {
+	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
 		for i, row := range []struct {
 			bytes  int
@@ -138,8 +138,8 @@ func TestOutlet_SendsAtOnceWhatComesAlone(t *testing.T) {
 	})
 }
 
-func TestOutlet_LeavesToTheWriterWhatComesTogether(t *testing.T) {
-	onLane(t, func(t *testing.T, l *lane, w *wired) {
+func TestOutlet_BatchesConcurrentMessages(t *testing.T) {
+	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
 		w.push(t, l, "alone") // stays unwritten during the next two
 		for i := range 2 {
@@ -164,10 +164,10 @@ func TestOutlet_LeavesToTheWriterWhatComesTogether(t *testing.T) {
 
 // Messages pushed during a direct send are sent afterward, even if they span several
 // batches.
-func TestOutlet_ForgetsNothingMeanwhile(t *testing.T) {
-	onLane(t, func(t *testing.T, l *lane, w *wired) {
+func TestOutlet_PushDuringDirectSend(t *testing.T) {
+	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
-		if !l.outlet.atRest() {
+		if !l.outlet.trySendDirect() {
 			t.Fatal("the lane is not in direct-send mode")
 		}
 		first := new(wire.Batch)
@@ -185,8 +185,8 @@ func TestOutlet_ForgetsNothingMeanwhile(t *testing.T) {
 	})
 }
 
-func TestOutlet_ItsSenderWaitsForNobody(t *testing.T) {
-	onLane(t, func(t *testing.T, l *lane, w *wired) {
+func TestOutlet_PushDoesNotBlock(t *testing.T) {
+	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
 		w.holds = make(chan struct{})
 		go w.push(t, l, "slow")
@@ -199,8 +199,8 @@ func TestOutlet_ItsSenderWaitsForNobody(t *testing.T) {
 	})
 }
 
-func TestOutlet_AFailureEndsTheSession(t *testing.T) {
-	onLane(t, func(t *testing.T, l *lane, w *wired) {
+func TestOutlet_ErrorEndsSession(t *testing.T) {
+	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
 		w.err = errors.New("the network is gone")
 		o := l.outlet

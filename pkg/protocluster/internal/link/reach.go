@@ -43,13 +43,13 @@ func (u *Unreached) Unwrap() error { return wire.ErrUnreachable }
 // dial it. The channel is closed when the result may have changed.
 func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 	nodes := make(map[string]bool)
-	sessions, _ := e.everything()
+	sessions, _ := e.snapshot()
 	for _, s := range sessions {
 		if !s.Client {
 			nodes[s.Address] = true
 		}
 	}
-	return e.scout.verdict(nodes)
+	return e.prober.verdict(nodes)
 }
 
 // Connected reports whether this node has an outbound connection to address.
@@ -93,30 +93,30 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	}
 	asked := e.read()
 	// repeat, since the peer may not know this node yet
-	patience, again := time.NewTimer(2*tryFor), time.NewTicker(firstPause)
-	defer patience.Stop()
+	timeout, again := time.NewTimer(2*probeTimeout), time.NewTicker(minProbeBackoff)
+	defer timeout.Stop()
 	defer again.Stop()
 	for ask := true; ; {
 		if ask {
 			ask = false
 			s.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: e.node.Address()})
 		}
-		w, look := e.scout.word(address)
+		w, look := e.prober.report(address)
 		switch {
 		case w.at < asked:
-		case w.against == "":
+		case w.dialError == "":
 			return true, nil
 		default:
-			return false, &Unreached{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.against}
+			return false, &Unreached{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.dialError}
 		}
 		select {
 		case <-look:
 		case <-again.C:
 			ask = true
-		case <-patience.C:
+		case <-timeout.C:
 			if w.at >= 0 { // the peer supports the request and is still trying
 				return false, &Unreached{
-					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.against, "it has not connected yet"),
+					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.dialError, "it has not connected yet"),
 				}
 			}
 			return false, nil
@@ -126,15 +126,15 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	}
 }
 
-// word returns the latest report about this node from the node at address.
-func (s *scout) word(address string) (word, <-chan struct{}) {
+// report returns the latest report about this node from the node at address.
+func (s *prober) report(address string) (report, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	w, said := s.words[address]
+	w, said := s.reports[address]
 	if !said {
 		w.at = -1
 	}
-	return w, s.stir
+	return w, s.changes
 }
 
 // awaitSession waits until the link has a session.
@@ -162,7 +162,7 @@ func (e *Endpoint) try(ctx context.Context, address string) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	ctx, cancel := context.WithTimeout(ctx, tryFor)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	err = conn.Invoke(ctx, "/protocluster.remote.Remote/Try", new(remotepb.Frame), new(remotepb.Frame))
 	if status.Code(err) == codes.Unimplemented {
@@ -178,7 +178,7 @@ func (e *Endpoint) pending(ctx context.Context, address string) (known bool, err
 	if l == nil {
 		return false, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, tryFor)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		l.mu.Lock()
@@ -216,24 +216,24 @@ func (e *Endpoint) over(address string) *session {
 	return s
 }
 
-// attentive dials address, and triggers a probe if dialing fails or is slow.
-func (e *Endpoint) attentive(ctx context.Context, address string) (net.Conn, error) {
-	slow := time.AfterFunc(hesitation, func() { e.scout.raise(address, false) })
+// dialAndProbe dials address, and triggers a probe if dialing fails or is slow.
+func (e *Endpoint) dialAndProbe(ctx context.Context, address string) (net.Conn, error) {
+	slow := time.AfterFunc(slowDial, func() { e.prober.raise(address, false) })
 	defer slow.Stop()
 	conn, err := e.config.Dial(ctx, address)
 	if err != nil && ctx.Err() == nil {
-		e.scout.raise(address, false)
+		e.prober.raise(address, false)
 	}
 	return conn, err
 }
 
-// wary is credentials that trigger a probe when a handshake fails.
-type wary struct {
+// probingCreds is credentials that trigger a probe when a handshake fails.
+type probingCreds struct {
 	credentials.TransportCredentials
 	raise func()
 }
 
-func (w wary) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (w probingCreds) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	secure, info, err := w.TransportCredentials.ClientHandshake(ctx, authority, conn)
 	if err != nil && ctx.Err() == nil {
 		w.raise()
@@ -241,6 +241,6 @@ func (w wary) ClientHandshake(ctx context.Context, authority string, conn net.Co
 	return secure, info, err
 }
 
-func (w wary) Clone() credentials.TransportCredentials {
-	return wary{w.TransportCredentials.Clone(), w.raise}
+func (w probingCreds) Clone() credentials.TransportCredentials {
+	return probingCreds{w.TransportCredentials.Clone(), w.raise}
 }

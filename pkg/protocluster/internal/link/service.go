@@ -19,10 +19,10 @@ type Service struct {
 // CheckServices returns all problems with services. Registering an invalid service with
 // gRPC would exit the program.
 func CheckServices(services []Service) error {
-	var faults []error
+	var errs []error
 	fault := func(wrong bool, format string, args ...any) {
 		if wrong {
-			faults = append(faults, fmt.Errorf("remote: "+format, args...))
+			errs = append(errs, fmt.Errorf("remote: "+format, args...))
 		}
 	}
 	names := map[string]bool{remotepb.Remote_ServiceDesc.ServiceName: true}
@@ -39,5 +39,5 @@ func CheckServices(services []Service) error {
 				"%T does not implement %v, which service %s requires", s.Impl, want, s.Desc.ServiceName)
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

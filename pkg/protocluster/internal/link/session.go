@@ -27,17 +27,17 @@ type stream interface {
 // client's single session serves both directions.
 type session struct {
 	Peer
-	e       *Endpoint
-	secret  string // presented by the peer to open a data lane
-	link    *Link  // queues messages for the peer; nil if they use another session
-	replies *Link  // queues replies to this session's requests; set only if link is nil
-	control outbox
-	heard   atomic.Int64   // when the last frame arrived, on the Endpoint's clock
-	quiet   int            // ticks since the last heartbeat; used only by beat
-	talking atomic.Int64   // streams on which the peer has not sent Goodbye
-	done    chan struct{}  // closed when the session fails
-	ended   chan struct{}  // closed when cleanup is complete
-	lanes   sync.WaitGroup // data lane readers; none starts after the session fails
+	e           *Endpoint
+	secret      string // presented by the peer to open a data lane
+	link        *Link  // queues messages for the peer; nil if they use another session
+	replies     *Link  // queues replies to this session's requests; set only if link is nil
+	control     outbox
+	heard       atomic.Int64   // when the last frame arrived, on the Endpoint's clock
+	quiet       int            // ticks since the last heartbeat; used only by beat
+	openStreams atomic.Int64   // streams on which the peer has not sent Goodbye
+	done        chan struct{}  // closed when the session fails
+	ended       chan struct{}  // closed when cleanup is complete
+	lanes       sync.WaitGroup // data lane readers; none starts after the session fails
 
 	mu      sync.Mutex
 	err     error                    // why the session failed
@@ -47,14 +47,14 @@ type session struct {
 	watches map[Watch]bool           // the peer's watches of local actors
 }
 
-func newSession(e *Endpoint, p Peer, l *Link, talking int) *session {
+func newSession(e *Endpoint, p Peer, l *Link, openStreams int) *session {
 	s := &session{
 		Peer: p, e: e, link: l, secret: rand.Text(), control: outbox{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
 		done: make(chan struct{}), ended: make(chan struct{}),
 		asks: map[string]*actor.Future{}, sweepAt: 64, watches: map[Watch]bool{},
 	}
-	s.talking.Store(int64(talking))
-	s.hear()
+	s.openStreams.Store(int64(openStreams))
+	s.observe()
 	return s
 }
 
@@ -68,8 +68,8 @@ func (s *session) over() bool {
 	}
 }
 
-// hear records that a frame has arrived. silence returns the time since the last one.
-func (s *session) hear() { s.heard.Store(int64(s.e.read())) }
+// observe records that a frame has arrived. silence returns the time since the last one.
+func (s *session) observe() { s.heard.Store(int64(s.e.read())) }
 
 func (s *session) silence() time.Duration { return s.e.read() - time.Duration(s.heard.Load()) }
 
@@ -78,7 +78,7 @@ func (s *session) silence() time.Duration { return s.e.read() - time.Duration(s.
 // because a large message may take longer than that to arrive.
 func (s *session) due() bool {
 	s.quiet++
-	if s.e.config.Sparing && 2*time.Duration(s.quiet+1)*s.e.config.Heartbeat <= s.patience {
+	if s.e.config.AdaptiveHeartbeat && 2*time.Duration(s.quiet+1)*s.e.config.Heartbeat <= s.silenceTimeout {
 		return false
 	}
 	s.quiet = 0
@@ -117,7 +117,7 @@ func (s *session) serve(read, write func() error) {
 }
 
 func (s *session) read(st stream, handle func(*inbound) error) (err error) {
-	defer s.e.survive(&err)
+	defer s.e.recoverPanic(&err)
 	var f inbound
 	defer f.release()
 	for {
@@ -129,10 +129,10 @@ func (s *session) read(st stream, handle func(*inbound) error) (err error) {
 			}
 			return err
 		}
-		s.hear()
+		s.observe()
 		if !f.Goodbye {
 			err = handle(&f)
-		} else if s.talking.Add(-1) == 0 {
+		} else if s.openStreams.Add(-1) == 0 {
 			err = wire.Fault(actor.ErrStopped, "%s has left", s.Address)
 			if s.link != nil {
 				s.link.close(err, 0)
@@ -220,7 +220,7 @@ func (s *session) track(b *wire.Batch) {
 	ended := s.asks == nil
 	for _, a := range b.Asks {
 		if !ended {
-			s.asks[b.Asker(a)] = a.Future
+			s.asks[b.SenderID(a)] = a.Future
 		}
 	}
 	if len(s.asks) > s.sweepAt {

@@ -16,49 +16,49 @@ import (
 func (e *Endpoint) serverTLS() credentials.TransportCredentials {
 	c := e.config.TLS
 	if c == nil {
-		return plain{insecure.NewCredentials(), e}
+		return plaintext{insecure.NewCredentials(), e}
 	}
 	c = c.Clone()
 	c.MinVersion, c.ClientAuth = max(c.MinVersion, tls.VersionTLS13), tls.RequireAndVerifyClientCert
 	if c.ClientCAs == nil {
 		c.ClientCAs = c.RootCAs
 	}
-	return patient{credentials.NewTLS(c), e}
+	return alertingCreds{credentials.NewTLS(c), e}
 }
 
-// patient is credentials that let a rejected peer read the TLS alert. Closing the
+// alertingCreds is credentials that let a rejected peer read the TLS alert. Closing the
 // connection immediately, with unread data, would reset it and lose the alert.
-type patient struct {
+type alertingCreds struct {
 	credentials.TransportCredentials
 	e *Endpoint
 }
 
-func (p patient) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secure, info, err := p.TransportCredentials.ServerHandshake(unclosed{conn})
+func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	secure, info, err := p.TransportCredentials.ServerHandshake(noCloseConn{conn})
 	if err == nil {
-		return closing{secure, conn}, info, nil
+		return layeredConn{secure, conn}, info, nil
 	}
-	p.e.turnedAway(conn, err)
-	if _, plain := errors.AsType[tls.RecordHeaderError](err); !plain {
+	p.e.logHandshakeError(conn, err)
+	if _, plaintext := errors.AsType[tls.RecordHeaderError](err); !plaintext {
 		_ = conn.SetDeadline(time.Now().Add(time.Second))
 		_, _ = io.Copy(io.Discard, conn)
 	}
 	return nil, nil, errors.Join(err, conn.Close())
 }
 
-// unclosed is a connection that ignores Close. closing is a connection that also closes
+// noCloseConn is a connection that ignores Close. closing is a connection that also closes
 // the underlying one.
 type (
-	unclosed struct{ net.Conn }
-	closing  struct {
+	noCloseConn struct{ net.Conn }
+	layeredConn struct {
 		net.Conn
 		under net.Conn
 	}
 )
 
-func (unclosed) Close() error { return nil }
+func (noCloseConn) Close() error { return nil }
 
-func (c closing) Close() error { return errors.Join(c.Conn.Close(), c.under.Close()) }
+func (c layeredConn) Close() error { return errors.Join(c.Conn.Close(), c.under.Close()) }
 
 func clientTLS(c *tls.Config) credentials.TransportCredentials {
 	if c == nil {

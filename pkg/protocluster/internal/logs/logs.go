@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// patience is how long a write may take before callers stop waiting for writes.
-	patience = 100 * time.Millisecond
-	// most is the maximum number of queued records. Further records are counted and
+	// writeTimeout is how long a write may take before callers stop waiting for writes.
+	writeTimeout = 100 * time.Millisecond
+	// maxQueued is the maximum number of queued records. Further records are counted and
 	// dropped.
-	most = 1000
+	maxQueued = 1000
 )
 
 // Patient returns a logger that writes records to l one at a time, in order. Normally, a
@@ -26,7 +26,7 @@ func Patient(l *slog.Logger) *slog.Logger {
 	if _, ok := l.Handler().(*handler); ok {
 		return l
 	}
-	return slog.New(&handler{l.Handler(), &queue{said: l.Handler()}})
+	return slog.New(&handler{l.Handler(), &queue{root: l.Handler()}})
 }
 
 // handler is a slog.Handler that queues records for another handler.
@@ -56,13 +56,13 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	if !h.queue.add(l) {
 		return nil
 	}
-	late := time.NewTimer(patience)
+	late := time.NewTimer(writeTimeout)
 	defer late.Stop()
 	select {
 	case <-l.written:
 		return l.err
 	case <-late.C:
-		h.queue.despair()
+		h.queue.markStuck()
 		return nil
 	}
 }
@@ -89,7 +89,7 @@ func (l *line) write() {
 
 // queue holds unwritten records. A goroutine writes them for as long as there are any.
 type queue struct {
-	said slog.Handler // receives the warning about dropped records
+	root slog.Handler // receives the warning about dropped records
 
 	mu      sync.Mutex
 	lines   []*line
@@ -102,7 +102,7 @@ type queue struct {
 func (q *queue) add(l *line) (wait bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.lines) >= most {
+	if len(q.lines) >= maxQueued {
 		q.dropped++
 		return false
 	}
@@ -117,8 +117,8 @@ func (q *queue) add(l *line) (wait bool) {
 	return !q.stuck
 }
 
-// despair makes callers stop waiting until the current write finishes.
-func (q *queue) despair() {
+// markStuck makes callers stop waiting until the current write finishes.
+func (q *queue) markStuck() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.stuck = q.writing
@@ -146,7 +146,7 @@ func (q *queue) next() *line {
 		r := slog.NewRecord(time.Now(), slog.LevelWarn, "logs: dropped records while the log output was blocked", 0)
 		r.Add("count", q.dropped)
 		q.dropped = 0
-		return &line{ctx: context.Background(), to: q.said, record: r, written: make(chan struct{})} //nolint:forbidigo // no caller
+		return &line{ctx: context.Background(), to: q.root, record: r, written: make(chan struct{})} //nolint:forbidigo // no caller
 	}
 	q.lines, q.writing = nil, false
 	return nil

@@ -48,7 +48,7 @@ func logger(p *pipe) *slog.Logger {
 }
 
 // While the destination works, a record is written before the call returns.
-func TestPatient_WritesAtOnce(t *testing.T) {
+func TestPatient_WritesSynchronously(t *testing.T) {
 	var p pipe
 	log := logger(&p)
 	log.Debug("not wanted")

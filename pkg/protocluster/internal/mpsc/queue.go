@@ -57,7 +57,7 @@ func (q *Queue[T, X]) Push(v T, x X, limit int) error {
 	if contended {
 		q.mu.Lock()
 	}
-	if err := q.refuses(1, limit); err != nil {
+	if err := q.checkRoom(1, limit); err != nil {
 		q.mu.Unlock()
 		return err
 	}
@@ -78,7 +78,7 @@ func (q *Queue[T, X]) Push(v T, x X, limit int) error {
 // PushAll is like Push for the n items that at returns. It appends all of them or none.
 func (q *Queue[T, X]) PushAll(n int, at func(i int) (T, X), limit int) error {
 	q.mu.Lock()
-	if err := q.refuses(n, limit); err != nil {
+	if err := q.checkRoom(n, limit); err != nil {
 		q.mu.Unlock()
 		return err
 	}
@@ -100,8 +100,8 @@ func (q *Queue[T, X]) PushAll(n int, at func(i int) (T, X), limit int) error {
 	return nil
 }
 
-// refuses returns an error if n more items cannot be added. The caller must hold q.mu.
-func (q *Queue[T, X]) refuses(n, limit int) error {
+// checkRoom returns an error if n more items cannot be added. The caller must hold q.mu.
+func (q *Queue[T, X]) checkRoom(n, limit int) error {
 	switch {
 	case q.closed:
 		return ErrClosed
@@ -162,7 +162,7 @@ func (q *Queue[T, X]) Swap(r *Run[T, X]) {
 		if b.taken++; b.taken == len(b.full) {
 			b.full, b.taken = b.full[:0], 0
 		}
-		if spare.Roomy(slab - 1) {
+		if spare.CapExceeds(slab - 1) {
 			b.empty = append(b.empty, spare)
 		}
 	} else {

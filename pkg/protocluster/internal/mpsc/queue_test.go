@@ -31,7 +31,7 @@ func finish[T any, X comparable](run *mpsc.Run[T, X]) {
 // of returns a PushAll callback for all, without attachments.
 func of(all []int) func(i int) (int, int) { return func(i int) (int, int) { return all[i], 0 } }
 
-func TestQueue_KeepsTheOrderOfEachProducer(t *testing.T) {
+func TestQueue_PreservesProducerOrder(t *testing.T) {
 	const producers, each = 8, 2_000
 	type item struct{ from, n int }
 	var q mpsc.Queue[item, int]
@@ -86,7 +86,7 @@ func TestQueue_Limit(t *testing.T) {
 	}
 }
 
-func TestQueue_CloseReturnsWhatWaitsAndRefusesTheRest(t *testing.T) {
+func TestQueue_Close(t *testing.T) {
 	var q mpsc.Queue[string, int]
 	for _, v := range []string{"a", "b"} {
 		if err := q.Push(v, 0, 2); err != nil {
@@ -104,7 +104,7 @@ func TestQueue_CloseReturnsWhatWaitsAndRefusesTheRest(t *testing.T) {
 	}
 }
 
-func TestQueue_ASpareIsReused(t *testing.T) {
+func TestQueue_ReusesMemory(t *testing.T) {
 	var q mpsc.Queue[int, int]
 	var run mpsc.Run[int, int]
 	round := func() {
@@ -124,7 +124,7 @@ func TestQueue_ASpareIsReused(t *testing.T) {
 
 // Items that span several slabs are dequeued in order and all count toward the limit,
 // even while more are pushed.
-func TestQueue_GathersInSlabs(t *testing.T) {
+func TestQueue_MultipleSlabs(t *testing.T) {
 	const limit = 5_000
 	var q mpsc.Queue[int, int]
 	var run mpsc.Run[int, int]
@@ -178,7 +178,7 @@ func TestQueue_SlabsAreReused(t *testing.T) {
 	}
 }
 
-func TestQueue_TrimsOnlyWhatIsEmpty(t *testing.T) {
+func TestQueue_TrimOnlyWhenEmpty(t *testing.T) {
 	var (
 		q   mpsc.Queue[int, int]
 		run mpsc.Run[int, int]
@@ -198,7 +198,7 @@ func TestQueue_TrimsOnlyWhatIsEmpty(t *testing.T) {
 	q.Swap(&run)
 	got = append(got, taken(&run)...)
 	q.Trim(&run)
-	if run.Roomy(0) {
+	if run.CapExceeds(0) {
 		t.Error("the run retains memory after Trim")
 	}
 	push(3)

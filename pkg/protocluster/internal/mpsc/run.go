@@ -69,8 +69,8 @@ func (r *Run[T, X]) Append(tail Run[T, X]) {
 	}
 }
 
-// Roomy reports whether r has capacity for more than n items.
-func (r *Run[T, X]) Roomy(n int) bool { return cap(r.items) > n }
+// CapExceeds reports whether r has capacity for more than n items.
+func (r *Run[T, X]) CapExceeds(n int) bool { return cap(r.items) > n }
 
 // attach sets the attachment of item i to x.
 func attach[X comparable](with []X, i int, x X) []X {

@@ -13,8 +13,8 @@ type pair struct{ item, with int }
 
 // An attachment stays with its item through single and batched pushes, multiple slabs,
 // PutBack and Close.
-func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
-	dice := rand.New(rand.NewPCG(7, 11))
+func TestRun_AttachmentsFollowItems(t *testing.T) {
+	random := rand.New(rand.NewPCG(7, 11))
 	for range 200 {
 		var (
 			q         mpsc.Queue[int, int]
@@ -23,14 +23,14 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 		)
 		fresh := func(int) (item, with int) {
 			p := pair{item: len(sent) + 1}
-			if dice.IntN(3) == 0 {
+			if random.IntN(3) == 0 {
 				p.with = -p.item
 			}
 			sent = append(sent, p)
 			return p.item, p.with
 		}
 		handle := func() {
-			for limit := dice.IntN(400); !run.Empty() && limit > 0; limit-- {
+			for limit := random.IntN(400); !run.Empty() && limit > 0; limit-- {
 				item, with := run.Next()
 				if i, w := run.Last(); i != item || w != with {
 					t.Fatalf("Last = %d, %d, want %d, %d", i, w, item, with)
@@ -42,15 +42,15 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 				}
 			}
 		}
-		for range dice.IntN(40) {
-			switch dice.IntN(4) {
+		for range random.IntN(40) {
+			switch random.IntN(4) {
 			case 0:
-				for range dice.IntN(700) {
+				for range random.IntN(700) {
 					item, with := fresh(0)
 					_ = q.Push(item, with, math.MaxInt)
 				}
 			case 1:
-				_ = q.PushAll(dice.IntN(700), fresh, math.MaxInt)
+				_ = q.PushAll(random.IntN(700), fresh, math.MaxInt)
 			case 2:
 				if run.Empty() {
 					q.Swap(&run)
@@ -58,7 +58,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 				handle()
 			case 3: // put back the most recently handled items
 				var first mpsc.Run[int, int]
-				n := min(dice.IntN(5), len(got))
+				n := min(random.IntN(5), len(got))
 				for _, p := range got[len(got)-n:] {
 					first.Add(p.item, p.with)
 				}
@@ -81,7 +81,7 @@ func TestRun_WhatCameWithAnItemStaysWithIt(t *testing.T) {
 	}
 }
 
-func TestRun_PutBackKeepsWhatWasBegun(t *testing.T) {
+func TestRun_PutBackKeepsLast(t *testing.T) {
 	var run, first mpsc.Run[int, int]
 	for item := 1; item <= 3; item++ {
 		run.Add(item, -item)

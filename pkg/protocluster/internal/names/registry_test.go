@@ -52,7 +52,7 @@ func TestRegistry_All(t *testing.T) {
 	}
 }
 
-func TestRegistry_GivesANameOnce(t *testing.T) {
+func TestRegistry_ConcurrentAdd(t *testing.T) {
 	const goroutines, tries = 8, 1000
 	r := names.New[int]()
 	won := make([]int, goroutines)

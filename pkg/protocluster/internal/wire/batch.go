@@ -65,7 +65,7 @@ func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err er
 		valid = p.addHeader() && valid
 	}
 	if !valid || p.size > limit || headers > headerCount/2 {
-		if valid && headers <= headerCount/2 && p.slim(types, message, limit) {
+		if valid && headers <= headerCount/2 && p.shrink(types, message, limit) {
 			return nil
 		}
 		return p.fault(valid, limit)
@@ -73,10 +73,10 @@ func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err er
 	return nil
 }
 
-// slim tries to make an oversized p fit by encoding the message without redundancy.
-func (p *Parcel) slim(types *Types, message any, limit int) bool {
+// shrink tries to make an oversized p fit by encoding the message without redundancy.
+func (p *Parcel) shrink(types *Types, message any, limit int) bool {
 	rest := p.size - len(p.payload)
-	payload := types.once(message, limit-rest)
+	payload := types.encodeCompact(message, limit-rest)
 	if payload == nil {
 		return false
 	}
@@ -111,12 +111,12 @@ func (p *Parcel) fault(valid bool, limit int) error {
 	case !valid:
 		return Fault(ErrMalformed, "an ID, method or header of a message (%s) for %q is not valid UTF-8; escape it", p.typ, p.Target)
 	}
-	mend := "split it"
+	fix := "split it"
 	if names := p.size - len(p.payload); names > len(p.payload) {
-		mend = fmt.Sprintf("shorten its IDs and headers, which take %d bytes", names)
+		fix = fmt.Sprintf("shorten its IDs and headers, which take %d bytes", names)
 	}
 	return Fault(ErrTooLarge, "a message of %d bytes (%s) exceeds the limit of %d; %s, or raise WithMaxMessageBytes on both nodes",
-		p.size, p.typ, limit, mend)
+		p.size, p.typ, limit, fix)
 }
 
 // Spare returns the buffer of a large message if no batch took ownership of it, and nil
@@ -203,7 +203,7 @@ func (b *Batch) Add(p *Parcel) {
 
 // store appends a message to the payload. If the payload is empty and the message has its
 // own large buffer, store takes ownership of that buffer and returns true.
-func (b *Batch) store(bytes []byte) (kept bool) {
+func (b *Batch) store(bytes []byte) (lossless bool) {
 	payload := &b.content.payload
 	need := len(*payload) + len(bytes)
 	switch {
@@ -222,8 +222,8 @@ func (b *Batch) store(bytes []byte) (kept bool) {
 	return false
 }
 
-// Asker returns the ID by which the receiver knows a's future.
-func (b *Batch) Asker(a Ask) string { return b.content.senders[b.content.sender[a.message]-1] }
+// SenderID returns the ID by which the receiver knows a's future.
+func (b *Batch) SenderID(a Ask) string { return b.content.senders[b.content.sender[a.message]-1] }
 
 // Seal prepares b for writing. It withdraws requests whose callers have stopped waiting,
 // and converts deadlines to remaining durations.

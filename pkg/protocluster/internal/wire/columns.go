@@ -256,7 +256,7 @@ func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content [
 	return nil
 }
 
-func tooMany(most int) error { return fmt.Errorf("more than %d elements", most) }
+func tooMany(limit int) error { return fmt.Errorf("more than %d elements", limit) }
 
 func appendNumber(column []uint32, v uint64) ([]uint32, error) {
 	if len(column) == BatchCount {
@@ -283,10 +283,10 @@ func appendNumbers(column []uint32, packed []byte) ([]uint32, error) {
 	return column, nil
 }
 
-func appendName(column []string, name []byte, most int) ([]string, error) {
+func appendName(column []string, name []byte, limit int) ([]string, error) {
 	switch {
-	case len(column) == most:
-		return column, tooMany(most)
+	case len(column) == limit:
+		return column, tooMany(limit)
 	case !utf8.Valid(name):
 		return column, errors.New("name is not valid UTF-8")
 	}

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// clashes returns the indexes of the fields of struct type t that JSON may partly omit.
+// collisions returns the indexes of the fields of struct type t that JSON may partly omit.
 // That happens when two fields have the same JSON name, or when an embedded field has its
 // own marshaler, which JSON then ignores. Process-local fields are excluded.
-func clashes(t reflect.Type) map[int]bool {
+func collisions(t reflect.Type) map[int]bool {
 	all, own := map[string]int{}, map[string]int{}
 	for f := range t.Fields() {
 		for name := range namesInJSON(f, map[reflect.Type]bool{}) {
@@ -26,7 +26,7 @@ func clashes(t reflect.Type) map[int]bool {
 		for name := range namesInJSON(f, map[reflect.Type]bool{}) {
 			lost = lost || times[name] > 1
 		}
-		if lost && !isBound(f.Type, map[reflect.Type]bool{}) {
+		if lost && !isProcessLocal(f.Type, map[reflect.Type]bool{}) {
 			if clash == nil {
 				clash = map[int]bool{}
 			}

@@ -35,8 +35,8 @@ const (
 const maxNesting = 10_000
 
 var (
-	errCycle = errors.New("the value contains a cycle")
-	errGrown = errors.New("the value is much larger than its JSON encoding")
+	errCycle  = errors.New("the value contains a cycle")
+	errTooBig = errors.New("the value is much larger than its JSON encoding")
 )
 
 // writer appends the exact encoding of values to buf.
@@ -62,10 +62,10 @@ func (w *writer) text(s string) {
 // value appends v.
 func (w *writer) value(v reflect.Value) error {
 	if len(w.buf) > w.limit {
-		return errGrown
+		return errTooBig
 	}
 	if form := w.types.shapes.of(v.Type()).form; form != open {
-		return w.foreign(form, addressable(v).Addr().Interface())
+		return w.custom(form, addressable(v).Addr().Interface())
 	}
 	switch v.Kind() {
 	case reflect.Bool:
@@ -100,8 +100,8 @@ func (w *writer) float(mark byte, f float64) {
 	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, mark), math.Float64bits(f))
 }
 
-// foreign appends the custom or protobuf encoding of the value that p points to.
-func (w *writer) foreign(form form, p any) error {
+// custom appends the custom or protobuf encoding of the value that p points to.
+func (w *writer) custom(form form, p any) error {
 	marshal := json.Marshal
 	if form == protobuf {
 		marshal = func(p any) ([]byte, error) { return proto.Marshal(p.(proto.Message)) }
@@ -200,10 +200,10 @@ func (w *writer) fields(v reflect.Value, which func(field, reflect.Value) bool) 
 	}
 	before := len(w.buf)
 	for _, f := range w.types.hidden(sh, v) {
-		if err := w.field(f, reveal(v.Field(f.index))); errors.Is(err, errGrown) {
+		if err := w.field(f, reveal(v.Field(f.index))); errors.Is(err, errTooBig) {
 			return err
 		} else if err != nil {
-			w.types.leave(v.Type(), f, err.Error())
+			w.types.reportDropped(v.Type(), f, err.Error())
 			w.buf = w.buf[:before]
 			break
 		}

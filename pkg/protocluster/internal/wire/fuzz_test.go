@@ -26,8 +26,8 @@ func FuzzEnvelopeDecode(f *testing.F) {
 		if err := r.Read(raw); err != nil {
 			return
 		}
-		if most := max(len(b.Type), len(b.Types), len(b.Targets), len(b.Senders), len(b.Meta)); most > wire.BatchCount {
-			t.Fatalf("a column has %d elements, which exceeds the limit", most)
+		if limit := max(len(b.Type), len(b.Types), len(b.Targets), len(b.Senders), len(b.Meta)); limit > wire.BatchCount {
+			t.Fatalf("a column has %d elements, which exceeds the limit", limit)
 		}
 		if r.Len() != len(b.Type) {
 			t.Fatalf("read %d messages, protobuf %d", r.Len(), len(b.Type))

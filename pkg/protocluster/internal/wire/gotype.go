@@ -108,7 +108,7 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 	}
 	var err error
 	switch {
-	case t.kept(v):
+	case t.lossless(v):
 		return text, nil
 	case s.Kind() != reflect.Struct:
 		err = w.value(v)
@@ -116,32 +116,32 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 		if w.buf = append(w.buf, markStruct); v.Kind() == reflect.Pointer {
 			w.buf = append(w.buf[:0], markPointer, markStruct)
 		}
-		err = w.fields(addressable(s), func(f field, inside reflect.Value) bool { return f.partly || !t.kept(inside) })
+		err = w.fields(addressable(s), func(f field, inside reflect.Value) bool { return f.partly || !t.lossless(inside) })
 	}
 	if err != nil && !errors.Is(err, ErrUnknownType) { // only data that JSON omits is affected
-		t.leave(s.Type(), field{name: "one of them"}, err.Error())
+		t.reportDropped(s.Type(), field{name: "one of them"}, err.Error())
 		return text, nil
 	}
-	return appendWhite(text, w.buf), err
+	return appendWhitespace(text, w.buf), err
 }
 
-// once encodes message without redundancy, within the given size. It tries the exact
+// encodeCompact encodes message without redundancy, within the given size. It tries the exact
 // encoding, which older nodes reject, and then plain JSON. It returns nil if neither
 // fits.
-func (t *Types) once(message any, most int) []byte {
+func (t *Types) encodeCompact(message any, limit int) []byte {
 	g := t.byType[reflect.TypeOf(message)]
 	if g == nil || !g.open {
 		return nil
 	}
-	w := &writer{types: t, limit: most, buf: []byte{exactMark}}
-	if err := w.value(reflect.ValueOf(message)); err == nil && len(w.buf) <= most {
+	w := &writer{types: t, limit: limit, buf: []byte{exactMark}}
+	if err := w.value(reflect.ValueOf(message)); err == nil && len(w.buf) <= limit {
 		return w.buf
 	}
 	text, err := json.Marshal(message)
-	if err != nil || len(text) > most {
+	if err != nil || len(text) > limit {
 		return nil
 	}
-	t.leave(reflect.TypeOf(message), field{name: "one of them"}, errGrown.Error())
+	t.reportDropped(reflect.TypeOf(message), field{name: "one of them"}, errTooBig.Error())
 	return text
 }
 
@@ -153,7 +153,7 @@ func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 		err := r.value(m)
 		return m.Interface(), err
 	}
-	text, exact := cutWhite(p)
+	text, exact := cutWhitespace(p)
 	into := m.Addr()
 	if rt.Kind() == reflect.Pointer {
 		m.Set(reflect.New(rt.Elem())) // JSON null leaves it unchanged
@@ -172,8 +172,8 @@ func (t *Types) decodeGo(rt reflect.Type, p []byte) (any, error) {
 	return m.Interface(), err
 }
 
-// kept reports whether v, which JSON can encode, survives a JSON round trip.
-func (t *Types) kept(v reflect.Value) bool {
+// lossless reports whether v, which JSON can encode, survives a JSON round trip.
+func (t *Types) lossless(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.String:
 		return utf8.ValidString(v.String())
@@ -182,48 +182,48 @@ func (t *Types) kept(v reflect.Value) bool {
 			return true
 		}
 		e := v.Elem()
-		return (e.Kind() != reflect.Pointer || !e.IsNil()) && t.kept(e)
+		return (e.Kind() != reflect.Pointer || !e.IsNil()) && t.lossless(e)
 	case reflect.Interface:
-		return v.IsNil() || v.NumMethod() == 0 && t.keptAsAny(v.Elem())
+		return v.IsNil() || v.NumMethod() == 0 && t.losslessAsAny(v.Elem())
 	case reflect.Slice, reflect.Array:
 		if k := v.Type().Elem().Kind(); k >= reflect.Bool && k <= reflect.Float64 {
 			return true
 		}
 		for i := range v.Len() {
-			if !t.kept(v.Index(i)) {
+			if !t.lossless(v.Index(i)) {
 				return false
 			}
 		}
 	case reflect.Map:
 		for each := v.MapRange(); each.Next(); {
-			if !t.kept(each.Key()) || !t.kept(each.Value()) {
+			if !t.lossless(each.Key()) || !t.lossless(each.Value()) {
 				return false
 			}
 		}
 	case reflect.Struct:
-		return t.keptFields(v)
+		return t.losslessFields(v)
 	}
 	return true
 }
 
-// keptAsAny reports whether v survives a JSON round trip through an empty interface.
-func (t *Types) keptAsAny(v reflect.Value) bool {
+// losslessAsAny reports whether v survives a JSON round trip through an empty interface.
+func (t *Types) losslessAsAny(v reflect.Value) bool {
 	switch v.Type() {
 	case reflect.TypeFor[string](), reflect.TypeFor[float64](), reflect.TypeFor[bool]():
-		return t.kept(v)
+		return t.lossless(v)
 	case reflect.TypeFor[map[string]any](), reflect.TypeFor[[]any]():
-		return !v.IsNil() && t.kept(v)
+		return !v.IsNil() && t.lossless(v)
 	}
 	return false
 }
 
-func (t *Types) keptFields(v reflect.Value) bool {
+func (t *Types) losslessFields(v reflect.Value) bool {
 	sh := t.shapes.of(v.Type())
 	if sh.form == ownJSON {
 		return true
 	}
 	for _, f := range sh.fields {
-		if inside := v.Field(f.index); !f.hidden && (f.partly && !inside.IsZero() || !t.kept(inside)) {
+		if inside := v.Field(f.index); !f.hidden && (f.partly && !inside.IsZero() || !t.lossless(inside)) {
 			return false
 		}
 	}

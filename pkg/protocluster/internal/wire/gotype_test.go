@@ -70,7 +70,7 @@ type (
 	}
 )
 
-func TestGoTypes_KeepAll(t *testing.T) {
+func TestGoTypes_AreLossless(t *testing.T) {
 	types := newTypes(t, &parcel{}, parcel{}, box{}, level(0), pair[any]{}, &pair[any]{},
 		shipped{}, &shipped{}, paid{}, &paid{}, moved{}, route{})
 	three := 3
@@ -113,7 +113,7 @@ func TestGoTypes_KeepAll(t *testing.T) {
 }
 
 // Older nodes can still read the payloads as JSON, and their plain JSON can be read.
-func TestGoTypes_AreJSONToTheVersionBefore(t *testing.T) {
+func TestGoTypes_CompatibleWithOlderNodes(t *testing.T) {
 	type setting struct {
 		Name  string
 		Value any
@@ -136,7 +136,7 @@ func TestGoTypes_AreJSONToTheVersionBefore(t *testing.T) {
 }
 
 // Two versions of a program may have different fields and numeric types.
-func TestGoTypes_Change(t *testing.T) {
+func TestGoTypes_SchemaChange(t *testing.T) {
 	first := func() any {
 		type order struct {
 			Value any
@@ -200,16 +200,16 @@ type (
 
 // An unsendable exported field is an error. An unsendable hidden field is dropped and
 // reported.
-func TestGoTypes_WhatStaysBehind(t *testing.T) {
+func TestGoTypes_DroppedFields(t *testing.T) {
 	types := newTypes(t, &pair[any]{}, &guarded{}, &connected{}, &local{}, &tree{}, &web{}, &contact{}, &Ring{}, &wired{})
-	var told []string
-	wire.TellLosses(types, func(text string) { told = append(told, text) })
+	var logged []string
+	wire.TellLosses(types, func(text string) { logged = append(logged, text) })
 	for _, inside := range []any{money{1}, []money{{1}}, make(chan int), func() {}} {
 		_, _, err := types.Encode(&pair[any]{A: inside})
 		require.ErrorIs(t, err, wire.ErrUnknownType)
 		assert.ErrorContains(t, err, "field A of")
 	}
-	assert.Empty(t, told)
+	assert.Empty(t, logged)
 	deep := &web{Name: "deep"}
 	for range 100 {
 		deep = &web{Name: "deep", left: deep, right: deep}
@@ -220,7 +220,7 @@ func TestGoTypes_WhatStaysBehind(t *testing.T) {
 	ring.Ring = ring
 	for _, row := range []struct {
 		message, want any
-		told          string
+		logged        string
 	}{
 		{&guarded{Name: "a", seen: map[string]int{"a": 1}}, &guarded{Name: "a"}, "because of seen: it is guarded by a lock"},
 		{&connected{"a", make(chan int), 1}, &connected{Name: "a"}, "because of conn: it is meaningful only on its own node"},
@@ -234,7 +234,7 @@ func TestGoTypes_WhatStaysBehind(t *testing.T) {
 		{&Ring{&Ring{Name: "a"}, "b"}, &Ring{&Ring{Name: "a"}, "b"}, ""},
 		{&wired{connected{"a", make(chan int), 1}, "b"}, &wired{Name: "b"}, ""}, // already reported for connected
 	} {
-		told = nil
+		logged = nil
 		for range 2 {
 			name, payload, err := types.Encode(row.message)
 			require.NoError(t, err)
@@ -242,16 +242,16 @@ func TestGoTypes_WhatStaysBehind(t *testing.T) {
 			require.NoError(t, err)
 			assert.Equal(t, row.want, got)
 		}
-		if row.told == "" {
-			assert.Empty(t, told)
-		} else if assert.Len(t, told, 1, "%T", row.message) {
-			assert.Contains(t, told[0], row.told)
+		if row.logged == "" {
+			assert.Empty(t, logged)
+		} else if assert.Len(t, logged, 1, "%T", row.message) {
+			assert.Contains(t, logged[0], row.logged)
 		}
 	}
 }
 
 // Problems that are evident from a type are reported before any message is sent.
-func TestForetell(t *testing.T) {
+func TestCheckRegistered(t *testing.T) {
 	type job struct {
 		Name string
 		Done []chan int
@@ -265,7 +265,7 @@ func TestForetell(t *testing.T) {
 	}
 	for _, row := range []struct {
 		registered any
-		told       []string
+		logged     []string
 	}{
 		{&guarded{}, []string{"because of seen: it is guarded by a lock"}},
 		{&connected{}, []string{"because of conn: it is meaningful only on its own node"}},
@@ -275,23 +275,23 @@ func TestForetell(t *testing.T) {
 		{&local{}, nil}, {&tree{}, nil}, {contact{}, nil}, {pair[any]{}, nil}, {level(0), nil}, {nest{}, nil}, {&atlas{}, nil},
 	} {
 		types := newTypes(t, row.registered)
-		var told []string
-		wire.TellLosses(types, func(text string) { told = append(told, text) })
-		wire.Foretell(types)
-		require.Len(t, told, len(row.told), "%T: %q", row.registered, told)
-		for i, want := range row.told {
-			assert.Contains(t, told[i], want, "%T", row.registered)
+		var logged []string
+		wire.TellLosses(types, func(text string) { logged = append(logged, text) })
+		wire.CheckRegistered(types)
+		require.Len(t, logged, len(row.logged), "%T: %q", row.registered, logged)
+		for i, want := range row.logged {
+			assert.Contains(t, logged[i], want, "%T", row.registered)
 		}
 		if _, ok := row.registered.(*guarded); ok {
 			_, _, err := types.Encode(&guarded{seen: map[string]int{"a": 1}})
 			require.NoError(t, err)
-			assert.Len(t, told, 1, "already reported")
+			assert.Len(t, logged, 1, "already reported")
 		}
 	}
 }
 
 // A message that is too large in both encodings together is sent in just one.
-func TestGoTypes_LargeOnes(t *testing.T) {
+func TestGoTypes_LargeMessages(t *testing.T) {
 	types := newTypes(t, &pair[any]{})
 	numbers := make([]any, 10_000)
 	for i := range numbers {

@@ -8,50 +8,50 @@ import (
 
 // Reasons for dropping hidden fields.
 const (
-	guarded = "it is guarded by a lock"
-	ownNode = "it is meaningful only on its own node"
+	guarded      = "it is guarded by a lock"
+	processLocal = "it is meaningful only on its own node"
 )
 
 // losses remembers the types whose dropped fields have been reported.
 type losses struct {
-	mu   sync.Mutex
-	told map[reflect.Type]bool
-	tell func(text string)
+	mu     sync.Mutex
+	logged map[reflect.Type]bool
+	report func(text string)
 }
 
 // TellLosses arranges for tell to be called, once per type, when a message's hidden
 // fields are dropped.
-func TellLosses(t *Types, tell func(text string)) {
+func TellLosses(t *Types, report func(text string)) {
 	t.left.mu.Lock()
 	defer t.left.mu.Unlock()
-	t.left.tell = tell
+	t.left.report = report
 }
 
-// leave reports that the hidden fields of type rt are dropped because of field f.
-func (t *Types) leave(rt reflect.Type, f field, why string) {
+// reportDropped reports that the hidden fields of type rt are dropped because of field f.
+func (t *Types) reportDropped(rt reflect.Type, f field, why string) {
 	l := &t.left
 	l.mu.Lock()
-	tell, first := l.tell, !l.told[rt]
-	if first && tell != nil {
-		if l.told == nil {
-			l.told = map[reflect.Type]bool{}
+	report, first := l.report, !l.logged[rt]
+	if first && report != nil {
+		if l.logged == nil {
+			l.logged = map[reflect.Type]bool{}
 		}
-		l.told[rt] = true
+		l.logged[rt] = true
 	}
 	l.mu.Unlock()
-	if first && tell != nil {
-		tell(fmt.Sprintf("remote: the fields of %v that JSON omits are not sent to other nodes, because of %s: %s; tag "+
+	if first && report != nil {
+		report(fmt.Sprintf("remote: the fields of %v that JSON omits are not sent to other nodes, because of %s: %s; tag "+
 			"local fields `remote:\"-\"`, or export the others", rt, f.name, why))
 	}
 }
 
-// tell passes text to the function set by TellLosses.
-func (t *Types) tell(text string) {
+// report passes text to the function set by TellLosses.
+func (t *Types) report(text string) {
 	t.left.mu.Lock()
-	tell := t.left.tell
+	report := t.left.report
 	t.left.mu.Unlock()
-	if tell != nil {
-		tell(text)
+	if report != nil {
+		report(text)
 	}
 }
 
@@ -62,11 +62,11 @@ func (t *Types) hidden(sh *shape, v reflect.Value) (fields []field) {
 		switch {
 		case !f.hidden:
 		case sh.locked: // reading the field could be a data race
-			t.leave(v.Type(), f, guarded)
+			t.reportDropped(v.Type(), f, guarded)
 			return nil
 		case v.Field(f.index).IsZero():
 		case f.bound:
-			t.leave(v.Type(), f, ownNode)
+			t.reportDropped(v.Type(), f, processLocal)
 			return nil
 		default:
 			fields = append(fields, f)

@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-const longText = 4 << 10 // length of error text that fits any node's message limit
+const maxErrorText = 4 << 10 // length of error text that fits any node's message limit
 
-// Unfit reports whether err means that a message cannot be encoded, transmitted or
+// Unsendable reports whether err means that a message cannot be encoded, transmitted or
 // decoded, no matter how often it is sent.
-func Unfit(err error) bool {
+func Unsendable(err error) bool {
 	return errors.Is(err, ErrUnknownType) || errors.Is(err, ErrTooLarge) || errors.Is(err, ErrMalformed)
 }
 
-// Instead returns the error that a caller gets in place of an unsendable reply. It is a
+// ReplyFailure returns the error that a caller gets in place of an unsendable reply. It is a
 // truncated error if the reply was an oversized error, and otherwise ErrReplyLost.
-func Instead(reply any, why error) error {
+func ReplyFailure(reply any, why error) error {
 	if err, ok := reply.(error); ok && errors.Is(why, ErrTooLarge) {
 		return shorten(err)
 	}
@@ -49,9 +49,9 @@ func (s short) Error() string { return cut(s.error.Error()) }
 func (s short) Unwrap() error { return s.error }
 
 func cut(text string) string {
-	if len(text) <= longText {
+	if len(text) <= maxErrorText {
 		return text
 	}
 	return fmt.Sprintf("%s… (truncated to %d of %d bytes to fit in a message)",
-		strings.ToValidUTF8(text[:longText], ""), longText, len(text))
+		strings.ToValidUTF8(text[:maxErrorText], ""), maxErrorText, len(text))
 }

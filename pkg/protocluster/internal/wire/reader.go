@@ -57,7 +57,7 @@ type cursor struct {
 }
 
 // A Taker receives runs of messages. actor.System implements it.
-type Taker interface {
+type RunReceiver interface {
 	// ReceiveRun accepts all of the messages for one actor, or none and returns false.
 	ReceiveRun(id string, run []actor.Envelope) bool
 }
@@ -138,10 +138,10 @@ func (r *Reader) advance() {
 	r.payload, r.rest = r.rest[:size], r.rest[size:]
 }
 
-// HandRun passes the current message and the following messages for the same actor to t,
+// DeliverRun passes the current message and the following messages for the same actor to t,
 // and reports whether t accepted them. If it returns false, read the messages one by one
 // with Message.
-func (r *Reader) HandRun(t Taker) bool {
+func (r *Reader) DeliverRun(t RunReceiver) bool {
 	if r.decoded() || !r.follows() {
 		return false
 	}
@@ -182,7 +182,7 @@ func (r *Reader) gather() {
 		if err == nil {
 			e.Message, err = decode(r.payload)
 		}
-		if err != nil || alone(e.Message) {
+		if err != nil || isStopMessage(e.Message) {
 			return
 		}
 		r.run, last = append(r.run, e), r.cursor
@@ -199,8 +199,8 @@ func (r *Reader) follows() bool {
 	return next < len(c.size) && c.typ[next] != 0 && c.target[next] == c.target[r.message]
 }
 
-// alone reports whether message needs special handling and cannot be part of a run.
-func alone(message any) bool {
+// isStopMessage reports whether message needs special handling and cannot be part of a run.
+func isStopMessage(message any) bool {
 	switch message.(type) {
 	case *actor.Stop, *actor.PoisonPill:
 		return true

@@ -9,14 +9,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// taker accepts runs, except for some actors.
-type taker struct {
+// runRecorder accepts runs, except for some actors.
+type runRecorder struct {
 	refuses func(id string) bool
 	got     []string
 	runs    int
 }
 
-func (k *taker) ReceiveRun(id string, run []actor.Envelope) bool {
+func (k *runRecorder) ReceiveRun(id string, run []actor.Envelope) bool {
 	if k.refuses(id) {
 		return false
 	}
@@ -27,7 +27,7 @@ func (k *taker) ReceiveRun(id string, run []actor.Envelope) bool {
 	return true
 }
 
-func (k *taker) take(id string, e actor.Envelope) {
+func (k *runRecorder) take(id string, e actor.Envelope) {
 	text := fmt.Sprint(id, " ", e.Message)
 	if e.Sender != nil {
 		text += " of " + e.Sender.ID
@@ -69,13 +69,13 @@ func batchOf(t testing.TB, types *wire.Types, all []sent) []byte {
 }
 
 // receive reads a batch as package remote does.
-func receive(t testing.TB, r *wire.Reader, batch []byte, k *taker) {
+func receive(t testing.TB, r *wire.Reader, batch []byte, k *runRecorder) {
 	t.Helper()
 	if err := r.Read(batch); err != nil {
 		t.Fatal(err)
 	}
 	for r.Next() {
-		if r.HandRun(k) {
+		if r.DeliverRun(k) {
 			continue
 		}
 		m, err := r.Message()
@@ -89,7 +89,7 @@ func receive(t testing.TB, r *wire.Reader, batch []byte, k *taker) {
 
 // The messages and their order are the same whether runs are accepted or rejected.
 // Undecodable messages and stop messages are never part of a run.
-func TestHandRun(t *testing.T) {
+func TestDeliverRun(t *testing.T) {
 	mine, _ := wire.NewTypes(wire.Bounced{})
 	theirs, _ := wire.NewTypes()
 	meta := &actor.Meta{Header: map[string]string{"k": "v"}}
@@ -126,7 +126,7 @@ func TestHandRun(t *testing.T) {
 		{"one accepts", func(id string) bool { return id == "a" }, 2},
 		{"all accept again", func(string) bool { return false }, 8},
 	} {
-		k := &taker{refuses: row.refuses}
+		k := &runRecorder{refuses: row.refuses}
 		receive(t, r, batchOf(t, mine, all), k)
 		if !slices.Equal(k.got, want) {
 			t.Errorf("%s: got %q, want %q", row.name, k.got, want)

@@ -32,7 +32,7 @@ type field struct {
 	index  int
 	hidden bool // omitted by JSON
 	bound  bool // process-local, like a channel
-	partly bool // JSON may omit part of it; see clashes
+	partly bool // JSON may omit part of it; see collisions
 }
 
 // shapes caches the shape of each type. It is safe for concurrent use, and the zero value
@@ -48,7 +48,7 @@ func (s *shapes) of(t reflect.Type) *shape {
 		for f := range t.Fields() {
 			sh.add(f)
 		}
-		clash := clashes(t)
+		clash := collisions(t)
 		for i, f := range sh.fields {
 			sh.fields[i].partly = clash[f.index]
 		}
@@ -64,7 +64,7 @@ func (s *shape) add(f reflect.StructField) {
 		s.locked = true
 	case hidden && (s.form == protobuf || f.Tag.Get("remote") == "-"):
 	default:
-		bound := isBound(f.Type, map[reflect.Type]bool{})
+		bound := isProcessLocal(f.Type, map[reflect.Type]bool{})
 		s.fields = append(s.fields, field{name: f.Name, index: f.Index[0], hidden: hidden, bound: bound})
 	}
 }
@@ -97,8 +97,8 @@ func formOf(t reflect.Type) form {
 	return open
 }
 
-// isBound reports whether values of t can contain process-local data.
-func isBound(t reflect.Type, seen map[reflect.Type]bool) bool {
+// isProcessLocal reports whether values of t can contain process-local data.
+func isProcessLocal(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] || formOf(t) != open {
 		return false
 	}
@@ -107,12 +107,12 @@ func isBound(t reflect.Type, seen map[reflect.Type]bool) bool {
 	case reflect.Chan, reflect.Func, reflect.UnsafePointer, reflect.Uintptr:
 		return true
 	case reflect.Pointer, reflect.Slice, reflect.Array:
-		return isBound(t.Elem(), seen)
+		return isProcessLocal(t.Elem(), seen)
 	case reflect.Map:
-		return isBound(t.Key(), seen) || isBound(t.Elem(), seen)
+		return isProcessLocal(t.Key(), seen) || isProcessLocal(t.Elem(), seen)
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if isBound(f.Type, seen) {
+			if isProcessLocal(f.Type, seen) {
 				return true
 			}
 		}
@@ -141,7 +141,7 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 				return false
 			}
 		}
-		return len(clashes(t)) == 0
+		return len(collisions(t)) == 0
 	}
 	return true
 }

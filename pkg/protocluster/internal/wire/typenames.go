@@ -62,7 +62,7 @@ func (n *typeNames) learn(t reflect.Type) {
 		n.learn(t.Elem())
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if !isHidden(f) && !isBound(f.Type, map[reflect.Type]bool{}) {
+			if !isHidden(f) && !isProcessLocal(f.Type, map[reflect.Type]bool{}) {
 				n.learn(f.Type)
 			}
 		}

@@ -50,25 +50,25 @@ func NewTypes(values ...any) (*Types, error) {
 		"actor.Stop":       func([]byte) (any, error) { return &actor.Stop{}, nil },
 	}}
 	t.byName["error"] = t.decodeError
-	var faults []error
+	var errs []error
 	for _, err := range builtin {
-		faults = append(faults, t.addError(err))
+		errs = append(errs, t.addError(err))
 	}
 	for _, v := range append([]any{&actor.PID{}}, values...) {
 		if err, ok := v.(error); ok {
-			if faults = append(faults, t.addError(err)); plain(err) {
+			if errs = append(errs, t.addError(err)); plain(err) {
 				continue
 			}
 		}
 		g, err := t.newGoType(v)
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			continue
 		}
 		t.byType[reflect.TypeOf(v)], t.byName[g.name] = g, g.decoder
 		t.names.learn(reflect.TypeOf(v))
 	}
-	return t, errors.Join(faults...)
+	return t, errors.Join(errs...)
 }
 
 // Encode returns the type name and encoding of message. The error matches ErrUnknownType
@@ -154,7 +154,7 @@ func (t *Types) unknownType(message any) error {
 		return Fault(ErrUnknownType,
 			"%v is a value, but remote.WithTypes got the pointer "+
 				"%s; send a pointer, or register %s on both nodes", rt, valueOf(other), valueOf(rt))
-	case isOfOneNode(elem):
+	case isLocalKind(elem):
 		return Fault(ErrUnknownType, "a %v cannot be sent to another node; send a different type", rt)
 	case nameOfType(elem) == "":
 		return Fault(ErrUnknownType, "type %v has no name that another node could resolve; declare a named type, such "+

@@ -105,7 +105,7 @@ func TestDecodeCopies(t *testing.T) {
 	}
 }
 
-func TestTypesOfOneNameStayApart(t *testing.T) {
+func TestTypesWithSameName(t *testing.T) {
 	type order struct{ Other string }
 	types := newTypes(t, pair[order]{}, pair[string]{})
 	a, _, _ := types.Encode(pair[order]{})
@@ -115,7 +115,7 @@ func TestTypesOfOneNameStayApart(t *testing.T) {
 	}
 }
 
-func TestNewTypesListsEveryFault(t *testing.T) {
+func TestNewTypesReportsAllErrors(t *testing.T) {
 	_, err := wire.NewTypes(nil, struct{}{}, []int{}, order{})
 	for _, want := range []string{"got nil", "struct {}", "[]int"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -124,7 +124,7 @@ func TestNewTypesListsEveryFault(t *testing.T) {
 	}
 }
 
-func TestDecodeFaults(t *testing.T) {
+func TestDecodeErrors(t *testing.T) {
 	types := newTypes(t, order{}, point{}, fragile{})
 	const path = "go:github.com/protocluster/workshop/pkg/protocluster/internal/wire_test."
 	for _, row := range []struct {
@@ -183,7 +183,7 @@ func TestDecode_DynamicType(t *testing.T) {
 }
 
 // The suggested fix must compile and be accepted by WithTypes.
-func TestEncode_SaysHowToRegister(t *testing.T) {
+func TestEncode_SuggestsRegistration(t *testing.T) {
 	types := newTypes(t, &money{}, level(0))
 	for _, row := range []struct {
 		message any

@@ -38,16 +38,16 @@ func (f Files) Load() (*tls.Config, error) {
 	if f.Logger == nil {
 		pair.logger = slog.New(slog.DiscardHandler)
 	}
-	var faults []error
+	var errs []error
 	if _, err := pair.load(); err != nil {
-		faults = append(faults, fmt.Errorf("certificates: load certificate and key: %w", err))
+		errs = append(errs, fmt.Errorf("certificates: load certificate and key: %w", err))
 	}
 	trusted, err := textfile.CertPool(f.Authorities)
 	if err != nil {
-		faults = append(faults, fmt.Errorf("certificates: load trusted CAs: %w", err))
+		errs = append(errs, fmt.Errorf("certificates: load trusted CAs: %w", err))
 	}
-	if len(faults) > 0 {
-		return nil, errors.Join(faults...)
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, RootCAs: trusted, ServerName: f.ServerName,
@@ -64,7 +64,7 @@ type keypair struct {
 	mu     sync.Mutex
 	loaded *tls.Certificate // mu guards this and the following fields
 	stamps [2]time.Time     // modification times of the loaded files
-	faulty *[2]time.Time    // modification times at the last failed load, or nil
+	failed *[2]time.Time    // modification times at the last failed load, or nil
 }
 
 // load returns the certificate, reloading it if either file has changed. If the files do
@@ -75,7 +75,7 @@ func (k *keypair) load() (*tls.Certificate, error) {
 	defer k.mu.Unlock()
 	stamps := [2]time.Time{stamp(k.cert), stamp(k.key)}
 	if k.loaded != nil && stamps == k.stamps {
-		k.faulty = nil
+		k.failed = nil
 		return k.loaded, nil
 	}
 	cert, err := textfile.KeyPair(k.cert, k.key)
@@ -83,8 +83,8 @@ func (k *keypair) load() (*tls.Certificate, error) {
 	case err == nil && k.loaded != nil:
 		k.logger.Info("certificates: loaded a new certificate", "until", cert.Leaf.NotAfter)
 	case err != nil && k.loaded != nil:
-		if k.faulty == nil || *k.faulty != stamps {
-			k.faulty = &stamps
+		if k.failed == nil || *k.failed != stamps {
+			k.failed = &stamps
 			k.logger.Warn("certificates: failed to load the new certificate; "+
 				"keeping the previous one", "until", k.loaded.Leaf.NotAfter, "error", err)
 		}
@@ -92,7 +92,7 @@ func (k *keypair) load() (*tls.Certificate, error) {
 	case err != nil:
 		return nil, err
 	}
-	k.stamps, k.loaded, k.faulty = stamps, &cert, nil
+	k.stamps, k.loaded, k.failed = stamps, &cert, nil
 	return k.loaded, nil
 }
 

@@ -104,7 +104,7 @@ func TestFiles_RenewedWhileTheNodeRuns(t *testing.T) {
 }
 
 // Missing files are logged once each time they disappear.
-func TestFiles_Gone(t *testing.T) {
+func TestFiles_Missing(t *testing.T) {
 	folder, log := t.TempDir(), new(bytes.Buffer)
 	files := newAuthority(t).files(folder, "m1", time.Hour)
 	files.Logger = slog.New(slog.NewTextHandler(log, nil))
@@ -157,7 +157,7 @@ func TestFiles_ReadableLater(t *testing.T) {
 }
 
 // Two nodes connect using certificates from files.
-func TestFiles_Talk(t *testing.T) {
+func TestFiles_NodesConnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ca, network := newAuthority(t), testkit.NewNetwork()
 		node := func(host string) *actor.System {
@@ -185,7 +185,7 @@ func TestFiles_Talk(t *testing.T) {
 	})
 }
 
-func TestFiles_Faults(t *testing.T) {
+func TestFiles_Errors(t *testing.T) {
 	_, err := certificates.Files{Certificate: "/nowhere/c", Key: "/nowhere/k", Authorities: "/nowhere/a"}.Load()
 	require.ErrorContains(t, err, "/nowhere/c")
 	require.ErrorContains(t, err, "/nowhere/a")

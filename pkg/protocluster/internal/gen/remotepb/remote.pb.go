@@ -263,7 +263,7 @@ type Hello struct {
 	Address         string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"` // where the node can be dialed; empty for a client
 	Lanes           uint32                 `protobuf:"varint,5,opt,name=lanes,proto3" json:"lanes,omitempty"`
 	MaxMessageBytes uint64                 `protobuf:"varint,6,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
-	Patience        uint64                 `protobuf:"varint,7,opt,name=patience,proto3" json:"patience,omitempty"` // how long the node tolerates silence, in nanoseconds; 0 if unspecified
+	SilenceTimeout  uint64                 `protobuf:"varint,7,opt,name=silence_timeout,json=silenceTimeout,proto3" json:"silence_timeout,omitempty"` // how long the node tolerates silence, in nanoseconds; 0 if unspecified
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -340,9 +340,9 @@ func (x *Hello) GetMaxMessageBytes() uint64 {
 	return 0
 }
 
-func (x *Hello) GetPatience() uint64 {
+func (x *Hello) GetSilenceTimeout() uint64 {
 	if x != nil {
-		return x.Patience
+		return x.SilenceTimeout
 	}
 	return 0
 }
@@ -352,7 +352,7 @@ type Welcome struct {
 	System          string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
 	Session         string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"` // the secret to present in Join
 	MaxMessageBytes uint64                 `protobuf:"varint,3,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
-	Patience        uint64                 `protobuf:"varint,4,opt,name=patience,proto3" json:"patience,omitempty"` // as in Hello
+	SilenceTimeout  uint64                 `protobuf:"varint,4,opt,name=silence_timeout,json=silenceTimeout,proto3" json:"silence_timeout,omitempty"` // as in Hello
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -408,9 +408,9 @@ func (x *Welcome) GetMaxMessageBytes() uint64 {
 	return 0
 }
 
-func (x *Welcome) GetPatience() uint64 {
+func (x *Welcome) GetSilenceTimeout() uint64 {
 	if x != nil {
-		return x.Patience
+		return x.SilenceTimeout
 	}
 	return 0
 }
@@ -1011,20 +1011,20 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x04join\x18\x03 \x01(\v2\x19.protocluster.remote.JoinR\x04join\x12\x14\n" +
 	"\x05batch\x18\x04 \x01(\fR\x05batch\x12\x18\n" +
 	"\asignals\x18\x05 \x01(\fR\asignals\x12\x18\n" +
-	"\agoodbye\x18\x06 \x01(\bR\agoodbye\"\xcb\x01\n" +
+	"\agoodbye\x18\x06 \x01(\bR\agoodbye\"\xd8\x01\n" +
 	"\x05Hello\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x16\n" +
 	"\x06system\x18\x03 \x01(\tR\x06system\x12\x18\n" +
 	"\aaddress\x18\x04 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05lanes\x18\x05 \x01(\rR\x05lanes\x12*\n" +
-	"\x11max_message_bytes\x18\x06 \x01(\x04R\x0fmaxMessageBytes\x12\x1a\n" +
-	"\bpatience\x18\a \x01(\x04R\bpatience\"\x83\x01\n" +
+	"\x11max_message_bytes\x18\x06 \x01(\x04R\x0fmaxMessageBytes\x12'\n" +
+	"\x0fsilence_timeout\x18\a \x01(\x04R\x0esilenceTimeout\"\x90\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12*\n" +
-	"\x11max_message_bytes\x18\x03 \x01(\x04R\x0fmaxMessageBytes\x12\x1a\n" +
-	"\bpatience\x18\x04 \x01(\x04R\bpatience\"4\n" +
+	"\x11max_message_bytes\x18\x03 \x01(\x04R\x0fmaxMessageBytes\x12'\n" +
+	"\x0fsilence_timeout\x18\x04 \x01(\x04R\x0esilenceTimeout\"4\n" +
 	"\x04Join\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04lane\x18\x02 \x01(\rR\x04lane\"\xf2\x01\n" +

@@ -5,19 +5,19 @@ import (
 	"reflect"
 )
 
-// Foretell reports the fields of registered types that would be dropped or would make a
+// CheckRegistered reports the fields of registered types that would be dropped or would make a
 // message unsendable, using the function passed to TellLosses. Dropped fields reported
 // here are not reported again when a message is sent.
-func Foretell(t *Types) {
+func CheckRegistered(t *Types) {
 	seen := map[reflect.Type]bool{}
 	for rt, g := range t.byType {
 		if g.open {
-			t.foretell(rt, seen)
+			t.checkRegistered(rt, seen)
 		}
 	}
 }
 
-func (t *Types) foretell(rt reflect.Type, seen map[reflect.Type]bool) {
+func (t *Types) checkRegistered(rt reflect.Type, seen map[reflect.Type]bool) {
 	rt = innermost(rt)
 	if rt.Kind() != reflect.Struct || seen[rt] || formOf(rt) != open {
 		return
@@ -28,14 +28,14 @@ func (t *Types) foretell(rt reflect.Type, seen map[reflect.Type]bool) {
 		of := rt.Field(f.index).Type
 		switch {
 		case f.hidden && sh.locked:
-			t.leave(rt, f, guarded)
+			t.reportDropped(rt, f, guarded)
 		case f.hidden && f.bound:
-			t.leave(rt, f, ownNode)
-		case isOfOneNode(innermost(of)):
-			t.tell(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
-				"field `json:\"-\" remote:\"-\"` to keep it local", rt, f.name, ownNode))
+			t.reportDropped(rt, f, processLocal)
+		case isLocalKind(innermost(of)):
+			t.report(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
+				"field `json:\"-\" remote:\"-\"` to keep it local", rt, f.name, processLocal))
 		default:
-			t.foretell(of, seen)
+			t.checkRegistered(of, seen)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func innermost(t reflect.Type) reflect.Type {
 	return t
 }
 
-func isOfOneNode(t reflect.Type) bool {
+func isLocalKind(t reflect.Type) bool {
 	k := t.Kind()
 	return (k == reflect.Chan || k == reflect.Func || k == reflect.UnsafePointer) && formOf(t) == open
 }

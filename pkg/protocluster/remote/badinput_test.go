@@ -22,7 +22,7 @@ import (
 
 type catalogueRow struct {
 	name   string
-	act    func(i *intruder) remotepb.Remote_ConnectClient
+	act    func(i *rawPeer) remotepb.Remote_ConnectClient
 	reason string                // the key in Rejected
 	code   codes.Code            // the stream's status code; OK if it stays open
 	text   string                // a substring of the status message
@@ -30,181 +30,181 @@ type catalogueRow struct {
 }
 
 var catalogue = []catalogueRow{
-	{name: "first frame empty", act: func(i *intruder) remotepb.Remote_ConnectClient { return i.open(&remotepb.Frame{}) },
+	{name: "first frame empty", act: func(i *rawPeer) remotepb.Remote_ConnectClient { return i.open(&remotepb.Frame{}) },
 		reason: "no greeting", code: codes.InvalidArgument, text: "must be Hello or Join"},
-	{name: "first frame a batch", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "first frame a batch", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(&remotepb.Frame{Batch: []byte("x")})
 	}, reason: "no greeting", code: codes.InvalidArgument, text: "must be Hello or Join"},
-	{name: "no first frame", act: func(i *intruder) remotepb.Remote_ConnectClient { return i.open(nil) },
+	{name: "no first frame", act: func(i *rawPeer) remotepb.Remote_ConnectClient { return i.open(nil) },
 		reason: "no greeting", code: codes.DeadlineExceeded, text: "within 5s"},
-	{name: "older version", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "older version", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Version = 1 }))
 	}, reason: "wrong version", code: codes.FailedPrecondition, text: "version 1"},
-	{name: "newer version", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "newer version", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Version = 3 }))
 	}, reason: "wrong version", code: codes.FailedPrecondition, text: "this node uses version 2"},
-	{name: "wrong cluster", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "wrong cluster", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Cluster = "other" }))
 	}, reason: "wrong cluster", code: codes.FailedPrecondition, text: `"other"`},
-	{name: "no system", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "no system", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.System = "" }))
 	}, reason: "malformed hello", code: codes.InvalidArgument},
-	{name: "huge system", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "huge system", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.System = strings.Repeat("x", 1<<20) }))
 	}, reason: "malformed hello", code: codes.InvalidArgument},
-	{name: "address without a port", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "address without a port", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Address = "x" }))
 	}, reason: "malformed hello", code: codes.InvalidArgument, text: "not host:port"},
-	{name: "address of the node itself", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "address of the node itself", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Address = "b:40000" }))
 	}, reason: "foreign address", code: codes.PermissionDenied, text: "claims to be this node"},
-	{name: "no lanes", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "no lanes", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Lanes = 0 }))
 	}, reason: "malformed hello", code: codes.InvalidArgument, text: "lane count (0)"},
-	{name: "too many lanes", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "too many lanes", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.Lanes = 1 << 31 }))
 	}, reason: "malformed hello", code: codes.InvalidArgument, text: "lane count (2147483648)"},
-	{name: "message limit too small", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "message limit too small", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(hello(func(h *remotepb.Hello) { h.MaxMessageBytes = 0 }))
 	}, reason: "malformed hello", code: codes.InvalidArgument},
-	{name: "unknown session", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "unknown session", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.open(&remotepb.Frame{Join: &remotepb.Join{Session: "guess"}})
 	}, reason: "unknown session", code: codes.PermissionDenied},
-	{name: "lane out of range", act: func(i *intruder) remotepb.Remote_ConnectClient { i.greet(""); return i.join(1 << 31) },
+	{name: "lane out of range", act: func(i *rawPeer) remotepb.Remote_ConnectClient { i.greet(""); return i.join(1 << 31) },
 		reason: "wrong lane", code: codes.InvalidArgument},
-	{name: "lane not announced", act: func(i *intruder) remotepb.Remote_ConnectClient { i.greet(""); return i.join(2) },
+	{name: "lane not announced", act: func(i *rawPeer) remotepb.Remote_ConnectClient { i.greet(""); return i.join(2) },
 		reason: "wrong lane", code: codes.InvalidArgument},
-	{name: "lane taken", act: func(i *intruder) remotepb.Remote_ConnectClient { i.greet(""); i.join(0); return i.join(0) },
+	{name: "lane taken", act: func(i *rawPeer) remotepb.Remote_ConnectClient { i.greet(""); i.join(0); return i.join(0) },
 		reason: "wrong lane", code: codes.InvalidArgument},
-	{name: "session superseded", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "session superseded", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		old := i.control
 		i.greet("")
 		return old
 	}, reason: "superseded", code: codes.Aborted},
 
-	{name: "oversized frame", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "oversized frame", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: make([]byte, 5<<20)})
 	}, reason: "oversized frame", code: codes.ResourceExhausted},
-	{name: "signals on a lane", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "signals on a lane", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Signals: []byte{}})
 	}, reason: "wrong frame", code: codes.InvalidArgument},
-	{name: "garbage batch", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "garbage batch", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: []byte("\xff\xff\xff noise")})
 	}, reason: "malformed batch", code: codes.InvalidArgument},
-	{name: "a million tiny messages", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million tiny messages", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		zeros := make([]uint32, 1_000_000)
 		return i.batch(&remotepb.Batch{Targets: []string{"echo"}, Type: zeros, Target: zeros, Sender: zeros, Size: zeros})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "1001 messages", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "1001 messages", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		zeros := make([]uint32, 1001)
 		return i.batch(&remotepb.Batch{Targets: []string{"echo"}, Type: zeros, Target: zeros, Sender: zeros, Size: zeros})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "a million names", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million names", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: flood(1, nil, 1_000_000)})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "a million metas", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million metas", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: flood(9, nil, 1_000_000)})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "a million headers", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million headers", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: flood(9, flood(3, nil, 1_000_000), 1)})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 64"},
-	{name: "a million duplicates of a field", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million duplicates of a field", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: flood(8, []byte("x"), 1_000_000)})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "a million unknown fields", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million unknown fields", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.frame(&remotepb.Frame{Batch: flood(77, nil, 1_000_000)})
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "more than 1000"},
-	{name: "columns of unequal length", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "columns of unequal length", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Sender = nil }))
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "columns have different lengths"},
-	{name: "a message of 4 GiB", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a message of 4 GiB", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Size[0] = 1<<32 - 1 }))
 	}, reason: "malformed batch", code: codes.InvalidArgument, text: "4294967295 bytes"},
-	{name: "payload left over", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "payload left over", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Size[0] = 1 }))
 	}, reason: "malformed batch", code: codes.InvalidArgument},
-	{name: "meta out of order", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "meta out of order", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Meta = []*remotepb.Meta{{Message: 1<<32 - 1}, {}} }))
 	}, reason: "malformed batch", code: codes.InvalidArgument},
 
-	{name: "type out of range", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "type out of range", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Type[0] = 2 }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "type negative", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "type negative", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		minus := int32(-1)
 		return i.batch(one(func(b *remotepb.Batch) { b.Type[0] = uint32(minus) }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "target out of range", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "target out of range", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Target[0] = 1 }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "sender out of range", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "sender out of range", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Sender[0] = 1<<32 - 1 }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "unknown type", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "unknown type", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0] = "no.such.Type" }))
 	}, reason: "unknown type", bounce: remotepb.Failure_UNKNOWN_TYPE},
-	{name: "an enum as type", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "an enum as type", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0] = "google.protobuf.NullValue" }))
 	}, reason: "unknown type", bounce: remotepb.Failure_UNKNOWN_TYPE},
-	{name: "malformed message", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "malformed message", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0], b.Payload = "google.protobuf.StringValue", []byte("\xff\xff") }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "number of the wrong size", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "number of the wrong size", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0] = "int64" }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "no target", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "no target", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "" }))
 	}, reason: "malformed", bounce: remotepb.Failure_MALFORMED},
-	{name: "target on another node", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "target on another node", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "10.0.0.9:1/x" })) // always treated as a local ID
 	}, reason: "no actor", bounce: remotepb.Failure_NO_ACTOR},
-	{name: "reply to a request never made", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "reply to a request never made", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Targets[0] = "$future-x1" }))
 	}, reason: "no actor", bounce: remotepb.Failure_NO_ACTOR},
-	{name: "deadline in a million years", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "deadline in a million years", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) {
 			b.Targets[0], b.Meta = "nobody", []*remotepb.Meta{{Remaining: 1<<64 - 1, Header: []string{"odd"}}}
 		}))
 	}, reason: "no actor", bounce: remotepb.Failure_NO_ACTOR},
-	{name: "stop from a client", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "stop from a client", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0] = "actor.Stop" }))
 	}, reason: "forbidden", bounce: remotepb.Failure_FORBIDDEN},
-	{name: "poison from a client", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "poison from a client", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.batch(one(func(b *remotepb.Batch) { b.Types[0] = "actor.PoisonPill" }))
 	}, reason: "forbidden", bounce: remotepb.Failure_FORBIDDEN},
 
-	{name: "a second hello", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a second hello", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		_ = i.control.Send(hello(nil))
 		return i.control
 	}, reason: "wrong frame", code: codes.InvalidArgument},
-	{name: "batch on the control stream", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "batch on the control stream", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		_ = i.control.Send(&remotepb.Frame{Batch: encode(i.t, one(nil))})
 		return i.control
 	}, reason: "wrong frame", code: codes.InvalidArgument},
-	{name: "garbage signals", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "garbage signals", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		_ = i.control.Send(&remotepb.Frame{Signals: []byte("\xffnoise")})
 		return i.control
 	}, reason: "malformed signals", code: codes.InvalidArgument},
-	{name: "a million signals", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "a million signals", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		_ = i.control.Send(&remotepb.Frame{Signals: flood(1, nil, 1_000_000)})
 		return i.control
 	}, reason: "malformed signals", code: codes.InvalidArgument},
-	{name: "unknown signal", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "unknown signal", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.signal(&remotepb.Signal{Kind: 99})
 	}, reason: "unknown signal"},
-	{name: "terminated without watch", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "terminated without watch", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		return i.signal(&remotepb.Signal{Kind: remotepb.Signal_TERMINATED, To: "echo", From: "x"})
 	}, reason: "terminated without watch"},
-	{name: "bounce of nothing", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "bounce of nothing", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("10.0.0.9:1")
 		return i.signal(&remotepb.Signal{Kind: remotepb.Signal_BOUNCE, To: "$future-x1"})
 	}, reason: "bounce of nothing"},
-	{name: "watch flood", act: func(i *intruder) remotepb.Remote_ConnectClient {
+	{name: "watch flood", act: func(i *rawPeer) remotepb.Remote_ConnectClient {
 		i.greet("")
 		for k := range 11 {
 			var signals []*remotepb.Signal
@@ -231,7 +231,7 @@ func TestBadInput(t *testing.T) {
 					}
 				}
 				check()
-				i := intrude(t, n, b.Address())
+				i := dialRaw(t, n, b.Address())
 				st := row.act(i)
 				if row.code != codes.OK {
 					err := drain(st)
@@ -277,7 +277,7 @@ func drain(st remotepb.Remote_ConnectClient) error {
 }
 
 // bounced expects a bounce for one message.
-func (i *intruder) bounced(want remotepb.Failure_Code) {
+func (i *rawPeer) bounced(want remotepb.Failure_Code) {
 	i.t.Helper()
 	f, err := i.control.Recv()
 	for err == nil && f.Signals == nil { // a heartbeat
@@ -297,7 +297,7 @@ func (i *intruder) bounced(want remotepb.Failure_Code) {
 func TestPeerThatDoesNotRead(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b", remote.WithMaxMessageBytes(64<<10), remote.WithQueueBytes(64<<10)))
-		i := intrude(t, n, b.Address())
+		i := dialRaw(t, n, b.Address())
 		i.greet("")
 		st := i.join(0)
 		var before, after runtime.MemStats
@@ -333,7 +333,7 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 func TestManyStreams(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))
-		i := intrude(t, n, b.Address())
+		i := dialRaw(t, n, b.Address())
 		opened, waiting := 0, true
 		for waiting && opened < 10_000 {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -358,7 +358,7 @@ func TestManyStreams(t *testing.T) {
 func TestHalfOpen(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b"))
-		i := intrude(t, n, b.Address())
+		i := dialRaw(t, n, b.Address())
 		i.signal(&remotepb.Signal{Kind: remotepb.Signal_WATCH, To: "remote", From: "w"})
 		st := i.join(0)
 		testkit.Advance(time.Second)

@@ -8,23 +8,23 @@ import (
 	"testing"
 )
 
-// book is a cache together with its backing map.
-type book struct {
-	*recent
+// cacheFixture is a cache together with its backing map.
+type cacheFixture struct {
+	*routeCache
 
-	ways    map[string]way
+	routes  map[string]route
 	lookUps int
 }
 
-func (b *book) find(address string) way {
-	return b.recent.find(address, func(address string) way {
+func (b *cacheFixture) find(address string) route {
+	return b.routeCache.find(address, func(address string) route {
 		b.lookUps++
-		return b.ways[address]
+		return b.routes[address]
 	})
 }
 
 // addresses returns n addresses that all share a cache slot or all have different ones.
-func (b *book) addresses(n int, onePlace bool) []string {
+func (b *cacheFixture) addresses(n int, onePlace bool) []string {
 	var all []string
 	for port := 8000; len(all) < n; port++ {
 		address := fmt.Sprint("10.0.0.1:", port)
@@ -36,13 +36,13 @@ func (b *book) addresses(n int, onePlace bool) []string {
 	return all
 }
 
-func TestRecent_LooksUpOnceUntilAChange(t *testing.T) {
-	one, other := way{link: new(Link)}, way{accepted: new(session)}
-	b := &book{recent: newRecent(), ways: make(map[string]way)}
+func TestRouteCache_CachesUntilChange(t *testing.T) {
+	one, other := route{link: new(Link)}, route{accepted: new(session)}
+	b := &cacheFixture{routeCache: newRouteCache(), routes: make(map[string]route)}
 	addresses := b.addresses(2, false)
 	near, far := addresses[0], addresses[1]
-	b.ways[near] = one
-	check := func(what, address string, want way, lookUps int) {
+	b.routes[near] = one
+	check := func(what, address string, want route, lookUps int) {
 		t.Helper()
 		if got := b.find(address); got != want || b.lookUps != lookUps {
 			t.Errorf("%s: %v after %d lookups, want %v after %d", what, got, b.lookUps, want, lookUps)
@@ -50,9 +50,9 @@ func TestRecent_LooksUpOnceUntilAChange(t *testing.T) {
 	}
 	check("the first time", near, one, 1)
 	check("the second time", near, one, 1)
-	check("missing address", far, way{}, 2)
-	check("missing address again", far, way{}, 2)
-	b.ways[far] = other
+	check("missing address", far, route{}, 2)
+	check("missing address again", far, route{}, 2)
+	b.routes[far] = other
 	b.changed()
 	check("after a change", far, other, 3)
 	check("the other after a change", near, one, 4)
@@ -60,15 +60,15 @@ func TestRecent_LooksUpOnceUntilAChange(t *testing.T) {
 }
 
 // Colliding addresses get the right results, and the first one keeps the slot.
-func TestRecent_TellsAddressesOfOnePlaceApart(t *testing.T) {
-	b := &book{recent: newRecent(), ways: make(map[string]way)}
+func TestRouteCache_Collisions(t *testing.T) {
+	b := &cacheFixture{routeCache: newRouteCache(), routes: make(map[string]route)}
 	rivals := b.addresses(3, true)
 	for _, address := range rivals {
-		b.ways[address] = way{link: new(Link)}
+		b.routes[address] = route{link: new(Link)}
 	}
 	for range 2 {
 		for _, address := range rivals {
-			if got := b.find(address); got != b.ways[address] {
+			if got := b.find(address); got != b.routes[address] {
 				t.Errorf("lookup of %s returned another address's entry", address)
 			}
 		}
@@ -79,15 +79,15 @@ func TestRecent_TellsAddressesOfOnePlaceApart(t *testing.T) {
 }
 
 // No reader sees a stale entry after a change has completed.
-func TestRecent_Race(t *testing.T) {
-	r := newRecent()
+func TestRouteCache_Race(t *testing.T) {
+	r := newRouteCache()
 	var mu sync.Mutex
 	links := make([]Link, 200)
 	now := &links[0]
-	lookUp := func(string) way {
+	lookUp := func(string) route {
 		mu.Lock()
 		defer mu.Unlock()
-		return way{link: now}
+		return route{link: now}
 	}
 	var done atomic.Int64 // completed changes
 	number := make(map[*Link]int64)

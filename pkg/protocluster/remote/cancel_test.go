@@ -12,12 +12,12 @@ import (
 )
 
 // WhileAwaited observes a caller's cancellation, on whichever node the caller runs.
-func TestGiveUp(t *testing.T) {
+func TestCancellation(t *testing.T) {
 	for _, row := range []struct {
-		name  string
-		asker string // the calling node
-		queue int    // messages ahead of the request; the first takes a second
-		after time.Duration
+		name      string
+		requester string // the calling node
+		queue     int    // messages ahead of the request; the first takes a second
+		after     time.Duration
 	}{
 		{"the same node", "b", 0, 100 * time.Millisecond},
 		{"another node", "a", 0, 100 * time.Millisecond},
@@ -56,7 +56,7 @@ func TestGiveUp(t *testing.T) {
 					})
 					to = third.at("y")
 				}
-				if _, err := nodes[row.asker].system.Ask(ctx, to, "work"); !errors.Is(err, context.Canceled) {
+				if _, err := nodes[row.requester].system.Ask(ctx, to, "work"); !errors.Is(err, context.Canceled) {
 					t.Errorf("the canceling caller got %v", err)
 				}
 				testkit.Advance(900 * time.Millisecond)

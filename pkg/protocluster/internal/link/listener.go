@@ -10,13 +10,13 @@ import (
 
 const tlsHandshake = 22 // the type of the first record on a TLS connection
 
-// door is a listener that logs errors from Accept.
-type door struct {
+// listener is a listener that logs errors from Accept.
+type listener struct {
 	net.Listener
 	e *Endpoint
 }
 
-func (d door) Accept() (net.Conn, error) {
+func (d listener) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
 	if err != nil && !errors.Is(err, net.ErrClosed) {
 		d.e.warn("cannot accept connections", "", explain(err))
@@ -24,9 +24,9 @@ func (d door) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-// turnedAway logs a handshake in which either side rejected the other's certificate. It
+// logHandshakeError logs a handshake in which either side rejected the other's certificate. It
 // ignores connections that only check whether the port is open.
-func (e *Endpoint) turnedAway(conn net.Conn, err error) {
+func (e *Endpoint) logHandshakeError(conn net.Conn, err error) {
 	if why := explain(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
 		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
 	}
@@ -41,41 +41,41 @@ func hostOf(a net.Addr) string {
 	return host
 }
 
-// plain is insecure credentials that detect peers attempting a TLS handshake.
-type plain struct {
+// plaintext is insecure credentials that detect peers attempting a TLS handshake.
+type plaintext struct {
 	credentials.TransportCredentials
 	e *Endpoint
 }
 
-func (p plain) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (p plaintext) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if first, ok := peek(conn); ok {
-		p.e.greeted(conn, first)
+		p.e.checkFirstByte(conn, first)
 		return p.TransportCredentials.ServerHandshake(conn)
 	}
-	return p.TransportCredentials.ServerHandshake(&opening{Conn: conn, e: p.e})
+	return p.TransportCredentials.ServerHandshake(&sniffedConn{Conn: conn, e: p.e})
 }
 
-// greeted logs a warning if the first byte of a plaintext connection starts a TLS
+// checkFirstByte logs a warning if the first byte of a plaintext connection starts a TLS
 // handshake.
-func (e *Endpoint) greeted(conn net.Conn, first byte) {
+func (e *Endpoint) checkFirstByte(conn net.Conn, first byte) {
 	if first == tlsHandshake {
 		e.warn("incoming connection failed", hostOf(conn.RemoteAddr()),
 			cause{text: "the peer uses TLS, but this node uses plaintext"})
 	}
 }
 
-// opening is a connection that inspects the first byte it reads.
-type opening struct {
+// sniffedConn is a connection that inspects the first byte it reads.
+type sniffedConn struct {
 	net.Conn
 	e    *Endpoint
 	seen bool // accessed only by the single reader
 }
 
-func (o *opening) Read(p []byte) (int, error) {
+func (o *sniffedConn) Read(p []byte) (int, error) {
 	n, err := o.Conn.Read(p)
 	if n > 0 && !o.seen {
 		o.seen = true
-		o.e.greeted(o, p[0])
+		o.e.checkFirstByte(o, p[0])
 	}
 	return n, err
 }

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// share is one processor's FIFO part of the run queue. It is safe for concurrent use.
-type share struct {
+// shard is one processor's FIFO part of the run queue. It is safe for concurrent use.
+type shard struct {
 	size atomic.Int64 // written with mu held
 
 	mu     sync.Mutex
@@ -21,10 +21,10 @@ const (
 	ringKept = 1024 // largest ring that is retained when empty
 )
 
-func (s *share) empty() bool { return s.size.Load() == 0 }
+func (s *shard) empty() bool { return s.size.Load() == 0 }
 
 // push appends j, unless s is closed.
-func (s *share) push(j *Job) {
+func (s *shard) push(j *Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -39,14 +39,14 @@ func (s *share) push(j *Job) {
 }
 
 // grow doubles the ring. The caller must hold s.mu.
-func (s *share) grow() {
+func (s *shard) grow() {
 	ring := make([]*Job, max(ringMin, 2*len(s.ring)))
 	copy(ring[copy(ring, s.ring[s.first:]):], s.ring[:s.first])
 	s.ring, s.first = ring, 0
 }
 
 // pop removes and returns the oldest job, or nil.
-func (s *share) pop() (j *Job) {
+func (s *shard) pop() (j *Job) {
 	if s.empty() {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (s *share) pop() (j *Job) {
 }
 
 // close drops the queued jobs and all future ones.
-func (s *share) close() {
+func (s *shard) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed, s.ring, s.first = true, nil, 0

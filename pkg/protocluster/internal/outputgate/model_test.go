@@ -1,4 +1,4 @@
-package holdback_test
+package outputgate_test
 
 import (
 	"math/rand/v2"
@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/outputgate"
 )
 
 // plain is an unoptimized, single-goroutine model of a Queue.
@@ -41,7 +41,7 @@ func (p *plain) release() bool {
 	return p.ready == 0
 }
 
-// pipe is a Keeper that admits values while it is open.
+// pipe is a Gate that admits values while it is open.
 type pipe struct {
 	open bool
 	sent []int
@@ -51,10 +51,10 @@ func (p *pipe) Admit() bool { return p.open }
 func (p *pipe) Send(v int)  { p.sent = append(p.sent, v) }
 func (p *pipe) Drop(int)    {}
 
-func TestQueue_DoesWhatAPlainOneDoes(t *testing.T) {
+func TestQueue_MatchesModel(t *testing.T) {
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		var q holdback.Queue[int]
+		var q outputgate.Queue[int]
 		k, want := &pipe{}, &plain{}
 		step := uint64(1)
 		for v := range 200 {
@@ -97,7 +97,7 @@ func TestQueue_DoesWhatAPlainOneDoes(t *testing.T) {
 	}
 }
 
-// steps is a Keeper that detects values sent twice or before their step ends.
+// steps is a Gate that detects values sent twice or before their step ends.
 type steps struct {
 	open    atomic.Bool
 	current atomic.Uint64 // the step in progress
@@ -133,7 +133,7 @@ func (s *steps) Send(p part) {
 func TestQueue_RacesWithTheEndOfTheStep(t *testing.T) {
 	const putters, each, rounds = 3, 300, 10
 	for range rounds {
-		var q holdback.Queue[part]
+		var q outputgate.Queue[part]
 		s := &steps{sent: make(map[part]int)}
 		s.current.Store(1)
 		var puts sync.WaitGroup

@@ -1,11 +1,11 @@
-// Package holdback implements an output gate, which holds outgoing values until they may
+// Package outputgate implements an output gate, which holds outgoing values until they may
 // be sent. It holds the replies of an actor whose node may have lost its lease.
 //
 // Values are produced in steps; a step is the handling of one message. A value is sent
-// when its step has ended and the [Keeper] admits it. Values that are not admitted stay
+// when its step has ended and the [Gate] admits it. Values that are not admitted stay
 // queued until [Queue.Release] succeeds. Values are sent in order, except that one added
 // after its step has ended may overtake values of that step that are being sent.
-package holdback
+package outputgate
 
 import (
 	"math"
@@ -13,9 +13,9 @@ import (
 	"sync"
 )
 
-// A Keeper decides whether held values may be sent, and sends or drops them. Its methods
+// A Gate decides whether held values may be sent, and sends or drops them. Its methods
 // are called concurrently, without locks held, and must not block.
-type Keeper[T any] interface {
+type Gate[T any] interface {
 	Admit() bool
 	Send(v T)
 	Drop(v T)
@@ -23,7 +23,7 @@ type Keeper[T any] interface {
 
 // A Queue holds values until they may be sent. The zero value is an empty queue. Put may
 // be called from any goroutine, and the other methods only from the goroutine that runs
-// the steps. Every call must pass the same Keeper.
+// the steps. Every call must pass the same Gate.
 //
 // Most steps produce one value, so the Queue stores one inline and allocates the rest.
 // Keeping it small reduces cache misses when there are many queues.
@@ -40,15 +40,15 @@ const over = math.MaxUint64 >> 1
 // rest holds multiple values, or values that were not admitted.
 type rest[T any] struct {
 	kept  []T
-	ready int    // kept[:ready] wait only for the Keeper; the others for their step to end
+	ready int    // kept[:ready] wait only for the Gate; the others for their step to end
 	again uint64 // an earlier step that was reopened, or 0
 	asked uint   // number of calls to release
-	busy  bool   // a goroutine is consulting the Keeper or sending
+	busy  bool   // a goroutine is consulting the Gate or sending
 }
 
 // Put adds v, which was produced in step. Steps are positive and increasing. If the step
 // has already ended, Put tries to send v immediately.
-func (q *Queue[T]) Put(k Keeper[T], step uint64, v T) {
+func (q *Queue[T]) Put(k Gate[T], step uint64, v T) {
 	q.mu.Lock()
 	open := step > q.ended>>1
 	if open && q.rest == nil && !q.keepsOwn() {
@@ -97,8 +97,8 @@ func (q *Queue[T]) Reopen(step uint64) {
 	q.spill().again = step
 }
 
-// End ends step and sends its values. It returns false if the Keeper does not admit them.
-func (q *Queue[T]) End(k Keeper[T], step uint64) bool {
+// End ends step and sends its values. It returns false if the Gate does not admit them.
+func (q *Queue[T]) End(k Gate[T], step uint64) bool {
 	q.mu.Lock()
 	if q.rest != nil {
 		q.end(step)
@@ -132,14 +132,14 @@ func (q *Queue[T]) End(k Keeper[T], step uint64) bool {
 	return false
 }
 
-// Release sends the values that were not admitted earlier. It returns false if the Keeper
+// Release sends the values that were not admitted earlier. It returns false if the Gate
 // still does not admit them.
-func (q *Queue[T]) Release(k Keeper[T]) bool {
+func (q *Queue[T]) Release(k Gate[T]) bool {
 	q.mu.Lock()
 	return q.release(k)
 }
 
-// Waits reports whether any value is waiting only for the Keeper.
+// Waits reports whether any value is waiting only for the Gate.
 func (q *Queue[T]) Waits() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -147,7 +147,7 @@ func (q *Queue[T]) Waits() bool {
 }
 
 // Close ends all steps. From then on, values that are not admitted are dropped.
-func (q *Queue[T]) Close(k Keeper[T]) {
+func (q *Queue[T]) Close(k Gate[T]) {
 	q.mu.Lock()
 	if q.keepsOwn() {
 		q.spill()
@@ -166,7 +166,7 @@ func (q *Queue[T]) end(step uint64) {
 
 // release sends the ready values and unlocks q.mu. Only one goroutine sends at a time.
 // Concurrent callers return immediately and make that goroutine try again.
-func (q *Queue[T]) release(k Keeper[T]) bool {
+func (q *Queue[T]) release(k Gate[T]) bool {
 	defer q.mu.Unlock()
 	r := q.rest
 	if r == nil {
@@ -190,7 +190,7 @@ func (q *Queue[T]) release(k Keeper[T]) bool {
 
 // send sends the ready values if k admits them. It unlocks q.mu while it calls k, so more
 // values may be appended.
-func (q *Queue[T]) send(k Keeper[T], r *rest[T]) {
+func (q *Queue[T]) send(k Gate[T], r *rest[T]) {
 	ready, gone, closed := r.kept[:r.ready], 0, q.ended>>1 == over
 	q.mu.Unlock()
 	defer func() { // k may panic

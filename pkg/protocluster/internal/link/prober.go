@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	hesitation = 300 * time.Millisecond // a slower connection attempt triggers a probe
-	tryFor     = time.Second            // timeout for one probe attempt
-	firstPause = 250 * time.Millisecond // initial backoff between attempts
-	lastPause  = 2 * time.Second
-	concern    = 10 * time.Second // how long reports from other nodes remain valid
-	insistence = 1500 * time.Millisecond
-	maxDoubts  = 1024
+	slowDial         = 300 * time.Millisecond // a slower connection attempt triggers a probe
+	probeTimeout     = time.Second            // timeout for one probe attempt
+	minProbeBackoff  = 250 * time.Millisecond // initial backoff between attempts
+	maxProbeBackoff  = 2 * time.Second
+	reportTTL        = 10 * time.Second // how long reports from other nodes remain valid
+	minProbeDuration = 1500 * time.Millisecond
+	maxSuspects      = 1024
 )
 
-// scout determines which nodes this node cannot dial, and whether others can dial it. An
+// prober determines which nodes this node cannot dial, and whether others can dial it. An
 // existing connection proves neither, because a certificate may have expired or a
 // firewall may have changed since it was opened.
 //
@@ -32,58 +32,58 @@ const (
 // result no longer matters. A failure is reported to the suspect node, if it has
 // connected to this one, and to the other nodes. Only nodes that are connected to the
 // suspect probe it in turn, which limits the load on a slow network.
-type scout struct {
+type prober struct {
 	e *Endpoint
 
-	mu     sync.Mutex
-	look   func(d *doubt)    // starts a probe goroutine; nil before Open
-	doubts map[string]*doubt // by address
-	words  map[string]word   // reports from other nodes, by their addresses
-	stir   chan struct{}     // closed and replaced on every change
+	mu       sync.Mutex
+	look     func(d *suspect)    // starts a probe goroutine; nil before Open
+	suspects map[string]*suspect // by address
+	reports  map[string]report   // reports from other nodes, by their addresses
+	changes  chan struct{}       // closed and replaced on every change
 }
 
-// doubt is an address that this node may be unable to dial.
-type doubt struct {
+// suspect is an address that this node may be unable to dial.
+type suspect struct {
 	address string
 	raised  time.Duration // when it was last suspected
 	cause   cause         // why dialing fails; zero until confirmed
 	asked   bool          // the node itself requested the probe and is waiting for the result
 }
 
-// word is another node's report on whether it can dial this node.
-type word struct {
-	at      time.Duration
-	against string // its dial error, or "" if it succeeded
+// report is another node's report on whether it can dial this node.
+type report struct {
+	at        time.Duration
+	dialError string // its dial error, or "" if it succeeded
 }
 
 // open sets the function that starts a probe. A nil function disables probing.
-func (s *scout) open(look func(d *doubt)) {
+func (s *prober) open(look func(d *suspect)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.look = look
 }
 
-func newScout(e *Endpoint) *scout {
-	return &scout{e: e, doubts: make(map[string]*doubt), words: make(map[string]word), stir: make(chan struct{})}
+func newProber(e *Endpoint) *prober {
+	return &prober{e: e, suspects: make(map[string]*suspect), reports: make(map[string]report), changes: make(chan struct{})}
 }
 
 // changed wakes the goroutines that are waiting for a change. The caller must hold s.mu.
-func (s *scout) changed() {
-	close(s.stir)
-	s.stir = make(chan struct{})
+func (s *prober) changed() {
+	close(s.changes)
+	s.changes = make(chan struct{})
 }
 
 // raise marks address as suspect and starts probing it.
-func (s *scout) raise(address string, asked bool) {
+func (s *prober) raise(address string, asked bool) {
 	if strings.HasPrefix(address, ClientPrefix) || address == s.e.node.Address() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	d := s.doubts[address]
-	if d == nil && s.look != nil && len(s.doubts) < maxDoubts {
-		d = &doubt{address: address}
-		s.doubts[address] = d
+	d := s.suspects[address]
+	if d == nil && s.look != nil && len(s.suspects) < maxSuspects {
+		d = &suspect{address: address}
+		s.suspects[address] = d
 		s.look(d)
 	}
 	if d != nil {
@@ -93,7 +93,7 @@ func (s *scout) raise(address string, asked bool) {
 
 // resolve dials a suspect address until an attempt succeeds or the result no longer
 // matters.
-func (s *scout) resolve(ctx context.Context, d *doubt) {
+func (s *prober) resolve(ctx context.Context, d *suspect) {
 	for attempt := 1; ; attempt++ {
 		known, err := false, error(nil)
 		if attempt == 1 {
@@ -102,14 +102,14 @@ func (s *scout) resolve(ctx context.Context, d *doubt) {
 		if !known {
 			err = s.e.try(ctx, d.address)
 		}
-		if err == nil || ctx.Err() != nil || !s.interests(d) {
+		if err == nil || ctx.Err() != nil || !s.stillNeeded(d) {
 			s.drop(d, err == nil)
 			return
 		}
 		if attempt > 1 || status.Code(err) == codes.DeadlineExceeded {
 			s.confirm(d, explain(err))
 		}
-		pause := time.NewTimer(backoff.Delay(attempt, firstPause, lastPause))
+		pause := time.NewTimer(backoff.Delay(attempt, minProbeBackoff, maxProbeBackoff))
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
@@ -118,41 +118,41 @@ func (s *scout) resolve(ctx context.Context, d *doubt) {
 	}
 }
 
-// interests reports whether d is still worth probing, because this node has messages for
+// stillNeeded reports whether d is still worth probing, because this node has messages for
 // the address or another node asked recently.
-func (s *scout) interests(d *doubt) bool {
+func (s *prober) stillNeeded(d *suspect) bool {
 	s.mu.Lock()
 	since := s.e.read() - d.raised
 	s.mu.Unlock()
-	if l := s.e.known(d.address).link; l != nil && !l.over() || since < insistence {
+	if l := s.e.known(d.address).link; l != nil && !l.over() || since < minProbeDuration {
 		return true
 	}
-	return since < concern && s.e.permits(d.address)
+	return since < reportTTL && s.e.permits(d.address)
 }
 
 // drop stops probing d. If the address turned out to be reachable, drop notifies its
 // node, provided that the node asked or was previously told otherwise.
-func (s *scout) drop(d *doubt, wrong bool) {
+func (s *prober) drop(d *suspect, wrong bool) {
 	s.mu.Lock()
-	delete(s.doubts, d.address)
-	told := d.cause.text != ""
+	delete(s.suspects, d.address)
+	logged := d.cause.text != ""
 	asked := d.asked
 	s.changed()
 	s.mu.Unlock()
 	if !wrong {
 		return
 	}
-	if told {
+	if logged {
 		s.e.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
 	}
-	if to := s.e.over(d.address); to != nil && (told || asked) {
+	if to := s.e.over(d.address); to != nil && (logged || asked) {
 		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: d.address})
 	}
 }
 
 // confirm records that d is unreachable, logs it, and notifies the node itself. The first
 // time, it also notifies the other nodes so that they probe too.
-func (s *scout) confirm(d *doubt, why cause) {
+func (s *prober) confirm(d *suspect, why cause) {
 	s.mu.Lock()
 	first := d.cause.text == ""
 	d.cause = why
@@ -161,7 +161,7 @@ func (s *scout) confirm(d *doubt, why cause) {
 	}
 	s.mu.Unlock()
 	s.e.warn("peer is unreachable", d.address, why)
-	s.e.detour(d.address, why)
+	s.e.useInbound(d.address, why)
 	if why.blame == local {
 		return
 	}
@@ -172,7 +172,7 @@ func (s *scout) confirm(d *doubt, why cause) {
 	if !first {
 		return
 	}
-	sessions, _ := s.e.everything()
+	sessions, _ := s.e.snapshot()
 	for _, other := range sessions {
 		if !other.Client && other.Address != d.address {
 			other.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address})
@@ -180,15 +180,15 @@ func (s *scout) confirm(d *doubt, why cause) {
 	}
 }
 
-// hear handles a reachability report from another node.
-func (s *scout) hear(from Peer, m *remotepb.Signal) {
+// observe handles a reachability report from another node.
+func (s *prober) observe(from Peer, m *remotepb.Signal) {
 	own := s.e.node.Address()
 	switch {
 	case from.Client && m.Address == own:
 		return // a client may be on any network
 	case m.Address != own:
 		asked := m.Address == from.Address
-		if s.doubted(m.Address) || s.e.permits(m.Address) && (asked || s.e.over(m.Address) != nil) {
+		if s.suspected(m.Address) || s.e.permits(m.Address) && (asked || s.e.over(m.Address) != nil) {
 			s.raise(m.Address, asked)
 		}
 		return
@@ -205,52 +205,52 @@ func (s *scout) hear(from Peer, m *remotepb.Signal) {
 	s.e.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
-func (s *scout) doubted(address string) bool {
+func (s *prober) suspected(address string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.doubts[address] != nil
+	return s.suspects[address] != nil
 }
 
-func (s *scout) note(from, against string) {
+func (s *prober) note(from, dialError string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.words[from] = word{s.e.read(), against}
+	s.reports[from] = report{s.e.read(), dialError}
 	s.changed()
 }
 
 // age discards old reports, and wakes the waiters as long as any reports or suspects
 // remain.
-func (s *scout) age(now time.Duration) {
+func (s *prober) age(now time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.words)+len(s.doubts) == 0 {
+	if len(s.reports)+len(s.suspects) == 0 {
 		return
 	}
-	maps.DeleteFunc(s.words, func(_ string, w word) bool { return now-w.at > concern })
+	maps.DeleteFunc(s.reports, func(_ string, w report) bool { return now-w.at > reportTTL })
 	s.changed()
 }
 
 // verdict returns a non-nil result if most peers cannot dial this node. Reports from
 // peers that are themselves unreachable are ignored, unless those peers reject this
 // node's certificate.
-func (s *scout) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
+func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u := &Unreached{Address: s.e.node.Address()}
-	for address, w := range s.words {
-		if d := s.doubts[address]; w.against != "" && (d == nil || d.cause.blame == refused) {
-			u.add(address, w.against)
+	for address, w := range s.reports {
+		if d := s.suspects[address]; w.dialError != "" && (d == nil || d.cause.blame == refused) {
+			u.add(address, w.dialError)
 			nodes[address] = true
 		}
 	}
-	for address, d := range s.doubts {
-		if d.cause.blame == refused && s.words[address].against == "" {
+	for address, d := range s.suspects {
+		if d.cause.blame == refused && s.reports[address].dialError == "" {
 			u.add(address, d.cause.String())
 			nodes[address] = true
 		}
 	}
 	if u.Others = len(nodes); 2*u.Nodes <= u.Others {
-		return nil, s.stir
+		return nil, s.changes
 	}
-	return u, s.stir
+	return u, s.changes
 }

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// mostQuits is the number of canceled remote requests that a system remembers per
+// maxCancellations is the number of canceled remote requests that a system remembers per
 // generation.
-const mostQuits = 1024
+const maxCancellations = 1024
 
-var errGivenUp = fmt.Errorf("actor: request canceled by the caller: %w", context.Canceled)
+var errCallerCanceled = fmt.Errorf("actor: request canceled by the caller: %w", context.Canceled)
 
 // WhileAwaited returns a context derived from ctx that is also canceled when the caller
 // cancels its request, on whichever node the caller runs. For example, an HTTP handler's
@@ -29,7 +29,7 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 	if !ok || !c.sender.IsFuture() {
 		return awaited, func() { end(nil) }
 	}
-	q, l := &c.cell.system.quits, &listener{end}
+	q, l := &c.cell.system.cancellations, &listener{end}
 	q.listen(c.sender, l)
 	return awaited, func() {
 		q.forget(c.sender, l)
@@ -37,36 +37,36 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 	}
 }
 
-// GaveUp reports that asker, a future on another node, has stopped waiting for its reply.
+// GaveUp reports that requester, a future on another node, has stopped waiting for its reply.
 // It is intended for [Transport] implementations.
-func (s *System) GaveUp(asker *PID) { s.quits.tell(asker) }
+func (s *System) GaveUp(requester *PID) { s.cancellations.tell(requester) }
 
-// StandIn returns a future that relays its result to asker, whose request this node is
-// forwarding to a third node. The future fails after timeout, and is canceled if asker
-// cancels. A timeout is relayed only if asker is itself a future. StandIn is intended for
+// StandIn returns a future that relays its result to requester, whose request this node is
+// forwarding to a third node. The future fails after timeout, and is canceled if requester
+// cancels. A timeout is relayed only if requester is itself a future. StandIn is intended for
 // [Transport] implementations.
-func (s *System) StandIn(asker *PID, timeout time.Duration) *Future {
+func (s *System) StandIn(requester *PID, timeout time.Duration) *Future {
 	f := s.NewFuture(timeout)
 	l := &listener{func(why error) { f.expire(0, why) }}
-	s.quits.listen(asker, l)
+	s.cancellations.listen(requester, l)
 	f.onDone(func(value any, err error) {
-		s.quits.forget(asker, l)
+		s.cancellations.forget(requester, l)
 		switch {
-		case errors.Is(err, errGivenUp): // the caller is no longer waiting
+		case errors.Is(err, errCallerCanceled): // the caller is no longer waiting
 		// an actor does not expect to be told about a missing reply
-		case errors.Is(err, ErrUnknownOutcome) && !asker.IsFuture():
+		case errors.Is(err, ErrUnknownOutcome) && !requester.IsFuture():
 		case err != nil:
-			s.Send(asker, err)
+			s.Send(requester, err)
 		default:
-			s.Send(asker, value)
+			s.Send(requester, value)
 		}
 	})
 	return f
 }
 
-// quits tracks canceled requests and the listeners to notify about them. The zero value
+// cancellations tracks canceled requests and the listeners to notify about them. The zero value
 // is ready to use.
-type quits struct {
+type cancellations struct {
 	mu             sync.Mutex
 	listeners      map[pidKey][]*listener
 	recent, before map[pidKey]bool // remote cancellations, which may overtake their requests
@@ -74,8 +74,8 @@ type quits struct {
 
 type listener struct{ end context.CancelCauseFunc }
 
-func (q *quits) listen(asker *PID, l *listener) {
-	key := asker.key()
+func (q *cancellations) listen(requester *PID, l *listener) {
+	key := requester.key()
 	q.mu.Lock()
 	if q.listeners == nil {
 		q.listeners = make(map[pidKey][]*listener)
@@ -83,13 +83,13 @@ func (q *quits) listen(asker *PID, l *listener) {
 	q.listeners[key] = append(q.listeners[key], l)
 	over := q.recent[key] || q.before[key]
 	q.mu.Unlock()
-	if f := asker.future; over || f != nil && f.state.Load()&lapsed != 0 {
-		l.end(errGivenUp)
+	if f := requester.future; over || f != nil && f.state.Load()&expired != 0 {
+		l.end(errCallerCanceled)
 	}
 }
 
-func (q *quits) forget(asker *PID, l *listener) {
-	key := asker.key()
+func (q *cancellations) forget(requester *PID, l *listener) {
+	key := requester.key()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.listeners[key] = slices.DeleteFunc(q.listeners[key], func(other *listener) bool { return other == l })
@@ -98,30 +98,30 @@ func (q *quits) forget(asker *PID, l *listener) {
 	}
 }
 
-func (q *quits) tell(asker *PID) {
-	key := asker.key()
+func (q *cancellations) tell(requester *PID) {
+	key := requester.key()
 	q.mu.Lock()
 	listeners := slices.Clone(q.listeners[key])
-	if asker.future == nil {
-		if q.recent == nil || len(q.recent) == mostQuits {
+	if requester.future == nil {
+		if q.recent == nil || len(q.recent) == maxCancellations {
 			q.recent, q.before = make(map[pidKey]bool), q.recent
 		}
 		q.recent[key] = true
 	}
 	q.mu.Unlock()
 	for _, l := range listeners {
-		l.end(errGivenUp)
+		l.end(errCallerCanceled)
 	}
 }
 
-// giveUp notifies the handler of f's request that the caller has canceled. It does
+// notifyCanceled notifies the handler of f's request that the caller has canceled. It does
 // nothing if the deadline passed, because the handler knows the deadline.
-func (f *Future) giveUp(why error, route Route, id string) {
+func (f *Future) notifyCanceled(why error, route Route, id string) {
 	if errors.Is(why, context.DeadlineExceeded) || f.state.Load()&sent == 0 {
 		return
 	}
-	f.system.quits.tell(&f.pid)
-	if r, ok := route.(interface{ GiveUp(asker string) }); ok {
+	f.system.cancellations.tell(&f.pid)
+	if r, ok := route.(interface{ GiveUp(requester string) }); ok {
 		r.GiveUp(id)
 	}
 }

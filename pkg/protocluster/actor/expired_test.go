@@ -15,7 +15,7 @@ import (
 
 // A hundred callers with a 3-second timeout call an actor that takes 1 second per
 // request. Once they have timed out, the actor is free again.
-func TestAsk_WhatNobodyWaitsForIsNotHandled(t *testing.T) {
+func TestAsk_SkipsExpiredRequests(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var handled atomic.Int32
 		pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -44,7 +44,7 @@ func TestAsk_WhatNobodyWaitsForIsNotHandled(t *testing.T) {
 	})
 }
 
-func TestLapse(t *testing.T) {
+func TestRequestExpiry(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		j := new(journal)
 		pid := s.Spawn(j.puppet("it"))

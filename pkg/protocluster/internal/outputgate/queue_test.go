@@ -1,4 +1,4 @@
-package holdback_test
+package outputgate_test
 
 import (
 	"fmt"
@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/holdback"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/outputgate"
 )
 
-// gate is a Keeper that admits values while it is open and records them.
+// gate is a Gate that admits values while it is open and records them.
 type gate struct {
 	open  bool
 	asked int
@@ -41,9 +41,9 @@ func (g *gate) check(t *testing.T, want ...string) {
 	g.sent = nil
 }
 
-func TestQueue_LeavesWhenItsStepHasEnded(t *testing.T) {
+func TestQueue_SendsAtEndOfStep(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 20} {
-		var q holdback.Queue[string]
+		var q outputgate.Queue[string]
 		g := &gate{open: true}
 		var want []string
 		for step := range uint64(3) {
@@ -62,8 +62,8 @@ func TestQueue_LeavesWhenItsStepHasEnded(t *testing.T) {
 	}
 }
 
-func TestQueue_KeepsWhatIsNotAdmitted(t *testing.T) {
-	var q holdback.Queue[string]
+func TestQueue_HoldsUntilAdmitted(t *testing.T) {
+	var q outputgate.Queue[string]
 	g := &gate{}
 	q.Put(g, 1, "a")
 	q.End(g, 1)
@@ -84,8 +84,8 @@ func TestQueue_KeepsWhatIsNotAdmitted(t *testing.T) {
 	}
 }
 
-func TestQueue_LateOnesLeaveAtOnce(t *testing.T) {
-	var q holdback.Queue[string]
+func TestQueue_SendsLateValuesImmediately(t *testing.T) {
+	var q outputgate.Queue[string]
 	g := &gate{open: true}
 	q.End(g, 1)
 	q.Put(g, 2, "of step 2")
@@ -98,7 +98,7 @@ func TestQueue_LateOnesLeaveAtOnce(t *testing.T) {
 
 // A step may be reopened after another has started.
 func TestQueue_Reopen(t *testing.T) {
-	var q holdback.Queue[string]
+	var q outputgate.Queue[string]
 	g := &gate{open: true}
 	q.End(g, 1)
 	q.Reopen(1)
@@ -111,9 +111,9 @@ func TestQueue_Reopen(t *testing.T) {
 	g.check(t, "late again")
 }
 
-func TestQueue_EndTellsWhatIsKept(t *testing.T) {
+func TestQueue_EndResult(t *testing.T) {
 	for _, n := range []int{0, 1, 2} {
-		var q holdback.Queue[string]
+		var q outputgate.Queue[string]
 		g := &gate{}
 		for range n {
 			q.Put(g, 1, "v")
@@ -130,7 +130,7 @@ func TestQueue_EndTellsWhatIsKept(t *testing.T) {
 }
 
 func TestQueue_Close(t *testing.T) {
-	var q holdback.Queue[string]
+	var q outputgate.Queue[string]
 	g := &gate{}
 	q.Put(g, 1, "a")
 	q.End(g, 1)
@@ -152,7 +152,7 @@ func TestQueue_Close(t *testing.T) {
 }
 
 func TestQueue_Waits(t *testing.T) {
-	var q holdback.Queue[string]
+	var q outputgate.Queue[string]
 	g := &gate{}
 	q.Put(g, 1, "a")
 	if q.Waits() {
@@ -168,8 +168,8 @@ func TestQueue_Waits(t *testing.T) {
 	}
 }
 
-func TestQueue_CloseSendsWhatIsAdmitted(t *testing.T) {
-	var q holdback.Queue[string]
+func TestQueue_CloseSendsAdmittedValues(t *testing.T) {
+	var q outputgate.Queue[string]
 	g := &gate{}
 	q.Put(g, 1, "a")
 	q.End(g, 1)
@@ -180,7 +180,7 @@ func TestQueue_CloseSendsWhatIsAdmitted(t *testing.T) {
 
 // A value that is put from within Send follows the values being sent.
 func TestQueue_SendMayPut(t *testing.T) {
-	var q holdback.Queue[string]
+	var q outputgate.Queue[string]
 	g := &gate{open: true}
 	g.on = func(v string) {
 		if v == "a" {
@@ -196,8 +196,8 @@ func TestQueue_SendMayPut(t *testing.T) {
 
 // A value that was not admitted is requeued behind the values that another goroutine is
 // sending.
-func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
-	var q holdback.Queue[string]
+func TestQueue_RequeueDuringSend(t *testing.T) {
+	var q outputgate.Queue[string]
 	sending, goOn, sent := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	begin := sync.OnceFunc(func() { close(sending) })
 	k := &script{}
@@ -228,7 +228,7 @@ func TestQueue_TakesBackWhileAnotherSends(t *testing.T) {
 	}
 }
 
-// script is a Keeper whose behavior the test supplies.
+// script is a Gate whose behavior the test supplies.
 type script struct {
 	admit func() bool
 	send  func(v string)
@@ -239,10 +239,10 @@ func (s *script) Admit() bool   { return s.admit() }
 func (s *script) Send(v string) { s.send(v) }
 func (s *script) Drop(string)   {}
 
-// A panic in the Keeper loses only the value being sent.
-func TestQueue_SurvivesItsKeeper(t *testing.T) {
+// A panic in the Gate loses only the value being sent.
+func TestQueue_SurvivesGatePanic(t *testing.T) {
 	for _, puts := range []int{1, 3} {
-		var q holdback.Queue[string]
+		var q outputgate.Queue[string]
 		g := &gate{open: true}
 		g.on = func(string) { panic("oops") }
 		for i := range puts {
@@ -261,7 +261,7 @@ func TestQueue_SurvivesItsKeeper(t *testing.T) {
 }
 
 func TestQueue_AllocatesNothing(t *testing.T) {
-	var q holdback.Queue[string]
+	var q outputgate.Queue[string]
 	g := &gate{open: true, sent: make([]string, 0, 10_000)}
 	step := uint64(0)
 	allocs := testing.AllocsPerRun(1000, func() {
@@ -274,7 +274,7 @@ func TestQueue_AllocatesNothing(t *testing.T) {
 	}
 }
 
-// valve is a Keeper that is safe for concurrent use.
+// valve is a Gate that is safe for concurrent use.
 type valve struct {
 	open atomic.Bool
 
@@ -298,7 +298,7 @@ func (v *valve) Send(i item) {
 func TestQueue_Races(t *testing.T) {
 	const putters, each = 4, 500
 	for range 20 {
-		var q holdback.Queue[item]
+		var q outputgate.Queue[item]
 		v := &valve{}
 		q.End(v, 1)
 		var puts, all sync.WaitGroup
@@ -348,7 +348,7 @@ func TestQueue_Races(t *testing.T) {
 }
 
 func BenchmarkQueue(b *testing.B) {
-	var q holdback.Queue[item]
+	var q outputgate.Queue[item]
 	k := open{}
 	step := uint64(0)
 	b.ReportAllocs()

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhileAwaited_LeavesNothingBehind(t *testing.T) {
+func TestWhileAwaited_DoesNotLeak(t *testing.T) {
 	s := NewSystem()
 	pid := s.Spawn(PropsFromFunc(func(ctx Context) {
 		if ctx.Sender() == nil {
@@ -19,23 +19,23 @@ func TestWhileAwaited_LeavesNothingBehind(t *testing.T) {
 			t.Errorf("after canceling the second context, errors = %v and %v", first.Err(), second.Err())
 		}
 		cancel()
-		ctx.Respond(len(s.quits.listeners))
+		ctx.Respond(len(s.cancellations.listeners))
 	}))
 	if left, err := s.Ask(t.Context(), pid, "work"); left != 0 || err != nil {
 		t.Errorf("%v listeners remain after the work (%v), want none", left, err)
 	}
-	for i := range 10 * mostQuits {
+	for i := range 10 * maxCancellations {
 		s.GaveUp(NewPID("a:1", fmt.Sprint(futurePrefix, i)))
 	}
-	if n := len(s.quits.recent) + len(s.quits.before); n > 2*mostQuits {
-		t.Errorf("%d canceled requests are remembered, want at most %d", n, 2*mostQuits)
+	if n := len(s.cancellations.recent) + len(s.cancellations.before); n > 2*maxCancellations {
+		t.Errorf("%d canceled requests are remembered, want at most %d", n, 2*maxCancellations)
 	}
 	if err := s.Shutdown(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestWhileAwaited_OutsideOfHandlers(t *testing.T) {
+func TestWhileAwaited_OutsideHandler(t *testing.T) {
 	parent, end := context.WithCancel(t.Context())
 	ctx, cancel := WhileAwaited(parent)
 	defer cancel()

@@ -1,19 +1,19 @@
 package wire
 
-// white holds JSON's four white space characters. Each encodes two bits.
-const white = " \t\n\r"
+// whitespace holds JSON's four white space characters. Each encodes two bits.
+const whitespace = " \t\n\r"
 
-// appendWhite appends p to text, encoded as white space.
-func appendWhite(text, p []byte) []byte {
+// appendWhitespace appends p to text, encoded as white space.
+func appendWhitespace(text, p []byte) []byte {
 	for _, b := range p {
-		text = append(text, white[b>>6], white[b>>4&3], white[b>>2&3], white[b&3])
+		text = append(text, whitespace[b>>6], whitespace[b>>4&3], whitespace[b>>2&3], whitespace[b&3])
 	}
 	return text
 }
 
-// cutWhite is the inverse of appendWhite. It drops trailing white space that does not
+// cutWhitespace is the inverse of appendWhitespace. It drops trailing white space that does not
 // form whole bytes.
-func cutWhite(p []byte) (text, after []byte) {
+func cutWhitespace(p []byte) (text, after []byte) {
 	end := len(p)
 	for end > 0 && bits(p[end-1]) >= 0 {
 		end--

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/names"
 )
 
-func TestTakers(t *testing.T) {
-	var all names.Takers[int]
+func TestFallbacks(t *testing.T) {
+	var all names.Fallbacks[int]
 	if all.Take("a/b", 1) {
 		t.Error("Take succeeded without any handler")
 	}
@@ -32,8 +32,8 @@ func TestTakers(t *testing.T) {
 	}
 }
 
-func TestTakers_AtOnce(t *testing.T) {
-	var all names.Takers[int]
+func TestFallbacks_Concurrent(t *testing.T) {
+	var all names.Fallbacks[int]
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {

@@ -7,9 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// detour routes all traffic for an undialable node over the session that the node opened,
+// useInbound routes all traffic for an undialable node over the session that the node opened,
 // for as long as that session lasts. It does nothing if the outbound link is connected.
-func (e *Endpoint) detour(address string, why cause) {
+func (e *Endpoint) useInbound(address string, why cause) {
 	w := e.known(address)
 	s, l := w.accepted, w.link
 	if w.both || s == nil || s.replies == nil {
@@ -23,8 +23,8 @@ func (e *Endpoint) detour(address string, why cause) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.ways[address].accepted == s {
-		e.change(address, func(w *way) { w.both = true })
+	if e.routes[address].accepted == s {
+		e.change(address, func(w *route) { w.both = true })
 	}
 }
 
@@ -37,8 +37,8 @@ func (e *Endpoint) wait(s *session) {
 		return // no new session is expected
 	}
 	l := w.link
-	dialled := l != nil && !l.over()
-	if !dialled {
+	dialed := l != nil && !l.over()
+	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
 		l.system = s.System
 	}
@@ -49,9 +49,9 @@ func (e *Endpoint) wait(s *session) {
 	e.mu.Lock()
 	open := e.open
 	if open {
-		e.change(s.Address, func(w *way) { w.link, w.both = l, false })
+		e.change(s.Address, func(w *route) { w.link, w.both = l, false })
 	}
-	if open && !dialled {
+	if open && !dialed {
 		e.run(l)
 	}
 	e.mu.Unlock()
@@ -110,5 +110,5 @@ func (l *lane) append(batches []*wire.Batch) {
 			l.link.refuse(b, err)
 		}
 	}
-	poke(l.wake)
+	wakeUp(l.wake)
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// intruder is a peer that sends handcrafted frames.
-type intruder struct {
+// rawPeer is a peer that sends handcrafted frames.
+type rawPeer struct {
 	t       testing.TB
 	client  remotepb.RemoteClient
 	control remotepb.Remote_ConnectClient
 	session string
 }
 
-// intrude connects to address from a separate host.
-func intrude(t testing.TB, n *testkit.Network, address string) *intruder {
+// dialRaw connects to address from a separate host.
+func dialRaw(t testing.TB, n *testkit.Network, address string) *rawPeer {
 	t.Helper()
 	host := n.Host("intruder")
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -32,10 +32,10 @@ func intrude(t testing.TB, n *testkit.Network, address string) *intruder {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &intruder{t: t, client: remotepb.NewRemoteClient(conn)}
+	return &rawPeer{t: t, client: remotepb.NewRemoteClient(conn)}
 }
 
-func (i *intruder) open(first *remotepb.Frame) remotepb.Remote_ConnectClient {
+func (i *rawPeer) open(first *remotepb.Frame) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	st, err := i.client.Connect(i.t.Context())
 	if err != nil {
@@ -58,7 +58,7 @@ func hello(change func(*remotepb.Hello)) *remotepb.Frame {
 }
 
 // greet opens a session as a client, or as a member if address is not empty.
-func (i *intruder) greet(address string) {
+func (i *rawPeer) greet(address string) {
 	i.t.Helper()
 	i.control = i.open(hello(func(h *remotepb.Hello) { h.Address = address }))
 	f, err := i.control.Recv()
@@ -68,18 +68,18 @@ func (i *intruder) greet(address string) {
 	i.session = f.Welcome.Session
 }
 
-func (i *intruder) join(lane uint32) remotepb.Remote_ConnectClient {
+func (i *rawPeer) join(lane uint32) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	return i.open(&remotepb.Frame{Join: &remotepb.Join{Session: i.session, Lane: lane}})
 }
 
 // batch sends a batch on a lane and returns the lane's stream.
-func (i *intruder) batch(b *remotepb.Batch) remotepb.Remote_ConnectClient {
+func (i *rawPeer) batch(b *remotepb.Batch) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	return i.frame(&remotepb.Frame{Batch: encode(i.t, b)})
 }
 
-func (i *intruder) frame(f *remotepb.Frame) remotepb.Remote_ConnectClient {
+func (i *rawPeer) frame(f *remotepb.Frame) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	i.greet("")
 	st := i.join(0)
@@ -90,7 +90,7 @@ func (i *intruder) frame(f *remotepb.Frame) remotepb.Remote_ConnectClient {
 }
 
 // signal sends signals on the control stream and returns the stream.
-func (i *intruder) signal(signals ...*remotepb.Signal) remotepb.Remote_ConnectClient {
+func (i *rawPeer) signal(signals ...*remotepb.Signal) remotepb.Remote_ConnectClient {
 	i.t.Helper()
 	if i.control == nil {
 		i.greet("")

@@ -7,10 +7,10 @@ import (
 )
 
 // A shard behaves like a slice-based queue under random pushes and pops.
-func TestShare_IsAQueue(t *testing.T) {
+func TestShard_IsFIFO(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
-		var s share
+		var s shard
 		var want []*Job
 		pushes := random.IntN(100) // percent
 		for range 3 * ringKept {
@@ -46,8 +46,8 @@ func TestShare_IsAQueue(t *testing.T) {
 	}
 }
 
-func TestShare_TakesNothingOnceItIsClosed(t *testing.T) {
-	var s share
+func TestShard_Close(t *testing.T) {
+	var s shard
 	s.push(new(Job))
 	s.close()
 	s.push(new(Job))
@@ -56,9 +56,9 @@ func TestShare_TakesNothingOnceItIsClosed(t *testing.T) {
 	}
 }
 
-func TestShare_ManyAtOnce(t *testing.T) {
+func TestShard_Concurrent(t *testing.T) {
 	const each, pushers = 2000, 4
-	var s share
+	var s shard
 	var pushed, popped sync.WaitGroup
 	counts := make([]map[*Job]int, 3)
 	done := make(chan struct{})
