@@ -1,11 +1,3 @@
-// Package router distributes messages over a set of actors, called routees. It supports
-// round-robin, random, consistent-hash and broadcast routing. A pool ([NewPool]) spawns
-// its own routees, and a group ([NewGroup]) uses existing ones.
-//
-// A router is an ordinary actor that can be spawned, watched and stopped. It preserves
-// the order of messages from one sender to one routee. If a message cannot be routed or
-// its routee rejects it, the request fails or the message becomes a dead letter.
-// [actor.System.TrySend] reports only whether the router itself accepted the message.
 package router
 
 import (
