@@ -71,7 +71,7 @@ func TestRequest_InACycle(t *testing.T) {
 							assert.NoError(t, err, row.plan)
 							assert.Equal(t, "the end", reply, row.plan)
 						} else {
-							assert.ErrorContains(t, err, "actor: "+row.want+": each would wait for the next")
+							assert.ErrorContains(t, err, "deadlock: request cycle "+row.want+";")
 						}
 						assert.Less(t, time.Since(began), time.Second, "%T, %d nodes: %s", lookup, nodes, row.plan)
 					}

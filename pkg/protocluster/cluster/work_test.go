@@ -170,7 +170,7 @@ func TestRequest_InACircle(t *testing.T) {
 		for _, n := range c.Nodes() {
 			begin := time.Now()
 			_, err := n.Request(t.Context(), kind.ID("a"), "a")
-			require.ErrorContains(t, err, "each would wait for the next")
+			require.ErrorContains(t, err, "deadlock: request cycle")
 			assert.Less(t, time.Since(begin), time.Millisecond)
 		}
 	}, testkit.WithKinds(kind))
