@@ -22,8 +22,8 @@ import (
 // under a new ID.
 
 const (
-	greeting = time.Second // how long a returning member has to reply
-	ending   = greeting / 2
+	reconcileTimeout = time.Second // how long a returning member has to reply
+	resetTimeout     = reconcileTimeout / 2
 )
 
 // absences tracks which members were missing from this node's view, and whether this node
@@ -33,9 +33,9 @@ type absences struct {
 
 	node *node
 
-	greeting atomic.Bool   // a task is reconciling with returning members
-	again    chan struct{} // signals that the last report should be reevaluated; capacity 1
-	renewal  sync.Mutex    // held while deciding whether to reset the activations, and while resetting them
+	reconciling atomic.Bool   // a task is reconciling with returning members
+	again       chan struct{} // signals that the last report should be reevaluated; capacity 1
+	renewal     sync.Mutex    // held while deciding whether to reset the activations, and while resetting them
 }
 
 func newAbsences(n *node) *absences {
@@ -58,7 +58,7 @@ func (a *absences) readmit(members []Member) []Member {
 			report[m.ID] = m.Status == Up
 		}
 	}
-	back, missing := a.Look(report)
+	back, missing := a.Observe(report)
 	if len(back)+len(missing) == 0 {
 		return members
 	}
@@ -76,32 +76,32 @@ func (a *absences) readmit(members []Member) []Member {
 	if len(missing) > 0 {
 		n.tasks.Go("miss", func(ctx context.Context) {
 			background.Sleep(ctx, absence.Grace)
-			a.lookAgain()
+			a.reevaluate()
 		})
 	}
-	if len(back) > 0 && a.greeting.CompareAndSwap(false, true) {
+	if len(back) > 0 && a.reconciling.CompareAndSwap(false, true) {
 		n.tasks.Go("welcome", func(ctx context.Context) {
-			a.welcome(ctx, back)
-			a.greeting.Store(false)
-			a.lookAgain() // also picks up other members that returned in the meantime
+			a.reconcile(ctx, back)
+			a.reconciling.Store(false)
+			a.reevaluate() // also picks up other members that returned in the meantime
 		})
 	}
 	return members
 }
 
-// lookAgain schedules a rebuild of the view from the last report.
-func (a *absences) lookAgain() {
+// reevaluate schedules a rebuild of the view from the last report.
+func (a *absences) reevaluate() {
 	select {
 	case a.again <- struct{}{}:
 	default:
 	}
 }
 
-// welcome notifies returning members that they were absent and acts on their replies. A
+// reconcile notifies returning members that they were absent and acts on their replies. A
 // member that does not reply is notified again later.
-func (a *absences) welcome(ctx context.Context, back []string) {
+func (a *absences) reconcile(ctx context.Context, back []string) {
 	n := a.node
-	within, cancel := context.WithTimeout(ctx, greeting)
+	within, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
 	_ = n.awaitView(within, "", func(v *View) bool { // only members of the view can be dialed
 		return !slices.ContainsFunc(back, func(id string) bool { _, in := v.Member(id); return !in })
@@ -111,7 +111,7 @@ func (a *absences) welcome(ctx context.Context, back []string) {
 		if m, in := n.View().Member(id); in {
 			s := a.Of(id)
 			message := &clusterpb.Missed{Microseconds: uint64(s.Missing.Microseconds()), Side: s.Side, Heard: s.Heard || n.client}
-			answers[id] = n.system.RequestFuture(actor.NewPID(m.Address, endpointName), message, greeting)
+			answers[id] = n.system.RequestFuture(actor.NewPID(m.Address, endpointName), message, reconcileTimeout)
 		}
 	}
 	settled := make(map[string]bool)
@@ -119,16 +119,16 @@ func (a *absences) welcome(ctx context.Context, back []string) {
 		reply, err := f.Wait(ctx)
 		if m, ok := reply.(*clusterpb.MissedReply); ok {
 			settled[id] = m.GetBeaten()
-			a.beginAnew(ctx, func() bool { return !m.GetAnew() && a.Wrong(id) })
+			a.resetIfDue(ctx, func() bool { return !m.GetAnew() && a.Concede(id) })
 		} else if errors.Is(err, remote.ErrUnknownType) {
 			settled[id] = false // an older version that lacks this protocol
 		}
 	}
-	for id, beaten := range settled {
-		a.Settle(id, beaten)
+	for id, lost := range settled {
+		a.Settle(id, lost)
 	}
 	if len(settled) < len(back) {
-		background.Sleep(ctx, greeting/10)
+		background.Sleep(ctx, reconcileTimeout/10)
 	}
 }
 
@@ -139,44 +139,44 @@ func (a *absences) missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.M
 	}
 	var v absence.Verdict
 	missing := time.Duration(min(m.GetMicroseconds(), 1<<50)) * time.Microsecond
-	a.beginAnew(ctx, func() bool {
+	a.resetIfDue(ctx, func() bool {
 		v = a.Judge(absence.Absence{Missing: missing, Side: m.GetSide(), Heard: m.GetHeard()})
 		return v.Now
 	})
-	return &clusterpb.MissedReply{Anew: v.Anew, Beaten: v.Beaten}
+	return &clusterpb.MissedReply{Anew: v.Reset, Beaten: v.Lost}
 }
 
-// beginAnew drops this member's activations if due returns true, then waits briefly for
+// resetIfDue drops this member's activations if due returns true, then waits briefly for
 // their handlers to return.
-func (a *absences) beginAnew(ctx context.Context, due func() bool) {
+func (a *absences) resetIfDue(ctx context.Context, due func() bool) {
 	n := a.node
-	var those []*activation
+	var list []*activation
 	renewal := &a.renewal
 	renewal.Lock()
 	if !n.client && due() {
 		n.Logger().Warn("cluster: this member was missing from other members' views; dropping its activations without "+
 			"saving", "cluster", n.config.Name)
-		those = n.activations.anew()
+		list = n.activations.resetAll()
 	}
 	renewal.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, ending)
+	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
-	for _, a := range those {
+	for _, a := range list {
 		if a.ended.Wait(ctx) != nil {
 			return
 		}
 	}
 }
 
-// anew ends all activations without letting them save, because other members have served
+// resetAll ends all activations without letting them save, because other members have served
 // their identities in the meantime. If the node is closing, no other member has taken
 // over its eventual activations, so those are left to finish.
-func (t *activations) anew() []*activation {
+func (t *activations) resetAll() []*activation {
 	t.mu.Lock()
 	closed := t.closed
 	t.mu.Unlock()
-	those := t.those(func(a *activation) bool { return a.kind.strict || !closed })
-	t.end(those, dropped)
-	t.node.succession.takeOver(t.node.View().Members)
-	return those
+	list := t.filter(func(a *activation) bool { return a.kind.strict || !closed })
+	t.end(list, dropped)
+	t.node.eventualHandoff.takeOver(t.node.View().Members)
+	return list
 }

@@ -27,19 +27,19 @@ type activation struct {
 	err     error
 	ended   background.Latch
 
-	ending  bool             // accepts no more messages; this and the fields below are guarded by activations.mu
-	told    bool             // the cluster ended it; it did not stop itself
-	idle    bool             // it was ended for being idle or least recently used
-	how     end              // how it is being ended
-	waiting []actor.Envelope // direct requests that are waiting for it to start
-	slow    bool             // it is slow to start, so further direct requests are bounced
-	waits   []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
-	hook    *actor.Context   // context of the running *Started or *Stopping handler
+	ending       bool             // accepts no more messages; this and the fields below are guarded by activations.mu
+	endRequested bool             // the cluster ended it; it did not stop itself
+	idle         bool             // it was ended for being idle or least recently used
+	how          end              // how it is being ended
+	waiting      []actor.Envelope // direct requests that are waiting for it to start
+	slow         bool             // it is slow to start, so further direct requests are bounced
+	waits        []actor.Envelope // placeholders for other handlers that are waiting for it to start or stop
+	hook         *actor.Context   // context of the running *Started or *Stopping handler
 
 	pins atomic.Int32 // number of KeepActive calls not yet released
 
-	blank   bool        // a restart has not loaded the state, so nothing may be saved; used only by the actor itself
-	refused atomic.Bool // after a restart, the *Started handler responded with an error
+	unloaded bool        // a restart has not loaded the state, so nothing may be saved; used only by the actor itself
+	refused  atomic.Bool // after a restart, the *Started handler responded with an error
 }
 
 // end is the way in which an activation is ended, from gentlest to harshest.
@@ -47,7 +47,7 @@ type end uint8
 
 const (
 	drained   end = iota // handles its queued messages first
-	relieved             // finishes work in progress; queued messages go to the next activation
+	finished             // finishes work in progress; queued messages go to the next activation
 	displaced            // like the previous mode, but abandons work in progress
 	dropped              // like the previous mode, but saves nothing, because it may no longer act
 )
@@ -64,7 +64,7 @@ func (a *activation) End() grains.End {
 	a.node.activations.mu.Lock()
 	defer a.node.activations.mu.Unlock()
 	switch {
-	case !a.told:
+	case !a.endRequested:
 		return grains.Itself
 	case a.idle:
 		return grains.Idle
@@ -74,9 +74,9 @@ func (a *activation) End() grains.End {
 	return grains.Moved
 }
 
-// live is the lifecycle hook shared by all kinds. It records when an activation starts
+// lifecycleHook is the lifecycle hook shared by all kinds. It records when an activation starts
 // and stops.
-func live(ctx actor.Context, next actor.ReceiveFunc) {
+func lifecycleHook(ctx actor.Context, next actor.ReceiveFunc) {
 	a := activationOf(ctx)
 	switch ctx.Message().(type) {
 	case *actor.Started:
@@ -88,10 +88,10 @@ func live(ctx actor.Context, next actor.ReceiveFunc) {
 		return
 	case *actor.Stopping:
 		a.node.activations.ending(a)
-		if a.blank {
+		if a.unloaded {
 			return
 		}
-		a.awaited(ctx)
+		a.attachWaiters(ctx)
 	}
 	next(ctx)
 }
@@ -100,17 +100,17 @@ func live(ctx actor.Context, next actor.ReceiveFunc) {
 // panic here as with any other, but until an instance has started successfully there is
 // no state to save.
 func (a *activation) restart(ctx actor.Context, next actor.ReceiveFunc) {
-	a.blank = true
+	a.unloaded = true
 	a.refused.Store(false)
 	next(ctx)
-	a.blank = a.refused.Load() && ctx.Err() != nil // an actor that reports an error without stopping keeps running
+	a.unloaded = a.refused.Load() && ctx.Err() != nil // an actor that reports an error without stopping keeps running
 }
 
 // stamp is middleware that records the time of each use. Only kinds with an idle timeout
 // or an activation limit have it.
 func (a *activation) stamp(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
-		if !ofLife(ctx.Message()) {
+		if !isLifecycle(ctx.Message()) {
 			a.Use(time.Since(a.node.activations.began))
 		}
 		next(ctx)
@@ -135,10 +135,10 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		a.err = &ActivationError{ID: a.id, Err: &actor.PanicError{Value: recover(), Stack: string(debug.Stack())}}
 		ctx.System().Kill(ctx.Self()) // it must not save state that it never loaded
 	}()
-	a.awaited(ctx)
+	a.attachWaiters(ctx)
 	next(ctx)
 	done = true
-	if a.refuses(ctx) {
+	if a.startRejected(ctx) {
 		ctx.System().Kill(ctx.Self())
 		return
 	}
@@ -155,25 +155,25 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 }
 
-// unstarted observes replies that have no recipient. An error response to *Started is
+// recordStartError observes replies that have no recipient. An error response to *Started is
 // recorded as the possible reason why the actor stops.
-func unstarted(ctx actor.Context, reply any) (taken bool) {
+func recordStartError(ctx actor.Context, reply any) (taken bool) {
 	_, starting := ctx.Message().(*actor.Started)
-	why, failed := reply.(error)
+	cause, failed := reply.(error)
 	if a := activationOf(ctx); starting && failed {
 		a.node.activations.mu.Lock()
 		defer a.node.activations.mu.Unlock()
 		if a.pid == nil {
-			a.err = &ActivationError{ID: a.id, Err: why}
+			a.err = &ActivationError{ID: a.id, Err: cause}
 		}
 		a.refused.Store(true)
 	}
 	return false
 }
 
-// refuses reports whether the *Started handler responded with an error and stopped the
+// startRejected reports whether the *Started handler responded with an error and stopped the
 // actor.
-func (a *activation) refuses(ctx actor.Context) bool {
+func (a *activation) startRejected(ctx actor.Context) bool {
 	a.node.activations.mu.Lock()
 	defer a.node.activations.mu.Unlock()
 	if a.err != nil && ctx.Err() == nil {
@@ -182,7 +182,7 @@ func (a *activation) refuses(ctx actor.Context) bool {
 	return a.err != nil
 }
 
-// errInVain is the error for an activation that stopped itself before handling any
+// errStoppedEarly is the error for an activation that stopped itself before handling any
 // message.
-var errInVain = fmt.Errorf("cluster: the actor stopped itself before handling any message; if it cannot start, call "+
+var errStoppedEarly = fmt.Errorf("cluster: the actor stopped itself before handling any message; if it cannot start, call "+
 	"Respond(err) before stopping to report the reason: %w", actor.ErrNotDelivered)

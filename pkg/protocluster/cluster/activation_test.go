@@ -19,7 +19,7 @@ import (
 )
 
 func TestActivation_ConcurrentFirstRequestsMakeOne(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		var callers sync.WaitGroup
 		for i := range 300 {
@@ -90,7 +90,7 @@ func TestActivation_LocateStartsOnce(t *testing.T) {
 	}
 }
 
-func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
+func TestActivation_FailureIsReportedAndRecovers(t *testing.T) {
 	var broken atomic.Bool
 	var tries atomic.Int64
 	inStarted := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -130,7 +130,7 @@ func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
 						if !ok || failed.ID != id {
 							t.Errorf("Request = %v, want an ActivationError", err)
 						}
-						wantFault(t, err, "no database")
+						wantError(t, err, "no database")
 						if errors.Is(err, actor.ErrUnknownOutcome) {
 							t.Errorf("error %v has an unknown outcome, but nothing was executed", err)
 						}
@@ -153,8 +153,8 @@ func TestActivation_FailureIsToldAndForgotten(t *testing.T) {
 }
 
 // A panic after *Started is handled by the supervisor, so the activation keeps its PID.
-func TestActivation_RestartsKeepIt(t *testing.T) {
-	l := newLedger()
+func TestActivation_SurvivesRestart(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		near, far := local(t, c)
 		for _, id := range []cluster.Identity{near, far} {
@@ -239,8 +239,8 @@ func (l countingLocator) Update(view *cluster.View) {
 }
 
 // The result of a lookup is discarded if the view changed during the lookup.
-func TestLocate_StartsAgainInAnotherView(t *testing.T) {
-	l, lookup := newLedger(), &counting{IdentityLookup: disthash.New(), t: t}
+func TestLocate_RetriesAfterViewChange(t *testing.T) {
+	l, lookup := newRecorder(), &counting{IdentityLookup: disthash.New(), t: t}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		_, far := local(t, c)
 		client := c.AddClient()
@@ -261,8 +261,8 @@ func TestLocate_StartsAgainInAnotherView(t *testing.T) {
 }
 
 // Concurrent callers on one node share a lookup.
-func TestLocate_IsAskedOnceForAll(t *testing.T) {
-	l, lookup := newLedger(), &counting{IdentityLookup: disthash.New(), t: t}
+func TestLocate_CoalescesConcurrentLookups(t *testing.T) {
+	l, lookup := newRecorder(), &counting{IdentityLookup: disthash.New(), t: t}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
 		_, far := local(t, c)
@@ -309,10 +309,10 @@ func (l laggingLocator) Route(id cluster.Identity) (cluster.Member, bool) {
 
 // An activation is ended if its identity moves just as it is created, even though the
 // Update that moved it may have missed it.
-func TestActivation_MovesAsItBegins(t *testing.T) {
+func TestActivation_EndsIfMovedWhileStarting(t *testing.T) {
 	for _, start := range []time.Duration{0, time.Second} {
 		t.Run(start.String(), func(t *testing.T) {
-			l, once := newLedger(), new(atomic.Bool)
+			l, once := newRecorder(), new(atomic.Bool)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				testkit.Advance(time.Minute) // let the handoff from node 1 finish
 				var starts int
@@ -325,13 +325,13 @@ func TestActivation_MovesAsItBegins(t *testing.T) {
 					starts += l.starts(id)
 				}
 				assert.Greater(t, starts, 10, "some identities should start on node 0 and then on node 1")
-			}, testkit.WithKinds(l.slowly(start)), testkit.WithLookup(lagging{disthash.New(), once}))
+			}, testkit.WithKinds(l.slowKind(start)), testkit.WithLookup(lagging{disthash.New(), once}))
 		})
 	}
 }
 
 // An actor that fails to reload its state after a panic must not save.
-func TestActivation_SavesNothingThatARestartHasNotLoaded(t *testing.T) {
+func TestActivation_DoesNotSaveAfterFailedRestart(t *testing.T) {
 	for name, fail := range map[string]func(ctx actor.Context){
 		"panic": func(actor.Context) { panic(errDown) },
 		"error response and stop": func(ctx actor.Context) {

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/lru"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/patience"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/slowop"
 )
 
 // activations is the table of virtual actors hosted on this node. An identity has at most
@@ -36,8 +36,8 @@ type activations struct {
 	closed bool
 	none   chan struct{} // closed once the table is closed and empty
 
-	patience *patience.Patience[*activation] // detects slow starts of activations that have direct requests waiting
-	failures startFailures
+	slowStarts *slowop.Detector[*activation] // detects slow starts of activations that have direct requests waiting
+	failures   startFailures
 }
 
 // hosted is a kind together with its state on this node.
@@ -54,17 +54,17 @@ func newActivations(n *node, kinds []Kind) *activations {
 	t := &activations{node: n, kinds: make(map[string]*hosted), began: time.Now(),
 		active: make(map[Identity]*activation), none: make(chan struct{})}
 	options := append(filterIncoming(n.config.Incoming),
-		actor.WithLifecycle(live), actor.WithAfterStop(t.afterStop), actor.WithUnasked(unstarted))
+		actor.WithLifecycle(lifecycleHook), actor.WithAfterStop(t.afterStop), actor.WithUnasked(recordStartError))
 	for _, k := range kinds {
 		k.Props = k.Props.With(options...) // applied once per kind rather than once per activation
 		t.kinds[k.Name] = &hosted{Kind: k}
 	}
-	t.patience = patience.New(n.tasks, t.turnAwayWaiting)
+	t.slowStarts = slowop.New(n.tasks, t.bounceWaiting)
 	return t
 }
 
-// hostEventual reports whether this node hosts any eventual kind.
-func (t *activations) hostEventual() bool {
+// hostsEventual reports whether this node hosts any eventual kind.
+func (t *activations) hostsEventual() bool {
 	for _, k := range t.kinds {
 		if !k.strict {
 			return true
@@ -77,19 +77,19 @@ func (t *activations) hostEventual() bool {
 // previous activation to stop, here or on another member, and for the backoff after a
 // failed start.
 func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, error) {
-	var wait *handover
+	var wait *handoff
 	defer func() { wait.close() }()
-	asked, here := t.asked(ctx), t.place(id).ID == t.node.Self().ID
+	mark, here := t.mark(ctx), t.place(id).ID == t.node.Self().ID
 	for {
-		if err := t.awaitVacancy(ctx, id, asked); err != nil {
+		if err := t.awaitActivatable(ctx, id, mark); err != nil {
 			return nil, err
 		}
 		if now := t.place(id); here && now.ID != t.node.Self().ID { // the next activation belongs on the new owner
 			return nil, &MovedError{ID: id, Owner: now, Epoch: t.node.View().Epoch}
 		}
-		a, ending, began, err := t.claim(id, asked, wait.said())
+		a, ending, began, err := t.claim(id, mark, wait.confirmations())
 		if fenced, ok := errors.AsType[*FencedError](err); ok && len(fenced.Owing) > 0 {
-			if wait, err = t.node.strict.awaitHandover(ctx, wait, fenced); err == nil {
+			if wait, err = t.node.strict.awaitHandoff(ctx, wait, fenced); err == nil {
 				continue
 			}
 		}
@@ -103,9 +103,9 @@ func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, er
 		if ending {
 			ready = &a.ended
 		}
-		over := a.await(ctx)
+		done := a.addWaiter(ctx)
 		err = ready.Wait(ctx)
-		over()
+		done()
 		if err != nil {
 			return nil, fmt.Errorf("cluster: activation of %s on %s is still in progress: %w (%w)",
 				id.text(), t.node.Self().Address, err, actor.ErrNotDelivered)
@@ -117,24 +117,24 @@ func (t *activations) activate(ctx context.Context, id Identity) (*actor.PID, er
 }
 
 // claim returns the activation of id, creating it if necessary. The caller must spawn a
-// newly created activation. If a start has failed since the mark asked (see
+// newly created activation. If a start has failed since the given mark (see
 // startFailures.now), claim returns that failure instead. For a strict kind, answers
 // holds the release confirmations from previous owners.
-func (t *activations) claim(id Identity, asked uint64, answers []membership.Answer) (a *activation, ending, began bool, err error) {
+func (t *activations) claim(id Identity, mark uint64, answers []membership.Answer) (a *activation, ending, began bool, err error) {
 	a, ending, kind, err := t.find(id)
 	if a != nil || err != nil {
 		return a, ending, false, err
 	}
-	var why error
+	var cause error
 	if kind.strict {
 		err = t.node.strict.claim(id, answers, func(of *incarnation, token actor.Token) {
-			a, ending, began, why = t.begin(id, asked, kind, of, token)
+			a, ending, began, cause = t.begin(id, mark, kind, of, token)
 		})
 	} else {
-		a, ending, began, why = t.begin(id, asked, kind, nil, actor.Token{})
+		a, ending, began, cause = t.begin(id, mark, kind, nil, actor.Token{})
 	}
-	if err = cmp.Or(err, why); err == nil && a == nil { // the table was closed in the meantime
-		return t.claim(id, asked, answers)
+	if err = cmp.Or(err, cause); err == nil && a == nil { // the table was closed in the meantime
+		return t.claim(id, mark, answers)
 	}
 	return a, ending, began, err
 }
@@ -146,13 +146,13 @@ func (t *activations) find(id Identity) (a *activation, ending bool, kind *hoste
 	if a = t.active[id]; a != nil {
 		return a, a.ending, nil, nil
 	}
-	kind, why := t.kinds[id.Kind], "does not host that kind"
+	kind, cause := t.kinds[id.Kind], "does not host that kind"
 	if t.closed {
-		kind, why = nil, "is leaving"
+		kind, cause = nil, "is leaving"
 	}
 	if kind == nil {
 		return nil, false, nil, fmt.Errorf("cluster: cannot activate %s on %s, which %s: %w",
-			id.text(), t.node.Self().Address, why, actor.ErrNotDelivered)
+			id.text(), t.node.Self().Address, cause, actor.ErrNotDelivered)
 	}
 	if err := t.node.config.checkIdentity(id); err != nil {
 		return nil, false, nil, &ActivationError{ID: id, Err: err}
@@ -161,9 +161,9 @@ func (t *activations) find(id Identity) (a *activation, ending bool, kind *hoste
 }
 
 // begin adds an activation of id to the table, unless one exists, the table is closed, or
-// a start has failed since the mark asked. An activation of a strict kind belongs to an
+// a start has failed since the given mark. An activation of a strict kind belongs to an
 // incarnation and has a fencing token.
-func (t *activations) begin(id Identity, asked uint64, kind *hosted, of *incarnation, token actor.Token) (
+func (t *activations) begin(id Identity, mark uint64, kind *hosted, of *incarnation, token actor.Token) (
 	a *activation, ending, began bool, err error,
 ) {
 	t.mu.Lock()
@@ -171,7 +171,7 @@ func (t *activations) begin(id Identity, asked uint64, kind *hosted, of *incarna
 	if a = t.active[id]; a != nil || t.closed {
 		return a, a != nil && a.ending, false, nil
 	}
-	if err = t.failures.since(id, asked); err != nil {
+	if err = t.failures.since(id, mark); err != nil {
 		return nil, false, false, err
 	}
 	id.Kind = kind.Name // share one copy of the string among all activations
@@ -221,22 +221,22 @@ func (t *activations) afterStop(self *actor.PID, reason error, progress bool, wa
 	} else {
 		t.ending(a) // a killed actor receives no *Stopping
 		t.node.cache.Remove(id, a.pid)
-		if !progress && !a.told {
-			waiting = t.inVain(id, waiting)
+		if !progress && !a.endRequested {
+			waiting = t.stoppedEarly(id, waiting)
 		}
 		t.node.parking.requeue(id, waiting, progress)
 	}
 	t.remove(a)
 }
 
-// inVain records that the activation of id stopped itself before handling any message. It
+// stoppedEarly records that the activation of id stopped itself before handling any message. It
 // rejects the waiting requests, which their callers may retry, and returns the remaining
 // messages.
-func (t *activations) inVain(id Identity, waiting []actor.Envelope) (others []actor.Envelope) {
-	t.failures.add(id, errInVain)
+func (t *activations) stoppedEarly(id Identity, waiting []actor.Envelope) (others []actor.Envelope) {
+	t.failures.add(id, errStoppedEarly)
 	for _, e := range waiting {
 		if e.Sender.IsFuture() {
-			t.node.refuse(id, []actor.Envelope{e}, errInVain)
+			t.node.refuse(id, []actor.Envelope{e}, errStoppedEarly)
 		} else {
 			others = append(others, e)
 		}
@@ -285,58 +285,58 @@ func (t *activations) remove(a *activation) {
 		close(t.none)
 	}
 	t.mu.Unlock()
-	t.node.turnAway(a.id, waiting, a.err, 0)
+	t.node.bounce(a.id, waiting, a.err, 0)
 }
 
 // retain deactivates the eventual activations for which keep returns false, and returns
 // their number.
 func (t *activations) retain(keep func(Identity) bool) int {
-	those := t.those(func(a *activation) bool { return !a.kind.strict && !keep(a.id) })
-	t.end(those, drained)
-	return len(those)
+	list := t.filter(func(a *activation) bool { return !a.kind.strict && !keep(a.id) })
+	t.end(list, drained)
+	return len(list)
 }
 
-// without ends the given strict activations and waits for them to stop. Each has
-// finishWithin to complete its work in progress. It returns false if ctx is done first.
-func (t *activations) without(ctx context.Context, those []*activation) bool {
-	t.relieve(those)
-	return ended(ctx, those)
+// endAndWait ends the given strict activations and waits for them to stop. Each has
+// finishTimeout to complete its work in progress. It returns false if ctx is done first.
+func (t *activations) endAndWait(ctx context.Context, list []*activation) bool {
+	t.endGracefully(list)
+	return ended(ctx, list)
 }
 
-// relieve ends the given activations. Each has finishWithin from the first such call,
+// endGracefully ends the given activations. Each has finishTimeout from the first such call,
 // regardless of how long any caller waits, because views can change faster than that.
-func (t *activations) relieve(those []*activation) {
+func (t *activations) endGracefully(list []*activation) {
 	t.mu.Lock()
-	fresh := slices.DeleteFunc(slices.Clone(those), func(a *activation) bool { return a.how >= relieved })
+	fresh := slices.DeleteFunc(slices.Clone(list), func(a *activation) bool { return a.how >= finished })
 	t.mu.Unlock()
-	t.end(those, relieved)
+	t.end(list, finished)
 	if len(fresh) == 0 {
 		return
 	}
 	t.node.tasks.Go("displace", func(ctx context.Context) {
-		patient, cancel := context.WithTimeout(ctx, finishWithin)
+		bounded, cancel := context.WithTimeout(ctx, finishTimeout)
 		defer cancel()
-		if !ended(patient, fresh) && ctx.Err() == nil {
+		if !ended(bounded, fresh) && ctx.Err() == nil {
 			t.end(slices.DeleteFunc(fresh, func(a *activation) bool { return a.ended.IsOpen() }), displaced)
 		}
 	})
 }
 
-// finishWithin is how long a strict activation that is moving has to complete its work in
+// finishTimeout is how long a strict activation that is moving has to complete its work in
 // progress.
-const finishWithin = 10 * time.Second
+const finishTimeout = 10 * time.Second
 
 // displace ends all strict activations without letting them complete their work, and
 // waits for them to stop. It returns false if ctx is done first.
 func (t *activations) displace(ctx context.Context) bool {
-	those := t.strict()
-	t.end(those, displaced)
-	return ended(ctx, those)
+	list := t.strict()
+	t.end(list, displaced)
+	return ended(ctx, list)
 }
 
 // ended waits for the given activations to stop. It returns false if ctx is done first.
-func ended(ctx context.Context, those []*activation) bool {
-	for _, a := range those {
+func ended(ctx context.Context, list []*activation) bool {
+	for _, a := range list {
 		if a.ended.Wait(ctx) != nil {
 			return false
 		}
@@ -346,12 +346,12 @@ func ended(ctx context.Context, those []*activation) bool {
 
 // strict returns the activations of strict kinds.
 func (t *activations) strict() []*activation {
-	return t.those(func(a *activation) bool { return a.kind.strict })
+	return t.filter(func(a *activation) bool { return a.kind.strict })
 }
 
 // eventual returns the activations of eventual kinds.
 func (t *activations) eventual() []*activation {
-	return t.those(func(a *activation) bool { return !a.kind.strict })
+	return t.filter(func(a *activation) bool { return !a.kind.strict })
 }
 
 // only returns the activation of id, if it exists and its kind's strictness matches. It
@@ -364,9 +364,9 @@ func (t *activations) only(id Identity, strict bool) []*activation {
 	return nil
 }
 
-// those returns the activations that satisfy the predicate, which is called without the
+// filter returns the activations that satisfy the predicate, which is called without the
 // lock held.
-func (t *activations) those(is func(a *activation) bool) []*activation {
+func (t *activations) filter(is func(a *activation) bool) []*activation {
 	t.mu.Lock()
 	all := make([]*activation, 0, len(t.active))
 	for _, a := range t.active {
@@ -378,17 +378,17 @@ func (t *activations) those(is func(a *activation) bool) []*activation {
 
 // end ends the given activations. One that is still starting is ended once it has
 // started. One that is already ending is escalated if how is harsher.
-func (t *activations) end(those []*activation, how end) {
+func (t *activations) end(list []*activation, how end) {
 	if how > drained { // the next activations will be elsewhere, so there is no point in waiting for these to start
-		t.turnAwayWaiting(those)
+		t.bounceWaiting(list)
 	}
 	t.mu.Lock()
 	var started []*activation
-	for _, a := range those {
+	for _, a := range list {
 		if a.pid != nil && (!a.ending || how > a.how) {
 			started = append(started, a)
 		}
-		a.ending, a.told, a.how = true, true, max(a.how, how)
+		a.ending, a.endRequested, a.how = true, true, max(a.how, how)
 		a.kind.drop(a)
 	}
 	t.mu.Unlock()
@@ -402,7 +402,7 @@ func (t *activations) finish(a *activation, how end) {
 	switch how {
 	case drained:
 		t.node.system.Poison(a.pid)
-	case relieved:
+	case finished:
 		t.node.system.Finish(a.pid)
 	case displaced:
 		t.node.system.Stop(a.pid)
@@ -416,7 +416,7 @@ func (t *activations) finish(a *activation, how end) {
 // still queued.
 func (t *activations) drain(ctx context.Context) error {
 	t.close()
-	t.end(t.those(func(*activation) bool { return true }), drained)
+	t.end(t.filter(func(*activation) bool { return true }), drained)
 	select {
 	case <-t.none:
 		return nil

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	mostAttempts = 16 // number of attempts that a RequestError keeps
-	firstPause   = 5 * time.Millisecond
-	longestPause = 250 * time.Millisecond
+	maxAttempts = 16 // number of attempts that a RequestError keeps
+	minBackoff  = 5 * time.Millisecond
+	maxBackoff  = 250 * time.Millisecond
 )
 
 // note records a failed attempt.
@@ -47,14 +47,14 @@ func addAttempt(before []Attempt, member, address string, after time.Duration, e
 			return before
 		}
 	}
-	return append(before[max(0, len(before)+1-mostAttempts):], a)
+	return append(before[max(0, len(before)+1-maxAttempts):], a)
 }
 
-// pauseAfter backs off before the next attempt, given the number of attempts so far and
+// backOff backs off before the next attempt, given the number of attempts so far and
 // the last error. Closing sooner cuts the wait short. It returns an error if ctx is done
 // or the deadline passes. A zero deadline means none.
-func pauseAfter(ctx context.Context, until time.Time, tries int, err error, sooner <-chan struct{}) error {
-	pause := backoff.Half(backoff.Delay(tries, firstPause, longestPause))
+func backOff(ctx context.Context, until time.Time, tries int, err error, sooner <-chan struct{}) error {
+	pause := backoff.Half(backoff.Delay(tries, minBackoff, maxBackoff))
 	if busy, ok := errors.AsType[*actor.RejectedError](err); ok && busy.RetryAfter > 0 {
 		pause, sooner = max(pause, busy.RetryAfter), nil
 	}
@@ -94,8 +94,8 @@ func (a Attempt) text(end error) string {
 	if a.Tries > 1 {
 		when = fmt.Sprintf("%d times from %v to %v", a.Tries, a.First.Round(time.Millisecond), a.Last.Round(time.Millisecond))
 	}
-	if why := a.Err.Error(); !strings.HasSuffix(end.Error(), why) {
-		when += ": " + why
+	if cause := a.Err.Error(); !strings.HasSuffix(end.Error(), cause) {
+		when += ": " + cause
 	}
 	return who + " (" + when + ")"
 }

@@ -43,7 +43,7 @@ func TestRequestError_WaitsForAHostThatJoins(t *testing.T) {
 	}
 }
 
-func TestPauseAfter(t *testing.T) {
+func TestBackOff(t *testing.T) {
 	busy := &actor.RejectedError{Reason: actor.ErrMailboxFull, RetryAfter: time.Minute}
 	rows := []struct {
 		name        string
@@ -51,7 +51,7 @@ func TestPauseAfter(t *testing.T) {
 		err         error
 		until       time.Duration // 0 means no deadline
 		least, most time.Duration
-		why         error
+		cause       error
 	}{
 		{"first attempt", 1, actor.ErrNoActor, 0, 2500 * time.Microsecond, 5 * time.Millisecond, nil},
 		{"fourth attempt", 4, actor.ErrNoActor, 0, 20 * time.Millisecond, 40 * time.Millisecond, nil},
@@ -65,15 +65,15 @@ func TestPauseAfter(t *testing.T) {
 			if row.until > 0 {
 				until = begin.Add(row.until)
 			}
-			why := pauseAfter(t.Context(), until, row.tries, row.err, nil)
-			if took := time.Since(begin); took < row.least || took > row.most || !errors.Is(why, row.why) {
-				t.Errorf("%s: %v after %v, want %v after %v to %v", row.name, why, took, row.why, row.least, row.most)
+			cause := backOff(t.Context(), until, row.tries, row.err, nil)
+			if took := time.Since(begin); took < row.least || took > row.most || !errors.Is(cause, row.cause) {
+				t.Errorf("%s: %v after %v, want %v after %v to %v", row.name, cause, took, row.cause, row.least, row.most)
 			}
 		})
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if why := pauseAfter(ended, time.Time{}, 100, actor.ErrNoActor, nil); !errors.Is(why, context.Canceled) {
-		t.Errorf("pauseAfter with a canceled context = %v, want context.Canceled", why)
+	if cause := backOff(ended, time.Time{}, 100, actor.ErrNoActor, nil); !errors.Is(cause, context.Canceled) {
+		t.Errorf("backOff with a canceled context = %v, want context.Canceled", cause)
 	}
 }

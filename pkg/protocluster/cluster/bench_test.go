@@ -75,8 +75,8 @@ func newWarm(b *testing.B, lookup cluster.IdentityLookup) *warm {
 	return w
 }
 
-// crowd runs concurrent callers that make n requests each, and returns the elapsed time.
-func (w *warm) crowd(b *testing.B, callers, n int, ids []cluster.Identity) time.Duration {
+// runCallers runs concurrent callers that make n requests each, and returns the elapsed time.
+func (w *warm) runCallers(b *testing.B, callers, n int, ids []cluster.Identity) time.Duration {
 	b.Helper()
 	ctx := b.Context()
 	began := time.Now()
@@ -108,7 +108,7 @@ func BenchmarkLeases(b *testing.B) {
 				var took [4]time.Duration
 				for i := range took {
 					which := i ^ len(ratios)%2 // 0 1 2 3, then 1 0 3 2
-					took[which] = clusters[which].crowd(b, callers, n, ids(clusters[which]))
+					took[which] = clusters[which].runCallers(b, callers, n, ids(clusters[which]))
 				}
 				ratios = append(ratios, (took[1]+took[2]).Seconds()/(took[0]+took[3]).Seconds())
 			}

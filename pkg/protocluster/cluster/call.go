@@ -152,22 +152,22 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	defer n.calls.Leave()
 	var pid *actor.PID
 	if !call.OneWay && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
-		pid = n.near(call.ID)
+		pid = n.fastPathPID(call.ID)
 	}
 	if pid != nil {
 		meta := actor.Meta{Header: call.headers(), Method: call.Method}
-		if reply, err = n.system.AskWith(ctx, n.until(ctx, began), pid, call.Message, &meta); err == nil {
+		if reply, err = n.system.AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
 			n.stats.calls.known(call.ID.Kind, time.Since(began))
 			return reply, nil
 		}
 		n.stats.hits.Add(1)
 	}
-	return n.callAgain(ctx, call, began, pid, err)
+	return n.doSlow(ctx, call, began, pid, err)
 }
 
-// callAgain is the slow path of do. If pid is not nil, a first attempt was sent to pid
+// doSlow is the slow path of do. If pid is not nil, a first attempt was sent to pid
 // and failed with err.
-func (n *node) callAgain(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
+func (n *node) doSlow(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (any, error) {
 	own := *call
 	return n.throughFilters(ctx, &own, began, pid, err)
 }
@@ -186,17 +186,17 @@ func (n *node) throughFilters(ctx context.Context, call *Call, began time.Time, 
 }
 
 // deliver performs call once it has passed the filters.
-func (n *node) deliver(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (reply any, why error) {
+func (n *node) deliver(ctx context.Context, call *Call, began time.Time, pid *actor.PID, err error) (reply any, cause error) {
 	call.pass(ctx)
 	d := newDelivery(ctx, n, call, began)
 	if call.OneWay {
-		reply, why = d.send(ctx)
+		reply, cause = d.send(ctx)
 	} else {
-		reply, why = d.ask(ctx, pid, err)
+		reply, cause = d.ask(ctx, pid, err)
 	}
 	call.Tries = d.failed.Tries
-	if why == nil {
+	if cause == nil {
 		call.Tries++
 	}
-	return reply, why
+	return reply, cause
 }

@@ -143,13 +143,13 @@ func TestFilters_WrapTheCall(t *testing.T) {
 		_, err := c.Node(0).Request(within(t, time.Minute), user("1"), "fail")
 		assert.ErrorIs(t, err, errGrain)
 		assert.Contains(t, j.take(), "in2 <nil> "+errGrain.Error())
-	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 		return c.With(cluster.WithOutgoingFilters(j.filter("out1"), j.filter("out2")), cluster.WithIncomingFilters(j.filter("in1"), j.filter("in2")))
 	}))
 }
 
 // Sender middleware applies to a reply exactly once, after the filters.
-func TestFilters_AreWithinWhatSends(t *testing.T) {
+func TestFilters_RunInsideSenderMiddleware(t *testing.T) {
 	var j journal
 	louder := func(next actor.SendFunc) actor.SendFunc {
 		return func(from actor.Context, to *actor.PID, e actor.Envelope) {
@@ -159,7 +159,7 @@ func TestFilters_AreWithinWhatSends(t *testing.T) {
 			next(from, to, e)
 		}
 	}
-	kind := cluster.NewKind("user", actor.PropsFromFunc(newLedger().receive, actor.WithSenderMiddleware(louder)))
+	kind := cluster.NewKind("user", actor.PropsFromFunc(newRecorder().receive, actor.WithSenderMiddleware(louder)))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.Equal(t, "hello!", ask(t, c.Node(0), user("1"), "hello"))
 		assert.Equal(t, []string{"in user/1 hello", "in hello <nil>"}, j.take())
@@ -169,7 +169,7 @@ func TestFilters_AreWithinWhatSends(t *testing.T) {
 }
 
 // A filter can call next again, and then gets the second reply.
-func TestFilters_TryAgain(t *testing.T) {
+func TestFilters_CanRetryHandler(t *testing.T) {
 	var tries atomic.Int64
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); !ok {
@@ -201,7 +201,7 @@ func TestFilters_TryAgain(t *testing.T) {
 type traceKey struct{}
 
 // Filters can propagate a context value through a chain of calls, as a tracer does.
-func TestFilters_CarryValuesOn(t *testing.T) {
+func TestFilters_PropagateContextValues(t *testing.T) {
 	trace := func(ctx context.Context) string { s, _ := ctx.Value(traceKey{}).(string); return s }
 	out := func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
@@ -243,7 +243,7 @@ func TestFilters_CarryValuesOn(t *testing.T) {
 
 // A filter can reject a call before it reaches the handler, and can change the message or
 // the reply.
-func TestFilters_RefuseAndChange(t *testing.T) {
+func TestFilters_RejectAndModify(t *testing.T) {
 	errDenied := errors.New("permission denied")
 	in := func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
@@ -262,7 +262,7 @@ func TestFilters_RefuseAndChange(t *testing.T) {
 			return reply, err
 		}
 	}
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 4 {
 			id := user(fmt.Sprint(i))
@@ -282,7 +282,7 @@ func TestFilters_RefuseAndChange(t *testing.T) {
 }
 
 // An outgoing filter runs once per call, however many attempts it takes.
-func TestFilters_SeeTries(t *testing.T) {
+func TestFilters_SeeAttemptCount(t *testing.T) {
 	tries := make(chan int, 1)
 	count := func(next cluster.CallFunc) cluster.CallFunc {
 		return func(ctx context.Context, call *cluster.Call) (any, error) {
@@ -305,10 +305,10 @@ func TestFilters_SeeTries(t *testing.T) {
 		_, err := client.Request(within(t, time.Minute), id, "hello again", cluster.Idempotent())
 		assert.NoError(t, err)
 		assert.Greater(t, <-tries, 1)
-	}, testkit.WithKinds(newLedger().kind("user")))
+	}, testkit.WithKinds(newRecorder().kind("user")))
 }
 
-func TestJoin_RefusesAFilterThatIsNil(t *testing.T) {
+func TestJoin_RejectsNilFilter(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		err := c.New(cluster.WithOutgoingFilters(nil)).Join(within(t, time.Minute))
 		assert.ErrorContains(t, err, "a filter is nil; remove it")

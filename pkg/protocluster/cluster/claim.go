@@ -12,9 +12,9 @@ import (
 const claimName = endpointName + "/node"
 
 var (
-	errNoSystem = errors.New("cluster: the actor system is nil; pass the result of actor.NewSystem to New")
-	errForeign  = errors.New("cluster: the actor system is in use by another node; create a new one with actor.NewSystem")
-	errShutDown = errors.New("cluster: the actor system has been shut down; create a new one with actor.NewSystem")
+	errNoSystem    = errors.New("cluster: the actor system is nil; pass the result of actor.NewSystem to New")
+	errSystemInUse = errors.New("cluster: the actor system is in use by another node; create a new one with actor.NewSystem")
+	errShutDown    = errors.New("cluster: the actor system has been shut down; create a new one with actor.NewSystem")
 )
 
 // claimSystem takes ownership of the actor system for the lifetime of this node.
@@ -28,7 +28,7 @@ func (c *Cluster) claimSystem() error {
 	pid, err := c.system.SpawnNamed(actor.PropsFromFunc(func(actor.Context) {}), claimName)
 	switch {
 	case errors.Is(err, actor.ErrNameTaken):
-		return errForeign
+		return errSystemInUse
 	case errors.Is(err, actor.ErrStopped):
 		return errShutDown
 	}
@@ -47,7 +47,7 @@ func (c *Cluster) releaseSystem(ctx context.Context) error {
 
 // shutSystemDown shuts down the actor system, unless another node owns it.
 func (c *Cluster) shutSystemDown(ctx context.Context) error {
-	if err := c.claimSystem(); errors.Is(err, errNoSystem) || errors.Is(err, errForeign) {
+	if err := c.claimSystem(); errors.Is(err, errNoSystem) || errors.Is(err, errSystemInUse) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)

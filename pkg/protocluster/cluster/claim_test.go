@@ -15,7 +15,7 @@ import (
 // An actor system belongs to one node. A second node that is given the same system cannot
 // join, and closing it does not affect the first.
 func TestJoin_SystemOfAnotherNode(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		elsewhere := on(t, c, 1, 1)[0]
 		config := cluster.Configure("other", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
@@ -25,7 +25,7 @@ func TestJoin_SystemOfAnotherNode(t *testing.T) {
 		} {
 			second := cluster.New(c.Node(0).System(), config)
 			if begin != nil {
-				wantFault(t, begin(second, t.Context()), "is in use by another node")
+				wantError(t, begin(second, t.Context()), "is in use by another node")
 			}
 			if err := second.Close(); err != nil {
 				t.Errorf("Close after %s = %v", name, err)
@@ -42,7 +42,7 @@ func TestJoin_SystemOfANodeThatFailed(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		good := c.New()
 		bad := cluster.New(good.System(), cluster.Configure("", nil, nil, nil))
-		wantFault(t, bad.Join(t.Context()), "no name")
+		wantError(t, bad.Join(t.Context()), "no name")
 		if err := good.Join(t.Context()); err != nil {
 			t.Errorf("Join = %v", err)
 		}
@@ -58,30 +58,30 @@ func TestJoin_Nil(t *testing.T) {
 	c := cluster.New(nil, config)
 	err := c.Join(t.Context())
 	for _, want := range []string{"actor.NewSystem", "no name", "automanaged.New()", "disthash.New()", "port 70000"} {
-		wantFault(t, err, want)
+		wantError(t, err, want)
 	}
-	wantFault(t, c.Close(), "")
+	wantError(t, c.Close(), "")
 
 	config.Name, config.Remote = "shop", remote.Configure("127.0.0.1", 0)
 	c = cluster.New(actor.NewSystem(), config)
 	err = c.Join(t.Context())
 	for _, want := range []string{"automanaged.New()", "disthash.New()"} {
-		wantFault(t, err, want)
+		wantError(t, err, want)
 	}
-	wantFault(t, c.Close(), "")
-	wantFault(t, c.Join(t.Context()), "this node has left")
+	wantError(t, c.Close(), "")
+	wantError(t, c.Join(t.Context()), "this node has left")
 
 	c = cluster.New(actor.NewSystem(), config.With(func(c *cluster.Config) {
-		c.Provider, c.Lookup = test.NewTestProvider(test.NewInMemAgent()), nowhere{}
+		c.Provider, c.Lookup = test.NewTestProvider(test.NewInMemAgent()), nilLookup{}
 	}))
-	wantFault(t, c.Join(t.Context()), "neither a Locator nor an error")
-	wantFault(t, c.Close(), "")
+	wantError(t, c.Join(t.Context()), "neither a Locator nor an error")
+	wantError(t, c.Close(), "")
 }
 
-// nowhere is a lookup whose Bind returns a nil Locator.
-type nowhere struct{}
+// nilLookup is a lookup whose Bind returns a nil Locator.
+type nilLookup struct{}
 
-func (nowhere) Bind(cluster.Host) (cluster.Locator, error) { return nil, nil }
+func (nilLookup) Bind(cluster.Host) (cluster.Locator, error) { return nil, nil }
 
 func TestJoin_SystemThatWasShutDown(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
@@ -89,6 +89,6 @@ func TestJoin_SystemThatWasShutDown(t *testing.T) {
 		if err := n.System().Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		wantFault(t, n.Join(t.Context()), "has been shut down")
+		wantError(t, n.Join(t.Context()), "has been shut down")
 	})
 }

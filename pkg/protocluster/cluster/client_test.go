@@ -53,7 +53,7 @@ func TestConnect_EveryMemberReachesTheClient(t *testing.T) {
 	})
 }
 
-func TestConnect_WaitsNotLongForAMemberThatIsGone(t *testing.T) {
+func TestConnect_SkipsUnresponsiveMember(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.Network.Pause("10.0.0.3")
 		client, began := c.New(), time.Now()
@@ -67,7 +67,7 @@ func TestConnect_WaitsNotLongForAMemberThatIsGone(t *testing.T) {
 	})
 }
 
-func TestConnect_EndsWithItsContext(t *testing.T) {
+func TestConnect_HonorsDeadline(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.Network.Pause("10.0.0.3")
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
@@ -84,10 +84,10 @@ func TestConnect_EndsWithItsContext(t *testing.T) {
 }
 
 // A client does not redial a member that has just left, so it logs no warnings.
-func TestConnect_ALeaveIsQuiet(t *testing.T) {
+func TestConnect_LeaveLogsNoWarning(t *testing.T) {
 	out := new(logs)
 	often := func(node int, c *cluster.Config) *cluster.Config {
-		if c = gossiping(node, c); node < 3 {
+		if c = withAutomanaged(node, c); node < 3 {
 			return c
 		}
 		return c.With(cluster.WithGossipInterval(20 * time.Millisecond))

@@ -106,7 +106,7 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 		return ErrJoined
 	}
 	if err := c.claimSystem(); err != nil {
-		return c.failure("join", err, c.config.allFaults())
+		return c.failure("join", err, c.config.validateAll())
 	}
 	n := newNode(ctx, c, client)
 	if err := n.start(ctx); err != nil {
@@ -131,7 +131,7 @@ func (c *Cluster) start(ctx context.Context, client bool) error {
 // leaves after the handler has returned, within ctx's deadline or 30 seconds if there is
 // none. Errors are logged, and are also returned by a later call to Leave or Close.
 func (c *Cluster) Leave(ctx context.Context) error {
-	if c.awaited() {
+	if c.calledFromHandler() {
 		c.leaveLater(ctx, true)
 		return nil
 	}
@@ -141,19 +141,19 @@ func (c *Cluster) Leave(ctx context.Context) error {
 // Close shuts the node down like [Cluster.Leave], but without handing off identities or
 // waiting for work to finish. It interrupts any Join or Leave in progress.
 func (c *Cluster) Close() error {
-	c.lifecycle.cutShort()
+	c.lifecycle.abort()
 	ctx := context.Background() //nolint:forbidigo // Close is usually deferred and takes no context
-	if c.awaited() {
+	if c.calledFromHandler() {
 		c.leaveLater(ctx, false)
 		return nil
 	}
 	return c.leave(ctx, false)
 }
 
-// awaited reports whether shutting down would have to wait for the calling goroutine,
+// calledFromHandler reports whether shutting down would have to wait for the calling goroutine,
 // because it is running a handler or an event subscriber called by one of the node's
 // tasks.
-func (c *Cluster) awaited() bool {
+func (c *Cluster) calledFromHandler() bool {
 	return c.system != nil && c.system.Caller() != nil || background.InTask()
 }
 
@@ -197,7 +197,7 @@ func (c *Cluster) end(ctx context.Context, drain bool) {
 	var stopped error
 	if n := c.node.Load(); n != nil {
 		if drain {
-			c.unfinished = c.failure("leave", n.handOver(ctx))
+			c.unfinished = c.failure("leave", n.handOff(ctx))
 		}
 		c.lifecycle.close()
 		c.node.Store(nil)

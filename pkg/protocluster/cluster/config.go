@@ -85,8 +85,8 @@ func WithRequestTimeout(d time.Duration) Option { return func(c *Config) { c.Req
 // WithGossipInterval sets how often a member gossips its load. Zero means 1 second.
 func WithGossipInterval(d time.Duration) Option { return func(c *Config) { c.GossipInterval = d } }
 
-// absent reports whether part is nil or an interface holding a nil value.
-func absent(part any) bool {
+// isNil reports whether part is nil or an interface holding a nil value.
+func isNil(part any) bool {
 	v := reflect.ValueOf(part)
 	switch v.Kind() {
 	case reflect.Invalid:
@@ -98,8 +98,8 @@ func absent(part any) bool {
 	}
 }
 
-// allFaults validates both c and c.Remote.
-func (c *Config) allFaults() error {
+// validateAll validates both c and c.Remote.
+func (c *Config) validateAll() error {
 	if c.Remote == nil {
 		return c.Validate()
 	}
@@ -109,15 +109,15 @@ func (c *Config) allFaults() error {
 // Validate returns all errors in c, joined, or nil if there are none. It does not check
 // the contents of c.Remote; use [remote.Config.Validate] for that.
 func (c *Config) Validate() error {
-	var faults []error
+	var errs []error
 	missing := func(is bool, text string) {
 		if is {
-			faults = append(faults, errors.New("cluster: "+text))
+			errs = append(errs, errors.New("cluster: "+text))
 		}
 	}
 	missing(c.Name == "", "the cluster has no name; use the same name on all nodes, such as \"shop\"")
-	missing(absent(c.Provider), "no provider is configured; use one such as automanaged.New()")
-	missing(absent(c.Lookup), "no identity lookup is configured; use one such as disthash.New()")
+	missing(isNil(c.Provider), "no provider is configured; use one such as automanaged.New()")
+	missing(isNil(c.Lookup), "no identity lookup is configured; use one such as disthash.New()")
 	missing(c.Remote == nil, "no remote is configured; use one such as remote.Configure(\"127.0.0.1\", 0)")
 	missing(c.RequestTimeout < 0 || c.GossipInterval < 0, "a timeout or interval is negative; use 0 for the default")
 	missing(c.MaxIdentityBytes < 0 || c.MaxHeaderBytes < 0, "a size limit is negative; use 0 for the default")
@@ -126,13 +126,13 @@ func (c *Config) Validate() error {
 	missing(slices.ContainsFunc(c.Outgoing, noFilter) || slices.ContainsFunc(c.Incoming, noFilter), "a filter is nil; remove it")
 	names := make(map[string]bool)
 	for _, k := range c.Kinds {
-		faults = append(faults, k.Validate())
+		errs = append(errs, k.Validate())
 		if names[k.Name] {
-			faults = append(faults, fmt.Errorf("cluster: kind %q is registered twice; remove or rename one", k.Name))
+			errs = append(errs, fmt.Errorf("cluster: kind %q is registered twice; remove or rename one", k.Name))
 		}
 		names[k.Name] = true
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 func (c *Config) requestTimeout() time.Duration { return cmp.Or(c.RequestTimeout, 5*time.Second) }

@@ -22,7 +22,7 @@ func TestConnectionsOfIdleMembers(t *testing.T) {
 		{"eventual kinds", cluster.OneInTheEnd},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			kind := newReferee().kind("user")
+			kind := newChecker().kind("user")
 			kind.Consistency = row.consistency
 			testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
 				testkit.Advance(20 * time.Second)

@@ -20,10 +20,10 @@ import (
 // those of a few other members and logs a warning if they conflict.
 
 const (
-	contractMembers  = 5               // maximum number of members to compare each kind with
-	contractPatience = 5 * time.Second // timeout for one member's reply
-	contractTerms    = 2000            // maximum number of terms per kind
-	contractDepth    = 6               // maximum nesting depth of messages
+	contractMembers = 5               // maximum number of members to compare each kind with
+	contractTimeout = 5 * time.Second // timeout for one member's reply
+	contractTerms   = 2000            // maximum number of terms per kind
+	contractDepth   = 6               // maximum nesting depth of messages
 )
 
 // contracts returns the contracts of those of the given kinds that this member hosts.
@@ -54,7 +54,7 @@ func (n *node) compareContracts(ctx context.Context) {
 		if m.ID == n.Self().ID || len(common) == 0 {
 			continue
 		}
-		within, cancel := context.WithTimeout(ctx, contractPatience)
+		within, cancel := context.WithTimeout(ctx, contractTimeout)
 		to, request := actor.NewPID(m.Address, endpointName), &clusterpb.ContractRequest{Kinds: common}
 		reply, err := actor.Ask[*clusterpb.ContractReply](within, n.system, to, request)
 		cancel()

@@ -43,7 +43,7 @@ func service(t testing.TB, reply string, methods map[string]descriptorpb.FieldDe
 type fields = map[string]descriptorpb.FieldDescriptorProto_Type
 
 // A joining member warns about incompatible services, and only about those.
-func TestJoin_WarnsOfContracts(t *testing.T) {
+func TestJoin_WarnsAboutIncompatibleService(t *testing.T) {
 	const (
 		number = descriptorpb.FieldDescriptorProto_TYPE_INT64
 		other  = descriptorpb.FieldDescriptorProto_TYPE_UINT32
@@ -62,7 +62,7 @@ func TestJoin_WarnsOfContracts(t *testing.T) {
 		"different reply type":    {"B", fields{"Add": number}, "Add takes x.AddRequest and returns x.B here, but takes x.AddRequest and returns x.A there"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			kind := newLedger().kind("user")
+			kind := newRecorder().kind("user")
 			kind.Service = service(t, "A", fields{"Add": number})
 			log := new(logged)
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -80,9 +80,9 @@ func TestJoin_WarnsOfContracts(t *testing.T) {
 }
 
 // A member that joins a large cluster compares its services with only a few members.
-func TestJoin_WarnsOfAFewMembers(t *testing.T) {
+func TestJoin_ComparesServiceWithFewMembers(t *testing.T) {
 	has := fields{"Add": descriptorpb.FieldDescriptorProto_TYPE_INT64}
-	kind := newLedger().kind("user")
+	kind := newRecorder().kind("user")
 	kind.Service = service(t, "A", has)
 	log := new(logged)
 	testkit.Run(t, 8, func(t *testing.T, c *testkit.Cluster) {

@@ -17,21 +17,21 @@ func (k *hosted) limited() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
 // push makes a eligible for deactivation, and returns the activations that must be
 // evicted to stay within the limit. Like the other methods of hosted in this file, it
 // requires activations.mu to be held.
-func (k *hosted) push(a *activation) (those []*activation) {
+func (k *hosted) push(a *activation) (list []*activation) {
 	if k.limited() {
 		k.used.Push(&a.Item, a)
 	}
 	if k.MaxActive > 0 {
-		those = k.used.Beyond(k.MaxActive)
+		list = k.used.Beyond(k.MaxActive)
 	}
-	return endingAll(those)
+	return endingAll(list)
 }
 
-func endingAll(those []*activation) []*activation {
-	for _, a := range those {
-		a.ending, a.told, a.idle = true, true, true
+func endingAll(list []*activation) []*activation {
+	for _, a := range list {
+		a.ending, a.endRequested, a.idle = true, true, true
 	}
-	return those
+	return list
 }
 
 // drop makes a ineligible for deactivation.
@@ -48,7 +48,7 @@ func (t *activations) sweep(ctx context.Context) {
 // the time until the next one can expire.
 func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 	pause = time.Hour
-	var those []*activation
+	var list []*activation
 	t.mu.Lock()
 	for _, k := range t.kinds {
 		if k.IdleTimeout > 0 {
@@ -61,13 +61,13 @@ func (t *activations) deactivateIdle(now time.Duration) (pause time.Duration) {
 					k.used.Push(&a.Item, a)
 					continue
 				}
-				those = append(those, a)
+				list = append(list, a)
 			}
 		}
 	}
-	endingAll(those)
+	endingAll(list)
 	t.mu.Unlock()
-	for _, a := range those {
+	for _, a := range list {
 		t.finish(a, drained)
 	}
 	return pause

@@ -17,14 +17,14 @@ import (
 )
 
 // alive returns the number of running actors for id across the cluster.
-func (l *ledger) alive(id cluster.Identity) (n int) {
+func (l *recorder) alive(id cluster.Identity) (n int) {
 	synctest.Wait()
-	l.note(func(l *ledger) { n = l.running[id.String()] })
+	l.note(func(l *recorder) { n = l.running[id.String()] })
 	return n
 }
 
 func TestDeactivation_IsOffByDefault(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ask(t, c.Node(0), user("1"), "who")
 		testkit.Advance(10 * time.Minute)
@@ -35,7 +35,7 @@ func TestDeactivation_IsOffByDefault(t *testing.T) {
 }
 
 func TestDeactivation_ByReceiveTimeoutAndPoisonPill(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	for name, deactivate := range map[string]func(t *testing.T, n *testkit.Node, id cluster.Identity){
 		"receive timeout": func(t *testing.T, n *testkit.Node, id cluster.Identity) {
 			ask(t, n, id, "sleep")
@@ -54,7 +54,7 @@ func TestDeactivation_ByReceiveTimeoutAndPoisonPill(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l = newLedger()
+			l = newRecorder()
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				near, far := local(t, c)
 				for _, id := range []cluster.Identity{near, far} {
@@ -76,7 +76,7 @@ func TestDeactivation_ByReceiveTimeoutAndPoisonPill(t *testing.T) {
 }
 
 func TestDeactivation_ByIdleTimeout(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for range 10 {
 			testkit.Advance(30 * time.Second)
@@ -102,8 +102,8 @@ func TestDeactivation_ByIdleTimeout(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user", cluster.WithIdleTimeout(time.Minute))))
 }
 
-func TestDeactivation_ByCap(t *testing.T) {
-	l := newLedger()
+func TestDeactivation_ByMaxActive(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 10 {
 			ask(t, c.Node(0), user(fmt.Sprint(i)), "who")
@@ -127,7 +127,7 @@ func TestDeactivation_ByCap(t *testing.T) {
 
 // Each message is handled exactly once, however often and for whatever reason actors are
 // deactivated.
-func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
+func TestDeactivation_HandlesEachMessageOnce(t *testing.T) {
 	t.Parallel()
 	const senders = 12
 	each := 100
@@ -135,9 +135,9 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 		each = 40
 	}
 	for _, row := range []struct {
-		name string
-		opts []cluster.KindOption
-		hurt func(t *testing.T, c *testkit.Cluster, id cluster.Identity) // called at random intervals
+		name    string
+		opts    []cluster.KindOption
+		disturb func(t *testing.T, c *testkit.Cluster, id cluster.Identity) // called at random intervals
 	}{
 		{"poison pills", nil, func(t *testing.T, c *testkit.Cluster, id cluster.Identity) {
 			if err := c.Node(rand.IntN(3)).Send(t.Context(), id, &actor.PoisonPill{}); err != nil {
@@ -162,7 +162,7 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				c.Network.Shape(testkit.Link{Latency: 100 * time.Microsecond, Jitter: 200 * time.Microsecond})
 				var work sync.WaitGroup
@@ -178,8 +178,8 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 							} else if err := c.Node(s%3).Send(within(t, time.Minute), id, message); err != nil {
 								t.Errorf("Send: %v", err)
 							}
-							if row.hurt != nil && rand.IntN(4) == 0 {
-								row.hurt(t, c, id)
+							if row.disturb != nil && rand.IntN(4) == 0 {
+								row.disturb(t, c, id)
 							}
 						}
 					})
@@ -204,9 +204,9 @@ func TestDeactivation_LosesAndDoublesNothing(t *testing.T) {
 
 // Messages to an actor that always stops before handling anything are not requeued
 // forever.
-func TestDeactivation_BeforeAnythingIsServed(t *testing.T) {
+func TestDeactivation_BeforeFirstMessage(t *testing.T) {
 	var starts atomic.Int64
-	hopeless := actor.PropsFromFunc(func(ctx actor.Context) {
+	alwaysStops := actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
 			starts.Add(1)
 			ctx.Stop(ctx.Self())
@@ -229,12 +229,12 @@ func TestDeactivation_BeforeAnythingIsServed(t *testing.T) {
 		if _, err := c.Node(0).Request(within(t, time.Second), user("1"), "asked"); err == nil {
 			t.Errorf("Request = nil, want an error")
 		}
-	}, testkit.WithKinds(cluster.NewKind("user", hopeless)))
+	}, testkit.WithKinds(cluster.NewKind("user", alwaysStops)))
 }
 
 // Locate does not return an activation that is stopping. It waits for the next one.
 func TestDeactivation_LocateWaitsForTheNext(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	works := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "work" {
 			<-time.After(time.Second)
@@ -258,13 +258,13 @@ func TestDeactivation_LocateWaitsForTheNext(t *testing.T) {
 
 // Messages sent after a deactivation stay in order, including those that arrive while the
 // next activation is starting.
-func TestDeactivation_KeepsTheOrderOfWhatFollows(t *testing.T) {
-	l := newLedger()
+func TestDeactivation_PreservesOrder(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		id := on(t, c, 1, 1)[0]
 		ask(t, c.Node(0), id, "who")
 		testkit.Advance(3 * time.Minute)
-		l.note(func(l *ledger) { l.order = nil })
+		l.note(func(l *recorder) { l.order = nil })
 		for i := range 100 {
 			if err := c.Node(0).Send(t.Context(), id, int64(i)); err != nil {
 				t.Fatal(err)
@@ -276,6 +276,6 @@ func TestDeactivation_KeepsTheOrderOfWhatFollows(t *testing.T) {
 		for i := range 100 {
 			want = append(want, int64(i))
 		}
-		l.note(func(l *ledger) { assert.Equal(t, want, l.order) })
-	}, testkit.WithKinds(l.slowly(10*time.Millisecond, cluster.WithIdleTimeout(time.Minute))))
+		l.note(func(l *recorder) { assert.Equal(t, want, l.order) })
+	}, testkit.WithKinds(l.slowKind(10*time.Millisecond, cluster.WithIdleTimeout(time.Minute))))
 }

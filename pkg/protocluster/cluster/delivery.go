@@ -25,7 +25,7 @@ type delivery struct {
 }
 
 func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *delivery {
-	return &delivery{node: n, call: call, id: call.ID, until: n.until(ctx, began), failed: &RequestError{ID: call.ID, began: began}}
+	return &delivery{node: n, call: call, id: call.ID, until: n.deadline(ctx, began), failed: &RequestError{ID: call.ID, began: began}}
 }
 
 // send delivers the message without waiting for a reply.
@@ -47,11 +47,11 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 
 // ask delivers the message and waits for the reply. If pid is not nil, a first attempt
 // was sent to pid and failed with err.
-func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply any, why error) {
-	defer d.stats.calls.end(d.id.Kind, d.failed.began, &why)
+func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply any, cause error) {
+	defer d.stats.calls.end(d.id.Kind, d.failed.began, &cause)
 	if pid == nil {
 		end, _, _ := timers.End(ctx, d.until)
-		d.direct = end.Sub(d.failed.began) >= leastForDirect
+		d.direct = end.Sub(d.failed.began) >= minDirectTimeout
 	} else if err = d.fail(ctx, pid, err); err != nil {
 		return nil, err
 	}
@@ -79,8 +79,8 @@ func (d *delivery) deliver(ctx context.Context, to func(pid *actor.PID) (any, er
 		}
 		if err == nil {
 			return reply, nil
-		} else if away, ok := err.(*turnedAway); ok { //nolint:errorlint // the error is never wrapped
-			try = away.in(ctx)
+		} else if bounced, ok := err.(*bouncedError); ok { //nolint:errorlint // the error is never wrapped
+			try = bounced.in(ctx)
 			continue
 		}
 		if err = d.fail(ctx, pid, err); err != nil {
@@ -107,8 +107,8 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	if !d.failed.transient(d.call.Idempotent) {
 		return d.failed.final()
 	}
-	if why := d.pause(ctx, err); why != nil {
-		return d.failed.because(why)
+	if cause := d.pause(ctx, err); cause != nil {
+		return d.failed.because(cause)
 	}
 	d.stats.retries.Add(1)
 	return nil
@@ -123,7 +123,7 @@ func (d *delivery) pause(ctx context.Context, err error) error {
 	joins := func(m Member) bool { return m.Status == Joining && m.Hosts(d.id.Kind) }
 	if _, nowhere := errors.AsType[*NoHostError](err); !nowhere || hosted(d.View()) {
 		_, changed := d.cluster.view.Load()
-		return pauseAfter(ctx, d.until, d.failed.Tries, err, changed)
+		return backOff(ctx, d.until, d.failed.Tries, err, changed)
 	}
 	ctx, cancel := timers.Bound(ctx, d.until)
 	defer cancel()

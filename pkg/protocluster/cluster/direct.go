@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/patience"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/slowop"
 )
 
 // A direct request saves a round trip when the PID is not cached. It goes straight to the
@@ -17,43 +17,43 @@ import (
 // cannot do that promptly, it bounces the request unhandled, and the caller falls back to
 // a lookup. All long waits therefore happen in lookups.
 
-// leastForDirect is the minimum timeout for a direct request. It leaves time for a lookup
+// minDirectTimeout is the minimum timeout for a direct request. It leaves time for a lookup
 // if the request is bounced late.
-const leastForDirect = 2 * patience.Most
+const minDirectTimeout = 2 * slowop.MaxDelay
 
-// errTurnedAway reports that a direct request was bounced.
-var errTurnedAway = fmt.Errorf("cluster: the actor cannot be activated immediately: %w", actor.ErrNotDelivered)
+// errBounced reports that a direct request was bounced.
+var errBounced = fmt.Errorf("cluster: the actor cannot be activated immediately: %w", actor.ErrNotDelivered)
 
-// turnedAway is errTurnedAway as the caller receives it. The lookup that follows carries
+// bouncedError is errBounced as the caller receives it. The lookup that follows carries
 // it in its context, so that the lookup observes the failure of a start that was already
 // in progress.
-type turnedAway struct {
+type bouncedError struct {
 	by       string // address of the member that bounced the request
 	failures uint64 // that member's startFailures.now at the time; 0 if unknown
 }
 
-func (*turnedAway) Error() string { return errTurnedAway.Error() }
+func (*bouncedError) Error() string { return errBounced.Error() }
 
 // in returns a context that carries e, or ctx itself if e has no failure mark.
-func (e *turnedAway) in(ctx context.Context) context.Context {
+func (e *bouncedError) in(ctx context.Context) context.Context {
 	if e.failures == 0 {
 		return ctx
 	}
-	return context.WithValue(ctx, turnedAwayKey{}, e)
+	return context.WithValue(ctx, bouncedKey{}, e)
 }
 
-type turnedAwayKey struct{}
+type bouncedKey struct{}
 
-func awayOf(ctx context.Context) *turnedAway {
-	e, _ := ctx.Value(turnedAwayKey{}).(*turnedAway)
+func bouncedFrom(ctx context.Context) *bouncedError {
+	e, _ := ctx.Value(bouncedKey{}).(*bouncedError)
 	return e
 }
 
 // asked returns the failure mark (see startFailures.now) from when the caller began
 // waiting for an activation on this node.
-func (t *activations) asked(ctx context.Context) uint64 {
-	if away := awayOf(ctx); away != nil && away.by == t.node.system.Address() {
-		return away.failures
+func (t *activations) mark(ctx context.Context) uint64 {
+	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == t.node.system.Address() {
+		return bounced.failures
 	}
 	return t.failures.now()
 }
@@ -76,7 +76,7 @@ func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*a
 	failures := uint64(0)
 	if v, ok := reply.(*clusterpb.LocateReply); ok {
 		reply, failures = nil, v.GetFailures()
-		_, err = n.verdictOf(Member{Address: to.Address}, id, v)
+		_, err = n.decodeLocateReply(Member{Address: to.Address}, id, v)
 	}
 	_, failed := errors.AsType[*ActivationError](err)
 	_, busy := errors.AsType[*actor.RejectedError](err) // the actor exists, and rejected the message itself
@@ -85,7 +85,7 @@ func (n *node) directReply(id Identity, to *actor.PID, reply any, err error) (*a
 		return to, nil, err
 	}
 	if !failed && !busy && !cycle && errors.Is(err, actor.ErrNotDelivered) {
-		return nil, nil, &turnedAway{by: to.Address, failures: failures}
+		return nil, nil, &bouncedError{by: to.Address, failures: failures}
 	}
 	if n.stats.misses.Add(1); failed {
 		return nil, nil, err
@@ -104,9 +104,9 @@ func (n *node) takeDirect(name string, e actor.Envelope) (taken bool) {
 	if !ok || n.cluster.node.Load() != n { // n may be left over from an earlier, failed Join
 		return false
 	}
-	asked := n.activations.failures.now()
-	if n.router == nil || !n.owns(id) || !n.activations.takeDirect(id, grain, asked, e) {
-		n.turnAway(id, []actor.Envelope{e}, errTurnedAway, asked)
+	mark := n.activations.failures.now()
+	if n.router == nil || !n.owns(id) || !n.activations.takeDirect(id, grain, mark, e) {
+		n.bounce(id, []actor.Envelope{e}, errBounced, mark)
 	}
 	return true
 }
@@ -117,29 +117,29 @@ func (n *node) owns(id Identity) bool {
 	return ok && owner.ID == n.Self().ID
 }
 
-// turnAway notifies callers that their direct requests were not handled. If they should
-// fall back to a lookup, asked is the failure mark from when they began waiting.
+// bounce notifies callers that their direct requests were not handled. If they should
+// fall back to a lookup, mark is the failure mark from when they began waiting.
 // Otherwise it is 0.
-func (n *node) turnAway(id Identity, es []actor.Envelope, why error, asked uint64) {
+func (n *node) bounce(id Identity, es []actor.Envelope, cause error, mark uint64) {
 	for i, e := range es {
-		if e.Sender.IsFuture() && (actor.FutureOf(e.Sender) == nil || asked != 0) {
-			refusal := n.refusal(why) // this form distinguishes an ActivationError from other errors
-			refusal.Failures = asked
+		if e.Sender.IsFuture() && (actor.FutureOf(e.Sender) == nil || mark != 0) {
+			refusal := n.refusal(cause) // this form distinguishes an ActivationError from other errors
+			refusal.Failures = mark
 			_ = n.system.TrySend(e.Sender, refusal)
 			continue
 		}
-		n.refuse(id, es[i:i+1], why)
+		n.refuse(id, es[i:i+1], cause)
 	}
 }
 
 // takeDirect delivers e to the activation of id, creating it if necessary. The argument
 // grain is the actor ID as the message spells it. takeDirect returns false if it would
 // have to wait.
-func (t *activations) takeDirect(id Identity, grain string, asked uint64, e actor.Envelope) bool {
+func (t *activations) takeDirect(id Identity, grain string, mark uint64, e actor.Envelope) bool {
 	if t.mustWait(id) {
 		return false
 	}
-	a, ending, began, err := t.claim(id, asked, nil)
+	a, ending, began, err := t.claim(id, mark, nil)
 	if err != nil || ending {
 		return false
 	}
@@ -161,7 +161,7 @@ func (t *activations) attach(a *activation, e actor.Envelope) bool {
 	taken := !a.ending && (pid != nil || !a.slow && len(a.waiting) < parkingLimit)
 	if taken && pid == nil {
 		if a.waiting = append(a.waiting, e); len(a.waiting) == 1 {
-			t.patience.With(a)
+			t.slowStarts.Watch(a)
 		}
 	}
 	hook := a.hook
@@ -175,15 +175,15 @@ func (t *activations) attach(a *activation, e actor.Envelope) bool {
 	return taken
 }
 
-// turnAwayWaiting bounces the direct requests that are waiting for the given activations
+// bounceWaiting bounces the direct requests that are waiting for the given activations
 // to start, and any that arrive before they have started.
-func (t *activations) turnAwayWaiting(those []*activation) {
-	for _, a := range those {
-		asked := t.failures.now() // take the mark before the start can fail
+func (t *activations) bounceWaiting(list []*activation) {
+	for _, a := range list {
+		mark := t.failures.now() // take the mark before the start can fail
 		t.mu.Lock()
 		waiting := a.waiting
 		a.waiting, a.slow = nil, true
 		t.mu.Unlock()
-		t.node.turnAway(a.id, waiting, errTurnedAway, asked)
+		t.node.bounce(a.id, waiting, errBounced, mark)
 	}
 }

@@ -21,7 +21,7 @@ import (
 func TestDirect_TakesOneTrip(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
 				ids := ownedBy(t, c, 1, users(60))
@@ -59,22 +59,22 @@ func TestDirect_TakesOneTrip(t *testing.T) {
 	}
 }
 
-// stray is disthash, except that all other nodes route every identity to the last member.
-type stray struct{ *disthash.Lookup }
+// misrouting is disthash, except that all other nodes route every identity to the last member.
+type misrouting struct{ *disthash.Lookup }
 
-type strayLocator struct {
+type misroutingLocator struct {
 	cluster.Locator
 	cluster.Router
 	host cluster.Host
 }
 
-func (s stray) Bind(host cluster.Host) (cluster.Locator, error) {
+func (s misrouting) Bind(host cluster.Host) (cluster.Locator, error) {
 	l, err := s.Lookup.Bind(host)
 	router, _ := l.(cluster.Router)
-	return strayLocator{l, router, host}, err
+	return misroutingLocator{l, router, host}, err
 }
 
-func (l strayLocator) Route(id cluster.Identity) (cluster.Member, bool) {
+func (l misroutingLocator) Route(id cluster.Identity) (cluster.Member, bool) {
 	for _, m := range l.host.View().Members {
 		if m.Address == testkit.NodeAddress(2) && m.Address != l.host.Self().Address {
 			return m, true
@@ -85,8 +85,8 @@ func (l strayLocator) Route(id cluster.Identity) (cluster.Member, bool) {
 
 // A direct request that reaches the wrong member is bounced, and the caller falls back to
 // a lookup without any visible error.
-func TestDirect_GoesAstray(t *testing.T) {
-	l := newLedger()
+func TestDirect_WrongOwnerFallsBackToLookup(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		letters := 0
 		c.Node(0).System().Events().Subscribe(func(event any) {
@@ -113,11 +113,11 @@ func TestDirect_GoesAstray(t *testing.T) {
 				t.Errorf("%s is on a member that has left", id)
 			}
 		}
-	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(stray{disthash.New()}))
+	}, testkit.WithKinds(l.kind("user")), testkit.WithLookup(misrouting{disthash.New()}))
 }
 
-// slowly returns a recording kind whose actors take d to start.
-func (l *ledger) slowly(d time.Duration, opts ...cluster.KindOption) cluster.Kind {
+// slowKind returns a recording kind whose actors take d to start.
+func (l *recorder) slowKind(d time.Duration, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
 			<-time.After(d)
@@ -140,7 +140,7 @@ func failing(starts *atomic.Int64) cluster.Kind {
 
 // A caller that was bounced by a slow start gets that start's error, even if the start
 // fails before the caller's lookup arrives. The lookup does not trigger another start.
-func TestDirect_StartFailsBeforeTheLookUp(t *testing.T) {
+func TestDirect_StartFailsBeforeLookup(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		t.Run(name, func(t *testing.T) {
 			var starts atomic.Int64
@@ -158,14 +158,14 @@ func TestDirect_StartFailsBeforeTheLookUp(t *testing.T) {
 	}
 }
 
-// held is a context that delays lookups. After from, reading the waiting callers, which
+// delayingContext is a context that delays lookups. After from, reading the waiting callers, which
 // every lookup does, blocks until until.
-type held struct {
+type delayingContext struct {
 	context.Context
 	from, until time.Time
 }
 
-func (c held) Value(key any) any {
+func (c delayingContext) Value(key any) any {
 	if _, ok := key.(grains.Waiting); ok && time.Now().After(c.from) {
 		<-time.After(time.Until(c.until))
 	}
@@ -174,11 +174,11 @@ func (c held) Value(key any) any {
 
 // A local caller also gets the error of the start that it was waiting for, even if the
 // backoff has expired by the time of its lookup.
-func TestDirect_StartFailsLongBeforeTheLookUp(t *testing.T) {
+func TestDirect_StartFailsLongBeforeLookup(t *testing.T) {
 	var starts atomic.Int64
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		now := time.Now()
-		ctx := held{t.Context(), now.Add(10 * time.Millisecond), now.Add(time.Second)}
+		ctx := delayingContext{t.Context(), now.Add(10 * time.Millisecond), now.Add(time.Second)}
 		_, err := c.Node(0).Request(ctx, user("1"), "x")
 		if _, failed := errors.AsType[*cluster.ActivationError](err); !failed || starts.Load() != 1 {
 			t.Errorf("Request = %v after %d starts, want an ActivationError after one", err, starts.Load())
@@ -191,15 +191,15 @@ func TestDirect_StartFailsLongBeforeTheLookUp(t *testing.T) {
 func TestDirect_WaitsForTheStart(t *testing.T) {
 	for _, start := range []time.Duration{10 * time.Millisecond, 3 * time.Second} {
 		t.Run(start.String(), func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				ids := users(6)
 				begin := time.Now()
-				var askers sync.WaitGroup
+				var callers sync.WaitGroup
 				for i := range 60 {
-					askers.Go(func() { ask(t, c.Node(i%3), ids[i%6], int64(i)) })
+					callers.Go(func() { ask(t, c.Node(i%3), ids[i%6], int64(i)) })
 				}
-				askers.Wait()
+				callers.Wait()
 				if took := time.Since(begin); took < start || took > start+50*time.Millisecond {
 					t.Errorf("requests took %v, want just over the start time of %v", took, start)
 				}
@@ -218,15 +218,15 @@ func TestDirect_WaitsForTheStart(t *testing.T) {
 						t.Errorf("node %d counted %d retries, want none", i, retries)
 					}
 				}
-			}, testkit.WithKinds(l.slowly(start)))
+			}, testkit.WithKinds(l.slowKind(start)))
 		})
 	}
 }
 
 // A request that times out before its actor has started is reported as not delivered, and
 // is never handled.
-func TestDirect_EndsBeforeTheStart(t *testing.T) {
-	l := newLedger()
+func TestDirect_TimesOutBeforeStart(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for _, id := range users(8) { // cover both nodes
 			for i, ctx := range []context.Context{within(t, 10*time.Millisecond), within(t, 300*time.Millisecond), within(t, 2*time.Second)} {
@@ -248,7 +248,7 @@ func TestDirect_EndsBeforeTheStart(t *testing.T) {
 				t.Errorf("%s was started %d times, want once", id, l.starts(id))
 			}
 		}
-	}, testkit.WithKinds(l.slowly(10*time.Second)))
+	}, testkit.WithKinds(l.slowKind(10*time.Second)))
 }
 
 // If a member leaves while an activation is starting, each waiting request is handled
@@ -257,18 +257,18 @@ func TestDirect_MovesWhileItWaits(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"disthash": disthash.New(), "partition": partition.New()} {
 		for _, start := range []time.Duration{60 * time.Millisecond, time.Second} {
 			t.Run(name+" "+start.String(), func(t *testing.T) {
-				l := newLedger()
+				l := newRecorder()
 				testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 					ids := users(60)
-					var askers sync.WaitGroup
+					var callers sync.WaitGroup
 					for i, id := range ids {
 						for j := range 2 {
-							askers.Go(func() { ask(t, c.Node(j), id, int64(2*i+j)) })
+							callers.Go(func() { ask(t, c.Node(j), id, int64(2*i+j)) })
 						}
 					}
 					testkit.Advance(20 * time.Millisecond)
 					c.Leave(2)
-					askers.Wait()
+					callers.Wait()
 					testkit.Advance(10 * time.Second)
 					for i := range 2 * len(ids) {
 						if l.count(int64(i)) != 1 {
@@ -283,7 +283,7 @@ func TestDirect_MovesWhileItWaits(t *testing.T) {
 							t.Errorf("got %d concurrent activations of %s, want 1", l.most[id.String()], id)
 						}
 					}
-				}, testkit.WithKinds(l.slowly(start)), testkit.WithLookup(lookup))
+				}, testkit.WithKinds(l.slowKind(start)), testkit.WithLookup(lookup))
 			})
 		}
 	}
@@ -291,17 +291,17 @@ func TestDirect_MovesWhileItWaits(t *testing.T) {
 
 // A member without a lease bounces direct requests. They succeed once it regains the
 // lease or the identity moves.
-func TestDirect_MeetsNoLease(t *testing.T) {
+func TestDirect_OwnerHasNoLease(t *testing.T) {
 	for _, pause := range []time.Duration{700 * time.Millisecond, 20 * time.Second} {
 		t.Run(pause.String(), func(t *testing.T) {
-			r := newReferee()
+			r := newChecker()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				ids := ownedBy(t, c, 2, users(90))
 				c.Pause(2)
-				var askers sync.WaitGroup
+				var callers sync.WaitGroup
 				time.AfterFunc(pause, func() { c.Resume(2) })
 				for i, id := range ids {
-					askers.Go(func() {
+					callers.Go(func() {
 						other := user(id.Identity + "+")
 						_, err := c.Node(i%2).Request(within(t, 10*time.Second), other, "visit", cluster.Idempotent())
 						if err != nil {
@@ -309,7 +309,7 @@ func TestDirect_MeetsNoLease(t *testing.T) {
 						}
 					})
 				}
-				askers.Wait()
+				callers.Wait()
 				testkit.Advance(30 * time.Second)
 				r.check(t)
 			}, testkit.WithKinds(r.kind("user")), testkit.WithLookup(partition.New()))
@@ -319,7 +319,7 @@ func TestDirect_MeetsNoLease(t *testing.T) {
 
 // A rejection by the actor itself is reported to the caller of a direct request, not
 // treated as a bounce.
-func TestDirect_IsRefusedByTheActor(t *testing.T) {
+func TestDirect_RejectedByActor(t *testing.T) {
 	refuses := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
 			ctx.Respond(&actor.RejectedError{Reason: actor.ErrMailboxFull, RetryAfter: time.Second})

@@ -18,9 +18,9 @@ const endpointName = "cluster"
 // Ask implements Host.
 func (n *node) Ask(ctx context.Context, member Member, id Identity) (*actor.PID, error) {
 	to := actor.NewPID(member.Address, endpointName)
-	request := &clusterpb.LocateRequest{Grain: id.grain(), Callers: behalfOf(ctx)}
-	if away := awayOf(ctx); away != nil && away.by == member.Address {
-		request.Failures = away.failures
+	request := &clusterpb.LocateRequest{Grain: id.grain(), Callers: callersFrom(ctx)}
+	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == member.Address {
+		request.Failures = bounced.failures
 	}
 	reply, err := actor.Ask[*clusterpb.LocateReply](ctx, n.system, to, request)
 	switch {
@@ -29,11 +29,11 @@ func (n *node) Ask(ctx context.Context, member Member, id Identity) (*actor.PID,
 	case err != nil:
 		return nil, &UnansweredError{Member: member, Err: err}
 	}
-	return n.verdictOf(member, id, reply)
+	return n.decodeLocateReply(member, id, reply)
 }
 
-// verdictOf converts a member's LocateReply into a PID or an error.
-func (n *node) verdictOf(member Member, id Identity, reply *clusterpb.LocateReply) (*actor.PID, error) {
+// decodeLocateReply converts a member's LocateReply into a PID or an error.
+func (n *node) decodeLocateReply(member Member, id Identity, reply *clusterpb.LocateReply) (*actor.PID, error) {
 	switch reply.GetOutcome() {
 	case clusterpb.LocateReply_ACTIVE:
 		// interned, so that all PIDs share one string that stays in the CPU cache
@@ -43,11 +43,11 @@ func (n *node) verdictOf(member Member, id Identity, reply *clusterpb.LocateRepl
 		owner := Member{ID: reply.GetOwner(), Address: reply.GetAddress()}
 		return nil, &MovedError{ID: id, Owner: owner, Epoch: reply.GetEpoch()}
 	case clusterpb.LocateReply_FAILED:
-		why := n.remote.Types().UnpackReason(reply.GetFailure())
-		if why == nil {
-			why = errors.New(reply.GetReason())
+		cause := n.remote.Types().UnpackReason(reply.GetFailure())
+		if cause == nil {
+			cause = errors.New(reply.GetReason())
 		}
-		return nil, &ActivationError{ID: id, Err: fmt.Errorf("on %s: %w", member.Address, why)}
+		return nil, &ActivationError{ID: id, Err: fmt.Errorf("on %s: %w", member.Address, cause)}
 	default:
 		return nil, &UnansweredError{Member: member, Err: errors.New(reply.GetReason())}
 	}
@@ -61,19 +61,21 @@ func (n *node) receive(ctx actor.Context) {
 	}
 	switch m := ctx.Message().(type) {
 	case *clusterpb.LocateRequest:
-		away := &turnedAway{by: n.system.Address(), failures: m.GetFailures()}
-		n.answer(ctx, func(ctx context.Context) any { return n.serve(away.in(onBehalf(ctx, m.GetCallers())), m.GetGrain()) })
+		bounced := &bouncedError{by: n.system.Address(), failures: m.GetFailures()}
+		n.answer(ctx, func(ctx context.Context) any {
+			return n.serve(bounced.in(withCallers(ctx, m.GetCallers())), m.GetGrain())
+		})
 	case *clusterpb.ReleaseRequest:
 		n.answer(ctx, func(ctx context.Context) any {
 			if m.GetHeir() != "" {
-				return n.succession.release(ctx, m, from)
+				return n.eventualHandoff.release(ctx, m, from)
 			}
 			stamp := sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
 			return &clusterpb.ReleaseReply{Released: n.releaseStrict(ctx, m.GetGrain(), stamp)}
 		})
 	case *clusterpb.Retiring:
 		n.answer(ctx, func(ctx context.Context) any {
-			n.retire(ctx, m.GetMember(), from)
+			n.recordDeparture(ctx, m.GetMember(), from)
 			return m
 		})
 	case *clusterpb.Missed:
@@ -85,7 +87,7 @@ func (n *node) receive(ctx actor.Context) {
 		ctx.Respond(n.gossip.Tell(n.Self().ID, n.load()))
 	case *clusterpb.Gossip:
 		n.absences.Hear()
-		n.gossip.Hear(m, n.interesting)
+		n.gossip.Hear(m, n.acceptsGossip)
 	default:
 		n.rejectMisaddressed(ctx)
 	}

@@ -22,8 +22,8 @@ func ExampleCluster_Ready() {
 		}
 	}
 
-	answer := httptest.NewRecorder()
-	ready(answer, nil)
-	fmt.Print(answer.Code, " ", answer.Body)
+	requestAll := httptest.NewRecorder()
+	ready(requestAll, nil)
+	fmt.Print(requestAll.Code, " ", requestAll.Body)
 	// Output: 503 cluster: not joined; call Join or Connect first
 }

@@ -26,7 +26,7 @@ func on(t testing.TB, c *testkit.Cluster, i, count int) (ids []cluster.Identity)
 func TestFailover_CrashAndKill(t *testing.T) {
 	for name, end := range map[string]func(*testkit.Cluster, int){"crash": (*testkit.Cluster).Crash, "kill": (*testkit.Cluster).Kill} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				ids := on(t, c, 2, 5)
 				begin := time.Now()
@@ -53,7 +53,7 @@ func TestFailover_CrashAndKill(t *testing.T) {
 func TestFailover_ThreeOfFour(t *testing.T) {
 	const ttl, grace = 3 * time.Second, 200 * time.Millisecond
 	testkit.Run(t, 4, func(t *testing.T, c *testkit.Cluster) {
-		answer(t, "a member", c.Node(0), "user", time.Second)
+		requestAll(t, "a member", c.Node(0), "user", time.Second)
 		testkit.Advance(1234 * time.Millisecond)
 		for i := 1; i < 4; i++ {
 			c.Crash(i)
@@ -71,12 +71,12 @@ func TestFailover_ThreeOfFour(t *testing.T) {
 		if took := time.Since(begin); took > ttl+grace+20*time.Millisecond {
 			t.Errorf("failover took %v, want just over %v", took, ttl+grace)
 		}
-	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithTTL(ttl))
+	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithTTL(ttl))
 }
 
 // A request that a crashed member may have executed is not retried.
 func TestFailover_UnknownOutcome(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	hangs := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() != "hang" {
 			l.receive(ctx)
@@ -97,8 +97,8 @@ func TestFailover_UnknownOutcome(t *testing.T) {
 	}, testkit.WithKinds(hangs))
 }
 
-func TestLeave_HandsOver(t *testing.T) {
-	l := newLedger()
+func TestLeave_HandsOffIdentities(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := on(t, c, 2, 5)
 		begin := time.Now()
@@ -162,7 +162,7 @@ func TestLeave_RollingRestartLosesNothing(t *testing.T) {
 	}
 	for _, latency := range latencies {
 		t.Run(latency.String(), func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				c.Network.Shape(testkit.Link{Latency: latency, Jitter: latency})
 				stop := make(chan struct{})
@@ -210,8 +210,8 @@ func TestLeave_RollingRestartLosesNothing(t *testing.T) {
 }
 
 // A virtual actor can make calls while its member is draining.
-func TestLeave_GrainsTalkWhileTheyAreDrained(t *testing.T) {
-	l := newLedger()
+func TestLeave_ActorsCanCallWhileDraining(t *testing.T) {
+	l := newRecorder()
 	talks := cluster.NewKind("talker", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message().(type) {
 		case *actor.Stopping:
@@ -229,7 +229,7 @@ func TestLeave_GrainsTalkWhileTheyAreDrained(t *testing.T) {
 		}
 		c.Leave(1)
 		byes := 0
-		l.note(func(l *ledger) { byes = len(l.handled) })
+		l.note(func(l *recorder) { byes = len(l.handled) })
 		if byes == 0 || byes == 20 {
 			t.Errorf("%d of 20 actors sent a goodbye, want only those on the departing member", byes)
 		}
@@ -238,7 +238,7 @@ func TestLeave_GrainsTalkWhileTheyAreDrained(t *testing.T) {
 
 // The cache never returns a PID on a member that has left.
 func TestCache_ForgetsMembersThatLeft(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := on(t, c, 2, 20)
 		before := c.Node(0).Stats()
@@ -266,7 +266,7 @@ func TestCache_ForgetsMembersThatLeft(t *testing.T) {
 
 // A member that the provider temporarily lost gets its identities back when it resumes.
 func TestFailover_PausedMemberComesBack(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := on(t, c, 2, 3)
 		c.Pause(2)
@@ -296,7 +296,7 @@ func TestFailover_PausedMemberComesBack(t *testing.T) {
 
 // A pause shorter than the TTL only delays requests.
 func TestFailover_ShortPause(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := on(t, c, 2, 3)
 		c.Pause(2)

@@ -91,8 +91,8 @@ func filterIncoming(filters []Filter) []actor.PropsOption {
 	return []actor.PropsOption{actor.WithOuterSenderMiddleware(keepReplies), actor.WithReceiverMiddleware(wrap)}
 }
 
-// ofLife reports whether message is a lifecycle message.
-func ofLife(message any) bool {
+// isLifecycle reports whether message is a lifecycle message.
+func isLifecycle(message any) bool {
 	switch message.(type) {
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
 		return true

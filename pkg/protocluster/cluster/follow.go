@@ -45,11 +45,11 @@ func (n *node) follow(ctx context.Context) {
 func (n *node) next(r report) (view *View, again <-chan struct{}) {
 	switch view = n.View(); {
 	case r.members != nil:
-		view = view.next(n.absences.readmit(n.retired.mark(r.members)), n.Self())
+		view = view.next(n.absences.readmit(n.departures.mark(r.members)), n.Self())
 	case r.view != nil:
 		view = r.view
 	}
-	n.succession.prepare(view)
+	n.eventualHandoff.prepare(view)
 	return view, n.absences.again
 }
 
@@ -74,14 +74,14 @@ func (n *node) install(view *View, joined map[string]bool) {
 		if !restarted || view.stamp.Epoch > 0 {
 			id = "" // the same process may return, under a new member ID if views are sealed
 		}
-		why := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
+		cause := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
 		if m.Status == Leaving && !restarted {
-			n.awaitGoodbye(m, why)
+			n.disconnectLater(m, cause)
 		} else {
-			n.remote.Disconnect(m.Address, id, why)
+			n.remote.Disconnect(m.Address, id, cause)
 		}
 		if joined[m.ID] && view.stamp.Epoch == 0 {
-			n.parted(m, view)
+			n.logDeparture(m, view)
 		}
 		lost := m.Status != Leaving
 		if m.Status = Down; joined[m.ID] {
@@ -91,20 +91,20 @@ func (n *node) install(view *View, joined map[string]bool) {
 	}
 }
 
-// goodbye is how long a departed member has to answer its remaining requests and close
+// disconnectGrace is how long a departed member has to answer its remaining requests and close
 // its connections.
-const goodbye = 2 * time.Second
+const disconnectGrace = 2 * time.Second
 
-// awaitGoodbye disconnects from a member that left gracefully after a grace period,
+// disconnectLater disconnects from a member that left gracefully after a grace period,
 // unless its address has rejoined by then.
-func (n *node) awaitGoodbye(m Member, why error) {
-	n.remote.Redirect(m.Address, why) // reroute messages that have not reached it yet
+func (n *node) disconnectLater(m Member, cause error) {
+	n.remote.Redirect(m.Address, cause) // reroute messages that have not reached it yet
 	n.tasks.Go("delayed disconnect", func(ctx context.Context) {
-		if !background.Sleep(ctx, goodbye) {
+		if !background.Sleep(ctx, disconnectGrace) {
 			return
 		}
 		if _, back := n.View().At(m.Address); !back {
-			n.remote.Disconnect(m.Address, "", why)
+			n.remote.Disconnect(m.Address, "", cause)
 		}
 	})
 }

@@ -37,9 +37,9 @@ func (c *Cluster) Loads() map[string]Load {
 	return loads
 }
 
-// spread gossips until ctx is done. A member pushes loads to its peers, and a client
+// runGossip gossips until ctx is done. A member pushes loads to its peers, and a client
 // polls a random member.
-func (n *node) spread(ctx context.Context) {
+func (n *node) runGossip(ctx context.Context) {
 	interval := n.config.gossipInterval()
 	for background.Sleep(ctx, interval-interval/8+rand.N(interval/4)) {
 		view := n.View()
@@ -53,24 +53,24 @@ func (n *node) spread(ctx context.Context) {
 		case len(view.Members) > 0:
 			// an unconnected member may have just left
 			if m := view.Members[rand.IntN(len(view.Members))]; n.remote.Connected(m.Address) {
-				n.inquire(ctx, m, interval)
+				n.fetchLoads(ctx, m, interval)
 			}
 		}
 	}
 }
 
-// inquire fetches the loads known to m.
-func (n *node) inquire(ctx context.Context, m Member, within time.Duration) {
+// fetchLoads fetches the loads known to m.
+func (n *node) fetchLoads(ctx context.Context, m Member, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	heard, err := actor.Ask[*clusterpb.Gossip](ctx, n.system, actor.NewPID(m.Address, endpointName), &clusterpb.GossipRequest{})
 	if err == nil {
-		n.gossip.Hear(heard, n.interesting)
+		n.gossip.Hear(heard, n.acceptsGossip)
 	}
 }
 
-// interesting reports whether this node accepts gossip about the member.
-func (n *node) interesting(member string) bool {
+// acceptsGossip reports whether this node accepts gossip about the member.
+func (n *node) acceptsGossip(member string) bool {
 	_, in := n.View().Member(member)
 	return in && member != n.Self().ID
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestGossip_ConvergesOnMembersAndClients(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 7, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		want := make(map[string]int)
@@ -41,7 +41,7 @@ func TestGossip_ConvergesOnMembersAndClients(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-func TestGossip_ForgetsWhoLeft(t *testing.T) {
+func TestGossip_DropsDepartedMembers(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(10 * time.Second)
 		gone := c.Node(2).System().ID()

@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// ledger records what the virtual actors on all nodes of a test do.
-type ledger struct {
+// recorder records what the virtual actors on all nodes of a test do.
+type recorder struct {
 	mu      sync.Mutex
 	started map[string]int // by identity
 	running map[string]int
@@ -22,52 +22,52 @@ type ledger struct {
 	order   []any
 }
 
-func newLedger() *ledger {
-	return &ledger{started: map[string]int{}, running: map[string]int{}, most: map[string]int{}, handled: map[any]int{}}
+func newRecorder() *recorder {
+	return &recorder{started: map[string]int{}, running: map[string]int{}, most: map[string]int{}, handled: map[any]int{}}
 }
 
-func (l *ledger) note(f func(l *ledger)) {
+func (l *recorder) note(f func(l *recorder)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f(l)
 }
 
-func (l *ledger) count(message any) (n int) {
-	l.note(func(l *ledger) { n = l.handled[message] })
+func (l *recorder) count(message any) (n int) {
+	l.note(func(l *recorder) { n = l.handled[message] })
 	return n
 }
 
-func (l *ledger) starts(id cluster.Identity) (n int) {
-	l.note(func(l *ledger) { n = l.started[id.String()] })
+func (l *recorder) starts(id cluster.Identity) (n int) {
+	l.note(func(l *recorder) { n = l.started[id.String()] })
 	return n
 }
 
 // receive counts each message. It responds to "where" with the member's address, to "who"
 // with the identity and to "fail" with an error. It panics on "panic", stops on "stop"
 // and echoes anything else.
-func (l *ledger) receive(ctx actor.Context) {
+func (l *recorder) receive(ctx actor.Context) {
 	id, _ := cluster.IdentityOf(ctx)
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		l.note(func(l *ledger) {
+		l.note(func(l *recorder) {
 			l.started[id.String()]++
 			l.running[id.String()]++
 			l.most[id.String()] = max(l.most[id.String()], l.running[id.String()])
 		})
 	case *actor.Stopped:
-		l.note(func(l *ledger) { l.running[id.String()]-- })
+		l.note(func(l *recorder) { l.running[id.String()]-- })
 	case *actor.Stopping, *actor.Restarting, *actor.Terminated:
 	case *actor.ReceiveTimeout:
 		ctx.Stop(ctx.Self())
 	default:
-		l.note(func(l *ledger) { l.handled[m]++; l.order = append(l.order, m) })
+		l.note(func(l *recorder) { l.handled[m]++; l.order = append(l.order, m) })
 		l.reply(ctx, id, m)
 	}
 }
 
 var errGrain = errors.New("the account is empty")
 
-func (l *ledger) reply(ctx actor.Context, id cluster.Identity, m any) {
+func (l *recorder) reply(ctx actor.Context, id cluster.Identity, m any) {
 	switch m {
 	case "where":
 		ctx.Respond(ctx.Self().Address)
@@ -91,7 +91,7 @@ func (l *ledger) reply(ctx actor.Context, id cluster.Identity, m any) {
 }
 
 // kind returns a kind whose actors record their activity in l.
-func (l *ledger) kind(name string, opts ...cluster.KindOption) cluster.Kind {
+func (l *recorder) kind(name string, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromFunc(l.receive), opts...)
 }
 
@@ -117,10 +117,10 @@ func within(t testing.TB, d time.Duration) context.Context {
 	return ctx
 }
 
-// briefly is a provider that fails permanently after 30 seconds.
-type briefly struct{ cluster.Provider }
+// failingProvider is a provider that fails permanently after 30 seconds.
+type failingProvider struct{ cluster.Provider }
 
-func (p briefly) Run(ctx context.Context, node cluster.Node) error {
+func (p failingProvider) Run(ctx context.Context, node cluster.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	_ = p.Provider.Run(ctx, node)

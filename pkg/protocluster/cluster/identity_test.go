@@ -27,13 +27,13 @@ func TestParseIdentity(t *testing.T) {
 			if got != row.want {
 				t.Errorf("ParseIdentity(%q) = %v, want %v", row.text, got, row.want)
 			}
-			wantFault(t, err, row.fault)
+			wantError(t, err, row.fault)
 		})
 	}
 }
 
-// wantFault checks that err contains text, or is nil if text is empty.
-func wantFault(t testing.TB, err error, text string) {
+// wantError checks that err contains text, or is nil if text is empty.
+func wantError(t testing.TB, err error, text string) {
 	t.Helper()
 	if (err == nil) != (text == "") || err != nil && !strings.Contains(err.Error(), text) {
 		t.Errorf("error = %v, want one containing %q", err, text)
@@ -45,7 +45,7 @@ func TestIdentity_MayBeAnyString(t *testing.T) {
 		"a/b/c", "/", "//", "..", "%2F", "%", "日本", "żółw 🐢", "\x00", "\xff\xfe is no UTF-8", " ", "a\nb",
 		strings.Repeat("x", 1<<20), strings.Repeat("/é", 1<<17),
 	}
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for _, name := range names {
 			id := user(name)
@@ -67,7 +67,7 @@ func TestIdentity_MayBeAnyString(t *testing.T) {
 	}))
 }
 
-func TestIdentity_EmptyPartsAreRefused(t *testing.T) {
+func TestIdentity_RejectsEmptyParts(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for _, id := range []cluster.Identity{{}, {Kind: "user"}, {Identity: "1"}, {Kind: "us/er", Identity: "1"}} {
 			if _, err := c.Node(0).Request(t.Context(), id, "x"); err == nil {
@@ -82,8 +82,8 @@ func TestIdentity_EmptyPartsAreRefused(t *testing.T) {
 
 // The ID of a virtual actor's child must not be mistaken for an identity that contains a
 // slash.
-func TestIdentity_IsNoChildOfAnother(t *testing.T) {
-	l := newLedger()
+func TestIdentity_IsNotConfusedWithChild(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		pid, err := c.Node(0).Locate(t.Context(), user("1"))
 		if err != nil {

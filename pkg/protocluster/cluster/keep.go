@@ -55,7 +55,7 @@ func (t *strictKinds) keep(ctx context.Context, store Store) error {
 		Name: n.config.Name, Alarm: tcp,
 		Self: sealedview.Member{ID: self.ID, Address: self.Address, Kinds: self.Kinds, Strict: strict, Weight: self.Weight,
 			Parent: parent.Digest()},
-		Store: t.noting(store, fail), Conflict: ErrConflict,
+		Store: t.recordErrors(store, fail), Conflict: ErrConflict,
 		Clash: func(kind string, with *sealedview.Member) {
 			fail(&MixedKindError{kind, slices.Contains(strict, kind), Member{with.ID, with.Address, with.Kinds, Up, with.Weight}})
 		},
@@ -86,21 +86,21 @@ func refused(ctx context.Context, err error) error {
 func (t *strictKinds) watch(ctx context.Context, store Store) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	membership.Watch(ctx, t.noting(store, fail), t.node.Logger(), func(v *sealedview.View) {
+	membership.Watch(ctx, t.recordErrors(store, fail), t.node.Logger(), func(v *sealedview.View) {
 		t.node.reported.Store(report{view: t.view(v)})
 	})
 	return refused(ctx, nil)
 }
 
-// noting wraps store to record its latest error, and to abort a join when access is
+// recordErrors wraps store to record its latest error, and to abort a join when access is
 // denied.
-func (t *strictKinds) noting(store Store, fail context.CancelCauseFunc) membership.Store {
+func (t *strictKinds) recordErrors(store Store, fail context.CancelCauseFunc) membership.Store {
 	return membership.Noting{Store: store, Note: func(err error) {
 		switch {
 		case err == nil:
-			t.trouble.Store(nil)
+			t.storeErr.Store(nil)
 		case !errors.Is(err, context.Canceled) && !errors.Is(err, ErrConflict):
-			t.trouble.Store(&err)
+			t.storeErr.Store(&err)
 		}
 		if errors.Is(err, ErrDenied) && t.node.View().Epoch == 0 {
 			fail(err)
@@ -123,14 +123,14 @@ func (t *strictKinds) explain(err error) error {
 		err = fmt.Errorf("%w; no member of the view is responding, and this node can replace them in %v: restart it to "+
 			"resume the wait", err, left.Round(time.Second))
 	}
-	if trouble := t.trouble.Load(); trouble != nil && !errors.Is(err, *trouble) {
-		return fmt.Errorf("%w; view store: %w", err, *trouble)
+	if storeErr := t.storeErr.Load(); storeErr != nil && !errors.Is(err, *storeErr) {
+		return fmt.Errorf("%w; view store: %w", err, *storeErr)
 	}
 	return err
 }
 
-// mostViews limits the number of cached views. Far fewer are in use at any time.
-const mostViews = 256
+// maxViews limits the number of cached views. Far fewer are in use at any time.
+const maxViews = 256
 
 // view converts a sealed view to a View. It returns the same pointer for the same stamp.
 func (t *strictKinds) view(v *sealedview.View) *View { return t.views.Get(v) }
@@ -172,7 +172,7 @@ func (t membershipHost) Installed(self string, v *sealedview.View) {
 	n, view := t.node, t.view(v)
 	me, _ := view.Member(self)
 	if n.rename(self) {
-		n.activations.anew() // drop what local callers activated while the node was out of the view
+		n.activations.resetAll() // drop what local callers activated while the node was out of the view
 	}
 	n.reported.Store(report{view: view})
 	n.tasks.Go("show", func(ctx context.Context) {
@@ -201,7 +201,7 @@ func (n *node) rename(id string) bool {
 // Evicted implements membership.Host. It drops all of this member's activations.
 func (t membershipHost) Evicted(_ string, v *sealedview.View) {
 	t.incarnation.Swap(&incarnation{strict: t.strictKinds, membership: t.membership.Load()}).over.Store(true)
-	t.node.activations.anew()
+	t.node.activations.resetAll()
 	t.node.reported.Store(report{view: t.view(v)})
 }
 

@@ -35,7 +35,7 @@ type Kind struct {
 	Service protoreflect.ServiceDescriptor
 
 	background *func(ctx context.Context, c *Cluster) // a pointer, so that Kind is comparable
-	fault      error                                  // errors from options
+	optionErr  error                                  // errors from options
 }
 
 // Consistency is a kind's guarantee about duplicate activations of an identity.
@@ -64,7 +64,7 @@ func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	k := Kind{Name: name, Props: props}
 	for _, opt := range opts {
 		if opt == nil {
-			k.fault = fmt.Errorf("cluster: kind %q has a nil option; remove it", name)
+			k.optionErr = fmt.Errorf("cluster: kind %q has a nil option; remove it", name)
 			continue
 		}
 		opt(&k)
@@ -96,23 +96,23 @@ func Eventual() KindOption { return func(k *Kind) { k.Consistency = OneInTheEnd 
 
 // Refuse records a configuration error for [Kind.Validate], and therefore Join, to
 // report. It lets a [KindOption] defined in another package reject its arguments.
-func (k *Kind) Refuse(err error) { k.fault = errors.Join(k.fault, err) }
+func (k *Kind) Refuse(err error) { k.optionErr = errors.Join(k.optionErr, err) }
 
 // ID returns the [Identity] with this kind and the given name.
 func (k Kind) ID(identity string) Identity { return Identity{Kind: k.Name, Identity: identity} }
 
 // Validate returns all errors in k, joined, or nil if there are none.
 func (k Kind) Validate() error {
-	faults := []error{validateKind(k.Name), k.fault}
+	errs := []error{validateKind(k.Name), k.optionErr}
 	if k.Props == nil && k.Service != nil {
-		faults = append(faults, fmt.Errorf("cluster: kind %q has no factory function; pass one to its constructor", k.Name))
+		errs = append(errs, fmt.Errorf("cluster: kind %q has no factory function; pass one to its constructor", k.Name))
 	} else if err := k.Props.Validate(); err != nil {
-		faults = append(faults, fmt.Errorf("cluster: kind %q has %w", k.Name, err))
+		errs = append(errs, fmt.Errorf("cluster: kind %q has %w", k.Name, err))
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
-		faults = append(faults, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))
+		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 func validateKind(name string) error {

@@ -15,7 +15,7 @@ import (
 )
 
 // Join reports invalid kinds and suggests a fix.
-func TestJoin_RefusesWhatIsNil(t *testing.T) {
+func TestJoin_RejectsInvalidKinds(t *testing.T) {
 	fine := actor.PropsFromFunc(func(actor.Context) {})
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		for want, kind := range map[string]cluster.Kind{
@@ -36,8 +36,8 @@ func TestJoin_RefusesWhatIsNil(t *testing.T) {
 
 // A kind must be strict on all members or on none. A member that disagrees fails to join
 // immediately, and the others are unaffected.
-func TestJoin_RefusesAKindThatIsStrictElsewhere(t *testing.T) {
-	strictly(t, func(t *testing.T, c *testkit.Cluster) {
+func TestJoin_RejectsKindStrictElsewhere(t *testing.T) {
+	runStrict(t, func(t *testing.T, c *testkit.Cluster) {
 		start := time.Now()
 		err := c.New(func(c *cluster.Config) { c.Kinds[0].Consistency = cluster.OneInTheEnd }).Join(within(t, time.Minute))
 		mixed, ok := errors.AsType[*cluster.MixedKindError](err)
@@ -53,8 +53,8 @@ func TestJoin_RefusesAKindThatIsStrictElsewhere(t *testing.T) {
 	})
 }
 
-func TestJoin_RefusesAKindThatIsEventualElsewhere(t *testing.T) {
-	r := newReferee()
+func TestJoin_RejectsKindEventualElsewhere(t *testing.T) {
+	r := newChecker()
 	eventual := r.kind("user")
 	eventual.Consistency = cluster.OneInTheEnd
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -70,8 +70,8 @@ func TestJoin_RefusesAKindThatIsEventualElsewhere(t *testing.T) {
 }
 
 // When two members that disagree about a kind join concurrently, exactly one succeeds.
-func TestJoin_OneOfTwoThatDiffer(t *testing.T) {
-	r := newReferee()
+func TestJoin_AdmitsOneOfTwoConflictingMembers(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		errs := make(chan error)
 		for _, kind := range []cluster.Consistency{cluster.OneAtMost, cluster.OneInTheEnd} {

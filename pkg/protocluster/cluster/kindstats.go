@@ -33,9 +33,9 @@ func (c *Cluster) KindStats() map[string]KindStats {
 	return stats
 }
 
-// mostKinds limits the number of kinds counted separately, which keeps the number of
+// maxKinds limits the number of kinds counted separately, which keeps the number of
 // metric series small.
-const mostKinds = 100
+const maxKinds = 100
 
 // kindCalls counts calls by kind. The zero value is ready to use. It is safe for
 // concurrent use, and takes a lock only for the first call of a kind.
@@ -57,14 +57,14 @@ func (k *kindCalls) end(kind string, began time.Time, err *error) {
 
 // of returns the counters for kind. A new kind gets its own counters only if the call
 // succeeded and the limit has not been reached.
-func (k *kindCalls) of(kind string, well bool) *callStats {
+func (k *kindCalls) of(kind string, succeeded bool) *callStats {
 	if kinds := k.kinds.Load(); kinds != nil {
 		if s := (*kinds)[kind]; s != nil {
 			return s
 		}
-		well = well && len(*kinds) < mostKinds
+		succeeded = succeeded && len(*kinds) < maxKinds
 	}
-	if !well {
+	if !succeeded {
 		return &k.other
 	}
 	return k.add(kind)
@@ -75,7 +75,7 @@ func (k *kindCalls) add(kind string) *callStats {
 	defer k.mu.Unlock()
 	kinds := make(map[string]*callStats)
 	if before := k.kinds.Load(); before != nil {
-		if s := (*before)[kind]; s != nil || len(*before) == mostKinds {
+		if s := (*before)[kind]; s != nil || len(*before) == maxKinds {
 			if s == nil {
 				s = &k.other
 			}

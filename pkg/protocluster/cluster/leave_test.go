@@ -40,7 +40,7 @@ func lateBy(d time.Duration) cluster.Option {
 
 // Members and clients that learn of a departure late keep sending to the departing
 // member. Those messages are still handled.
-func TestLeave_WaitsForWhoLearnsLate(t *testing.T) {
+func TestLeave_ServesNodesWithStaleView(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		add  func(c *testkit.Cluster) *testkit.Node
@@ -49,7 +49,7 @@ func TestLeave_WaitsForWhoLearnsLate(t *testing.T) {
 		{"client", func(c *testkit.Cluster) *testkit.Node { return c.AddClient(lateBy(50 * time.Millisecond)) }},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				n := row.add(c)
 				testkit.Advance(2 * time.Second)
@@ -83,7 +83,7 @@ func TestLeave_ManyTogetherUnderLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a second of CPU time")
 	}
-	kind := newLedger().kind("user")
+	kind := newRecorder().kind("user")
 	testkit.Run(t, 20, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		c.Network.Shape(testkit.Link{Latency: time.Millisecond, Jitter: 3 * time.Millisecond})
@@ -108,7 +108,7 @@ func TestLeave_ManyTogetherUnderLoad(t *testing.T) {
 // A departing member waits until it has forwarded its remaining messages, even if the new
 // activations are slow to start.
 func TestLeave_WaitsForSlowSuccessors(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
 		case "work":
@@ -145,7 +145,7 @@ func TestLeave_WaitsForSlowSuccessors(t *testing.T) {
 }
 
 // Leave waits for the node's own calls in flight.
-func TestLeave_WaitsForItsUsersCalls(t *testing.T) {
+func TestLeave_WaitsForCallsInFlight(t *testing.T) {
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "work" {
 			<-time.After(2 * time.Second)
@@ -214,7 +214,7 @@ func TestLeave_AllTogether(t *testing.T) {
 // A member that leaves right after joining may announce its departure before others have
 // seen it as up. They must not route messages to it.
 func TestLeave_SoonAfterJoin(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Add(lateBy(200 * time.Millisecond))
 		testkit.Advance(time.Second)
@@ -237,8 +237,8 @@ func TestLeave_SoonAfterJoin(t *testing.T) {
 
 // Requests to a member are handled even if the caller is still connecting when the member
 // leaves.
-func TestLeave_WaitsForWhoConnects(t *testing.T) {
-	l := newLedger()
+func TestLeave_ServesConnectingCallers(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		c.Network.Shape(testkit.Link{Latency: 50 * time.Millisecond}) // connecting takes several round trips
 		c.Add()

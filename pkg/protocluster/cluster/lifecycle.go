@@ -19,7 +19,7 @@ type lifecycle struct {
 func newLifecycle() *lifecycle { return &lifecycle{turn: make(chan struct{}, 1)} }
 
 // begin waits until no other operation is running. If ctx is done first, the error wraps
-// its cause. The returned context is derived from ctx and is also canceled by cutShort.
+// its cause. The returned context is derived from ctx and is also canceled by abort.
 // After close, it is already canceled with ErrClosed. The caller must call release.
 func (l *lifecycle) begin(ctx context.Context) (_ context.Context, release func(), err error) {
 	select {
@@ -47,8 +47,8 @@ func (l *lifecycle) begin(ctx context.Context) (_ context.Context, release func(
 	}, nil
 }
 
-// cutShort calls close and cancels the running operation.
-func (l *lifecycle) cutShort() {
+// abort calls close and cancels the running operation.
+func (l *lifecycle) abort() {
 	if interrupt := l.close(); interrupt != nil {
 		interrupt(ErrClosed)
 	}
@@ -63,7 +63,7 @@ func (l *lifecycle) close() context.CancelCauseFunc {
 	return l.interrupt
 }
 
-// closed reports whether close or cutShort has been called.
+// closed reports whether close or abort has been called.
 func (l *lifecycle) closed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -11,16 +11,16 @@ import (
 
 // Operations run one at a time, and a waiting operation gives up when its context is
 // done.
-func TestTurnsOfLifecycle_OneAtATime(t *testing.T) {
+func TestLifecycle_SerializesOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newLifecycle()
 		ctx, release, err := all.begin(t.Context())
 		if err != nil || ctx.Err() != nil {
 			t.Fatalf("begin = %v with context error %v, want nil and nil", err, ctx.Err())
 		}
-		hasty, cancel := context.WithTimeout(t.Context(), time.Second)
+		short, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, _, err := all.begin(hasty); !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "cluster: another Join or Leave is in progress: ") {
+		if _, _, err := all.begin(short); !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "cluster: another Join or Leave is in progress: ") {
 			t.Errorf("second begin = %v, want a timeout", err)
 		}
 		time.AfterFunc(time.Second, release)
@@ -36,17 +36,17 @@ func TestTurnsOfLifecycle_OneAtATime(t *testing.T) {
 	})
 }
 
-// cutShort cancels the running operation, and close does not. Both cancel later
+// abort cancels the running operation, and close does not. Both cancel later
 // operations.
-func TestTurnsOfLifecycle_Interrupt(t *testing.T) {
-	for name, interrupt := range map[string]bool{"close": false, "cutShort": true} {
+func TestLifecycle_Interrupt(t *testing.T) {
+	for name, interrupt := range map[string]bool{"close": false, "abort": true} {
 		all := newLifecycle()
 		ctx, release, err := all.begin(t.Context())
 		if err != nil || all.closed() {
 			t.Fatalf("%s: begin = %v, closed %t", name, err, all.closed())
 		}
 		if interrupt {
-			all.cutShort()
+			all.abort()
 		} else {
 			all.close()
 		}
@@ -59,6 +59,6 @@ func TestTurnsOfLifecycle_Interrupt(t *testing.T) {
 			t.Errorf("%s: later begin = %v with context cause %v, want ErrClosed as the cause", name, err, context.Cause(ctx))
 		}
 		release()
-		all.cutShort() // no operation is running
+		all.abort() // no operation is running
 	}
 }

@@ -36,8 +36,8 @@ func TestJoin_ReturnsWhenUpInItsOwnView(t *testing.T) {
 	})
 }
 
-func TestStatesOfANode(t *testing.T) {
-	l := newLedger()
+func TestCluster_ErrorsByState(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New()
 		calls := func(want error) {
@@ -113,7 +113,7 @@ func TestLeave_ConcurrentCallsWaitForOne(t *testing.T) {
 	})
 }
 
-func TestClose_CutsLeaveShort(t *testing.T) {
+func TestClose_InterruptsLeave(t *testing.T) {
 	var stuck chan struct{}
 	blocks := actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "block" {
@@ -144,7 +144,7 @@ func TestClose_CutsLeaveShort(t *testing.T) {
 	}, testkit.WithKinds(cluster.NewKind("user", blocks)))
 }
 
-func TestJoin_TellsAllFaultsAtOnce(t *testing.T) {
+func TestJoin_ReportsAllConfigErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		busy, err := network.Host("10.0.0.1").Listen(t.Context(), "10.0.0.1:8090")
@@ -161,7 +161,7 @@ func TestJoin_TellsAllFaultsAtOnce(t *testing.T) {
 			"the cluster has no name", "no identity lookup", "kind \"user\" is registered twice", "kind \"a/b\" contains a slash",
 			"kind \"order\" has no Props", "is the port in use", "seed 10.0.0.9:7946 cannot be reached",
 		} {
-			wantFault(t, err, want)
+			wantError(t, err, want)
 		}
 		if err := c.Close(); err != nil {
 			t.Errorf("Close after a failed Join: %v", err)
@@ -181,16 +181,16 @@ func TestJoin_BadAddresses(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := cluster.New(actor.NewSystem(), cluster.Configure("shop", unreachable{}, disthash.New(), row.remote))
-			wantFault(t, c.Join(t.Context()), row.want)
-			wantFault(t, c.Close(), "")
+			wantError(t, c.Join(t.Context()), row.want)
+			wantError(t, c.Close(), "")
 		})
 	}
 }
 
 func TestJoin_NilConfig(t *testing.T) {
 	c := cluster.New(actor.NewSystem(), nil)
-	wantFault(t, c.Join(t.Context()), "no provider")
-	wantFault(t, c.Close(), "")
+	wantError(t, c.Join(t.Context()), "no provider")
+	wantError(t, c.Close(), "")
 }
 
 // unreachable is a provider that fails both Check and Run.
@@ -229,18 +229,18 @@ func goroutines() (stacks []string) {
 	return stacks
 }
 
-func TestJoin_FailsAndMayBeTriedAgain(t *testing.T) {
+func TestJoin_CanBeRetried(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		synctest.Wait()
 		before := goroutines()
 		n := c.New(func(c *cluster.Config) {
-			c.Provider = &sometimes{c.Provider, []cluster.Provider{absent{}, absent{errors.New("no quorum")}}}
+			c.Provider = &providerSequence{c.Provider, []cluster.Provider{absent{}, absent{errors.New("no quorum")}}}
 		})
 		err := n.Join(within(t, 10*time.Second))
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "has not reported this member") {
 			t.Errorf("Join = %v, want a timeout that explains what it was waiting for", err)
 		}
-		wantFault(t, n.Join(within(t, 10*time.Second)), "no quorum")
+		wantError(t, n.Join(within(t, 10*time.Second)), "no quorum")
 		synctest.Wait()
 		if got := goroutines(); len(got) > len(before) {
 			t.Errorf("%d goroutines after a failed Join, want %d:\n%s", len(got), len(before), strings.Join(got, "\n\n"))
@@ -255,13 +255,13 @@ func TestJoin_FailsAndMayBeTriedAgain(t *testing.T) {
 	})
 }
 
-// sometimes runs the providers in first, one per call to Run, and then the real provider.
-type sometimes struct {
+// providerSequence runs the providers in first, one per call to Run, and then the real provider.
+type providerSequence struct {
 	cluster.Provider
 	first []cluster.Provider
 }
 
-func (p *sometimes) Run(ctx context.Context, node cluster.Node) error {
+func (p *providerSequence) Run(ctx context.Context, node cluster.Node) error {
 	if len(p.first) == 0 {
 		return p.Provider.Run(ctx, node)
 	}
@@ -270,7 +270,7 @@ func (p *sometimes) Run(ctx context.Context, node cluster.Node) error {
 	return now.Run(ctx, node)
 }
 
-func TestClose_EndsJoin(t *testing.T) {
+func TestClose_InterruptsJoin(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New(func(c *cluster.Config) { c.Provider = absent{} })
 		var join sync.WaitGroup
@@ -288,7 +288,7 @@ func TestClose_EndsJoin(t *testing.T) {
 }
 
 func TestJoin_ContextIsNotKept(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New()
 		ctx, cancel := context.WithCancel(t.Context())
@@ -305,7 +305,7 @@ func TestJoin_ContextIsNotKept(t *testing.T) {
 }
 
 func TestConnect_ClientSendsAndHostsNothing(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		c.AwaitMembers(2)
@@ -333,14 +333,14 @@ func TestConnect_ClientSendsAndHostsNothing(t *testing.T) {
 func TestConnect_NeedsAMember(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		err := c.New().Connect(within(t, 5*time.Second))
-		wantFault(t, err, "no member is up yet")
+		wantError(t, err, "no member is up yet")
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Connect = %v, want a DeadlineExceeded", err)
 		}
 	})
 }
 
-func TestLeave_EndsWithItsContext(t *testing.T) {
+func TestLeave_HonorsDeadline(t *testing.T) {
 	var stuck chan struct{}
 	blocks := actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "block" {
@@ -360,7 +360,7 @@ func TestLeave_EndsWithItsContext(t *testing.T) {
 		if took := time.Since(begin); err == nil || took > 15*time.Second {
 			t.Errorf("Leave with a stuck handler = %v after %v, want an error soon after the deadline", err, took)
 		}
-		wantFault(t, err, "1 activations still have queued messages")
+		wantError(t, err, "1 activations still have queued messages")
 		c.Node(1-home).System().Send(actor.NewPID("", "nobody"), 1)
 		ctx := within(t, time.Minute)
 		for view := range c.Node(1 - home).Views(ctx) {
@@ -388,13 +388,13 @@ func TestConfig_IsShared(t *testing.T) {
 }
 
 // The bubble fails the test if any of the clusters leaks a goroutine.
-func TestCycles_LeaveNothingBehind(t *testing.T) {
+func TestCluster_LeaksNoGoroutines(t *testing.T) {
 	t.Parallel()
 	cycles := 1000
 	if testing.Short() {
 		cycles = 20
 	}
-	l := newLedger()
+	l := newRecorder()
 	synctest.Test(t, func(t *testing.T) {
 		for range cycles {
 			c := testkit.NewCluster(t, 3, testkit.WithKinds(l.kind("user")))

@@ -16,9 +16,9 @@ var errClosed = fmt.Errorf("%w: %w", actor.ErrNotDelivered, ErrClosed)
 // known returns the PID of id's activation if it is cached for the current view, or nil.
 func (n *node) known(id Identity) *actor.PID { return n.cache.Get(id, n.View().Epoch) }
 
-// near is like known, for the fast path. If the node has outgoing filters, it always
+// fastPathPID is like known, for the fast path. If the node has outgoing filters, it always
 // returns nil, so nodes without filters need no extra check.
-func (n *node) near(id Identity) *actor.PID { return n.front.Get(id, n.View().Epoch) }
+func (n *node) fastPathPID(id Identity) *actor.PID { return n.front.Get(id, n.View().Epoch) }
 
 // locate returns the PID of id's activation. It tries the cache first. On a miss, it
 // returns the destination of a direct request if one is allowed, and otherwise performs a
@@ -34,12 +34,12 @@ func (n *node) locate(ctx context.Context, until time.Time, id Identity, may boo
 		}
 	}
 	n.stats.misses.Add(1)
-	away, lookUp := awayOf(ctx), n.lookUp
-	if away != nil {
-		lookUp = func(ctx context.Context, s sought) (*actor.PID, error) { return n.lookUp(away.in(ctx), s) }
+	bounced, lookUp := bouncedFrom(ctx), n.lookUp
+	if bounced != nil {
+		lookUp = func(ctx context.Context, s lookupKey) (*actor.PID, error) { return n.lookUp(bounced.in(ctx), s) }
 	}
-	if ctx.Err() == nil && behalfOf(ctx) == "" {
-		if a := n.atOnce(ctx, id); a != nil {
+	if ctx.Err() == nil && callersFrom(ctx) == "" {
+		if a := n.activateLocally(ctx, id); a != nil {
 			if pid, err = n.outcome(a); pid != nil || err != nil {
 				return pid, false, err
 			}
@@ -48,29 +48,29 @@ func (n *node) locate(ctx context.Context, until time.Time, id Identity, may boo
 	}
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
-	s := sought{id: id, behalf: behalfOf(ctx)}
-	if s.behalf != "" {
+	s := lookupKey{id: id, callers: callersFrom(ctx)}
+	if s.callers != "" {
 		s.until, _ = ctx.Deadline()
 	}
-	pid, err = n.lookUps.Do(ctx, s, errClosed, lookUp)
+	pid, err = n.lookups.Do(ctx, s, errClosed, lookUp)
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("cluster: %s: %w", id.text(), err)
-		if _, why := n.activations.failures.last(id); why != nil {
-			err = fmt.Errorf("%w; the last start failed: %v", err, why) //nolint:errorlint // this attempt failed because it timed out
+		if _, cause := n.activations.failures.last(id); cause != nil {
+			err = fmt.Errorf("%w; the last start failed: %v", err, cause) //nolint:errorlint // this attempt failed because it timed out
 		}
 	}
 	return pid, false, err
 }
 
-// atOnce returns the activation of id if this node owns it, creating it if necessary. It
+// activateLocally returns the activation of id if this node owns it, creating it if necessary. It
 // yields while the activation starts, which is usually enough, so that the lookup needs
 // no goroutine. It returns nil if a full lookup is required.
-func (n *node) atOnce(ctx context.Context, id Identity) *activation {
-	asked := n.activations.asked(ctx)
+func (n *node) activateLocally(ctx context.Context, id Identity) *activation {
+	mark := n.activations.mark(ctx)
 	if n.router == nil || n.client || !n.owns(id) || n.activations.mustWait(id) {
 		return nil
 	}
-	a, ending, began, err := n.activations.claim(id, asked, nil)
+	a, ending, began, err := n.activations.claim(id, mark, nil)
 	if err != nil || ending {
 		return nil // the full lookup reports the error if it persists
 	}
@@ -100,8 +100,8 @@ func (n *node) outcome(a *activation) (*actor.PID, error) {
 
 // lookUpAfter returns a lookup that first waits for a to start. Otherwise the lookup
 // could find that a has already failed, and start another activation.
-func (n *node) lookUpAfter(a *activation) singleflight.LookUp[sought] {
-	return func(ctx context.Context, s sought) (*actor.PID, error) {
+func (n *node) lookUpAfter(a *activation) singleflight.LookUp[lookupKey] {
+	return func(ctx context.Context, s lookupKey) (*actor.PID, error) {
 		if n.owns(a.id) {
 			if a.started.Wait(ctx) != nil {
 				return nil, errClosed // or all callers have given up
@@ -114,21 +114,21 @@ func (n *node) lookUpAfter(a *activation) singleflight.LookUp[sought] {
 	}
 }
 
-// sought is the key under which lookups are shared. Lookups from different handlers are
+// lookupKey is the key under which lookups are shared. Lookups from different handlers are
 // not shared, because deadlock detection needs to know which handler is waiting.
-type sought struct {
-	id     Identity
-	behalf string    // see grains.Waiting
-	until  time.Time // the handler's deadline; zero outside a handler
+type lookupKey struct {
+	id      Identity
+	callers string    // see grains.Waiting
+	until   time.Time // the handler's deadline; zero outside a handler
 }
 
 // lookUp calls the locator and caches the result under the epoch in which the lookup
 // began.
-func (n *node) lookUp(ctx context.Context, s sought) (*actor.PID, error) {
+func (n *node) lookUp(ctx context.Context, s lookupKey) (*actor.PID, error) {
 	id, epoch := s.id, n.View().Epoch
 	within, cancel := timers.Bound(ctx, s.until)
 	defer cancel()
-	pid, err := n.locator.Locate(onBehalf(within, s.behalf), id)
+	pid, err := n.locator.Locate(withCallers(within, s.callers), id)
 	switch {
 	case ctx.Err() != nil:
 		return nil, errClosed // or all callers have given up

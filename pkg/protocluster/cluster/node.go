@@ -32,8 +32,8 @@ const (
 	// refuseFor is how long it keeps rejecting late messages after it has left the view.
 	// Once it has disconnected, their outcome would be unknown to their senders.
 	refuseFor = 50 * time.Millisecond
-	// mostPIDs is the capacity of the PID cache.
-	mostPIDs = 100_000
+	// maxPIDs is the capacity of the PID cache.
+	maxPIDs = 100_000
 )
 
 // node is the running state of a Cluster, from Join or Connect until it leaves. It
@@ -49,27 +49,27 @@ type node struct {
 	router   Router // the locator if it is a Router, otherwise nil
 	endpoint *actor.PID
 
-	selfMu   sync.Mutex // held while modifying self
-	self     *latest.Value[Member]
-	reported *latest.Value[report]
-	strict   *strictKinds
-	forsaken atomic.Pointer[error] // the provider's fatal error; nil while it is running
+	selfMu      sync.Mutex // held while modifying self
+	self        *latest.Value[Member]
+	reported    *latest.Value[report]
+	strict      *strictKinds
+	providerErr atomic.Pointer[error] // the provider's fatal error; nil while it is running
 
-	cache       *pidcache.Cache[Identity]
-	front       *pidcache.Cache[Identity] // cache for the fast path; always empty if there are outgoing filters
-	outgoing    CallFunc                  // nil if there are no outgoing filters
-	lookUps     *singleflight.Group[sought]
-	activations *activations
-	parking     *parking
-	succession  succession
-	absences    *absences
-	retired     retired
-	gossip      gossip.State
-	reach       reachability
+	cache           *pidcache.Cache[Identity]
+	front           *pidcache.Cache[Identity] // cache for the fast path; always empty if there are outgoing filters
+	outgoing        CallFunc                  // nil if there are no outgoing filters
+	lookups         *singleflight.Group[lookupKey]
+	activations     *activations
+	parking         *parking
+	eventualHandoff eventualHandoff
+	absences        *absences
+	departures      departures
+	gossip          gossip.State
+	reach           reachability
 
 	misaddressed throttle // limits warnings about application messages sent to the endpoint
 
-	handedOver bool                  // the member is leaving gracefully
+	handedOff  bool                  // the member is leaving gracefully
 	calls      *background.Turnstile // the application's requests, sends and lookups in flight
 	announcing *background.Tasks     // runs the provider
 	tasks      *background.Tasks     // all other tasks, except those of parking
@@ -77,7 +77,7 @@ type node struct {
 
 func newNode(ctx context.Context, c *Cluster, client bool) *node {
 	n := &node{cluster: c, config: c.config, system: c.system, stats: &c.stats, client: client,
-		self: latest.New(Member{}), reported: latest.New(report{}), cache: pidcache.New(mostPIDs, Identity.isAt),
+		self: latest.New(Member{}), reported: latest.New(report{}), cache: pidcache.New(maxPIDs, Identity.isAt),
 		calls:      background.NewTurnstile(),
 		announcing: background.NewTasks(ctx), tasks: background.NewTasks(ctx)}
 	n.front = n.cache
@@ -87,10 +87,10 @@ func newNode(ctx context.Context, c *Cluster, client bool) *node {
 	if n.outgoing != nil {
 		n.front = pidcache.New(1, Identity.isAt)
 	}
-	n.lookUps = singleflight.New[sought](c.system, n.tasks)
+	n.lookups = singleflight.New[lookupKey](c.system, n.tasks)
 	n.parking = newParking(n, background.NewTasks(ctx))
 	n.strict = newStrictKinds(n)
-	n.reach.node, n.succession.node = n, n
+	n.reach.node, n.eventualHandoff.node = n, n
 	return n
 }
 
@@ -101,7 +101,7 @@ func (n *node) start(ctx context.Context) error {
 	}
 	n.cluster.node.Store(n)
 	n.tasks.Go("view", n.follow)
-	n.tasks.Go("gossip", n.spread)
+	n.tasks.Go("gossip", n.runGossip)
 	n.tasks.Go("deactivation", n.activations.sweep)
 	n.tasks.Go("reach", n.reach.watch)
 	ctx, fail := context.WithCancelCause(ctx)
@@ -109,7 +109,7 @@ func (n *node) start(ctx context.Context) error {
 	n.announcing.Go("provider", func(ctx context.Context) {
 		if err := n.config.Provider.Run(ctx, n); err != nil {
 			err = fmt.Errorf("the provider failed: %w", err)
-			n.forsaken.Store(&err)
+			n.providerErr.Store(&err)
 			n.Logger().Error("cluster: membership updates stopped; restart this node", "cluster", n.config.Name, "error", err)
 			fail(err)
 		}
@@ -121,7 +121,7 @@ func (n *node) start(ctx context.Context) error {
 			return err
 		}
 		met := make(chan struct{})
-		if n.tasks.Go("introduction", func(ctx context.Context) { n.introduce(ctx, met) }) == nil {
+		if n.tasks.Go("introduction", func(ctx context.Context) { n.connectToMembers(ctx, met) }) == nil {
 			return nil // the node is already shutting down
 		}
 		select {
@@ -153,7 +153,7 @@ func (n *node) start(ctx context.Context) error {
 // depend on the provider.
 func (n *node) open(ctx context.Context) (err error) {
 	c := n.config
-	faults := []error{c.Validate()}
+	errs := []error{c.Validate()}
 	if c.Remote != nil {
 		options := []remote.Option{remote.WithClusterName(c.Name), remote.WithDialFilter(n.mayDial), remote.WithMembership(n.isMember)}
 		if n.client {
@@ -162,12 +162,12 @@ func (n *node) open(ctx context.Context) (err error) {
 			options = append(options, remote.WithService(n.strict.service.Desc(), n.strict.service))
 		}
 		n.remote = remote.New(n.system, c.Remote.With(options...))
-		faults = append(faults, n.remote.Start(ctx))
-		if checker, ok := c.Provider.(Checker); ok && !absent(c.Provider) {
-			faults = append(faults, checker.Check(ctx, n.Network()))
+		errs = append(errs, n.remote.Start(ctx))
+		if checker, ok := c.Provider.(Checker); ok && !isNil(c.Provider) {
+			errs = append(errs, checker.Check(ctx, n.Network()))
 		}
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	var kinds []Kind
@@ -206,8 +206,8 @@ func (n *node) awaitView(ctx context.Context, missing string, is func(*View) boo
 	}
 	err := fmt.Errorf("%s (the view has %d members): %w", missing, len(n.View().Members), context.Cause(ctx))
 	err = n.strict.explain(err)
-	if why := n.reach.obstacle(); why != nil {
-		err = fmt.Errorf("%w; %w", err, why)
+	if cause := n.reach.obstacle(); cause != nil {
+		err = fmt.Errorf("%w; %w", err, cause)
 	}
 	return err
 }
@@ -239,21 +239,21 @@ func (n *node) become(s Status) {
 	}
 }
 
-// handOver hands off a member's identities and waits for work in progress to finish.
-func (n *node) handOver(ctx context.Context) error {
+// handOff hands off a member's identities and waits for work in progress to finish.
+func (n *node) handOff(ctx context.Context) error {
 	var errs []error
 	if !n.client {
-		errs = append(errs, n.tellLeave(ctx), n.activations.drain(ctx))
+		errs = append(errs, n.announceLeave(ctx), n.activations.drain(ctx))
 		background.Sleep(ctx, forwardFor)
-		n.handedOver = true
+		n.handedOff = true
 	}
 	return errors.Join(append(errs, n.parking.tasks.Finish(ctx), n.calls.Finish(ctx))...)
 }
 
-// tellLeave announces this member's departure and waits until the other members have
+// announceLeave announces this member's departure and waits until the other members have
 // stopped routing messages to it. A member that does not reply is probably gone too, and
 // is ignored.
-func (n *node) tellLeave(ctx context.Context) error {
+func (n *node) announceLeave(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaveNotice)
 	defer cancel()
 	n.become(Leaving)
@@ -280,7 +280,7 @@ func (n *node) stop(ctx context.Context) error {
 	if n.locator != nil {
 		errs = append(errs, n.locator.Close(ctx))
 	}
-	if n.handedOver {
+	if n.handedOff {
 		background.Sleep(ctx, refuseFor)
 	}
 	if n.remote != nil {

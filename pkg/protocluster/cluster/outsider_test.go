@@ -18,7 +18,7 @@ import (
 // A node that listens but is in no view can neither stop a virtual actor nor
 // announce that a member is leaving.
 func TestOutsider_CannotStopActorsOrRetireMembers(t *testing.T) {
-	l, name := newLedger(), ""
+	l, name := newRecorder(), ""
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		system := actor.NewSystem()
 		defer system.Shutdown(context.WithoutCancel(t.Context()))

@@ -39,8 +39,8 @@ func (p *parking) missing(grain string, e actor.Envelope) (taken bool) {
 		return true // it was meant for the activation that has already stopped
 	}
 	p.node.cache.Remove(id, p.node.here(id))
-	if pause, why := p.node.activations.failures.last(id); pause > 0 && e.Sender.IsFuture() {
-		p.node.refuse(id, []actor.Envelope{e}, why) // the caller can back off and retry by itself
+	if pause, cause := p.node.activations.failures.last(id); pause > 0 && e.Sender.IsFuture() {
+		p.node.refuse(id, []actor.Envelope{e}, cause) // the caller can back off and retry by itself
 		return true
 	}
 	return p.add(id, e)
@@ -78,7 +78,7 @@ func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 		made++
 	}
 	switch {
-	case made > mostHops:
+	case made > maxHops:
 		n.refuse(id, []actor.Envelope{e}, errTooManyHops)
 	case pid.Address != here && e.Sender.IsFuture() && e.Sender.Address != here:
 		n.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.text(), pid.Address))
@@ -88,12 +88,12 @@ func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 }
 
 // refuse reports messages for id as not delivered, to their callers or as dead letters.
-func (n *node) refuse(id Identity, es []actor.Envelope, why error) {
-	if !errors.Is(why, actor.ErrNotDelivered) {
-		why = fmt.Errorf("%w: %w", actor.ErrNotDelivered, why)
+func (n *node) refuse(id Identity, es []actor.Envelope, cause error) {
+	if !errors.Is(cause, actor.ErrNotDelivered) {
+		cause = fmt.Errorf("%w: %w", actor.ErrNotDelivered, cause)
 	}
 	for _, e := range es {
-		n.system.Refuse(n.here(id), e, why)
+		n.system.Refuse(n.here(id), e, cause)
 	}
 }
 
@@ -104,13 +104,13 @@ func (n *node) here(id Identity) *actor.PID { return actor.NewPID(n.system.Addre
 // views cannot forward it forever.
 
 const (
-	// mostHops limits how often a message is forwarded between nodes, or returned by an
+	// maxHops limits how often a message is forwarded between nodes, or returned by an
 	// activation that stopped without handling anything.
-	mostHops   = 16
+	maxHops    = 16
 	hopsHeader = "protocluster-hops"
 )
 
-// errTooManyHops is the error for a message that has exceeded mostHops.
+// errTooManyHops is the error for a message that has exceeded maxHops.
 var errTooManyHops = errors.New("cluster: message forwarded too many times, or every activation stopped before handling a message")
 
 // hopsOf returns the hop count of e, or 0 if it is missing or malformed.
@@ -146,7 +146,7 @@ func nextHop(es []actor.Envelope, progress bool) (next, many []actor.Envelope) {
 		if progress {
 			n = 0
 		}
-		if n > mostHops {
+		if n > maxHops {
 			many = append(many, e)
 			continue
 		}

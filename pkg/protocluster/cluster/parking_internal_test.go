@@ -31,7 +31,7 @@ func TestWithHops(t *testing.T) {
 	}
 }
 
-func TestWithHops_TheSameIsFree(t *testing.T) {
+func TestWithHops_UnchangedDoesNotAllocate(t *testing.T) {
 	e := withHops(actor.Envelope{Message: "m"}, 3)
 	if n := testing.AllocsPerRun(100, func() { _ = withHops(e, 3) }); n != 0 {
 		t.Errorf("%v allocations, want 0", n)
@@ -40,7 +40,7 @@ func TestWithHops_TheSameIsFree(t *testing.T) {
 
 func TestNextHop(t *testing.T) {
 	envelopes := func() []actor.Envelope {
-		return []actor.Envelope{{Message: "a"}, withHops(actor.Envelope{Message: "b"}, mostHops), {Message: "c"}}
+		return []actor.Envelope{{Message: "a"}, withHops(actor.Envelope{Message: "b"}, maxHops), {Message: "c"}}
 	}
 	next, many := nextHop(envelopes(), false)
 	if len(next) != 2 || hopsOf(next[0]) != 1 || next[1].Message != "c" || len(many) != 1 || many[0].Message != "b" {

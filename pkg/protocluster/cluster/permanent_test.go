@@ -31,7 +31,7 @@ func TestRequest_PermanentErrorsAreNotRetried(t *testing.T) {
 		{"large header", user("new"), "hi", strings.Repeat("x", 64<<10), remote.ErrTooLarge},
 		{"large header, cached PID", user("cached"), "hi", strings.Repeat("x", 64<<10), remote.ErrTooLarge},
 	}
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		ask(t, client, user("cached"), "who")
@@ -60,5 +60,5 @@ func TestRequest_HostEnforcesItsOwnIdentityLimit(t *testing.T) {
 		require.ErrorIs(t, err, cluster.ErrInvalidIdentity)
 		require.ErrorIs(t, err, actor.ErrPermanent)
 		assert.Zero(t, client.Stats().Retries)
-	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithConfig(limits))
+	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithConfig(limits))
 }

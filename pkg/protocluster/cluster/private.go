@@ -28,7 +28,7 @@ func skipsIncoming(ctx actor.Context) bool {
 	if _, ok := ctx.Message().(*clusterpb.Publication); ok {
 		return false
 	}
-	return ofLife(ctx.Message()) || grains.IsPrivate(ctx.Message()) || grains.IsPrivate(ctx.Actor())
+	return isLifecycle(ctx.Message()) || grains.IsPrivate(ctx.Message()) || grains.IsPrivate(ctx.Actor())
 }
 
 // unwrap prepares call for the filters. If its message carries an encoded

@@ -25,11 +25,13 @@ func (c *Config) WithClusterKind(name string, props *actor.Props) *Config {
 // StartMember calls [Cluster.Join] with a timeout of 30 seconds. The timeout extends to
 // about 90 seconds if all previous members are unresponsive and the node must wait before
 // it can replace them. A failure is logged as well as returned.
-func (c *Cluster) StartMember() error { return c.logStartFailure("StartMember", c.joinInTheEnd()) }
+func (c *Cluster) StartMember() error { return c.logStartFailure("StartMember", c.joinWithTakeover()) }
 
 // StartClient calls [Cluster.Connect] with a timeout of 30 seconds. A failure is logged
 // as well as returned.
-func (c *Cluster) StartClient() error { return c.logStartFailure("StartClient", patiently(c.Connect)) }
+func (c *Cluster) StartClient() error {
+	return c.logStartFailure("StartClient", withStartTimeout(c.Connect))
+}
 
 // Shutdown calls [Cluster.Leave] with a timeout of 30 seconds if graceful is true, and
 // [Cluster.Close] otherwise.
@@ -37,10 +39,10 @@ func (c *Cluster) Shutdown(graceful bool) error {
 	if !graceful {
 		return c.Close()
 	}
-	return patiently(c.Leave)
+	return withStartTimeout(c.Leave)
 }
 
-func patiently(do func(ctx context.Context) error) error {
+func withStartTimeout(do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	return do(ctx)

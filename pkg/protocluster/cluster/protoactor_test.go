@@ -18,7 +18,7 @@ import (
 // Several nodes in one process can share a configuration, provider and lookup, using the
 // Proto.Actor API.
 func TestProtoActorSpelling(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	synctest.Test(t, func(t *testing.T) {
 		network := testkit.NewNetwork()
 		provider, lookup := test.NewTestProvider(test.NewInMemAgent()), disthash.New()

@@ -32,7 +32,7 @@ func (q *queues) add(id Identity, e actor.Envelope) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	waiting := q.waiting[id]
-	if len(waiting) >= q.limit || !q.attend(id) {
+	if len(waiting) >= q.limit || !q.ensureTask(id) {
 		return false
 	}
 	q.waiting[id] = append(waiting, e)
@@ -44,7 +44,7 @@ func (q *queues) add(id Identity, e actor.Envelope) bool {
 func (q *queues) putBack(id Identity, es []actor.Envelope) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.attend(id) {
+	if !q.ensureTask(id) {
 		return false
 	}
 	q.waiting[id] = append(es, q.waiting[id]...)
@@ -62,13 +62,13 @@ func (q *queues) take(id Identity) []actor.Envelope {
 	return es
 }
 
-// attend ensures that a task is draining the queue of id. q.mu must be held.
-func (q *queues) attend(id Identity) bool {
+// ensureTask ensures that a task is draining the queue of id. q.mu must be held.
+func (q *queues) ensureTask(id Identity) bool {
 	if _, busy := q.waiting[id]; busy {
 		return true
 	}
 	if q.tasks.Go("deliver", func(ctx context.Context) {
-		for q.occupied(id) {
+		for q.hasMessages(id) {
 			q.empty(ctx, id)
 		}
 	}) == nil {
@@ -78,9 +78,9 @@ func (q *queues) attend(id Identity) bool {
 	return true
 }
 
-// occupied reports whether id has queued messages. If it has none, occupied deletes the
+// hasMessages reports whether id has queued messages. If it has none, occupied deletes the
 // queue.
-func (q *queues) occupied(id Identity) bool {
+func (q *queues) hasMessages(id Identity) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting[id]) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-func TestQueues_KeepOrderAndEmptyOneAtATime(t *testing.T) {
+func TestQueues_DrainInOrder(t *testing.T) {
 	a, b, c := Identity{"user", "a"}, Identity{"user", "b"}, Identity{"user", "c"}
 	envelopes := func(messages ...int) (es []actor.Envelope) {
 		for _, m := range messages {

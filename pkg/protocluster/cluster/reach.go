@@ -17,15 +17,15 @@ const (
 	// settling is how long other members must consistently report that they cannot dial a
 	// member before it acts on that.
 	settling = 250 * time.Millisecond
-	// firstRest is the minimum time for which an unreachable member steps aside. It
-	// doubles on each recurrence up to longestRest, and resets once the member has been
+	// minStepAside is the minimum time for which an unreachable member steps aside. It
+	// doubles on each recurrence up to maxStepAside, and resets once the member has been
 	// healthy for that long.
-	firstRest   = 5 * time.Second
-	longestRest = 2 * time.Minute
-	// dialWithin is the time allowed for connecting to a departing member.
-	dialWithin = time.Second
-	// witnesses is the number of members that are asked to dial a joining member.
-	witnesses = 3
+	minStepAside = 5 * time.Second
+	maxStepAside = 2 * time.Minute
+	// dialTimeout is the time allowed for connecting to a departing member.
+	dialTimeout = time.Second
+	// dialProbes is the number of members that are asked to dial a joining member.
+	dialProbes = 3
 )
 
 // reachability monitors whether other members can dial this one, and reacts when they
@@ -42,13 +42,13 @@ func (r *reachability) watch(ctx context.Context) {
 	if n.client {
 		return
 	}
-	rest, back := firstRest, time.Now()
-	for why := r.verdict(ctx, true); why != nil; why = r.verdict(ctx, true) {
-		if time.Since(back) > longestRest {
-			rest = firstRest
+	rest, back := minStepAside, time.Now()
+	for cause := r.verdict(ctx, true); cause != nil; cause = r.verdict(ctx, true) {
+		if time.Since(back) > maxStepAside {
+			rest = minStepAside
 		}
 		n.Logger().Warn("cluster: other members cannot reach this member; moving its actors elsewhere until they can",
-			"address", n.Self().Address, "cause", why)
+			"address", n.Self().Address, "cause", cause)
 		r.stepAside(ctx)
 		if !background.Sleep(ctx, rest) {
 			return
@@ -58,7 +58,7 @@ func (r *reachability) watch(ctx context.Context) {
 			return // ctx is done
 		}
 		r.stepBack()
-		back, rest = time.Now(), min(2*rest, longestRest)
+		back, rest = time.Now(), min(2*rest, maxStepAside)
 		n.Logger().Info("cluster: this member is reachable again and has resumed hosting actors", "address", n.Self().Address)
 	}
 }
@@ -79,7 +79,7 @@ func (r *reachability) redirect(ctx context.Context) {
 				continue
 			}
 			n.tasks.Go("redirect", func(ctx context.Context) {
-				if !background.Sleep(ctx, dialWithin) {
+				if !background.Sleep(ctx, dialTimeout) {
 					return
 				}
 				if now, in := n.View().Member(m.ID); in && now.Status == Leaving {
@@ -97,11 +97,11 @@ func (r *reachability) redirect(ctx context.Context) {
 func (r *reachability) verdict(ctx context.Context, against bool) error {
 	n := r.node
 	for ctx.Err() == nil {
-		look, why := n.remote.Unreached()
-		if (why != nil) == against {
+		look, cause := n.remote.Unreached()
+		if (cause != nil) == against {
 			background.Sleep(ctx, settling)
-			if _, why = n.remote.Unreached(); (why != nil) == against {
-				return why
+			if _, cause = n.remote.Unreached(); (cause != nil) == against {
+				return cause
 			}
 			continue
 		}
@@ -130,9 +130,9 @@ func (r *reachability) stepAside(ctx context.Context) {
 	if !n.activations.displace(ctx) {
 		return
 	}
-	patient, cancel := context.WithTimeout(ctx, endTimeout)
+	bounded, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
-	n.activations.gone(patient, n.activations.eventual())
+	n.activations.gone(bounded, n.activations.eventual())
 	s.Drained()
 }
 
@@ -174,16 +174,16 @@ func (r *reachability) proven(ctx context.Context) error {
 		return nil
 	}
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	others = others[:min(len(others), witnesses)]
-	ctx, cancel := context.WithTimeout(ctx, firstRest)
+	others = others[:min(len(others), dialProbes)]
+	ctx, cancel := context.WithTimeout(ctx, minStepAside)
 	defer cancel()
-	faults := make([]error, len(others))
+	errs := make([]error, len(others))
 	var asked sync.WaitGroup
 	var reached atomic.Bool
 	for i, m := range others {
 		asked.Go(func() {
 			proven, err := n.remote.Prove(ctx, m.Address)
-			if faults[i] = err; proven {
+			if errs[i] = err; proven {
 				reached.Store(true)
 				cancel()
 			}
@@ -193,7 +193,7 @@ func (r *reachability) proven(ctx context.Context) error {
 	if reached.Load() {
 		return nil
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // obstacle returns the current connectivity problem between this node and others, or nil.
@@ -202,8 +202,8 @@ func (r *reachability) obstacle() error {
 	if n.remote == nil {
 		return nil
 	}
-	if _, why := n.remote.Unreached(); why != nil {
-		return why
+	if _, cause := n.remote.Unreached(); cause != nil {
+		return cause
 	}
 	if s := n.strict.membership.Load(); s != nil {
 		return s.Obstacle()

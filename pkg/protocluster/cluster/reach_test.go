@@ -64,9 +64,9 @@ func behind(s *shut) testkit.ClusterOption {
 // hostOf returns the host of node i.
 func hostOf(i int) string { return fmt.Sprintf("10.0.0.%d", i+1) }
 
-// answer sends concurrent requests to 30 identities of a kind, and fails the test unless
+// requestAll sends concurrent requests to 30 identities of a kind, and fails the test unless
 // all reply in time.
-func answer(t *testing.T, who string, n *testkit.Node, kind string, within time.Duration) {
+func requestAll(t *testing.T, who string, n *testkit.Node, kind string, within time.Duration) {
 	t.Helper()
 	var all sync.WaitGroup
 	begin := time.Now()
@@ -85,7 +85,7 @@ func answer(t *testing.T, who string, n *testkit.Node, kind string, within time.
 
 // A member that cannot be dialed stops hosting actors, even though it can reach the
 // others, and resumes only when it can be dialed again.
-func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
+func TestReach_UndialableMemberStepsAside(t *testing.T) {
 	for _, row := range []struct {
 		name         string
 		lookup       cluster.IdentityLookup
@@ -107,18 +107,18 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 			continue
 		}
 		t.Run(row.name, func(t *testing.T) {
-			l, s := newLedger(), &shut{silent: row.silent}
+			l, s := newRecorder(), &shut{silent: row.silent}
 			testkit.Run(t, row.others+1, func(t *testing.T, c *testkit.Cluster) {
 				lost := row.others
-				askers := map[string]*testkit.Node{"a member": c.Node(0), "another": c.Node(lost - 1), "a client": c.AddClient()}
-				for who, n := range askers {
-					answer(t, who, n, "user", time.Second)
-					answer(t, who, n, "loose", time.Second)
+				callers := map[string]*testkit.Node{"a member": c.Node(0), "another": c.Node(lost - 1), "a client": c.AddClient()}
+				for who, n := range callers {
+					requestAll(t, who, n, "user", time.Second)
+					requestAll(t, who, n, "loose", time.Second)
 				}
 				testkit.Advance(3 * time.Second)
 				s.close(lost)
 				if row.kept {
-					askers = map[string]*testkit.Node{"a new client": c.AddClient()}
+					callers = map[string]*testkit.Node{"a new client": c.AddClient()}
 				} else {
 					for i := range row.others + 2 {
 						c.Network.Reset(hostOf(lost), hostOf(i))
@@ -126,9 +126,9 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 					testkit.Advance(time.Millisecond) // let the nodes notice the reset before the next request
 				}
 				var all sync.WaitGroup
-				for who, n := range askers {
-					all.Go(func() { answer(t, who, n, "user", 3*time.Second) })
-					all.Go(func() { answer(t, who, n, "loose", 3*time.Second) })
+				for who, n := range callers {
+					all.Go(func() { requestAll(t, who, n, "user", 3*time.Second) })
+					all.Go(func() { requestAll(t, who, n, "loose", 3*time.Second) })
 				}
 				all.Wait()
 				for range 60 { // it must not flap
@@ -142,7 +142,7 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 				s.address.Store(nil)
 				testkit.Advance(30 * time.Second)
 				c.AwaitMembers(row.others + 1)
-				answer(t, "the recovered member", c.Node(lost), "user", time.Second)
+				requestAll(t, "the recovered member", c.Node(lost), "user", time.Second)
 			}, testkit.WithKinds(l.kind("user"), l.kind("loose", cluster.Eventual())), testkit.WithLookup(row.lookup), behind(s))
 		})
 	}
@@ -151,7 +151,7 @@ func TestReach_AMemberThatNobodyCanDial(t *testing.T) {
 // A member that steps aside waits for slow handlers of strict kinds, and returns once it
 // can be dialed.
 func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
-	l, s := newLedger(), new(shut)
+	l, s := newRecorder(), new(shut)
 	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "work" {
 			<-time.After(10 * time.Second)
@@ -180,10 +180,10 @@ func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
 
 // When a member steps aside, one slow handler does not delay the handoff of its other
 // identities.
-func TestReach_BesideASlowHandler(t *testing.T) {
+func TestReach_SlowHandlerDoesNotDelayOthers(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l, s := newLedger(), new(shut)
+			l, s := newRecorder(), new(shut)
 			slow := cluster.NewKind("slow", actor.PropsFromFunc(func(ctx actor.Context) {
 				if ctx.Message() == "work" {
 					<-time.After(20 * time.Second)
@@ -191,7 +191,7 @@ func TestReach_BesideASlowHandler(t *testing.T) {
 			}))
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
-				answer(t, "a client", client, "user", time.Second)
+				requestAll(t, "a client", client, "user", time.Second)
 				for i := range 10 { // some of these are on node 2
 					if err := client.Send(t.Context(), slow.ID(fmt.Sprint(i)), "work"); err != nil {
 						t.Fatal(err)
@@ -203,7 +203,7 @@ func TestReach_BesideASlowHandler(t *testing.T) {
 					c.Network.Reset(hostOf(2), hostOf(i))
 				}
 				testkit.Advance(time.Millisecond)
-				answer(t, "a client", client, "user", 4*time.Second)
+				requestAll(t, "a client", client, "user", 4*time.Second)
 				testkit.Advance(20 * time.Second)
 			}, testkit.WithKinds(slow, l.kind("user")), testkit.WithLookup(lookup), behind(s))
 		})
@@ -215,7 +215,7 @@ func TestReach_BesideASlowHandler(t *testing.T) {
 func TestReach_Join(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l, s, out := newLedger(), new(shut), new(logs)
+			l, s, out := newRecorder(), new(shut), new(logs)
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 				s.close(2)
 				n := c.New()
@@ -246,7 +246,7 @@ func TestReach_Join(t *testing.T) {
 
 // When nodes on different machines advertise 127.0.0.1, the Join error names the address
 // that is unreachable or duplicated.
-func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
+func TestReach_LoopbackAdvertisedOnTwoMachines(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		ports  []int
@@ -256,8 +256,8 @@ func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
 	}{
 		{"strict", []int{8090, 8091}, partition.New(), nil, []string{"127.0.0.1:8090", "connection refused"}},
 		{"strict, one port", []int{8090, 8090}, partition.New(), nil, []string{"127.0.0.1:8090", "give each"}},
-		{"eventual", []int{8090, 8091}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "connection refused"}},
-		{"eventual, one port", []int{8090, 8090}, disthash.New(), gossiping, []string{"127.0.0.1:8090", "give each"}},
+		{"eventual", []int{8090, 8091}, disthash.New(), withAutomanaged, []string{"127.0.0.1:8090", "connection refused"}},
+		{"eventual, one port", []int{8090, 8090}, disthash.New(), withAutomanaged, []string{"127.0.0.1:8090", "give each"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			out := new(logs)
@@ -272,26 +272,26 @@ func TestReach_TwoMachinesOfOneAddress(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				err := c.New().Join(within(t, 10*time.Second))
 				for _, want := range row.want {
-					wantFault(t, err, want)
+					wantError(t, err, want)
 				}
 				if lines := out.lines("level=WARN", "127.0.0.1:809"); len(lines) == 0 {
 					t.Error("no warning names the address")
 				}
-			}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(row.lookup), testkit.WithConfig(config), testkit.WithClusterLogger(out.logger()))
+			}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(row.lookup), testkit.WithConfig(config), testkit.WithClusterLogger(out.logger()))
 		})
 	}
 }
 
 // A graceful leave causes no warnings.
-func TestReach_ALeaveIsQuiet(t *testing.T) {
+func TestReach_LeaveLogsNoWarning(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l, out := newLedger(), new(logs)
+			l, out := newRecorder(), new(logs)
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
-				answer(t, "a member", c.Node(0), "user", time.Second)
+				requestAll(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(3 * time.Second)
 				c.Leave(2)
-				answer(t, "a member", c.Node(0), "user", time.Second)
+				requestAll(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(10 * time.Second)
 				if lines := out.lines("level=WARN"); len(lines) > 0 {
 					t.Errorf("unexpected warnings: %q", lines)
@@ -302,10 +302,10 @@ func TestReach_ALeaveIsQuiet(t *testing.T) {
 }
 
 // The log distinguishes a lost member from one that left gracefully.
-func TestLog_HowMembersPart(t *testing.T) {
+func TestLog_DistinguishesLeftFromLost(t *testing.T) {
 	for name, opts := range map[string][]testkit.ClusterOption{
 		"disthash":    nil,
-		"automanaged": {testkit.WithConfig(gossiping)},
+		"automanaged": {testkit.WithConfig(withAutomanaged)},
 		"partition":   {testkit.WithLookup(partition.New())},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -322,7 +322,7 @@ func TestLog_HowMembersPart(t *testing.T) {
 				if lines := out.lines("level=WARN", "because", "address=10.0.0.3:8090"); len(lines) != 2 {
 					t.Errorf("unexpected log lines for the lost member: %q", out.lines("10.0.0.3"))
 				}
-			}, append(opts, testkit.WithKinds(newLedger().kind("user")), testkit.WithClusterLogger(out.logger()))...)
+			}, append(opts, testkit.WithKinds(newRecorder().kind("user")), testkit.WithClusterLogger(out.logger()))...)
 		})
 	}
 }
@@ -352,22 +352,22 @@ func (l *logs) lines(texts ...string) []string {
 
 // If only one member cannot dial another, it uses the connection that the other opened,
 // and the view does not change.
-func TestReach_TwoMembersOnly(t *testing.T) {
+func TestReach_OneWayFailureKeepsView(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l, s := newLedger(), new(shut)
+			l, s := newRecorder(), new(shut)
 			s.only = "10.0.0.1"
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
-				answer(t, "a member", c.Node(0), "user", time.Second)
+				requestAll(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(3 * time.Second)
 				before := c.Node(1).View()
 				s.close(2)
 				c.Network.Reset("10.0.0.1", "10.0.0.3")
 				testkit.Advance(time.Millisecond)
-				answer(t, "the member that cannot dial", c.Node(0), "user", time.Second)
+				requestAll(t, "the member that cannot dial", c.Node(0), "user", time.Second)
 				for range 30 {
 					testkit.Advance(time.Second)
-					answer(t, "the member that cannot dial", c.Node(0), "user", time.Second)
+					requestAll(t, "the member that cannot dial", c.Node(0), "user", time.Second)
 				}
 				if now := c.Node(1).View(); now.Epoch != before.Epoch {
 					t.Errorf("the view changed from %v to %v", before, now)

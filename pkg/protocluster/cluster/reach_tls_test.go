@@ -67,13 +67,13 @@ func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOp
 
 // A member whose certificate has expired can neither make nor accept connections, so its
 // identities move to other members.
-func TestReach_OneCertificateRunsOut(t *testing.T) {
+func TestReach_OneCertificateExpires(t *testing.T) {
 	if testing.Short() {
 		t.Skip("handshakes take seconds of CPU time")
 	}
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			valid := func(node int) time.Duration {
 				if node == 2 {
 					return 20 * time.Second
@@ -82,15 +82,15 @@ func TestReach_OneCertificateRunsOut(t *testing.T) {
 			}
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
-				answer(t, "a client", client, "user", time.Second)
+				requestAll(t, "a client", client, "user", time.Second)
 				testkit.Advance(30 * time.Second)
-				answer(t, "a client over its old connection", client, "user", time.Second)
+				requestAll(t, "a client over its old connection", client, "user", time.Second)
 				for _, i := range []int{0, 1, 3} {
 					c.Network.Reset(hostOf(2), hostOf(i))
 				}
 				testkit.Advance(time.Millisecond)
-				answer(t, "a client", client, "user", 3*time.Second)
-				answer(t, "a member", c.Node(0), "user", time.Second)
+				requestAll(t, "a client", client, "user", 3*time.Second)
+				requestAll(t, "a member", c.Node(0), "user", time.Second)
 				testkit.Advance(time.Minute)
 				if hosts := c.Node(0).View().Hosts("user"); len(hosts) != 2 {
 					t.Errorf("hosts = %v, want 2", hosts)
@@ -102,23 +102,23 @@ func TestReach_OneCertificateRunsOut(t *testing.T) {
 
 // If all certificates have expired, only established connections work. No member steps
 // aside, since no other member would be more reachable.
-func TestReach_AllCertificatesRunOut(t *testing.T) {
+func TestReach_AllCertificatesExpire(t *testing.T) {
 	if testing.Short() {
 		t.Skip("handshakes take seconds of CPU time")
 	}
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedger()
+			l := newRecorder()
 			valid := func(int) time.Duration { return 20 * time.Second }
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				for _, n := range c.Nodes() {
-					answer(t, "a member", n, "user", time.Second)
+					requestAll(t, "a member", n, "user", time.Second)
 				}
 				testkit.Advance(30 * time.Second)
 				before := c.Node(2).View()
 				c.Network.Reset(hostOf(0), hostOf(1))
 				testkit.Advance(time.Minute)
-				answer(t, "the fully connected member", c.Node(2), "user", time.Second)
+				requestAll(t, "the fully connected member", c.Node(2), "user", time.Second)
 				if now := c.Node(2).View(); len(now.Hosts("user")) != len(before.Hosts("user")) {
 					t.Errorf("the view changed from %v to %v", before, now)
 				}
@@ -129,7 +129,7 @@ func TestReach_AllCertificatesRunOut(t *testing.T) {
 
 // Whatever prevents a node from joining, the cause appears within 5 seconds in the Join
 // error and in the logs on both sides.
-func TestReach_JoinSaysWhy(t *testing.T) {
+func TestReach_JoinReportsCause(t *testing.T) {
 	expired := func(node int) time.Duration {
 		if node == 2 {
 			return -time.Minute
@@ -171,7 +171,7 @@ func TestReach_JoinSaysWhy(t *testing.T) {
 					if lines := out.lines("level=WARN", "peer=10.0.0.1", "cause="); len(lines) == 0 {
 						t.Errorf("the joining node did not log the cause; warnings: %q", out.lines("level=WARN"))
 					}
-				}, append(row.opts, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(lookup), behind(s), testkit.WithClusterLogger(out.logger()))...)
+				}, append(row.opts, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(lookup), behind(s), testkit.WithClusterLogger(out.logger()))...)
 			})
 		}
 	}

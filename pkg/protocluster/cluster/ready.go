@@ -32,8 +32,8 @@ func (c *Cluster) Self() (Member, bool) {
 func (c *Cluster) Ready() error {
 	switch n := c.node.Load(); {
 	case n != nil:
-		if why := n.unready(); why != nil {
-			return fmt.Errorf("cluster: %q: %w", c.config.Name, why)
+		if cause := n.unready(); cause != nil {
+			return fmt.Errorf("cluster: %q: %w", c.config.Name, cause)
 		}
 		return nil
 	case c.lifecycle.closed():
@@ -42,8 +42,8 @@ func (c *Cluster) Ready() error {
 	return ErrNotJoined
 }
 
-// lookAgain is how often AwaitReady polls for a lease.
-const lookAgain = 100 * time.Millisecond
+// readyPollInterval is how often AwaitReady polls for a lease.
+const readyPollInterval = 100 * time.Millisecond
 
 // AwaitReady blocks until [Cluster.Ready] returns nil. If ctx is done or the node leaves
 // first, the error explains why the node is not ready.
@@ -54,7 +54,7 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 		if err == nil || errors.Is(err, ErrClosed) {
 			return err
 		}
-		again := time.NewTimer(lookAgain)
+		again := time.NewTimer(readyPollInterval)
 		select {
 		case <-changed:
 		case <-again.C:
@@ -71,9 +71,9 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 func (n *node) unready() error {
 	view := n.View()
 	me, in := view.Member(n.Self().ID)
-	switch why := n.forsaken.Load(); {
-	case why != nil:
-		return strandedError{fmt.Errorf("%w; restart this node", *why)}
+	switch cause := n.providerErr.Load(); {
+	case cause != nil:
+		return strandedError{fmt.Errorf("%w; restart this node", *cause)}
 	case n.client && !slices.ContainsFunc(view.Members, func(m Member) bool { return m.Status == Up }):
 		return n.because("no member is up")
 	case n.client:
@@ -99,11 +99,11 @@ func (t *strictKinds) leased() bool {
 // because formats an error and appends any current view store or connectivity problem.
 func (n *node) because(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	if trouble := n.strict.trouble.Load(); trouble != nil {
-		err = fmt.Errorf("%w; view store: %w", err, *trouble)
+	if storeErr := n.strict.storeErr.Load(); storeErr != nil {
+		err = fmt.Errorf("%w; view store: %w", err, *storeErr)
 	}
-	if why := n.reach.obstacle(); why != nil {
-		err = fmt.Errorf("%w; %w", err, why)
+	if cause := n.reach.obstacle(); cause != nil {
+		err = fmt.Errorf("%w; %w", err, cause)
 	}
 	return err
 }

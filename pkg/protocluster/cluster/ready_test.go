@@ -12,7 +12,7 @@ import (
 )
 
 // Self and Ready track a member from before Join until after Leave.
-func TestReady_OverALife(t *testing.T) {
+func TestReady_FromJoinToLeave(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"eventual": disthash.New(), "strict": partition.New()} {
 		t.Run(name, func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -34,21 +34,21 @@ func TestReady_OverALife(t *testing.T) {
 				if _, in := n.Self(); in || !errors.Is(n.Ready(), cluster.ErrClosed) || !errors.Is(n.AwaitReady(t.Context()), cluster.ErrClosed) {
 					t.Errorf("after Leave: Self ok = %t, Ready = %v", in, n.Ready())
 				}
-			}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(lookup))
+			}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(lookup))
 		})
 	}
 }
 
 // A member that was removed during a pause is not ready, and reports its new ID after it
 // rejoins.
-func TestReady_Evicted(t *testing.T) {
+func TestReady_AfterRemoval(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(2)
 		before, _ := n.Self()
 		c.Pause(2)
 		testkit.Advance(10 * time.Second)
-		wantFault(t, n.Ready(), "no lease")
-		wantFault(t, n.AwaitReady(within(t, time.Second)), "no lease")
+		wantError(t, n.Ready(), "no lease")
+		wantError(t, n.AwaitReady(within(t, time.Second)), "no lease")
 		c.Resume(2)
 		if err := n.AwaitReady(within(t, time.Minute)); err != nil {
 			t.Fatalf("AwaitReady after resuming: %v", err)
@@ -57,11 +57,11 @@ func TestReady_Evicted(t *testing.T) {
 		if !in || after.ID == before.ID || after.ID != n.System().ID() || after.Address != before.Address || after.Status != cluster.Up {
 			t.Errorf("Self after a pause = %+v, %t; want a new ID for %+v", after, in, before)
 		}
-	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(partition.New()))
+	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(partition.New()))
 }
 
 // A single removal has no penalty. Repeated removals delay rejoining and log an error.
-func TestReady_EvictedAgainAndAgain(t *testing.T) {
+func TestReady_AfterRepeatedRemovals(t *testing.T) {
 	out := new(logs)
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 3 {
@@ -81,7 +81,7 @@ func TestReady_EvictedAgainAndAgain(t *testing.T) {
 		if lines := out.lines("level=ERROR", "voted out again and again", "times=3"); len(lines) != 1 {
 			t.Errorf("errors after 3 removals = %q, want one about repeated removals", out.lines("level=ERROR"))
 		}
-	}, testkit.WithKinds(newLedger().kind("user")), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(out.logger()))
+	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(out.logger()))
 }
 
 func TestReady_Client(t *testing.T) {
@@ -92,19 +92,19 @@ func TestReady_Client(t *testing.T) {
 		}
 		c.Leave(0)
 		testkit.Advance(10 * time.Second)
-		wantFault(t, client.Ready(), "no member is up")
+		wantError(t, client.Ready(), "no member is up")
 	})
 }
 
 // A node whose provider has failed reports ErrStranded.
-func TestReady_ProviderGaveUp(t *testing.T) {
+func TestReady_ProviderFailed(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		n := c.New(func(c *cluster.Config) { c.Provider = briefly{c.Provider} })
+		n := c.New(func(c *cluster.Config) { c.Provider = failingProvider{c.Provider} })
 		if err := n.Join(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		testkit.Advance(time.Minute)
-		wantFault(t, n.Ready(), "out of paper; restart this node")
+		wantError(t, n.Ready(), "out of paper; restart this node")
 		if !errors.Is(n.Ready(), cluster.ErrStranded) || errors.Is(c.Node(0).Ready(), cluster.ErrStranded) {
 			t.Errorf("Ready = %v, and %v on a healthy node; want only the first to match ErrStranded", n.Ready(), c.Node(0).Ready())
 		}

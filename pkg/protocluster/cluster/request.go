@@ -61,26 +61,26 @@ func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any
 	}
 	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
-	pid := n.near(id)
+	pid := n.fastPathPID(id)
 	if pid != nil {
-		if reply, err = n.system.AskUntil(ctx, n.until(ctx, began), pid, message); err == nil {
+		if reply, err = n.system.AskUntil(ctx, n.deadline(ctx, began), pid, message); err == nil {
 			n.stats.calls.known(id.Kind, time.Since(began))
 			return reply, nil
 		}
 		n.stats.hits.Add(1)
 	}
-	return n.again(ctx, id, message, began, pid, err)
+	return n.requestSlow(ctx, id, message, began, pid, err)
 }
 
-// again is the slow path of request. If pid is not nil, a first attempt was sent to pid
+// requestSlow is the slow path of request. If pid is not nil, a first attempt was sent to pid
 // and failed with err.
-func (n *node) again(ctx context.Context, id Identity, message any, began time.Time, pid *actor.PID, err error) (any, error) {
+func (n *node) requestSlow(ctx context.Context, id Identity, message any, began time.Time, pid *actor.PID, err error) (any, error) {
 	return n.throughFilters(ctx, &Call{ID: id, Message: message}, began, pid, err)
 }
 
-// until returns the default deadline for a call that started at began, or the zero time
+// deadline returns the default deadline for a call that started at began, or the zero time
 // if ctx has a deadline of its own.
-func (n *node) until(ctx context.Context, began time.Time) time.Time {
+func (n *node) deadline(ctx context.Context, began time.Time) time.Time {
 	return timers.Unless(ctx, began.Add(n.config.requestTimeout()))
 }
 

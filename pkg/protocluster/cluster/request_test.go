@@ -17,7 +17,7 @@ import (
 )
 
 func TestRequest_ReachesOneActivationFromEverywhere(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		homes := make(map[any]int)
 		for i := range 30 {
@@ -111,7 +111,7 @@ func TestRequest_Outcomes(t *testing.T) {
 			return err
 		}, nil, nil, "replied to string with string, want int64", true},
 	}
-	l := newLedger()
+	l := newRecorder()
 	props := actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
 		case "slow":
@@ -156,7 +156,7 @@ func TestRequest_Outcomes(t *testing.T) {
 // A message of an unregistered type cannot be sent to another node, and is not retried.
 // It can still be sent locally.
 func TestRequest_MessageThatCannotBeSent(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		near, far := local(t, c)
 		message := struct{ private int }{1}
@@ -177,7 +177,7 @@ func TestRequest_MessageThatCannotBeSent(t *testing.T) {
 // An identity that is too long is rejected immediately instead of being retried until the
 // deadline.
 func TestRequest_IdentityThatIsTooLong(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client, id := c.AddClient(), user(strings.Repeat("x", 5<<20))
 		began := time.Now()
@@ -195,7 +195,7 @@ func TestRequest_IdentityThatIsTooLong(t *testing.T) {
 }
 
 func TestRequest_TypedReply(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		near, far := local(t, c)
 		for _, id := range []cluster.Identity{near, far} {
@@ -210,8 +210,8 @@ func TestRequest_TypedReply(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-func TestRequest_NobodyHostsTheKind(t *testing.T) {
-	l := newLedger()
+func TestRequest_NoHost(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		for _, row := range []struct {
 			name string
@@ -231,8 +231,8 @@ func TestRequest_NobodyHostsTheKind(t *testing.T) {
 			if nobody, ok := errors.AsType[*cluster.NoHostError](err); !ok || nobody.ID != row.id {
 				t.Errorf("%s: error = %v, want a NoHostError", row.name, err)
 			}
-			wantFault(t, err, row.says)
-			wantFault(t, err, row.want)
+			wantError(t, err, row.says)
+			wantError(t, err, row.want)
 			if took := time.Since(begin); took > row.most {
 				t.Errorf("%s: took %v, want at most %v", row.name, took, row.most)
 			}
@@ -242,12 +242,12 @@ func TestRequest_NobodyHostsTheKind(t *testing.T) {
 
 // With no members, the error suggests starting one rather than adding the kind.
 func TestNoHostError_WithoutMembers(t *testing.T) {
-	wantFault(t, &cluster.NoHostError{ID: user("1")}, `the cluster has no members; start one that hosts kind "user"`)
+	wantError(t, &cluster.NoHostError{ID: user("1")}, `the cluster has no members; start one that hosts kind "user"`)
 }
 
 // A request with a long enough deadline waits for the first host of its kind to join.
 func TestRequest_WaitsForAHostThatJoins(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		begin := time.Now()
 		time.AfterFunc(30*time.Second, func() { go c.Add(cluster.WithKinds(l.kind("cart"))) })
@@ -263,8 +263,8 @@ func TestRequest_WaitsForAHostThatJoins(t *testing.T) {
 
 // The error lists the attempts when the identity's host is partitioned from the caller
 // but still in the view.
-func TestRequest_TellsWhoWasTried(t *testing.T) {
-	l := newLedger()
+func TestRequest_ErrorListsAttempts(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		fresh := user("fresh")
 		for i := 0; c.NodeOf(c.Node(1), fresh) != 1; i++ {
@@ -288,7 +288,7 @@ func TestRequest_TellsWhoWasTried(t *testing.T) {
 		if failed.Tries < 2 || len(failed.Attempts) > 16 || failed.ID != fresh {
 			t.Errorf("got Tries = %d and %d Attempts, want at least 2 and at most 16", failed.Tries, len(failed.Attempts))
 		}
-		wantFault(t, err, "at "+testkit.NodeAddress(1))
+		wantError(t, err, "at "+testkit.NodeAddress(1))
 		c.Heal(0, 1)
 		testkit.Advance(5 * time.Second)
 		if got := ask(t, c.Node(0), fresh, "where"); got != testkit.NodeAddress(1) {
@@ -300,7 +300,7 @@ func TestRequest_TellsWhoWasTried(t *testing.T) {
 // A request is retried if it was not executed. If it may have been, it is retried only
 // when marked idempotent.
 func TestRequest_RetriesByOutcome(t *testing.T) {
-	var l *ledger
+	var l *recorder
 	var refuse atomic.Int64
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok && refuse.Add(-1) >= 0 {
@@ -310,7 +310,7 @@ func TestRequest_RetriesByOutcome(t *testing.T) {
 		l.receive(ctx)
 	}))
 	t.Run("rejected", func(t *testing.T) {
-		l = newLedger()
+		l = newRecorder()
 		testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 			near, far := local(t, c)
 			for _, id := range []cluster.Identity{near, far} {
@@ -327,7 +327,7 @@ func TestRequest_RetriesByOutcome(t *testing.T) {
 	})
 	for _, idempotent := range []bool{false, true} {
 		t.Run(fmt.Sprint("connection breaks, idempotent ", idempotent), func(t *testing.T) {
-			l = newLedger()
+			l = newRecorder()
 			var handled atomic.Int64
 			hangs := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 				if ctx.Message() == "hang once" {
@@ -357,7 +357,7 @@ func TestRequest_RetriesByOutcome(t *testing.T) {
 
 // If the first attempt is handled and later ones are not delivered, the outcome of the
 // request is still unknown.
-func TestRequest_OutcomeOfAllTries(t *testing.T) {
+func TestRequest_OutcomeCoversAllAttempts(t *testing.T) {
 	var handled atomic.Int64
 	hangs := cluster.NewKind("order", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "hang" {
@@ -376,7 +376,7 @@ func TestRequest_OutcomeOfAllTries(t *testing.T) {
 		if _, ok := errors.AsType[*cluster.NoHostError](err); !ok || handled.Load() != 1 {
 			t.Errorf("error = %v after %d executions, want a NoHostError after 1", err, handled.Load())
 		}
-		wantFault(t, err, "an earlier attempt may have been executed")
+		wantError(t, err, "an earlier attempt may have been executed")
 		if got := c.Node(0).KindStats()[""]; got.Unknown != 1 || got.Failures != 1 {
 			t.Errorf("counts = %+v, want one failure with an unknown outcome", got)
 		}
@@ -391,13 +391,13 @@ func TestRequest_ClosedWhileItWaits(t *testing.T) {
 			<-time.After(10 * time.Second)
 		}
 	}))
-	for asker, where := range []string{"on another node", "on its own node"} {
+	for caller, where := range []string{"on another node", "on its own node"} {
 		t.Run(where, func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				c.Add(cluster.WithKinds(slow))
 				c.AwaitMembers(2)
-				time.AfterFunc(3*time.Second, func() { _ = c.Node(asker).Close() })
-				_, err := c.Node(asker).Request(within(t, time.Minute), cluster.Identity{Kind: "order", Identity: "1"}, "x")
+				time.AfterFunc(3*time.Second, func() { _ = c.Node(caller).Close() })
+				_, err := c.Node(caller).Request(within(t, time.Minute), cluster.Identity{Kind: "order", Identity: "1"}, "x")
 				_, ok := errors.AsType[*cluster.RequestError](err)
 				if !ok || !errors.Is(err, cluster.ErrClosed) || !errors.Is(err, actor.ErrNotDelivered) {
 					t.Errorf("error = %v, want a RequestError that matches ErrClosed and ErrNotDelivered", err)
@@ -409,7 +409,7 @@ func TestRequest_ClosedWhileItWaits(t *testing.T) {
 }
 
 func TestSend(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for i := range 300 {
 			if err := c.Node(i%3).Send(t.Context(), user(fmt.Sprint(i%10)), int64(i)); err != nil {
@@ -427,7 +427,7 @@ func TestSend(t *testing.T) {
 
 // Messages from one node to one identity arrive in order.
 func TestSend_KeepsOrder(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		_, far := local(t, c)
 		var want []any
@@ -477,8 +477,8 @@ func TestIdentityOf_OutsideOfAGrain(t *testing.T) {
 	}
 }
 
-func TestKinds_LiveWhereTheyAreRegistered(t *testing.T) {
-	l := newLedger()
+func TestKinds_ArePlacedOnlyWhereRegistered(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		c.Add(cluster.WithKinds(l.kind("order")))
 		c.Add(cluster.WithKinds(l.kind("order"), l.kind("user")))

@@ -25,7 +25,7 @@ func TestRolling(t *testing.T) {
 	for name, how := range map[string]testkit.ClusterOption{
 		"strict":   testkit.WithLookup(partition.New()),
 		"eventual": testkit.WithLookup(disthash.New()),
-		"gossip":   testkit.WithConfig(gossiping),
+		"gossip":   testkit.WithConfig(withAutomanaged),
 	} {
 		for seed := range seeds {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
@@ -55,14 +55,14 @@ func roll(t *testing.T, c *testkit.Cluster, rng *rand.Rand) {
 	c.Agent.Store().Delay(time.Duration(rng.Int64N(int64(60 * time.Millisecond))))
 	stop := make(map[int]func()) // for each member that may leave; the first is the seed and stays
 	size := len(c.Nodes())
-	defer goOnAsking(t, c.Node(0))()
-	defer goOnAsking(t, c.AddClient())()
+	defer keepRequesting(t, c.Node(0))()
+	defer keepRequesting(t, c.AddClient())()
 	for i := 1; i < size; i++ {
-		stop[i] = goOnAsking(t, c.Node(i))
+		stop[i] = keepRequesting(t, c.Node(i))
 	}
 	for next := size + 1; next < size+8; next++ {
 		testkit.Advance(time.Duration(rng.Int64N(int64(2 * time.Second))))
-		stop[next] = goOnAsking(t, c.Add())
+		stop[next] = keepRequesting(t, c.Add())
 		for i := range next + 1 {
 			if end := stop[i]; end != nil && rng.IntN(len(stop)+1) == 0 {
 				end()
@@ -76,9 +76,9 @@ func roll(t *testing.T, c *testkit.Cluster, rng *rand.Rand) {
 	}
 }
 
-// goOnAsking makes requests to both kinds from n until the returned function is called.
+// keepRequesting makes requests to both kinds from n until the returned function is called.
 // That function waits for the last replies.
-func goOnAsking(t *testing.T, n *testkit.Node) (end func()) {
+func keepRequesting(t *testing.T, n *testkit.Node) (end func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var work sync.WaitGroup
 	for _, kind := range []string{"user", "loose"} {

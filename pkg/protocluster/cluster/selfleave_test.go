@@ -18,7 +18,7 @@ import (
 )
 
 // A handler can shut down its own node without deadlocking.
-func TestLeave_ByAHandler(t *testing.T) {
+func TestLeave_FromHandler(t *testing.T) {
 	ends := map[string]func(ctx actor.Context, c *cluster.Cluster) error{
 		"Leave with the handler's context": func(ctx actor.Context, c *cluster.Cluster) error { return c.Leave(ctx) },
 		"Leave with another context": func(_ actor.Context, c *cluster.Cluster) error {
@@ -57,13 +57,13 @@ func TestLeave_ByAHandler(t *testing.T) {
 					t.Errorf("leaving took %v", took)
 				}
 				c.AwaitMembers(1)
-			}, testkit.WithKinds(kind, newLedger().kind("user")))
+			}, testkit.WithKinds(kind, newRecorder().kind("user")))
 		})
 	}
 }
 
 // Leave can also be called from the *Stopping and *Stopped handlers.
-func TestLeave_ByTheLastHandler(t *testing.T) {
+func TestLeave_FromStoppingOrStopped(t *testing.T) {
 	for _, when := range []string{"*actor.Stopping", "*actor.Stopped"} {
 		t.Run(when, func(t *testing.T) {
 			kind := cluster.NewKind("admin", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -88,7 +88,7 @@ func TestLeave_ByTheLastHandler(t *testing.T) {
 
 // An event subscriber can call Close, although it runs on one of the node's own
 // goroutines.
-func TestClose_ByAnEvent(t *testing.T) {
+func TestClose_FromEventSubscriber(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(0)
 		n.System().Events().Subscribe(func(event any) {
@@ -107,7 +107,7 @@ func TestClose_ByAnEvent(t *testing.T) {
 }
 
 // Leave returns soon after its deadline even if a handler hangs.
-func TestLeave_EndsThoughAHandlerHangs(t *testing.T) {
+func TestLeave_ReturnsDespiteStuckHandler(t *testing.T) {
 	var stuck chan struct{}
 	hang := actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
@@ -127,7 +127,7 @@ func TestLeave_EndsThoughAHandlerHangs(t *testing.T) {
 		}
 		synctest.Wait()
 		began := time.Now()
-		wantFault(t, c.Node(0).Leave(t.Context()), "1 activations still have queued messages")
+		wantError(t, c.Node(0).Leave(t.Context()), "1 activations still have queued messages")
 		if took := time.Since(began); took > 45*time.Second {
 			t.Errorf("Leave called from a handler took %v, want just over 30s", took)
 		}

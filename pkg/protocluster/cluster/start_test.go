@@ -67,16 +67,16 @@ func TestStart_FailsWithTheReason(t *testing.T) {
 					assert.Less(t, time.Since(begin), time.Millisecond)
 				}
 				before := a.loads.Load()
-				var askers sync.WaitGroup
+				var callers sync.WaitGroup
 				for i := range 100 {
-					askers.Go(func() {
+					callers.Go(func() {
 						for begin := time.Now(); time.Since(begin) < 5*time.Second; {
 							_, err := c.Node(i%2).Request(t.Context(), kind.ID("7"), "pay")
 							assert.ErrorContains(t, err, errDown.Error())
 						}
 					})
 				}
-				askers.Wait()
+				callers.Wait()
 				assert.Less(t, a.loads.Load()-before, int64(20), "loads during 5s of requests from 100 callers")
 				a.down.Store(false)
 				assert.Equal(t, "paid", ask(t, c.Node(0), kind.ID("7"), "pay"))
@@ -88,7 +88,7 @@ func TestStart_FailsWithTheReason(t *testing.T) {
 
 // An actor that stops in *Started without giving a reason is restarted with backoff, not
 // in a tight loop.
-func TestStart_EndsAtOnce(t *testing.T) {
+func TestStart_BacksOffWhenActorStopsItself(t *testing.T) {
 	a := new(account)
 	a.down.Store(true)
 	kind := a.kind(func(ctx actor.Context) { ctx.Stop(ctx.Self()) })

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	firstStartPause   = 10 * time.Millisecond
-	longestStartPause = time.Second // maximum backoff; a record expires twice this long after its backoff ends
+	minStartBackoff = 10 * time.Millisecond
+	maxStartBackoff = time.Second // maximum backoff; a record expires twice this long after its backoff ends
 
 	// maxStartFailures bounds the records, since callers can invent identities
 	// faster than records expire. Dropping a record only allows an earlier retry.
@@ -25,44 +25,44 @@ const (
 type startFailures struct {
 	count atomic.Uint64 // total number of failures; lets readers skip the lock while it is 0
 
-	mu    sync.Mutex
-	those map[Identity]startFailure
-	sweep int // map size at which expired records are next removed
+	mu      sync.Mutex
+	records map[Identity]startFailure
+	sweep   int // map size at which expired records are next removed
 }
 
 type startFailure struct {
 	times  int
 	until  time.Time // end of the backoff
-	why    error
+	cause  error
 	number uint64 // sequence number of the failure on this node
 }
 
-func (s *startFailure) over(now time.Time) bool { return now.Sub(s.until) > 2*longestStartPause }
+func (s *startFailure) over(now time.Time) bool { return now.Sub(s.until) > 2*maxStartBackoff }
 
 // add records a failed start of id.
-func (s *startFailures) add(id Identity, why error) {
+func (s *startFailures) add(id Identity, cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if s.those == nil || len(s.those) >= maxStartFailures {
-		s.those, s.sweep = make(map[Identity]startFailure), 0
+	if s.records == nil || len(s.records) >= maxStartFailures {
+		s.records, s.sweep = make(map[Identity]startFailure), 0
 	}
-	if len(s.those) >= s.sweep {
-		for id, old := range s.those {
+	if len(s.records) >= s.sweep {
+		for id, old := range s.records {
 			if old.over(now) {
-				delete(s.those, id)
+				delete(s.records, id)
 			}
 		}
-		s.sweep = max(64, 2*len(s.those))
+		s.sweep = max(64, 2*len(s.records))
 	}
-	last := s.those[id]
+	last := s.records[id]
 	if last.over(now) {
 		last.times = 0
 	}
 	last.times++
-	last.until, last.why = now.Add(backoff.Delay(last.times, firstStartPause, longestStartPause)), why
+	last.until, last.cause = now.Add(backoff.Delay(last.times, minStartBackoff, maxStartBackoff)), cause
 	last.number = s.count.Load() + 1
-	s.those[id] = last
+	s.records[id] = last
 	s.count.Store(last.number)
 }
 
@@ -72,49 +72,49 @@ func (s *startFailures) now() uint64 { return s.count.Load() + 1 }
 // since returns the error of a start of id that failed after the given mark was taken, or
 // nil if there was none. A caller that was already waiting then gets that error instead
 // of triggering another start.
-func (s *startFailures) since(id Identity, asked uint64) error {
-	if s.now() == asked {
+func (s *startFailures) since(id Identity, mark uint64) error {
+	if s.now() == mark {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last := s.those[id]
-	if last.number < asked || last.why == errInVain || last.over(time.Now()) { //nolint:errorlint // the error is never wrapped
+	last := s.records[id]
+	if last.number < mark || last.cause == errStoppedEarly || last.over(time.Now()) { //nolint:errorlint // the error is never wrapped
 		return nil
 	}
-	return last.why
+	return last.cause
 }
 
 // last returns the remaining backoff for id and its most recent start error. The error is
 // nil if there was no recent failure.
-func (s *startFailures) last(id Identity) (pause time.Duration, why error) {
+func (s *startFailures) last(id Identity) (pause time.Duration, cause error) {
 	if s.count.Load() == 0 {
 		return 0, nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	last, now := s.those[id], time.Now()
+	last, now := s.records[id], time.Now()
 	if last.over(now) {
 		return 0, nil
 	}
-	return max(0, last.until.Sub(now)), last.why
+	return max(0, last.until.Sub(now)), last.cause
 }
 
 // wait waits for the backoff of id to end. It returns the last start error if a start has
 // failed since the given mark, or if ctx would be done first.
-func (s *startFailures) wait(ctx context.Context, id Identity, asked uint64) error {
-	if why := s.since(id, asked); why != nil {
-		return why
+func (s *startFailures) wait(ctx context.Context, id Identity, mark uint64) error {
+	if cause := s.since(id, mark); cause != nil {
+		return cause
 	}
-	pause, why := s.last(id)
+	pause, cause := s.last(id)
 	if pause == 0 {
 		return nil
 	}
 	if end, ok := ctx.Deadline(); ok && time.Until(end) <= pause || !background.Sleep(ctx, pause) {
-		return why
+		return cause
 	}
-	if pause, why = s.last(id); pause > 0 {
-		return why
+	if pause, cause = s.last(id); pause > 0 {
+		return cause
 	}
 	return nil
 }
@@ -123,5 +123,5 @@ func (s *startFailures) wait(ctx context.Context, id Identity, asked uint64) err
 func (s *startFailures) len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.those)
+	return len(s.records)
 }

@@ -28,12 +28,12 @@ func TestStartFailures(t *testing.T) {
 		if got := tries(5 * time.Second); got < 8 || got > 14 {
 			t.Errorf("got %d attempts in 5s, want a backoff that grows to 1s", got)
 		}
-		if pause, why := s.last(Identity{"user", "b"}); pause != 0 || why != nil {
-			t.Errorf("last for another identity = %v, %v, want 0, nil", pause, why)
+		if pause, cause := s.last(Identity{"user", "b"}); pause != 0 || cause != nil {
+			t.Errorf("last for another identity = %v, %v, want 0, nil", pause, cause)
 		}
 		<-time.After(time.Minute)
-		if pause, why := s.last(Identity{"user", "a"}); pause != 0 || why != nil {
-			t.Errorf("last after a minute = %v, %v, want 0, nil", pause, why)
+		if pause, cause := s.last(Identity{"user", "a"}); pause != 0 || cause != nil {
+			t.Errorf("last after a minute = %v, %v, want 0, nil", pause, cause)
 		}
 		if got := tries(100 * time.Millisecond); got < 3 {
 			t.Errorf("got %d attempts in 100ms after a quiet minute, want the backoff to have been reset", got)
@@ -67,7 +67,7 @@ func TestStartFailures_AreShared(t *testing.T) {
 
 // A caller whose deadline is before the end of the backoff gets the last error
 // immediately.
-func TestStartFailures_WaitTellsTheReason(t *testing.T) {
+func TestStartFailures_WaitReturnsLastError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s startFailures
 		s.add(Identity{"user", "a"}, errDown)
@@ -80,7 +80,7 @@ func TestStartFailures_WaitTellsTheReason(t *testing.T) {
 	})
 }
 
-func TestStartFailures_ForgetsWhatIsOver(t *testing.T) {
+func TestStartFailures_Expire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s startFailures
 		for i := range 10000 {
@@ -95,7 +95,7 @@ func TestStartFailures_ForgetsWhatIsOver(t *testing.T) {
 
 // A caller that was waiting before a start failed gets that error and triggers no new
 // start. A later caller does trigger one.
-func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
+func TestStartFailures_ReachEarlierCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		id, other := Identity{"user", "a"}, Identity{"user", "b"}
 		all := &activations{active: make(map[Identity]*activation)}
@@ -104,12 +104,12 @@ func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
 		all.failures.add(id, errDown)
 		after := all.failures.now()
 		for _, row := range []struct {
-			id    Identity
-			asked uint64
-			want  error
+			id   Identity
+			mark uint64
+			want error
 		}{{id, before, errDown}, {id, after, nil}, {other, before, nil}, {other, after, nil}} {
-			if got := all.failures.since(row.id, row.asked); got != row.want { //nolint:errorlint // the exact error is expected
-				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.asked, got, row.want)
+			if got := all.failures.since(row.id, row.mark); got != row.want { //nolint:errorlint // the exact error is expected
+				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.mark, got, row.want)
 			}
 		}
 		began := time.Now()
@@ -122,7 +122,7 @@ func TestStartFailures_AreToldToWhoAskedBefore(t *testing.T) {
 		if _, _, began, err := all.begin(id, after, kind, nil, actor.Token{}); !began || err != nil {
 			t.Errorf("begin for a later caller = %v, %v, want a new start", began, err)
 		}
-		all.failures.add(other, errInVain)
+		all.failures.add(other, errStoppedEarly)
 		if err := all.failures.since(other, after); err != nil {
 			t.Errorf("since = %v, want nil because the actor did start", err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-func TestCallStats_CountsHowTheyEnded(t *testing.T) {
+func TestCallStats_CountsOutcomes(t *testing.T) {
 	var c callStats
 	for _, err := range []error{nil, actor.ErrNotDelivered, fmt.Errorf("lost: %w", actor.ErrUnknownOutcome)} {
 		c.end(time.Now(), err)
@@ -27,12 +27,12 @@ func TestCallStats_CountsHowTheyEnded(t *testing.T) {
 
 func TestKindCalls_AreBounded(t *testing.T) {
 	var k kindCalls
-	for i := range mostKinds + 20 {
+	for i := range maxKinds + 20 {
 		k.known(fmt.Sprint("kind", i), time.Second)
 		k.known(fmt.Sprint("kind", i), time.Second)
 	}
 	all := k.all()
-	assert.Len(t, all, mostKinds+1)
+	assert.Len(t, all, maxKinds+1)
 	_, other, _, _ := all[""].counts()
 	assert.Equal(t, uint64(40), other)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestStats_CountHowRequestsEnd(t *testing.T) {
-	l := newLedger()
+func TestStats_CountOutcomes(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(0)
 		ask(t, n, user("1"), "who")
@@ -41,8 +41,8 @@ func TestStats_CountHowRequestsEnd(t *testing.T) {
 	}, testkit.WithKinds(l.kind("user")))
 }
 
-func TestStats_TellWhatIsLeftOfTheLease(t *testing.T) {
-	l := newLedger()
+func TestStats_ReportRemainingLease(t *testing.T) {
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(time.Second)
 		if left := c.Node(0).Stats().Lease; left <= 0 || left > time.Second {
@@ -62,7 +62,7 @@ func TestStats_TellWhatIsLeftOfTheLease(t *testing.T) {
 }
 
 func TestKindStats(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(0)
 		assert.Empty(t, n.KindStats())

@@ -97,14 +97,14 @@ func (s *storage) check(t *testing.T, n *testkit.Node, kind cluster.Kind) {
 	}
 }
 
-// gossiping configures a node to use the automanaged provider.
-func gossiping(_ int, c *cluster.Config) *cluster.Config {
+// withAutomanaged configures a node to use the automanaged provider.
+func withAutomanaged(_ int, c *cluster.Config) *cluster.Config {
 	c.Provider = automanaged.New("10.0.0.1:6330")
 	return c
 }
 
-// keeping configures a node to use sealed views with any lookup, as it would with Consul.
-func keeping(_ int, c *cluster.Config) *cluster.Config {
+// withSealedViews configures a node to use sealed views with any lookup, as it would with Consul.
+func withSealedViews(_ int, c *cluster.Config) *cluster.Config {
 	c.Provider = keeper{c.Provider.(cluster.ViewStore)}
 	return c
 }
@@ -121,7 +121,7 @@ func (k keeper) Run(ctx context.Context, node cluster.Node) error {
 
 // A member that returns after a pause or partition must not overwrite the state that
 // other members have saved in the meantime.
-func TestAbsence_OldMemoryNeverWins(t *testing.T) {
+func TestAbsence_StaleStateNeverWins(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		lookup cluster.IdentityLookup
@@ -135,9 +135,9 @@ func TestAbsence_OldMemoryNeverWins(t *testing.T) {
 		{"disthash, two of three", disthash.New(), nil, 3, []int{0, 1}, nil},
 		{"an eventual kind of partition", partition.New(), []cluster.KindOption{cluster.Eventual()}, 3, []int{1}, nil},
 		{"a strict kind", partition.New(), nil, 3, []int{1}, nil},
-		{"automanaged, one of three", disthash.New(), nil, 3, []int{1}, gossiping},
-		{"automanaged, one of two", disthash.New(), nil, 2, []int{0}, gossiping},
-		{"disthash with a view store", disthash.New(), nil, 3, []int{1}, keeping},
+		{"automanaged, one of three", disthash.New(), nil, 3, []int{1}, withAutomanaged},
+		{"automanaged, one of two", disthash.New(), nil, 2, []int{0}, withAutomanaged},
+		{"disthash with a view store", disthash.New(), nil, 3, []int{1}, withSealedViews},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s := newStorage()
@@ -172,7 +172,7 @@ func TestAbsence_OldMemoryNeverWins(t *testing.T) {
 // A moving activation saves its state before the next one loads it. In a large cluster,
 // release requests are relayed between members, even if some of them are partitioned from
 // each other.
-func TestSuccession_WaitsForTheOneBefore(t *testing.T) {
+func TestEventualHandoff_WaitsForPreviousActivation(t *testing.T) {
 	for _, row := range []struct {
 		name    string
 		lookup  cluster.IdentityLookup

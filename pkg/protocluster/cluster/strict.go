@@ -26,16 +26,16 @@ type strictKinds struct {
 	membership  atomic.Pointer[membership.Membership] // nil until Keep is called
 	incarnation atomic.Pointer[incarnation]           // the current incarnation; nil until Keep is called
 	tokens      atomic.Uint64
-	handovers   *handovers
-	trouble     atomic.Pointer[error] // the current store error, or nil
+	handoffs    *handoffs
+	storeErr    atomic.Pointer[error] // the current store error, or nil
 
 	views *memo.Memo[*sealedview.View, sealedview.Stamp, *View]
 	held  mpsc.List[*actor.PID] // actors that are waiting for the lease
 }
 
 func newStrictKinds(n *node) *strictKinds {
-	t := &strictKinds{node: n, service: membership.NewService(), views: memo.New(mostViews, stampOf, viewOf)}
-	t.handovers = newHandovers(n.tasks, t.askFor)
+	t := &strictKinds{node: n, service: membership.NewService(), views: memo.New(maxViews, stampOf, viewOf)}
+	t.handoffs = newHandoffs(n.tasks, t.askFor)
 	return t
 }
 
@@ -114,11 +114,11 @@ func (n *node) applyConsistency() error {
 	placer, _ := n.locator.(Placer)
 	n.strict.placer = placer
 	_, stores := n.config.Provider.(ViewStore)
-	var faults []error
+	var errs []error
 	for name, k := range n.activations.kinds {
 		switch {
 		case placer == nil && k.Consistency == OneAtMost:
-			faults = append(faults, fmt.Errorf(
+			errs = append(errs, fmt.Errorf(
 				"cluster: kind %q is Strict, but %T cannot guarantee a single activation; use partition.New() as the "+
 					"lookup", name, n.config.Lookup))
 		case placer != nil && k.Consistency != OneInTheEnd:
@@ -127,12 +127,12 @@ func (n *node) applyConsistency() error {
 		}
 	}
 	if placer != nil && !stores {
-		faults = append(faults, fmt.Errorf("cluster: %T guarantees a single activation, which requires a provider with "+
+		errs = append(errs, fmt.Errorf("cluster: %T guarantees a single activation, which requires a provider with "+
 			"a view store, such as consul.New() or test.NewTestProvider(agent), but %T has none; change the "+
 			"provider or use disthash.New()",
 			n.config.Lookup, n.config.Provider))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // Strict implements Node.

@@ -18,21 +18,21 @@ import (
 // requests, and checks the single-activation guarantee. The seed determines the faults,
 // but not the scheduling of goroutines.
 func TestStrict_Chaos(t *testing.T) {
-	seeds, torments := 3, 10
+	seeds, rounds := 3, 10
 	if testing.Short() {
-		seeds, torments = 1, 5
+		seeds, rounds = 1, 5
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			r := newReferee()
+			r := newChecker()
 			testkit.Run(t, 5, func(t *testing.T, c *testkit.Cluster) {
-				rampage(t, c, r, rand.New(rand.NewPCG(uint64(seed), 4)), torments)
+				runChaos(t, c, r, rand.New(rand.NewPCG(uint64(seed), 4)), rounds)
 			}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 		})
 	}
 }
 
-func rampage(t *testing.T, c *testkit.Cluster, r *referee, rng *rand.Rand, torments int) {
+func runChaos(t *testing.T, c *testkit.Cluster, r *checker, rng *rand.Rand, rounds int) {
 	ids := users(25)
 	var asking sync.WaitGroup
 	var stop atomic.Bool
@@ -53,8 +53,8 @@ func rampage(t *testing.T, c *testkit.Cluster, r *referee, rng *rand.Rand, torme
 			}
 		})
 	}
-	for range torments {
-		torment(c, rng)
+	for range rounds {
+		injectFault(c, rng)
 	}
 	stop.Store(true)
 	asking.Wait()
@@ -70,41 +70,41 @@ func rampage(t *testing.T, c *testkit.Cluster, r *referee, rng *rand.Rand, torme
 			t.Errorf("a node counted %d protocol violations", stats.Violations)
 		}
 	}
-	if answers.Load() < int64(20*torments) {
+	if answers.Load() < int64(20*rounds) {
 		t.Errorf("got %d replies and %d errors, want more replies", answers.Load(), refusals.Load())
 	}
 	r.check(t)
 }
 
-// torment injects one random fault, waits, and repairs it.
-func torment(c *testkit.Cluster, rng *rand.Rand) {
+// injectFault injects one random fault, waits, and repairs it.
+func injectFault(c *testkit.Cluster, rng *rand.Rand) {
 	i, j := rng.IntN(5), rng.IntN(5)
 	span := time.Duration(100+rng.IntN(5000)) * time.Millisecond
-	var mend func()
+	var repair func()
 	switch rng.IntN(6) {
 	case 0:
 		c.Pause(i)
-		mend = func() { c.Resume(i) }
+		repair = func() { c.Resume(i) }
 	case 1:
 		c.Partition(i, j)
-		mend = func() { c.Heal(i, j) }
+		repair = func() { c.Heal(i, j) }
 	case 2:
 		id := c.Node(i).System().ID()
 		c.Agent.Store().Stall(id)
-		mend = func() { c.Agent.Store().Heal(id) }
+		repair = func() { c.Agent.Store().Heal(id) }
 	case 3:
 		c.Agent.Store().Stall()
-		mend = func() { c.Agent.Store().Heal() }
+		repair = func() { c.Agent.Store().Heal() }
 	case 4:
 		id := c.Node(i).System().ID()
 		c.Agent.Store().LoseNext(3, id)
 		c.Pause(j)
-		mend = func() { c.Resume(j); c.Agent.Store().Heal(id) }
+		repair = func() { c.Resume(j); c.Agent.Store().Heal(id) }
 	case 5:
 		c.Kill(i)
-		mend = func() { c.Restart(i) }
+		repair = func() { c.Restart(i) }
 	}
 	testkit.Advance(span)
-	mend()
+	repair()
 	testkit.Advance(time.Duration(rng.IntN(3000)) * time.Millisecond)
 }

@@ -157,7 +157,7 @@ func (f *fleet) startAll(nodes ...int) {
 	}
 }
 
-func TestKilled_AllAreBackAtOnce(t *testing.T) {
+func TestKilled_AllRejoinQuickly(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		eachFleet(t, members, func(f *fleet) {
 			all := []int{0, 1, 2}[:members]
@@ -170,7 +170,7 @@ func TestKilled_AllAreBackAtOnce(t *testing.T) {
 	}
 }
 
-func TestKilled_SomeAreBackAtOnce(t *testing.T) {
+func TestKilled_SomeRejoinQuickly(t *testing.T) {
 	for _, killed := range [][]int{{1}, {0, 1}} {
 		for _, pause := range []time.Duration{0, 5 * time.Second} {
 			eachFleet(t, 3, func(f *fleet) {
@@ -186,7 +186,7 @@ func TestKilled_SomeAreBackAtOnce(t *testing.T) {
 
 // A live member prevents a restart with a lookup that changes a kind's consistency, but a
 // killed member does not.
-func TestKilled_AllAreBackWithAnotherLookup(t *testing.T) {
+func TestKilled_AllRejoinWithAnotherLookup(t *testing.T) {
 	eachFleet(t, 3, func(f *fleet) {
 		if _, strict := f.lookup.(*partition.Lookup); strict {
 			f.lookup = disthash.New()
@@ -208,7 +208,7 @@ func TestKilled_AllAreBackWithAnotherLookup(t *testing.T) {
 
 // After a power failure on all machines, the new processes cannot tell whether the old
 // members are still running elsewhere, so they must wait for them to time out.
-func TestKilled_WithTheirMachinesTheyAreBackInOneStart(t *testing.T) {
+func TestKilled_AllRejoinAfterPowerFailure(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		eachFleet(t, members, func(f *fleet) {
 			all := []int{0, 1, 2}[:members]
@@ -234,7 +234,7 @@ func TestKilled_WithTheirMachinesTheyAreBackInOneStart(t *testing.T) {
 
 // A node that is restarted while it waits to take over resumes the wait instead of
 // starting again.
-func TestKilled_WaitingGoesOnInTheNextStart(t *testing.T) {
+func TestKilled_TakeoverWaitSurvivesRestart(t *testing.T) {
 	eachFleet(t, 1, func(f *fleet) {
 		f.kill(0)
 		f.network.Crash("10.0.0.1")
@@ -256,7 +256,7 @@ func TestKilled_WaitingGoesOnInTheNextStart(t *testing.T) {
 }
 
 // The remaining members log which member is gone, and why.
-func TestKilled_OthersSayWhoIsGone(t *testing.T) {
+func TestKilled_OthersLogTheRemoval(t *testing.T) {
 	eachFleet(t, 3, func(f *fleet) {
 		told := func(line string, i int) {
 			f.Helper()

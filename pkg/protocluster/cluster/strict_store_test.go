@@ -15,11 +15,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// strictly runs f on three members that host the strict kind "user", then checks the
+// runStrict runs f on three members that host the strict kind "user", then checks the
 // single-activation guarantee.
-func strictly(t *testing.T, f func(t *testing.T, c *testkit.Cluster)) {
+func runStrict(t *testing.T, f func(t *testing.T, c *testkit.Cluster)) {
 	t.Helper()
-	r := newReferee()
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(2 * time.Second) // the store is trusted only after a delay
 		f(t, c)
@@ -28,11 +28,11 @@ func strictly(t *testing.T, f func(t *testing.T, c *testkit.Cluster)) {
 }
 
 // visitAll sends a request from every node to every identity and returns the errors.
-func visitAll(t *testing.T, c *testkit.Cluster, ids []cluster.Identity, patience time.Duration) (errs []error) {
+func visitAll(t *testing.T, c *testkit.Cluster, ids []cluster.Identity, timeout time.Duration) (errs []error) {
 	t.Helper()
 	for _, n := range c.Nodes() {
 		for _, id := range ids {
-			if _, err := n.Request(within(t, patience), id, "visit", cluster.Idempotent()); err != nil {
+			if _, err := n.Request(within(t, timeout), id, "visit", cluster.Idempotent()); err != nil {
 				errs = append(errs, err)
 			}
 		}
@@ -40,8 +40,8 @@ func visitAll(t *testing.T, c *testkit.Cluster, ids []cluster.Identity, patience
 	return errs
 }
 
-func TestStrict_StoreLostForAMinuteStopsNobody(t *testing.T) {
-	strictly(t, func(t *testing.T, c *testkit.Cluster) {
+func TestStrict_SurvivesShortStoreOutage(t *testing.T) {
+	runStrict(t, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(6)
 		c.Agent.Store().Stall()
 		for end := time.Now().Add(65 * time.Second); time.Now().Before(end); testkit.Advance(time.Second) {
@@ -61,8 +61,8 @@ func TestStrict_StoreLostForAMinuteStopsNobody(t *testing.T) {
 	})
 }
 
-func TestStrict_StoreLostForLongerFencesUntilItIsBack(t *testing.T) {
-	strictly(t, func(t *testing.T, c *testkit.Cluster) {
+func TestStrict_FencesDuringLongStoreOutage(t *testing.T) {
+	runStrict(t, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(5)
 		if errs := visitAll(t, c, ids, time.Second); len(errs) > 0 {
 			t.Fatal(errs[0])
@@ -85,7 +85,7 @@ func TestStrict_StoreLostForLongerFencesUntilItIsBack(t *testing.T) {
 
 // A store outage during shutdown is only a warning, because the node's entries expire by
 // themselves.
-func TestStrict_StoreLostAtTheEnd(t *testing.T) {
+func TestStrict_StoreOutageDuringClose(t *testing.T) {
 	var log syncBuffer
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.Agent.Store().Stall()
@@ -99,10 +99,10 @@ func TestStrict_StoreLostAtTheEnd(t *testing.T) {
 }
 
 // The cluster repairs its record after an operator has deleted or corrupted it.
-func TestStrict_RecordSpoiltByHand(t *testing.T) {
+func TestStrict_RepairsCorruptedRecord(t *testing.T) {
 	rows := []struct {
-		name  string
-		spoil func(s *testkit.ViewStore, before cluster.Record)
+		name    string
+		corrupt func(s *testkit.ViewStore, before cluster.Record)
 	}{
 		{"deleted", func(s *testkit.ViewStore, _ cluster.Record) { s.Overwrite("testkit", nil) }},
 		{"garbage", func(s *testkit.ViewStore, _ cluster.Record) { s.Overwrite("testkit", []byte("\x00{no view")) }},
@@ -119,7 +119,7 @@ func TestStrict_RecordSpoiltByHand(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			strictly(t, func(t *testing.T, c *testkit.Cluster) {
+			runStrict(t, func(t *testing.T, c *testkit.Cluster) {
 				ids := users(20)
 				before := c.Agent.Store().Record("testkit")
 				c.Add()
@@ -127,7 +127,7 @@ func TestStrict_RecordSpoiltByHand(t *testing.T) {
 				if errs := visitAll(t, c, ids, 3*time.Second); len(errs) > 0 {
 					t.Fatal(errs[0])
 				}
-				row.spoil(c.Agent.Store(), before)
+				row.corrupt(c.Agent.Store(), before)
 				for range rounds {
 					visitAll(t, c, ids[:3], 100*time.Millisecond)
 					testkit.Advance(100 * time.Millisecond)
@@ -159,7 +159,7 @@ func TestStrict_UnreachableStoreIsNamedByJoin(t *testing.T) {
 }
 
 // A permission error from the store fails the join immediately.
-func TestStrict_DeniedJoinEndsAtOnce(t *testing.T) {
+func TestStrict_DeniedJoinFailsImmediately(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		for name, begin := range map[string]func(*cluster.Cluster, context.Context) error{"Join": (*cluster.Cluster).Join, "Connect": (*cluster.Cluster).Connect} {
 			start := time.Now()

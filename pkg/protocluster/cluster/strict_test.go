@@ -15,37 +15,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// referee checks the single-activation guarantee: once an activation has received a
+// checker checks the single-activation guarantee: once an activation has received a
 // message, no activation of the same identity with an older fencing token may receive
 // one.
-type referee struct {
-	mu     sync.Mutex
-	newest map[string]actor.Token
-	kept   map[string]int // visits of the newest activation
-	faults []string
+type checker struct {
+	mu         sync.Mutex
+	newest     map[string]actor.Token
+	kept       map[string]int // visits of the newest activation
+	violations []string
 }
 
-func newReferee() *referee {
-	return &referee{newest: map[string]actor.Token{}, kept: map[string]int{}}
+func newChecker() *checker {
+	return &checker{newest: map[string]actor.Token{}, kept: map[string]int{}}
 }
 
-func (r *referee) saw(id cluster.Identity, token actor.Token) {
+func (r *checker) saw(id cluster.Identity, token actor.Token) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch newest := r.newest[id.String()]; token.Compare(newest) {
 	case -1:
-		r.faults = append(r.faults, fmt.Sprintf("%s received a message with token %v after one with token %v", id, token, newest))
+		r.violations = append(r.violations, fmt.Sprintf("%s received a message with token %v after one with token %v", id, token, newest))
 	case 1:
 		r.newest[id.String()] = token
 	}
 }
 
 // check fails the test for each recorded violation.
-func (r *referee) check(t testing.TB) {
+func (r *checker) check(t testing.TB) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, fault := range r.faults {
+	for _, fault := range r.violations {
 		t.Error(fault)
 	}
 }
@@ -58,7 +58,7 @@ type visited struct {
 }
 
 // kind returns a kind whose actors count visits and report each message to r.
-func (r *referee) kind(name string, opts ...cluster.KindOption) cluster.Kind {
+func (r *checker) kind(name string, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind(name, actor.PropsFromProducer(func() actor.Actor {
 		visits := 0
 		return actor.ReceiveFunc(func(ctx actor.Context) {
@@ -110,8 +110,8 @@ func ownedBy(t testing.TB, c *testkit.Cluster, i int, ids []cluster.Identity) (o
 	return owned
 }
 
-func TestStrict_OneActivationForEverybody(t *testing.T) {
-	r := newReferee()
+func TestStrict_SingleActivation(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		for _, id := range users(20) {
 			for i, n := range c.Nodes() {
@@ -125,8 +125,8 @@ func TestStrict_OneActivationForEverybody(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_CrashIsSurvivedAfterTheLease(t *testing.T) {
-	r := newReferee()
+func TestStrict_FailsOverAfterLeaseExpires(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(60)
 		lost := ownedBy(t, c, 2, ids)
@@ -154,8 +154,8 @@ func TestStrict_CrashIsSurvivedAfterTheLease(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_ShortCutKeepsTheState(t *testing.T) {
-	r := newReferee()
+func TestStrict_ShortPauseKeepsState(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		id := ownedBy(t, c, 2, users(60))[0]
 		before := visit(t, c.Node(0), id)
@@ -170,8 +170,8 @@ func TestStrict_ShortCutKeepsTheState(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_WhoWasEvictedComesBackAsAnother(t *testing.T) {
-	r := newReferee()
+func TestStrict_RemovedMemberRejoinsWithNewID(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(60)
 		id := ownedBy(t, c, 2, ids)[0]
@@ -204,8 +204,8 @@ func TestStrict_WhoWasEvictedComesBackAsAnother(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_JoinAndLeaveHandOverAtOnce(t *testing.T) {
-	r := newReferee()
+func TestStrict_JoinAndLeaveNeedNoLeaseWait(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(100)
 		for _, id := range ids {
@@ -237,8 +237,8 @@ func TestStrict_JoinAndLeaveHandOverAtOnce(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_WeightsShareOutIdentities(t *testing.T) {
-	r := newReferee()
+func TestStrict_WeightsDistributeIdentities(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		c.Add(cluster.WithWeight(4))
 		c.AwaitMembers(3)
@@ -253,8 +253,8 @@ func TestStrict_WeightsShareOutIdentities(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user")))
 }
 
-func TestStrict_NoAnswerWithoutALease(t *testing.T) {
-	r := newReferee()
+func TestStrict_NoReplyWithoutLease(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		id := ownedBy(t, c, 2, users(60))[0]
 		answers := make(chan error, 1)
@@ -284,8 +284,8 @@ func TestStrict_NoAnswerWithoutALease(t *testing.T) {
 
 // A reply is discarded if it arrives after the caller's view has dropped its sender, even
 // though it was sent under a valid lease.
-func TestStrict_LateReplyOfAnEvictedMemberIsNoAnswer(t *testing.T) {
-	r := newReferee()
+func TestStrict_DiscardsLateReplyFromRemovedMember(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		id := ownedBy(t, c, 2, users(60))[0]
 		visit(t, c.Node(0), id)
@@ -305,7 +305,7 @@ func TestStrict_LateReplyOfAnEvictedMemberIsNoAnswer(t *testing.T) {
 }
 
 func TestStrict_EventualKindsNeedNoLease(t *testing.T) {
-	r, l := newReferee(), newLedger()
+	r, l := newChecker(), newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		var id cluster.Identity
 		for i := 0; ; i++ {
@@ -323,8 +323,8 @@ func TestStrict_EventualKindsNeedNoLease(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(r.kind("user"), l.kind("page", cluster.Eventual())))
 }
 
-func TestStrict_IsRefusedWhereItCannotBeKept(t *testing.T) {
-	r := newReferee()
+func TestStrict_RequiresPlacerAndViewStore(t *testing.T) {
+	r := newChecker()
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		n := c.New(cluster.WithKinds(r.kind("user", cluster.Strict())))
 		err := n.Join(within(t, time.Minute))
@@ -333,7 +333,7 @@ func TestStrict_IsRefusedWhereItCannotBeKept(t *testing.T) {
 		}
 	})
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-		n := c.New(func(config *cluster.Config) { config.Provider = onlyObserves{config.Provider} })
+		n := c.New(func(config *cluster.Config) { config.Provider = withoutViewStore{config.Provider} })
 		err := n.Join(within(t, time.Minute))
 		if err == nil || !strings.Contains(err.Error(), "consul.New()") {
 			t.Errorf("Join with partition and no view store = %v, want an error that suggests one", err)
@@ -341,5 +341,5 @@ func TestStrict_IsRefusedWhereItCannotBeKept(t *testing.T) {
 	}, testkit.WithLookup(partition.New()))
 }
 
-// onlyObserves hides a provider's ViewStore methods.
-type onlyObserves struct{ cluster.Provider }
+// withoutViewStore hides a provider's ViewStore methods.
+type withoutViewStore struct{ cluster.Provider }

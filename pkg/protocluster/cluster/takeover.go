@@ -14,9 +14,9 @@ const (
 	takeoverMargin = 10 * time.Second
 )
 
-// joinInTheEnd calls Join with a timeout of startTimeout, which it extends while the node
+// joinWithTakeover calls Join with a timeout of startTimeout, which it extends while the node
 // is waiting to replace unresponsive members.
-func (c *Cluster) joinInTheEnd() error {
+func (c *Cluster) joinWithTakeover() error {
 	ctx, cancel := context.WithCancelCause(context.Background()) //nolint:forbidigo // StartMember takes no context
 	var clock sync.WaitGroup
 	clock.Go(func() {

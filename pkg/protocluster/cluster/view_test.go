@@ -120,7 +120,7 @@ func TestViews_EndWithTheNode(t *testing.T) {
 }
 
 func TestView_AgreesOnAllMembers(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		want := fmt.Sprint(c.Node(0).View().Members)
 		for _, n := range c.Nodes() {
@@ -146,7 +146,7 @@ func TestView_AgreesOnAllMembers(t *testing.T) {
 // A restarted node is a new member at the same address, and replaces its old entry even
 // if that has not expired yet.
 func TestView_HasOneMemberAtAnAddress(t *testing.T) {
-	l := newLedger()
+	l := newRecorder()
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		old := c.Node(2).System().ID()
 		c.Kill(2)

@@ -50,7 +50,7 @@ func (k *hosted) warnUnusedMethods(ctx actor.Context) {
 
 // rejectMisaddressed rejects an application message that was sent to the endpoint.
 func (n *node) rejectMisaddressed(ctx actor.Context) {
-	if ofLife(ctx.Message()) {
+	if isLifecycle(ctx.Message()) {
 		return
 	}
 	err := fmt.Errorf("cluster: the actor name %q is reserved and does not accept %T; give your actor another name: %w",

@@ -47,7 +47,7 @@ func TestKind_WarnsOnceAboutProtoActorMethods(t *testing.T) {
 		for _, method := range []string{"Init", "Terminate", "ReceiveDefault"} {
 			assert.Len(t, log.lines("never calls "+method, "kind=ported"), 1)
 		}
-	}, testkit.WithKinds(kind, newLedger().kind("user")), testkit.WithClusterLogger(log.logger()))
+	}, testkit.WithKinds(kind, newRecorder().kind("user")), testkit.WithClusterLogger(log.logger()))
 }
 
 func TestEndpoint_RejectsApplicationMessages(t *testing.T) {

@@ -133,7 +133,7 @@ func on(c *testkit.Cluster, node int, kind string) string {
 	}
 }
 
-func TestWithTracing_HTTPToAFailoverAndBack(t *testing.T) {
+func TestWithTracing_AcrossFailover(t *testing.T) {
 	spans := newCollector()
 	synctest.Test(t, func(t *testing.T) {
 		reserving := make(chan struct{}, 1)
@@ -196,7 +196,7 @@ func account(ctx actor.Context) {
 	}
 }
 
-func TestWithTracing_TellsHowItEnded(t *testing.T) {
+func TestWithTracing_RecordsOutcome(t *testing.T) {
 	rows := []struct {
 		name string
 		call cluster.Call

@@ -15,9 +15,9 @@ import (
 
 const (
 	hubName = "pubsub"
-	// renewal is how often a node renews its subscriptions, in addition to after each
+	// renewalInterval is how often a node renews its subscriptions, in addition to after each
 	// membership change.
-	renewal = 5 * time.Second
+	renewalInterval = 5 * time.Second
 )
 
 // hub is the actor that owns the subscriptions made on one node. Topics keep
@@ -36,7 +36,7 @@ type subscribers struct {
 	own    *audience // actors on this node; the topic sees only their relay
 	others map[subscriber]*group
 	groups []*group // the first group also includes the relay
-	former bool     // the topic is on an older member, which needs every actor listed individually
+	legacy bool     // the topic is on an older member, which needs every actor listed individually
 }
 
 // group is a batch of subscribers that is registered with the topic as if it were a
@@ -79,7 +79,7 @@ func (h *hub) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		h.watch(ctx)
-		ctx.System().Scheduler().SendRepeatedly(renewal, renewal, ctx.Self(), renew{})
+		ctx.System().Scheduler().SendRepeatedly(renewalInterval, renewalInterval, ctx.Self(), renew{})
 	case *actor.Restarting, *actor.Stopped:
 		h.unwatch()
 	case *subscription:
@@ -95,7 +95,7 @@ func (h *hub) Receive(ctx actor.Context) {
 			for _, g := range s.groups {
 				h.confirm(ctx, &subscription{topic: topic}, s, g, time.Time{})
 			}
-			s.groups = s.groups[:1+lastWith(s.groups[1:])]
+			s.groups = s.groups[:1+trimmedLen(s.groups[1:])]
 			if len(s.others) == 0 && s.own.empty() {
 				ctx.Poison(s.own.relay)
 				delete(h.topics, topic)
@@ -133,7 +133,7 @@ func (h *hub) change(ctx actor.Context, m *subscription) {
 	g := s.groups[0]
 	if m.to.own() {
 		// the relay stays subscribed, so the topic is unaffected
-		if s.own.set(m.to.id, m.on); !m.on && known && !s.own.empty() && !s.former {
+		if s.own.set(m.to.id, m.on); !m.on && known && !s.own.empty() && !s.legacy {
 			respond(ctx, nil)
 			return
 		}
@@ -142,17 +142,17 @@ func (h *hub) change(ctx actor.Context, m *subscription) {
 		s.set(g, m.to, m.on)
 	}
 	g.version = h.next()
-	h.confirm(ctx, m, s, g, time.Now().Add(renewal))
+	h.confirm(ctx, m, s, g, time.Now().Add(renewalInterval))
 }
 
 // confirm sends a group to the topic and responds to the caller that requested the change
 // m. If the topic's host fails, it retries until the given time.
 func (h *hub) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
-	ctx.ReenterAfter(h.tell(m.topic, s, g), func(reply any, err error) {
+	ctx.ReenterAfter(h.sendGroup(m.topic, s, g), func(reply any, err error) {
 		known, _ := reply.(*clusterpb.Subscriptions)
-		switch former := known.GetNode() == ""; {
-		case err == nil && former != s.former:
-			s.former = former
+		switch legacy := known.GetNode() == ""; {
+		case err == nil && legacy != s.legacy:
+			s.legacy = legacy
 			s.groups[0].version = h.next()
 			h.confirm(ctx, m, s, s.groups[0], until)
 			return
@@ -196,8 +196,8 @@ func (s *subscribers) set(g *group, to subscriber, on bool) {
 	}
 }
 
-// lastWith returns the length of groups without its trailing empty groups.
-func lastWith(groups []*group) int {
+// trimmedLen returns the length of groups without its trailing empty groups.
+func trimmedLen(groups []*group) int {
 	n := len(groups)
 	for n > 0 && len(groups[n-1].all) == 0 {
 		n--
@@ -241,14 +241,14 @@ func (h *hub) next() uint64 {
 	return h.version
 }
 
-// tell sends a topic the subscribers of one group.
-func (h *hub) tell(topic string, s *subscribers, g *group) *actor.Future {
+// sendGroup sends a topic the subscribers of one group.
+func (h *hub) sendGroup(topic string, s *subscribers, g *group) *actor.Future {
 	m := &clusterpb.Subscriptions{Node: g.node, Version: g.version}
 	if g == s.groups[0] {
-		m.Subscribers = s.own.subscribers(s.former)
+		m.Subscribers = s.own.subscribers(s.legacy)
 	}
 	for to := range g.all {
 		m.Subscribers = append(m.Subscribers, &clusterpb.Subscriber{Address: to.address, Kind: to.kind, Id: []byte(to.id)})
 	}
-	return h.c.RequestFuture(topicID(topic), m, renewal)
+	return h.c.RequestFuture(topicID(topic), m, renewalInterval)
 }

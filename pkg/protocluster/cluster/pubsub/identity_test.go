@@ -43,7 +43,7 @@ func TestSubscribeIdentity(t *testing.T) {
 
 // A virtual actor can subscribe itself in *Started, even if a publication is what started
 // it. The publication is not delayed or lost.
-func TestSubscribeIdentity_AtItsStart(t *testing.T) {
+func TestSubscribeIdentity_FromStarted(t *testing.T) {
 	i := new(inbox)
 	reader := cluster.NewKind("reader", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(*actor.Started); ok {

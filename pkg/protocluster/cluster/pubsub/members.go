@@ -24,10 +24,10 @@ func (m *members) watch(ctx context.Context, c *cluster.Cluster) {
 	}
 }
 
-// changedLately reports whether a topic starting on c may have subscriptions that have
+// changedRecently reports whether a topic starting on c may have subscriptions that have
 // not been renewed yet.
-func (m *members) changedLately(c *cluster.Cluster) bool {
+func (m *members) changedRecently(c *cluster.Cluster) bool {
 	last, _ := m.views.Load(c)
 	s, ok := last.(since)
-	return !ok || s.epoch != c.View().Epoch || time.Since(s.at) < renewal
+	return !ok || s.epoch != c.View().Epoch || time.Since(s.at) < renewalInterval
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// formerTopic imitates the topic of an older member that does not support relays.
-func formerTopic() actor.Actor {
+// legacyTopic imitates the topic of an older member that does not support relays.
+func legacyTopic() actor.Actor {
 	nodes := make(map[string]*clusterpb.Subscriptions)
 	return receiver(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
@@ -47,10 +47,10 @@ func (r receiver) Receive(ctx actor.Context) { r(ctx) }
 
 // When an older member hosts the topic, an actor subscribed on several nodes still
 // receives each message once, and a published poison pill does not stop a node's relay.
-func TestSubscribe_AtAnOlderMember(t *testing.T) {
+func TestSubscribe_TopicOnOlderMember(t *testing.T) {
 	kinds := func(node int, c *cluster.Config) *cluster.Config {
 		if node < 3 {
-			return c.With(cluster.WithKinds(cluster.NewKind(pubsub.Kind().Name, actor.PropsFromProducer(formerTopic))))
+			return c.With(cluster.WithKinds(cluster.NewKind(pubsub.Kind().Name, actor.PropsFromProducer(legacyTopic))))
 		}
 		return c.With(cluster.WithKinds(pubsub.Kind()))
 	}

@@ -64,7 +64,7 @@ func (s *outboxes) send(ctx actor.Context, subscribers []subscriber, message any
 	if len(subscribers) == 0 {
 		return nil
 	}
-	sent, pending := ctx.System().NewFuture(patience), new(atomic.Int64)
+	sent, pending := ctx.System().NewFuture(maxPublishWait), new(atomic.Int64)
 	pending.Store(int64(len(s.all)))
 	q := queued{ctx: ctx, message: message, expires: time.Now().Add(messageTTL), done: func() {
 		if pending.Add(-1) == 0 {

@@ -14,7 +14,7 @@ import (
 // kindName is the kind of the virtual actors that implement topics.
 const kindName = "pubsub.topic"
 
-var errNobody = errors.New("pubsub: the subscriber is nil; pass the PID of an actor")
+var errNilSubscriber = errors.New("pubsub: the subscriber is nil; pass the PID of an actor")
 
 // Kind returns the kind that hosts topics. Register it on members with
 // cluster.WithKinds(pubsub.Kind()).
@@ -60,7 +60,7 @@ func Unsubscribe(ctx context.Context, c *cluster.Cluster, topic string, to *acto
 
 func changeActor(ctx context.Context, c *cluster.Cluster, topic string, to *actor.PID, on bool) error {
 	if to == nil {
-		return errNobody
+		return errNilSubscriber
 	}
 	if _, err := remoteOf(c); err != nil {
 		return err

@@ -93,7 +93,7 @@ func TestPublish_ReachesEverySubscriberOnceInOrder(t *testing.T) {
 func TestSubscribe_EndsWithItsActorOrUnsubscribe(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		one, pid := subscribe(t, c.Node(0), "news")
-		other, mortal := subscribe(t, c.Node(1), "news")
+		other, doomed := subscribe(t, c.Node(1), "news")
 		if err := pubsub.Subscribe(t.Context(), c.Node(0).Cluster, "news", pid); err != nil {
 			t.Error(err)
 		}
@@ -111,7 +111,7 @@ func TestSubscribe_EndsWithItsActorOrUnsubscribe(t *testing.T) {
 				}
 			})
 		}
-		if err := c.Node(1).System().StopAndWait(t.Context(), mortal); err != nil {
+		if err := c.Node(1).System().StopAndWait(t.Context(), doomed); err != nil {
 			t.Error(err)
 		}
 		testkit.Advance(time.Second)
@@ -176,7 +176,7 @@ func TestPublish_ThenStop(t *testing.T) {
 
 // Publishing a message that stops actors stops only the subscribers. Later subscribers
 // still receive messages.
-func TestPublish_WhatEndsActors(t *testing.T) {
+func TestPublish_StopMessages(t *testing.T) {
 	for _, end := range []any{&actor.PoisonPill{}, &actor.Stop{}} {
 		t.Run(fmt.Sprintf("%T", end), func(t *testing.T) {
 			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -205,7 +205,7 @@ func TestPublish_WhatEndsActors(t *testing.T) {
 }
 
 // A client that may not stop a member's actors cannot do so through a topic either.
-func TestPublish_WhatEndsActorsFromAClient(t *testing.T) {
+func TestPublish_StopMessagesFromClient(t *testing.T) {
 	for _, may := range []bool{false, true} {
 		testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 			in, _ := subscribe(t, c.Node(0), "news")
@@ -227,7 +227,7 @@ func TestPublish_WhatEndsActorsFromAClient(t *testing.T) {
 }
 
 // A subscription keeps being renewed while others are constantly added and removed.
-func TestSubscribe_ComingAndGoing(t *testing.T) {
+func TestSubscribe_SurvivesChurn(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		one, _ := subscribe(t, c.Node(0), "news")
 		for range 60 {
@@ -242,7 +242,7 @@ func TestSubscribe_ComingAndGoing(t *testing.T) {
 
 // A subscriber whose identity does not fit in a message is rejected without affecting
 // others.
-func TestSubscribe_NameThatIsTooLong(t *testing.T) {
+func TestSubscribe_IdentityTooLong(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		client := c.AddClient()
 		long := cluster.Identity{Kind: "reader", Identity: strings.Repeat("x", 5<<20)}
@@ -332,7 +332,7 @@ func TestSubscribe_ActorOfAnotherClient(t *testing.T) {
 }
 
 // The subscriptions of a crashed node expire.
-func TestTopic_ForgetsSilentNodes(t *testing.T) {
+func TestTopic_ExpiresCrashedNodes(t *testing.T) {
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		one, _ := subscribe(t, c.Node(0), "news")
 		subscribe(t, c.Node(1), "news")

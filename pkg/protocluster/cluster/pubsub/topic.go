@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// lifetime is how long a topic keeps a node's subscriptions without a renewal.
-	lifetime = 3 * renewal
-	// patience is the longest that a publisher waits for a slow subscriber.
-	patience = time.Second
+	// subscriptionTTL is how long a topic keeps a node's subscriptions without a renewal.
+	subscriptionTTL = 3 * renewalInterval
+	// maxPublishWait is the longest that a publisher waits for a slow subscriber.
+	maxPublishWait = time.Second
 	// settling is how long a topic that may have just moved holds publications, so that
 	// all nodes can renew their subscriptions first.
 	settling = 250 * time.Millisecond
@@ -50,8 +50,8 @@ func newTopic(m *members) *topic {
 func (t *topic) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		ctx.SetReceiveTimeout(lifetime)
-		if t.settling = t.members.changedLately(cluster.FromContext(ctx)); t.settling {
+		ctx.SetReceiveTimeout(subscriptionTTL)
+		if t.settling = t.members.changedRecently(cluster.FromContext(ctx)); t.settling {
 			ctx.System().Scheduler().SendOnce(settling, ctx.Self(), settled{})
 		}
 	case settled:
@@ -78,10 +78,10 @@ func (t *topic) note(m *clusterpb.Subscriptions, view *cluster.View) {
 	if known != nil && known.version > m.GetVersion() {
 		return
 	}
-	s := &nodeSubscribers{version: m.GetVersion(), until: time.Now().Add(lifetime)}
+	s := &nodeSubscribers{version: m.GetVersion(), until: time.Now().Add(subscriptionTTL)}
 	for _, to := range m.GetSubscribers() {
 		s.all = append(s.all, subscriber{to.GetAddress(), to.GetKind(), string(to.GetId()), to.GetRelay()})
-		s.outlived(m.GetNode(), s.all[len(s.all)-1], view)
+		s.isStaleRelay(m.GetNode(), s.all[len(s.all)-1], view)
 	}
 	t.nodes[m.GetNode()] = s
 }
@@ -160,7 +160,7 @@ func pass(ctx actor.Context, relay subscriber, message any) {
 		ctx.Send(pid, message)
 		return
 	}
-	waiting, cancel := context.WithTimeout(ctx, patience)
+	waiting, cancel := context.WithTimeout(ctx, maxPublishWait)
 	defer cancel()
 	_, _ = ctx.System().Ask(waiting, pid, message) // the relay may have stopped, along with its subscriptions
 }
@@ -173,7 +173,7 @@ func (t *topic) subscribers(view *cluster.View) map[subscriber]bool {
 			continue
 		}
 		for _, to := range s.all {
-			if !s.outlived(node, to, view) {
+			if !s.isStaleRelay(node, to, view) {
 				all[to] = true
 			}
 		}
@@ -181,10 +181,10 @@ func (t *topic) subscribers(view *cluster.View) map[subscriber]bool {
 	return all
 }
 
-// outlived reports whether to is a relay whose node has restarted, so that another
+// isStaleRelay reports whether to is a relay whose node has restarted, so that another
 // process now has its address. A node that has never appeared in the view does not count,
 // since the view may be stale.
-func (s *nodeSubscribers) outlived(node string, to subscriber, view *cluster.View) bool {
+func (s *nodeSubscribers) isStaleRelay(node string, to subscriber, view *cluster.View) bool {
 	if !to.relay {
 		return false
 	}

@@ -16,32 +16,32 @@ import (
 // Gossip-based providers occasionally declare a node dead that immediately refutes it.
 const Grace = 200 * time.Millisecond
 
-// most limits the number of absent members that are tracked. Very few of them ever return
+// maxTracked limits the number of absent members that are tracked. Very few of them ever return
 // under the same ID.
-const most = 1000
+const maxTracked = 1000
 
 // A Tracker records the absences that one node has observed. Create one with New. It is
 // safe for concurrent use.
 type Tracker struct {
 	quiet time.Duration
 
-	mu     sync.Mutex
-	up     map[string]bool      // members that counted as up in the last report
-	doubt  map[string]time.Time // when members in their grace period went missing
-	away   map[string]*absent   // members that were up and are now absent
-	beaten map[string]time.Time // when other members reset because this node's side won
-	anew   time.Time            // when this node last reset
-	right  []string             // the side that won at that time
-	heard  time.Time            // when this node last heard from another
-	cut    time.Time            // when the last silence longer than quiet ended
+	mu           sync.Mutex
+	up           map[string]bool      // members that counted as up in the last report
+	missingSince map[string]time.Time // when members in their grace period went missing
+	away         map[string]*absent   // members that were up and are now absent
+	lost         map[string]time.Time // when other members reset because this node's side won
+	reset        time.Time            // when this node last reset
+	winners      []string             // the side that won at that time
+	heard        time.Time            // when this node last heard from another
+	cut          time.Time            // when the last silence longer than quiet ended
 }
 
 // absent describes the absence of one member.
 type absent struct {
-	since time.Time
-	word  time.Time // when this node first heard from any other node during the absence
-	side  []string  // sorted IDs of the members that were up in the meantime
-	back  time.Time // when the member returned; zero if it has not
+	since      time.Time
+	firstHeard time.Time // when this node first heard from any other node during the absence
+	side       []string  // sorted IDs of the members that were up in the meantime
+	back       time.Time // when the member returned; zero if it has not
 }
 
 // An Absence describes one node's absence from another's view, as observed by the latter.
@@ -51,32 +51,32 @@ type Absence struct {
 	Heard   bool     // the observer heard from other nodes in the meantime
 }
 
-// echo is how long a returning member's messages may precede its reappearance in a
+// reportLag is how long a returning member's messages may precede its reappearance in a
 // report.
-const echo = 300 * time.Millisecond
+const reportLag = 300 * time.Millisecond
 
 func (s *absent) heard() bool {
 	end := s.back
 	if end.IsZero() {
 		end = time.Now()
 	}
-	return !s.word.IsZero() && s.word.Before(end.Add(-echo))
+	return !s.firstHeard.IsZero() && s.firstHeard.Before(end.Add(-reportLag))
 }
 
 // New returns an empty Tracker. The node counts as having been partitioned if it hears
 // from no other node for longer than quiet.
 func New(quiet time.Duration) *Tracker {
 	return &Tracker{
-		quiet: quiet, heard: time.Now(), up: make(map[string]bool), doubt: make(map[string]time.Time),
-		away: make(map[string]*absent), beaten: make(map[string]time.Time),
+		quiet: quiet, heard: time.Now(), up: make(map[string]bool), missingSince: make(map[string]time.Time),
+		away: make(map[string]*absent), lost: make(map[string]time.Time),
 	}
 }
 
-// Look processes a report, which maps each member's ID to whether it is up. It returns
+// Observe processes a report, which maps each member's ID to whether it is up. It returns
 // the members that are back, which do not count as up until Settle is called, and those
-// that are missing but still in their grace period. If any are missing, call Look again
+// that are missing but still in their grace period. If any are missing, call Observe again
 // after Grace.
-func (b *Tracker) Look(report map[string]bool) (back, missing []string) {
+func (b *Tracker) Observe(report map[string]bool) (back, missing []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	missing = b.miss(report)
@@ -109,17 +109,17 @@ func (b *Tracker) Look(report map[string]bool) (back, missing []string) {
 func (b *Tracker) miss(report map[string]bool) (missing []string) {
 	now := time.Now()
 	for id := range b.up {
-		since, doubted := b.doubt[id]
+		since, doubted := b.missingSince[id]
 		switch _, in := report[id]; {
 		case in:
-			delete(b.doubt, id)
+			delete(b.missingSince, id)
 		case !doubted:
-			b.doubt[id] = now
+			b.missingSince[id] = now
 			missing = append(missing, id)
 		case now.Sub(since) < Grace:
 			missing = append(missing, id)
 		default:
-			delete(b.doubt, id)
+			delete(b.missingSince, id)
 			b.away[id] = &absent{since: now}
 		}
 	}
@@ -128,7 +128,7 @@ func (b *Tracker) miss(report map[string]bool) (missing []string) {
 
 // forget removes the oldest entries of m until it is within the limit.
 func forget[V any](m map[string]V, age func(V) time.Time) {
-	for len(m) > most {
+	for len(m) > maxTracked {
 		oldest := ""
 		for id, v := range m {
 			if oldest == "" || age(v).Before(age(m[oldest])) {
@@ -149,8 +149,8 @@ func (b *Tracker) Hear() {
 	}
 	b.heard = now
 	for _, s := range b.away {
-		if s.word.IsZero() {
-			s.word = now
+		if s.firstHeard.IsZero() {
+			s.firstHeard = now
 		}
 	}
 }
@@ -167,9 +167,9 @@ func (b *Tracker) Of(id string) Absence {
 
 // A Verdict is the consequence of an absence for the node that was missing.
 type Verdict struct {
-	Anew   bool // the node has reset since the absence began, or is about to
-	Beaten bool // the reset is due to the observer's side winning
-	Now    bool // the node must reset now
+	Reset bool // the node has reset since the absence began, or is about to
+	Lost  bool // the reset is due to the observer's side winning
+	Now   bool // the node must reset now
 }
 
 // Judge decides whether this node must reset, given another node's report that it was
@@ -187,17 +187,17 @@ func (b *Tracker) Judge(s Absence) Verdict {
 	switch {
 	case len(s.Side) == 0:
 		return Verdict{} // the observer saw no members and hosts nothing
-	case !b.anew.Before(began):
-		return Verdict{Anew: true, Beaten: slices.ContainsFunc(s.Side, func(id string) bool { return slices.Contains(b.right, id) })}
-	case slices.ContainsFunc(s.Side, func(id string) bool { return b.beaten[id].After(began) }), !b.wrong(began, s):
+	case !b.reset.Before(began):
+		return Verdict{Reset: true, Lost: slices.ContainsFunc(s.Side, func(id string) bool { return slices.Contains(b.winners, id) })}
+	case slices.ContainsFunc(s.Side, func(id string) bool { return b.lost[id].After(began) }), !b.loses(began, s):
 		return Verdict{}
 	}
-	b.anew, b.right = time.Now(), s.Side
-	return Verdict{Anew: true, Beaten: true, Now: true}
+	b.reset, b.winners = time.Now(), s.Side
+	return Verdict{Reset: true, Lost: true, Now: true}
 }
 
-// wrong reports whether this node's side loses to the other.
-func (b *Tracker) wrong(began time.Time, other Absence) bool {
+// loses reports whether this node's side loses to the other.
+func (b *Tracker) loses(began time.Time, other Absence) bool {
 	if i := slices.IndexFunc(other.Side, func(id string) bool { return b.away[id] != nil }); i >= 0 {
 		own := b.away[other.Side[i]]
 		return beats(without(other.Side, own.side), other.Heard, without(own.side, other.Side), own.heard())
@@ -228,27 +228,27 @@ func without(a, b []string) (rest []string) {
 	return rest
 }
 
-// Wrong records that the side of a returning member has won. It reports whether this node
+// Concede records that the side of a returning member has won. It reports whether this node
 // must reset now.
-func (b *Tracker) Wrong(id string) (now bool) {
+func (b *Tracker) Concede(id string) (now bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.away[id]
-	if s == nil || !b.anew.Before(s.since) {
+	if s == nil || !b.reset.Before(s.since) {
 		return false
 	}
-	b.anew, b.right = time.Now(), []string{id}
+	b.reset, b.winners = time.Now(), []string{id}
 	return true
 }
 
-// Settle makes a returning member count as up from the next Look. The argument beaten
+// Settle makes a returning member count as up from the next Observe. The argument lost
 // records whether it lost to this node's side.
-func (b *Tracker) Settle(id string, beaten bool) {
+func (b *Tracker) Settle(id string, lost bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if _, away := b.away[id]; away && beaten {
-		b.beaten[id] = time.Now()
-		forget(b.beaten, func(t time.Time) time.Time { return t })
+	if _, away := b.away[id]; away && lost {
+		b.lost[id] = time.Now()
+		forget(b.lost, func(t time.Time) time.Time { return t })
 	}
 	delete(b.away, id)
 }

@@ -30,7 +30,7 @@ func (ns nodes) see(ids ...string) {
 	}
 	for range 2 {
 		for _, id := range ids {
-			ns[id].Look(report)
+			ns[id].Observe(report)
 		}
 		<-time.After(absence.Grace)
 	}
@@ -48,35 +48,35 @@ func (ns nodes) gossip(d time.Duration, ids ...string) {
 
 // meet reunites all members and reconciles them as package cluster does. It returns the
 // members that had to reset.
-func (ns nodes) meet(t *testing.T) (anew []string) {
+func (ns nodes) meet(t *testing.T) (reset []string) {
 	t.Helper()
 	report := map[string]bool{}
 	for id := range ns {
 		report[id] = true
 	}
-	for asker, book := range ns {
-		back, _ := book.Look(report)
+	for observer, tracker := range ns {
+		back, _ := tracker.Observe(report)
 		for _, asked := range back {
-			v := ns[asked].Judge(book.Of(asked))
+			v := ns[asked].Judge(tracker.Of(asked))
 			if v.Now {
-				anew = append(anew, asked)
+				reset = append(reset, asked)
 			}
-			if !v.Anew && book.Wrong(asked) {
-				anew = append(anew, asker)
+			if !v.Reset && tracker.Concede(asked) {
+				reset = append(reset, observer)
 			}
-			book.Settle(asked, v.Beaten)
+			tracker.Settle(asked, v.Lost)
 		}
 	}
-	for id, book := range ns {
-		if back, _ := book.Look(report); len(back) > 0 {
+	for id, tracker := range ns {
+		if back, _ := tracker.Observe(report); len(back) > 0 {
 			t.Errorf("%s has not settled with %v", id, back)
 		}
 	}
-	slices.Sort(anew)
-	return anew
+	slices.Sort(reset)
+	return reset
 }
 
-func TestBook(t *testing.T) {
+func TestTracker(t *testing.T) {
 	rows := []struct {
 		name    string
 		all     []string
@@ -148,15 +148,15 @@ func look(b *absence.Tracker, ids ...string) (back []string) {
 	for _, id := range ids {
 		report[id] = true
 	}
-	b.Look(report)
+	b.Observe(report)
 	<-time.After(absence.Grace)
-	back, _ = b.Look(report)
+	back, _ = b.Observe(report)
 	return back
 }
 
 // A client has no state to reset, but reports which members were absent and which were
 // up.
-func TestBook_OfAClient(t *testing.T) {
+func TestTracker_OfAClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, client := members("a", "b"), absence.New(time.Second)
 		look(client, "a", "b")
@@ -166,7 +166,7 @@ func TestBook_OfAClient(t *testing.T) {
 			t.Errorf("%v are back, want both", back)
 		}
 		for _, id := range back {
-			if v := all[id].Judge(client.Of(id)); v.Anew {
+			if v := all[id].Judge(client.Of(id)); v.Reset {
 				t.Errorf("%s reset because a client was partitioned", id)
 			}
 			client.Settle(id, false)
@@ -182,21 +182,21 @@ func TestBook_OfAClient(t *testing.T) {
 }
 
 // A member that reappears within the grace period was never absent.
-func TestBook_ForgivesAMoment(t *testing.T) {
+func TestTracker_GracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := absence.New(time.Second)
 		look(b, "a", "b")
-		if back, missing := b.Look(map[string]bool{"a": true}); back != nil || !slices.Equal(missing, []string{"b"}) {
-			t.Errorf("Look = %v, %v, want b to be missing", back, missing)
+		if back, missing := b.Observe(map[string]bool{"a": true}); back != nil || !slices.Equal(missing, []string{"b"}) {
+			t.Errorf("Observe = %v, %v, want b to be missing", back, missing)
 		}
 		<-time.After(absence.Grace / 2)
-		if back, missing := b.Look(map[string]bool{"a": true, "b": true}); back != nil || missing != nil {
-			t.Errorf("Look = %v, %v, want nil, nil", back, missing)
+		if back, missing := b.Observe(map[string]bool{"a": true, "b": true}); back != nil || missing != nil {
+			t.Errorf("Observe = %v, %v, want nil, nil", back, missing)
 		}
 	})
 }
 
-func TestBook_ForgetsWhoDoesNotComeBack(t *testing.T) {
+func TestTracker_IsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := absence.New(time.Second)
 		for i := range 3000 {

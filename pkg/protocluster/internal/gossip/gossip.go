@@ -15,9 +15,9 @@ import (
 const (
 	// Peers is the number of members to gossip to in each round.
 	Peers = 3
-	// Most is the maximum number of loads in one message. The most recently updated are
+	// MaxLoads is the maximum number of loads in one message. The most recently updated are
 	// sent.
-	Most = 64
+	MaxLoads = 64
 )
 
 // Fingers returns the ring offsets of the peers that a member stays connected to in a
@@ -59,13 +59,13 @@ func (s *State) Round(epoch uint64, self, n int) []int {
 // State holds the loads known to one node. The zero value is ready to use, and it is safe
 // for concurrent use.
 type State struct {
-	mu    sync.Mutex
-	round uint64
-	epoch uint64            // epoch of the view in the last round
-	news  map[string]rumour // by member ID
+	mu      sync.Mutex
+	round   uint64
+	epoch   uint64           // epoch of the view in the last round
+	entries map[string]entry // by member ID
 }
 
-type rumour struct {
+type entry struct {
 	load  *clusterpb.Load
 	round uint64 // the local round in which the load was received
 }
@@ -80,19 +80,19 @@ func (s *State) Tell(self string, own *clusterpb.Load) *clusterpb.Gossip {
 		own.Member, own.Heartbeat = self, s.round
 		s.note(own)
 	}
-	fresh := slices.SortedFunc(maps.Values(s.news), func(a, b rumour) int { return int(b.round) - int(a.round) })
+	fresh := slices.SortedFunc(maps.Values(s.entries), func(a, b entry) int { return int(b.round) - int(a.round) })
 	var m clusterpb.Gossip
-	for _, r := range fresh[:min(len(fresh), Most)] {
+	for _, r := range fresh[:min(len(fresh), MaxLoads)] {
 		m.Loads = append(m.Loads, r.load)
 	}
 	return &m
 }
 
 func (s *State) note(l *clusterpb.Load) {
-	if s.news == nil {
-		s.news = make(map[string]rumour)
+	if s.entries == nil {
+		s.entries = make(map[string]entry)
 	}
-	s.news[l.GetMember()] = rumour{l, s.round}
+	s.entries[l.GetMember()] = entry{l, s.round}
 }
 
 // Hear merges the newer loads from m, for the members that interesting accepts. The
@@ -101,7 +101,7 @@ func (s *State) Hear(m *clusterpb.Gossip, interesting func(member string) bool) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range m.GetLoads() {
-		if interesting(l.GetMember()) && l.GetHeartbeat() > s.news[l.GetMember()].load.GetHeartbeat() {
+		if interesting(l.GetMember()) && l.GetHeartbeat() > s.entries[l.GetMember()].load.GetHeartbeat() {
 			s.note(l)
 		}
 	}
@@ -111,7 +111,7 @@ func (s *State) Hear(m *clusterpb.Gossip, interesting func(member string) bool) 
 func (s *State) Retain(keep func(member string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.news, func(id string, _ rumour) bool { return !keep(id) })
+	maps.DeleteFunc(s.entries, func(id string, _ entry) bool { return !keep(id) })
 }
 
 // All returns the latest known load of each member.
@@ -119,7 +119,7 @@ func (s *State) All() []*clusterpb.Load {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var all []*clusterpb.Load
-	for _, r := range s.news {
+	for _, r := range s.entries {
 		all = append(all, r.load)
 	}
 	return all

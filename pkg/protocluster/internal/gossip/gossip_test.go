@@ -18,8 +18,8 @@ func TestState_RoundsAreBounded(t *testing.T) {
 	for round := range 31 { // the first round sends nothing
 		for i := range nodes {
 			m := nodes[i].Tell(name(i), &clusterpb.Load{})
-			if len(m.Loads) > gossip.Most || m.Loads[0].Heartbeat != uint64(round+1) {
-				t.Fatalf("message has %d loads starting with %v; want at most %d, starting with the sender's", len(m.Loads), m.Loads[0], gossip.Most)
+			if len(m.Loads) > gossip.MaxLoads || m.Loads[0].Heartbeat != uint64(round+1) {
+				t.Fatalf("message has %d loads starting with %v; want at most %d, starting with the sender's", len(m.Loads), m.Loads[0], gossip.MaxLoads)
 			}
 			for _, peer := range nodes[i].Round(1, i, members) {
 				nodes[peer].Hear(m, func(member string) bool { return member != name(peer) })
@@ -63,7 +63,7 @@ func TestState_Round(t *testing.T) {
 	}
 }
 
-func TestState_IgnoresStrangersAndOldNews(t *testing.T) {
+func TestState_IgnoresUnknownAndStaleLoads(t *testing.T) {
 	var s gossip.State
 	hear := func(member string, heartbeat uint64) {
 		s.Hear(&clusterpb.Gossip{Loads: []*clusterpb.Load{{Member: member, Heartbeat: heartbeat}}},

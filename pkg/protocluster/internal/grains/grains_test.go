@@ -31,7 +31,7 @@ func TestID(t *testing.T) {
 	}
 }
 
-func TestParse_RefusesOthers(t *testing.T) {
+func TestParse_RejectsOtherIDs(t *testing.T) {
 	for _, id := range []string{"", "user/1", "grain/user/a/b", "grain/user/%2", "$future-1"} {
 		if kind, name, ok := grains.Parse(id); ok {
 			t.Errorf("Parse(%q) = %q, %q, true; want false", id, kind, name)

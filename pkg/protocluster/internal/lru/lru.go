@@ -55,28 +55,28 @@ func (h *Heap[V]) Oldest() (v V, used time.Duration, ok bool) {
 }
 
 // Beyond removes and returns the least recently used values that exceed the given limit.
-func (h *Heap[V]) Beyond(most int) (those []V) {
-	for h.Len() > most {
+func (h *Heap[V]) Beyond(limit int) (removed []V) {
+	for h.Len() > limit {
 		v, _, _ := h.Oldest()
 		heap.Pop(&h.items)
-		those = append(those, v)
+		removed = append(removed, v)
 	}
-	return those
+	return removed
 }
 
 // Until removes and returns the values last used at or before instant. It also returns
 // the oldest time of use among the remaining values, or now if there are none.
-func (h *Heap[V]) Until(instant, now time.Duration) (those []V, oldest time.Duration) {
+func (h *Heap[V]) Until(instant, now time.Duration) (removed []V, oldest time.Duration) {
 	for {
 		v, used, ok := h.Oldest()
 		switch {
 		case !ok:
-			return those, now
+			return removed, now
 		case used > instant:
-			return those, used
+			return removed, used
 		}
 		heap.Pop(&h.items)
-		those = append(those, v)
+		removed = append(removed, v)
 	}
 }
 

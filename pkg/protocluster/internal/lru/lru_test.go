@@ -16,8 +16,8 @@ type thing struct {
 }
 
 // The heap agrees with a linear search under random operations.
-func TestHeap_KnowsTheOldest(t *testing.T) {
-	dice := rand.New(rand.NewPCG(1, 2))
+func TestHeap_MatchesLinearSearch(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
 	things := make([]*thing, 50)
 	for i := range things {
 		things[i] = new(thing)
@@ -25,9 +25,9 @@ func TestHeap_KnowsTheOldest(t *testing.T) {
 	var h lru.Heap[*thing]
 	in := 0
 	for step := range 10_000 {
-		it := things[dice.IntN(len(things))]
+		it := things[rng.IntN(len(things))]
 		switch now := time.Duration(step + 1); {
-		case dice.IntN(3) > 0:
+		case rng.IntN(3) > 0:
 			it.used = now
 			it.Use(now)
 		case it.in:
@@ -52,7 +52,7 @@ func TestHeap_KnowsTheOldest(t *testing.T) {
 	}
 }
 
-func TestHeap_RemoveOfWhatIsNotInIsNothing(t *testing.T) {
+func TestHeap_RemoveAbsentItem(t *testing.T) {
 	var h lru.Heap[*thing]
 	a, b := new(thing), new(thing)
 	h.Push(&a.Item, a)

@@ -24,7 +24,7 @@ func TestMemo(t *testing.T) {
 	}
 }
 
-func TestMemo_TheSameForAll(t *testing.T) {
+func TestMemo_ConcurrentGet(t *testing.T) {
 	m := memo.New(8, func(i int) int { return i }, func(i int) *int { return &i })
 	got := make([]*int, 8)
 	var wg sync.WaitGroup

@@ -75,12 +75,12 @@ func (c *Cache[K]) Put(id K, pid *actor.PID, epoch uint64) {
 	if epoch > t.epoch {
 		t = newTable(epoch, 0)
 	} else if t.full() {
-		t = t.again()
+		t = t.rehash()
 	}
 	slot, known := c.find(t, hash, id)
 	if known == nil {
 		for t.live >= c.size || t.live > 0 && t.bytes+len(pid.ID) > c.size*bytesPerEntry {
-			t.forget(hash)
+			t.evict(hash)
 		}
 		t.live++
 		t.used++

@@ -33,7 +33,7 @@ func TestCache_IsBounded(t *testing.T) {
 	}
 }
 
-func TestCache_CountsInOneViewOnly(t *testing.T) {
+func TestCache_EntriesExpireWithView(t *testing.T) {
 	c := newCache(100_000)
 	const id = "grain/user/1"
 	old, now := actor.NewPID("10.0.0.1:8090", id), actor.NewPID("10.0.0.2:8090", id)
@@ -58,7 +58,7 @@ func TestCache_CountsInOneViewOnly(t *testing.T) {
 }
 
 // Put ignores a PID that does not match its key.
-func TestCache_KeepsNoOtherID(t *testing.T) {
+func TestCache_IgnoresMismatchedPID(t *testing.T) {
 	c := newCache(100_000)
 	c.Put("grain/user/1", actor.NewPID("10.0.0.1:8090", "grain/user/2"), 1)
 	for _, id := range []string{"grain/user/1", "grain/user/2", ""} {
@@ -70,12 +70,12 @@ func TestCache_KeepsNoOtherID(t *testing.T) {
 
 // The cache agrees with a map under random operations.
 func TestCache_IsAMap(t *testing.T) {
-	dice := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	c, want, epoch := newCache(100_000), map[string]*actor.PID{}, uint64(0)
 	for step := range 100_000 {
-		id := fmt.Sprint("grain/user/", dice.IntN(2000))
-		pid := actor.NewPID(fmt.Sprint("10.0.0.1:", dice.IntN(3)), id)
-		switch n := dice.IntN(100_000); {
+		id := fmt.Sprint("grain/user/", rng.IntN(2000))
+		pid := actor.NewPID(fmt.Sprint("10.0.0.1:", rng.IntN(3)), id)
+		switch n := rng.IntN(100_000); {
 		case n < 10:
 			epoch++
 			clear(want)

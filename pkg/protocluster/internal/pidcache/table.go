@@ -6,8 +6,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// least is the minimum number of slots in a table.
-const least = 8
+// minSlots is the minimum number of slots in a table.
+const minSlots = 8
 
 // table is an open-addressing hash table for one view. It is read concurrently with
 // writes. A slot's hash never changes once it is set, and readers verify the PID that
@@ -25,12 +25,12 @@ type slot struct {
 	pid  atomic.Pointer[actor.PID] // nil if the slot has never been used
 }
 
-// nobody marks a deleted entry, so that probing continues past it.
-var nobody = new(actor.PID) //nolint:gochecknoglobals // an immutable sentinel
+// tombstone marks a deleted entry, so that probing continues past it.
+var tombstone = new(actor.PID) //nolint:gochecknoglobals // an immutable sentinel
 
 // newTable returns an empty table with room for at least 1.5n entries.
 func newTable(epoch uint64, n int) *table {
-	size := least
+	size := minSlots
 	for size < 2*n {
 		size *= 2
 	}
@@ -41,13 +41,13 @@ func (t *table) slot(i uint64) *slot { return &t.slots[i&uint64(len(t.slots)-1)]
 
 func (t *table) full() bool { return t.used >= len(t.slots)/4*3 }
 
-// again returns a copy of t with free space and without deleted entries.
-func (t *table) again() *table {
+// rehash returns a copy of t with free space and without deleted entries.
+func (t *table) rehash() *table {
 	to := newTable(t.epoch, t.live+1)
 	for i := range t.slots {
 		from := &t.slots[i]
 		pid, place := from.pid.Load(), from.hash.Load()
-		if pid == nil || pid == nobody {
+		if pid == nil || pid == tombstone {
 			continue
 		}
 		for to.slot(place).pid.Load() != nil {
@@ -61,16 +61,16 @@ func (t *table) again() *table {
 	return to
 }
 
-// forget evicts the first entry at or after slot i. Passing another key's hash selects a
+// evict evicts the first entry at or after slot i. Passing another key's hash selects a
 // random entry.
-func (t *table) forget(i uint64) {
-	for pid := t.slot(i).pid.Load(); pid == nil || pid == nobody; pid = t.slot(i).pid.Load() {
+func (t *table) evict(i uint64) {
+	for pid := t.slot(i).pid.Load(); pid == nil || pid == tombstone; pid = t.slot(i).pid.Load() {
 		i++
 	}
 	t.empty(t.slot(i))
 }
 
 func (t *table) empty(s *slot) {
-	t.bytes -= len(s.pid.Swap(nobody).ID)
+	t.bytes -= len(s.pid.Swap(tombstone).ID)
 	t.live--
 }

@@ -14,14 +14,14 @@ import (
 
 var errGone = errors.New("gone")
 
-// fly runs f in a bubble with a Group whose lookups take a second and are counted.
-func fly(t *testing.T, f func(t *testing.T, join func(ctx context.Context) (*actor.PID, error), began, cancelled *int, tasks *background.Tasks)) {
+// runGroup runs f in a bubble with a Group whose lookups take a second and are counted.
+func runGroup(t *testing.T, f func(t *testing.T, join func(ctx context.Context) (*actor.PID, error), began, canceled *int, tasks *background.Tasks)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewSystem()
 		tasks := background.NewTasks(t.Context())
 		all := singleflight.New[string](system, tasks)
-		began, cancelled := 0, 0
+		began, canceled := 0, 0
 		join := func(ctx context.Context) (*actor.PID, error) {
 			return all.Do(ctx, "user/1", errGone, func(ctx context.Context, id string) (*actor.PID, error) {
 				began++
@@ -29,20 +29,20 @@ func fly(t *testing.T, f func(t *testing.T, join func(ctx context.Context) (*act
 				case <-time.After(time.Second):
 					return actor.NewPID("10.0.0.1:8090", id), nil
 				case <-ctx.Done():
-					cancelled++
+					canceled++
 					return nil, ctx.Err()
 				}
 			})
 		}
-		f(t, join, &began, &cancelled, tasks)
+		f(t, join, &began, &canceled, tasks)
 		if err := errors.Join(tasks.Stop(t.Context()), system.Shutdown(t.Context())); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestGroup_OneLookUpForAll(t *testing.T) {
-	fly(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), began, _ *int, _ *background.Tasks) {
+func TestGroup_SharesOneLookup(t *testing.T) {
+	runGroup(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), began, _ *int, _ *background.Tasks) {
 		answers := make(chan error, 100)
 		for range 100 {
 			go func() {
@@ -67,30 +67,30 @@ func TestGroup_OneLookUpForAll(t *testing.T) {
 	})
 }
 
-func TestGroup_EndOnlyWhenNobodyWaits(t *testing.T) {
-	fly(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), began, cancelled *int, _ *background.Tasks) {
-		hasty, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+func TestGroup_CancelsWhenAllCallersLeave(t *testing.T) {
+	runGroup(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), began, canceled *int, _ *background.Tasks) {
+		short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		patient := make(chan error)
-		go func() { _, err := join(t.Context()); patient <- err }()
-		if _, err := join(hasty); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrNotDelivered) {
+		remaining := make(chan error)
+		go func() { _, err := join(t.Context()); remaining <- err }()
+		if _, err := join(short); !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, actor.ErrNotDelivered) {
 			t.Errorf("Do past its deadline = %v, want DeadlineExceeded and ErrNotDelivered", err)
 		}
-		if err := <-patient; err != nil || *cancelled != 0 {
-			t.Errorf("remaining caller got %v with %d lookups canceled, want nil and 0", err, *cancelled)
+		if err := <-remaining; err != nil || *canceled != 0 {
+			t.Errorf("remaining caller got %v with %d lookups canceled, want nil and 0", err, *canceled)
 		}
 		alone, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		_, _ = join(alone)
 		synctest.Wait()
-		if *began != 2 || *cancelled != 1 {
-			t.Errorf("started %d lookups and canceled %d, want 2 and 1", *began, *cancelled)
+		if *began != 2 || *canceled != 1 {
+			t.Errorf("started %d lookups and canceled %d, want 2 and 1", *began, *canceled)
 		}
 	})
 }
 
-func TestGroup_NoneAfterTheEnd(t *testing.T) {
-	fly(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), _, _ *int, tasks *background.Tasks) {
+func TestGroup_FailsAfterStop(t *testing.T) {
+	runGroup(t, func(t *testing.T, join func(context.Context) (*actor.PID, error), _, _ *int, tasks *background.Tasks) {
 		if err := tasks.Stop(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -36,6 +36,6 @@ func (f follower) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 	return pid, err
 }
 
-func TestLookup_FollowsWhatMoves(t *testing.T) {
+func TestLookup_FollowsMovedIdentity(t *testing.T) {
 	testkit.TestLookup(t, func(testing.TB) cluster.IdentityLookup { return following{disthash.New()} })
 }

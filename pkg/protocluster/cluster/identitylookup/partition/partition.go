@@ -18,7 +18,7 @@ func New() *Lookup { return &Lookup{} }
 func (*Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	finds, err := disthash.New().Bind(host)
 	router, _ := finds.(cluster.Router)
-	return &locator{Locator: finds, Router: router, placements: memo.New(mostPlacements, same, placement.Of)}, err
+	return &locator{Locator: finds, Router: router, placements: memo.New(maxPlacements, same, placement.Of)}, err
 }
 
 // locator is the lookup's state on one node. It locates identities as disthash does.
@@ -32,9 +32,9 @@ type locator struct {
 
 var _ cluster.Placer = (*locator)(nil)
 
-// mostPlacements limits the number of cached placements. Far fewer views are in use at
+// maxPlacements limits the number of cached placements. Far fewer views are in use at
 // any time.
-const mostPlacements = 128
+const maxPlacements = 128
 
 // Owner implements cluster.Placer.
 func (l *locator) Owner(view *cluster.View, id cluster.Identity) (cluster.Member, bool) {

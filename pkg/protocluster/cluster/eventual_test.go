@@ -18,9 +18,9 @@ import (
 
 // overlaps detects activations that start before their predecessor has stopped.
 type overlaps struct {
-	mu     sync.Mutex
-	active map[string]string // host address by identity
-	faults []string
+	mu         sync.Mutex
+	active     map[string]string // host address by identity
+	violations []string
 }
 
 // kind returns a kind whose actors take takes(address) to stop on the member at address.
@@ -34,7 +34,7 @@ func (o *overlaps) kind(takes func(address string) time.Duration) cluster.Kind {
 			o.mu.Lock()
 			defer o.mu.Unlock()
 			if there := o.active[id.Identity]; there != "" {
-				o.faults = append(o.faults, fmt.Sprintf("%s started on %s while still active on %s", id, here, there))
+				o.violations = append(o.violations, fmt.Sprintf("%s started on %s while still active on %s", id, here, there))
 			}
 			o.active[id.Identity] = here
 		case *actor.Stopping:
@@ -52,14 +52,14 @@ func (o *overlaps) check(t *testing.T) {
 	t.Helper()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for _, fault := range o.faults {
+	for _, fault := range o.violations {
 		t.Error(fault)
 	}
 }
 
 // If the view changes again while previous owners are still saving, new activations wait
 // for all of them.
-func TestSuccession_ViewsThatFollowEachOther(t *testing.T) {
+func TestEventualHandoff_ConsecutiveViewChanges(t *testing.T) {
 	for name, next := range map[string]func(c *testkit.Cluster){
 		"leave": func(c *testkit.Cluster) { c.Leave(1) },
 		"join":  func(c *testkit.Cluster) { c.Add() },
@@ -76,11 +76,11 @@ func TestSuccession_ViewsThatFollowEachOther(t *testing.T) {
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				client := c.AddClient()
 				visit := func() {
-					var askers sync.WaitGroup
+					var callers sync.WaitGroup
 					for i := range 60 {
-						askers.Go(func() { ask(t, client, kind.ID(fmt.Sprint(i)), "there?") })
+						callers.Go(func() { ask(t, client, kind.ID(fmt.Sprint(i)), "there?") })
 					}
-					askers.Wait()
+					callers.Wait()
 				}
 				visit()
 				began = time.Now()
@@ -100,7 +100,7 @@ func TestSuccession_ViewsThatFollowEachOther(t *testing.T) {
 
 // A previous owner that has released everything is not asked again while others are still
 // saving.
-func TestSuccession_AsksOnlyWhoSaves(t *testing.T) {
+func TestEventualHandoff_SkipsReleasedOwners(t *testing.T) {
 	const latency = 20 * time.Millisecond
 	var o overlaps
 	var saves atomic.Bool
@@ -136,7 +136,7 @@ func TestSuccession_AsksOnlyWhoSaves(t *testing.T) {
 
 // A member that steps aside because it cannot be dialed is still reachable over
 // established connections, so new owners wait for its activations too.
-func TestSuccession_AMemberThatStepsAside(t *testing.T) {
+func TestEventualHandoff_MemberStepsAside(t *testing.T) {
 	for name, lookup := range map[string]cluster.IdentityLookup{"eventual": disthash.New(), "sealed views": partition.New()} {
 		t.Run(name, func(t *testing.T) {
 			var o overlaps
@@ -152,11 +152,11 @@ func TestSuccession_AMemberThatStepsAside(t *testing.T) {
 				s.close(2)
 				client := c.AddClient()
 				began := time.Now()
-				var askers sync.WaitGroup
+				var callers sync.WaitGroup
 				for i := range 30 {
-					askers.Go(func() { ask(t, client, kind.ID(fmt.Sprint(i)), "there?") })
+					callers.Go(func() { ask(t, client, kind.ID(fmt.Sprint(i)), "there?") })
 				}
-				askers.Wait()
+				callers.Wait()
 				assert.Less(t, time.Since(began), 4*time.Second)
 				up, _ := c.Node(0).View().At(testkit.NodeAddress(2))
 				assert.NotEqual(t, cluster.Up, up.Status)
@@ -168,7 +168,7 @@ func TestSuccession_AMemberThatStepsAside(t *testing.T) {
 
 // When two members join in quick succession, a request to the first does not stall on an
 // identity that immediately moves to the second.
-func TestSuccession_MembersThatComeTogether(t *testing.T) {
+func TestEventualHandoff_ConcurrentJoins(t *testing.T) {
 	for after := range 8 {
 		var o overlaps
 		kind := o.kind(func(string) time.Duration { return 0 })

@@ -28,7 +28,7 @@ func later(after time.Duration, opts ...cluster.KindOption) cluster.Kind {
 }
 
 // An actor with a pending continuation is not idle.
-func TestEviction_WaitsForWorkThatGoesOn(t *testing.T) {
+func TestDeactivation_WaitsForContinuation(t *testing.T) {
 	kind := later(5*time.Second, cluster.WithIdleTimeout(2*time.Second))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		assert.Equal(t, "done", ask(t, c.Node(0), kind.ID("1"), "work"))
@@ -40,7 +40,7 @@ func TestEviction_WaitsForWorkThatGoesOn(t *testing.T) {
 
 // An activation that moves first finishes its continuations and blocked handlers, so
 // callers get their replies.
-func TestMoves_WaitForWorkThatGoesOn(t *testing.T) {
+func TestHandoff_WaitsForContinuation(t *testing.T) {
 	waiting := cluster.NewKind("waiting", actor.PropsFromFunc(func(ctx actor.Context) {
 		if _, ok := ctx.Message().(string); ok {
 			f := ctx.System().NewFuture(time.Minute)
@@ -62,13 +62,13 @@ func TestMoves_WaitForWorkThatGoesOn(t *testing.T) {
 				t.Run(fmt.Sprintf("%T/%s/%s", lookup, kind.Name, name), func(t *testing.T) {
 					testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 						client := c.AddClient()
-						var askers sync.WaitGroup
+						var callers sync.WaitGroup
 						for i := range 40 {
-							askers.Go(func() { assert.Equal(t, "done", ask(t, client, kind.ID(fmt.Sprint(i)), "work")) })
+							callers.Go(func() { assert.Equal(t, "done", ask(t, client, kind.ID(fmt.Sprint(i)), "work")) })
 						}
 						testkit.Advance(time.Second)
 						change(c)
-						askers.Wait()
+						callers.Wait()
 					}, testkit.WithKinds(kind), testkit.WithLookup(lookup))
 				})
 			}
@@ -78,7 +78,7 @@ func TestMoves_WaitForWorkThatGoesOn(t *testing.T) {
 
 // A moving strict activation has the same time limit to finish, however often the view
 // changes.
-func TestMoves_BoundedWhileMembersCome(t *testing.T) {
+func TestHandoff_TimeLimitHoldsDuringChurn(t *testing.T) {
 	took := make(chan time.Duration, 100)
 	var leaves time.Time
 	kind := cluster.NewKind("waiting", actor.PropsFromFunc(func(ctx actor.Context) {
@@ -114,7 +114,7 @@ func TestMoves_BoundedWhileMembersCome(t *testing.T) {
 
 // An activation that does not stop in time is dropped without saving, because its state
 // is older than that of the next activation.
-func TestSuccession_WaitsForABoundedTime(t *testing.T) {
+func TestEventualHandoff_DropsSlowActivation(t *testing.T) {
 	s := newStorage()
 	kind := cluster.NewKind("counter", actor.PropsFromProducer(func() actor.Actor {
 		visits := 0
@@ -155,7 +155,7 @@ func TestSuccession_WaitsForABoundedTime(t *testing.T) {
 }
 
 // A deadlock between two actors is detected immediately.
-func TestRequest_InACircle(t *testing.T) {
+func TestRequest_DetectsMutualDeadlock(t *testing.T) {
 	kind := cluster.NewKind("game", actor.PropsFromFunc(func(ctx actor.Context) {
 		if with, ok := ctx.Message().(string); ok {
 			next := map[string]string{"a": "b", "b": "a"}[with]

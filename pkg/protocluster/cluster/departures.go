@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// retired is the set of members that have announced their departure directly to this
+// departures is the set of members that have announced their departure directly to this
 // node. The provider may report the departure later, and may even report a short-lived
 // member as up after its announcement. The zero value is ready to use, and it is safe for
 // concurrent use.
-type retired struct {
+type departures struct {
 	mu  sync.Mutex
 	all map[departure]time.Time // when each was announced
 }
@@ -21,13 +21,13 @@ type retired struct {
 // came from that member's own address.
 type departure struct{ id, from string }
 
-// retiredFor is how long an announcement is kept. Providers have caught up by then.
-const retiredFor = time.Minute
+// departureTTL is how long an announcement is kept. Providers have caught up by then.
+const departureTTL = time.Minute
 
-func (r *retired) add(d departure) {
+func (r *departures) add(d departure) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.all, func(_ departure, at time.Time) bool { return time.Since(at) > retiredFor })
+	maps.DeleteFunc(r.all, func(_ departure, at time.Time) bool { return time.Since(at) > departureTTL })
 	if r.all == nil {
 		r.all = make(map[departure]time.Time)
 	}
@@ -36,7 +36,7 @@ func (r *retired) add(d departure) {
 
 // mark returns members with the status Leaving set on those that have announced their
 // departure.
-func (r *retired) mark(members []Member) []Member {
+func (r *departures) mark(members []Member) []Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.all) == 0 {
@@ -51,11 +51,11 @@ func (r *retired) mark(members []Member) []Member {
 	return members
 }
 
-// retire records a member's departure. It returns once this node has stopped routing
+// recordDeparture records a member's departure. It returns once this node has stopped routing
 // messages to that member and has flushed those already sent, or when ctx is done.
-func (n *node) retire(ctx context.Context, id, from string) {
-	n.retired.add(departure{id, from})
-	n.absences.lookAgain()
+func (n *node) recordDeparture(ctx context.Context, id, from string) {
+	n.departures.add(departure{id, from})
+	n.absences.reevaluate()
 	_ = n.awaitView(ctx, "", func(v *View) bool {
 		m, in := v.Member(id)
 		return !in || m.Status >= Leaving || m.Address != from

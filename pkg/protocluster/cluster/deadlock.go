@@ -17,24 +17,24 @@ import (
 // deadlock. To detect this, lookups carry the chain of waiting callers, just as requests
 // do.
 
-// onBehalf returns a context derived from ctx that carries callers, the actors waiting
+// withCallers returns a context derived from ctx that carries callers, the actors waiting
 // for the work done under that context.
-func onBehalf(ctx context.Context, callers string) context.Context {
+func withCallers(ctx context.Context, callers string) context.Context {
 	if callers == "" {
 		return ctx
 	}
 	return context.WithValue(ctx, grains.Waiting{}, callers)
 }
 
-func behalfOf(ctx context.Context) string {
+func callersFrom(ctx context.Context) string {
 	callers, _ := ctx.Value(grains.Waiting{}).(string)
 	return callers
 }
 
-// await records that the callers carried by ctx are waiting for the activation to start
+// addWaiter records that the callers carried by ctx are waiting for the activation to start
 // or stop. Call the returned function when the wait is over.
-func (a *activation) await(ctx context.Context) (over func()) {
-	callers := behalfOf(ctx)
+func (a *activation) addWaiter(ctx context.Context) (done func()) {
+	callers := callersFrom(ctx)
 	if callers == "" {
 		return func() {}
 	}
@@ -56,10 +56,10 @@ func (a *activation) await(ctx context.Context) (over func()) {
 	}
 }
 
-// awaited registers the activation's waiting callers with ctx, the context of its
+// attachWaiters registers the activation's waiting callers with ctx, the context of its
 // *Started or *Stopping handler. It also saves ctx, so that callers that begin waiting
 // later are registered too.
-func (a *activation) awaited(ctx actor.Context) {
+func (a *activation) attachWaiters(ctx actor.Context) {
 	t := a.node.activations
 	t.mu.Lock()
 	a.hook = &ctx

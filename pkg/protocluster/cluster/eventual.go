@@ -28,20 +28,20 @@ const (
 	// endTimeout is how long a new owner lets reachable previous owners end their
 	// activations gracefully.
 	endTimeout = 10 * time.Second
-	// askFormers is how long it keeps asking them before it gives up.
-	askFormers = 4 * endTimeout
+	// releaseGiveUp is how long it keeps asking them before it gives up.
+	releaseGiveUp = 4 * endTimeout
 )
 
-// succession handles both sides of the handoff of eventual kinds.
-type succession struct {
-	node    *node
-	formers formerOwners // members that may still host identities that this member now owns
+// eventualHandoff handles both sides of the handoff of eventual kinds.
+type eventualHandoff struct {
+	node     *node
+	previous previousOwners // members that may still host identities that this member now owns
 }
 
 // prepare records which members this one takes identities from in view, which is about to
 // be installed. These are all other members if this one is coming up, and otherwise those
 // that are leaving or stepping aside.
-func (s *succession) prepare(view *View) {
+func (s *eventualHandoff) prepare(view *View) {
 	n := s.node
 	old, self := n.View(), n.Self().ID
 	if view == old || n.client {
@@ -58,16 +58,16 @@ func (s *succession) prepare(view *View) {
 			from = append(from, m)
 		}
 	}
-	s.formers.drop(func(id string) bool { _, in := view.Member(id); return !in })
+	s.previous.drop(func(id string) bool { _, in := view.Member(id); return !in })
 	s.takeOver(from)
 }
 
 // takeOver makes new activations wait for the given members, until those have released
 // everything that this member now owns. It does nothing if this node hosts no eventual
 // kind, which avoids a connection to every member.
-func (s *succession) takeOver(from []Member) {
+func (s *eventualHandoff) takeOver(from []Member) {
 	n := s.node
-	if !n.activations.hostEventual() {
+	if !n.activations.hostsEventual() {
 		return
 	}
 	var ids []string
@@ -79,11 +79,11 @@ func (s *succession) takeOver(from []Member) {
 	if len(ids) == 0 {
 		return
 	}
-	if !s.formers.add(ids) { // the running task will ask these members too
+	if !s.previous.add(ids) { // the running task will ask these members too
 		return
 	}
 	n.tasks.Go("await release", func(ctx context.Context) {
-		for len(s.formers.left()) > 0 {
+		for len(s.previous.left()) > 0 {
 			s.askAll(ctx)
 			if !background.Sleep(ctx, releaseTimeout/10) {
 				return
@@ -94,35 +94,35 @@ func (s *succession) takeOver(from []Member) {
 
 // askAll asks each previous owner once to release everything that this member owns, and
 // stops tracking those that have done so.
-func (s *succession) askAll(ctx context.Context) {
+func (s *eventualHandoff) askAll(ctx context.Context) {
 	n := s.node
-	question, began := &clusterpb.ReleaseRequest{Heir: n.Self().ID}, time.Now()
-	done := s.canvass(ctx, question, s.unasked(nil))
-	s.formers.released(done, began) // record these right away, since the others may still be saving
+	query, began := &clusterpb.ReleaseRequest{Heir: n.Self().ID}, time.Now()
+	done := s.askViaRelays(ctx, query, s.remaining(nil))
+	s.previous.released(done, began) // record these right away, since the others may still be saving
 	answers := make(map[string]*actor.Future)
-	for _, m := range s.unasked(done) {
-		answers[m.GetId()] = n.system.RequestFuture(actor.NewPID(m.GetAddress(), endpointName), question, answerTimeout)
+	for _, m := range s.remaining(done) {
+		answers[m.GetId()] = n.system.RequestFuture(actor.NewPID(m.GetAddress(), endpointName), query, answerTimeout)
 	}
 	for id, f := range answers {
 		reply, err := f.Wait(ctx)
 		r, _ := reply.(*clusterpb.ReleaseReply)
 		done[id] = err == nil && !r.GetBusy()
 	}
-	s.formers.released(done, began)
+	s.previous.released(done, began)
 }
 
 // awaitRelease waits until no previous owner has an activation of grain, or until ctx is
 // done. It does not wait for unreachable members.
-func (s *succession) awaitRelease(ctx context.Context, grain string) {
+func (s *eventualHandoff) awaitRelease(ctx context.Context, grain string) {
 	n := s.node
-	question := &clusterpb.ReleaseRequest{Grain: grain, Heir: n.Self().ID}
+	query := &clusterpb.ReleaseRequest{Grain: grain, Heir: n.Self().ID}
 	began := time.Now()
-	asked := s.canvass(ctx, question, s.unasked(nil)) // members that need not be asked again
+	asked := s.askViaRelays(ctx, query, s.remaining(nil)) // members that need not be asked again
 	for ctx.Err() == nil {
 		answers, insists := make(map[string]*actor.Future), make(map[string]bool)
-		for _, m := range s.unasked(asked) {
+		for _, m := range s.remaining(asked) {
 			id := m.GetId()
-			insists[id] = s.formers.late(id)
+			insists[id] = s.previous.late(id)
 			request := &clusterpb.ReleaseRequest{Grain: grain, Heir: n.Self().ID, Insist: insists[id]}
 			answers[id] = n.system.RequestFuture(actor.NewPID(m.GetAddress(), endpointName), request, answerTimeout)
 		}
@@ -145,30 +145,30 @@ func (s *succession) awaitRelease(ctx context.Context, grain string) {
 	}
 }
 
-// unasked returns the previous owners that are in the view and not in asked, in ring
+// remaining returns the previous owners that are in the view and not in asked, in ring
 // order starting after this member.
-func (s *succession) unasked(asked map[string]bool) (those []*clusterpb.Neighbour) {
+func (s *eventualHandoff) remaining(asked map[string]bool) (list []*clusterpb.Neighbour) {
 	n := s.node
-	left, members := s.formers.left(), n.View().Members
+	left, members := s.previous.left(), n.View().Members
 	self := slices.IndexFunc(members, func(m Member) bool { return m.ID == n.Self().ID })
 	for i := range members {
 		m := members[(self+1+i)%len(members)]
 		if _, is := slices.BinarySearch(left, m.ID); is && !asked[m.ID] {
-			those = append(those, &clusterpb.Neighbour{Id: m.ID, Address: m.Address})
+			list = append(list, &clusterpb.Neighbour{Id: m.ID, Address: m.Address})
 		}
 	}
-	return those
+	return list
 }
 
-// canvass sends a release request to the given members through a relay tree, and returns
+// askViaRelays sends a release request to the given members through a relay tree, and returns
 // those that confirmed within releaseTimeout. If there are only a few members, a tree
 // gains nothing, and canvass asks none of them.
-func (s *succession) canvass(ctx context.Context, question *clusterpb.ReleaseRequest, those []*clusterpb.Neighbour) (gone map[string]bool) {
+func (s *eventualHandoff) askViaRelays(ctx context.Context, query *clusterpb.ReleaseRequest, list []*clusterpb.Neighbour) (gone map[string]bool) {
 	gone = make(map[string]bool)
-	if len(those) <= gossip.Peers {
+	if len(list) <= gossip.Peers {
 		return gone
 	}
-	for _, id := range s.pass(ctx, question, those, releaseTimeout) {
+	for _, id := range s.pass(ctx, query, list, releaseTimeout) {
 		gone[id] = true
 	}
 	return gone
@@ -177,18 +177,18 @@ func (s *succession) canvass(ctx context.Context, question *clusterpb.ReleaseReq
 // pass sends the request to a few of the given members (see gossip.Fingers), each of
 // which relays it to the members that follow it. It returns the members that confirmed in
 // time.
-func (s *succession) pass(
-	ctx context.Context, question *clusterpb.ReleaseRequest, those []*clusterpb.Neighbour, limit time.Duration,
+func (s *eventualHandoff) pass(
+	ctx context.Context, query *clusterpb.ReleaseRequest, list []*clusterpb.Neighbour, limit time.Duration,
 ) (gone []string) {
-	fingers := gossip.Fingers(len(those) + 1)
+	fingers := gossip.Fingers(len(list) + 1)
 	answers := make([]*actor.Future, len(fingers))
 	for i, finger := range fingers {
-		behind := those[finger:]
+		behind := list[finger:]
 		if i+1 < len(fingers) {
-			behind = those[finger : fingers[i+1]-1]
+			behind = list[finger : fingers[i+1]-1]
 		}
-		request := &clusterpb.ReleaseRequest{Grain: question.GetGrain(), Heir: question.GetHeir(), Others: behind}
-		answers[i] = s.node.system.RequestFuture(actor.NewPID(those[finger-1].GetAddress(), endpointName), request, limit)
+		request := &clusterpb.ReleaseRequest{Grain: query.GetGrain(), Heir: query.GetHeir(), Others: behind}
+		answers[i] = s.node.system.RequestFuture(actor.NewPID(list[finger-1].GetAddress(), endpointName), request, limit)
 	}
 	for i, f := range answers {
 		reply, err := f.Wait(ctx)
@@ -197,7 +197,7 @@ func (s *succession) pass(
 			continue
 		}
 		if gone = append(gone, r.GetAlso()...); !r.GetBusy() {
-			gone = append(gone, those[fingers[i]-1].GetId())
+			gone = append(gone, list[fingers[i]-1].GetId())
 		}
 	}
 	return gone
@@ -207,7 +207,7 @@ func (s *succession) pass(
 // if the request names none. It replies once the activations here have stopped, and
 // includes the confirmations of the members that it was asked to relay to. The request
 // came from the address from.
-func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply {
+func (s *eventualHandoff) release(ctx context.Context, m *clusterpb.ReleaseRequest, from string) *clusterpb.ReleaseReply {
 	n := s.node
 	limit := releaseTimeout
 	if deadline, limited := ctx.Deadline(); limited {
@@ -231,40 +231,40 @@ func (s *succession) release(ctx context.Context, m *clusterpb.ReleaseRequest, f
 	if len(m.GetOthers()) > 0 { // by now they probably see the new owner too
 		asking.Go(func() { also = s.pass(ctx, m, m.GetOthers(), limit*7/8) })
 	}
-	var those []*activation
+	var list []*activation
 	if one {
-		those = n.activations.only(id, false)
+		list = n.activations.only(id, false)
 	} else {
-		those = n.activations.eventual()
+		list = n.activations.eventual()
 	}
 	if heir, _ := n.View().Member(m.GetHeir()); one && m.GetInsist() && heir.Address == from {
-		n.activations.end(those, dropped)
+		n.activations.end(list, dropped)
 	}
-	gone := n.activations.gone(ctx, those)
+	gone := n.activations.gone(ctx, list)
 	asking.Wait()
 	return &clusterpb.ReleaseReply{Released: gone, Busy: !gone, Also: also}
 }
 
 // gone waits for those of the given activations that are ending to stop. It returns false
 // if ctx is done first.
-func (t *activations) gone(ctx context.Context, those []*activation) bool {
+func (t *activations) gone(ctx context.Context, list []*activation) bool {
 	t.mu.Lock()
-	those = slices.DeleteFunc(those, func(a *activation) bool { return !a.ending })
+	list = slices.DeleteFunc(list, func(a *activation) bool { return !a.ending })
 	t.mu.Unlock()
-	return ended(ctx, those)
+	return ended(ctx, list)
 }
 
-// awaitVacancy waits until id may be activated here: the backoff after a failed start has
+// awaitActivatable waits until id may be activated here: the backoff after a failed start has
 // passed, and any activation on a previous owner has stopped.
-func (t *activations) awaitVacancy(ctx context.Context, id Identity, asked uint64) error {
-	if why := t.failures.wait(ctx, id, asked); why != nil {
-		return why
+func (t *activations) awaitActivatable(ctx context.Context, id Identity, mark uint64) error {
+	if cause := t.failures.wait(ctx, id, mark); cause != nil {
+		return cause
 	}
-	if !t.disputed(id) {
+	if !t.handoffPending(id) {
 		return nil
 	}
-	here, done := t.whileHere(ctx, id)
-	t.node.succession.awaitRelease(here, id.grain())
+	here, done := t.whileOwned(ctx, id)
+	t.node.eventualHandoff.awaitRelease(here, id.grain())
 	done()
 	if moved, ok := errors.AsType[*MovedError](context.Cause(here)); ok {
 		return moved
@@ -276,9 +276,9 @@ func (t *activations) awaitVacancy(ctx context.Context, id Identity, asked uint6
 	return nil
 }
 
-// whileHere returns a context that is canceled with a MovedError if id moves away from
+// whileOwned returns a context that is canceled with a MovedError if id moves away from
 // this member, since the new owner would never release it. The caller must call done.
-func (t *activations) whileHere(ctx context.Context, id Identity) (here context.Context, done func()) {
+func (t *activations) whileOwned(ctx context.Context, id Identity) (here context.Context, done func()) {
 	self := t.node.Self().ID
 	if t.place(id).ID != self { // the caller may have a newer view
 		return ctx, func() {}
@@ -309,9 +309,9 @@ func (t *activations) place(id Identity) (owner Member) {
 	return owner
 }
 
-// disputed reports whether a previous owner may still have an activation of id.
-func (t *activations) disputed(id Identity) bool {
-	if t.node.succession.formers.left() == nil {
+// handoffPending reports whether a previous owner may still have an activation of id.
+func (t *activations) handoffPending(id Identity) bool {
+	if t.node.eventualHandoff.previous.left() == nil {
 		return false
 	}
 	a, _, kind, _ := t.find(id)
@@ -321,12 +321,12 @@ func (t *activations) disputed(id Identity) bool {
 // mustWait reports whether activating id would have to wait.
 func (t *activations) mustWait(id Identity) bool {
 	pause, _ := t.failures.last(id)
-	return pause > 0 || t.disputed(id)
+	return pause > 0 || t.handoffPending(id)
 }
 
-// formerOwners is the set of members that may still host identities that this node now
+// previousOwners is the set of members that may still host identities that this node now
 // owns. The zero value is ready to use, and it is safe for concurrent use.
-type formerOwners struct {
+type previousOwners struct {
 	some atomic.Bool // whether since has any entries
 
 	mu    sync.Mutex
@@ -334,7 +334,7 @@ type formerOwners struct {
 }
 
 // add adds members to the set, and reports whether it was empty before.
-func (f *formerOwners) add(members []string) (first bool) {
+func (f *previousOwners) add(members []string) (first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	first = len(f.since) == 0
@@ -350,15 +350,15 @@ func (f *formerOwners) add(members []string) (first bool) {
 
 // released removes the members that confirmed a request sent at the given time. It keeps
 // any that were added again later, since the request did not cover the newer handoff.
-func (f *formerOwners) released(those map[string]bool, asked time.Time) {
+func (f *previousOwners) released(list map[string]bool, asked time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	maps.DeleteFunc(f.since, func(id string, since time.Time) bool { return those[id] && !since.After(asked) })
+	maps.DeleteFunc(f.since, func(id string, since time.Time) bool { return list[id] && !since.After(asked) })
 	f.some.Store(len(f.since) > 0)
 }
 
 // late reports whether member has been in the set for longer than endTimeout.
-func (f *formerOwners) late(member string) bool {
+func (f *previousOwners) late(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	since, counts := f.since[member]
@@ -367,18 +367,18 @@ func (f *formerOwners) late(member string) bool {
 
 // drop removes the members that satisfy the predicate, and those whose entries have
 // expired.
-func (f *formerOwners) drop(is func(member string) bool) {
+func (f *previousOwners) drop(is func(member string) bool) {
 	if !f.some.Load() {
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	maps.DeleteFunc(f.since, func(id string, since time.Time) bool { return is(id) || time.Since(since) > askFormers })
+	maps.DeleteFunc(f.since, func(id string, since time.Time) bool { return is(id) || time.Since(since) > releaseGiveUp })
 	f.some.Store(len(f.since) > 0)
 }
 
 // left returns the sorted IDs of the members in the set.
-func (f *formerOwners) left() []string {
+func (f *previousOwners) left() []string {
 	if !f.some.Load() {
 		return nil // the common case
 	}

@@ -13,20 +13,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// clinic provides virtual actors that stay busy for the duration in their message,
+// busyActors provides virtual actors that stay busy for the duration in their message,
 // ignoring cancellation. It records when and where each handler ran.
-type clinic struct {
-	mu    sync.Mutex
-	busy  int // number of running handlers
-	shift map[string][]shift
+type busyActors struct {
+	mu       sync.Mutex
+	busy     int // number of running handlers
+	interval map[string][]interval
 }
 
-type shift struct {
+type interval struct {
 	address  string
 	from, to time.Time
 }
 
-func (c *clinic) receive(ctx actor.Context) {
+func (c *busyActors) receive(ctx actor.Context) {
 	text, _ := ctx.Message().(string)
 	d, err := time.ParseDuration(text)
 	if err != nil {
@@ -34,18 +34,18 @@ func (c *clinic) receive(ctx actor.Context) {
 	}
 	id, _ := cluster.IdentityOf(ctx)
 	c.count(1)
-	s := shift{address: ctx.Self().Address, from: time.Now()}
+	s := interval{address: ctx.Self().Address, from: time.Now()}
 	<-time.After(d)
 	s.to = time.Now()
 	c.count(-1)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.shift[id.String()] = append(c.shift[id.String()], s)
+	c.interval[id.String()] = append(c.interval[id.String()], s)
 	ctx.Respond(s.address)
 }
 
 // count adds n to the number of running handlers and returns the result.
-func (c *clinic) count(n int) int {
+func (c *busyActors) count(n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.busy += n
@@ -54,7 +54,7 @@ func (c *clinic) count(n int) int {
 
 // await waits until n handlers are running. When all of a member's workers are blocked,
 // the next handler starts after 1 to 21 ms, depending on the machine.
-func (c *clinic) await(t testing.TB, n int) {
+func (c *busyActors) await(t testing.TB, n int) {
 	t.Helper()
 	for range 1000 {
 		if c.count(0) == n {
@@ -67,10 +67,10 @@ func (c *clinic) await(t testing.TB, n int) {
 
 // overlap describes a case of one identity running on two members at once, or returns ""
 // if there was none.
-func (c *clinic) overlap() string {
+func (c *busyActors) overlap() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for id, shifts := range c.shift {
+	for id, shifts := range c.interval {
 		for i, a := range shifts {
 			for _, b := range shifts[:i] {
 				if a.address != b.address && a.from.Before(b.to) && b.from.Before(a.to) {
@@ -84,8 +84,8 @@ func (c *clinic) overlap() string {
 
 // A moved identity is activated on its new owner only after its running handler on the
 // old owner has returned. Other identities do not wait for that handler.
-func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
-	work := &clinic{shift: map[string][]shift{}}
+func TestHandoff_WaitsOnlyForOwnHandler(t *testing.T) {
+	work := &busyActors{interval: map[string][]interval{}}
 	kind := cluster.NewKind("user", actor.PropsFromFunc(work.receive))
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(40)
@@ -127,8 +127,8 @@ func TestHandover_WaitsForTheHandlerAndForNoOther(t *testing.T) {
 }
 
 // A request that times out waiting for a handoff is reported as not delivered.
-func TestHandover_IsBounded(t *testing.T) {
-	work := &clinic{shift: map[string][]shift{}}
+func TestHandoff_TimesOut(t *testing.T) {
+	work := &busyActors{interval: map[string][]interval{}}
 	kind := cluster.NewKind("user", actor.PropsFromFunc(work.receive))
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		ids := users(40)

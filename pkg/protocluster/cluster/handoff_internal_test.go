@@ -27,9 +27,9 @@ func (c *counter) of(name string) int64 {
 	return n.(*atomic.Int64).Load()
 }
 
-// theirs returns a handoff tracker whose members confirm a release after a second, except
+// slowHandoffs returns a handoff tracker whose members confirm a release after a second, except
 // for the member "deaf".
-func theirs(t *testing.T, asked *counter) *handovers {
+func slowHandoffs(t *testing.T, asked *counter) *handoffs {
 	t.Helper()
 	tasks := background.NewTasks(t.Context())
 	t.Cleanup(func() {
@@ -37,7 +37,7 @@ func theirs(t *testing.T, asked *counter) *handovers {
 			t.Errorf("Stop: %v", err)
 		}
 	})
-	return newHandovers(tasks, func(ctx context.Context, _ Identity, member string, _ sealedview.Stamp) bool {
+	return newHandoffs(tasks, func(ctx context.Context, _ Identity, member string, _ sealedview.Stamp) bool {
 		asked.add(member)
 		select {
 		case <-time.After(time.Second):
@@ -52,18 +52,18 @@ func claimed(epoch uint64, owing ...string) membership.Claimed {
 	return membership.Claimed{Stamp: sealedview.Stamp{Epoch: epoch, Seal: "seal"}, Owing: owing, Changed: make(chan struct{})}
 }
 
-func TestHandover_AsksEachOwingMemberOnce(t *testing.T) {
+func TestHandoff_AsksEachPreviousOwnerOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := new(counter)
-		w := theirs(t, asked).begin(Identity{"user", "1"})
+		w := slowHandoffs(t, asked).begin(Identity{"user", "1"})
 		defer w.close()
-		for len(w.said()) < 2 {
+		for len(w.confirmations()) < 2 {
 			if err := w.wait(t.Context(), claimed(7, "a", "b")); err != nil {
 				t.Fatal(err)
 			}
 		}
 		want := sealedview.Stamp{Epoch: 7, Seal: "seal"}
-		for _, answer := range w.said() {
+		for _, answer := range w.confirmations() {
 			if answer.View != want || answer.Member != "a" && answer.Member != "b" {
 				t.Errorf("got answer %+v, want one from a or b in epoch 7", answer)
 			}
@@ -74,27 +74,27 @@ func TestHandover_AsksEachOwingMemberOnce(t *testing.T) {
 	})
 }
 
-func TestHandover_AnotherViewAsksAgain(t *testing.T) {
+func TestHandoff_AsksAgainInNewView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := new(counter)
-		w := theirs(t, asked).begin(Identity{"user", "1"})
+		w := slowHandoffs(t, asked).begin(Identity{"user", "1"})
 		defer w.close()
 		for _, epoch := range []uint64{1, 2} {
-			for len(w.said()) == 0 || w.said()[0].View.Epoch != epoch {
+			for len(w.confirmations()) == 0 || w.confirmations()[0].View.Epoch != epoch {
 				if err := w.wait(t.Context(), claimed(epoch, "a")); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
-		if len(w.said()) != 1 || asked.of("a") != 2 {
-			t.Errorf("got answers %+v after %d requests, want only the answer for the newer view", w.said(), asked.of("a"))
+		if len(w.confirmations()) != 1 || asked.of("a") != 2 {
+			t.Errorf("got answers %+v after %d requests, want only the answer for the newer view", w.confirmations(), asked.of("a"))
 		}
 	})
 }
 
-func TestHandover_EndsByChangeTimeAndContext(t *testing.T) {
+func TestHandoff_WaitEndsOnChangeOrTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := theirs(t, new(counter))
+		d := slowHandoffs(t, new(counter))
 		w := d.begin(Identity{"user", "1"})
 		defer w.close()
 		changed := make(chan struct{})
@@ -105,8 +105,8 @@ func TestHandover_EndsByChangeTimeAndContext(t *testing.T) {
 			t.Errorf("wait after a view change = %v, want nil", err)
 		}
 		begin := time.Now()
-		if err := w.wait(t.Context(), claimed(1, "deaf")); !errors.Is(err, errHandoverTooLong) || time.Since(begin) != handoverTimeout {
-			t.Errorf("wait = %v after %v, want errHandoverTooLong after %v", err, time.Since(begin), handoverTimeout)
+		if err := w.wait(t.Context(), claimed(1, "deaf")); !errors.Is(err, errHandoffTimeout) || time.Since(begin) != handoffTimeout {
+			t.Errorf("wait = %v after %v, want errHandoffTimeout after %v", err, time.Since(begin), handoffTimeout)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -118,15 +118,15 @@ func TestHandover_EndsByChangeTimeAndContext(t *testing.T) {
 	})
 }
 
-func TestHandovers_BoundsTheWaitForOneIdentity(t *testing.T) {
+func TestHandoff_LimitsWaitersPerIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := theirs(t, new(counter))
-		var waits []*handover
-		for range mostHandovers {
+		d := slowHandoffs(t, new(counter))
+		var waits []*handoff
+		for range maxHandoffWaiters {
 			waits = append(waits, d.begin(Identity{"user", "1"}))
 		}
 		if d.begin(Identity{"user", "1"}) != nil {
-			t.Errorf("more than %d lookups are waiting for one identity", mostHandovers)
+			t.Errorf("more than %d lookups are waiting for one identity", maxHandoffWaiters)
 		}
 		waits[0].close()
 		other, again := d.begin(Identity{"user", "2"}), d.begin(Identity{"user", "1"})

@@ -7,21 +7,21 @@ import (
 )
 
 const (
-	// introduceWithin is how long a new client waits for a member's first reply.
-	introduceWithin = 250 * time.Millisecond
-	// introduceAgain is how often a client checks its connections. It skips one check
+	// connectTimeout is how long a new client waits for a member's first reply.
+	connectTimeout = 250 * time.Millisecond
+	// reconnectInterval is how often a client checks its connections. It skips one check
 	// before redialing, because a member that has just disconnected may be leaving.
-	introduceAgain = time.Second
+	reconnectInterval = time.Second
 )
 
-// introduce keeps a client connected to every member until ctx is done. A member can send
+// connectToMembers keeps a client connected to every member until ctx is done. A member can send
 // to a client's actors only over a connection that the client opened, and a virtual actor
 // that holds such a PID may be on any member. It closes done once every member of the
 // first view has replied or timed out.
-func (n *node) introduce(ctx context.Context, done chan<- struct{}) {
+func (n *node) connectToMembers(ctx context.Context, done chan<- struct{}) {
 	first := sync.OnceFunc(func() { close(done) })
 	defer first()
-	again := time.NewTicker(introduceAgain)
+	again := time.NewTicker(reconnectInterval)
 	defer again.Stop()
 	met := make(map[string]time.Time) // when each member was last connected or dialed, by ID
 	for {
@@ -32,9 +32,9 @@ func (n *node) introduce(ctx context.Context, done chan<- struct{}) {
 			last, known := met[m.ID]
 			if n.remote.Connected(m.Address) {
 				last = time.Now()
-			} else if !known || time.Since(last) > introduceAgain*3/2 {
+			} else if !known || time.Since(last) > reconnectInterval*3/2 {
 				last = time.Now()
-				answers.Go(func() { n.inquire(ctx, m, introduceWithin) })
+				answers.Go(func() { n.fetchLoads(ctx, m, connectTimeout) })
 			}
 			now[m.ID] = last
 		}

@@ -50,7 +50,7 @@ func relay(ctx actor.Context) {
 
 // A request cycle is detected immediately, wherever the actors are hosted and whether or
 // not they are already active.
-func TestRequest_InACycle(t *testing.T) {
+func TestRequest_DetectsCycle(t *testing.T) {
 	for _, lookup := range []cluster.IdentityLookup{disthash.New(), partition.New()} {
 		for _, nodes := range []int{1, 3} {
 			testkit.Run(t, nodes, func(t *testing.T, c *testkit.Cluster) {
@@ -82,11 +82,11 @@ func TestRequest_InACycle(t *testing.T) {
 }
 
 // An actor that has already responded can send a request back to its caller.
-func TestRequest_BackAfterTheReply(t *testing.T) {
-	handled := newLedger()
+func TestRequest_NoCycleAfterReply(t *testing.T) {
+	handled := newRecorder()
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Message() == "" {
-			handled.note(func(l *ledger) { l.handled["back"]++ })
+			handled.note(func(l *recorder) { l.handled["back"]++ })
 		}
 		relay(ctx)
 	}))
@@ -118,12 +118,12 @@ func (u unrouted) Bind(host cluster.Host) (cluster.Locator, error) {
 // A caller waits for its target to start. If the *Started handler calls back to that
 // caller, the deadlock is detected immediately, regardless of what triggered the start
 // and which request comes first.
-func TestRequest_InACycleWithAStart(t *testing.T) {
+func TestRequest_DetectsCycleThroughStarted(t *testing.T) {
 	const soon, slow = 10 * time.Millisecond, 300 * time.Millisecond // a direct request is bounced before slow has passed
 	for _, row := range []struct {
-		name         string
-		cart, user   time.Duration // delay before each sends its request to the other
-		other, hasty bool          // a third party starts the cart; the user times out before the cart calls it
+		name            string
+		cart, user      time.Duration // delay before each sends its request to the other
+		other, timesOut bool          // a third party starts the cart; the user times out before the cart calls it
 	}{
 		{"caller triggers the start", 0, 0, false, false},
 		{"caller triggers a slow start", slow, 0, false, false},
@@ -149,11 +149,11 @@ func TestRequest_InACycleWithAStart(t *testing.T) {
 						return
 					}
 					<-time.After(row.user)
-					patience := 4 * time.Second
-					if row.hasty {
-						patience = slow / 2
+					timeout := 4 * time.Second
+					if row.timesOut {
+						timeout = slow / 2
 					}
-					within, cancel := context.WithTimeout(ctx, patience)
+					within, cancel := context.WithTimeout(ctx, timeout)
 					defer cancel()
 					id, _ := cluster.IdentityOf(ctx)
 					reply, err := cluster.FromContext(ctx).Request(within, carts.ID(id.Identity), "")
@@ -171,7 +171,7 @@ func TestRequest_InACycleWithAStart(t *testing.T) {
 							go func() { _, _ = c.Node(1).Request(t.Context(), carts.ID(name), "") }()
 						}
 						reply, err := c.Node(0).Request(t.Context(), user(name), "go")
-						if row.hasty {
+						if row.timesOut {
 							assert.ErrorIs(t, err, context.DeadlineExceeded)
 							assert.NoError(t, <-found)
 							continue
@@ -188,7 +188,7 @@ func TestRequest_InACycleWithAStart(t *testing.T) {
 }
 
 // A cycle is detected through any of several callers that are waiting for a start.
-func TestRequest_InACycleBehindAStart(t *testing.T) {
+func TestRequest_DetectsCycleThroughWaitingCaller(t *testing.T) {
 	for _, lookup := range []cluster.IdentityLookup{disthash.New(), unrouted{disthash.New()}} {
 		t.Run(fmt.Sprintf("%T", lookup), func(t *testing.T) {
 			var found chan error

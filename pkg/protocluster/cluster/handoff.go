@@ -19,18 +19,18 @@ import (
 // moved in a view. To avoid waiting for that, the new owner asks them to release the one
 // identity that it needs.
 
-// awaitHandover asks the previous owners to release an identity, and waits until another
+// awaitHandoff asks the previous owners to release an identity, and waits until another
 // claim may succeed. If w is nil, it starts a new wait, which the caller must close.
-func (t *strictKinds) awaitHandover(ctx context.Context, w *handover, why *FencedError) (*handover, error) {
+func (t *strictKinds) awaitHandoff(ctx context.Context, w *handoff, cause *FencedError) (*handoff, error) {
 	if w == nil {
-		w = t.handovers.begin(why.ID)
+		w = t.handoffs.begin(cause.ID)
 	}
 	if w == nil {
 		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
-			mostHandovers, why.ID.text(), actor.ErrNotDelivered)}
+			maxHandoffWaiters, cause.ID.text(), actor.ErrNotDelivered)}
 	}
-	if err := w.wait(ctx, why.claim); err != nil {
-		return w, fmt.Errorf("%w: %w", why, err)
+	if err := w.wait(ctx, cause.claim); err != nil {
+		return w, fmt.Errorf("%w: %w", cause, err)
 	}
 	return w, nil
 }
@@ -61,7 +61,7 @@ func (n *node) releaseStrict(ctx context.Context, grain string, stamp sealedview
 	}
 	// Any activation from an older view is in the table by now, and this view allows no
 	// new one.
-	return n.activations.without(ctx, n.activations.only(id, true)) && t.installed().stamp == stamp
+	return n.activations.endAndWait(ctx, n.activations.only(id, true)) && t.installed().stamp == stamp
 }
 
 // release sends this member's barrier for view once every strict activation that the view
@@ -73,7 +73,7 @@ func (t *strictKinds) release(view *View) (cancel func()) {
 	}
 	cancel = t.node.tasks.Go("release", func(ctx context.Context) {
 		all := t.node.activations
-		if t.placer != nil && !all.without(ctx, all.those(func(a *activation) bool { return a.kind.strict && t.gone(view, a.id) })) {
+		if t.placer != nil && !all.endAndWait(ctx, all.filter(func(a *activation) bool { return a.kind.strict && t.gone(view, a.id) })) {
 			return
 		}
 		s.Released(view.stamp, "")
@@ -85,19 +85,19 @@ func (t *strictKinds) release(view *View) (cancel func()) {
 }
 
 const (
-	// handoverTimeout is how long a lookup waits for previous owners to release an
+	// handoffTimeout is how long a lookup waits for previous owners to release an
 	// identity.
-	handoverTimeout = 5 * time.Second
-	// mostHandovers is the maximum number of lookups that may wait for one identity.
-	mostHandovers = 64
+	handoffTimeout = 5 * time.Second
+	// maxHandoffWaiters is the maximum number of lookups that may wait for one identity.
+	maxHandoffWaiters = 64
 )
 
-// errHandoverTooLong reports that handoverTimeout has passed.
-var errHandoverTooLong = errors.New("the handoff timed out")
+// errHandoffTimeout reports that handoffTimeout has passed.
+var errHandoffTimeout = errors.New("the handoff timed out")
 
-// handovers tracks the lookups on this node that are waiting for a handoff. It is safe
+// handoffs tracks the lookups on this node that are waiting for a handoff. It is safe
 // for concurrent use.
-type handovers struct {
+type handoffs struct {
 	tasks *background.Tasks // runs one task per release request
 	ask   askToRelease
 
@@ -108,25 +108,25 @@ type handovers struct {
 // askToRelease asks a member to release id in a view, and reports whether it did.
 type askToRelease func(ctx context.Context, id Identity, member string, view sealedview.Stamp) bool
 
-func newHandovers(tasks *background.Tasks, ask askToRelease) *handovers {
-	return &handovers{tasks: tasks, ask: ask, waiting: make(map[Identity]int)}
+func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
+	return &handoffs{tasks: tasks, ask: ask, waiting: make(map[Identity]int)}
 }
 
 // begin starts a wait for id, which the caller must close. It returns nil if too many
 // lookups are already waiting for id.
-func (hs *handovers) begin(id Identity) *handover {
+func (hs *handoffs) begin(id Identity) *handoff {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
-	if hs.waiting[id] >= mostHandovers {
+	if hs.waiting[id] >= maxHandoffWaiters {
 		return nil
 	}
 	hs.waiting[id]++
-	return &handover{
-		all: hs, id: id, deadline: time.Now().Add(handoverTimeout), answers: make(chan membership.Answer), over: make(chan struct{}),
+	return &handoff{
+		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), answers: make(chan membership.Answer), over: make(chan struct{}),
 	}
 }
 
-func (hs *handovers) end(id Identity) {
+func (hs *handoffs) end(id Identity) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if hs.waiting[id]--; hs.waiting[id] == 0 {
@@ -134,10 +134,10 @@ func (hs *handovers) end(id Identity) {
 	}
 }
 
-// handover is one lookup's wait for one identity. It is not safe for concurrent use. A
+// handoff is one lookup's wait for one identity. It is not safe for concurrent use. A
 // nil value means that the wait has not started.
-type handover struct {
-	all      *handovers
+type handoff struct {
+	all      *handoffs
 	id       Identity
 	deadline time.Time
 	stamp    sealedview.Stamp    // the view that the next two fields refer to
@@ -148,15 +148,15 @@ type handover struct {
 }
 
 // close ends the wait.
-func (h *handover) close() {
+func (h *handoff) close() {
 	if h != nil {
 		close(h.over)
 		h.all.end(h.id)
 	}
 }
 
-// said returns the release confirmations received so far.
-func (h *handover) said() []membership.Answer {
+// confirmations returns the release confirmations received so far.
+func (h *handoff) confirmations() []membership.Answer {
 	if h == nil {
 		return nil
 	}
@@ -165,7 +165,7 @@ func (h *handover) said() []membership.Answer {
 
 // wait sends a release request to each member that blocked the claim c. It returns nil
 // when the claim should be retried, or an error if the handoff times out or ctx is done.
-func (h *handover) wait(ctx context.Context, c membership.Claimed) error {
+func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 	if h.stamp != c.Stamp {
 		h.stamp, h.asked, h.got = c.Stamp, make(map[string]bool), nil
 	}
@@ -182,7 +182,7 @@ func (h *handover) wait(ctx context.Context, c membership.Claimed) error {
 		h.got = append(h.got, a)
 	case <-c.Changed:
 	case <-enough.C:
-		return errHandoverTooLong
+		return errHandoffTimeout
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -191,7 +191,7 @@ func (h *handover) wait(ctx context.Context, c membership.Claimed) error {
 
 // send sends a release request to one member. If the request fails, the lookup falls back
 // to waiting for that member's barrier.
-func (h *handover) send(a membership.Answer) {
+func (h *handoff) send(a membership.Answer) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		defer cancel()

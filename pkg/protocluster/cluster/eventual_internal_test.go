@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-func TestFormerOwners(t *testing.T) {
+func TestPreviousOwners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var f formerOwners
+		var f previousOwners
 		want := func(ids ...string) {
 			t.Helper()
 			if got := f.left(); !slices.Equal(got, ids) {

@@ -1,8 +1,8 @@
 package cluster
 
-// parted logs that m is no longer in view, and why. For sealed views, package membership
+// logDeparture logs that m is no longer in view, and why. For sealed views, package membership
 // logs this instead.
-func (n *node) parted(m Member, view *View) {
+func (n *node) logDeparture(m Member, view *View) {
 	about := []any{"id", m.ID, "address", m.Address, "epoch", view.Epoch}
 	switch _, restarted := view.At(m.Address); {
 	case n.client:

@@ -16,7 +16,7 @@ import (
 
 // A member briefly has no lease while the view changes. A reply sent at that moment still
 // arrives, even if its identity moves to the new member.
-func TestHandover_LosesNoReply(t *testing.T) {
+func TestHandoff_LosesNoReply(t *testing.T) {
 	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		if n, ok := ctx.Message().(string); ok {
 			<-time.After(time.Duration(len(n)) * time.Millisecond)

@@ -1,0 +1,68 @@
+// Package slowop detects slow operations with one shared timer instead of a timer for
+// each operation.
+package slowop
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+)
+
+// MaxDelay is the longest time before a value is reported. The shortest is half of that.
+const MaxDelay = 100 * time.Millisecond
+
+// A Detector reports values of type V after a delay. Create one with New. It is safe for
+// concurrent use and never blocks.
+type Detector[V any] struct {
+	tasks  *background.Tasks
+	report func(expired []V)
+
+	mu         sync.Mutex
+	young, old []V
+	running    bool // the timer task is running
+}
+
+// New returns a detector that calls report with the values whose delay has passed, whether
+// or not their operations have finished. The calls come from a single task, which runs
+// only while values are pending.
+func New[V any](tasks *background.Tasks, report func(expired []V)) *Detector[V] {
+	return &Detector[V]{tasks: tasks, report: report}
+}
+
+// Watch starts the delay for v. If the tasks have been stopped, v is never reported.
+func (p *Detector[V]) Watch(v V) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.running && p.tasks.Go("slowop", p.run) == nil {
+		return
+	}
+	p.running = true
+	p.young = append(p.young, v)
+}
+
+func (p *Detector[V]) run(ctx context.Context) {
+	ticks := time.NewTicker(MaxDelay / 2)
+	defer ticks.Stop()
+	for more := true; more; {
+		select {
+		case <-ticks.C:
+		case <-ctx.Done():
+			return
+		}
+		var expired []V
+		if expired, more = p.turn(); len(expired) > 0 {
+			p.report(expired)
+		}
+	}
+}
+
+// turn advances by one generation. It returns the expired values, and whether any remain.
+func (p *Detector[V]) turn() (expired []V, more bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	expired, p.old, p.young = p.old, p.young, nil
+	p.running = len(p.old) > 0
+	return expired, p.running
+}
