@@ -107,7 +107,7 @@ func (k Kind) Validate() error {
 	if k.Props == nil && k.Service != nil {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has no factory function; pass one to its constructor", k.Name))
 	} else if err := k.Props.Validate(); err != nil {
-		errs = append(errs, fmt.Errorf("cluster: kind %q has %w", k.Name, err))
+		errs = append(errs, fmt.Errorf("cluster: kind %q: %w", k.Name, err))
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))

@@ -20,9 +20,9 @@ func TestJoin_RejectsInvalidKinds(t *testing.T) {
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		for want, kind := range map[string]cluster.Kind{
 			`a kind has no name`:                        cluster.NewKind("", fine),
-			`kind "a" has no Props; make them`:          cluster.NewKind("a", nil),
-			`kind "g" has Props without a function`:     cluster.NewKind("g", actor.PropsFromProducer(nil)),
-			`kind "h" has Props with a nil option`:      cluster.NewKind("h", fine.With(nil)),
+			`kind "a": nil Props; create them`:          cluster.NewKind("a", nil),
+			`kind "g": Props have no function`:          cluster.NewKind("g", actor.PropsFromProducer(nil)),
+			`kind "h": Props have a nil option`:         cluster.NewKind("h", fine.With(nil)),
 			`kind "b" has a nil option`:                 cluster.NewKind("b", fine, nil, cluster.WithMaxActive(1)),
 			`kind "c" has a negative idle timeout`:      cluster.NewKind("c", fine, cluster.WithIdleTimeout(-1)),
 			`kind "d/e" contains a slash`:               cluster.NewKind("d/e", fine),

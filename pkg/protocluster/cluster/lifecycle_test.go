@@ -159,7 +159,7 @@ func TestJoin_ReportsAllConfigErrors(t *testing.T) {
 		err = c.Join(t.Context())
 		for _, want := range []string{
 			"the cluster has no name", "no identity lookup", "kind \"user\" is registered twice", "kind \"a/b\" contains a slash",
-			"kind \"order\" has no Props", "is the port in use", "seed 10.0.0.9:7946 cannot be reached",
+			"kind \"order\": nil Props", "check that the port is free", "seed 10.0.0.9:7946 cannot be reached",
 		} {
 			wantError(t, err, want)
 		}
@@ -177,7 +177,7 @@ func TestJoin_BadAddresses(t *testing.T) {
 	}{
 		{"none", nil, "no remote is configured"},
 		{"port", remote.Configure("127.0.0.1", 70000), "port 70000"},
-		{"host", remote.Configure("", 0), "no host"},
+		{"host", remote.Configure("", 0), "the host is empty"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := cluster.New(actor.NewSystem(), cluster.Configure("shop", unreachable{}, disthash.New(), row.remote))

@@ -20,7 +20,7 @@ func Example() {
 	teams := cluster.NewKind("team", actor.PropsFromFunc(func(ctx actor.Context) {
 		if goal, ok := ctx.Message().(string); ok {
 			id, _ := cluster.IdentityOf(ctx)
-			heard <- fmt.Sprint(id, " hears: ", goal)
+			heard <- fmt.Sprint(id, " received ", goal)
 		}
 	}))
 	config := cluster.Configure("league", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
@@ -33,7 +33,7 @@ func Example() {
 
 	page := client.System().Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		if goal, ok := ctx.Message().(string); ok {
-			heard <- "the page hears: " + goal
+			heard <- "the page received " + goal
 		}
 	}))
 	fmt.Println("subscribe:", pubsub.SubscribeIdentity(ctx, member, "goals", teams.ID("red")), pubsub.Subscribe(ctx, client, "goals", page))
@@ -47,7 +47,7 @@ func Example() {
 	// connect: <nil>
 	// subscribe: <nil> <nil>
 	// publish: <nil>
-	// team/red hears: 1:0
-	// the page hears: 1:0
+	// team/red received 1:0
+	// the page received 1:0
 	// leave: <nil> <nil>
 }
