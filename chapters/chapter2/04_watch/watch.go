@@ -8,14 +8,14 @@ import (
 // Board tracks which actors watch which. Actors are identified by ID. A Board is safe for
 // concurrent use.
 type Board struct {
-	tell func(watcher, who string)
+	tell func(watcher, target string)
 	// Add your fields here.
 }
 
 // New returns an empty Board. The Board calls tell to queue a notification for watcher
-// that the actor who has stopped. The tell function does not block and does not call back
+// that target has stopped. The tell function does not block and does not call back
 // into the Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	return &Board{tell: tell}
 }
 
@@ -29,21 +29,21 @@ func (b *Board) Spawned(id string) {
 func (b *Board) Handled(id string, message any) {
 }
 
-// Watch arranges for watcher to be notified when the actor who stops, or immediately if
+// Watch arranges for watcher to be notified when target stops, or immediately if
 // there is no such actor. Watch is idempotent. If the watcher itself has stopped, it is
 // not notified, and the error matches [actor.ErrStopped].
-func (b *Board) Watch(watcher, who string) error {
+func (b *Board) Watch(watcher, target string) error {
 	return todo.Error("2.4")
 }
 
-// Unwatch cancels a Watch. The watcher then receives no notification about the actor who,
+// Unwatch cancels a Watch. The watcher then receives no notification about target,
 // even if one is already queued.
-func (b *Board) Unwatch(watcher, who string) {
+func (b *Board) Unwatch(watcher, target string) {
 }
 
 // Wants reports whether a notification queued by tell should be delivered. It is called
 // when the notification reaches the front of the watcher's mailbox, and returns true at
 // most once for each stop.
-func (b *Board) Wants(watcher, who string) bool {
+func (b *Board) Wants(watcher, target string) bool {
 	return false
 }

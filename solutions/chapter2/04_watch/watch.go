@@ -16,7 +16,7 @@ import (
 // Board tracks which actors watch which. Actors are identified by ID. A Board is safe for
 // concurrent use.
 type Board struct {
-	tell func(watcher, who string)
+	tell func(watcher, target string)
 	//workshop:solution
 
 	mu      sync.Mutex
@@ -37,9 +37,9 @@ type entry struct {
 //workshop:end
 
 // New returns an empty Board. The Board calls tell to queue a notification for watcher
-// that the actor who has stopped. The tell function does not block and does not call back
+// that target has stopped. The tell function does not block and does not call back
 // into the Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	//workshop:solution
 	return &Board{tell: tell, running: map[string]*entry{}}
 	//workshop:end
@@ -66,8 +66,8 @@ func (b *Board) Handled(id string, message any) {
 	if _, stopped := message.(*actor.Stopped); !stopped || a == nil {
 		return
 	}
-	for who := range a.watching {
-		delete(b.running[who].watchers, id)
+	for target := range a.watching {
+		delete(b.running[target].watchers, id)
 	}
 	delete(b.running, id)
 	for watcher := range a.watchers {
@@ -79,40 +79,40 @@ func (b *Board) Handled(id string, message any) {
 	//workshop:end
 }
 
-// Watch arranges for watcher to be notified when the actor who stops, or immediately if
+// Watch arranges for watcher to be notified when target stops, or immediately if
 // there is no such actor. Watch is idempotent. If the watcher itself has stopped, it is
 // not notified, and the error matches [actor.ErrStopped].
-func (b *Board) Watch(watcher, who string) error {
+func (b *Board) Watch(watcher, target string) error {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, a := b.running[watcher], b.running[who]
+	w, a := b.running[watcher], b.running[target]
 	switch {
 	case w == nil:
 		return fmt.Errorf("watch: %s: %w", watcher, actor.ErrStopped)
 	case a != nil:
 		a.watchers[watcher] = true
-		w.watching[who] = true
-	case !w.pending[who]:
-		w.pending[who] = true
-		b.tell(watcher, who)
+		w.watching[target] = true
+	case !w.pending[target]:
+		w.pending[target] = true
+		b.tell(watcher, target)
 	}
 	return nil
 	//workshop:end
 	//workshop:stub return todo.Error("2.4")
 }
 
-// Unwatch cancels a Watch. The watcher then receives no notification about the actor who,
+// Unwatch cancels a Watch. The watcher then receives no notification about target,
 // even if one is already queued.
-func (b *Board) Unwatch(watcher, who string) {
+func (b *Board) Unwatch(watcher, target string) {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if w := b.running[watcher]; w != nil {
-		delete(w.watching, who)
-		delete(w.pending, who)
+		delete(w.watching, target)
+		delete(w.pending, target)
 	}
-	if a := b.running[who]; a != nil {
+	if a := b.running[target]; a != nil {
 		delete(a.watchers, watcher)
 	}
 	//workshop:end
@@ -121,15 +121,15 @@ func (b *Board) Unwatch(watcher, who string) {
 // Wants reports whether a notification queued by tell should be delivered. It is called
 // when the notification reaches the front of the watcher's mailbox, and returns true at
 // most once for each stop.
-func (b *Board) Wants(watcher, who string) bool {
+func (b *Board) Wants(watcher, target string) bool {
 	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w := b.running[watcher]
-	if w == nil || !w.pending[who] {
+	if w == nil || !w.pending[target] {
 		return false
 	}
-	delete(w.pending, who)
+	delete(w.pending, target)
 	return true
 	//workshop:end
 	//workshop:stub return false

@@ -11,7 +11,7 @@ import (
 
 // Board holds an immutable snapshot that is replaced on every update.
 type Board struct {
-	tell func(watcher, who string)
+	tell func(watcher, target string)
 	now  atomic.Pointer[map[string]lists]
 }
 
@@ -22,22 +22,22 @@ type lists struct {
 }
 
 // New returns an empty Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	b := &Board{tell: tell}
 	b.now.Store(&map[string]lists{})
 	return b
 }
 
 // change applies f to a copy of the snapshot and installs the copy. It then notifies the
-// watchers that f returned that the actor who has stopped.
-func (b *Board) change(who string, f func(living map[string]lists) (tell []string)) {
+// watchers returned by f that target has stopped.
+func (b *Board) change(target string, f func(living map[string]lists) (tell []string)) {
 	for {
 		old := b.now.Load()
 		next := maps.Clone(*old)
 		tell := f(next)
 		if b.now.CompareAndSwap(old, &next) {
 			for _, watcher := range tell {
-				b.tell(watcher, who)
+				b.tell(watcher, target)
 			}
 			return
 		}
@@ -73,42 +73,42 @@ func (b *Board) Handled(id string, message any) {
 }
 
 // Watch records either a watch or a pending notification.
-func (b *Board) Watch(watcher, who string) (err error) {
-	b.change(who, func(living map[string]lists) []string {
+func (b *Board) Watch(watcher, target string) (err error) {
+	b.change(target, func(living map[string]lists) []string {
 		l, lives := living[watcher]
 		if err = nil; !lives {
 			err = actor.ErrStopped
 			return nil
 		}
-		if _, lives := living[who]; lives {
-			living[watcher] = lists{with(l.watches, who), l.unread}
+		if _, lives := living[target]; lives {
+			living[watcher] = lists{with(l.watches, target), l.unread}
 			return nil
 		}
-		if slices.Contains(l.unread, who) {
+		if slices.Contains(l.unread, target) {
 			return nil
 		}
-		living[watcher] = lists{l.watches, with(l.unread, who)}
+		living[watcher] = lists{l.watches, with(l.unread, target)}
 		return []string{watcher}
 	})
 	return err
 }
 
 // Unwatch removes both the watch and any pending notification.
-func (b *Board) Unwatch(watcher, who string) {
-	b.change(who, func(living map[string]lists) []string {
+func (b *Board) Unwatch(watcher, target string) {
+	b.change(target, func(living map[string]lists) []string {
 		if l, lives := living[watcher]; lives {
-			living[watcher] = lists{without(l.watches, who), without(l.unread, who)}
+			living[watcher] = lists{without(l.watches, target), without(l.unread, target)}
 		}
 		return nil
 	})
 }
 
 // Wants consumes a pending notification.
-func (b *Board) Wants(watcher, who string) (wanted bool) {
-	b.change(who, func(living map[string]lists) []string {
+func (b *Board) Wants(watcher, target string) (wanted bool) {
+	b.change(target, func(living map[string]lists) []string {
 		l := living[watcher]
-		if wanted = slices.Contains(l.unread, who); wanted {
-			living[watcher] = lists{l.watches, without(l.unread, who)}
+		if wanted = slices.Contains(l.unread, target); wanted {
+			living[watcher] = lists{l.watches, without(l.unread, target)}
 		}
 		return nil
 	})

@@ -7,7 +7,7 @@ import (
 
 // Board keeps its state in a channel.
 type Board struct {
-	tell  func(watcher, who string)
+	tell  func(watcher, target string)
 	state chan state
 }
 
@@ -17,10 +17,10 @@ type state struct {
 	news    map[pair]bool // removed when the notification is read
 }
 
-type pair struct{ watcher, who string }
+type pair struct{ watcher, target string }
 
 // New returns an empty Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	b := &Board{tell: tell, state: make(chan state, 1)}
 	b.state <- state{map[string]bool{}, map[pair]bool{}, map[pair]bool{}}
 	return b
@@ -46,7 +46,7 @@ func (b *Board) Handled(id string, message any) {
 				}
 			}
 			for p := range s.watches {
-				if p.watcher != id && p.who != id {
+				if p.watcher != id && p.target != id {
 					continue
 				}
 				delete(s.watches, p)
@@ -60,34 +60,34 @@ func (b *Board) Handled(id string, message any) {
 }
 
 // Watch adds a pair.
-func (b *Board) Watch(watcher, who string) (err error) {
+func (b *Board) Watch(watcher, target string) (err error) {
 	b.do(func(s state) {
-		p := pair{watcher, who}
+		p := pair{watcher, target}
 		if !s.living[watcher] {
 			err = actor.ErrStopped
-		} else if s.living[who] {
+		} else if s.living[target] {
 			s.watches[p] = true
 		} else if !s.news[p] {
 			s.news[p] = true
-			b.tell(watcher, who)
+			b.tell(watcher, target)
 		}
 	})
 	return err
 }
 
 // Unwatch removes a pair and its pending notification.
-func (b *Board) Unwatch(watcher, who string) {
+func (b *Board) Unwatch(watcher, target string) {
 	b.do(func(s state) {
-		delete(s.watches, pair{watcher, who})
-		delete(s.news, pair{watcher, who})
+		delete(s.watches, pair{watcher, target})
+		delete(s.news, pair{watcher, target})
 	})
 }
 
 // Wants consumes a pending notification, if there is one.
-func (b *Board) Wants(watcher, who string) (wanted bool) {
+func (b *Board) Wants(watcher, target string) (wanted bool) {
 	b.do(func(s state) {
-		wanted = s.news[pair{watcher, who}]
-		delete(s.news, pair{watcher, who})
+		wanted = s.news[pair{watcher, target}]
+		delete(s.news, pair{watcher, target})
 	})
 	return wanted
 }

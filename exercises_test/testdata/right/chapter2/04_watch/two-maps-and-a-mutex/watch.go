@@ -12,14 +12,14 @@ type set map[string]struct{}
 
 // Board holds each actor's watchers and pending notifications.
 type Board struct {
-	tell     func(watcher, who string)
+	tell     func(watcher, target string)
 	lock     sync.Mutex
 	watchers map[string]set // keyed by running actor
 	news     map[string]set // keyed by running actor
 }
 
 // New returns an empty Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	return &Board{tell: tell, watchers: make(map[string]set), news: make(map[string]set)}
 }
 
@@ -30,11 +30,11 @@ func (b *Board) Spawned(id string) {
 	b.lock.Unlock()
 }
 
-func (b *Board) send(watcher, who string) {
+func (b *Board) send(watcher, target string) {
 	news, lives := b.news[watcher]
-	if _, sent := news[who]; lives && !sent {
-		news[who] = struct{}{}
-		b.tell(watcher, who)
+	if _, sent := news[target]; lives && !sent {
+		news[target] = struct{}{}
+		b.tell(watcher, target)
 	}
 }
 
@@ -58,33 +58,33 @@ func (b *Board) Handled(id string, message any) {
 }
 
 // Watch registers the watcher, or notifies it immediately.
-func (b *Board) Watch(watcher, who string) error {
+func (b *Board) Watch(watcher, target string) error {
 	b.lock.Lock()
 	defer b.lock.Unlock()
 	if _, ok := b.watchers[watcher]; !ok {
 		return errors.Join(errors.New("watcher has stopped"), actor.ErrStopped)
 	}
-	if watchers, ok := b.watchers[who]; ok {
+	if watchers, ok := b.watchers[target]; ok {
 		watchers[watcher] = struct{}{}
 	} else {
-		b.send(watcher, who)
+		b.send(watcher, target)
 	}
 	return nil
 }
 
 // Unwatch removes the watcher and cancels any pending notification.
-func (b *Board) Unwatch(watcher, who string) {
+func (b *Board) Unwatch(watcher, target string) {
 	b.lock.Lock()
 	defer b.lock.Unlock()
-	delete(b.watchers[who], watcher)
-	delete(b.news[watcher], who)
+	delete(b.watchers[target], watcher)
+	delete(b.news[watcher], target)
 }
 
 // Wants reports whether the notification is still pending.
-func (b *Board) Wants(watcher, who string) bool {
+func (b *Board) Wants(watcher, target string) bool {
 	b.lock.Lock()
 	defer b.lock.Unlock()
-	_, wanted := b.news[watcher][who]
-	delete(b.news[watcher], who)
+	_, wanted := b.news[watcher][target]
+	delete(b.news[watcher], target)
 	return wanted
 }

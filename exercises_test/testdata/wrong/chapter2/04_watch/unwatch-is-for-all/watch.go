@@ -11,7 +11,7 @@ import (
 // Board tracks which actors watch which. Actors are identified by ID. A Board is safe for
 // concurrent use.
 type Board struct {
-	tell func(watcher, who string)
+	tell func(watcher, target string)
 
 	mu     sync.Mutex
 	living map[string]*one // keyed by ID; guarded by mu
@@ -25,9 +25,9 @@ type one struct {
 }
 
 // New returns an empty Board. The Board calls tell to queue a notification for watcher
-// that the actor who has stopped. The tell function does not block and does not call back
+// that target has stopped. The tell function does not block and does not call back
 // into the Board.
-func New(tell func(watcher, who string)) *Board {
+func New(tell func(watcher, target string)) *Board {
 	return &Board{tell: tell, living: map[string]*one{}}
 }
 
@@ -48,8 +48,8 @@ func (b *Board) Handled(id string, message any) {
 	if _, stopped := message.(*actor.Stopped); !stopped || a == nil {
 		return
 	}
-	for who := range a.watching {
-		delete(b.living[who].watchers, id)
+	for target := range a.watching {
+		delete(b.living[target].watchers, id)
 	}
 	delete(b.living, id)
 	for watcher := range a.watchers {
@@ -60,36 +60,36 @@ func (b *Board) Handled(id string, message any) {
 	}
 }
 
-// Watch arranges for watcher to be notified when the actor who stops, or immediately if
+// Watch arranges for watcher to be notified when target stops, or immediately if
 // there is no such actor. Watch is idempotent. If the watcher itself has stopped, it is
 // not notified, and the error matches [actor.ErrStopped].
-func (b *Board) Watch(watcher, who string) error {
+func (b *Board) Watch(watcher, target string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, a := b.living[watcher], b.living[who]
+	w, a := b.living[watcher], b.living[target]
 	switch {
 	case w == nil:
 		return fmt.Errorf("watch: %s: %w", watcher, actor.ErrStopped)
 	case a != nil:
 		a.watchers[watcher] = true
-		w.watching[who] = true
-	case !w.news[who]:
-		w.news[who] = true
-		b.tell(watcher, who)
+		w.watching[target] = true
+	case !w.news[target]:
+		w.news[target] = true
+		b.tell(watcher, target)
 	}
 	return nil
 }
 
-// Unwatch cancels a Watch. The watcher then receives no notification about the actor who,
+// Unwatch cancels a Watch. The watcher then receives no notification about target,
 // even if one is already queued.
-func (b *Board) Unwatch(watcher, who string) {
+func (b *Board) Unwatch(watcher, target string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if w := b.living[watcher]; w != nil {
-		delete(w.watching, who)
-		delete(w.news, who)
+		delete(w.watching, target)
+		delete(w.news, target)
 	}
-	if a := b.living[who]; a != nil {
+	if a := b.living[target]; a != nil {
 		clear(a.watchers)
 	}
 }
@@ -97,13 +97,13 @@ func (b *Board) Unwatch(watcher, who string) {
 // Wants reports whether a notification queued by tell should be delivered. It is called
 // when the notification reaches the front of the watcher's mailbox, and returns true at
 // most once for each stop.
-func (b *Board) Wants(watcher, who string) bool {
+func (b *Board) Wants(watcher, target string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w := b.living[watcher]
-	if w == nil || !w.news[who] {
+	if w == nil || !w.news[target] {
 		return false
 	}
-	delete(w.news, who)
+	delete(w.news, target)
 	return true
 }
