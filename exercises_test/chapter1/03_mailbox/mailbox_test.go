@@ -241,6 +241,54 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 	}
 }
 
+func TestPost_LimitIncludesEveryWaitingMessage(t *testing.T) {
+	s := story.Begin(t, "Every message that is waiting for its turn counts toward the limit.")
+	m := mailbox.New(3)
+	for n := 1; n <= 3; n++ {
+		post(s, m, n)
+	}
+	started, release := make(chan struct{}), make(chan struct{})
+	defer func() {
+		close(release)
+		go m.Close() // in a goroutine, because TestClose_DoesNotWait covers a Close that blocks
+	}()
+	var handlers atomic.Int64
+	overlapped := make(chan struct{})
+	go m.Run(func(any) {
+		switch handlers.Add(1) {
+		case 1:
+			close(started)
+		case 2:
+			close(overlapped)
+		}
+		<-release
+	})
+	s.Returns(func() { <-started }, story.Failure{
+		Happened: "Three messages are queued, but Run handles none of them.",
+		Lesson:   "Run must call handle for each queued message.", Read: "handling-messages",
+	})
+	s.Note("", "message 1 is being handled, 2 and 3 are waiting, and the limit is three")
+
+	var fourth, fifth error
+	s.Returns(func() { fourth, fifth = m.Post(4), m.Post(5) }, story.Failure{
+		Happened: "Post blocked while a handler was running.",
+		Lesson:   "Post must never block, even when the mailbox is full.", Read: "backpressure",
+	})
+	if fourth != nil || fifth != nil {
+		return
+	}
+	select {
+	case <-overlapped: // a second handler freed the slot, which TestRun_HandlesOneAtATime reports
+	case <-time.After(time.Second):
+		s.Fatal(story.Failure{
+			Misconception: "takes-a-batch",
+			Happened:      "Post accepted messages 4 and 5 while 2 and 3 were still waiting, which exceeds the limit of three.",
+			Got:           "Post(5): <nil>", Want: mailbox.ErrFull,
+			Lesson: "Did Run take several messages at once? They still count until their handler is called.", Read: "backpressure",
+		})
+	}
+}
+
 func TestPost_FromHandler(t *testing.T) {
 	s := story.Begin(t, "A handler can post to its own mailbox and close it.")
 	m := mailbox.New(10)

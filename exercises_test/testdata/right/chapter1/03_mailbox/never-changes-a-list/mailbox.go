@@ -72,12 +72,13 @@ func (m *Mailbox) Run(handle func(message any)) {
 			return
 		case old.count == 0:
 			<-m.wake
-		case m.state.CompareAndSwap(old, &state{closed: old.closed}):
+		case m.state.CompareAndSwap(old, &state{count: old.count, closed: old.closed}):
 			messages := make([]any, old.count)
 			for i, e := old.count-1, old.newest; e != nil; i, e = i-1, e.older {
 				messages[i] = e.message
 			}
 			for _, message := range messages {
+				m.release()
 				handle(message)
 			}
 		}
@@ -91,6 +92,16 @@ func (m *Mailbox) Close() {
 		old := m.state.Load()
 		if m.state.CompareAndSwap(old, &state{newest: old.newest, count: old.count, closed: true}) {
 			m.tell()
+			return
+		}
+	}
+}
+
+// release frees the slot of a message that is about to be handled.
+func (m *Mailbox) release() {
+	for {
+		old := m.state.Load()
+		if m.state.CompareAndSwap(old, &state{newest: old.newest, count: old.count - 1, closed: old.closed}) {
 			return
 		}
 	}
