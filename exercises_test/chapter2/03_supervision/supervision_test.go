@@ -276,6 +276,32 @@ func TestHandle_ReturnsOriginalError(t *testing.T) {
 	}
 }
 
+func TestHandle_DecidesEachFailureByItsOwnError(t *testing.T) {
+	s := story.Begin(t, "When a new instance fails, the strategy decides based on that failure.")
+	strategy := twice
+	strategy.Decide = func(reason error) actor.Directive {
+		if strings.Contains(reason.Error(), "locked") {
+			return actor.DirectiveStop
+		}
+		return actor.DirectiveRestart
+	}
+	by, c := supervision.New(strategy), newClerk(s, "clerk")
+	c.start(by)
+	c.failStarts = 1
+	if outcome := c.handle(by, "boom"); outcome != "stopped" {
+		f := story.Failure{
+			Happened: "The strategy restarts after \"boom\" and stops after \"the file is locked\". " +
+				"A clerk panicked with the first, and the next instance panicked in Started with the second.",
+			Got: outcome, Want: "stopped",
+			Lesson: "Pass the error from Started to Decide, and return the resulting directive.", Read: "restarting-a-child",
+		}
+		if c.made > 2 {
+			f.Misconception = "decides-by-the-first-reason"
+		}
+		s.Fatal(f)
+	}
+}
+
 func TestHandle_ConcurrentFailures(t *testing.T) {
 	s := story.Begin(t, "Children that fail concurrently are all supervised.")
 	by := supervision.New(twice)

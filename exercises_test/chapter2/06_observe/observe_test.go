@@ -162,33 +162,46 @@ func TestMiddleware_SeparatesLabels(t *testing.T) {
 	})
 }
 
-func TestMiddleware_SlowStartAndStop(t *testing.T) {
-	story.Bubble(t, "Time spent starting and stopping does not count as Busy.", func(t *testing.T, s *story.Story) {
+// stopSlowWorker starts a worker that takes a minute to start, then stops it. It returns
+// while the worker is waiting for its child, which takes a minute to stop.
+func (w *world) stopSlowWorker() {
+	clerk := actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, stops := ctx.Message().(*actor.Stopping); stops {
+			w.work(time.Minute)
+		}
+	})
+	slow := actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, starts := ctx.Message().(*actor.Started); starts {
+			ctx.Spawn(clerk)
+			w.work(time.Minute)
+		}
+	}, actor.WithReceiverMiddleware(w.Middleware("worker")))
+	_ = w.read("worker")
+	pid := w.system.Spawn(slow)
+	<-time.After(2 * time.Minute)
+	w.s.Note("worker", "takes a minute to start")
+	w.system.Stop(pid)
+	<-time.After(time.Second)
+	w.s.Note("worker", "has handled Stopping and is waiting for its child")
+}
+
+func TestMiddleware_StoppingActorIsStillLiving(t *testing.T) {
+	story.Bubble(t, "An actor counts as running until it has handled Stopped.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
-		clerk := actor.PropsFromFunc(func(ctx actor.Context) {
-			if _, stops := ctx.Message().(*actor.Stopping); stops {
-				w.work(time.Minute)
-			}
-		})
-		slow := actor.PropsFromFunc(func(ctx actor.Context) {
-			if _, starts := ctx.Message().(*actor.Started); starts {
-				ctx.Spawn(clerk)
-				w.work(time.Minute)
-			}
-		}, actor.WithReceiverMiddleware(w.Middleware("worker")))
-		_ = w.read("worker")
-		pid := w.system.Spawn(slow)
-		<-time.After(2 * time.Minute)
-		s.Note("worker", "takes a minute to start")
-		w.system.Stop(pid)
-		<-time.After(time.Second)
-		s.Note("worker", "has handled Stopping and is waiting for its child")
+		w.stopSlowWorker()
 		w.expect(w.read("worker").Living, 1, story.Failure{
 			Misconception: "stopping-is-the-end",
 			Happened:      "A worker has handled Stopping and is waiting for its child, which takes a minute to stop.",
-			Lesson:        "An actor is running until it has handled Stopped. If a child never stops, Living is how you find out.",
+			Lesson:        "A parent stops only after its children. If a child never stops, Living is how you find out.",
 			Read:          "counting-running-actors",
 		})
+	})
+}
+
+func TestMiddleware_BusyExcludesLifecycleMessages(t *testing.T) {
+	story.Bubble(t, "Time spent starting and stopping does not count as Busy.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		w.stopSlowWorker()
 		<-time.After(time.Minute)
 		w.expect(w.read("worker"), observe.Stats{}, story.Failure{
 			Misconception: "counts-its-own-life",
