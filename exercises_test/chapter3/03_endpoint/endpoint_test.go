@@ -168,6 +168,23 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 	})
 }
 
+func TestRun_PatienceIncludesDialTime(t *testing.T) {
+	story.Bubble(t, "Time spent in Dial counts toward Patience.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, false)
+		w.dialTime = 2 * patience / 5
+		w.post(1, 1)
+		if got := w.after(3 * patience); len(got.ends) == 0 {
+			s.Fatal(story.Failure{
+				Misconception: "counts-tries",
+				Happened:      fmt.Sprintf("The node has been down for %v, and each call to Dial takes %v to fail.", 3*patience, w.dialTime),
+				Got:           "Ended was not called", Want: fmt.Sprintf("a call to Ended after about %v", patience),
+				Lesson: "A dial to a dead machine can hang until it times out. Measure elapsed time instead of counting attempts.",
+				Read:   "giving-up",
+			})
+		}
+	})
+}
+
 func TestPost_FailsAfterStop(t *testing.T) {
 	story.Bubble(t, "Post returns ErrEnded once the endpoint has stopped.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)

@@ -33,6 +33,8 @@ type world struct {
 	stop context.CancelFunc
 	over chan struct{} // closed when Run has returned
 
+	dialTime time.Duration // how long each dial takes; set it before the first Post
+
 	mu     sync.Mutex
 	up     bool
 	got    []string
@@ -44,7 +46,7 @@ type world struct {
 
 // newWorld runs an endpoint until the test ends. The remote node starts out up or down.
 func newWorld(t *testing.T, s *story.Story, up bool) *world {
-	w := &world{s: s, up: up, over: make(chan struct{})}
+	w := &world{s: s, up: up, dialTime: latency, over: make(chan struct{})}
 	w.Endpoint = endpoint.New(endpoint.Config{Dial: w.dial, Queue: queue, Pause: pause, Patience: patience, Ended: w.ended})
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // t.Context is canceled before the cleanup runs
 	w.stop = stop
@@ -77,7 +79,7 @@ func (w *world) set(up bool) {
 
 func (w *world) dial(ctx context.Context) (endpoint.Connection, error) {
 	select {
-	case <-time.After(latency):
+	case <-time.After(w.dialTime):
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

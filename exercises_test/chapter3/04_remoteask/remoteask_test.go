@@ -282,11 +282,20 @@ func TestLost_FailsPendingRequests(t *testing.T) {
 			answered <-chan answer
 		}{{"Ann", ann}, {"Bob", bob}} {
 			if got, ok := w.poll(waits.who, waits.answered); !ok || !errors.Is(got.err, actor.ErrUnknownOutcome) || !errors.Is(got.err, killed) {
-				s.Fatal(story.Failure{
+				f := story.Failure{
 					Misconception: "nobody-tells-them",
 					Happened:      "Two requests had been sent and were waiting for replies when the node was lost.", Got: map[bool]any{true: got, false: "Ask is still waiting"}[ok], Want: "an error that wraps actor.ErrUnknownOutcome and the reason",
 					Lesson: "No reply will ever arrive, so don't make the callers wait for their timeouts.", Read: "when-the-node-is-lost",
-				})
+				}
+				switch {
+				case errors.Is(got.err, actor.ErrNotDelivered):
+					f.Misconception = "lost-is-not-delivered"
+					f.Lesson = "These requests were sent, so the node may have executed them before it was lost. " +
+						"ErrNotDelivered would tell the callers that it is safe to retry."
+				case ok:
+					f.Misconception, f.Lesson = "", "The caller needs to know both why the wait ended and whether the request may have been executed."
+				}
+				s.Fatal(f)
 			}
 		}
 		if waiting := w.Waiting(); waiting != 0 {

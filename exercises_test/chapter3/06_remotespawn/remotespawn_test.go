@@ -22,11 +22,12 @@ type node struct {
 	running map[string]*actor.Props // running actors, keyed by name
 	last    *actor.PID              // the last PID that SpawnNamed returned
 	count   int                     // the total number of actors started
+	replies map[string]*actor.PID   // the last PID that Spawn returned, keyed by request ID
 }
 
 func newNode(s *story.Story) *node {
 	nobody := func(actor.Context) {}
-	n := &node{s: s, running: map[string]*actor.Props{}, kinds: map[string]*actor.Props{"cart": actor.PropsFromFunc(nobody), "clerk": actor.PropsFromFunc(nobody)}}
+	n := &node{s: s, replies: map[string]*actor.PID{}, running: map[string]*actor.Props{}, kinds: map[string]*actor.Props{"cart": actor.PropsFromFunc(nobody), "clerk": actor.PropsFromFunc(nobody)}}
 	n.Activator = remotespawn.New(address, n, n.kinds)
 	return n
 }
@@ -47,10 +48,20 @@ func (n *node) SpawnNamed(props *actor.Props, name string) (*actor.PID, error) {
 	return n.last, nil
 }
 
-// request sends a spawn request.
+// request sends a spawn request. It fails the test if a retry returns the same actor with a
+// different address.
 func (n *node) request(id, kind, name string) (*actor.PID, error) {
 	pid, err := n.Spawn(remotespawn.Request{ID: id, Kind: kind, Name: name})
 	n.s.Note("caller", "request %s for a %s named %q: %v, %v", id, kind, name, pid, err)
+	if first := n.replies[id]; first != nil && pid != nil && pid.ID == first.ID && pid.Address != first.Address {
+		n.s.Fatal(story.Failure{
+			Misconception: "remembers-the-local-pid",
+			Happened:      "A retry returned the right actor, but with a different address.", Got: pid, Want: first,
+			Lesson: "The reply to a retry goes to another node too. Store the PID that you returned, not the system's.",
+			Read:   "returning-a-routable-pid",
+		})
+	}
+	n.replies[id] = pid
 	return pid, err
 }
 

@@ -1,0 +1,64 @@
+// Package remotespawn is exercise 3.6: spawning actors on behalf of other nodes.
+package remotespawn
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+// Request asks a node to spawn an actor. It may be delivered more than once.
+type Request struct {
+	ID   string // unique to this request, and the same in every retry
+	Kind string
+	Name string // the actor's name, or "" to let the node generate one
+}
+
+// ErrUnknownKind reports that a kind is not registered for remote spawning.
+var ErrUnknownKind = errors.New("remotespawn: unknown kind")
+
+// System starts actors. It is implemented by *actor.System.
+type System interface {
+	// SpawnNamed starts an actor with the given name, or with a generated name if name is
+	// "". If the name is taken, the error matches actor.ErrNameTaken.
+	SpawnNamed(props *actor.Props, name string) (*actor.PID, error)
+}
+
+// Activator spawns the actors that other nodes request. Only one actor uses it, so it
+// does not need to be safe for concurrent use.
+type Activator struct {
+	address string                  // the address at which other nodes reach this one
+	system  System                  // this node's actor system
+	kinds   map[string]*actor.Props // the kinds that other nodes may spawn
+	started map[string]*actor.PID   // keyed by request ID
+}
+
+// New returns an Activator for the node at address.
+func New(address string, system System, kinds map[string]*actor.Props) *Activator {
+	return &Activator{address, system, kinds, map[string]*actor.PID{}}
+}
+
+// Spawn starts an actor of kind r.Kind and returns a PID that is valid on every node.
+// Spawn is idempotent: a duplicate of a successful request returns the same PID.
+//
+// If the kind is not registered, the error matches [ErrUnknownKind] and names the kind.
+// Errors from the System are passed on. A failed request may be retried.
+func (a *Activator) Spawn(r Request) (*actor.PID, error) {
+	if pid, again := a.started[r.ID]; again {
+		return pid, nil
+	}
+	props, known := a.kinds[r.Kind]
+	if !known {
+		return nil, fmt.Errorf("%w %q; %s has the kinds %q", ErrUnknownKind, r.Kind, a.address, slices.Sorted(maps.Keys(a.kinds)))
+	}
+	local, err := a.system.SpawnNamed(props, r.Name)
+	if err != nil {
+		return nil, err
+	}
+	pid := actor.NewPID(a.address, local.ID)
+	a.started[r.ID] = local
+	return pid, nil
+}
