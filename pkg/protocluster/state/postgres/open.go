@@ -88,7 +88,10 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	s.loads = group.Group[cluster.Identity, load, state.Record]{
 		Run: skippingLocked(s, s.load), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
 	}
-	s.saves = group.Group[cluster.Identity, *state.Change, struct{}]{
+	s.finds = group.Group[reminderKey, struct{}, state.Appointment]{
+		Run: s.find, Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
+	}
+	s.saves = group.Group[cluster.Identity, save, struct{}]{
 		Run: skippingLocked(s, s.save), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
 	}
 	return s, nil
@@ -98,6 +101,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 // connections, unless the store was created by [OpenPool].
 func (s *Store) Close() error {
 	s.loads.Close()
+	s.finds.Close()
 	s.saves.Close()
 	if s.ownsPool {
 		s.pool.Close()

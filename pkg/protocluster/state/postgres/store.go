@@ -3,7 +3,6 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -21,17 +20,22 @@ type Store struct {
 	replica  bool // the server was a standby when the store was opened
 
 	loads group.Group[cluster.Identity, load, state.Record]
-	saves group.Group[cluster.Identity, *state.Change, struct{}]
+	saves group.Group[cluster.Identity, save, struct{}]
+	finds group.Group[reminderKey, struct{}, state.Appointment]
 }
 
-var _ state.Store = (*Store)(nil)
+var (
+	_ state.Store          = (*Store)(nil)
+	_ state.Eraser         = (*Store)(nil)
+	_ state.ReminderFinder = (*Store)(nil)
+)
 
 // load is the input of a Load call.
 type load struct{ token actor.Token }
 
 const (
 	// selectState reads rows without claiming them.
-	selectState = `SELECT kind, identity, version, type, state::text, taken, changed
+	selectState = `SELECT kind, identity, version, type, state::text, taken, changed, writer
 		FROM grain_state JOIN unnest($1::text[], $2::text[]) AS q (kind, identity) USING (kind, identity)`
 	// claim reads rows and records the fencing token, so that writes with an older token
 	// are rejected. It omits rows that a newer activation has claimed.
@@ -40,7 +44,7 @@ const (
 		FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) AS q (kind, identity, epoch, counter) ORDER BY kind, identity
 		ON CONFLICT (kind, identity) DO UPDATE SET epoch = excluded.epoch, counter = excluded.counter
 		WHERE (s.epoch, s.counter) <= (excluded.epoch, excluded.counter)
-		RETURNING kind, identity, version, type, state::text, taken, changed`
+		RETURNING kind, identity, version, type, state::text, taken, changed, writer`
 )
 
 // Load implements [state.Store].
@@ -61,7 +65,7 @@ func (s *Store) load(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	read := func(rows pgx.Rows) error {
 		var id cluster.Identity
 		var r state.Record
-		row := []any{&id.Kind, &id.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed}
+		row := []any{&id.Kind, &id.Identity, &r.Version, &r.State.Type, &r.State.JSON, &r.Taken, &r.Changed, &r.Writer}
 		_, err := pgx.ForEachRow(rows, row, func() error {
 			found[id] = r
 			r.State.JSON = nil // don't share the buffer with the next row
@@ -121,6 +125,15 @@ const (
 		WHERE NOT coalesce(e.event =
 			(SELECT event::text FROM grain_event d WHERE d.kind = e.kind AND d.identity = e.identity AND d.version = e.version), false)
 		ORDER BY e.n`
+	// erase spares the events of the change itself, which exist if this is a retry.
+	erase = `WITH a AS (
+			SELECT a.* FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[])
+				AS a (kind, identity, made, writer, made_from)
+			JOIN grain_state s ON s.kind = a.kind AND s.identity = a.identity AND s.version = a.made AND s.writer = a.writer
+		), events AS (
+			DELETE FROM grain_event e USING a WHERE e.kind = a.kind AND e.identity = a.identity AND e.version <= a.made_from
+		)
+		DELETE FROM grain_reminder r USING a WHERE r.kind = a.kind AND r.identity = a.identity`
 	deleteReminder = `DELETE FROM grain_reminder r
 		USING unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::text[]) AS a (kind, identity, made, writer, name)
 			JOIN grain_state s ON s.kind = a.kind AND s.identity = a.identity AND s.version = a.made AND s.writer = a.writer
@@ -137,12 +150,25 @@ const (
 
 // Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error {
-	_, err := s.saves.Do(ctx, c.ID, c)
+	_, err := s.saves.Do(ctx, c.ID, save{c, false})
 	return err
 }
 
-func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, *state.Change, struct{}]) error {
-	var first, changes, events, gone, planned columns
+// Erase implements [state.Eraser].
+func (s *Store) Erase(ctx context.Context, c *state.Change) error {
+	_, err := s.saves.Do(ctx, c.ID, save{c, true})
+	return err
+}
+
+// save is the input of a Save or Erase call.
+type save struct {
+	*state.Change
+
+	erase bool
+}
+
+func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, save, struct{}]) error {
+	var first, changes, erased, events, gone, planned columns
 	for _, call := range batch {
 		c := call.In
 		if c.From == 0 {
@@ -150,6 +176,9 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		}
 		changes.add(c.ID.Kind, c.ID.Identity, int64(c.From), int64(c.Version), int64(c.Token.Epoch), int64(c.Token.Counter),
 			int64(c.Writer), c.Keep, int32(c.State.Type), text(c.State.JSON))
+		if c.erase {
+			erased.add(c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), int64(c.From))
+		}
 		for i, e := range c.Events {
 			events.add(c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), int64(c.From)+int64(i)+1, int32(e.Type), text(e.JSON))
 		}
@@ -178,6 +207,9 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 		})
 		return err
 	})
+	if len(erased) > 0 {
+		p.queue(erase, erased...)
+	}
 	for query, with := range map[string]columns{record: events, deleteReminder: gone, upsertReminder: planned} {
 		if len(with) > 0 {
 			p.queue(query, with...)
@@ -269,48 +301,4 @@ func (s *Store) sendToPrimary(ctx context.Context, p *pipeline) error {
 		return fmt.Errorf("%w: following a read replica would skip events; connect to the primary", state.ErrRefused)
 	}
 	return err
-}
-
-// Due implements [state.Store]. It omits reminders whose rows another
-// transaction has locked, since [Store.Settle] could not update them.
-func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
-	// A row whose xmax is zero is not locked. Testing that first keeps most polls read-only.
-	const unlocked = `AND (xmax = 0 OR EXISTS (SELECT FROM grain_reminder l WHERE l.ctid = r.ctid FOR SHARE SKIP LOCKED))`
-	var due []state.Appointment
-	p := newPipeline()
-	queueRows(p, &due, func(row pgx.CollectableRow) (a state.Appointment, err error) {
-		var every int64
-		err = row.Scan(&a.ID.Kind, &a.ID.Identity, &a.Name, &a.Serial, &a.Slot, &a.At, &every, &a.Each, &a.Wake)
-		a.Every = time.Duration(every) * time.Millisecond
-		return a, err
-	}, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
-		WHERE slot = $1 AND wake <= $2 `+unlocked+` ORDER BY wake LIMIT $3`, slot, until, limit)
-	if err := s.send(ctx, p); err != nil {
-		return nil, err
-	}
-	return due, nil
-}
-
-// Settle implements [state.Store]. It skips rows that another transaction has
-// locked, so that they do not delay other reminders. A skipped reminder is
-// delivered again once its row is unlocked.
-func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
-	if len(reminders) == 0 {
-		return nil
-	}
-	var rows columns
-	for _, a := range reminders {
-		rows.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial), a.At.IsZero(), a.At, a.Wake)
-	}
-	p := newPipeline()
-	p.queue(`WITH a AS (
-			SELECT a.* FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::timestamptz[], $7::timestamptz[])
-				AS a (kind, identity, name, serial, done, due, wake)
-			JOIN grain_reminder r USING (kind, identity, name, serial) FOR UPDATE OF r SKIP LOCKED
-		), deleted AS (
-			DELETE FROM grain_reminder r USING a WHERE a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)
-		)
-		UPDATE grain_reminder r SET due = a.due, wake = a.wake
-		FROM a WHERE NOT a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)`, rows...)
-	return s.send(ctx, p)
 }

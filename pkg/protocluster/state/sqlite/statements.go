@@ -37,6 +37,10 @@ const (
 	delay  = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
 	due    = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE slot = ? AND wake <= ? ORDER BY wake LIMIT ?`
+	findReminder = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+		WHERE kind = ? AND identity = ? AND name = ?`
+	eraseEvents    = `DELETE FROM grain_event WHERE kind = ? AND identity = ?`
+	eraseReminders = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ?`
 )
 
 // statements caches the prepared statements of a database. SQLite takes longer to prepare

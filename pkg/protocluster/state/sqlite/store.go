@@ -21,7 +21,11 @@ type Store struct {
 	writes         group.Group[*op, op, state.Record]
 }
 
-var _ state.Store = (*Store)(nil)
+var (
+	_ state.Store          = (*Store)(nil)
+	_ state.Eraser         = (*Store)(nil)
+	_ state.ReminderFinder = (*Store)(nil)
+)
 
 // An op is one step of a transaction. If it returns [state.ErrStale], it has changed
 // nothing.
@@ -93,18 +97,22 @@ func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token
 type entry struct {
 	state.Record
 
-	token  actor.Token
-	writer uint64
+	token actor.Token
 }
 
 func scanEntry(rows *sql.Rows, e *entry) error {
 	var changed string
-	err := rows.Scan(&e.Version, &e.token.Epoch, &e.token.Counter, &e.writer, &e.State.Type, &e.State.JSON, &e.Taken, &changed)
+	err := rows.Scan(&e.Version, &e.token.Epoch, &e.token.Counter, &e.Writer, &e.State.Type, &e.State.JSON, &e.Taken, &changed)
 	return errors.Join(err, parseTime(changed, &e.Changed))
 }
 
 // Save implements [state.Store].
-func (s *Store) Save(ctx context.Context, c *state.Change) error {
+func (s *Store) Save(ctx context.Context, c *state.Change) error { return s.save(ctx, c, false) }
+
+// Erase implements [state.Eraser].
+func (s *Store) Erase(ctx context.Context, c *state.Change) error { return s.save(ctx, c, true) }
+
+func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 	_, err := s.do(ctx, func(ctx context.Context, tx transaction) (none state.Record, err error) {
 		now := text(time.Now())
 		row := []any{c.ID.Kind, c.ID.Identity, int64(c.Version), int64(c.Writer), now, int64(c.Token.Epoch), int64(c.Token.Counter),
@@ -113,7 +121,7 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 		if err != nil {
 			return none, err
 		} else if changed > 0 {
-			return none, writeAttachments(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now, erase)
 		}
 		found, err := collect(ctx, tx.query, scanEntry, selectState, c.ID.Kind, c.ID.Identity)
 		switch {
@@ -123,12 +131,12 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 			if _, err := tx.exec(ctx, create, row...); err != nil {
 				return none, err
 			}
-			return none, writeAttachments(ctx, tx, c, now)
+			return none, writeAttachments(ctx, tx, c, now, erase)
 		case len(found) == 0:
 			return none, fmt.Errorf("%w: nothing is stored, but the change is based on version %d", state.ErrStale, c.From)
 		}
 		switch e := found[0]; {
-		case e.Version == c.Version && e.writer == c.Writer:
+		case e.Version == c.Version && e.Writer == c.Writer:
 			return none, nil // a retry of the last change
 		case e.Version != c.From:
 			return none, fmt.Errorf("%w: the stored version is %d, but "+
@@ -140,8 +148,16 @@ func (s *Store) Save(ctx context.Context, c *state.Change) error {
 	return err
 }
 
-// writeAttachments writes the events and reminders of a change.
-func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string) error {
+// writeAttachments writes the events and reminders of a change. If erase is set, it first
+// deletes the existing ones.
+func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string, erase bool) error {
+	if erase {
+		for _, query := range []string{eraseEvents, eraseReminders} {
+			if _, err := tx.exec(ctx, query, c.ID.Kind, c.ID.Identity); err != nil {
+				return err
+			}
+		}
+	}
 	for i, v := range c.Events {
 		if _, err := tx.exec(ctx, insertEvent, c.ID.Kind, c.ID.Identity, int64(c.From)+int64(i)+1, v.Type,
 			string(v.JSON), now); err != nil {
@@ -207,16 +223,27 @@ func collect[T any](ctx context.Context, query func(context.Context, string, ...
 
 // Due implements [state.Store].
 func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
-	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, a *state.Appointment) error {
-		var due, wake string
-		var every int64
-		if err := rows.Scan(&a.ID.Kind, &a.ID.Identity, &a.Name, &a.Serial, &a.Slot, &due, &every, &a.Each, &wake); err != nil {
-			return err
-		}
-		a.Every = time.Duration(every) * time.Millisecond
-		return errors.Join(parseTime(due, &a.At), parseTime(wake, &a.Wake))
-	}, due, slot, text(until), limit)
+	found, err := collect(ctx, s.reader.query, scanReminder, due, slot, text(until), limit)
 	return found, s.notApplied(err)
+}
+
+// FindReminder implements [state.ReminderFinder].
+func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name string) (state.Appointment, error) {
+	found, err := collect(ctx, s.reader.query, scanReminder, findReminder, id.Kind, id.Identity, name)
+	if err != nil || len(found) == 0 {
+		return state.Appointment{}, s.notApplied(err)
+	}
+	return found[0], nil
+}
+
+func scanReminder(rows *sql.Rows, a *state.Appointment) error {
+	var due, wake string
+	var every int64
+	if err := rows.Scan(&a.ID.Kind, &a.ID.Identity, &a.Name, &a.Serial, &a.Slot, &due, &every, &a.Each, &wake); err != nil {
+		return err
+	}
+	a.Every = time.Duration(every) * time.Millisecond
+	return errors.Join(parseTime(due, &a.At), parseTime(wake, &a.Wake))
 }
 
 // Settle implements [state.Store].

@@ -1,0 +1,88 @@
+package postgres
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+)
+
+// Due implements [state.Store]. It omits reminders whose rows another
+// transaction has locked, since [Store.Settle] could not update them.
+func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) ([]state.Appointment, error) {
+	// A row whose xmax is zero is not locked. Testing that first keeps most polls read-only.
+	const unlocked = `AND (xmax = 0 OR EXISTS (SELECT FROM grain_reminder l WHERE l.ctid = r.ctid FOR SHARE SKIP LOCKED))`
+	var due []state.Appointment
+	p := newPipeline()
+	queueRows(p, &due, scanReminder, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder r
+		WHERE slot = $1 AND wake <= $2 `+unlocked+` ORDER BY wake LIMIT $3`, slot, until, limit)
+	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return due, nil
+}
+
+// Settle implements [state.Store]. It skips rows that another transaction has
+// locked, so that they do not delay other reminders. A skipped reminder is
+// delivered again once its row is unlocked.
+func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
+	if len(reminders) == 0 {
+		return nil
+	}
+	var rows columns
+	for _, a := range reminders {
+		rows.add(a.ID.Kind, a.ID.Identity, a.Name, int64(a.Serial), a.At.IsZero(), a.At, a.Wake)
+	}
+	p := newPipeline()
+	p.queue(`WITH a AS (
+			SELECT a.* FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::timestamptz[], $7::timestamptz[])
+				AS a (kind, identity, name, serial, done, due, wake)
+			JOIN grain_reminder r USING (kind, identity, name, serial) FOR UPDATE OF r SKIP LOCKED
+		), deleted AS (
+			DELETE FROM grain_reminder r USING a WHERE a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)
+		)
+		UPDATE grain_reminder r SET due = a.due, wake = a.wake
+		FROM a WHERE NOT a.done AND (r.kind, r.identity, r.name) = (a.kind, a.identity, a.name)`, rows...)
+	return s.send(ctx, p)
+}
+
+type reminderKey struct {
+	id   cluster.Identity
+	name string
+}
+
+// FindReminder implements [state.ReminderFinder].
+func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name string) (state.Appointment, error) {
+	return s.finds.Do(ctx, reminderKey{id, name}, struct{}{})
+}
+
+func (s *Store) find(ctx context.Context, batch []*group.Call[reminderKey, struct{}, state.Appointment]) error {
+	var keys columns
+	calls := make(map[reminderKey]*state.Appointment, len(batch))
+	for _, c := range batch {
+		keys.add(c.Key.id.Kind, c.Key.id.Identity, c.Key.name)
+		calls[c.Key] = &c.Out
+	}
+	var found []state.Appointment
+	p := newPipeline()
+	queueRows(p, &found, scanReminder, `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+		JOIN unnest($1::text[], $2::text[], $3::text[]) AS q (kind, identity, name) USING (kind, identity, name)`, keys...)
+	if err := s.send(ctx, p); err != nil {
+		return err
+	}
+	for _, a := range found {
+		*calls[reminderKey{a.ID, a.Name}] = a
+	}
+	return nil
+}
+
+func scanReminder(row pgx.CollectableRow) (a state.Appointment, err error) {
+	var every int64
+	err = row.Scan(&a.ID.Kind, &a.ID.Identity, &a.Name, &a.Serial, &a.Slot, &a.At, &every, &a.Each, &a.Wake)
+	a.Every = time.Duration(every) * time.Millisecond
+	return a, err
+}
