@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -48,10 +49,11 @@ func wallet(ctx actor.Context) {
 		ctx.Respond(w.Cents)
 	case *state.Reminder:
 		for _, p := range w.Owed {
-			to := cluster.NewClusterIdentity("wallet", p.To)
-			arrived := cluster.FromContext(ctx).RequestFuture(to, &Arrival{p.ID, p.Cents}, 5*time.Second)
-			ctx.ReenterAfter(arrived, func(_ any, err error) {
-				if w := state.Of[Wallet](ctx); err == nil {
+			to := cluster.Identity{Kind: "wallet", Identity: p.To}
+			actor.Reenter(ctx, func(ctx context.Context) (int64, error) {
+				return cluster.Request[int64](ctx, cluster.FromContext(ctx), to, &Arrival{p.ID, p.Cents})
+			}, func(_ int64, err error) {
+				if err == nil {
 					w.Owed = slices.DeleteFunc(w.Owed, func(q Payment) bool { return q.ID == p.ID })
 				}
 			})
