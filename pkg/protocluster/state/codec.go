@@ -33,18 +33,19 @@ type Type[T any] struct {
 	// Values written with a newer version cannot be loaded.
 	Version int
 	// Lift upgrades data stored with an older version into t, which is the zero value. It
-	// may be nil if there are no older versions.
+	// may be nil, the default, if there are no older versions.
 	Lift func(version int, data []byte, t *T) error
 	// Lower, if set, downgrades t to the previous version, and its result is stored in place
 	// of t. This lets members running the previous release read the value, and makes a
 	// rollback possible. Lift must be able to restore t from the result. Remove Lower once
-	// all members support Version.
+	// all members support Version. By default, the current version is stored.
 	Lower func(t *T) any
-	// Manual disables automatic saving. Changes are saved only by calls to Save.
+	// Manual disables automatic saving. Changes are saved only by calls to Save. The default is
+	// to save after every handler.
 	Manual bool
 	// Variants lists the concrete types of an interface type T, by mapping a name to a value
 	// of each type. A value is stored as {"name": value}, so names must not change. It is
-	// loaded as a pointer if the listed value is a pointer.
+	// loaded as a pointer if the listed value is a pointer. By default, no names are stored.
 	Variants map[string]T
 }
 

@@ -17,13 +17,14 @@ import (
 type Journal[T, E any] struct {
 	// State describes snapshots. A snapshot is a cache: if T has changed since it was
 	// written, the state is rebuilt from the events. Raise State.Version to force a rebuild.
-	// State.Lift is needed only if the events are incomplete.
+	// State.Lift is needed only if the events are incomplete. The default is version 1.
 	State Type[T]
-	// Event describes the events.
+	// Event describes the events. The default is version 1, with a single event type.
 	Event Type[E]
 	// Apply updates t according to event. It must be deterministic and have no other
 	// effects. It is called whenever an event is raised or replayed, once for the state and
-	// once for a private copy that is used to detect changes made without an event.
+	// once for a private copy that is used to detect changes made without an event. Apply is
+	// required.
 	Apply func(t *T, event *E)
 	// Every is the number of events between snapshots. Zero means 100.
 	Every int

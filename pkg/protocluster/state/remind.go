@@ -23,7 +23,7 @@ import (
 // grows from one second to one minute.
 type Reminder struct {
 	// Name identifies the reminder within its identity. Setting a reminder replaces any
-	// earlier one with the same name.
+	// earlier one with the same name. The default, an empty name, is valid.
 	Name string
 	// At is the due time, truncated to milliseconds. The zero value means now. A reminder
 	// that is due within two seconds may arrive up to a second late.

@@ -1,9 +1,7 @@
-// Package memory has a state.Store in memory: for tests, also in a bubble of
-// testing/synctest, and to try things out.
+// Package memory provides an in-memory [state.Store] for tests and experiments.
 //
-// It promises what state.Store says, but for a crash of the process, with which all is
-// gone. A test may make it slow, take it down and have its answers lost. It starts no
-// goroutines.
-//
-// Read store.go, then fault.go.
+// It offers all the guarantees of [state.Store], except that its data is lost when the
+// process exits. Tests can inject faults with [Store.Slow], [Store.Down] and
+// [Store.LoseAnswers]. The store starts no goroutines and works inside a testing/synctest
+// bubble.
 package memory

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// fault is what is wrong with a store.
+// fault holds the faults that are currently injected into a store.
 type fault struct {
 	mu    sync.Mutex
 	delay time.Duration
@@ -18,15 +18,15 @@ type fault struct {
 	lost  int
 }
 
-// Slow has each call take so long from now on, which it spends before it does anything.
+// Slow makes each later call wait for d before it does anything. Zero removes the delay.
 func (s *Store) Slow(d time.Duration) {
 	s.fault.mu.Lock()
 	defer s.fault.mu.Unlock()
 	s.fault.delay = d
 }
 
-// Down has each call fail with err, without doing anything, until Up. Calls that are
-// under way fail too.
+// Down makes every call fail with err and have no effect, until [Store.Up] is called.
+// Calls that are being delayed by [Store.Slow] fail too.
 func (s *Store) Down(err error) {
 	s.fault.mu.Lock()
 	defer s.fault.mu.Unlock()
@@ -36,24 +36,24 @@ func (s *Store) Down(err error) {
 	s.fault.down = err
 }
 
-// Up undoes Down.
+// Up ends the outage started by [Store.Down].
 func (s *Store) Up() {
 	s.fault.mu.Lock()
 	defer s.fault.mu.Unlock()
 	s.fault.down = nil
 }
 
-// LoseAnswers has the next n calls that change something do so, and then fail as if
-// the answer had been lost.
+// LoseAnswers makes the next n writes take effect and then return an error, as if the
+// response had been lost.
 func (s *Store) LoseAnswers(n int) {
 	s.fault.mu.Lock()
 	defer s.fault.mu.Unlock()
 	s.fault.lost = n
 }
 
-var errLost = errors.New("the store did not answer")
+var errLost = errors.New("the store's response was lost")
 
-// do makes a call, holding mu, unless a fault is in the way.
+// do runs call while holding mu, subject to the injected faults.
 func (f *fault) do(ctx context.Context, changes bool, call func() error, mu *sync.Mutex) error {
 	f.mu.Lock()
 	delay := f.delay

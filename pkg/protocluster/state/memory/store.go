@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// Store is a state.Store in memory. It is for one process, and forgets all with it.
+// Store is an in-memory [state.Store]. It is safe for concurrent use.
 type Store struct {
 	fault fault
 
@@ -23,7 +23,7 @@ type Store struct {
 	events       []state.Event // in position order
 	position     uint64        // of the most recent event
 	appointments map[reminderKey]state.Appointment
-	slots        map[int]map[reminderKey]bool // the same, by slot
+	slots        map[int]map[reminderKey]bool // index of appointments by slot
 }
 
 var (
@@ -32,7 +32,7 @@ var (
 	_ state.ReminderFinder = (*Store)(nil)
 )
 
-// entry is what is known of an identity.
+// An entry is the stored record of an identity, with its fencing token.
 type entry struct {
 	state.Record
 	token actor.Token
@@ -43,13 +43,13 @@ type reminderKey struct {
 	name string
 }
 
-// New returns a store that holds nothing and has no faults.
+// New returns an empty store with no faults.
 func New() *Store {
 	return &Store{entries: make(map[cluster.Identity]*entry), appointments: make(map[reminderKey]state.Appointment),
 		slots: make(map[int]map[reminderKey]bool)}
 }
 
-// Load implements state.Store.
+// Load implements [state.Store].
 func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token) (r state.Record, err error) {
 	err = s.fault.do(ctx, false, func() error {
 		e := s.entries[id]
@@ -70,23 +70,23 @@ func (s *Store) Load(ctx context.Context, id cluster.Identity, token actor.Token
 	return r, err
 }
 
-// claim lets nobody with an older token change e from now on. Who has none is not
-// looked at.
+// claim records token, so that writes with an older token are rejected. The zero token is
+// always accepted.
 func (e *entry) claim(token actor.Token) error {
 	if (token == actor.Token{}) {
 		return nil
 	}
 	if token.Compare(e.token) < 0 {
-		return fmt.Errorf("%w: its token is %v, and this one's %v", state.ErrStale, e.token, token)
+		return fmt.Errorf("%w: the stored fencing token is %v, but the caller has %v", state.ErrStale, e.token, token)
 	}
 	e.token = token
 	return nil
 }
 
-// Save implements state.Store.
+// Save implements [state.Store].
 func (s *Store) Save(ctx context.Context, c *state.Change) error { return s.save(ctx, c, false) }
 
-// Erase implements state.Eraser.
+// Erase implements [state.Eraser].
 func (s *Store) Erase(ctx context.Context, c *state.Change) error { return s.save(ctx, c, true) }
 
 func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
@@ -96,10 +96,10 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 			e = new(entry)
 		}
 		if e.Version == c.Version && e.Writer == c.Writer {
-			return nil // it is a copy
+			return nil // a retry of the last change
 		}
 		if e.Version != c.From {
-			return fmt.Errorf("%w: it is at version %d, and this was made from %d", state.ErrStale, e.Version, c.From)
+			return fmt.Errorf("%w: the stored version is %d, but the change is based on version %d", state.ErrStale, e.Version, c.From)
 		}
 		if err := e.claim(c.Token); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 	}, &s.mu)
 }
 
-// appendChange takes over what else is in a change.
+// appendChange stores the events and reminders of c.
 func (s *Store) appendChange(c *state.Change) {
 	for i, v := range c.Events {
 		s.position++
@@ -134,7 +134,7 @@ func (s *Store) appendChange(c *state.Change) {
 	}
 }
 
-// put replaces an appointment, or removes it if a has no time.
+// put replaces a reminder, or deletes it if a.At is zero.
 func (s *Store) put(key reminderKey, a state.Appointment) {
 	delete(s.slots[s.appointments[key].Slot], key)
 	delete(s.appointments, key)
@@ -147,12 +147,12 @@ func (s *Store) put(key reminderKey, a state.Appointment) {
 	s.appointments[key], s.slots[a.Slot][key] = a, true
 }
 
-// Journal implements state.Store.
+// Journal implements [state.Store].
 func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
 	return s.find(ctx, limit, func(e state.Event) bool { return e.ID == id && e.Version > after })
 }
 
-// Feed implements state.Store.
+// Feed implements [state.Store].
 func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) ([]state.Event, error) {
 	return s.find(ctx, limit, func(e state.Event) bool { return e.ID.Kind == kind && e.Position > after })
 }
@@ -170,7 +170,7 @@ func (s *Store) find(ctx context.Context, limit int, is func(state.Event) bool) 
 	return found, err
 }
 
-// Due implements state.Store.
+// Due implements [state.Store].
 func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) (due []state.Appointment, err error) {
 	err = s.fault.do(ctx, false, func() error {
 		for key := range s.slots[slot] {
@@ -187,7 +187,7 @@ func (s *Store) Due(ctx context.Context, slot int, until time.Time, limit int) (
 	return due, err
 }
 
-// FindReminder implements state.ReminderFinder.
+// FindReminder implements [state.ReminderFinder].
 func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name string) (found state.Appointment, err error) {
 	err = s.fault.do(ctx, false, func() error {
 		found = s.appointments[reminderKey{id, name}]
@@ -196,7 +196,7 @@ func (s *Store) FindReminder(ctx context.Context, id cluster.Identity, name stri
 	return found, err
 }
 
-// Settle implements state.Store.
+// Settle implements [state.Store].
 func (s *Store) Settle(ctx context.Context, reminders []state.Appointment) error {
 	return s.fault.do(ctx, true, func() error {
 		for _, a := range reminders {

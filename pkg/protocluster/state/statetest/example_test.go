@@ -8,14 +8,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/statetest"
 )
 
-// TestMyStore runs the conformance test. Replace memory.New with your own constructor, and
-// close each store with t.Cleanup.
-func TestMyStore(t *testing.T) {
-	statetest.TestStore(t, func(testing.TB) state.Store { return memory.New() })
-}
-
-// Call TestStore from an ordinary test function, as TestMyStore does.
+// This example shows the body of a test function for a store. Replace memory.New with your
+// own constructor, and close each store with t.Cleanup.
 func ExampleTestStore() {
-	_ = TestMyStore // go test runs it
+	testMyStore := func(t *testing.T) {
+		statetest.TestStore(t, func(testing.TB) state.Store { return memory.New() })
+	}
+	_ = testMyStore // declare it at the top level as TestMyStore, and go test runs it
 	// Output:
 }
