@@ -11,7 +11,7 @@ import (
 
 func TestError_NamesExerciseAndNextStep(t *testing.T) {
 	got := todo.Error("4.1").Error()
-	for _, want := range []string{"4.1", "implemented yet", "go tool workshop test 4.1"} {
+	for _, want := range []string{"4.1", "not implemented yet", "go tool workshop test 4.1"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("Error(4.1) = %q, want it to contain %q", got, want)
 		}

@@ -61,7 +61,7 @@ func withService(t *testing.T) *learner {
 func TestGenerate_FollowsProtoChanges(t *testing.T) {
 	l := withService(t)
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
-	l.run(1, "", "test", "9.1").has("implemented yet") // nothing has been generated yet
+	l.run(1, "", "test", "9.1").has("Not implemented yet") // nothing has been generated yet
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 
 	fixture.Write(t, l.root, service, "! 0\n")

@@ -118,7 +118,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l := workshop(t)
 	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (chapter 9: Nine)", "write  "+one)
 	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
-	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "implemented yet", "read:").excludes("You may be assuming")
+	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:").excludes("You may be assuming")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
 	fixture.Write(t, l.root, one, "\ufeff"+fixture.Read(t, l.root, one)+"\n// Mine.\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/.#one.go", "editor lock file")
@@ -199,7 +199,7 @@ func TestLearner_AbnormalResults(t *testing.T) {
 	}
 	l.run(1, "", "test").has("has no Go files. Run \"go tool workshop reset 9.1")
 	l.run(0, "", "reset", "-yes", "9.1").has("is in its original state").excludes("Your code was saved")
-	l.run(1, "", "test").has("implemented yet")
+	l.run(1, "", "test").has("Not implemented yet")
 }
 
 func TestLearner_FailureIsShownBeforeCrash(t *testing.T) {
@@ -298,7 +298,7 @@ func TestReset_KeepsACopy(t *testing.T) {
 	if text, err := os.ReadFile(copies[0]); err != nil || string(text) != mine {
 		t.Errorf("copy contains %q, %v", text, err)
 	}
-	l.run(1, "", "test").has("implemented yet")
+	l.run(1, "", "test").has("Not implemented yet")
 }
 
 // A failed reset loses no code and reports where the copy is.

@@ -257,7 +257,9 @@ func (a *app) closeReporter() {
 // rootCause returns the room error that err wraps, without network details, or err itself
 // if it wraps none.
 func rootCause(err error) error {
-	for _, known := range []error{room.ErrNoResponse, room.ErrNotRoom, room.ErrWrongCode, room.ErrUnknownExercise, room.ErrBusy, room.ErrFull} {
+	for _, known := range []error{
+		room.ErrNoResponse, room.ErrNotRoom, room.ErrWrongCode, room.ErrUnknownExercise, room.ErrBusy, room.ErrFull,
+	} {
 		if errors.Is(err, known) {
 			return known
 		}

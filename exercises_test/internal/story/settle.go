@@ -56,7 +56,8 @@ func parseSnapshot(snapshot string) (settled, locked bool) {
 			locked = true
 		case where == bubble && !strings.HasSuffix(state, "(durable)"):
 			settled = false
-		case where == "" && !hasAnyPrefix(state, "chan ", "select", "sync.", "sleep", "IO wait", "syscall", "finalizer wait", "cleanup wait"):
+		case where == "" && !hasAnyPrefix(state, "chan ", "select", "sync.", "sleep",
+			"IO wait", "syscall", "finalizer wait", "cleanup wait"):
 			settled = false
 		}
 	}

@@ -54,7 +54,8 @@ func (r *Room) Rehearse(ctx context.Context, client *Client, address string, man
 	var people sync.WaitGroup
 	for i := range many {
 		people.Go(func() {
-			p := &simulatedLearner{room: r, root: filepath.Join(dir, fmt.Sprint(i)), random: rand.New(rand.NewPCG(uint64(i), 1)), client: client}
+			p := &simulatedLearner{room: r, root: filepath.Join(dir, fmt.Sprint(i)),
+				random: rand.New(rand.NewPCG(uint64(i), 1)), client: client}
 			errs[i] = p.work(ctx, address, max(runInterval, time.Duration(many)*2*time.Second/perSecond))
 		})
 	}
