@@ -72,7 +72,7 @@ func chaos(t *testing.T, seed uint64, opts []testkit.ClusterOption) {
 	}, append(opts, testkit.WithKinds(kind))...)
 }
 
-// injectFaults breaks one thing after another until done is closed.
+// injectFaults injects one random fault after another until done is closed.
 func injectFaults(c *testkit.Cluster, store *memory.Store, random *rand.Rand, done <-chan struct{}) {
 	for {
 		length := time.Duration(random.IntN(8000)) * time.Millisecond

@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// editableStore is a store of which somebody changes a row by hand.
+// An editableStore lets a test edit a row the way an administrator would.
 type editableStore struct {
 	*memory.Store
 
@@ -25,8 +25,8 @@ func (s *editableStore) Save(ctx context.Context, c *state.Change) error {
 	return s.Store.Save(ctx, c)
 }
 
-// edit does what the comments of the tables say: a new state, and 1 more as version. All
-// else of the row stays as it was.
+// edit follows the instructions in the schema files: it sets a new state, increments the
+// version, and leaves the rest of the row unchanged.
 func (s *editableStore) edit(t *testing.T, json string) {
 	t.Helper()
 	c := *s.last

@@ -26,7 +26,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// reminderLog notes which reminders have come, and when, in seconds since it began.
+// A reminderLog records delivered reminders, with due times in seconds since begin.
 type reminderLog struct {
 	mu    sync.Mutex
 	begin time.Time
@@ -335,7 +335,7 @@ func TestRemind_NewMemberAndSlowStore(t *testing.T) {
 
 const slot = 7
 
-// storeReminders stores a reminder for each of many identities, all in one part.
+// storeReminders stores one reminder for each of many identities, all in the same slot.
 func storeReminders(t *testing.T, store *memory.Store, kind string, many int, at time.Time) {
 	t.Helper()
 	for range many {

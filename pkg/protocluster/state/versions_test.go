@@ -37,7 +37,7 @@ func price(store state.Store, t state.Type[Price]) cluster.Kind {
 	}), state.Keep(store, t))
 }
 
-// runOnce starts a program of its own on the store, and returns what it answers.
+// runOnce starts a new cluster on store, sends one request and returns the reply.
 func runOnce(t *testing.T, store state.Store, stateType state.Type[Price], message any) (int64, error) {
 	t.Helper()
 	var amount int64

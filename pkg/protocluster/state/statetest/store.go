@@ -72,7 +72,7 @@ func (s *suite) wantStale(c *state.Change) {
 	}
 }
 
-// wantState checks what is stored of an identity; "" is nothing.
+// wantState checks an identity's stored version and state. An empty json means no state.
 func (s *suite) wantState(name string, version uint64, json string) {
 	s.Helper()
 	r, err := s.Load(s.Context(), identity(name), actor.Token{})
