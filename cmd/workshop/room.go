@@ -152,7 +152,7 @@ func joinError(err error, word, address string) error {
 	case errors.Is(err, room.ErrWrongCode):
 		return fmt.Errorf("the room at %s rejected the code %q; check the code and address that the instructor is showing", address, word)
 	case errors.Is(err, room.ErrBusy):
-		return fmt.Errorf("the room at %s is receiving too many requests; try again in a minute", address)
+		return fmt.Errorf("the room at %s is receiving too many requests; retry in a minute", address)
 	case errors.Is(err, room.ErrFull):
 		return fmt.Errorf("the room at %s is full", address)
 	case errors.Is(err, room.ErrUnknownExercise):
@@ -194,7 +194,7 @@ func hand(ctx context.Context, a *app, args []string) error {
 	ahead, err := room.NewClient(nil).Hand(ctx, a.course.Root, j, up)
 	switch {
 	case err != nil && !up:
-		return fmt.Errorf("could not notify the room (%w), so your hand is still raised; try again later", rootCause(err))
+		return fmt.Errorf("could not notify the room (%w), so your hand is still raised; retry later", rootCause(err))
 	case err != nil:
 		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", rootCause(err))
 	case !up:

@@ -19,7 +19,7 @@ type FullError struct {
 }
 
 func (e *FullError) Error() string {
-	return fmt.Sprintf("cannot write %s: the disk is full (the file is unchanged); free up some space and try again", e.File)
+	return fmt.Sprintf("cannot write %s: the disk is full (the file is unchanged); free up some space and retry", e.File)
 }
 
 // Unwrap returns the underlying system error.

@@ -113,7 +113,7 @@ func compileError(c Code, output string, err error) error {
 		what = "the member with your code"
 	}
 	if at := place.FindStringSubmatch(output); at != nil {
-		return fmt.Errorf("%s does not compile: %s: %s; fix the error and try again", what, strings.TrimPrefix(at[1], "./"), at[2])
+		return fmt.Errorf("%s does not compile: %s: %s; fix the error and retry", what, strings.TrimPrefix(at[1], "./"), at[2])
 	}
 	return fmt.Errorf("%s does not compile: %s", what, lastLine(output, err.Error()))
 }

@@ -291,7 +291,7 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 		case <-ctx.Done():
 			text, _ := os.ReadFile(l.path("control.log")) // best effort
 			return fmt.Errorf("the control server is not responding: %s; run \"go tool workshop lab down\", then \"lab "+
-				"up\", to try again",
+				"up\", to retry",
 				lastLine(string(text), "no log output"))
 		}
 	}

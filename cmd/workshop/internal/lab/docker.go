@@ -59,7 +59,7 @@ func (d *docker) command(ctx context.Context, args ...string) (string, error) {
 
 // Explanations shared by several Docker errors.
 const (
-	notRunning = "Docker is installed but not running; start it (open Docker Desktop, or run \"systemctl start docker\") and try again"
+	notRunning = "Docker is installed but not running; start it (open Docker Desktop, or run \"systemctl start docker\") and retry"
 	portTaken  = "a port that the lab needs is in use; choose another with \"go tool workshop lab up -port 8090\""
 )
 
@@ -72,16 +72,16 @@ var knownErrors = []struct{ says, means string }{
 	{"port is already allocated", portTaken},
 	{"address already in use", portTaken},
 	{"Minimum supported API version", "docker-compose is too old for this version of Docker; install the " +
-		"docker-compose-v2 plugin and try again"},
+		"docker-compose-v2 plugin and retry"},
 	{"non-overlapping IPv4 address pool", "Docker has run out of addresses for the lab's networks; remove unused " +
-		"networks with \"docker network prune\" and try again"},
-	{"no space left on device", "the disk is full; free up some space, for example with \"docker system prune\", and try again"},
+		"networks with \"docker network prune\" and retry"},
+	{"no space left on device", "the disk is full; free up some space, for example with \"docker system prune\", and retry"},
 }
 
 // explainFailure turns a failed command into a one-line error.
 func explainFailure(program string, args []string, err error, output string) error {
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("%s was not found; install Docker from https://docs.docker.com/get-docker, open a new terminal, and try again",
+		return fmt.Errorf("%s was not found; install Docker from https://docs.docker.com/get-docker, open a new terminal, and retry",
 			program)
 	}
 	for _, t := range knownErrors {
@@ -110,7 +110,7 @@ func (l *Lab) compose(ctx context.Context, env []string, args ...string) error {
 		return err
 	}
 	if _, err := exec.LookPath("docker-compose"); err != nil {
-		return errors.New("cannot find Docker Compose; install the docker-compose-v2 plugin or docker-compose, and try again")
+		return errors.New("cannot find Docker Compose; install the docker-compose-v2 plugin or docker-compose, and retry")
 	}
 	_, err := d.run(ctx, "docker-compose", args...)
 	return err

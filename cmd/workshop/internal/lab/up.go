@@ -106,7 +106,7 @@ func (l *Lab) databaseImage(ctx context.Context, o Options) (string, error) {
 // start runs docker compose up and fails as soon as any container exits.
 func (l *Lab) start(ctx context.Context, env, services []string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*time.Minute,
-		errors.New("the lab did not come up within two minutes; check \"docker ps\" and try again"))
+		errors.New("the lab did not come up within two minutes; check \"docker ps\" and retry"))
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { ended <- l.compose(ctx, env, append([]string{"up", "--detach", "--no-build"}, services...)...) }()
@@ -144,7 +144,7 @@ func (l *Lab) crashed(ctx context.Context) error {
 		words := lastLogLine(l.docker.logs(ctx, c.ID))
 		if c.Health == "unhealthy" {
 			return fmt.Errorf("%s is unhealthy; last log line: %s; run \"go tool workshop lab down\", then \"lab up\", to "+
-				"try again", name, words)
+				"retry", name, words)
 		}
 		return fmt.Errorf("%s exited on startup; last log line: %s", name, words)
 	}
@@ -185,7 +185,7 @@ func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
 				"lab status\" for details",
 				timeout, strings.Join(r.Members, ", "), r.Unheard, r.Users)
 		}
-		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to try again", timeout)
+		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to retry", timeout)
 	}
 }
 

@@ -40,12 +40,12 @@ func TestUp_ExplainsFailures(t *testing.T) {
 			"member-1 exited on startup; last log line: assembled: exercises 4.6 are not implemented yet"},
 		{"unhealthy Consul", `ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 			` *" up "*) touch $ROOT/up; exit 1 ;; logs*) echo 'No cluster leader' ;;`, nil,
-			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to try again"},
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to retry"},
 		{"unhealthy Consul and Compose fails", // Compose exits while the log is being read
 			`ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 				` *" up "*) echo $$ >$ROOT/up; until [ -e $ROOT/read ]; do sleep 0.01; done; exit 1 ;;` +
 				` logs*) touch $ROOT/read; while kill -0 $(cat $ROOT/up) 2>$ROOT/gone; do sleep 0.01; done; echo 'No cluster leader' ;;`, nil,
-			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to try again"},
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to retry"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

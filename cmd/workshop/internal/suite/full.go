@@ -14,7 +14,7 @@ import (
 
 // ErrFull is returned when the tests cannot be built because a disk is full.
 var ErrFull = errors.New("cannot run the tests because the disk is full; free up some space, for example with \"go " +
-	"clean -cache\", and try again (your code and progress are safe)")
+	"clean -cache\", and retry (your code and progress are safe)")
 
 // binarySize is the approximate size of a test binary.
 const binarySize = 16 << 20
