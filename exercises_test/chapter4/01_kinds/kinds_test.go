@@ -193,28 +193,41 @@ func TestRegister_IsAtomic(t *testing.T) {
 	}
 	var over atomic.Bool
 	var reader sync.WaitGroup
+	reading := make(chan struct{})
 	reader.Go(func() {
 		for !over.Load() {
+			select {
+			case reading <- struct{}{}:
+			default:
+			}
 			_ = r.Kinds() // holds the lock while it copies a thousand names
 		}
 	})
 	defer reader.Wait()
 	defer over.Store(true)
 	for round := range 20 {
+		<-reading // on a busy machine, a round could otherwise finish before the reader runs
 		name := fmt.Sprint("order", round)
 		var wins atomic.Int32
 		var callers sync.WaitGroup
-		for range 50 {
+		// With a sync.RWMutex, a pending write queues the readers behind it and then admits
+		// them all at once. Surround the callers with unrelated writes, so that one of those
+		// comes first in any scheduling order.
+		unrelated := func(i int) { callers.Go(func() { _ = r.Register(kind(fmt.Sprint(name, "-", i))) }) }
+		for i := range 50 {
+			unrelated(i)
 			callers.Go(func() {
 				if r.Register(kind(name)) == nil {
 					wins.Add(1)
 				}
 			})
 		}
+		unrelated(50)
 		if callers.Wait(); wins.Load() != 1 {
 			s.Fatal(story.Failure{
-				Happened: "Fifty goroutines registered the same name while another goroutine called Kinds in a loop.",
-				Got:      fmt.Sprint(wins.Load(), " calls succeeded"), Want: "1",
+				Misconception: "check-then-register",
+				Happened:      "Fifty goroutines registered the same name while others were reading and writing the registry.",
+				Got:           fmt.Sprint(wins.Load(), " calls succeeded"), Want: "1",
 				Lesson: "The check and the write must be atomic. If you release the lock between them, other callers pass the check too.",
 				Read:   "concurrency",
 			})
