@@ -449,7 +449,7 @@ func TestRequest_ReturnsActorError(t *testing.T) {
 
 // Limitation: an entry may already be stale when it is stored.
 func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
-	story.Seeds(t, 10, "A lookup that is in flight when a member leaves puts a stale PID back in the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
+	story.Seeds(t, 10, "A lookup that is in flight when a member leaves can put a stale PID back in the cache.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
 		w.works("Request failed, although the router returned no errors.")
 		departed := 1 + rng.IntN(3)
@@ -468,10 +468,10 @@ func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 		caller.Wait()
 		pid, ok := w.cache.Get(user1)
 		s.Note("", "the cache has %v", pid)
-		if !ok || !pid.Equal(at(departed, "user/1")) {
+		if ok && !pid.Equal(at(departed, "user/1")) { // a solution may also discard the late result
 			s.Fatal(story.Failure{
-				Happened: "The lookup returned after the member had left, and its result was not cached.", Got: pid, Want: at(departed, "user/1"),
-				Lesson: "Without epochs, a cache can't detect that a result is stale.", Read: "what-this-does-not-guarantee",
+				Happened: "The cache has a PID for user/1 that the latest lookup did not return.", Got: pid, Want: at(departed, "user/1"),
+				Lesson: "Cache the result of a lookup, or discard it if you can tell that it is stale.", Read: "what-this-does-not-guarantee",
 			})
 		}
 	})
