@@ -78,12 +78,21 @@ func TestShop_FailureNamesMissingReport(t *testing.T) {
 }
 
 func TestShop_CatchesWrongOrderID(t *testing.T) {
-	accepted(t, "Your test catches a report for the wrong order.").Catches(mixesOrders, story.Failure{
+	b := accepted(t, "Your test catches a report for the wrong order.")
+	b.Catches(mixesOrders, story.Failure{
 		Misconception: "by-the-type-alone",
 		Happened:      "Order 7 was placed, but order 8 was packed and shipped.",
 		Lesson:        "Check the contents of each message as well as its type.",
 		Read:          "the-shops-contract",
 	})
+	for _, partly := range []judge.Subject{wrongPackedID, wrongShippedID} {
+		b.Catches(partly, story.Failure{
+			Misconception: "checks-one-report",
+			Happened:      "Its other report is correct.",
+			Lesson:        "Check the ID in both Packed and Shipped.",
+			Read:          "the-shops-contract",
+		})
+	}
 }
 
 func TestShop_CatchesBugInSecondOrder(t *testing.T) {
@@ -96,12 +105,21 @@ func TestShop_CatchesBugInSecondOrder(t *testing.T) {
 }
 
 func TestShop_CatchesWrongSender(t *testing.T) {
-	accepted(t, "Your test catches reports from the wrong sender.").Catches(wrongSender, story.Failure{
+	b := accepted(t, "Your test catches reports from the wrong sender.")
+	b.Catches(wrongSender, story.Failure{
 		Misconception: "whoever-writes",
 		Happened:      "The reports are correct, but their sender is not the shop.",
 		Lesson:        "A customer replies to the sender of a report. Check it with the probe's Sender method.",
 		Read:          "checking-the-sender",
 	})
+	for _, partly := range []judge.Subject{wrongPackedSender, wrongShippedSender} {
+		b.Catches(partly, story.Failure{
+			Misconception: "checks-one-report",
+			Happened:      "Its other report is correct.",
+			Lesson:        "Sender refers only to the last message you took, so check it after each report.",
+			Read:          "checking-the-sender",
+		})
+	}
 }
 
 // Limitation: a test can't see messages that arrive after it stops waiting.

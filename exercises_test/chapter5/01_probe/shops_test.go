@@ -23,10 +23,15 @@ type shop struct {
 	mixes     int  // offset added to the ID in each report
 	remembers bool // always reports the first order's ID
 	noSender  bool // sends reports without a sender
+
+	only string // limits mixes and noSender to "Packed" or "Shipped"; empty means both
 }
 
 // due tells a shop to send a scheduled report.
-type due struct{ report any }
+type due struct {
+	name string // "Packed" or "Shipped"
+	id   int
+}
 
 func (s *shop) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -34,22 +39,34 @@ func (s *shop) Receive(ctx actor.Context) {
 		if s.orders++; s.orders == 1 {
 			s.first = m.ID
 		}
-		id := m.ID + s.mixes
+		id := m.ID
 		if s.remembers {
 			id = s.first
 		}
 		s.take(ctx, id)
 	case due:
-		if s.noSender {
-			ctx.System().Send(s.reports, m.report)
-			return
-		}
-		ctx.Request(s.reports, m.report)
+		s.report(ctx, m)
 	}
 }
 
+func (s *shop) report(ctx actor.Context, m due) {
+	affected := s.only == "" || s.only == m.name
+	if affected {
+		m.id += s.mixes
+	}
+	var report any = probe.Shipped{ID: m.id}
+	if m.name == "Packed" {
+		report = probe.Packed{ID: m.id}
+	}
+	if affected && s.noSender {
+		ctx.System().Send(s.reports, report)
+		return
+	}
+	ctx.Request(s.reports, report)
+}
+
 func (s *shop) take(ctx actor.Context, id int) {
-	steps := []any{probe.Packed{ID: id}, probe.Shipped{ID: id}}
+	steps := []string{"Packed", "Shipped"}
 	if s.backwards {
 		steps[0], steps[1] = steps[1], steps[0]
 	}
@@ -60,10 +77,10 @@ func (s *shop) take(ctx actor.Context, id int) {
 	at := time.Duration(0)
 	for _, step := range steps {
 		at += s.pace
-		later.SendOnce(at, ctx.Self(), due{step})
+		later.SendOnce(at, ctx.Self(), due{step, id})
 	}
 	if s.again > 0 {
-		later.SendOnce(at+s.again, ctx.Self(), due{probe.Shipped{ID: id}})
+		later.SendOnce(at+s.again, ctx.Self(), due{"Shipped", id})
 	}
 }
 
@@ -94,11 +111,17 @@ var (
 	remembersTheFirst  = subject("remembers-the-first", "always reports the ID of its first order", shop{pace: step, remembers: true})
 	wrongSender        = subject("by-a-stranger", "is not the sender of its reports", shop{pace: step, noSender: true})
 	shipsAgainTomorrow = subject("ships-again-tomorrow", "ships again a day later", shop{pace: step, again: 24 * time.Hour})
+
+	wrongPackedID      = subject("wrong-packed-id", "puts the wrong ID in Packed", shop{pace: step, mixes: 1, only: "Packed"})
+	wrongShippedID     = subject("wrong-shipped-id", "puts the wrong ID in Shipped", shop{pace: step, mixes: 1, only: "Shipped"})
+	wrongPackedSender  = subject("wrong-packed-sender", "is not the sender of Packed", shop{pace: step, noSender: true, only: "Packed"})
+	wrongShippedSender = subject("wrong-shipped-sender", "is not the sender of Shipped", shop{pace: step, noSender: true, only: "Shipped"})
 )
 
 func TestMain(m *testing.M) {
 	judge.Main(m, []judge.Subject{
 		subject("prompt", "", shop{pace: step}), subject("slow", "", shop{pace: 400 * time.Millisecond}),
 		shipsFirst, shipsTwice, neverShips, mixesOrders, remembersTheFirst, wrongSender, shipsAgainTomorrow,
+		wrongPackedID, wrongShippedID, wrongPackedSender, wrongShippedSender,
 	})
 }

@@ -30,6 +30,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 		shipped := make(chan Shipped)
 		go func() { // read concurrently with the order, to avoid missing a report
 			require.Equal(t, Packed{ID: id}, testkit.Expect[Packed](probe))
+			require.True(t, pid.Equal(probe.Sender()))
 			shipped <- testkit.Expect[Shipped](probe)
 		}()
 		probe.Send(pid, Order{ID: id})

@@ -28,6 +28,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	pid := system.Spawn(shop(probe.PID()))
 	probe.Send(pid, Order{ID: 7})
 	require.Equal(t, Packed{ID: 7}, testkit.Expect[Packed](probe))
+	require.True(t, pid.Equal(probe.Sender()))
 	require.Equal(t, Shipped{ID: 7}, testkit.Expect[Shipped](probe))
 	require.True(t, pid.Equal(probe.Sender()))
 	probe.ExpectNothing(time.Second)

@@ -32,6 +32,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 		packed, err := probe.GetNextMessage(time.Nanosecond)
 		require.NoError(t, err, "Packed")
 		require.Equal(t, Packed{ID: id}, packed)
+		require.True(t, pid.Equal(probe.Sender()))
 		shipped, err := probe.GetNextMessage(time.Nanosecond)
 		require.NoError(t, err, "Shipped")
 		require.Equal(t, Shipped{ID: id}, shipped)

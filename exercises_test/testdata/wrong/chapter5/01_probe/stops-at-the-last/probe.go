@@ -28,6 +28,7 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	for id := 7; id < 9; id++ {
 		probe.Send(pid, Order{ID: id})
 		require.Equal(t, Packed{ID: id}, testkit.Expect[Packed](probe))
+		require.True(t, pid.Equal(probe.Sender()))
 		require.Equal(t, Shipped{ID: id}, testkit.Expect[Shipped](probe))
 		require.True(t, pid.Equal(probe.Sender()))
 	}

@@ -1,0 +1,36 @@
+// Package probe is exercise 5.1.
+package probe
+
+import (
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+	"github.com/stretchr/testify/require"
+)
+
+// Order is the message that places an order with a shop.
+type Order struct{ ID int }
+
+// Packed is the shop's first report for an order.
+type Packed struct{ ID int }
+
+// Shipped is the shop's second and final report for an order.
+type Shipped struct{ ID int }
+
+// Shop returns the props for a shop that sends its reports to the given actor.
+type Shop func(reports *actor.PID) *actor.Props
+
+// TestShop checks that a shop follows its contract.
+func TestShop(t *testing.T, system *actor.System, shop Shop) {
+	probe := testkit.NewProbe(t, system)
+	pid := system.Spawn(shop(probe.PID()))
+	for id := 7; id < 9; id++ {
+		probe.Send(pid, Order{ID: id})
+		testkit.Expect[Packed](probe)
+		require.Equal(t, Shipped{ID: id}, testkit.Expect[Shipped](probe))
+		require.True(t, pid.Equal(probe.Sender()))
+	}
+	probe.ExpectNothing(time.Second)
+}
