@@ -16,15 +16,16 @@ import (
 // configuration errors.
 type Config struct {
 	// Name identifies the cluster. It must be the same on all of its nodes and differ
-	// from the names of other clusters.
+	// from the names of other clusters. It is required.
 	Name string
-	// Provider discovers the cluster's members.
+	// Provider discovers the cluster's members. It is required.
 	Provider Provider
-	// Lookup decides which member hosts an identity.
+	// Lookup decides which member hosts an identity. It is required.
 	Lookup IdentityLookup
-	// Remote configures the node's listener and connections.
+	// Remote configures the node's listener and connections. It is required.
 	Remote *remote.Config
 	// Kinds lists the kinds that this member hosts. Members may host different kinds.
+	// The default is none.
 	Kinds []Kind
 	// Weight is this member's relative share of identities: a member of weight 2 hosts
 	// twice as many as a member of weight 1. Zero means 1. It has an effect only if the
@@ -42,9 +43,10 @@ type Config struct {
 	// [WithMaxHeaderBytes]. Zero means 64 KiB.
 	MaxHeaderBytes int
 	// Outgoing filters wrap the calls that the node makes. See [WithOutgoingFilters].
+	// The default is none.
 	Outgoing []Filter
 	// Incoming filters wrap the handlers of the node's virtual actors. See
-	// [WithIncomingFilters].
+	// [WithIncomingFilters]. The default is none.
 	Incoming []Filter
 }
 

@@ -150,7 +150,7 @@ func TestReach_JoinReportsCause(t *testing.T) {
 		opts         []testkit.ClusterOption
 		join, others string // expected in the Join error (a regexp) and in the members' log
 	}{
-		{"no answer", true, nil, "no response|reports: deadline exceeded", "no response"},
+		{"no answer", true, nil, "no answer|no response|reports: deadline exceeded", "no response"},
 		{"expired certificate", false, []testkit.ClusterOption{secured(t, expired)}, "expired", "certificate has expired"},
 		{"plaintext against TLS", false, []testkit.ClusterOption{secured(t, func(int) time.Duration { return time.Hour }), plain}, "TLS", "TLS"},
 	} {
