@@ -23,7 +23,8 @@ func (t Token) Compare(u Token) int {
 // String returns the token in the form "epoch.counter".
 func (t Token) String() string { return fmt.Sprintf("%d.%d", t.Epoch, t.Counter) }
 
-// WithFence sets the fencing token that [Context.Fence] returns.
+// WithFence sets the fencing token that [Context.Fence] returns. The default is the zero
+// [Token].
 func WithFence(t Token) PropsOption { return func(p *Props) { p.fence = t } }
 
 // Fence returns the actor's fencing token, which should accompany every write to external

@@ -36,6 +36,7 @@ type Guard interface {
 }
 
 // WithGuard makes the actor handle messages and send replies only while g admits it.
+// By default, an actor has no guard.
 func WithGuard(g Guard) PropsOption { return func(p *Props) { p.guard = g } }
 
 // Resume makes a local actor that was blocked by its [Guard] consult the guard again.

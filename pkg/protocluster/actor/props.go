@@ -133,7 +133,7 @@ func WithMailboxLimit(n int) PropsOption { return func(p *Props) { p.own().mailb
 func WithPoisonedChildren() PropsOption { return func(p *Props) { p.own().poisonChildren = true } }
 
 // WithReceiveTimeout sets the actor's initial receive timeout. See
-// [Context.SetReceiveTimeout].
+// [Context.SetReceiveTimeout]. By default, there is none.
 func WithReceiveTimeout(d time.Duration) PropsOption {
 	return func(p *Props) { p.own().receiveTimeout = d }
 }

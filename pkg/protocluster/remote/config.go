@@ -159,7 +159,7 @@ func WithDialFilter(f func(address string) error) Option {
 	return func(c *Config) { c.DialFilter = f }
 }
 
-// WithMembership sets [Config.IsMember].
+// WithMembership sets [Config.IsMember]. By default, every node that listens is a member.
 func WithMembership(isMember func(address string) bool) Option {
 	return func(c *Config) { c.IsMember = isMember }
 }
