@@ -30,7 +30,7 @@ type testSystem struct {
 	got map[string][]any // by routee
 }
 
-// bubble runs f in a synctest bubble with a new office.
+// bubble runs f in a synctest bubble with a new testSystem.
 func bubble(t *testing.T, f func(t *testing.T, o *testSystem)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -46,7 +46,7 @@ func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.Aut
 	return nil, nil, errors.Join(err, conn.Close())
 }
 
-// noCloseConn is a connection that ignores Close. closing is a connection that also closes
+// noCloseConn is a connection that ignores Close. layeredConn is one that also closes
 // the underlying one.
 type (
 	noCloseConn struct{ net.Conn }
