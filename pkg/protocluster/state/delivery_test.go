@@ -156,7 +156,6 @@ func TestRemind_SecondStore(t *testing.T) {
 			kinds = append(kinds, state.NamedReminders("second", second))
 		}
 		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-			testkit.Advance(time.Second)
 			script{t, c.Node(0)}.do(remindIn(0))
 			testkit.Advance(3 * time.Second)
 		}, warnings(log), testkit.WithKinds(kinds...))

@@ -73,7 +73,8 @@ type keeper struct {
 	codec   *codec
 	manual  bool
 	journal *journal // nil unless the kind stores events
-	warned  rateLimiter
+
+	warned, storeChecked rateLimiter
 
 	mu     sync.RWMutex
 	active map[place]*activation

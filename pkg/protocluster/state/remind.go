@@ -55,9 +55,8 @@ func Remind(ctx context.Context, r Reminder) {
 	}
 	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
 		a.warnOnce("state: no member delivers reminders; add the kind returned by state.Reminders to the members")
-	} else if deliversOnlyOtherStores(a.node, a.store) {
-		a.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
-			" covers the kind's database, add state.NamedReminders for it")
+	} else if a.storeChecked.allow() {
+		time.AfterFunc(pollEvery, a.warnIfStoreNotServed) // a member that has just joined may not be in served yet
 	}
 	at := r.At
 	if at.IsZero() {

@@ -92,16 +92,19 @@ type servedStore struct {
 	store Store
 }
 
-// deliversOnlyOtherStores reports whether node hosts schedulers, but none for store.
-func deliversOnlyOtherStores(node *cluster.Cluster, store Store) bool {
+// warnIfStoreNotServed warns if the member hosts schedulers, but none for the kind's store.
+func (a *activation) warnIfStoreNotServed() {
 	other := false
 	for key := range served.Range {
-		if s := key.(*servedStore); s.node == node {
-			if !reflect.ValueOf(store).Comparable() || s.store == store {
-				return false
+		if s := key.(*servedStore); s.node == a.node {
+			if !reflect.ValueOf(a.store).Comparable() || s.store == a.store {
+				return
 			}
 			other = true
 		}
 	}
-	return other
+	if other {
+		a.warnOnce("state: this member delivers reminders from a different store than the kind uses; unless another member" +
+			" covers the kind's database, add state.NamedReminders for it")
+	}
 }
