@@ -203,7 +203,8 @@ func (c *codec) read(v Value) (any, error) {
 	case v.Type < 1:
 		return nil, fmt.Errorf("stored %s has no version; set its type column", c.name)
 	case v.Type > c.version:
-		return nil, fmt.Errorf("stored %s has version %d, but this program supports up to %d; run a newer release", c.name, v.Type, c.version)
+		return nil, fmt.Errorf("stored %s has version %d, but this program supports up to %d; run a newer release",
+			c.name, v.Type, c.version)
 	case v.Type < c.version && c.lift == nil:
 		return nil, fmt.Errorf("stored %s has version %d, and there is no Lift function to upgrade it to %d", c.name, v.Type, c.version)
 	case v.Type < c.version:

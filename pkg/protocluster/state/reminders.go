@@ -85,7 +85,7 @@ func hostsSchedulers(m cluster.Member) bool {
 
 // served is the set of *servedStore for the running members in this process. It is used only
 // for a warning, and is global because one kind cannot inspect the configuration of another.
-var served sync.Map
+var served sync.Map //nolint:gochecknoglobals // see above
 
 type servedStore struct {
 	node  *cluster.Cluster

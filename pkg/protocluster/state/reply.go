@@ -71,7 +71,8 @@ func (a *activation) fail(ctx actor.Context, err error) {
 	case errors.Is(err, actor.ErrNotDelivered) && !r.saved && ctx.Value(noSideEffectsKey{}) != nil:
 		reply = &actor.RejectedError{Reason: err}
 	default:
-		reply = &actor.RejectedError{Reason: fmt.Errorf("%w: the handler ran, but saving failed: %w", actor.ErrUnknownOutcome, &saveError{err})}
+		reply = &actor.RejectedError{Reason: fmt.Errorf("%w: the handler ran, but saving failed: %w",
+			actor.ErrUnknownOutcome, &saveError{err})}
 	}
 	ctx.System().Send(ctx.Sender(), reply) // ctx.Respond would come back here
 }
@@ -85,7 +86,7 @@ func (e *saveError) Error() string {
 }
 
 func (e *saveError) Is(target error) bool {
-	return target != actor.ErrNotDelivered && errors.Is(e.err, target) //nolint:errorlint // target is compared, not unwrapped
+	return target != actor.ErrNotDelivered && errors.Is(e.err, target)
 }
 
 func (e *saveError) As(target any) bool { return errors.As(e.err, target) }

@@ -319,7 +319,8 @@ func (s *scheduler) retry(ctx actor.Context, r Appointment, err error) {
 		f.errors++
 		f.retryAt = f.retryAt.Add(backoff.Delay(f.errors, minRetryDelay, maxRetryDelay))
 		if !f.outdated {
-			ctx.System().Logger().Warn("state: reminder failed and will be retried", "identity", r.ID.String(), "name", r.Name, "error", err)
+			ctx.System().Logger().Warn("state: reminder failed and will be retried",
+				"identity", r.ID.String(), "name", r.Name, "error", err)
 		}
 	}
 	s.failed[k] = f

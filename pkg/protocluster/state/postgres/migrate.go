@@ -70,6 +70,7 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 		slog.WarnContext(ctx, "postgres: using existing tables from a later schema on the search path; "+
 			"if they belong to another service, set search_path to a single schema", "schema", found, "first", first)
 	}
-	err = tx.QueryRow(ctx, "SELECT max(version) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(), pgx.QueryExecModeExec).Scan(&version)
+	err = tx.QueryRow(ctx, "SELECT max(version) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
+		pgx.QueryExecModeExec).Scan(&version)
 	return version, err
 }

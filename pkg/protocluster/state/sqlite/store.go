@@ -169,8 +169,8 @@ func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now 
 		if a.At.IsZero() {
 			_, err = tx.exec(ctx, deleteReminder, c.ID.Kind, c.ID.Identity, a.Name)
 		} else {
-			_, err = tx.exec(ctx, upsertReminder, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At), a.Every.Milliseconds(),
-				a.Each, text(a.Wake))
+			_, err = tx.exec(ctx, upsertReminder, c.ID.Kind, c.ID.Identity, a.Name, int64(a.Serial), a.Slot, text(a.At),
+				a.Every.Milliseconds(), a.Each, text(a.Wake))
 		}
 		if err != nil {
 			return err
