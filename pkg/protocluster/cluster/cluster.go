@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -39,7 +40,12 @@ type Cluster struct {
 	ended      bool
 	unfinished error // error from the graceful part of Leave
 	outcome    error // error from the final shutdown
+
+	measurements
 }
+
+// measurements lets the library's other packages call inspect.Of on a Cluster.
+type measurements = inspect.Holder
 
 // New returns a node that has not joined a cluster yet. Configuration errors are reported
 // later, by [Cluster.Join] or [Cluster.Connect]. The node takes ownership of system:

@@ -1,0 +1,100 @@
+// Package inspect carries a node's measurements from the packages that take them (cluster
+// and state) to the packages that report them (monitor and dashboard), without adding to
+// the public API.
+package inspect
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
+)
+
+// Holder is embedded in cluster.Cluster so that [Of] can find the cluster's [Node].
+type Holder struct{ node Node }
+
+func (h *Holder) inspected() *Node { return &h.node }
+
+// Of returns the measurements of a *cluster.Cluster.
+func Of(cluster interface{ inspected() *Node }) *Node { return cluster.inspected() }
+
+// A Node holds the measurements of one node. It is safe for concurrent use.
+type Node struct {
+	Store       Health          // calls to the state stores
+	Saves       tally.Durations // time taken by saves, including their retries
+	ReminderLag Peak            // nanoseconds by which reminders are overdue
+	OutboxAge   Peak            // nanoseconds for which due, unparked outbox messages have waited
+	Parked      Peak            // number of parked outbox messages
+
+	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
+	Shed      atomic.Uint64 // messages that this node rejected because of overload
+	// Hottest returns up to limit of the node's busiest activations, busiest first. It may
+	// block for up to a second to sample them. It is nil until the node has started.
+	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
+
+	mu        sync.Mutex
+	databases map[string]Database
+}
+
+// Heat describes the load on one activation.
+type Heat struct {
+	Kind, Identity string
+	Rate           float64 // messages handled per second
+	Queued         int     // messages in the mailbox
+}
+
+// A Database gives operators access to the reminders and the outbox of one state store.
+// If the store has no outbox, it has no parked messages.
+type Database interface {
+	// Reminders returns up to limit reminders, earliest first.
+	Reminders(ctx context.Context, limit int) ([]Reminder, error)
+	// Parked returns up to limit parked messages, oldest first.
+	Parked(ctx context.Context, limit int) ([]Message, error)
+	// Retry resumes the delivery of a parked message, and reports whether it exists.
+	Retry(ctx context.Context, id string) (bool, error)
+	// Drop deletes a parked message, and reports whether it existed.
+	Drop(ctx context.Context, id string) (bool, error)
+}
+
+// A Reminder describes a stored reminder.
+type Reminder struct {
+	Actor string // kind/identity
+	Name  string
+	Due   time.Time
+	Every time.Duration // zero unless the reminder repeats
+}
+
+// A Message describes a parked outbox message. It omits the payload.
+type Message struct {
+	ID       string
+	From, To string // kind/identity
+	Type     string
+	Posted   time.Time
+	Attempts int
+	Error    string // from the last attempt
+}
+
+// AddDatabase makes db available to operators, replacing any database of the same name.
+func (n *Node) AddDatabase(name string, db Database) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.databases == nil {
+		n.databases = make(map[string]Database)
+	}
+	n.databases[name] = db
+}
+
+// Databases returns the node's databases, ordered by name.
+func (n *Node) Databases() []Database {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var all []Database
+	for _, name := range slices.Sorted(maps.Keys(n.databases)) {
+		all = append(all, n.databases[name])
+	}
+	return all
+}
