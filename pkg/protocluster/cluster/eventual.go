@@ -163,7 +163,9 @@ func (s *eventualHandoff) remaining(asked map[string]bool) (list []*clusterpb.Ne
 // askViaRelays sends a release request to the given members through a relay tree, and returns
 // those that confirmed within releaseTimeout. If there are only a few members, a tree
 // gains nothing, and canvass asks none of them.
-func (s *eventualHandoff) askViaRelays(ctx context.Context, query *clusterpb.ReleaseRequest, list []*clusterpb.Neighbour) (gone map[string]bool) {
+func (s *eventualHandoff) askViaRelays(
+	ctx context.Context, query *clusterpb.ReleaseRequest, list []*clusterpb.Neighbour,
+) (gone map[string]bool) {
 	gone = make(map[string]bool)
 	if len(list) <= gossip.Peers {
 		return gone

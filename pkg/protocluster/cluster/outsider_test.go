@@ -24,7 +24,7 @@ func TestOutsider_CannotStopActorsOrRetireMembers(t *testing.T) {
 		defer system.Shutdown(context.WithoutCancel(t.Context()))
 		r := remote.New(system, remote.Configure("10.0.9.9", 8090, remote.WithNetwork(c.Network.Host("10.0.9.9")), remote.WithClusterName(name)))
 		require.NoError(t, r.Start(t.Context()))
-		defer r.Stop(context.WithoutCancel(t.Context()))
+		defer func() { assert.NoError(t, r.Stop(context.WithoutCancel(t.Context()))) }()
 
 		pid, err := c.Node(0).Locate(t.Context(), user("1"))
 		require.NoError(t, err)

@@ -121,7 +121,20 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 		}
 		forRelay = func(subscriber) any { return &clusterpb.Publication{Type: m.GetType(), Payload: m.GetPayload()} }
 	}
-	all := t.subscribers(c.View())
+	virtual := fanOut(ctx, m, t.subscribers(c.View()), messageFor, forRelay)
+	sent := t.outboxes.send(ctx, virtual, raw)
+	if sent == nil {
+		ctx.Respond(&clusterpb.Publication{})
+		return
+	}
+	ctx.ReenterAfter(sent, func(any, error) { ctx.Respond(&clusterpb.Publication{}) })
+}
+
+// fanOut sends the publication m to the relays and plain actors among all, in the
+// forms that forRelay and messageFor return. It returns the virtual actors.
+func fanOut(
+	ctx actor.Context, m *clusterpb.Publication, all map[subscriber]bool, messageFor, forRelay func(subscriber) any,
+) (virtual []subscriber) {
 	relays := make(map[string][]subscriber) // by address; a restarted node can have more than one
 	for to := range all {
 		if to.relay {
@@ -129,7 +142,6 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 			pass(ctx, to, forRelay(to))
 		}
 	}
-	var virtual []subscriber
 	for to := range all {
 		there := relays[to.address]
 		switch {
@@ -144,12 +156,7 @@ func (t *topic) publish(ctx actor.Context, m *clusterpb.Publication) {
 			ctx.Send(actor.NewPID(to.address, to.id), messageFor(to))
 		}
 	}
-	sent := t.outboxes.send(ctx, virtual, raw)
-	if sent == nil {
-		ctx.Respond(&clusterpb.Publication{})
-		return
-	}
-	ctx.ReenterAfter(sent, func(any, error) { ctx.Respond(&clusterpb.Publication{}) })
+	return virtual
 }
 
 // pass sends a message to a relay. For a local relay, it waits until the subscribers have
