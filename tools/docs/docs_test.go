@@ -35,6 +35,7 @@ func TestGoFences(t *testing.T) {
 		{"statements may return an error", "'''go\nif err := ctx.Err(); err != nil {\n\treturn err\n}\n'''", ""},
 		{"a hidden block", "<!-- go\nvar hidden int\n-->\n'''go\nhidden++\n'''", ""},
 		{"library packages resolve by name", "'''go\nvar a actor.Actor\n'''", ""},
+		{"named files form one package", "'''go\n// a.go\npackage main\n\ntype T int\n'''\n'''go\n// b.go\npackage main\n\nvar x T = \"\"\n'''", "x.md:11: cannot use"},
 		{"a syntax error", "one\n'''go\nx := := 1\n'''", "x.md:3: expected operand, found ':='"},
 		{"an undefined name", "one\n\n'''go\nx := 1\nx = nowhere\n'''", "x.md:5: undefined: nowhere"},
 		{"a missing method", "'''go\nctx.Cancel()\n'''", "x.md:2: ctx.Cancel undefined"},

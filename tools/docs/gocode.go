@@ -15,6 +15,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strconv"
@@ -55,6 +56,16 @@ type checker struct {
 	importer types.Importer
 }
 
+// Package shoppb stands in for the code that the reader generates in readersPackage.
+const (
+	readersPackage = "example.com/shop/shoppb"
+	shoppb         = "github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
+)
+
+// fileName matches a block that starts with a comment such as "// main.go". All such
+// blocks of a document are the files of one package.
+var fileName = regexp.MustCompile(`^// \w+\.go\n`)
+
 // statementsHead and statementsTail wrap a document's statements in a function.
 const (
 	statementsHead = "func _(ctx context.Context, t *testing.T) error {"
@@ -66,7 +77,7 @@ const (
 func (c *checker) programs(d document) ([]program, []Fault) {
 	var alone []program
 	var faults []Fault
-	shared := program{file: d.file}
+	shared, project := program{file: d.file}, program{file: d.file}
 	var statements strings.Builder
 	depth := 0
 	for _, f := range d.fences {
@@ -74,8 +85,12 @@ func (c *checker) programs(d document) ([]program, []Fault) {
 			continue
 		}
 		at := fmt.Sprintf("//line %s:%d\n", d.file, f.line)
-		if parsed, err := c.parse(at + f.text); err == nil {
-			alone = append(alone, program{file: d.file, files: []*ast.File{parsed}})
+		if parsed, err := c.parse(at + strings.ReplaceAll(f.text, readersPackage, shoppb)); err == nil {
+			if fileName.MatchString(f.text) {
+				project.files = append(project.files, parsed)
+			} else {
+				alone = append(alone, program{file: d.file, files: []*ast.File{parsed}})
+			}
 			continue
 		}
 		declarations, err := c.parse("package docs\n" + at + f.text)
@@ -100,8 +115,10 @@ func (c *checker) programs(d document) ([]program, []Fault) {
 		}
 		shared.files = append(shared.files, parsed)
 	}
-	if shared.files != nil {
-		alone = append(alone, shared)
+	for _, p := range []program{shared, project} {
+		if p.files != nil {
+			alone = append(alone, p)
+		}
 	}
 	return alone, faults
 }
@@ -162,9 +179,8 @@ func buildFlags() []string {
 // the standard library's, and shorter paths to longer ones.
 func (c *checker) listPackages(ctx context.Context) error {
 	c.packages = map[string]string{
-		"rand": "math/rand/v2",
-		// stands in for the reader's generated code
-		"shoppb": "github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb",
+		"rand":   "math/rand/v2",
+		"shoppb": shoppb,
 	}
 	for _, pattern := range []string{"./pkg/...", "std"} {
 		paths, err := c.golist(ctx, "-e", "-f", "{{.ImportPath}} {{.Name}}", pattern)
