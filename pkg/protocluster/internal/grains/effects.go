@@ -1,0 +1,48 @@
+package grains
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// Headers that package state reads. They are part of the wire protocol.
+const (
+	// Key holds a request's idempotency key.
+	Key = "protocluster-key"
+	// Generated is set if the cluster chose the Key. Its value is FirstAttempt until an
+	// attempt has had an unknown outcome, and LaterAttempt from then on.
+	Generated = "protocluster-key-generated"
+)
+
+// Values of the Generated header.
+const (
+	FirstAttempt = "first"
+	LaterAttempt = "later"
+)
+
+// ErrKeyReused is the reply to a request whose idempotency key belongs to another request.
+var ErrKeyReused = errors.New("cluster: the idempotency key was already used for a different request")
+
+// Deduplicates is the key of a value in a kind's Props. The value is true if the kind stores
+// its replies under their idempotency keys.
+type Deduplicates struct{}
+
+// StateKey is the context key for the [Outbox] of a virtual actor with persistent state.
+type StateKey struct{}
+
+// An Outbox saves messages together with the state of the actor that ctx belongs to.
+type Outbox interface {
+	Post(ctx context.Context, p Post)
+}
+
+// A Post is a message to be added to an [Outbox].
+type Post struct {
+	Kind, Identity string // of the receiver
+	Method         string
+	Message        any
+	Delay          time.Duration
+}
+
+// A PostOption configures a [Post].
+type PostOption func(*Post)
