@@ -54,29 +54,43 @@ func newOutboxes() *outboxes { return &outboxes{all: make(map[subscriber]*outbox
 // send queues message for each subscriber. It returns a future that completes when
 // the publisher may continue, or nil if there are no subscribers.
 func (s *outboxes) send(ctx actor.Context, subscribers []subscriber, message any) *actor.Future {
+	s.update(subscribers)
+	if len(subscribers) == 0 {
+		return nil
+	}
+	sent, pending := ctx.System().NewFuture(maxPublishWait), new(atomic.Int64)
+	pending.Store(int64(len(subscribers)))
+	q := queued{ctx: ctx, message: message, expires: time.Now().Add(messageTTL), done: func() {
+		if pending.Add(-1) == 0 {
+			sent.Complete(true)
+		}
+	}}
+	for _, to := range subscribers {
+		if o := s.all[to]; o.push(q) {
+			s.senders.Go(func() { o.drain(&s.closed) })
+		}
+	}
+	return sent
+}
+
+// update gives each subscriber an outbox. A former subscriber keeps its outbox until that
+// is empty, so that messages stay in order if it subscribes again.
+func (s *outboxes) update(subscribers []subscriber) {
 	previous := s.all
 	s.all = make(map[subscriber]*outbox, len(subscribers))
 	for _, to := range subscribers {
 		if s.all[to] = previous[to]; s.all[to] == nil {
 			s.all[to] = &outbox{id: cluster.Identity{Kind: to.kind, Identity: to.id}}
 		}
+		delete(previous, to)
 	}
-	if len(subscribers) == 0 {
-		return nil
-	}
-	sent, pending := ctx.System().NewFuture(maxPublishWait), new(atomic.Int64)
-	pending.Store(int64(len(s.all)))
-	q := queued{ctx: ctx, message: message, expires: time.Now().Add(messageTTL), done: func() {
-		if pending.Add(-1) == 0 {
-			sent.Complete(true)
+	for to, o := range previous {
+		o.mu.Lock()
+		if len(o.queue) > 0 {
+			s.all[to] = o
 		}
-	}}
-	for _, o := range s.all {
-		if o.push(q) {
-			s.senders.Go(func() { o.drain(&s.closed) })
-		}
+		o.mu.Unlock()
 	}
-	return sent
 }
 
 // close waits for the outboxes to drain, so that the topic's next activation cannot

@@ -64,3 +64,28 @@ func TestPublish_FromStartedOfSubscriber(t *testing.T) {
 		i.expect(t, "hello", "joined")
 	}, hosting, testkit.WithKinds(reader))
 }
+
+func TestPublish_KeepsOrderAcrossResubscription(t *testing.T) {
+	i := new(inbox)
+	reader := cluster.NewKind("reader", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			<-time.After(3 * time.Second)
+		}
+		i.receive(ctx)
+	}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node, id := c.Node(0), reader.ID("1")
+		var want []any
+		for round := range 2 {
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "news", id))
+			for k := range 50 {
+				want = append(want, fmt.Sprint(round, "-", k))
+				publish(t, node, "news", want[len(want)-1])
+			}
+			require.NoError(t, pubsub.UnsubscribeIdentity(t.Context(), node.Cluster, "news", id))
+			publish(t, node, "news", "not subscribed")
+		}
+		testkit.Advance(3 * time.Second)
+		i.expect(t, want...)
+	}, hosting, testkit.WithKinds(reader))
+}
