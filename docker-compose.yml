@@ -1,12 +1,11 @@
-# The failover lab: Consul, PostgreSQL, three members of a cluster, and a client that
-# keeps load on a thousand users and serves the page at http://127.0.0.1:8080.
+# The failover lab: Consul, PostgreSQL, three members, and a client that keeps 1,000 users busy
+# and serves the dashboard at http://127.0.0.1:8080.
 #
-#   docker compose up           builds the images, with nothing but Docker
-#   go tool workshop lab up     the same, and can break it; see go tool workshop lab
+#   docker compose up           builds and starts the lab; needs only Docker
+#   go tool workshop lab up     also adds fault injection; see go tool workshop lab
 #
-# Each line along which the cluster can be cut is a network of its own: two members
-# know each other by names that only the network of the two has, so disconnecting
-# one of them cuts the two, and nobody else.
+# Each pair of nodes has its own network, and the two resolve each other by aliases that exist
+# only there. Disconnecting a node from one network therefore partitions only that pair.
 
 x-node: &node
   image: ${MEMBER_IMAGE:-protocluster-lab/member:latest}
@@ -69,10 +68,10 @@ services:
       timeout: 4s
       retries: 15
 
-  # Nobody waits for it: members that have no MEMBER_STORE do without.
+  # No service depends on PostgreSQL, because members can run without MEMBER_STORE.
   postgres:
     image: ${POSTGRES_IMAGE:-postgres:17.5}
-    environment: {POSTGRES_HOST_AUTH_METHOD: trust} # only the members are on its network
+    environment: {POSTGRES_HOST_AUTH_METHOD: trust} # only the members can reach it
     user: "999:999"
     read_only: true
     cap_drop: [ALL]

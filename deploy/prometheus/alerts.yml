@@ -1,5 +1,4 @@
-# What to be woken by. Series are told apart by the job that Prometheus gives them:
-# one job for each cluster.
+# Alert rules. They identify a cluster by its job label, so use one scrape job per cluster.
 groups:
   - name: protocluster
     rules:
@@ -7,57 +6,60 @@ groups:
         expr: max by (job) (increase(protocluster_members_lost_total[5m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: A member of {{ $labels.job }} crashed, stood still or was cut off.
+          summary: A member of {{ $labels.job }} crashed, stalled or became unreachable.
           description: >-
-            The others went on without it after a second or so, and nothing is to be done for them. See that it was started again;
-            "member admin members" shows who is there, and the WARN lines of the others say why it was given up.
+            The other members took over its actors automatically. Check that it has restarted with
+            "member admin members". The other members' warnings show why it was removed.
 
       - alert: ProtoclusterNobodyReady
         expr: count by (job) (protocluster_ready) > 0 unless count by (job) (protocluster_ready == 1) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No node of {{ $labels.job }} is ready.
-          description: /readyz of each says why.
+          summary: No node in {{ $labels.job }} is ready.
+          description: See /readyz on each node for the reason.
 
       - alert: ProtoclusterNotReady
         expr: protocluster_ready == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} is not ready for two minutes."
-          description: Its /readyz says why, and so does its log.
+          summary: "{{ $labels.instance }} in {{ $labels.job }} has not been ready for two minutes."
+          description: See its /readyz endpoint or its log for the reason.
 
       - alert: ProtoclusterLeaseLapsed
         expr: increase(protocluster_lease_lapses_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} had no lease for a while, and requests to its strict kinds waited."
+          summary: "{{ $labels.instance }} in {{ $labels.job }} lost its lease, which delayed requests to strict kinds."
           description: >-
-            Its process stood still, its machine is too busy, or it did not hear most of the oldest members.
-            If it goes on, look at its processor, its memory and its network.
+            The process stalled, its machine is overloaded, or it could not reach a majority of the
+            voters. If this recurs, check its CPU, memory and network.
 
       - alert: ProtoclusterEvictedAgain
         expr: increase(protocluster_evictions_total[15m]) > 2
         labels: {severity: critical}
         annotations:
-          summary: The others give {{ $labels.instance }} of {{ $labels.job }} up again and again.
-          description: It is too slow for its lease, or cannot connect. Its log says more; stop it if it cannot be helped at once.
+          summary: "{{ $labels.instance }} in {{ $labels.job }} is repeatedly being removed from the cluster."
+          description: >-
+            It cannot renew its lease in time, or cannot connect to the other members. Check its
+            log, and stop it if there is no quick fix.
 
       - alert: ProtoclusterStoreOut
         expr: protocluster_store_outage_seconds > 30
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} has not reached the view store for {{ $value | humanizeDuration }}."
+          summary: "{{ $labels.instance }} in {{ $labels.job }} has been unable to reach the view store for {{ $value | humanizeDuration }}."
           description: >-
-            Nobody can join, leave or be replaced. After 68 to 73 seconds strict kinds wait until the store is back, and then go on as they were.
+            Members cannot join, leave or be replaced. After 68 to 73 seconds, strict kinds pause
+            until the store recovers.
 
       - alert: ProtoclusterStoreErrors
         expr: increase(protocluster_store_errors_total[15m]) > 30
         labels: {severity: warning}
         annotations:
-          summary: Many calls of {{ $labels.instance }} of {{ $labels.job }} to the view store fail.
-          description: Its log names the reason, such as a right that its token lacks.
+          summary: View store calls from {{ $labels.instance }} in {{ $labels.job }} are failing frequently.
+          description: See its log for the cause, such as a permission that its token lacks.
 
       - alert: ProtoclusterRequestsFail
         expr: >-
@@ -66,19 +68,23 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: More than one of twenty requests in {{ $labels.job }} fails.
-          description: The errors that virtual actors answer with count as well.
+          summary: More than 5% of requests in {{ $labels.job }} are failing.
+          description: This includes errors that actors return.
 
       - alert: ProtoclusterInvariantViolated
         expr: protocluster_violations_total > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} found that an invariant does not hold."
-          description: A clock whose rate is off by more than 1 %, or a fault of the library. Keep the log lines around the ERROR, and report it.
+          summary: "{{ $labels.instance }} in {{ $labels.job }} detected an invariant violation."
+          description: >-
+            Either a clock rate is off by more than 1%, or the library has a bug. Please report it
+            with the log lines around the error.
 
       - alert: ProtoclusterCertificateRunsOut
         expr: member_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: The certificate of {{ $labels.instance }} of {{ $labels.job }} runs out in {{ $value | humanizeDuration }}.
-          description: Write a new one into the same files; the member picks it up. One that has run out keeps it out of the cluster.
+          summary: The certificate of {{ $labels.instance }} in {{ $labels.job }} expires in {{ $value | humanizeDuration }}.
+          description: >-
+            Replace the certificate files; the member reloads them automatically. A member with an
+            expired certificate cannot join the cluster.

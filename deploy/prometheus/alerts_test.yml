@@ -2,7 +2,7 @@
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
-  - name: a cluster that is well, with a member that was told to leave
+  - name: a healthy cluster during a graceful restart
     interval: 15s
     input_series:
       - {series: 'protocluster_ready{job="bank", instance="m1"}', values: 1x80}
@@ -28,7 +28,7 @@ tests:
       - {eval_time: 10m, alertname: ProtoclusterInvariantViolated}
       - {eval_time: 10m, alertname: ProtoclusterCertificateRunsOut}
 
-  - name: all that can go wrong
+  - name: every alert fires
     interval: 15s
     input_series:
       - {series: 'protocluster_ready{job="bank", instance="m1"}', values: 0x80}
@@ -62,6 +62,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: bank, instance: m1, severity: critical}
             exp_annotations:
-              summary: m1 of bank has not reached the view store for 45s.
+              summary: m1 in bank has been unable to reach the view store for 45s.
               description: >-
-                Nobody can join, leave or be replaced. After 68 to 73 seconds strict kinds wait until the store is back, and then go on as they were.
+                Members cannot join, leave or be replaced. After 68 to 73 seconds, strict kinds pause until the store recovers.

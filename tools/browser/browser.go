@@ -1,4 +1,4 @@
-// Package browser drives a real browser, for tests of what people see.
+// Package browser drives a real browser for end-to-end tests of the web pages.
 package browser
 
 import (
@@ -17,24 +17,24 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Screen is what a browser draws on.
+// A Screen describes the emulated display and browser settings.
 type Screen struct {
 	Width, Height int64
 	Dark          bool
 	NoJavaScript  bool
-	Before        string // JavaScript that runs before that of each page
+	Before        string // JavaScript to run before each page's own scripts
 }
 
-// Tab is one page of a browser of its own. Its methods are not to be called
-// concurrently.
+// A Tab is a browser tab. It is not safe for concurrent use.
 type Tab struct {
-	ctx context.Context //nolint:containedctx // of the browser: it is how chromedp names one
+	ctx context.Context //nolint:containedctx // chromedp identifies a tab by its context.
 
 	mu       sync.Mutex
-	messages []string // of the console, guarded by mu
+	messages []string // console output; guarded by mu
 }
 
-// Find returns the program: $CHROMIUM, or else the first that is in the PATH.
+// Find returns the path of the browser: $CHROMIUM if set, or else the first Chromium or
+// Chrome in $PATH.
 func Find() (string, error) {
 	if program := os.Getenv("CHROMIUM"); program != "" {
 		return program, nil
@@ -44,16 +44,18 @@ func Find() (string, error) {
 			return program, nil
 		}
 	}
-	return "", errors.New("browser: there is no Chromium; install it, such as by apt-get install chromium, or set CHROMIUM to one")
+	return "", errors.New("browser: Chromium not found; install it (apt-get install chromium) or set CHROMIUM to its path")
 }
 
-// Open starts a browser that has an empty tab. It ends with close, or with ctx.
+// Open starts a browser with one empty tab. The browser exits when the returned function
+// is called or ctx is done.
 func Open(ctx context.Context, screen Screen) (tab *Tab, closeIt func(), err error) {
 	program, err := Find()
 	if err != nil {
 		return nil, nil, err
 	}
-	// It shows nothing but what the tests serve, and as root it takes no sandbox.
+	// The sandbox does not work as root, and the browser loads only pages served by the
+	// tests.
 	ctx, end := chromedp.NewExecAllocator(ctx, chromedp.ExecPath(program), chromedp.Headless, chromedp.NoSandbox)
 	ctx, cancel := chromedp.NewContext(ctx)
 	closeIt = func() {
@@ -68,8 +70,7 @@ func Open(ctx context.Context, screen Screen) (tab *Tab, closeIt func(), err err
 	return tab, closeIt, nil
 }
 
-// Another opens one more tab of the same browser, which ends with closeIt, or with the
-// browser.
+// Another opens a new tab in the same browser. Call the returned function to close it.
 func (t *Tab) Another(screen Screen) (tab *Tab, closeIt func(), err error) {
 	ctx, cancel := chromedp.NewContext(t.ctx)
 	tab = &Tab{ctx: ctx}
@@ -85,7 +86,7 @@ func (t *Tab) begin(screen Screen) error {
 		return err
 	}
 	console := chromedp.Console(t.ctx)
-	go func() { // ends with the browser
+	go func() { // exits when the browser does
 		for m, err := range console {
 			if err != nil {
 				return
@@ -111,7 +112,7 @@ func (t *Tab) begin(screen Screen) error {
 	return errors.Join(err, t.Scheme(screen.Dark))
 }
 
-// Scheme has the page be dark, or light, from now on.
+// Scheme switches between the dark and light color schemes.
 func (t *Tab) Scheme(dark bool) error {
 	scheme := "light"
 	if dark {
@@ -122,14 +123,15 @@ func (t *Tab) Scheme(dark bool) error {
 	return err
 }
 
-// Load opens an address and waits until it is loaded.
+// Load navigates to url and waits for the page to load.
 func (t *Tab) Load(url string) error { return chromedp.Do(t.ctx, chromedp.Navigate(url)) }
 
-// Keys presses keys, as a person does.
+// Keys types the given keys.
 func (t *Tab) Keys(keys string) error { return chromedp.Do(t.ctx, chromedp.KeyEvent(keys)) }
 
-// Click clicks the first element that a CSS selector matches, if it can be seen. It
-// is looked for and clicked in one go, for a page may make it anew at any time.
+// Click clicks the first element that matches a CSS selector, provided that it is
+// visible. It finds and clicks the element in one step, because the page may replace it
+// at any time.
 func (t *Tab) Click(selector string) error {
 	fault, err := Value[string](t, fmt.Sprintf(click, selector))
 	if err == nil && fault != "" {
@@ -138,22 +140,23 @@ func (t *Tab) Click(selector string) error {
 	return err
 }
 
-// click clicks an element, or says why it cannot.
+// click is a script that clicks an element. It returns an error message, or "" on
+// success.
 const click = `(() => {
 	const e = document.querySelector(%q);
-	if (!e) return "there is none";
+	if (!e) return "no such element";
 	e.scrollIntoView({block: "center"});
 	const r = e.getBoundingClientRect(), top = document.elementFromPoint(r.left + r.width / 2, r.top + r.height / 2);
-	if (!e.contains(top)) return "it is out of sight, or something else is there: " + (top && top.outerHTML.slice(0, 200));
+	if (!e.contains(top)) return "the element is hidden or covered by: " + (top && top.outerHTML.slice(0, 200));
 	e.click();
 	return "";
 })()`
 
-// Picture is what the tab shows, as a PNG.
+// Picture returns a PNG screenshot of the tab.
 func (t *Tab) Picture() ([]byte, error) { return chromedp.Run(t.ctx, chromedp.CaptureScreenshot()) }
 
-// Worked is the processor time that the page's scripts have taken so far: unlike the
-// time that passed meanwhile, it does not grow with what else the machine does.
+// ScriptTime returns the CPU time used by the page's scripts so far. Unlike elapsed time,
+// it is not affected by other load on the machine.
 func (t *Tab) Worked() (time.Duration, error) {
 	m, err := chromedp.Call(t.ctx, performance.GetMetrics, cdp.Empty{})
 	for _, m := range m.Metrics {
@@ -161,17 +164,18 @@ func (t *Tab) Worked() (time.Duration, error) {
 			return time.Duration(m.Value * float64(time.Second)), nil
 		}
 	}
-	return 0, errors.Join(err, errors.New("browser: it does not tell what its scripts took"))
+	return 0, errors.Join(err, errors.New("browser: the ScriptDuration metric is missing"))
 }
 
-// Console is what the page has said to the console so far.
+// Console returns the page's console messages so far.
 func (t *Tab) Console() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return append([]string(nil), t.messages...)
 }
 
-// Value is what an expression of JavaScript, or the promise of it, has as value.
+// Value evaluates a JavaScript expression and returns its value, waiting for it if it is
+// a promise.
 func Value[T any](t *Tab, expression string) (T, error) {
 	return chromedp.Run(t.ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 }

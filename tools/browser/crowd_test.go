@@ -20,8 +20,8 @@ const (
 	crowdDots    = 2048
 )
 
-// crowd serves the files of a page with the stream of a large cluster, in which half
-// of all dots move each second.
+// serveLargeCluster serves the dashboard's assets with a fake event stream for a large
+// cluster, in which half of the dots move every second.
 func crowd(t *testing.T, page string) (address string) {
 	t.Helper()
 	to, err := url.Parse(page)
@@ -51,7 +51,7 @@ func crowd(t *testing.T, page string) (address string) {
 	return server.URL
 }
 
-// stir writes the state of the second n.
+// writeSecond writes the events for second n.
 func stir(w http.ResponseWriter, n int) {
 	event := func(name string, value any) {
 		text, _ := json.Marshal(value)
@@ -81,14 +81,15 @@ func stir(w http.ResponseWriter, n int) {
 	}
 }
 
-// 100,000 identities on 20 members are as fluid as few.
+// largeCluster checks that the animation stays smooth with 100,000 identities on 20
+// members.
 func crowded(t *testing.T, d *demo) {
 	b := openTab(t, browser.Screen{Width: 1920, Height: 1080, Before: counter, Dark: true})
 	b.load(crowd(t, d.page))
 	b.await("20 members and all dots", fmt.Sprintf(`document.querySelectorAll('.card[data-state=up]').length === %d
 		&& document.getElementById('map').dataset.dots === '%d'`, crowdMembers, crowdDots))
 	worked := countFrames(b)
-	b.await("half of them move, and again", fmt.Sprintf(`document.getElementById('map').dataset.moves > %d`, 2*crowdDots))
+	b.await("half of the dots to move twice", fmt.Sprintf(`document.getElementById('map').dataset.moves > %d`, 2*crowdDots))
 	b.save("page-dark-crowd.png")
 	fluid(t, b, crowdDots, worked)
 }

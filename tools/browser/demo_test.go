@@ -19,20 +19,20 @@ import (
 
 const root = "../.."
 
-// patience bounds each wait for something that the page is to show.
+// waitTimeout limits each wait for the page.
 const patience = 40 * time.Second
 
-// demo is cmd/demo as a process, which shows the live page of three members on a
-// Consul of its own, with a load on 1,000 users.
+// demo is a running cmd/demo process. It serves the dashboard for three members on a
+// private Consul server, with load on 1,000 users.
 type demo struct {
-	page string // its address
+	page string // dashboard URL
 
 	mu         sync.Mutex
-	processes  map[string]int // of members, by name; guarded by mu
-	memberPage string         // the address of the page that m1 serves, "" until it has told that; guarded by mu
+	processes  map[string]int // member PIDs by name; guarded by mu
+	memberPage string         // URL of m1's own dashboard, once known; guarded by mu
 }
 
-// startDemo builds the programs and starts them; they end with the test.
+// startDemo builds and starts the demo, and stops it when the test ends.
 func startDemo(t *testing.T) *demo {
 	t.Helper()
 	bin := t.TempDir()
@@ -55,7 +55,7 @@ func startDemo(t *testing.T) *demo {
 	up := make(chan struct{})
 	reading.Go(func() { d.read(bufio.NewScanner(out), sync.OnceFunc(func() { close(up) })) })
 	t.Cleanup(func() {
-		_ = command.Process.Signal(os.Interrupt) // it ends its members
+		_ = command.Process.Signal(os.Interrupt) // the demo stops its members
 		reading.Wait()
 		_ = command.Wait()
 	})
@@ -64,12 +64,12 @@ func startDemo(t *testing.T) *demo {
 	case <-time.After(patience):
 	}
 	if d.page == "" || d.ownPage() == "" {
-		t.Fatal("the demo does not show its page in time")
+		t.Fatal("timed out waiting for the demo to print its dashboard URL")
 	}
 	return d
 }
 
-// consul is the program that the demo starts.
+// consul returns the path of the Consul binary.
 func consul(t *testing.T) string {
 	t.Helper()
 	if program := os.Getenv("CONSUL_BIN"); program != "" {
@@ -83,7 +83,7 @@ func consul(t *testing.T) string {
 		_, err = os.Stat(program)
 	}
 	if err != nil {
-		t.Fatalf("there is no Consul: %v; run make consul, or set CONSUL_BIN", err)
+		t.Fatalf("Consul not found: %v; run make consul or set CONSUL_BIN", err)
 	}
 	return program
 }
@@ -94,8 +94,8 @@ var (
 	memberPage = regexp.MustCompile(`serves a live page too, .*: (http://\S+)`)
 )
 
-// read follows what the demo tells until its end; up is called when it has told
-// of its page.
+// read parses the demo's output until it ends. It calls up once the dashboard URL is
+// known.
 func (d *demo) read(lines *bufio.Scanner, up func()) {
 	defer up()
 	for lines.Scan() {
@@ -118,7 +118,7 @@ func (d *demo) read(lines *bufio.Scanner, up func()) {
 	}
 }
 
-// ownPage is the page of m1, which is at another address after each start.
+// ownPage returns the URL of m1's dashboard, which changes each time m1 starts.
 func (d *demo) ownPage() string {
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); <-time.After(10 * time.Millisecond) {
 		d.mu.Lock()
@@ -138,7 +138,7 @@ func (d *demo) signal(t *testing.T, member string, s syscall.Signal) {
 	process := d.processes[member]
 	d.mu.Unlock()
 	if process == 0 {
-		t.Fatalf("there is no process of %q", member)
+		t.Fatalf("no process for member %q", member)
 	}
 	if err := syscall.Kill(process, s); err != nil {
 		t.Fatal(fmt.Errorf("%v to %s: %w", s, member, err))

@@ -14,11 +14,11 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// lab serves a page, and beside it actions that do nothing but be noted.
+// lab is a fake lab that proxies the dashboard and records the actions it receives.
 type lab struct {
 	mu     sync.Mutex
 	acts   []act // guarded by mu
-	paused bool  // m1 is; guarded by mu
+	paused bool  // whether m1 is paused; guarded by mu
 }
 
 type act struct {
@@ -58,25 +58,25 @@ func (l *lab) serve(t *testing.T, page string) (address string) {
 		l.acts = append(l.acts, a)
 		if a.ID == "kill" {
 			w.WriteHeader(http.StatusConflict)
-			_ = json.NewEncoder(w).Encode(map[string]string{"error": "not while the rabbit looks"})
+			_ = json.NewEncoder(w).Encode(map[string]string{"error": "kill is disabled"})
 			return
 		}
 		l.paused = a.ID == "pause"
-		_ = json.NewEncoder(w).Encode(map[string]string{"message": "m1 stands still"})
+		_ = json.NewEncoder(w).Encode(map[string]string{"message": "m1 is paused"})
 	})
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	return server.URL + "/live/"
 }
 
-// Buttons are there where a lab is, wherever the page is mounted.
+// buttons checks that a lab's buttons work when the dashboard is mounted under a prefix.
 func buttons(t *testing.T, d *demo) {
 	l := new(lab)
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(l.serve(t, d.page))
 	b.await("three members", threeUp)
-	b.await("the cards have their buttons", `document.querySelectorAll('.card .acts button').length === 6`)
-	b.await("the bar has the rest", `document.querySelectorAll('#lab button').length === 1`)
+	b.await("buttons in the cards", `document.querySelectorAll('.card .acts button').length === 6`)
+	b.await("the remaining button in the toolbar", `document.querySelectorAll('#lab button').length === 1`)
 	b.save("page-light-lab.png")
 	press := func(what, selector, until string) {
 		t.Helper()
@@ -86,20 +86,20 @@ func buttons(t *testing.T, d *demo) {
 		b.await(what, until)
 	}
 	notice := `document.getElementById('notice')`
-	press("an error is shown", `.card[data-member=m2] [data-action=kill]`,
-		notice+`.textContent === 'not while the rabbit looks' && `+notice+`.className === 'bad'`)
-	press("a message is shown, and the new actions", `.card[data-member=m1] [data-action=pause]`,
-		notice+`.textContent === 'm1 stands still' && document.querySelectorAll('[data-action=resume]').length === 1`)
-	press("the bar works", `#lab [data-target="m1 from m2"]`, `document.querySelectorAll('[data-action=pause]').length === 3`)
+	press("the error notice", `.card[data-member=m2] [data-action=kill]`,
+		notice+`.textContent === 'kill is disabled' && `+notice+`.className === 'bad'`)
+	press("the success notice and updated actions", `.card[data-member=m1] [data-action=pause]`,
+		notice+`.textContent === 'm1 is paused' && document.querySelectorAll('[data-action=resume]').length === 1`)
+	press("the toolbar action", `#lab [data-target="m1 from m2"]`, `document.querySelectorAll('[data-action=pause]').length === 3`)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	want := []act{{"kill", "m2", "the-token"}, {"pause", "m1", "the-token"}, {"partition", "m1 from m2", "the-token"}}
 	if len(l.acts) != len(want) {
-		t.Fatalf("the lab was told %+v, want %+v", l.acts, want)
+		t.Fatalf("the lab received %+v, want %+v", l.acts, want)
 	}
 	for i := range want {
 		if l.acts[i] != want[i] {
-			t.Errorf("the lab was told %+v, want %+v", l.acts[i], want[i])
+			t.Errorf("the lab received %+v, want %+v", l.acts[i], want[i])
 		}
 	}
 }

@@ -16,12 +16,12 @@ import (
 const (
 	mostBytes = 150_000
 	mostPaint = 1000 // milliseconds
-	// halfFrame is what the page's scripts may take of the 16.7 ms of each of 60
-	// frames a second.
+	// halfFrame is the script time allowed per frame: half of the 16.7 ms available at 60
+	// frames per second.
 	halfFrame = 8300 * time.Microsecond
 )
 
-// counter notes when frames come.
+// counter is a script that records the time of each animation frame.
 const counter = `(() => {
 	const ask = window.requestAnimationFrame.bind(window);
 	window.frames = [];
@@ -30,14 +30,14 @@ const counter = `(() => {
 
 const threeUp = `document.querySelectorAll('.card[data-state=up]').length === 3`
 
-// The page as people use it, on three members that are real processes.
+// TestPage tests the dashboard end to end, against three member processes.
 func TestPage(t *testing.T) {
 	d := startDemo(t)
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720, Before: counter})
 	b.load(d.page)
 	b.await("three members and 1,000 identities", threeUp+` && document.getElementById('fact-identities').textContent === '1,000'
 		&& document.getElementById('map').dataset.dots === '1000'`)
-	t.Run("it is small and soon there", func(t *testing.T) { firstPaint(t, b) })
+	t.Run("loads quickly", func(t *testing.T) { firstPaint(t, b) })
 	b.settle(time.Second)
 	b.save("page-light.png")
 	scheme(b, true)
@@ -46,35 +46,35 @@ func TestPage(t *testing.T) {
 	host := searchByKeyboard(b)
 	worked := countFrames(b)
 	d.signal(t, host, syscall.SIGKILL)
-	b.await("a member dies", fmt.Sprintf(`['silent', 'out'].includes(document.querySelector('.card[data-member=%s]').dataset.state)`, host))
-	b.await("identities move", `document.getElementById('map').dataset.moves > 200`)
+	b.await("the killed member to stop responding", fmt.Sprintf(`['silent', 'out'].includes(document.querySelector('.card[data-member=%s]').dataset.state)`, host))
+	b.await("identities to move", `document.getElementById('map').dataset.moves > 200`)
 	b.settle(400 * time.Millisecond)
 	b.save("page-dark-moving.png")
-	b.await("user/123 is elsewhere", fmt.Sprintf(`/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)
+	b.await("user/123 on another member", fmt.Sprintf(`/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)
 		&& !document.getElementById('found-answer').textContent.startsWith('user/123 is on %s')`, host))
 	b.settle(time.Second)
-	t.Run("it is fluid", func(t *testing.T) { fluid(t, b, 1000, worked) })
-	if why := b.text("#stays dd"); !strings.Contains(why, "moved because "+host+" was out of the view") {
-		t.Errorf("user/123 moved: %q, want that %s was out of the view", why, host)
+	t.Run("animates smoothly", func(t *testing.T) { fluid(t, b, 1000, worked) })
+	if why := b.text("#stays dd"); !strings.Contains(why, "moved because "+host+" was removed") {
+		t.Errorf("reason for the move = %q, want the removal of %s", why, host)
 	}
-	if happened := b.text("#happened"); !strings.Contains(happened, host+" is out of the view") || !strings.Contains(happened, "identities moved: "+host) {
-		t.Errorf("what happened is %q", happened)
+	if happened := b.text("#happened"); !strings.Contains(happened, host+" was removed") || !strings.Contains(happened, "identities moved: "+host) {
+		t.Errorf("event log = %q, want the removal and the moves", happened)
 	}
 	b.save("page-dark-moved.png")
 	scheme(b, false)
 	b.save("page-light-moved.png")
-	t.Run("Escape closes what was found", func(t *testing.T) {
+	t.Run("Escape closes the search result", func(t *testing.T) {
 		keys(b, "\x1b")
-		b.await("it is closed", `document.getElementById('found').hidden`)
+		b.await("the panel to close", `document.getElementById('found').hidden`)
 	})
-	b.await("the member is back", threeUp)
-	t.Run("the console is quiet", func(t *testing.T) { quiet(t, b) })
-	t.Run("a member's own page", func(t *testing.T) { ownPage(t, d) })
+	b.await("the member to return", threeUp)
+	t.Run("no console errors", func(t *testing.T) { quiet(t, b) })
+	t.Run("served by a member", func(t *testing.T) { ownPage(t, d) })
 	t.Run("without JavaScript", func(t *testing.T) { withoutJavaScript(t, d) })
-	t.Run("a member stands still", func(t *testing.T) { standsStill(t, d) })
-	t.Run("many tabs, and a server that is gone", func(t *testing.T) { manyTabs(t, d) })
-	t.Run("in a lab", func(t *testing.T) { buttons(t, d) })
-	t.Run("a crowd", func(t *testing.T) { crowded(t, d) })
+	t.Run("paused member", func(t *testing.T) { standsStill(t, d) })
+	t.Run("many tabs and a paused server", func(t *testing.T) { manyTabs(t, d) })
+	t.Run("lab buttons", func(t *testing.T) { buttons(t, d) })
+	t.Run("large cluster", func(t *testing.T) { crowded(t, d) })
 }
 
 func scheme(b *tab, dark bool) {
@@ -92,17 +92,17 @@ func keys(b *tab, text string) {
 	}
 }
 
-// searchByKeyboard finds user/123, and returns the name of the member it is on.
+// searchByKeyboard searches for user/123 and returns the name of its host.
 func searchByKeyboard(b *tab) (host string) {
 	b.t.Helper()
 	keys(b, "/")
-	b.await("the search has the focus", `document.activeElement.id === 'q'`)
+	b.await("focus in the search field", `document.activeElement.id === 'q'`)
 	keys(b, "user/123\r")
-	b.await("user/123 is found", `/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)`)
+	b.await("the search result", `/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)`)
 	answer := b.text("#found-answer")
 	host, _, _ = strings.Cut(strings.TrimPrefix(answer, "user/123 is on "), ".")
 	if !strings.Contains(b.text("#stays"), "fencing token") || !strings.Contains(b.text("#stays"), "userpb.Visit") {
-		b.t.Errorf("user/123 is %q, want its token and its last messages", b.text("#stays"))
+		b.t.Errorf("search result = %q, want a fencing token and recent messages", b.text("#stays"))
 	}
 	return host
 }
@@ -113,42 +113,42 @@ func firstPaint(t *testing.T, b *tab) {
 	elsewhere := value[float64](b, `performance.getEntriesByType('resource').filter((e) => !e.name.startsWith(location.origin)).length`)
 	t.Logf("first paint after %.0f ms, %.0f bytes", paint, size)
 	if paint > mostPaint || size > mostBytes || size < 10_000 || elsewhere != 0 {
-		t.Errorf("first paint after %.0f ms, %.0f bytes, %.0f from elsewhere; want at most %d ms, %d bytes, none", paint, size, elsewhere, mostPaint, mostBytes)
+		t.Errorf("first paint after %.0f ms, %.0f bytes, %.0f external resources; want at most %d ms, %d bytes and none", paint, size, elsewhere, mostPaint, mostBytes)
 	}
 }
 
-// countFrames begins to count frames, and returns what the scripts have worked until then.
+// countFrames resets the frame counter and returns the script time used so far.
 func countFrames(b *tab) (worked time.Duration) {
 	b.t.Helper()
 	value[bool](b, `(frames.length = 0, true)`)
 	return b.worked()
 }
 
-// fluid checks what a frame has cost since countFrames returned worked, the events
-// that came meanwhile included. How many frames came in a second depends on what else
-// the machine does, and is told.
+// checkFrames checks the script time per frame since countFrames, including the time
+// spent on stream events. The frame rate depends on machine load, so it is only logged.
 func fluid(t *testing.T, b *tab, dots int, worked time.Duration) {
 	t.Helper()
 	worked = b.worked() - worked
 	frames := value[int](b, `frames.length`)
 	gaps := value[[]float64](b, `frames.slice(1).map((f, i) => f - frames[i]).filter((g) => g > 0 && g < 250)`)
 	if len(gaps) < 10 {
-		t.Fatalf("%d frames were drawn while %d dots moved, want more", frames, dots)
+		t.Fatalf("only %d frames were drawn while %d dots moved", frames, dots)
 	}
 	slices.Sort(gaps)
 	each := worked / time.Duration(frames)
-	t.Logf("%d dots: a frame takes %.2f ms of a processor; %.1f frames a second in the median of %d", dots, each.Seconds()*1000,
+	t.Logf("%d dots: %.2f ms of CPU per frame; median %.1f frames per second over %d frames", dots, each.Seconds()*1000,
 		1000/gaps[len(gaps)/2], len(gaps))
 	if each > halfFrame {
-		t.Errorf("a frame of %d dots takes %v of a processor, want at most %v", dots, each, halfFrame)
+		t.Errorf("a frame with %d dots takes %v of CPU, want at most %v", dots, each, halfFrame)
 	}
 }
 
-// quiet allows what the browser says of the address that only a lab has.
+// checkConsole fails on any console message except the 404 for lab/actions, which only a
+// lab serves.
 func quiet(t *testing.T, b *tab) {
 	for _, m := range b.Console() {
 		if !strings.Contains(m, "404") || !strings.HasSuffix(m, "/lab/actions") {
-			t.Errorf("the console: %s", m)
+			t.Errorf("unexpected console message: %s", m)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func ownPage(t *testing.T, d *demo) {
 	b.settle(time.Second)
 	b.save("page-of-a-member.png")
 	b.load(page + "?q=user/123")
-	b.await("what the address asks for is found", `/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)`)
+	b.await("the result for the query in the URL", `/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)`)
 }
 
 func withoutJavaScript(t *testing.T, d *demo) {
@@ -171,13 +171,13 @@ func withoutJavaScript(t *testing.T, d *demo) {
 	text := value[string](b, "document.body.innerText")
 	for _, want := range []string{"m1", "m2", "m3", "user/123 is on m", "fencing token"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("the page lacks %q, see %s:\n%s", want, png, text)
+			t.Errorf("the page does not contain %q; see %s:\n%s", want, png, text)
 		}
 	}
 }
 
-// manyTabs are more than a browser opens connections to one site. All of them live, and
-// none looks alive when the member that serves the page stands still.
+// manyTabs opens more tabs than the browser's per-site connection limit. All of them must
+// update, and all must show that they are stale while the serving member is paused.
 func manyTabs(t *testing.T, d *demo) {
 	screen := browser.Screen{Width: 1280, Height: 720}
 	tabs := []*tab{openTab(t, screen)}
@@ -192,31 +192,32 @@ func manyTabs(t *testing.T, d *demo) {
 	page := d.ownPage()
 	for i, b := range tabs {
 		b.load(page)
-		b.await(fmt.Sprintf("tab %d shows all", i+1), threeUp+` && document.getElementById('map').dataset.dots === '1000'
-			&& document.getElementById('happened').childElementCount > 0 && /^All is well/.test(document.getElementById('verdict').textContent)`)
+		b.await(fmt.Sprintf("tab %d to show the full state", i+1), threeUp+` && document.getElementById('map').dataset.dots === '1000'
+			&& document.getElementById('happened').childElementCount > 0 && /^Healthy/.test(document.getElementById('verdict').textContent)`)
 	}
 	d.signal(t, "m1", syscall.SIGSTOP)
 	for _, b := range tabs {
-		b.await("it says how old it is", `/^This is how it was .* ago/.test(document.getElementById('verdict').textContent)
+		b.await("the stale notice", `/^Last updated .* ago/.test(document.getElementById('verdict').textContent)
 			&& document.documentElement.classList.contains('stale')`)
 	}
 	tabs[0].save("page-light-gone.png")
 	d.signal(t, "m1", syscall.SIGCONT)
 	for _, b := range tabs {
-		b.await("it lives again", threeUp+` && !document.documentElement.classList.contains('stale')`)
+		b.await("updates to resume", threeUp+` && !document.documentElement.classList.contains('stale')`)
 	}
 }
 
-// standsStill stops a member for several leases: it is not dead, and yet out.
+// pausedMember pauses a member for several lease periods, so that it is removed while
+// still running.
 func standsStill(t *testing.T, d *demo) {
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(d.page)
 	b.await("three members", threeUp)
 	d.signal(t, "m3", syscall.SIGSTOP)
-	b.await("it is out", `document.querySelector('.card[data-member=m3]').dataset.state === 'out'`)
+	b.await("the member's removal", `document.querySelector('.card[data-member=m3]').dataset.state === 'out'`)
 	b.settle(2 * time.Second)
 	b.save("page-light-paused.png")
 	d.signal(t, "m3", syscall.SIGCONT)
-	b.await("it is back", threeUp)
-	b.await("it is known that it was gone", `/m3 has learnt that the others went on without it/.test(document.getElementById('happened').textContent)`)
+	b.await("the member to return", threeUp)
+	b.await("the event for its rejoining", `/m3 discovered that it was removed/.test(document.getElementById('happened').textContent)`)
 }

@@ -12,21 +12,21 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// mostPicture is what a README's reader should have to load for one.
+// maxPictureBytes limits the size of an image in a README.
 const mostPicture = 200_000
 
-// TestPictures makes the pictures of the texts anew: user/123 a moment after the
-// member that hosted it was killed.
+// TestPictures regenerates the dashboard screenshots. They show user/123 just after its
+// host was killed.
 func TestPictures(t *testing.T) {
 	d := startDemo(t)
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(d.page + "?q=user/123")
 	b.await("three members and 1,000 identities", `document.querySelectorAll('.card[data-state=up]').length === 3
 		&& document.getElementById('map').dataset.dots === '1000' && /^user\/123 is on m/.test(document.getElementById('found-answer').textContent)`)
-	b.settle(20 * time.Second) // so that the charts show something
+	b.settle(20 * time.Second) // fill the charts
 	host := value[string](b, `document.getElementById('found-answer').textContent.match(/is on (m\d)/)[1]`)
 	d.signal(t, host, syscall.SIGKILL)
-	b.await("its identities have moved", `/identities moved/.test(document.getElementById('happened').textContent)`)
+	b.await("the identities to move", `/identities moved/.test(document.getElementById('happened').textContent)`)
 	b.settle(1500 * time.Millisecond)
 	for name, dark := range map[string]bool{"live-page-light.png": false, "live-page-dark.png": true} {
 		if err := b.Scheme(dark); err != nil {

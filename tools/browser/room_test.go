@@ -14,12 +14,12 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// smallest is the height of letters that are read from the last row, as a part of the
-// screen's.
+// minFontSize is the smallest text that is readable from the back row, as a fraction of
+// the screen height.
 const smallest = 0.022
 
-// rehearsal starts the room of the workshop with thirty made-up learners, and returns its
-// page. It ends with stop.
+// rehearsal starts a workshop room with 30 simulated learners, and returns its URL and a
+// function that stops it.
 func rehearsal(t *testing.T) (page string, stop func()) {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "workshop")
@@ -43,51 +43,51 @@ func rehearsal(t *testing.T) (page string, stop func()) {
 	page = regexp.MustCompile(`http://\S+`).FindString(said)
 	if page == "" {
 		stop()
-		t.Fatalf("the room said %q, %v, and not where its page is", said, err)
+		t.Fatalf("the room printed %q (error %v), want a URL", said, err)
 	}
 	return page, stop
 }
 
-// The page of a room on a projector, with thirty learners.
+// TestRoom tests the room page on a projector, with 30 learners.
 func TestRoom(t *testing.T) {
 	page, stop := rehearsal(t)
 	defer stop()
 	b := openTab(t, browser.Screen{Width: 1920, Height: 1080})
 	b.load(page)
-	b.await("thirty learners, a hand and a mistake", `document.getElementById('everyone').textContent === '30'
+	b.await("30 learners, a raised hand and a common mistake", `document.getElementById('everyone').textContent === '30'
 		&& document.querySelector('#hands form') && document.querySelector('.question')`)
 	b.save("room-light.png")
 	if size := value[float64](b, `Math.min(...[...document.querySelectorAll('#view *')].filter((e) => [...e.childNodes].some((n) => n.nodeType === 3 && n.data.trim()))
 		.map((e) => parseFloat(getComputedStyle(e).fontSize))) / innerHeight`); size < smallest {
-		t.Errorf("the smallest letters have %.4f of the screen's height, want %.4f", size, smallest)
+		t.Errorf("the smallest text is %.4f of the screen height, want at least %.4f", size, smallest)
 	}
 	if elsewhere := value[int](b, `performance.getEntriesByType('resource').filter((e) => !e.name.startsWith(location.origin)).length`); elsewhere != 0 {
-		t.Errorf("%d files are from elsewhere", elsewhere)
+		t.Errorf("the page loads %d external resources, want none", elsewhere)
 	}
 	first := b.text("#hands .sign")
 	keys(b, "\t\r")
-	b.await(first+" was helped, by the keyboard", `![...document.querySelectorAll('#hands .sign')].some((e) => e.textContent === '`+first+`')`)
+	b.await(first+"'s hand to be cleared with the keyboard", `![...document.querySelectorAll('#hands .sign')].some((e) => e.textContent === '`+first+`')`)
 
 	laptop := openTab(t, browser.Screen{Width: 1366, Height: 768, Dark: true})
 	laptop.load(page)
-	laptop.await("the laptop shows it", `document.querySelector('tbody tr')`)
+	laptop.await("the table on the laptop", `document.querySelector('tbody tr')`)
 	laptop.save("room-dark-laptop.png")
 	for name, tab := range map[string]*tab{"projector": b, "laptop": laptop} {
 		if !value[bool](tab, `document.documentElement.scrollWidth <= innerWidth && document.documentElement.scrollHeight <= innerHeight`) {
-			t.Errorf("not all is in sight on the %s, see %s", name, tab.save("room-"+name+"-out-of-sight.png"))
+			t.Errorf("the page overflows the %s; see %s", name, tab.save("room-"+name+"-out-of-sight.png"))
 		}
 	}
 	plain := openTab(t, browser.Screen{Width: 1366, Height: 768, NoJavaScript: true})
 	plain.load(page)
 	if text := value[string](plain, "document.body.innerText"); !strings.Contains(text, "30 in the room") {
-		t.Errorf("without JavaScript the page says %s", text)
+		t.Errorf("without JavaScript, the page lacks the learner count: %s", text)
 	}
 	stop()
-	b.await("it says that it is old", `/^The room is closed. This is how it was at/.test(document.getElementById('stale').textContent)`)
+	b.await("the closed notice", `/^The room is closed. Last updated at/.test(document.getElementById('stale').textContent)`)
 	b.save("room-closed.png")
 	for _, m := range b.Console() {
 		if !strings.Contains(m, "ERR_CONNECTION_REFUSED") {
-			t.Errorf("the console: %s", m)
+			t.Errorf("unexpected console message: %s", m)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// tab is a browser's tab in a test.
+// tab wraps a browser.Tab with methods that fail the test on error.
 type tab struct {
 	*browser.Tab
 
@@ -36,8 +36,7 @@ func (b *tab) load(url string) {
 	}
 }
 
-// await waits until an expression of JavaScript is true. The browser looks at each
-// frame.
+// await polls a JavaScript expression until it is true.
 func (b *tab) await(what, expression string) {
 	b.t.Helper()
 	script := fmt.Sprintf(`new Promise((done) => {
@@ -48,7 +47,7 @@ func (b *tab) await(what, expression string) {
 	if ok, err := browser.Value[bool](b.Tab, script); err != nil || !ok {
 		body, _ := browser.Value[string](b.Tab, "document.body.innerText")
 		b.save("failed.png")
-		b.t.Fatalf("not within %v: %s; %v; the page says:\n%s", patience, what, err, body)
+		b.t.Fatalf("timed out after %v waiting for %s (error: %v); page text:\n%s", patience, what, err, body)
 	}
 }
 
@@ -74,7 +73,7 @@ func (b *tab) worked() time.Duration {
 	return d
 }
 
-// save keeps a picture among the artifacts, and returns where.
+// save stores a screenshot in the artifacts directory and returns its path.
 func (b *tab) save(name string) string {
 	b.t.Helper()
 	png, err := b.Picture()
@@ -97,11 +96,11 @@ func keep(t *testing.T, name string, data []byte) string {
 	if err := os.WriteFile(path, data, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("kept %s, %d bytes", path, len(data))
+	t.Logf("saved %s, %d bytes", path, len(data))
 	return path
 }
 
-// settle waits for what moves on the page.
+// settle waits for d, to let animations finish.
 func (b *tab) settle(d time.Duration) {
 	b.t.Helper()
 	value[bool](b, fmt.Sprintf(`new Promise((done) => setTimeout(() => done(true), %d))`, d.Milliseconds()))

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/tools/browser"
 )
 
-// terminal is what a command printed, as a terminal shows it.
+// terminal renders a command's output in the style of a terminal.
 var terminal = template.Must(template.New("terminal").Parse(`<!doctype html><title>terminal</title><style>
 body { margin: 0; background: #10141a; color: #d7dde5; font: 13px/18px 'DejaVu Sans Mono', monospace; }
 pre { margin: 14px 18px; white-space: pre-wrap; }
@@ -28,13 +28,13 @@ pre { margin: 14px 18px; white-space: pre-wrap; }
 
 type line struct{ Class, Text string }
 
-// What is done to a member, and what comes of it.
+// Patterns for highlighting faults and recoveries.
 var (
 	isBad  = regexp.MustCompile(`kill -(9|STOP|CONT)`)
 	isGood = regexp.MustCompile(`answers again|is back as|went backwards: 0|^ok`)
 )
 
-// TestTerminal makes the picture of a terminal anew that shows the demo on Consul.
+// TestTerminal regenerates the screenshot of the demo running on Consul.
 func TestTerminal(t *testing.T) {
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", bin, "./cmd/member", "./cmd/demo")
@@ -44,7 +44,7 @@ func TestTerminal(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "demo"), "-plain", "-provider", "consul",
 		"-member", filepath.Join(bin, "member"), "-consul", consul(t)).Output()
 	if err != nil {
-		t.Fatalf("the demo: %v\n%s", err, out)
+		t.Fatalf("demo failed: %v\n%s", err, out)
 	}
 	var lines []line
 	for text := range strings.SplitSeq(strings.TrimRight(string(out), "\n"), "\n") {
@@ -56,7 +56,7 @@ func TestTerminal(t *testing.T) {
 			l.Class = "bad"
 		}
 		if strings.HasPrefix(text, "ok") {
-			l.Text, _, _ = strings.Cut(text, ";") // the rest was told above, and would need a wider terminal
+			l.Text, _, _ = strings.Cut(text, ";") // the rest repeats earlier output and would not fit
 		}
 		lines = append(lines, l)
 	}
@@ -71,7 +71,7 @@ func TestTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(png) > mostPicture {
-		t.Errorf("the picture has %d bytes, want at most %d", len(png), mostPicture)
+		t.Errorf("the picture is %d bytes, want at most %d", len(png), mostPicture)
 	}
 	if err := os.WriteFile(filepath.Join(root, "cmd", "demo", "terminal.png"), png, 0o600); err != nil {
 		t.Fatal(err)

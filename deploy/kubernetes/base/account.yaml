@@ -1,5 +1,5 @@
-# What members may do: read and write the two ConfigMaps of their cluster, which they make
-# themselves, and nothing else. The names have the cluster's in them.
+# Members need access only to their cluster's two ConfigMaps, which they create themselves. The
+# names of the ConfigMaps include the cluster name.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

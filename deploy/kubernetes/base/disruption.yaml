@@ -1,5 +1,5 @@
-# Whoever empties machines takes one member at a time. If most of those go at once who vote,
-# strict kinds wait for 82 seconds.
+# Node drains evict one member at a time. If a majority of the voters is lost at once, strict
+# kinds pause for 82 seconds.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -9,7 +9,7 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: member
-  # A member joins before another leaves, one at a time, so that nothing has to wait.
+  # Replace one member at a time, starting the new one first, so that requests never wait.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -24,10 +24,9 @@ spec:
         prometheus.io/port: "9090"
     spec:
       serviceAccountName: member
-      # When it is told to end, a member hands over what it hosts, for MEMBER_DRAIN at most,
-      # and then ends by itself.
+      # On SIGTERM, a member hands off its actors for up to MEMBER_DRAIN and then exits.
       terminationGracePeriodSeconds: 40
-      # Two members on one machine fail together.
+      # Spread the members out, so that one machine failure takes down as few as possible.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -45,7 +44,7 @@ spec:
       containers:
         - name: member
           image: member
-          # Without a tag Kubernetes would ask a registry each time.
+          # For an untagged image, the default policy would always pull from a registry.
           imagePullPolicy: IfNotPresent
           env:
             - name: MEMBER_CLUSTER
@@ -56,7 +55,7 @@ spec:
               value: partition
             - name: MEMBER_DRAIN
               value: 30s
-            # If the process crashes, the others need not wait for its lease.
+            # If the process crashes, the other members need not wait for its lease to expire.
             - name: MEMBER_PARENT
               value: "true"
             # Without these limits, memory use grows with every identity ever called.
@@ -74,7 +73,7 @@ spec:
                   fieldPath: status.podIP
             - name: MEMBER_NAME
               value: $(POD_NAME)
-            # Where pods have IPv6 addresses alone, write [$(POD_IP)]:7000.
+            # For IPv6-only pods, use [$(POD_IP)]:7000.
             - name: MEMBER_ADDRESS
               value: $(POD_IP):7000
             - name: MEMBER_HTTP
@@ -84,14 +83,14 @@ spec:
               containerPort: 7000
             - name: http
               containerPort: 9090
-          # Ready is who can do its part. An update waits for that.
+          # A rolling update waits for each new member to become ready.
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
             periodSeconds: 1
             timeoutSeconds: 2
-          # All but one fault mend themselves: only that one ends the process.
+          # This fails only if the member cannot recover without a restart.
           livenessProbe:
             httpGet:
               path: /livez

@@ -1,4 +1,4 @@
-# Metrics of each member, at /metrics. Members and clients find each other without it.
+# Exposes each member's /metrics endpoint. Members and clients don't use it for discovery.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# A cluster of one's own: copy this folder, and write your names.
+# A template for your own cluster. Copy this directory and replace the names.
 #
 #   kubectl create namespace shop
 #   kubectl apply -k deploy/kubernetes/shop
@@ -15,7 +15,7 @@ replicas:
   - name: member
     count: 3
 patches:
-  # The cluster's name is in two places, and it is the same in both.
+  # The cluster name must be the same in both patches.
   - patch: |-
       apiVersion: apps/v1
       kind: Deployment

@@ -21,48 +21,50 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// Config says which node is asked, and how. Zero fields mean the defaults.
+// Config specifies the node to query and how to connect to it.
 type Config struct {
-	// Address is where other nodes reach the one to ask, host:port.
+	// Address is the node's cluster address, as host:port. It is required.
 	Address string
-	// TLS is what is shown to the node and who is trusted, as in its own
-	// remote.Config; nil means that its connections are plain.
+	// TLS holds the client certificate and the trusted CAs, as in the node's
+	// remote.Config. If it is nil, the connection is not encrypted.
 	TLS *tls.Config
-	// Token is what the node's dashboard.ReporterConfig asks for; "" means nothing.
+	// Token must match the node's dashboard.ReporterConfig.Token, if that is set.
 	Token string
-	// Command is how the usage calls the program; "" means "admin".
+	// Command is the program name shown in help text. The default is "admin".
 	Command string
 }
 
 const (
-	// patience bounds a question, unless -timeout says more.
+	// queryTimeout is the default for -timeout.
 	patience = 15 * time.Second
-	// departure is how long a member may take to leave, unless -timeout says more.
+	// drainTimeout is the default for -timeout when draining a member.
 	departure   = time.Minute
 	tokenHeader = "protocluster-dashboard-token"
 )
 
-const usage = `%[1]s asks a running cluster.
+const usage = `%[1]s inspects and controls a running cluster.
 
-  %[1]s members                who is in it, and how they are
-  %[1]s where KIND/IDENTITY    where an identity lives, and why
-  %[1]s drain -dry-run MEMBER  what moves if a member leaves
-  %[1]s drain MEMBER           have it leave, and wait until it has
-  %[1]s failures               what the members warned of last
+  %[1]s members                list the members and their status
+  %[1]s where KIND/IDENTITY    show where an identity is hosted, and why
+  %[1]s drain -dry-run MEMBER  show what would move if a member left
+  %[1]s drain MEMBER           make a member leave, and wait until it has
+  %[1]s failures               show the members' recent warnings
 
 `
 
-// Run asks a question that args have, with its flags, and writes the answer to out: for
-// people or, with -json, for programs. Help goes to out as well, and the error is
-// flag.ErrHelp. It blocks until the answer is there, for seconds at most; while a member
-// leaves, for a minute or what -timeout says.
+// Run executes the command in args and writes the result to out, as text or, with -json,
+// as JSON. If args is empty or requests help, Run writes the usage to out and returns
+// [flag.ErrHelp].
+//
+// Run waits up to 15 seconds for the result, or one minute for a drain. The -timeout flag
+// overrides both.
 func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	q, err := c.parse(args, out)
 	if err != nil {
 		return err
 	}
 	if c.Address == "" {
-		return errors.New("admin: whom to ask? set Config.Address to host:port of any node")
+		return errors.New("admin: no address to connect to; set Config.Address to host:port of any node")
 	}
 	ctx, cancel := context.WithTimeout(ctx, q.timeout)
 	defer cancel()
@@ -73,7 +75,7 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	conn, err := grpc.NewClient("passthrough:///"+c.Address, grpc.WithTransportCredentials(secure), grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(mostAnswer)))
 	if err != nil {
-		return fmt.Errorf("admin: ask %s: %w", c.Address, err)
+		return fmt.Errorf("admin: connect to %s: %w", c.Address, err)
 	}
 	defer conn.Close()
 	if c.Token != "" {
@@ -106,10 +108,10 @@ func escape(text string) string {
 	return b.String()
 }
 
-// mostAnswer bounds an answer, of which that about a thousand members is the longest.
+// maxReplyBytes limits the size of a reply. The largest is the list of 1,000 members.
 const mostAnswer = 16 << 20
 
-// question is what a command line asks.
+// An invocation is a parsed command line.
 type question struct {
 	dashboardpb.AskRequest
 
@@ -117,7 +119,7 @@ type question struct {
 	timeout time.Duration
 }
 
-// parse reads flags and words in any order.
+// parse parses a command line. Flags may come before or after the arguments.
 func (c Config) parse(args []string, out io.Writer) (*question, error) {
 	command := c.Command
 	if command == "" {
@@ -130,9 +132,9 @@ func (c Config) parse(args []string, out io.Writer) (*question, error) {
 		fmt.Fprintf(out, usage, command)
 		flags.PrintDefaults()
 	}
-	flags.BoolVar(&q.json, "json", false, "answer as JSON, for programs")
-	flags.DurationVar(&q.timeout, "timeout", 0, "longest `time` to wait for the answer; default: 15s, and 1m for a member that leaves")
-	dry := flags.Bool("dry-run", false, "of drain: only say what would move")
+	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
+	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result (default 15s, or 1m for drain)")
+	dry := flags.Bool("dry-run", false, "with drain, show what would move without draining the member")
 	var words []string
 	for {
 		if err := flags.Parse(args); err != nil {
@@ -148,20 +150,20 @@ func (c Config) parse(args []string, out io.Writer) (*question, error) {
 		return nil, flag.ErrHelp
 	}
 	q.Question, words = words[0], words[1:]
-	about := map[string]string{"where": "KIND/IDENTITY, such as user/123", "drain": "the name, address or id of a member"}[q.GetQuestion()]
+	about := map[string]string{"where": "KIND/IDENTITY, such as user/123", "drain": "a member's name, address or ID"}[q.GetQuestion()]
 	switch {
 	case len(words) == 1 && about != "":
 		q.About = words[0]
 	case about != "":
-		return nil, fmt.Errorf("admin: %s takes %s", q.GetQuestion(), about)
+		return nil, fmt.Errorf("admin: %s requires %s", q.GetQuestion(), about)
 	case len(words) > 0:
-		return nil, fmt.Errorf("admin: unexpected %q after %s; see %s -help", strings.Join(words, " "), q.GetQuestion(), command)
+		return nil, fmt.Errorf("admin: unexpected argument %q after %s; see %s -help", strings.Join(words, " "), q.GetQuestion(), command)
 	case q.GetQuestion() != "members" && q.GetQuestion() != "failures":
-		return nil, fmt.Errorf("admin: %q is no question; ask for members, where, drain or failures, see %s -help",
+		return nil, fmt.Errorf("admin: unknown command %q; see %s -help",
 			q.GetQuestion(), command)
 	}
 	if *dry && q.GetQuestion() != "drain" {
-		return nil, errors.New("admin: -dry-run is about drain; all else changes nothing anyway")
+		return nil, errors.New("admin: -dry-run applies only to drain")
 	}
 	q.Do = q.GetQuestion() == "drain" && !*dry
 	if q.timeout <= 0 {
@@ -170,7 +172,6 @@ func (c Config) parse(args []string, out io.Writer) (*question, error) {
 	return q, nil
 }
 
-// usual is how long an answer may take, unless somebody says so.
 func (q *question) usual() time.Duration {
 	if q.GetDo() {
 		return departure
@@ -178,27 +179,28 @@ func (q *question) usual() time.Duration {
 	return patience
 }
 
-// explain says what can be done about an error; drains tells whether a member was to leave.
+// explain converts a gRPC error to one that suggests a fix. The drains argument reports
+// whether the command may have started a drain.
 func (c Config) explain(err error, drains bool) error {
 	said := status.New(status.Code(err), escape(status.Convert(err).Message()))
 	switch said.Code() {
 	case codes.Unavailable:
-		hint := "is a member there, and does it take TLS?"
+		hint := "check that a member is running there, and whether it requires TLS"
 		if c.TLS != nil {
-			hint = "is a member there, and is its certificate for that host, from an authority that is trusted here?"
+			hint = "check that a member is running there, and that its certificate is valid for that host and signed by a trusted CA"
 		}
-		return fmt.Errorf("admin: %s does not answer; %s (%s)", c.Address, hint, said.Message())
+		return fmt.Errorf("admin: cannot reach %s; %s (%s)", c.Address, hint, said.Message())
 	case codes.Unimplemented:
-		return fmt.Errorf("admin: the node at %s does not answer that; it has no reporter, or is of an earlier version (%s)",
+		return fmt.Errorf("admin: the node at %s does not support this command; it has no reporter or runs an older version (%s)",
 			c.Address, said.Message())
 	case codes.Unauthenticated:
-		return fmt.Errorf("admin: %s asks for a token, and another one than was shown", c.Address)
+		return fmt.Errorf("admin: %s requires a token, and the token is missing or wrong", c.Address)
 	case codes.DeadlineExceeded:
-		hint := "give it more with -timeout"
+		hint := "increase -timeout"
 		if drains {
-			hint += "; the member may have been told to leave; ask for members"
+			hint += "; the drain may have started, so check with the members command"
 		}
-		return fmt.Errorf("admin: %s has not answered in time: %s; %s: %w", c.Address, said.Message(), hint, context.DeadlineExceeded)
+		return fmt.Errorf("admin: %s did not respond in time: %s; %s: %w", c.Address, said.Message(), hint, context.DeadlineExceeded)
 	}
 	return fmt.Errorf("admin: %s", said.Message())
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// silent is a reporter that never answers.
+// silent is a reporter that never responds.
 type silent struct {
 	dashboardpb.UnimplementedReporterServer
 }
@@ -24,7 +24,7 @@ func (silent) Ask(ctx context.Context, _ *dashboardpb.AskRequest) (*dashboardpb.
 	return nil, ctx.Err()
 }
 
-// Who gives up on a drain must know that it may happen all the same.
+// A drain can continue after the command times out, and the error must say so.
 func TestRunOutOfTime(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -40,12 +40,12 @@ func TestRunOutOfTime(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	const hint = "the member may have been told to leave; ask for members"
+	const hint = "the drain may have started, so check with the members command"
 	for question, warns := range map[string]bool{"drain m2": true, "drain -dry-run m2": false, "members": false} {
 		args := append(strings.Fields(question), "-timeout", "100ms")
 		err := admin.Run(t.Context(), admin.Config{Address: l.Addr().String()}, args, io.Discard)
 		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), hint) != warns {
-			t.Errorf("%s: got %v; want a time-out, and %q: %t", question, err, hint, warns)
+			t.Errorf("%s: got %v, want a timeout (containing %q: %t)", question, err, hint, warns)
 		}
 	}
 }

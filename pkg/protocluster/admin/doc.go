@@ -1,19 +1,22 @@
-// Package admin answers an operator on a terminal: who is in a cluster and how they
-// are, where an identity lives and why, what moves if a member leaves, what went wrong
-// last; and it has a member leave.
+// Package admin implements a command line for operating a cluster. It lists the members,
+// locates an identity, shows recent warnings, and drains a member.
 //
-// Run is the command line, for a program of one's own:
+// Call [Run] from your own program to add these commands to it:
 //
 //	shop admin members
 //	shop admin where cart/42
 //	shop admin drain -dry-run m2
 //
-// It asks one node, any that has a dashboard.Reporter, which asks the others over the
-// cluster's own connections. So a port that was forwarded, or a shell in a container, is
-// enough. Nothing runs between two questions.
+// Run connects to any one node that has a dashboard.Reporter, and that node queries the
+// other members over the cluster's network. A forwarded port or a shell in one container
+// is therefore enough. Nothing runs between commands.
 //
-// Who reaches the node's port may ask; with TLS that takes a certificate, and with
-// dashboard.ReporterConfig.Token that too. To have a member leave takes more: the token;
-// or, where there is none, the certificate of a member's host; or, without TLS, to be on
-// the member's own machine.
+// # Access control
+//
+// Anyone who can reach the node's port can run the read-only commands. With TLS that
+// requires a client certificate, and with dashboard.ReporterConfig.Token it also requires
+// the token.
+//
+// Draining a member requires the token, if one is set. Otherwise it requires a member's
+// certificate or, without TLS, a connection from the member's own machine.
 package admin

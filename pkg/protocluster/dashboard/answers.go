@@ -17,12 +17,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// roll is who is in a cluster, and how they are.
+// memberList is the result of the members command.
 type roll struct {
-	Verdict verdict      `json:"verdict"` // in one line
+	Verdict verdict      `json:"verdict"` // one-line summary
 	Cluster string       `json:"cluster"`
 	Epoch   uint64       `json:"epoch"`
-	Asked   string       `json:"asked"` // the address of the member that answers
+	Asked   string       `json:"asked"` // address of the member that ran the command
 	Members []rollMember `json:"members"`
 }
 
@@ -33,16 +33,15 @@ type rollMember struct {
 	Status     string            `json:"status"`
 	Answers    bool              `json:"answers"`
 	Ready      bool              `json:"ready"`
-	Why        string            `json:"why,omitempty"` // it does not answer, or is not ready
+	Why        string            `json:"why,omitempty"` // why the member is not responding or not ready
 	Identities uint64            `json:"identities"`
 	Kinds      map[string]uint64 `json:"kinds"`
-	Pressure   float64           `json:"pressure"`               // goroutines that wait for a processor, per processor
-	Lease      *float64          `json:"leaseSeconds,omitempty"` // that are left; none if there are no leases
+	Pressure   float64           `json:"pressure"`               // runnable goroutines per CPU
+	Lease      *float64          `json:"leaseSeconds,omitempty"` // time remaining; nil if the cluster has no leases
 	Age        float64           `json:"ageSeconds"`
 	Version    string            `json:"version"`
 }
 
-// roll calls it.
 func (r *Reporter) roll(now *snapshot) answer {
 	all := &roll{Verdict: judge(now.Members, 0, point{}), Cluster: now.Cluster, Epoch: now.Epoch, Asked: now.Self, Members: []rollMember{}}
 	loads := r.node.Load().Loads()
@@ -66,7 +65,7 @@ func (r *roll) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s.\n\n", r.Verdict.Text)
 	table := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "NAME\tADDRESS\tSTATUS\tIDENTITIES\tLOAD\tLEASE\tUP FOR\tVERSION")
+	fmt.Fprintln(table, "NAME\tADDRESS\tSTATUS\tIDENTITIES\tLOAD\tLEASE\tUPTIME\tVERSION")
 	var notes []string
 	for _, m := range r.Members {
 		lease, state := "-", m.Status
@@ -74,8 +73,8 @@ func (r *roll) String() string {
 			lease = fmt.Sprintf("%.1f s", *m.Lease)
 		}
 		if !m.Answers {
-			fmt.Fprintf(table, "%s\t%s\t%s, silent\t?\t?\t?\t?\t?\n", m.Name, m.Address, state)
-			notes = append(notes, fmt.Sprintf("%s does not answer: %s", m.Name, m.Why))
+			fmt.Fprintf(table, "%s\t%s\t%s, not responding\t?\t?\t?\t?\t?\n", m.Name, m.Address, state)
+			notes = append(notes, fmt.Sprintf("%s is not responding: %s", m.Name, m.Why))
 			continue
 		}
 		if !m.Ready && m.Why != "" {
@@ -85,8 +84,8 @@ func (r *roll) String() string {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%.1f\t%s\t%s\t%s\n",
 			m.Name, m.Address, state, m.Identities, m.Pressure, lease, span(m.Age), cmp.Or(m.Version, "?"))
 	}
-	_ = table.Flush() // a strings.Builder takes all
-	fmt.Fprintf(&text, "\n%s of %q, in epoch %d.\n", number(len(r.Members), "member", "members"), r.Cluster, r.Epoch)
+	_ = table.Flush() // writing to a strings.Builder cannot fail
+	fmt.Fprintf(&text, "\n%s in cluster %q, epoch %d.\n", number(len(r.Members), "member", "members"), r.Cluster, r.Epoch)
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)
 	}
@@ -97,7 +96,7 @@ func (r *roll) String() string {
 // output. Package admin escapes the other control characters.
 func oneLine(s string) string { return strings.ReplaceAll(s, "\n", `\n`) }
 
-// number is a number with its noun.
+// number formats n with thousands separators, followed by the singular or plural noun.
 func number[N int | uint64](n N, one, many string) string {
 	if n == 1 {
 		return "1 " + one
@@ -109,7 +108,7 @@ func number[N int | uint64](n N, one, many string) string {
 	return digits + " " + many
 }
 
-// span is a number of seconds as people read it.
+// span formats a number of seconds, such as "2 min 5 s".
 func span(seconds float64) string {
 	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
 	switch n := int(seconds); {
@@ -126,11 +125,11 @@ func span(seconds float64) string {
 	}
 }
 
-// whereabout is where an identity is, and why.
+// location is the result of the where command.
 type whereabout struct {
 	*found
 
-	Placement string `json:"placement,omitempty"` // where it belongs
+	Placement string `json:"placement,omitempty"` // where placement assigns the identity
 
 	at time.Time
 }
@@ -143,52 +142,53 @@ func (w *whereabout) String() string {
 	}
 	for i := range w.Stays {
 		s := &w.Stays[i]
-		fmt.Fprintf(&text, "\non %s (%s), begun %s ago", s.Name, s.Address, span(w.at.Sub(s.Began).Seconds()))
+		fmt.Fprintf(&text, "\non %s (%s), started %s ago", s.Name, s.Address, span(w.at.Sub(s.Began).Seconds()))
 		if !s.Ended.IsZero() {
-			fmt.Fprintf(&text, ", ended %s ago", span(w.at.Sub(s.Ended).Seconds()))
+			fmt.Fprintf(&text, ", stopped %s ago", span(w.at.Sub(s.Ended).Seconds()))
 		}
-		fmt.Fprintf(&text, "\n  why    %s\n", s.Why)
+		fmt.Fprintf(&text, "\n  reason    %s\n", s.Why)
 		if s.Token != "" {
-			fmt.Fprintf(&text, "  token  %s\n", s.Token)
+			fmt.Fprintf(&text, "  token     %s\n", s.Token)
 		}
 		if s.End != "" {
-			fmt.Fprintf(&text, "  end    %s\n", s.End)
+			fmt.Fprintf(&text, "  outcome   %s\n", s.End)
 		}
-		fmt.Fprintf(&text, "  work   %s", number(s.Handled, "message", "messages"))
+		fmt.Fprintf(&text, "  handled   %s", number(s.Handled, "message", "messages"))
 		if len(s.Last) > 0 {
 			last := s.Last[0]
-			fmt.Fprintf(&text, ", the last %s ago: %s, %s in %s",
-				span(w.at.Sub(last.At).Seconds()), last.Type, last.Outcome, took(last.Took))
+			fmt.Fprintf(&text, ", most recently %s ago: %s (%s, %s)",
+				span(w.at.Sub(last.At).Seconds()), last.Type, last.Label(), took(last.Took))
 		}
 		fmt.Fprintln(&text)
 	}
 	if len(w.Unasked) > 0 {
-		fmt.Fprintf(&text, "\nnot heard of: %s\n", strings.Join(w.Unasked, ", "))
+		fmt.Fprintf(&text, "\nNo response from: %s\n", strings.Join(w.Unasked, ", "))
 	}
 	return text.String()
 }
 
-// departure is what moves if a member leaves and, if it was told to, that it has.
+// drainResult is the result of the drain command.
 type departure struct {
 	Member     string  `json:"member"`
 	ID         string  `json:"id"`
 	Address    string  `json:"address"`
-	Identities uint64  `json:"identities"` // that it hosts
-	Heirs      []heir  `json:"heirs"`      // who host them after it
+	Identities uint64  `json:"identities"` // hosted by the member
+	Heirs      []heir  `json:"heirs"`      // where those identities go
 	Trouble    string  `json:"trouble,omitempty"`
-	Itself     bool    `json:"itself"` // it is the member that answers
+	Itself     bool    `json:"itself"` // the drained member is the one that ran the command
 	Told       bool    `json:"told"`
 	Left       bool    `json:"left"`
 	Took       float64 `json:"tookSeconds"`
 }
 
 type heir struct {
-	Member     string `json:"member"` // "": nobody hosts the kind any more
+	Member     string `json:"member"` // empty if no other member hosts the kind
 	Address    string `json:"address"`
 	Identities uint64 `json:"identities"`
 }
 
-// heirs asks a member what would move if it left, or says why that is not known.
+// destinations asks a member where its identities would move if it left, and adds the
+// result to d. If that fails, it returns the reason.
 func (l *link) heirs(ctx context.Context, d *departure, now *snapshot) (trouble string) {
 	var heirs map[string]uint64
 	if l.self != nil {
@@ -218,7 +218,7 @@ func (l *link) heirs(ctx context.Context, d *departure, now *snapshot) (trouble 
 	return ""
 }
 
-// leave tells a member to leave.
+// leave tells the member to leave.
 func (l *link) leave(ctx context.Context) error {
 	if l.self != nil {
 		return l.self.leave()
@@ -235,21 +235,21 @@ func (d *departure) String() string {
 	var text strings.Builder
 	switch {
 	case d.Left:
-		fmt.Fprintf(&text, "%s has left, after %s.", d.Member, span(d.Took))
+		fmt.Fprintf(&text, "%s left after %s.", d.Member, span(d.Took))
 	case d.Told:
-		fmt.Fprintf(&text, "%s leaves now; it is the member that answers, so ask another for the rest.", d.Member)
+		fmt.Fprintf(&text, "%s is leaving. It ran this command, so query another member to follow its progress.", d.Member)
 	default:
-		fmt.Fprintf(&text, "%s stays; this is what moves if it leaves.", d.Member)
+		fmt.Fprintf(&text, "Dry run: draining %s would move these identities.", d.Member)
 	}
 	fmt.Fprintln(&text)
 	if d.Trouble != "" {
-		fmt.Fprintf(&text, "  what it hosts is not known: %s\n", d.Trouble)
+		fmt.Fprintf(&text, "  failed to list its identities: %s\n", d.Trouble)
 		return text.String()
 	}
 	fmt.Fprintf(&text, "  %s\n", number(d.Identities, "identity", "identities"))
 	for _, h := range d.Heirs {
 		if h.Member == "" {
-			fmt.Fprintf(&text, "  %6d  to nobody: no other member that is up hosts their kind\n", h.Identities)
+			fmt.Fprintf(&text, "  %6d  to no member: no other member that is up hosts their kind\n", h.Identities)
 			continue
 		}
 		fmt.Fprintf(&text, "  %6d  to %s\n", h.Identities, h.Member)
@@ -257,10 +257,10 @@ func (d *departure) String() string {
 	return text.String()
 }
 
-// failures is what the members warned of last, the newest at the end.
+// failures is the result of the failures command: recent warnings, oldest first.
 type failures struct {
 	Failures []failure `json:"failures"`
-	Unasked  []string  `json:"unasked"` // the names of members that did not answer
+	Unasked  []string  `json:"unasked"` // names of the members that did not respond
 
 	at time.Time
 }
@@ -272,7 +272,7 @@ type failure struct {
 	Text   string    `json:"text"`
 }
 
-// failures asks all members at the same time.
+// failures queries all members concurrently.
 func (s *snapshot) failures(ctx context.Context) answer {
 	ctx, cancel := context.WithTimeout(ctx, unhurried)
 	defer cancel()
@@ -315,13 +315,13 @@ func (l *link) troubles(ctx context.Context) (*dashboardpb.TroublesReply, error)
 func (f *failures) String() string {
 	var text strings.Builder
 	if len(f.Failures) == 0 {
-		fmt.Fprintln(&text, "No member has warned of anything since it was started.")
+		fmt.Fprintln(&text, "No member has logged a warning since it started.")
 	}
 	for _, w := range f.Failures {
 		fmt.Fprintf(&text, "%s ago  %s  %s  %s\n", span(f.at.Sub(w.At).Seconds()), w.Member, w.Level, oneLine(w.Text))
 	}
 	if len(f.Unasked) > 0 {
-		fmt.Fprintf(&text, "not heard of: %s\n", strings.Join(f.Unasked, ", "))
+		fmt.Fprintf(&text, "No response from: %s\n", strings.Join(f.Unasked, ", "))
 	}
 	return text.String()
 }

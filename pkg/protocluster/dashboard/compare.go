@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// compare tells what is new in what a node said.
+// compare adds events for whatever has changed since a node's previous report.
 func (c *composer) compare(l *linked, s said, now time.Time) {
 	before := l.before
 	l.before = s
@@ -22,43 +22,44 @@ func (c *composer) compare(l *linked, s said, now time.Time) {
 	case !yes && l.silent.IsZero():
 		l.silent = s.answered
 		if _, in := c.view.At(l.address); in || s.reply.GetMember() != "" {
-			tell(bad, "does not answer")
+			tell(bad, "is not responding")
 		}
 	case yes && !l.silent.IsZero():
-		tell(good, "answers again, after %.1f s", s.answered.Sub(l.silent).Seconds())
+		tell(good, "is responding again after %.1f s", s.answered.Sub(l.silent).Seconds())
 		l.silent = time.Time{}
 	}
 	if s.reply.GetSystem() != before.reply.GetSystem() {
-		tell(plain, "was started anew")
+		tell(plain, "restarted")
 		l.lapsed = false
 		return
 	}
 	compareStats(l, before, s, tell)
 }
 
-// compareStats tells what a process has counted since it answered before.
+// compareStats adds events for the counters that changed between two reports from the
+// same process.
 func compareStats(l *linked, before, s said, tell func(weight, format string, args ...any)) {
 	was, is := before.reply, s.reply
 	if is.GetViolations() > was.GetViolations() {
-		tell(worst, "found that an invariant does not hold; its log says which")
+		tell(worst, "detected an invariant violation; see its log")
 	}
 	switch {
 	case is.GetEvictions() > was.GetEvictions():
 		l.lapsed = false
-		tell(bad, "has learnt that the others went on without it: it drops what it hosted, and joins again")
+		tell(bad, "discovered that it was removed; it is dropping its activations and rejoining")
 	case is.GetLapses() > was.GetLapses():
 		l.lapsed = true
-		tell(bad, "had no lease for a while: messages to what it hosts waited")
+		tell(bad, "lost its lease, which delayed messages to its actors")
 	}
 	if l.lapsed && is.GetLeased() {
 		l.lapsed = false
-		tell(good, "has a lease again")
+		tell(good, "regained its lease")
 	}
 	switch out := is.GetStoreOut() > 0; {
 	case out && was.GetStoreOut() == 0:
-		tell(bad, "does not reach the view store")
+		tell(bad, "cannot reach the view store")
 	case !out && was.GetStoreOut() > 0:
-		tell(good, "reaches the view store again")
+		tell(good, "can reach the view store again")
 	}
 }
 

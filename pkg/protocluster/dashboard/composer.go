@@ -12,55 +12,55 @@ import (
 )
 
 const (
-	// nameless is how long an event waits for the name of its member.
+	// nameTimeout is how long an event waits for its member's name.
 	nameless = time.Second
-	// mostChanges is how many views are remembered.
+	// maxChanges is the number of view changes to remember.
 	mostChanges = 64
-	// mostNames is how many addresses have a name.
+	// maxNames is the number of member names to remember.
 	mostNames = 1024
 )
 
-// composer makes the snapshots of a page. It belongs to the goroutine of Run.
+// A composer builds a dashboard's snapshots. Only the goroutine that calls Run uses it.
 type composer struct {
 	page  *Page
 	tasks *background.Tasks
 
 	view     *cluster.View
-	last     time.Time          // when a snapshot was made last
-	woke     time.Time          // when this process stood still last
-	links    map[string]*linked // by address; those of the view, and for a while of members that left
-	names    map[string]string  // of all addresses that were asked lately
+	last     time.Time          // time of the last snapshot
+	woke     time.Time          // when this process last resumed from a pause
+	links    map[string]*linked // by address; includes members that left recently
+	names    map[string]string  // by address, for all recently polled nodes
 	timeline timeline
 	pending  []pending
-	changes  []change // the oldest first; what was taken of it is never modified
+	changes  []change // oldest first; copy-on-write
 	where    whereabouts
 	rates    rates
 }
 
-// linked is a node that is asked.
+// A polledNode is the composer's state for one node.
 type linked struct {
 	*link
 	cancel context.CancelFunc
-	began  time.Time // when it was asked for the first time
-	colour int       // -1 before it has answered
-	left   time.Time // when it left the view; zero: it is in it
-	before said      // that events were told of
-	silent time.Time // since when it does not answer; zero: it does, or never did
-	acted  time.Time // when what it hosts could act last; zero: never
+	began  time.Time // time of the first poll
+	colour int       // -1 until the node has responded
+	left   time.Time // when the node left the view; zero while it is in the view
+	before said      // last report that events were derived from
+	silent time.Time // when the node stopped responding; zero if it is responding or never has
+	acted  time.Time // when the node could last serve requests; zero if never
 	lapsed bool
 }
 
-// pending is an event that waits for the name of its member.
+// pending is an event that is waiting for its member's name.
 type pending struct {
 	event
-	text string // %s is the name
+	text string // format string; %s is the name
 }
 
-// change is what was new in a view.
+// A change is the difference between two consecutive views.
 type change struct {
 	at                    time.Time
 	epoch                 uint64
-	joined, left, leaving []string // addresses; one that is in the first two has another member
+	joined, left, leaving []string // addresses; one that both joined and left has a new incarnation
 }
 
 func newComposer(p *Page, tasks *background.Tasks) *composer {
@@ -69,7 +69,7 @@ func newComposer(p *Page, tasks *background.Tasks) *composer {
 	return c
 }
 
-// look takes in a view.
+// applyView records a new view.
 func (c *composer) look(view *cluster.View, now time.Time) {
 	old := c.view
 	if view == old || view.Epoch == 0 {
@@ -99,34 +99,34 @@ func (c *composer) look(view *cluster.View, now time.Time) {
 	c.compose(now)
 }
 
-// tellChange makes events of a change.
+// addChangeEvents queues the events for a view change.
 func (c *composer) tellChange(ch change, old *cluster.View) {
 	tell := func(weight, address, text string) {
 		c.pending = append(c.pending, pending{event{At: ch.at, Weight: weight, Member: address, Epoch: ch.epoch}, text})
 	}
 	for _, address := range ch.joined {
 		if slices.Contains(ch.left, address) {
-			tell(good, address, "%s is back, as another member")
+			tell(good, address, "%s rejoined with a new member ID")
 		} else {
 			tell(good, address, "%s joined")
 		}
 	}
 	for _, address := range ch.leaving {
-		tell(plain, address, "%s was told to leave, and hands over what it hosts")
+		tell(plain, address, "%s is leaving and handing off its actors")
 	}
 	for _, address := range ch.left {
 		m, _ := old.At(address)
 		switch {
 		case slices.Contains(ch.joined, address):
 		case m.Status == cluster.Leaving:
-			tell(plain, address, "%s has left")
+			tell(plain, address, "%s left")
 		default:
-			tell(bad, address, "%s is out of the view: the others go on without it")
+			tell(bad, address, "%s was removed from the cluster")
 		}
 	}
 }
 
-// relink begins to ask whoever is new in the view.
+// relink starts polling new members, and stops polling those that left a while ago.
 func (c *composer) relink(now time.Time) {
 	for _, m := range c.view.Members {
 		if c.links[m.Address] == nil {
@@ -135,7 +135,7 @@ func (c *composer) relink(now time.Time) {
 	}
 	self := c.page.node.System().Address()
 	if c.view.Epoch > 0 && c.links[self] == nil {
-		c.begin(self) // a client, or a member that is out of its own view
+		c.begin(self) // this node is a client, or a member that was removed
 	}
 	for address, l := range c.links {
 		_, in := c.view.At(address)
@@ -160,12 +160,12 @@ func (c *composer) begin(address string) {
 	c.links[address] = &linked{link: l, cancel: cancel, began: time.Now(), colour: -1}
 }
 
-// compose makes a snapshot of what is known.
+// compose publishes a new snapshot.
 func (c *composer) compose(now time.Time) {
 	c.relink(now)
 	all := make(map[string]said, len(c.links))
 	if now.Sub(c.last) > silence/2 {
-		c.woke = now // nobody was asked meanwhile, for this process stood still itself
+		c.woke = now // this process was paused, so the members' silence means nothing
 	}
 	c.last = now
 	for address, l := range c.links {
@@ -191,8 +191,8 @@ func (c *composer) compose(now time.Time) {
 	c.page.now.Store(c.snapshot(now, all))
 }
 
-// colour numbers the members that have answered, by name, once those that are as
-// new as they are have answered as well.
+// assignColors numbers the members that have responded, in order of name. It waits
+// briefly for other new members to respond, so that the order is predictable.
 func (c *composer) colour(all map[string]said, now time.Time) {
 	used := make(map[int]bool)
 	var those []string
@@ -217,8 +217,8 @@ func (c *composer) colour(all map[string]said, now time.Time) {
 	}
 }
 
-// succeed has a member take the place of one of the same name that is out of the
-// view, at another address, and returns its colour.
+// inheritColor looks for a departed member with the same name at a different address. If
+// there is one, it forgets that member and returns its color.
 func (c *composer) succeed(address string) (colour int, ok bool) {
 	for other, l := range c.links {
 		if l.left.IsZero() || l.colour < 0 || other == address || c.name(other) != c.name(address) {
@@ -231,8 +231,8 @@ func (c *composer) succeed(address string) (colour int, ok bool) {
 	return 0, false
 }
 
-// client reports whether an address is that of the page's own node, and no
-// member's.
+// client reports whether address belongs to the dashboard's own node and that node is a
+// client.
 func (c *composer) client(address string) bool {
 	l := c.links[address]
 	if l == nil || l.self == nil {
@@ -242,7 +242,7 @@ func (c *composer) client(address string) bool {
 	return !in && l.before.reply.GetMember() == "" && l.colour < 0
 }
 
-// name is what people call the node at an address.
+// name returns the display name of the node at address.
 func (c *composer) name(address string) string {
 	if l := c.links[address]; l != nil {
 		if name := shorten(l.last().reply.GetName()); name != "" {
@@ -255,7 +255,7 @@ func (c *composer) name(address string) string {
 	return cmp.Or(c.names[address], address)
 }
 
-// flush tells the events that have waited for a name.
+// flush adds the pending events whose member name has arrived or timed out.
 func (c *composer) flush(now time.Time) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pending) bool {
 		l := c.links[p.Member]
@@ -290,7 +290,7 @@ func (c *composer) snapshot(now time.Time, all map[string]said) *snapshot {
 		if !l.acted.IsZero() && !acts(all[address], now) {
 			m.Idle = now.Sub(l.acted)
 		}
-		if m.Answers && m.Status != "out" { // what one has that the others went on without is elsewhere
+		if m.Answers && m.Status != "out" { // a removed member's identities are counted on their new hosts
 			s.Identities += m.Identities
 		}
 		s.Members = append(s.Members, m)

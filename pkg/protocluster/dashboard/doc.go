@@ -1,60 +1,59 @@
-// Package dashboard shows a cluster on a live page: who is a member, with which
-// epoch and lease, what each hosts, what moves and why, how requests fare, and what
-// happened. Nothing of it is there unless a program asks for it.
+// Package dashboard serves a live web page for a cluster. It shows the members with their
+// epochs and leases, the identities that each one hosts, why identities move, request
+// rates, and an event log. It does nothing unless a program sets it up.
 //
-// Each node that is to be seen has a Reporter, which notes what the node's virtual
-// actors do and answers pages on the node's own port. One node, or several, serve a
-// Page, which asks the reporters of all members four times a second. The page's node
-// may be a client. What is true of the cluster as a whole is put together from what
-// each member says of itself, and a member that says nothing is shown as such.
+// Each node has a [Reporter], which records what the node's virtual actors do and
+// responds to dashboards on the node's own port. Any node, including a client, can serve
+// a [Page], which polls every member's reporter four times a second. The dashboard
+// combines what the members report about themselves, and marks those that don't respond.
 //
-// # Promises
+// # Guarantees
 //
-// The page changes nothing: it has no actions. Its cost does not grow with the
-// number of identities: a member tells how many it hosts, and at most 2,048 of them,
-// chosen by hash, so that all members choose the same ones and a dot that moves is an
-// identity that moved. Of a message it shows the type, when it was handled, for how
-// long and how that ended, and never what it carries. A slow browser skips what has
-// passed. Not promised: that something which came and went between two answers was
-// seen, and that the history of an identity is whole. A member's part of it ends with
-// the member, but for what the page had heard.
+// The dashboard is read-only. Its cost does not grow with the number of identities: each
+// member reports a total and a sample of at most 2,048. The sample is chosen by hash, so
+// all members choose the same identities and a dot that moves is an identity that moved.
+// For a message, the dashboard shows the type, time, duration and outcome, but never the
+// content. A slow browser skips updates.
 //
-// # Who may look
+// Anything that starts and ends between two polls may be missed. An identity's history
+// may be incomplete, because a member's records are lost when it exits, unless the
+// dashboard has already fetched them.
 //
-// Without a token Listen takes a loopback address only, and a page answers only who
-// calls it by a loopback name, which keeps out pages of other sites that have had
-// their own name point here. With a token it may be served anywhere; people show it
-// once, programs as a bearer. There is no CORS, no frame may hold the page, and
-// nothing in it comes from elsewhere. It speaks HTTP: put TLS before it if it leaves
-// the machine. Reporters answer whoever reaches the node's port and, with
-// ReporterConfig.Token, shows that; between nodes it is as secret as the TLS of
-// package remote. Identities have names on the page only where ReporterConfig.Names
-// says so, but whoever knows one can look for it.
+// # Access control
 //
-// # Operators
+// Without a token, [Page.Listen] accepts only a loopback address, and the dashboard
+// rejects requests whose Host header is not a loopback name. This prevents DNS rebinding
+// attacks. With a token, the dashboard may listen on any address. People log in once, and
+// programs send a bearer token. The dashboard does not allow CORS or framing, and loads
+// nothing from other sites. It serves plain HTTP, so put a TLS proxy in front of it for
+// remote access.
 //
-// A Reporter also answers package admin, a terminal, about the whole cluster, for which
-// it asks the others once. It has the node leave if OnDrain says how: for who shows the
-// token; or, where there is none, the certificate of a member; or, without TLS, who is on
-// the same machine. Log keeps what the node warned of last.
+// A reporter responds to anyone who can reach the node's port and presents
+// [ReporterConfig.Token], if that is set. Reports are encrypted if package remote uses
+// TLS. Identities are listed by name only if [ReporterConfig.Names] is set, but anyone
+// who knows an identity can search for it.
+//
+// # Admin commands
+//
+// A Reporter also runs the commands of package admin, querying the other members as
+// needed. See that package for the credentials they require. Draining requires
+// [Reporter.OnDrain], and listing warnings requires [Reporter.Log].
 //
 // # Buttons
 //
-// A browser asks for lab/actions beside the page once. Nothing is there, unless a
-// program that serves the page adds it: see the README.
+// The browser requests lab/actions, relative to the dashboard's URL. A program that
+// serves that path can add buttons to the page; see the README.
 //
 // # Goroutines
 //
-// Page.Run starts one for the views of its node and one for each node that it asks,
-// and returns when they have ended; Serve starts one more, for the listener. A search
-// has one for each member while it lasts. A Reporter has none.
+// [Page.Run] starts one goroutine to watch the view and one for each node that it polls,
+// and waits for them before returning. [Page.Serve] starts one more for the listener. A
+// search or an admin command uses one per member while it runs. A Reporter has no
+// goroutines of its own.
 //
-// # Reading
+// # Source layout
 //
-// reporter.go is what is told, and internal/journal whence it is known. page.go,
-// composer.go and link.go keep the page up to date; whereabouts.go follows what moves,
-// rates.go counts, compare.go and timeline.go tell what happened. handler.go, stream.go,
-// search.go and plain.go are what browsers get; verdict.go is the line above all;
-// login.go and listen.go keep others out. operator.go answers operators, with
-// survey.go, placement.go and troubles.go, in the words of answers.go.
+// Start with reporter.go and internal/journal, which collect the data. Then read page.go,
+// composer.go and link.go, which poll it and build snapshots, and handler.go and
+// stream.go, which serve them. The admin commands start in operator.go.
 package dashboard

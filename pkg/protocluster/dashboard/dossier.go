@@ -11,54 +11,59 @@ import (
 )
 
 const (
-	mostDossiers = 64 // identities that were looked for
-	mostStays    = 16 // of one
+	mostDossiers = 64 // identities whose search results are kept
+	mostStays    = 16 // activations kept per identity
 )
 
-// stay is one activation of an identity on one member, as a page shows it.
+// activationInfo describes one activation of an identity.
 type stay struct {
 	Address string        `json:"address"`
 	Name    string        `json:"name"`
 	Colour  int           `json:"colour"`
-	Lives   bool          `json:"lives"`           // as far as its member says
-	Seen    bool          `json:"seen"`            // its member was asked just now
-	Token   string        `json:"token,omitempty"` // that it writes under
-	Epoch   uint64        `json:"epoch,string"`    // of its token or, without one, of its member's view when it began
+	Lives   bool          `json:"lives"`           // according to its member's last response
+	Seen    bool          `json:"seen"`            // its member responded to this search
+	Token   string        `json:"token,omitempty"` // fencing token
+	Epoch   uint64        `json:"epoch,string"`    // of the token or, if there is none, of the member's view at activation
 	Began   time.Time     `json:"began"`
 	Ended   time.Time     `json:"ended,omitzero"`
-	End     string        `json:"end,omitempty"` // how
-	Handled uint64        `json:"handled"`       // messages
+	End     string        `json:"end,omitempty"` // how it ended
+	Handled uint64        `json:"handled"`       // number of messages
 	Last    []lastMessage `json:"last"`          // newest first
-	Why     string        `json:"why"`           // it began here
+	Why     string        `json:"why"`           // why it was activated on this member
 
 	system string
 	serial uint64
-	left   bool // its member is out of the view, or was started anew
-	lost   bool // and it lived when that was last asked
+	left   bool // its member left the view or restarted
+	lost   bool // it was still active when its member last responded
 }
 
-// lastMessage is a message without what it carried.
+// lastMessage describes a recently handled message, without its content.
 type lastMessage struct {
 	Type    string    `json:"type"`
 	At      time.Time `json:"at"`
 	Took    float64   `json:"took"`    // milliseconds
-	Outcome string    `json:"outcome"` // "handled", "asked" if its sender waited for a reply, "panicked"
+	Outcome string    `json:"outcome"` // "handled" (one-way), "asked" (a request) or "panicked"
 }
 
-// dossiers are what is known of the identities that people looked for, so that
-// their history outlives the members that made it.
+// Label returns the outcome in the form shown to people.
+func (m lastMessage) Label() string {
+	return cmp.Or(map[string]string{"handled": "one-way", "asked": "request"}[m.Outcome], m.Outcome)
+}
+
+// searchCache keeps the results of recent searches, so that an identity's history
+// survives the members that reported it.
 type dossiers struct {
 	mu  sync.Mutex
-	all []*dossier // the least recently used first
+	all []*dossier // least recently used first
 }
 
 type dossier struct {
 	id    cluster.Identity
-	stays []stay // in no order
+	stays []stay
 }
 
-// add takes in what members said of an identity, and returns all that is known,
-// newest first.
+// add merges newly reported activations into the history of id and returns the whole
+// history, newest first.
 func (d *dossiers) add(id cluster.Identity, said []stay, now *snapshot) []stay {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -79,21 +84,21 @@ func (d *dossiers) add(id cluster.Identity, said []stay, now *snapshot) []stay {
 }
 
 func (f *dossier) merge(said []stay, now *snapshot) {
-	asked := make(map[string]string) // the system at an address that answered
+	asked := make(map[string]string) // system ID by address, for the members that responded
 	for i := range f.stays {
 		f.stays[i].Seen = false
 	}
 	for _, s := range said {
 		asked[s.Address] = s.system
 		if s.serial == 0 {
-			continue // there was nothing to say
+			continue // the member responded but has no activations
 		}
 		i := slices.IndexFunc(f.stays, func(o stay) bool { return o.system == s.system && o.serial == s.serial })
 		if i < 0 {
 			f.stays = append(f.stays, s)
 			continue
 		}
-		s.Began = f.stays[i].Began // an age is a little different each time
+		s.Began = f.stays[i].Began // times are derived from ages and would otherwise jitter
 		f.stays[i] = s
 	}
 	for i := range f.stays {
@@ -102,7 +107,7 @@ func (f *dossier) merge(said []stay, now *snapshot) {
 		system, answered := asked[s.Address]
 		s.left = !known || m.Status == "out" || answered && system != s.system
 		if s.Lives && answered && system != s.system {
-			s.Lives, s.End = false, "ended with its process"
+			s.Lives, s.End = false, "lost when its process exited"
 		}
 	}
 	slices.SortFunc(f.stays, func(a, b stay) int {
@@ -111,7 +116,7 @@ func (f *dossier) merge(said []stay, now *snapshot) {
 	f.stays = f.stays[:min(len(f.stays), mostStays)]
 }
 
-// newStay is what a member said of one activation.
+// newActivationInfo converts an activation reported by m.
 func newStay(m memberInfo, system string, a *dashboardpb.Activation, now time.Time) stay {
 	ago := func(ns int64) time.Time { return now.Add(-time.Duration(ns)) }
 	s := stay{
@@ -138,8 +143,8 @@ func newStay(m memberInfo, system string, a *dashboardpb.Activation, now time.Ti
 	return s
 }
 
-var ends = map[dashboardpb.End]string{ //nolint:gochecknoglobals // a table
+var ends = map[dashboardpb.End]string{ //nolint:gochecknoglobals // Constant table.
 	dashboardpb.End_STOPPED: "stopped",
-	dashboardpb.End_DROPPED: "dropped without saving: its member had lost the right to it",
-	dashboardpb.End_DRAINED: "handed over: its member was told to leave",
+	dashboardpb.End_DROPPED: "dropped without saving because its member lost ownership",
+	dashboardpb.End_DRAINED: "handed off because its member was leaving",
 }

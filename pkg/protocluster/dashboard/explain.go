@@ -9,10 +9,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// token is a fencing token as people see it.
+// token formats a fencing token.
 func token(epoch, counter uint64) string { return actor.Token{Epoch: epoch, Counter: counter}.String() }
 
-// explain says of each stay, newest first, why it began.
+// explain fills in why each activation started. The slice must be sorted newest first.
 func explain(stays []stay, now *snapshot) {
 	for i := range stays {
 		s := &stays[i]
@@ -29,14 +29,14 @@ func explain(stays []stay, now *snapshot) {
 	}
 }
 
-// lost tells what became of an activation whose member is not asked any more.
+// lost describes what happened to an activation whose member is unreachable.
 func lost(s *stay, now *snapshot) string {
 	for _, c := range slices.Backward(now.changes) {
 		if slices.Contains(c.left, s.Address) && handedOver(now.changes, s.Address, c) {
 			return ends[dashboardpb.End_DRAINED]
 		}
 	}
-	return "not known: its member is out of the view, and does not answer"
+	return "unknown; its member was removed and is not responding"
 }
 
 func why(before, s *stay, now *snapshot) string {
@@ -44,9 +44,9 @@ func why(before, s *stay, now *snapshot) string {
 	case before == nil:
 		return first(s, now)
 	case before.Address == s.Address && before.system == s.system:
-		return fmt.Sprintf("started again on %s; the activation before it: %s", s.Name, end(before))
+		return fmt.Sprintf("reactivated on %s (previous activation: %s)", s.Name, end(before))
 	case before.Address == s.Address:
-		return s.Name + " was started anew, and the first message activated it"
+		return s.Name + " restarted, and a message reactivated the identity"
 	}
 	for _, c := range slices.Backward(now.changes) {
 		if c.epoch > s.Epoch && s.Token != "" || c.at.After(s.Began) && s.Token == "" || c.at.Before(before.Began) {
@@ -55,22 +55,21 @@ func why(before, s *stay, now *snapshot) string {
 		in := "in epoch " + short(c.epoch)
 		switch {
 		case slices.Contains(c.left, before.Address) && !handedOver(now.changes, before.Address, c):
-			return fmt.Sprintf("moved because %s was out of the view %s: it did not answer any more,"+
-				" and without it placement gives the identity to %s", before.Name, in, s.Name)
+			return fmt.Sprintf("moved because %s was removed %s after it stopped responding; placement now assigns the "+
+				"identity to %s", before.Name, in, s.Name)
 		case slices.Contains(c.leaving, before.Address), slices.Contains(c.left, before.Address):
-			return fmt.Sprintf("moved because %s was told to leave %s, and handed it over", before.Name, in)
+			return fmt.Sprintf("moved because %s started leaving %s and handed it off", before.Name, in)
 		case slices.Contains(c.joined, s.Address):
-			return fmt.Sprintf("moved because %s joined %s: placement gives it its share of the identities,"+
-				" and this is one of them", s.Name, in)
+			return fmt.Sprintf("moved because %s joined %s and took over its share of the identities", s.Name, in)
 		}
 	}
 	if before.left {
-		return fmt.Sprintf("moved because %s is not in the view any more", before.Name)
+		return fmt.Sprintf("moved because %s is no longer a member", before.Name)
 	}
-	return fmt.Sprintf("moved from %s; the activation there: %s", before.Name, end(before))
+	return fmt.Sprintf("moved from %s (previous activation: %s)", before.Name, end(before))
 }
 
-// handedOver reports whether the member at an address was leaving before c.
+// handedOver reports whether the member at address had started leaving before c.
 func handedOver(changes []change, address string, c change) bool {
 	for _, before := range slices.Backward(changes) {
 		if before.epoch < c.epoch {
@@ -85,15 +84,15 @@ func handedOver(changes []change, address string, c change) bool {
 	return false
 }
 
-// end is how a stay ended, as far as that is known.
+// end describes how an activation ended, as far as is known.
 func end(s *stay) string {
 	if s.Lives {
-		return "last seen alive"
+		return "active when last seen"
 	}
 	return s.End
 }
 
-// first explains a stay before which nothing is known.
+// first explains an activation that has no known predecessor.
 func first(s *stay, now *snapshot) string {
 	for _, c := range now.changes {
 		if c.epoch == s.Epoch && len(c.left) > 0 {
@@ -101,9 +100,9 @@ func first(s *stay, now *snapshot) string {
 			for _, address := range c.left {
 				names = append(names, now.name(address))
 			}
-			return fmt.Sprintf("activated by a message, in the view of epoch %s, from which %s had gone; it may have been there before",
+			return fmt.Sprintf("activated by a message in epoch %s, when %s left the cluster; it may have been hosted there before",
 				short(c.epoch), strings.Join(names, ", "))
 		}
 	}
-	return "activated by a message; where it was before is not known here"
+	return "activated by a message; no earlier activation is known"
 }

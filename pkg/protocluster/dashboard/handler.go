@@ -14,15 +14,15 @@ import (
 var static embed.FS
 
 const (
-	mostViewers  = 64 // streams at a time
+	mostViewers  = 64 // concurrent event streams
 	mostSearches = 16
-	mostQuery    = 1024 // bytes of an identity to look for
+	mostQuery    = 1024 // bytes in a search query
 
 	style  = "text/css; charset=utf-8"
 	script = "text/javascript; charset=utf-8"
 )
 
-// router maps the page's own addresses; all else is not found.
+// router returns the handler for the dashboard's routes.
 func (p *Page) router() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", p.index)
@@ -39,7 +39,7 @@ func (p *Page) router() http.Handler {
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// file serves one embedded file.
+// file returns a handler for one embedded file.
 func file(name, kind string) http.HandlerFunc {
 	text, err := static.ReadFile("static/" + name)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -49,11 +49,11 @@ func file(name, kind string) http.HandlerFunc {
 		}
 		w.Header().Set("Content-Type", kind)
 		w.Header().Set("Cache-Control", "no-cache")
-		_, _ = w.Write(text) // the reader may have gone
+		_, _ = w.Write(text) // the client may have disconnected
 	}
 }
 
-// ServeHTTP implements http.Handler.
+// ServeHTTP implements [http.Handler].
 func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"+
@@ -63,8 +63,8 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	switch {
 	case p.config.Token == "" && !localHost(r.Host):
-		http.Error(w, fmt.Sprintf("dashboard: this page has no token, so it answers only under a loopback name, such as localhost,"+
-			" and not as %q; give it a token to open it to others", r.Host), http.StatusForbidden)
+		http.Error(w, fmt.Sprintf("dashboard: host %q is not allowed; without a token, only loopback names such as "+
+			"localhost are accepted", r.Host), http.StatusForbidden)
 	case p.config.Token != "" && r.URL.Path != "/login" && !p.admitted(r):
 		p.ask(w, r)
 	default:
@@ -72,8 +72,8 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// localHost reports whether a Host header names the reader's own machine. Any other
-// may be a name that an attacker has pointed here.
+// localHost reports whether a Host header is a loopback name or address. Any other name
+// could be part of a DNS rebinding attack.
 func localHost(host string) bool {
 	name := host
 	if h, _, err := net.SplitHostPort(host); err == nil {
@@ -87,7 +87,7 @@ func localHost(host string) bool {
 	return err == nil && address.IsLoopback()
 }
 
-// index shows the page, or what of it works without JavaScript.
+// index serves the main page, including the fallback for browsers without JavaScript.
 func (p *Page) index(w http.ResponseWriter, r *http.Request) {
 	now, _ := p.now.Load()
 	view := plainPage{snapshot: now, Query: query(r)}
@@ -99,10 +99,10 @@ func (p *Page) index(w http.ResponseWriter, r *http.Request) {
 	if view.Fault != nil {
 		w.WriteHeader(view.Fault.status)
 	}
-	_ = p.pages.ExecuteTemplate(w, "page.html", view) // the reader may have gone
+	_ = p.pages.ExecuteTemplate(w, "page.html", view) // the client may have disconnected
 }
 
-// identity answers what is known of one identity, as JSON.
+// identity serves the search result for one identity as JSON.
 func (p *Page) identity(w http.ResponseWriter, r *http.Request) {
 	found, fault := p.search(r, query(r))
 	if fault != nil {
@@ -118,5 +118,5 @@ func reply(w http.ResponseWriter, status int, value any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(value) // the reader may have gone
+	_ = json.NewEncoder(w).Encode(value) // the client may have disconnected
 }

@@ -14,7 +14,7 @@ import (
 
 const passwd = "a-token-of-the-page"
 
-// lonelyPage is the page of a node that has not joined.
+// unjoinedPage returns the dashboard of a node that has not joined a cluster.
 func lonelyPage(adapt ...func(*dashboard.Config)) *dashboard.Page {
 	var config dashboard.Config
 	for _, a := range adapt {
@@ -39,7 +39,7 @@ func TestHandler_WithoutATokenAnswersOnlyUnderALoopbackName(t *testing.T) {
 	} {
 		for _, path := range []string{"/", "/identity?q=user/1", "/page.js"} {
 			if w := get(page, path, host(name)); w.Code != want {
-				t.Errorf("%s under the name %q = %d, want %d", path, name, w.Code, want)
+				t.Errorf("GET %s with Host %q = %d, want %d", path, name, w.Code, want)
 			}
 		}
 	}
@@ -56,13 +56,13 @@ func TestHandler_ATokenIsAskedFor(t *testing.T) {
 		want int
 	}{
 		{"nothing", func(*http.Request) {}, 401},
-		{"a bearer", header("Authorization", "Bearer "+passwd), 200},
-		{"another bearer", header("Authorization", "Bearer "+passwd+"x"), 401},
-		{"an empty bearer", header("Authorization", "Bearer "), 401},
-		{"a password", basic(passwd), 200},
-		{"another password", basic(""), 401},
-		{"the token as the cookie", header("Cookie", cookieName()+"="+passwd), 401},
-		{"another name of the host", host("evil.example"), 401},
+		{"bearer token", header("Authorization", "Bearer "+passwd), 200},
+		{"wrong bearer token", header("Authorization", "Bearer "+passwd+"x"), 401},
+		{"empty bearer token", header("Authorization", "Bearer "), 401},
+		{"basic auth", basic(passwd), 200},
+		{"wrong password", basic(""), 401},
+		{"raw token in cookie", header("Cookie", cookieName()+"="+passwd), 401},
+		{"other host name", host("evil.example"), 401},
 	}
 	for _, row := range rows {
 		for _, path := range []string{"/", "/identity?q=user/1", "/page.js", "/nowhere"} {
@@ -77,7 +77,7 @@ func TestHandler_ATokenIsAskedFor(t *testing.T) {
 	}
 }
 
-// cookieName is that of the cookie that a locked page gives.
+// cookieName returns the name of the session cookie.
 func cookieName() string {
 	return do(lonelyPage(locked), http.MethodPost, "/login", "token="+passwd).Result().Cookies()[0].Name
 }
@@ -85,46 +85,45 @@ func cookieName() string {
 func TestHandler_ALoginGivesACookie(t *testing.T) {
 	page := lonelyPage(locked)
 	for name, w := range map[string]*http.Response{
-		"a form":      do(page, http.MethodPost, "/login", "token="+passwd).Result(),
-		"the address": get(page, "/?token="+passwd).Result(),
+		"form":            do(page, http.MethodPost, "/login", "token="+passwd).Result(),
+		"query parameter": get(page, "/?token="+passwd).Result(),
 	} {
 		cookies := w.Cookies()
 		if w.StatusCode != http.StatusSeeOther || w.Header.Get("Location") != "./" || len(cookies) != 1 {
-			t.Fatalf("%s: status %d to %q with %d cookies, want a redirect to ./ with one", name, w.StatusCode, w.Header.Get("Location"), len(cookies))
+			t.Fatalf("%s: got status %d to %q with %d cookies, want a redirect to ./ with one cookie", name, w.StatusCode, w.Header.Get("Location"), len(cookies))
 		}
 		c := cookies[0]
 		if !c.HttpOnly || c.SameSite != http.SameSiteStrictMode || strings.Contains(c.Value, passwd) {
-			t.Errorf("%s: the cookie is %v, want one for this site and no script, without the token", name, c)
+			t.Errorf("%s: cookie = %v, want HttpOnly, SameSite=Strict and no token in the value", name, c)
 		}
 		if w := get(page, "/", func(r *http.Request) { r.AddCookie(c) }); w.Code != 200 {
-			t.Errorf("%s: the page with the cookie = %d, want 200", name, w.Code)
+			t.Errorf("%s: GET / with the cookie = %d, want 200", name, w.Code)
 		}
 		other := lonelyPage(func(c *dashboard.Config) { c.Token = passwd + "2" })
 		if w := get(other, "/", func(r *http.Request) { r.AddCookie(c) }); w.Code != 401 {
-			t.Errorf("%s: a page of another token takes the cookie", name)
+			t.Errorf("%s: a dashboard with a different token accepted the cookie", name)
 		}
 		if theirs := do(other, http.MethodPost, "/login", "token="+passwd+"2").Result().Cookies(); len(theirs) != 1 || theirs[0].Name == c.Name {
-			t.Errorf("%s: a page of another token gives cookies %v, want one of another name, as it may be at another port of the host", name, theirs)
+			t.Errorf("%s: a dashboard with a different token set %v, want a different cookie name, since ports share cookies", name, theirs)
 		}
 	}
 	for _, body := range []string{"token=wrong", "", "token=" + strings.Repeat("x", 1<<20), "%zz"} {
 		if w := do(page, http.MethodPost, "/login", body); len(w.Result().Cookies()) > 0 || w.Code == 200 {
-			t.Errorf("a login with %.20q = %d with %d cookies, want none", body, w.Code, len(w.Result().Cookies()))
+			t.Errorf("login with %.20q = %d with %d cookies, want a rejection and no cookies", body, w.Code, len(w.Result().Cookies()))
 		}
 	}
 }
 
-// Another site cannot have a browser do anything here.
 func TestHandler_RefusesOtherOrigins(t *testing.T) {
 	page := lonelyPage(locked)
 	for _, show := range []func(*http.Request){header("Sec-Fetch-Site", "cross-site"), header("Origin", "http://evil.example")} {
 		if w := do(page, http.MethodPost, "/login", "token="+passwd, show); w.Code != http.StatusForbidden || len(w.Result().Cookies()) > 0 {
-			t.Errorf("a login from another site = %d, want 403", w.Code)
+			t.Errorf("cross-site login = %d, want 403", w.Code)
 		}
 	}
 	w := get(lonelyPage(), "/", header("Origin", "http://evil.example"))
 	if w.Header().Get("Access-Control-Allow-Origin") != "" {
-		t.Error("the page lets other sites read it")
+		t.Error("the response allows cross-origin reads")
 	}
 }
 
@@ -151,12 +150,12 @@ func TestHandler_ServesItsOwnFilesAndNothingElse(t *testing.T) {
 		}
 		w := get(page, "/", func(given *http.Request) { given.URL = r.URL })
 		if w.Code == http.StatusOK {
-			t.Errorf("GET %s = 200", path)
+			t.Errorf("GET %s = 200, want an error", path)
 		}
 	}
 }
 
-// Whatever the page needs is here, within 150 KB, and no site beyond.
+// The dashboard serves all of its own assets, which total at most 150 KB.
 func TestHandler_IsSmallAndNeedsNobodyElse(t *testing.T) {
 	page := lonelyPage()
 	index := get(page, "/")
@@ -173,7 +172,7 @@ func TestHandler_IsSmallAndNeedsNobodyElse(t *testing.T) {
 			seen[name] = true
 			w := get(page, "/"+name)
 			if strings.Contains(name, ":") || w.Code != 200 {
-				t.Errorf("the page needs %q, which is not here: %d", name, w.Code)
+				t.Errorf("asset %q is external or missing: status %d", name, w.Code)
 			}
 			total += w.Body.Len()
 			queue = append(queue, w.Body.String())
@@ -181,33 +180,33 @@ func TestHandler_IsSmallAndNeedsNobodyElse(t *testing.T) {
 		queue = queue[1:]
 	}
 	if len(seen) != 10 {
-		t.Errorf("the page needs %v, want all 10 of its files", seen)
+		t.Errorf("the page loads %v, want 10 files", seen)
 	}
 	t.Logf("%d bytes", total)
 	if total > 150_000 {
-		t.Errorf("the page has %d bytes, want at most 150,000", total)
+		t.Errorf("the page is %d bytes, want at most 150,000", total)
 	}
 	policy := index.Header().Get("Content-Security-Policy")
 	if !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") || strings.Contains(policy, "http") {
-		t.Errorf("the policy of the page is %q", policy)
+		t.Errorf("Content-Security-Policy = %q, want default-src 'none' and no unsafe or external sources", policy)
 	}
 	if strings.Contains(index.Body.String(), "style=") || strings.Contains(index.Body.String(), "onclick") {
-		t.Error("the page has what its policy does not allow")
+		t.Error("the page has inline styles or handlers, which its policy forbids")
 	}
 }
 
 func TestHandler_IsOfUseWithoutJavaScript(t *testing.T) {
 	open(t, 2, func(g *gallery) {
 		g.visit(20)
-		g.look() // a moment
+		g.look() // advances the clock by a second
 		text := get(g.page, "/?q=user/1").Body.String()
-		for _, want := range []string{"<th>m1</th>", "<th>m2</th>", "<td>up</td>", "user/1 is on m", "fencing token", "string, asked", "The last second", "What happened"} {
+		for _, want := range []string{"<th>m1</th>", "<th>m2</th>", "<td>up</td>", "user/1 is on m", "fencing token", "string, request", "Last second", "Events"} {
 			if !strings.Contains(text, want) {
-				t.Errorf("the page lacks %q:\n%s", want, text)
+				t.Errorf("the page does not contain %q:\n%s", want, text)
 			}
 		}
-		if w := get(g.page, "/?q=nonsense"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "write it as kind/identity") {
-			t.Errorf("a search for nonsense = %d, want 400 and what to do", w.Code)
+		if w := get(g.page, "/?q=nonsense"); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "use the form kind/identity") {
+			t.Errorf("invalid search = %d, want 400 with a hint", w.Code)
 		}
 	})
 }
@@ -215,14 +214,14 @@ func TestHandler_IsOfUseWithoutJavaScript(t *testing.T) {
 func TestCheck(t *testing.T) {
 	rows := []struct{ name, address, token, want string }{
 		{"loopback", "127.0.0.1:8080", "", ""},
-		{"loopback by name", "localhost:0", "", ""},
-		{"loopback of version 6", "[::1]:8080", "", ""},
+		{"localhost", "localhost:0", "", ""},
+		{"IPv6 loopback", "[::1]:8080", "", ""},
 		{"everywhere", "0.0.0.0:8080", "", "set a token, or listen on 127.0.0.1:8080"},
-		{"everywhere, unsaid", ":8080", "", "set a token, or listen on 127.0.0.1:8080"},
-		{"another address", "10.0.0.1:8080", "", "set a token"},
+		{"empty host", ":8080", "", "set a token, or listen on 127.0.0.1:8080"},
+		{"private address", "10.0.0.1:8080", "", "set a token"},
 		{"with a token", "0.0.0.0:8080", passwd, ""},
-		{"with a short one", "0.0.0.0:8080", "secret", "openssl rand"},
-		{"no address", "8080", "", "host:port, such as 127.0.0.1:8080"},
+		{"short token", "0.0.0.0:8080", "secret", "openssl rand"},
+		{"missing colon", "8080", "", "host:port, such as 127.0.0.1:8080"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -231,12 +230,12 @@ func TestCheck(t *testing.T) {
 				t.Errorf("Check(%q, %q) = %v, want %q", row.address, row.token, err, row.want)
 			}
 			if row.want == "" {
-				return // not everybody is to reach a test
+				return // tests must not listen on public addresses
 			}
 			l, err := lonelyPage(func(c *dashboard.Config) { c.Token = row.token }).Listen(t.Context(), row.address)
 			if err == nil {
 				_ = l.Close()
-				t.Error("Listen does not refuse it")
+				t.Error("Listen succeeded, want an error")
 			}
 		})
 	}

@@ -21,10 +21,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// secret is what no page may ever show: the content of messages.
+// secret is the content of test messages. It must never appear on the dashboard.
 const secret = "the-content-of-a-message"
 
-// gallery is a cluster whose page is served by a client of it.
+// A fixture is a cluster with a client that serves the dashboard.
 type gallery struct {
 	*testkit.Cluster
 
@@ -32,9 +32,9 @@ type gallery struct {
 	client    *testkit.Node
 	page      *dashboard.Page
 	reporters map[int]*dashboard.Reporter
-	address   string // where the page is served
+	address   string // of the dashboard
 	visitors  *testkit.Host
-	end       func() // the page's; waits for it
+	end       func() // stops the dashboard and waits for it
 }
 
 type galleryConfig struct {
@@ -44,7 +44,7 @@ type galleryConfig struct {
 	kind     cluster.Kind
 }
 
-// open opens a gallery of n members in a bubble.
+// open runs f in a synctest bubble with a fixture of n members.
 func open(t *testing.T, n int, f func(g *gallery), adapt ...func(*galleryConfig)) {
 	t.Helper()
 	config := galleryConfig{reporter: dashboard.ReporterConfig{Names: true}, lookup: partition.New(), kind: users()}
@@ -72,7 +72,7 @@ func open(t *testing.T, n int, f func(g *gallery), adapt ...func(*galleryConfig)
 	}, testkit.WithKinds(config.kind), testkit.WithLookup(config.lookup), watch)
 }
 
-// serve serves the page in the gallery's network.
+// serve serves the dashboard on the simulated network.
 func (g *gallery) serve() {
 	g.t.Helper()
 	l, err := g.Network.Host("page").Listen(g.t.Context(), ":80")
@@ -100,8 +100,8 @@ func (g *gallery) add() *testkit.Node {
 	return node
 }
 
-// users is a kind whose actors answer a string with their address, but for two,
-// and stop for a number.
+// users returns a kind whose actors reply to a string with their address, except for
+// "panic" and "silence". An int stops the actor.
 func users(opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
@@ -124,7 +124,7 @@ func user(name any) cluster.Identity {
 	return cluster.Identity{Kind: "user", Identity: fmt.Sprint(name)}
 }
 
-// visit asks n users, and returns the address that each answers from.
+// visit sends a request to each of n users and returns the address of each one's host.
 func (g *gallery) visit(n int) map[cluster.Identity]string {
 	g.t.Helper()
 	at := make(map[cluster.Identity]string)
@@ -145,7 +145,7 @@ func (g *gallery) ask(id cluster.Identity, message any) any {
 	return reply
 }
 
-// get has the page answer one request, without a network.
+// get calls the handler directly, without a network.
 func get(page http.Handler, path string, adapt ...func(*http.Request)) *httptest.ResponseRecorder {
 	return do(page, http.MethodGet, path, "", adapt...)
 }
@@ -164,7 +164,7 @@ func do(page http.Handler, method, path, body string, adapt ...func(*http.Reques
 	return w
 }
 
-// answer is what the page says of an identity.
+// answer is a decoded search result.
 type answer struct {
 	Identity string
 	Answer   string
@@ -191,12 +191,12 @@ func (g *gallery) find(id cluster.Identity) answer {
 		g.t.Fatalf("find %s: status %d, %v: %s", id, w.Code, err, w.Body)
 	}
 	if strings.Contains(w.Body.String(), secret) {
-		g.t.Errorf("the answer shows what a message carries: %s", w.Body)
+		g.t.Errorf("the search result leaks message content: %s", w.Body)
 	}
 	return a
 }
 
-// look opens the stream, and returns what a browser knows after a moment.
+// browserState is what a browser has learned from the event stream.
 type look struct {
 	state struct {
 		Cluster    string
@@ -235,11 +235,11 @@ func (l *look) member(t testing.TB, name string) member {
 			return m
 		}
 	}
-	t.Fatalf("the page does not show %s: %+v", name, l.state.Members)
+	t.Fatalf("the dashboard does not show %s: %+v", name, l.state.Members)
 	return member{}
 }
 
-// told reports whether an event has all those words.
+// hasEvent reports whether some event contains all of the given strings.
 func (l *look) told(words ...string) bool {
 	for _, e := range l.events {
 		all := true
@@ -253,7 +253,7 @@ func (l *look) told(words ...string) bool {
 	return false
 }
 
-// visitor is an HTTP client in the gallery's network.
+// httpClient returns a client on the simulated network.
 func (g *gallery) visitor() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -261,7 +261,7 @@ func (g *gallery) visitor() *http.Client {
 	}}
 }
 
-// look reads the stream for a second.
+// observe reads the event stream for one second.
 func (g *gallery) look() *look {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), time.Second)
@@ -271,7 +271,7 @@ func (g *gallery) look() *look {
 	return l
 }
 
-// stream takes in the stream until it ends or ctx does.
+// stream reads the event stream into l until it ends or ctx is done.
 func (g *gallery) stream(ctx context.Context, l *look) {
 	g.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/events", nil)
@@ -285,7 +285,7 @@ func (g *gallery) stream(ctx context.Context, l *look) {
 	defer response.Body.Close()
 	if kind := response.Header.Get("Content-Type"); kind != "text/event-stream" {
 		text, _ := io.ReadAll(response.Body)
-		g.t.Fatalf("the stream is %s: %s", kind, text)
+		g.t.Fatalf("unexpected Content-Type %s: %s", kind, text)
 	}
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
@@ -294,7 +294,7 @@ func (g *gallery) stream(ctx context.Context, l *look) {
 		line := lines.Text()
 		l.bytes += len(line) + 1
 		if strings.Contains(line, secret) {
-			g.t.Errorf("the stream shows what a message carries: %s", line)
+			g.t.Errorf("the stream leaks message content: %s", line)
 		}
 		if event, ok := strings.CutPrefix(line, "event: "); ok {
 			name = event
@@ -331,7 +331,7 @@ func (l *look) take(t testing.TB, name string, data []byte) {
 		err = json.Unmarshal(data, &points)
 		l.points = append(l.points, points...)
 	default:
-		t.Errorf("the stream has an event %q", name)
+		t.Errorf("unexpected stream event %q", name)
 	}
 	if err != nil {
 		t.Errorf("event %s: %v: %.200s", name, err, data)

@@ -13,52 +13,51 @@ import (
 )
 
 const (
-	// patience is how long a member may take to answer.
+	// pollTimeout limits each call to a member.
 	patience = 700 * time.Millisecond
-	// silence is how long a member is silent before it is said that it does not
-	// answer; that nobody listens there is said at once.
+	// silenceLimit is how long a member can go without responding before the dashboard
+	// reports it. A refused connection is reported immediately.
 	silence = time.Second
-	// stale is how long a connection may be of no use. A new one notices
-	// sooner than TCP does that a network is whole again.
+	// redialAfter is how long a connection may keep failing before it is replaced. A new
+	// connection notices a healed partition sooner than TCP retransmission does.
 	stale = 2 * time.Second
 )
 
-// link asks the reporter of one node again and again, and knows what it said
-// last.
+// A link polls one node's reporter and keeps the latest result.
 type link struct {
 	address string
-	self    *Reporter // of this node, which is asked directly; or nil
+	self    *Reporter // set for the local node, which is called directly
 	node    *cluster.Cluster
 	token   string
 
 	mu    sync.Mutex
-	level int // that samples are wanted at
+	level int // sampling level to request
 	said  said
-	conn  *grpc.ClientConn // nil: not dialled
-	fresh time.Time        // when it was dialled, or last of use
+	conn  *grpc.ClientConn // nil until dialed
+	fresh time.Time        // time of the dial or the last successful call
 }
 
-// said is what a node said last.
+// A pollResult is the latest report from a node.
 type said struct {
-	reply    *dashboardpb.ReportReply // nil: nothing yet
-	asked    time.Time                // when it was asked for that
-	answered time.Time                // and when it answered
-	waited   time.Time                // since when an answer has been waited for; set by the composer
-	err      error                    // why it did not since
-	sample   *sample                  // never modified
-	level    int                      // that the sample was asked for at
+	reply    *dashboardpb.ReportReply // nil before the first response
+	asked    time.Time                // when the report was requested
+	answered time.Time                // when it arrived
+	waited   time.Time                // when the wait for the next report began; set by the composer
+	err      error                    // error from the last poll, if it failed
+	sample   *sample                  // immutable
+	level    int                      // level at which the sample was requested
 }
 
-// sample is what a node hosts of the sampled identities.
+// A sample holds the sampled identities that a node hosts.
 type sample struct {
 	version uint64
 	level   int
 	hashes  []uint64
-	names   []string             // as many, or none
-	since   map[uint64]time.Time // when each was there for the first time
+	names   []string             // parallel to hashes, or nil
+	since   map[uint64]time.Time // when each hash was first seen
 }
 
-// run asks until ctx ends, with pauses of that length.
+// run polls until ctx is done, pausing between polls.
 func (l *link) run(ctx context.Context, pause time.Duration) {
 	defer l.close()
 	timer := time.NewTimer(0)
@@ -84,7 +83,6 @@ func (l *link) close() {
 	}
 }
 
-// ask asks once.
 func (l *link) ask(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -106,7 +104,8 @@ func (l *link) ask(ctx context.Context) {
 	}
 }
 
-// revive has the next ask find a connection that may be better; l.mu is held.
+// revive prepares the connection for the next poll after a failure. The caller must hold
+// l.mu.
 func (l *link) revive() {
 	switch {
 	case l.conn == nil:
@@ -118,7 +117,8 @@ func (l *link) revive() {
 	}
 }
 
-// request names the sample that is known, unless one at another level is wanted.
+// request returns the next request. It includes the version of the cached sample, unless
+// the level has changed.
 func (l *link) request() (request *dashboardpb.ReportRequest, level int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -129,7 +129,7 @@ func (l *link) request() (request *dashboardpb.ReportRequest, level int) {
 	return request, l.level
 }
 
-// newSample is what a reply tells that came now, after another.
+// newSample converts the sample in reply, carrying over first-seen times from before.
 func newSample(reply *dashboardpb.ReportReply, before said, now time.Time) *sample {
 	from := reply.GetSample()
 	s := &sample{version: from.GetVersion(), level: int(from.GetLevel()), hashes: from.GetHashes(), since: make(map[uint64]time.Time)}
@@ -171,7 +171,7 @@ func (l *link) find(ctx context.Context, request *dashboardpb.FindRequest) (*das
 	return client.Find(l.showing(ctx), request)
 }
 
-// showing has a call carry the token.
+// withToken adds the token to outgoing calls.
 func (l *link) showing(ctx context.Context) context.Context {
 	if l.token == "" {
 		return ctx
@@ -179,7 +179,7 @@ func (l *link) showing(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, tokenHeader, l.token)
 }
 
-// client returns the member's reporter, over a connection of its own.
+// client returns a client for the member's reporter, on a dedicated connection.
 func (l *link) client() (dashboardpb.ReporterClient, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -197,14 +197,14 @@ func (l *link) client() (dashboardpb.ReporterClient, error) {
 	return dashboardpb.NewReporterClient(l.conn), nil
 }
 
-// want has samples be at a level at least.
+// setLevel sets the minimum sampling level for future polls.
 func (l *link) want(level int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.level = level
 }
 
-// last is what the node said last.
+// last returns the latest result.
 func (l *link) last() said {
 	l.mu.Lock()
 	defer l.mu.Unlock()

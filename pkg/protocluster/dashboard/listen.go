@@ -14,30 +14,32 @@ import (
 // maxConns is the number of connections that Serve handles at a time.
 const maxConns = 1024
 
-// leastToken is how many bytes a token has at least.
+// minTokenBytes is the minimum length of a token.
 const leastToken = 16
 
-// Check says all that is wrong with serving a page of that token at an address,
-// host:port, or nil. Without a token it has to be a loopback address.
+// Check reports every problem with serving a dashboard at address (host:port) with the
+// given token. Without a token, the address must be a loopback address. A token must be
+// at least 16 bytes long.
 func Check(address, token string) error {
 	var faults []error
 	host, port, err := net.SplitHostPort(address)
 	switch {
 	case err != nil:
-		faults = append(faults, fmt.Errorf("dashboard: the address %q is not host:port, such as 127.0.0.1:8080", address))
+		faults = append(faults, fmt.Errorf("dashboard: invalid address %q; use host:port, such as 127.0.0.1:8080", address))
 	case token == "" && !localHost(host):
-		faults = append(faults, fmt.Errorf("dashboard: %s can be reached from other machines, and without a token all there could look on;"+
-			" set a token, or listen on 127.0.0.1:%s", address, port))
+		faults = append(faults, fmt.Errorf("dashboard: %s is reachable from other machines, which requires a token; "+
+			"set a token, or listen on 127.0.0.1:%s", address, port))
 	}
 	if token != "" && len(token) < leastToken {
-		faults = append(faults, fmt.Errorf("dashboard: a token of %d bytes can be guessed; use %d or more, such as of openssl rand -hex 16",
+		faults = append(faults, fmt.Errorf("dashboard: a token of %d bytes is too short; use at least %d, for example "+
+			"from openssl rand -hex 16",
 			len(token), leastToken))
 	}
 	return errors.Join(faults...)
 }
 
-// Listen returns a listener for Serve, or what Check says. Port 0 picks a free
-// one.
+// Listen validates address with [Check] and returns a listener for [Page.Serve]. Port 0
+// selects a free port.
 func (p *Page) Listen(ctx context.Context, address string) (net.Listener, error) {
 	if err := Check(address, p.config.Token); err != nil {
 		return nil, err
@@ -49,8 +51,8 @@ func (p *Page) Listen(ctx context.Context, address string) (net.Listener, error)
 	return l, nil
 }
 
-// Serve is Run, and serves the page at l until ctx ends, within seconds, or l
-// fails. It closes l.
+// Serve calls [Page.Run] and serves the dashboard on l until ctx is done or l fails. It
+// then closes l and gives open requests up to five seconds to finish.
 func (p *Page) Serve(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -63,11 +65,11 @@ func (p *Page) Serve(ctx context.Context, l net.Listener) error {
 		failed <- server.Serve(netutil.LimitListener(l, maxConns))
 		cancel()
 	}()
-	err := p.Run(ctx) // the streams end with it
+	err := p.Run(ctx) // the event streams end when Run returns
 	ending, stop := context.WithTimeout(context.WithoutCancel(ctx), slowest)
 	defer stop()
 	if server.Shutdown(ending) != nil {
-		err = errors.Join(err, server.Close()) // some reader does not read
+		err = errors.Join(err, server.Close()) // a client has stopped reading
 	}
 	if fault := <-failed; !errors.Is(fault, http.ErrServerClosed) {
 		err = errors.Join(err, fmt.Errorf("dashboard: %w", fault))

@@ -8,25 +8,25 @@ import (
 	"strings"
 )
 
-// mostForm bounds what a login may send.
+// maxFormBytes limits the size of the login form.
 const mostForm = 4096
 
-// pass is what the cookie holds: not the token, from which it is made.
+// cookieValue returns the session cookie's value, which is derived from the token.
 func (p *Page) pass() string { return p.proof("pass of the dashboard") }
 
-// cookie is its name. Pages at several ports of a host share its cookies, so those
-// of different tokens have different names.
+// cookie returns the session cookie's name. It depends on the token, because dashboards
+// on different ports of one host share their cookies.
 func (p *Page) cookie() string { return "protocluster-dashboard-" + p.proof("name of the cookie")[:8] }
 
-// proof is what only those can make who know the token, and does not tell it.
+// derive returns an HMAC of a label, keyed with the token.
 func (p *Page) proof(of string) string {
 	mac := hmac.New(sha256.New, []byte(p.config.Token))
-	_, _ = mac.Write([]byte(of)) // it cannot fail
+	_, _ = mac.Write([]byte(of)) // writing to a hash cannot fail
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// admitted reports whether a request shows the token: as a bearer, as the password
-// of anybody, or by the cookie of a login.
+// authorized reports whether r carries the token as a bearer token or a basic auth
+// password, or has a valid session cookie.
 func (p *Page) admitted(r *http.Request) bool {
 	if bearer, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
 		return same(bearer, p.config.Token)
@@ -38,7 +38,8 @@ func (p *Page) admitted(r *http.Request) bool {
 	return err == nil && same(cookie.Value, p.pass())
 }
 
-// ask has a person show the token. Programs are told how to.
+// challenge handles a request without credentials. It logs in a browser that has the
+// token in its URL, and otherwise responds with the login form or an error.
 func (p *Page) ask(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet && r.URL.Path == "/" {
 		if token := r.URL.Query().Get("token"); token != "" && same(token, p.config.Token) {
@@ -47,24 +48,25 @@ func (p *Page) ask(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	if r.URL.Path == "/page.css" || r.URL.Path == "/icon.svg" { // of the form
+	if r.URL.Path == "/page.css" || r.URL.Path == "/icon.svg" { // needed by the login form
 		p.routes.ServeHTTP(w, r)
 		return
 	}
 	if r.URL.Path != "/" {
-		http.Error(w, "dashboard: this page takes a token; send it as a bearer, in the header Authorization", http.StatusUnauthorized)
+		http.Error(w, "dashboard: a token is required; send it in the Authorization header as a bearer token", http.StatusUnauthorized)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(http.StatusUnauthorized)
-	_ = p.pages.ExecuteTemplate(w, "login.html", r.URL.Query().Has("token") || r.URL.Query().Has("wrong")) // the reader may have gone
+	// the client may have disconnected
+	_ = p.pages.ExecuteTemplate(w, "login.html", r.URL.Query().Has("token") || r.URL.Query().Has("wrong"))
 }
 
-// login takes the token of the form.
+// login handles the login form.
 func (p *Page) login(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, mostForm)
 	if err := r.ParseForm(); err != nil {
-		http.Error(w, "dashboard: the form cannot be read", http.StatusBadRequest)
+		http.Error(w, "dashboard: invalid login form", http.StatusBadRequest)
 		return
 	}
 	if p.config.Token == "" || same(r.PostForm.Get("token"), p.config.Token) {
@@ -74,14 +76,14 @@ func (p *Page) login(w http.ResponseWriter, r *http.Request) {
 	redirect(w, "./?wrong")
 }
 
-// redirect sends a browser to an address that is relative to the page's, which may
-// be mounted anywhere.
+// redirect redirects to a relative URL, since the dashboard may be mounted at any path.
 func redirect(w http.ResponseWriter, to string) {
 	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// enter gives a browser its cookie, and takes the token out of its address.
+// startSession sets the session cookie and redirects, which removes the token from the
+// URL.
 func (p *Page) enter(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, &http.Cookie{
 		Name: p.cookie(), Value: p.pass(), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,

@@ -17,7 +17,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// answer is what an operator is told: programs get it as JSON, people what String says.
+// A result is the output of an admin command. It is marshaled as JSON for -json, and
+// otherwise formatted with String.
 type answer interface{ String() string }
 
 // Ask implements dashboardpb.ReporterServer.
@@ -39,7 +40,7 @@ func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*das
 	case "failures":
 		a = now.failures(ctx)
 	default:
-		err = status.Errorf(codes.Unimplemented, "this member runs %s, which does not know the question %q",
+		err = status.Errorf(codes.Unimplemented, "this member runs version %s, which has no command %q",
 			version(), request.GetQuestion())
 	}
 	if err != nil {
@@ -49,11 +50,11 @@ func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*das
 	return &dashboardpb.AskReply{Text: a.String(), Json: text}, err
 }
 
-// where finds an identity, and says why it lives there.
+// where locates an identity and explains why it is there.
 func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (answer, error) {
 	id, err := cluster.ParseIdentity(about)
 	if err != nil || len(about) > mostQuery {
-		return nil, status.Errorf(codes.InvalidArgument, "%.100q is no identity; write it as kind/identity, such as user/123", about)
+		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
 	}
 	ctx, cancel := context.WithTimeout(ctx, unhurried)
 	defer cancel()
@@ -64,7 +65,7 @@ func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (answ
 	return &whereabout{found: newFound(id, file.stays, unasked), Placement: r.placed(ctx, now, id), at: now.At}, nil
 }
 
-// placed says where an identity belongs, and why.
+// describePlacement describes which member placement assigns id to.
 func (r *Reporter) placed(ctx context.Context, now *snapshot, id cluster.Identity) string {
 	view := r.node.Load().View()
 	router, end, ok := r.placement(ctx, view)
@@ -75,16 +76,16 @@ func (r *Reporter) placed(ctx context.Context, now *snapshot, id cluster.Identit
 	owner, hosted := router.Route(id)
 	switch hosts := len(view.Hosts(id.Kind)); {
 	case !hosted:
-		return fmt.Sprintf("no member that is up hosts the kind %s", shorten(id.Kind))
+		return fmt.Sprintf("no member that is up hosts kind %s", shorten(id.Kind))
 	case hosts == 1:
-		return fmt.Sprintf("%s is the only member that hosts the kind %s", now.name(owner.Address), shorten(id.Kind))
+		return fmt.Sprintf("%s is the only member that hosts kind %s", now.name(owner.Address), shorten(id.Kind))
 	default:
-		return fmt.Sprintf("of the %d members that host the kind %s, placement gives it to %s",
+		return fmt.Sprintf("%d members host kind %s, and placement assigns this identity to %s",
 			hosts, shorten(id.Kind), now.name(owner.Address))
 	}
 }
 
-// called returns the member of that name, address or id.
+// lookupMember returns the member with the given name, address or ID.
 func (s *snapshot) called(name string) (memberInfo, *link, error) {
 	var those []memberInfo
 	var names []string
@@ -96,21 +97,21 @@ func (s *snapshot) called(name string) (memberInfo, *link, error) {
 	}
 	switch len(those) {
 	case 0:
-		return memberInfo{}, nil, status.Errorf(codes.NotFound, "there is no member %.100q; there are %s", name, strings.Join(names, ", "))
+		return memberInfo{}, nil, status.Errorf(codes.NotFound, "unknown member %.100q; the members are %s", name, strings.Join(names, ", "))
 	case 1:
 	default:
-		return memberInfo{}, nil, status.Errorf(codes.InvalidArgument, "%d members are called %.100q; say its address", len(those), name)
+		return memberInfo{}, nil, status.Errorf(codes.InvalidArgument, "%d members are named %.100q; use the address instead", len(those), name)
 	}
 	for _, l := range s.links {
 		if l.address == those[0].Address {
 			return those[0], l, nil
 		}
 	}
-	return memberInfo{}, nil, status.Errorf(codes.Unavailable, "%s is not asked", name)
+	return memberInfo{}, nil, status.Errorf(codes.Unavailable, "no connection to %s", name)
 }
 
-// drain tells what moves if a member leaves and, if it is to be done, has it leave and
-// waits until it has.
+// drain reports where a member's identities would move. If do is true, it also tells the
+// member to leave and waits until it has.
 func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do bool) (answer, error) {
 	m, l, err := now.called(name)
 	if err != nil {
@@ -130,7 +131,7 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 		return nil, err
 	}
 	if d.Told = true; d.Itself {
-		return d, nil // it goes, and would not be heard any more
+		return d, nil // this node is shutting down and must reply first
 	}
 	began := time.Now()
 	for view := range views.Views(ctx) {
@@ -139,28 +140,28 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 			return d, nil
 		}
 	}
-	return nil, status.Errorf(codes.DeadlineExceeded, "%s was told to leave, and still does so; its log says what it waits for", m.Name)
+	return nil, status.Errorf(codes.DeadlineExceeded, "%s is still leaving; its log shows what it is waiting for", m.Name)
 }
 
-// commanded says, as an error, that a caller has no right to have members leave. Who
-// shows the token has it; where there is none, who has the certificate of a member; and
-// without TLS, who is on the same machine.
+// authorizeChange returns an error unless the caller may run commands that change the
+// cluster. That requires the token, if one is set. Otherwise it requires a member's
+// certificate or, without TLS, a loopback connection.
 func (r *Reporter) commanded(ctx context.Context) error {
 	node := r.node.Load()
 	remote := node.Remote()
 	caller, ok := peer.FromContext(ctx)
 	switch {
 	case remote == nil || !ok:
-		return status.Error(codes.Unavailable, "this member leaves already")
-	case r.config.Token != "": // it was shown, or nothing had been answered
+		return status.Error(codes.Unavailable, "this member is already leaving")
+	case r.config.Token != "": // authenticate has already checked it
 		return nil
 	}
 	if _, secure := caller.AuthInfo.(credentials.TLSInfo); !secure {
 		if from, err := netip.ParseAddrPort(caller.Addr.String()); err == nil && from.Addr().IsLoopback() {
 			return nil
 		}
-		return status.Errorf(codes.PermissionDenied, "without TLS and token, members leave only if told so on their own machine;"+
-			" %s is not on that of %s",
+		return status.Errorf(codes.PermissionDenied, "without TLS or a token, this command must run on the member's "+
+			"own machine; %s is not local to %s",
 			caller.Addr, node.System().Address())
 	}
 	var why error
@@ -169,7 +170,7 @@ func (r *Reporter) commanded(ctx context.Context) error {
 			return nil
 		}
 	}
-	return status.Errorf(codes.PermissionDenied, "to have a member leave takes the certificate of a member, or a token: %v", why)
+	return status.Errorf(codes.PermissionDenied, "this command requires a member's certificate or a token: %v", why)
 }
 
 // Heirs implements dashboardpb.ReporterServer.
@@ -179,7 +180,7 @@ func (s service) Heirs(ctx context.Context, _ *dashboardpb.HeirsRequest) (*dashb
 	}
 	heirs, ok := s.r.heirs(ctx)
 	if !ok {
-		return nil, status.Error(codes.Unimplemented, "its lookup cannot tell")
+		return nil, status.Error(codes.Unimplemented, "the member's identity lookup cannot predict placement")
 	}
 	return &dashboardpb.HeirsReply{Heirs: heirs}, nil
 }
@@ -195,12 +196,12 @@ func (s service) Leave(ctx context.Context, _ *dashboardpb.LeaveRequest) (*dashb
 	return new(dashboardpb.LeaveReply), s.r.leave()
 }
 
-// leave has the node leave, soon.
+// leave starts the node's shutdown and returns without waiting for it.
 func (r *Reporter) leave() error {
 	leave := r.leaving.Load()
 	if leave == nil {
-		return status.Error(codes.FailedPrecondition, "its program does not leave when told from outside;"+
-			" end it as you would otherwise, such as by SIGTERM")
+		return status.Error(codes.FailedPrecondition, "this member's program does not support draining; stop it in the "+
+			"usual way, such as with SIGTERM")
 	}
 	(*leave)()
 	return nil

@@ -21,7 +21,7 @@ import (
 
 const password = "sixteen bytes or more"
 
-// asks asks a member what an operator does, and takes the answer in.
+// command runs an admin command on a member and decodes the JSON result into answer.
 func (g *gallery) asks(member int, request *dashboardpb.AskRequest, answer any) (text string, err error) {
 	g.t.Helper()
 	conn, err := g.client.Remote().Dial(testkit.NodeAddress(member))
@@ -35,7 +35,7 @@ func (g *gallery) asks(member int, request *dashboardpb.AskRequest, answer any) 
 		return "", err
 	}
 	assert.NotContains(g.t, reply.GetText()+string(reply.GetJson()), secret)
-	assert.NotContains(g.t, string(reply.GetJson()), ":null", "a program would stumble over what it can go through otherwise")
+	assert.NotContains(g.t, string(reply.GetJson()), ":null", "empty lists must be [], so that scripts can iterate over them")
 	require.NoError(g.t, json.Unmarshal(reply.GetJson(), answer), "%s", reply.GetJson())
 	return reply.GetText(), nil
 }
@@ -72,11 +72,11 @@ func TestAsk_Members(t *testing.T) {
 		var all roll
 		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "members"}, &all)
 		require.NoError(t, err)
-		assert.True(t, strings.HasPrefix(text, "All is well: 30 identities on 3 members."), "%s", text)
+		assert.True(t, strings.HasPrefix(text, "Healthy: 30 identities on 3 members."), "%s", text)
 		g.Pause(2)
 		text, err = g.asks(0, &dashboardpb.AskRequest{Question: "members"}, &all)
 		require.NoError(t, err)
-		assert.True(t, strings.HasPrefix(text, testkit.NodeAddress(2)+" does not answer."), "%s", text)
+		assert.True(t, strings.HasPrefix(text, testkit.NodeAddress(2)+" is not responding."), "%s", text)
 		g.Resume(2)
 	})
 }
@@ -92,15 +92,15 @@ func TestAsk_Where(t *testing.T) {
 			text, err := g.asks(1, &dashboardpb.AskRequest{Question: "where", About: id.String()}, &found)
 			require.NoError(t, err)
 			require.Equal(t, address, found.Where)
-			assert.True(t, strings.HasSuffix(found.Placement, "placement gives it to "+found.Stays[0].Name), "%s", found.Placement)
+			assert.True(t, strings.HasSuffix(found.Placement, "placement assigns this identity to "+found.Stays[0].Name), "%s", found.Placement)
 			assert.Contains(t, text, id.String()+" is on "+found.Stays[0].Name+".")
 		}
 		text, err := g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "user/nobody"}, &found)
 		require.NoError(t, err)
-		assert.Contains(t, text, "nobody hosts user/nobody; the first message to it has it activated")
+		assert.Contains(t, text, "user/nobody is not active; the next message will activate it")
 		text, err = g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "cat/1"}, &found)
 		require.NoError(t, err)
-		assert.Contains(t, text, "no member that is up hosts the kind cat")
+		assert.Contains(t, text, "no member that is up hosts kind cat")
 		_, err = g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "nobody"}, &found)
 		assert.Equal(t, codes.InvalidArgument, status.Code(err), "%v", err)
 
@@ -110,11 +110,11 @@ func TestAsk_Where(t *testing.T) {
 		g.ask(user(1), secret)
 		text, err = g.asks((host+1)%3, &dashboardpb.AskRequest{Question: "where", About: "user/1"}, &found)
 		require.NoError(t, err)
-		assert.Contains(t, text, "from which "+testkit.NodeAddress(host)+" had gone", "why it was activated")
+		assert.Contains(t, text, "when "+testkit.NodeAddress(host)+" left the cluster", "activation reason")
 	})
 }
 
-// What is foretold of a member that leaves is what then happens.
+// A dry run predicts exactly what the drain then does.
 func TestAsk_Drain(t *testing.T) {
 	var leaving sync.WaitGroup
 	open(t, 3, func(g *gallery) {
@@ -132,16 +132,16 @@ func TestAsk_Drain(t *testing.T) {
 		var plan, done departure
 		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2"}, &plan)
 		require.NoError(t, err)
-		assert.Contains(t, text, "m2 stays; this is what moves if it leaves.")
+		assert.Contains(t, text, "Dry run: draining m2 would move these identities.")
 		require.False(t, plan.Told)
-		require.Len(t, g.client.View().Members, 3, "it was only a question")
+		require.Len(t, g.client.View().Members, 3, "a dry run must not drain the member")
 
 		_, err = g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m4", Do: true}, &done)
-		require.ErrorContains(t, err, "there are m1, m2, m3")
+		require.ErrorContains(t, err, "the members are m1, m2, m3")
 		text, err = g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, &done)
 		require.NoError(t, err)
 		leaving.Wait()
-		assert.Contains(t, text, "m2 has left, after ")
+		assert.Contains(t, text, "m2 left after ")
 		assert.True(t, done.Told && done.Left)
 		assert.Equal(t, plan.Heirs, done.Heirs)
 
@@ -151,7 +151,7 @@ func TestAsk_Drain(t *testing.T) {
 				moved[after]++
 				total++
 			} else {
-				assert.Equal(t, before, after, "%s was to stay", id)
+				assert.Equal(t, before, after, "%s must not move", id)
 			}
 		}
 		foretold := make(map[string]int)
@@ -165,10 +165,10 @@ func TestAsk_Drain(t *testing.T) {
 	})
 }
 
-// Whoever can reach a port without TLS and token may look, and no more.
+// Without TLS or a token, a remote caller has read-only access.
 func TestAsk_StrangersDrainNobody(t *testing.T) {
 	open(t, 2, func(g *gallery) {
-		g.reporters[1].OnDrain(func() { t.Error("a stranger is obeyed") })
+		g.reporters[1].OnDrain(func() { t.Error("an unauthorized caller drained the member") })
 		_, err := g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, nil)
 		assert.Equal(t, codes.PermissionDenied, status.Code(err), "%v", err)
 		_, err = g.asks(0, &dashboardpb.AskRequest{Question: "weather"}, nil)
@@ -176,12 +176,12 @@ func TestAsk_StrangersDrainNobody(t *testing.T) {
 	})
 }
 
-// hidden tells nobody what it is.
+// hidden is a value that redacts itself in logs.
 type hidden string
 
 func (hidden) LogValue() slog.Value { return slog.StringValue("***") }
 
-// Operators read what the log has, also what a logger was made with.
+// Warnings include their attributes, even those added with Logger.With.
 func TestReporter_LogKeepsAttributes(t *testing.T) {
 	open(t, 1, func(g *gallery) {
 		log := slog.New(g.reporters[0].Log(slog.DiscardHandler)).With("name", "m1", "store", "etcd")
@@ -201,7 +201,7 @@ func TestAsk_Failures(t *testing.T) {
 		}
 		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "failures"}, &told)
 		require.NoError(t, err)
-		assert.Contains(t, text, "No member has warned of anything")
+		assert.Contains(t, text, "No member has logged a warning")
 		for i, name := range []string{"m1", "m2"} {
 			log := slog.New(g.reporters[i].Log(slog.DiscardHandler)).With("name", name)
 			log.Info("all is well")
@@ -215,7 +215,7 @@ func TestAsk_Failures(t *testing.T) {
 		require.Len(t, told.Failures, 100)
 		assert.Equal(t, "m1", told.Failures[0].Member)
 		assert.Equal(t, "seat: the lease has ended epoch=60", told.Failures[0].Text)
-		assert.True(t, strings.HasSuffix(text, "m2  WARN  seat: the lease has ended epoch=79\n"), "the newest is the last: %s", text)
+		assert.True(t, strings.HasSuffix(text, "m2  WARN  seat: the lease has ended epoch=79\n"), "the newest warning must come last: %s", text)
 		assert.NotContains(t, text, "all is well")
 	})
 }

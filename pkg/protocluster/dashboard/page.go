@@ -13,21 +13,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 )
 
-// linger is how long a member is shown, and asked, after it left the view.
+// linger is how long a member is still shown and polled after it leaves the view.
 const linger = time.Minute
 
-// Config says how a page works. Zero fields mean the defaults.
+// Config configures a [Page]. The zero value is valid.
 type Config struct {
-	// Token is what people have to show to see the page, and what the page shows
-	// to the members' reporters; "" means none, and then the page answers only
-	// those who reach it under a loopback name or address.
+	// Token is required from viewers, and is also sent to the members' reporters. If it
+	// is empty, the dashboard accepts only requests for a loopback name or address.
 	Token string
-	// Interval is how often the members are asked; 0 means 250 ms.
+	// Interval is the time between polls of each member. Zero means 250 ms.
 	Interval time.Duration
 }
 
-// Page is the live page of a cluster: a http.Handler that may be mounted below any
-// path, with http.StripPrefix. What it shows is kept up to date while Run runs.
+// A Page is a cluster's dashboard. It is an [http.Handler], and can be mounted under any
+// path with [http.StripPrefix]. It is updated only while [Page.Run] is running.
 type Page struct {
 	node     *cluster.Cluster
 	reporter *Reporter
@@ -35,15 +34,15 @@ type Page struct {
 	pages    *template.Template
 	routes   http.Handler
 	now      *latest.Value[*snapshot]
-	viewers  chan struct{} // as many as look on
-	searches chan struct{} // as many as are under way
+	viewers  chan struct{} // semaphore for event streams
+	searches chan struct{} // semaphore for searches
 	dossiers dossiers
-	over     chan struct{} // closed when Run has ended
+	over     chan struct{} // closed when Run returns
 	once     sync.Once
 }
 
-// NewPage returns the page that a node shows, whose reporter it attaches to it.
-// The node may be a member or a client, and need not have joined yet.
+// NewPage returns a dashboard served by node, and attaches reporter to node. The node may
+// be a member or a client, and need not have joined yet.
 func NewPage(node *cluster.Cluster, reporter *Reporter, config Config) *Page {
 	reporter.Attach(node)
 	if config.Interval <= 0 {
@@ -55,13 +54,13 @@ func NewPage(node *cluster.Cluster, reporter *Reporter, config Config) *Page {
 	return p
 }
 
-// Run asks the members until ctx ends, and then has the streams of all viewers end.
-// It is called once, and returns nil when all that it began has ended.
+// Run polls the members until ctx is done, then closes all event streams. It returns nil
+// once its goroutines have exited. Run may be called only once.
 func (p *Page) Run(ctx context.Context) error {
 	first := false
 	p.once.Do(func() { first = true })
 	if !first {
-		return errors.New("dashboard: the page runs already, or has run; make another with NewPage")
+		return errors.New("dashboard: Run was already called; create another page with NewPage")
 	}
 	defer close(p.over)
 	tasks := background.NewTasks(ctx)

@@ -8,14 +8,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// imagined is the host of a lookup that is asked where identities would live if the
-// view were another one. It has none.
+// dryRunHost lets a lookup compute placement for a hypothetical view. It hosts no actors.
 type imagined struct {
 	self cluster.Member
 	view *cluster.View
 }
 
-var errImagined = errors.New("dashboard: there is nothing to activate on an imagined node")
+var errImagined = errors.New("dashboard: cannot activate an actor during a dry run")
 
 func (i imagined) Self() cluster.Member { return i.self }
 
@@ -31,23 +30,23 @@ func (imagined) Ask(context.Context, cluster.Member, cluster.Identity) (*actor.P
 
 func (imagined) Retain(func(cluster.Identity) bool) {}
 
-// placement returns where a lookup would have identities live in a view, or false if
-// it cannot tell without asking anybody. Call end when it is not needed any more.
+// placement returns a router for view, or false if the lookup cannot compute placement
+// locally. Call end to release the router.
 func (r *Reporter) placement(ctx context.Context, view *cluster.View) (router cluster.Router, end func(), ok bool) {
 	self, _ := r.node.Load().Self()
 	locator, err := r.lookup.Bind(imagined{self, view})
 	if err != nil {
 		return nil, nil, false
 	}
-	end = func() { _ = locator.Close(ctx) } // nothing of it is anywhere
+	end = func() { _ = locator.Close(ctx) } // it has no activations to clean up
 	if router, ok = locator.(cluster.Router); !ok {
 		end()
 	}
 	return router, end, ok
 }
 
-// heirs tells how many of the identities that live here would go where if this member
-// left: by address, "" if nobody else hosts their kind.
+// destinations counts, by address, where this member's identities would move if it left.
+// The key "" counts identities whose kind has no other host.
 func (r *Reporter) heirs(ctx context.Context) (map[string]uint64, bool) {
 	node := r.node.Load()
 	self, _ := node.Self()

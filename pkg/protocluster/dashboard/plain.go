@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// plainPage is what the template of the page gets: enough to be of use without
+// plainPage is the data for the page template. It is enough to render the page without
 // JavaScript.
 type plainPage struct {
 	*snapshot
@@ -19,14 +19,14 @@ type plainPage struct {
 	Fault *refusal
 }
 
-// Events are the newest events, the newest first.
+// Events returns the 30 most recent events, newest first.
 func (p plainPage) Events() []event {
 	events := slices.Clone(p.events)
 	slices.SortStableFunc(events, func(a, b event) int { return b.At.Compare(a.At) })
 	return events[:min(len(events), 30)]
 }
 
-// Rates is the newest point, or an empty one.
+// Rates returns the latest point, or the zero point if there is none.
 func (p plainPage) Rates() point {
 	if len(p.points) == 0 {
 		return point{}
@@ -34,7 +34,7 @@ func (p plainPage) Rates() point {
 	return p.points[len(p.points)-1]
 }
 
-// Error is what is wrong with the query.
+// Error returns the reason why the search failed, if it did.
 func (p plainPage) Error() string {
 	if p.Fault == nil {
 		return ""
@@ -42,37 +42,37 @@ func (p plainPage) Error() string {
 	return p.Fault.text
 }
 
-// State says in words how a member is.
+// State describes the member's status.
 func (m memberInfo) State() string {
 	switch {
 	case !m.Heard && m.Trouble != "":
-		return m.Status + ", has not answered yet"
+		return m.Status + ", no response yet"
 	case !m.Heard:
 		return m.Status
 	case !m.Answers && m.Status == "out":
-		return "out of the view, does not answer"
+		return "removed, not responding"
 	case !m.Answers:
-		return m.Status + ", but does not answer"
+		return m.Status + ", not responding"
 	case m.Status == "out":
-		return "out of the view, but answers"
+		return "removed, still responding"
 	}
 	return m.Status
 }
 
-// LeaseText says in words what is left of a member's lease.
+// LeaseText describes the time left on the member's lease.
 func (m memberInfo) LeaseText() string {
 	switch {
 	case !m.Leases:
-		return "none in this cluster"
+		return "not used"
 	case !m.Answers:
 		return "unknown"
 	case !m.Leased:
-		return "none at present"
+		return "expired"
 	}
 	return fmt.Sprintf("%d ms", m.Lease)
 }
 
-// KindsText lists how many activations of each kind there are.
+// KindsText lists the number of activations of each kind.
 func (m memberInfo) KindsText() string {
 	var parts []string
 	for _, kind := range slices.Sorted(maps.Keys(m.Kinds)) {
@@ -81,7 +81,7 @@ func (m memberInfo) KindsText() string {
 	return strings.Join(parts, ", ")
 }
 
-// took is a duration in milliseconds as people read it.
+// took formats a duration given in milliseconds.
 func took(ms float64) string {
 	if ms < 1 {
 		return fmt.Sprintf("%.0f µs", ms*1000)
@@ -89,7 +89,7 @@ func took(ms float64) string {
 	return fmt.Sprintf("%.1f ms", ms)
 }
 
-// templates are the pages that are made here.
+// templates parses the embedded HTML templates.
 func templates() *template.Template {
 	clock := func(t time.Time) string {
 		if t.IsZero() {

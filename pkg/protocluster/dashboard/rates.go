@@ -7,23 +7,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
-// mostPoints is how many seconds charts show.
+// maxPoints is the number of seconds shown in the charts.
 const mostPoints = 120
 
-// point is what happened in one second.
+// A point holds one second of chart data.
 type point struct {
-	At       int64   `json:"at"`       // its end, in milliseconds since 1970
-	Requests float64 `json:"requests"` // that ended, per second
-	Failures uint64  `json:"failures"` // of them, in all
-	Unknown  uint64  `json:"unknown"`  // of these
-	Handled  float64 `json:"handled"`  // messages of virtual actors, per second
-	Median   float64 `json:"median"`   // milliseconds that requests took
-	Slow     float64 `json:"slow"`     // and the slowest of a hundred
+	At       int64   `json:"at"`       // end of the interval, in Unix milliseconds
+	Requests float64 `json:"requests"` // completed requests per second
+	Failures uint64  `json:"failures"` // failed requests in the interval
+	Unknown  uint64  `json:"unknown"`  // failed requests with an unknown outcome
+	Handled  float64 `json:"handled"`  // messages handled by virtual actors per second
+	Median   float64 `json:"median"`   // median latency in milliseconds
+	Slow     float64 `json:"slow"`     // 99th percentile latency in milliseconds
 
-	ended uint64 // requests, in all: more than a second's if a member was silent before
+	ended uint64 // completed requests; covers more than a second if a member had been unresponsive
 }
 
-// counted is what a node has counted at some instant.
+// counters is a snapshot of a node's counters.
 type counted struct {
 	system                     string
 	at                         time.Time
@@ -40,8 +40,7 @@ func count(s said) counted {
 	return c
 }
 
-// since returns what was counted after before. A node that was started anew has
-// counted all of it since.
+// since returns the increase since before. If the node has restarted, that is all of c.
 func (c counted) since(before counted) counted {
 	if c.system != before.system {
 		return c
@@ -54,16 +53,16 @@ func (c counted) since(before counted) counted {
 	return c
 }
 
-// rates makes points of what all nodes have counted.
+// rates turns the nodes' counters into chart points.
 type rates struct {
-	at     time.Time          // of the last point
-	before map[string]counted // then, by address
-	points []point            // the oldest first; what was taken of it is never modified
+	at     time.Time          // time of the last point
+	before map[string]counted // counters at that time, by address
+	points []point            // oldest first; copy-on-write
 	each   map[string]float64 // messages per second, by address
 }
 
-// add makes a point if it is time for one. Nodes that have been heard for the
-// first time count from then on.
+// add appends a point if a second has passed. A node's first report serves only as its
+// baseline.
 func (r *rates) add(now time.Time, all map[string]said) {
 	if now.Sub(r.at) < time.Second {
 		return
@@ -84,7 +83,7 @@ func (r *rates) add(now time.Time, all map[string]said) {
 		}
 		seconds := c.at.Sub(before.at).Seconds()
 		if seconds <= 0 {
-			continue // it has not answered since
+			continue // no new report
 		}
 		d := c.since(before)
 		p.Requests += float64(d.requests) / seconds

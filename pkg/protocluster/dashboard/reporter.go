@@ -22,49 +22,48 @@ import (
 )
 
 const (
-	mostSampled = 2048 // identities of a member, and of a page
-	mostName    = 120  // bytes of an identity as pages show it
-	mostFound   = 16   // activations of one identity
-	mostReason  = 1000 // bytes of why a member is not ready
+	mostSampled = 2048 // sampled identities per member, and per dashboard
+	mostName    = 120  // bytes of a displayed name
+	mostFound   = 16   // activations reported per identity
+	mostReason  = 1000 // bytes of a readiness error
 	tokenHeader = "protocluster-dashboard-token"
 )
 
-// ReporterConfig says what a member tells dashboards. Zero fields mean the
-// defaults.
+// ReporterConfig configures a [Reporter]. The zero value is valid.
 type ReporterConfig struct {
-	// Name is the member's for people; "" means its address.
+	// Name is the member's display name. The default is its address.
 	Name string
-	// Token is what a dashboard has to show, as its Config.Token; "" means that
-	// all who reach the node's port are told, which is who can send to its
-	// actors as well.
+	// Token is required from dashboards, as [Config.Token], and from admin commands. If
+	// it is empty, the reporter responds to anyone who can reach the node's port. Such
+	// callers can already send messages to the node's actors.
 	Token string
-	// Names has identities be told by name, and not by a hash alone. Who knows
-	// an identity can always ask for it.
+	// Names includes the names of sampled identities in reports, which otherwise contain
+	// only hashes. Searching for a known identity works either way.
 	Names bool
 }
 
-// Reporter notes what one node does, and tells dashboards of it. Its methods may
-// be called concurrently, and do not block.
+// A Reporter records the activity of one node and reports it to dashboards and admin
+// commands. It is safe for concurrent use, and its methods do not block.
 type Reporter struct {
 	config   ReporterConfig
 	began    time.Time
 	journal  *journal.Journal
-	cluster  string                 // the name of the node's cluster; set by Watch, as is lookup
-	lookup   cluster.IdentityLookup // what places its identities
+	cluster  string // cluster name; this and lookup are set by Watch
+	lookup   cluster.IdentityLookup
 	node     atomic.Pointer[cluster.Cluster]
-	leaving  atomic.Pointer[func()] // what an operator can have it do
+	leaving  atomic.Pointer[func()] // set by OnDrain
 	history  *history
 	troubles *troubles
 }
 
-// NewReporter returns the reporter of one node. Make another for another node.
+// NewReporter returns a reporter. Each node needs its own.
 func NewReporter(config ReporterConfig) *Reporter {
 	return &Reporter{config: config, began: time.Now(), journal: journal.New(mostSampled), history: new(history), troubles: new(troubles)}
 }
 
-// Watch returns a copy of a node's configuration by which r sees what its actors
-// do and answers dashboards on the node's port. What is added to the copy
-// afterwards is not seen. Attach goes with it.
+// Watch returns a copy of c in which r observes every kind and serves reports on the
+// node's port. Kinds that are added to the copy later are not observed. After creating
+// the node, call [Reporter.Attach] or [NewPage].
 func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 	d := c.With()
 	r.cluster, r.lookup = c.Name, c.Lookup
@@ -81,20 +80,21 @@ func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 	return d
 }
 
-// Attach says which node r reports of: the one that was made with what Watch
-// returned. Until then r answers nobody.
+// Attach connects r to the node that was created from the result of [Reporter.Watch].
+// Until then, r rejects all calls.
 func (r *Reporter) Attach(node *cluster.Cluster) {
 	if r.node.Swap(node) != node {
 		node.System().Events().Subscribe(r.history.hear)
 	}
 }
 
-// OnDrain has leave be called when an operator tells the node to leave, by package
-// admin. It has the program call Leave and end, as SIGTERM does, and does not block; it
-// may be called more than once. Without it the node refuses.
+// OnDrain sets the function to call when an operator drains the node with package admin.
+// The function should make the program leave the cluster and exit, as on SIGTERM. It must
+// not block, and may be called more than once. Without OnDrain, the node refuses to be
+// drained.
 func (r *Reporter) OnDrain(leave func()) { r.leaving.Store(&leave) }
 
-// service is a Reporter as gRPC sees it.
+// service adapts a Reporter to gRPC.
 type service struct {
 	dashboardpb.UnimplementedReporterServer
 
@@ -117,19 +117,20 @@ func (s service) Find(ctx context.Context, request *dashboardpb.FindRequest) (*d
 	return s.r.find(request), nil
 }
 
-// admit says why a caller is not answered, or nil.
+// authenticate returns an error if the caller lacks the token or r is not attached.
 func (r *Reporter) admit(ctx context.Context) error {
 	shown := metadata.ValueFromIncomingContext(ctx, tokenHeader)
 	switch {
 	case r.config.Token != "" && (len(shown) != 1 || !same(shown[0], r.config.Token)):
-		return status.Error(codes.Unauthenticated, "dashboard: the dashboard's token is not this member's; give both the same")
+		return status.Error(codes.Unauthenticated, "dashboard: wrong token for this member; configure the same token "+
+			"on the dashboard and the members")
 	case r.node.Load() == nil:
-		return status.Error(codes.Unavailable, "dashboard: the member has a reporter that is not attached to it; call Attach")
+		return status.Error(codes.Unavailable, "dashboard: the member's reporter is not attached; call Attach")
 	}
 	return nil
 }
 
-// same compares secrets in a time that does not depend on what they are.
+// secretsEqual compares two secrets in constant time.
 func same(a, b string) bool {
 	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
 	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
@@ -176,7 +177,7 @@ func (r *Reporter) sample(s journal.Sample) *dashboardpb.Sample {
 	return sample
 }
 
-// shorten has s be valid UTF-8 of mostName bytes at most.
+// shorten truncates s to about maxNameBytes and makes it valid UTF-8.
 func shorten(s string) string { return clip(s, mostName) }
 
 func clip(s string, most int) string {
@@ -186,7 +187,8 @@ func clip(s string, most int) string {
 	return strings.ToValidUTF8(s, "�")
 }
 
-// version is what the program was built from; "(devel)" if its builder did not tell.
+// version returns the main module's version, which is "(devel)" if the build did not
+// record one.
 func version() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		return shorten(info.Main.Version)
@@ -194,7 +196,7 @@ func version() string {
 	return ""
 }
 
-// counts leaves out the zeroes at the end.
+// counts returns c without its trailing zeros.
 func counts(c tally.Counts) []uint64 {
 	last := len(c)
 	for last > 0 && c[last-1] == 0 {
@@ -203,8 +205,9 @@ func counts(c tally.Counts) []uint64 {
 	return c[:last]
 }
 
-// system is the id that the node began with, "" before Attach. One that was voted out
-// and is back has another, of which the first is the beginning: it is the same process.
+// system returns the node's original system ID, or "" before Attach. A member that
+// rejoins after removal adds a suffix to its ID. Dropping the suffix identifies the
+// process.
 func (r *Reporter) system() string {
 	if node := r.node.Load(); node != nil {
 		id := node.System().ID()

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// member is one member, with a reporter or without.
+// memberOf starts a one-member cluster. The reporter may be nil.
 func memberOf(b *testing.B, reporter *dashboard.Reporter) *testkit.Node {
 	b.Helper()
 	watch := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
@@ -23,8 +23,8 @@ func memberOf(b *testing.B, reporter *dashboard.Reporter) *testkit.Node {
 	return c.Node(0)
 }
 
-// BenchmarkReporter_Request is a request on one node, which costs the least there
-// is: with a reporter and without.
+// BenchmarkReporter_Request measures a reporter's overhead on a local request, the
+// cheapest kind.
 func BenchmarkReporter_Request(b *testing.B) {
 	for name, reporter := range map[string]*dashboard.Reporter{"with": dashboard.NewReporter(dashboard.ReporterConfig{}), "without": nil} {
 		b.Run(name, func(b *testing.B) {
@@ -38,8 +38,8 @@ func BenchmarkReporter_Request(b *testing.B) {
 	}
 }
 
-// BenchmarkReporter_Memory is what 20,000 activations take that have handled ten
-// messages each.
+// BenchmarkReporter_Memory measures the memory of 20,000 activations that have handled
+// ten messages each.
 func BenchmarkReporter_Memory(b *testing.B) {
 	const n = 20_000
 	for name, reporter := range map[string]*dashboard.Reporter{"with": dashboard.NewReporter(dashboard.ReporterConfig{}), "without": nil} {

@@ -15,12 +15,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// mostCPU is what a page may take of one processor, with 20 members and 100,000
-// identities, for all that it does and for what it has the members do.
+// maxCPU is the fraction of one CPU that a dashboard may use for 20 members and 100,000
+// identities, including the work done by the reporters.
 const mostCPU = 0.3
 
-// BenchmarkScale is what a page costs that somebody looks at: processors, by what
-// the process takes more than without it, and bytes.
+// BenchmarkScale measures the additional CPU time and the bytes sent for a dashboard with
+// one viewer.
 func BenchmarkScale(b *testing.B) {
 	for _, size := range []struct{ members, identities int }{{3, 1_000}, {20, 100_000}} {
 		b.Run(fmt.Sprintf("%d members, %d identities", size.members, size.identities), func(b *testing.B) {
@@ -66,11 +66,12 @@ func cost(b *testing.B, members, identities int) {
 	b.ReportMetric(bytes/n, "bytes")
 	b.ReportMetric(0, "ns/op")
 	if cpu > mostCPU {
-		b.Errorf("the page takes %.3f processors, want at most %v", cpu, mostCPU)
+		b.Errorf("the dashboard uses %.3f CPUs, want at most %v", cpu, mostCPU)
 	}
 }
 
-// follow reads a page's stream until its end, and then tells how long it was.
+// follow reads the event stream to its end, then sends its length on the returned
+// channel.
 func follow(ctx context.Context, b *testing.B, url string) <-chan int64 {
 	b.Helper()
 	read := make(chan int64, 1)
@@ -90,7 +91,7 @@ func follow(ctx context.Context, b *testing.B, url string) <-chan int64 {
 	return read
 }
 
-// spent is how much of one processor this process takes, over some seconds.
+// cpuUsage measures the fraction of one CPU that this process uses over four seconds.
 func spent(b *testing.B) float64 {
 	b.Helper()
 	used := func() time.Duration {

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// crowd has n users live in a cluster.
+// activateUsers activates n users.
 func crowd(t testing.TB, client *testkit.Node, n int) {
 	t.Helper()
 	var activating sync.WaitGroup
@@ -32,24 +32,23 @@ func crowd(t testing.TB, client *testkit.Node, n int) {
 	activating.Wait()
 }
 
-// However many identities there are, a browser gets no more than so many bytes, and
-// draws no more than so many dots.
+// scale checks that the number of dots and the bytes sent to a browser stay bounded.
 func scale(t *testing.T, members, identities int) {
 	open(t, members, func(g *gallery) {
 		crowd(g.t, g.client, identities)
 		testkit.Advance(10 * time.Second)
 		l := g.look()
 		if l.state.Identities != identities || len(l.state.Members) != members {
-			t.Fatalf("the page shows %d identities on %d members, want %d on %d", l.state.Identities, len(l.state.Members), identities, members)
+			t.Fatalf("got %d identities on %d members, want %d on %d", l.state.Identities, len(l.state.Members), identities, members)
 		}
 		dots := dotsOf(t, l)
 		if len(dots) > 2048 || len(dots) < 512 {
 			t.Errorf("%d dots, want 512 to 2,048", len(dots))
 		}
 		if stands := float64(len(dots) * l.state.Each); stands < 0.85*float64(identities) || stands > 1.15*float64(identities) {
-			t.Errorf("%d dots stand for %d each, which is not about %d", len(dots), l.state.Each, identities)
+			t.Errorf("got %d dots of %d identities each, want a total of about %d", len(dots), l.state.Each, identities)
 		}
-		// It begins with everything, and tells the state four times.
+		// The first second has the full initial state and four updates.
 		t.Logf("%d identities on %d members: %d dots, %d bytes in the first second", identities, members, len(dots), l.bytes)
 		if most := 120<<10 + 5*1024*members; l.bytes > most {
 			t.Errorf("%d bytes in the first second, want at most %d", l.bytes, most)

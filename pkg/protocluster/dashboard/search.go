@@ -13,36 +13,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// found is what is known of one identity.
+// searchResult holds everything known about one identity.
 type found struct {
 	Identity string   `json:"identity"`
-	Dot      uint64   `json:"dot"` // the number of its dot, if it has one
+	Dot      uint64   `json:"dot"` // ID of its dot, if it is sampled
 	Answer   string   `json:"answer"`
-	Where    string   `json:"where,omitempty"` // the address of the member that hosts it
+	Where    string   `json:"where,omitempty"` // address of its host
 	Stays    []stay   `json:"stays"`           // newest first
-	Unasked  []string `json:"unasked"`         // the names of members that did not answer
+	Unasked  []string `json:"unasked"`         // names of the members that did not respond
 }
 
-// refusal says why a request is not served.
+// An httpError is an error response.
 type refusal struct {
 	status int
 	text   string
 }
 
-// search asks all members that answer for an identity.
+// search looks up an identity on all responding members.
 func (p *Page) search(r *http.Request, q string) (*found, *refusal) {
 	id, err := cluster.ParseIdentity(q)
 	switch {
 	case len(q) > mostQuery:
-		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("that is too long; what to look for has at most %d bytes", mostQuery)}
+		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", mostQuery)}
 	case err != nil:
-		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("%q is no identity; write it as kind/identity, such as user/123", q)}
+		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
 	}
 	select {
 	case p.searches <- struct{}{}:
 		defer func() { <-p.searches }()
 	default:
-		return nil, &refusal{http.StatusTooManyRequests, "too many searches are under way; try again in a moment"}
+		return nil, &refusal{http.StatusTooManyRequests, "too many searches in progress; try again shortly"}
 	}
 	now, _ := p.now.Load()
 	ctx, cancel := context.WithTimeout(r.Context(), patience)
@@ -60,7 +60,7 @@ func newFound(id cluster.Identity, stays []stay, unasked []string) *found {
 	return f
 }
 
-// find asks each member that answers, all at the same time.
+// find queries all responding members concurrently.
 func (s *snapshot) find(ctx context.Context, id cluster.Identity) (said []stay, unasked []string) {
 	request := &dashboardpb.FindRequest{Kind: id.Kind, Identity: []byte(id.Identity)}
 	unasked = []string{}
@@ -94,7 +94,7 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) (said []stay, 
 	return said, unasked
 }
 
-// conclude says in a sentence where the identity is.
+// summarize sets Where and the one-sentence Answer.
 func (f *found) conclude() {
 	var here []stay
 	for _, s := range f.Stays {
@@ -108,12 +108,12 @@ func (f *found) conclude() {
 		f.Answer = fmt.Sprintf("%s is on %s", f.Identity, here[0].Name)
 	case len(here) > 1:
 		f.Where = here[0].Address
-		f.Answer = fmt.Sprintf("%s is on %d members: %s has the newest activation", f.Identity, len(here), here[0].Name)
+		f.Answer = fmt.Sprintf("%s is active on %d members; the newest activation is on %s", f.Identity, len(here), here[0].Name)
 	case len(f.Stays) > 0 && (f.Stays[0].Lives || f.Stays[0].lost):
-		f.Answer = fmt.Sprintf("%s was on %s, which does not answer any more", f.Identity, f.Stays[0].Name)
+		f.Answer = fmt.Sprintf("%s was on %s, which is no longer responding", f.Identity, f.Stays[0].Name)
 	case len(f.Unasked) > 0:
-		f.Answer = fmt.Sprintf("no member that answers hosts %s", f.Identity)
+		f.Answer = fmt.Sprintf("%s is not active on any responding member", f.Identity)
 	default:
-		f.Answer = fmt.Sprintf("nobody hosts %s; the first message to it has it activated", f.Identity)
+		f.Answer = fmt.Sprintf("%s is not active; the next message will activate it", f.Identity)
 	}
 }

@@ -20,14 +20,14 @@ func TestSearch_TellsWhereAnIdentityIsAndWhatItDid(t *testing.T) {
 		a := g.find(user(123))
 		m := g.look().member(t, a.Stays[0].Name)
 		if a.Identity != "user/123" || a.Where != at || a.Answer != "user/123 is on "+m.Name || len(a.Stays) != 1 || len(a.Unasked) != 0 {
-			t.Fatalf("user/123 is %+v, want it at %s", a, at)
+			t.Fatalf("user/123 = %+v, want it on %s", a, at)
 		}
 		s := a.Stays[0]
 		if !s.Lives || !s.Seen || s.Handled != 12 || len(s.Last) != 8 || s.Last[0].Type != "string" || s.Last[0].Outcome != "asked" {
-			t.Errorf("its activation is %+v, want one that handled 12 strings, of which 8 are shown", s)
+			t.Errorf("activation = %+v, want 12 handled strings with the last 8 shown", s)
 		}
 		if !strings.HasPrefix(s.Token, s.Epoch+".") {
-			t.Errorf("its token is %s in epoch %s", s.Token, s.Epoch)
+			t.Errorf("token = %s, want one from epoch %s", s.Token, s.Epoch)
 		}
 	})
 }
@@ -35,13 +35,13 @@ func TestSearch_TellsWhereAnIdentityIsAndWhatItDid(t *testing.T) {
 func TestSearch_TellsWhyAnIdentityMoved(t *testing.T) {
 	rows := []struct {
 		name string
-		move func(g *gallery, host int) //
-		want []string                   // of the reason
+		move func(g *gallery, host int)
+		want []string                   // substrings of the reason
 		end  string
 	}{
-		{"its member died", func(g *gallery, host int) { g.Kill(host) }, []string{"moved because", "was out of the view in epoch"}, "not known"},
-		{"its member left", func(g *gallery, host int) { g.Leave(host) }, []string{"moved because", "was told to leave in epoch"}, "handed over"},
-		{"its member stood still", func(g *gallery, host int) { g.Pause(host) }, []string{"moved because", "was out of the view in epoch"}, "not known"},
+		{"member killed", func(g *gallery, host int) { g.Kill(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
+		{"member left", func(g *gallery, host int) { g.Leave(host) }, []string{"moved because", "started leaving in epoch"}, "handed off"},
+		{"member paused", func(g *gallery, host int) { g.Pause(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -54,15 +54,15 @@ func TestSearch_TellsWhyAnIdentityMoved(t *testing.T) {
 				g.ask(user(1), secret)
 				a := g.find(user(1))
 				if len(a.Stays) != 2 || a.Where == before.Where || a.Where == "" || a.Stays[1].Address != before.Where {
-					t.Fatalf("user/1 is %+v, want it moved from %s", a, before.Where)
+					t.Fatalf("user/1 = %+v, want it to have moved from %s", a, before.Where)
 				}
 				for _, want := range row.want {
 					if !strings.Contains(a.Stays[0].Why, want) {
-						t.Errorf("it moved: %q, want %q in it", a.Stays[0].Why, want)
+						t.Errorf("reason = %q, want it to contain %q", a.Stays[0].Why, want)
 					}
 				}
 				if !strings.Contains(a.Stays[1].End, row.end) {
-					t.Errorf("the activation before ended: %q, want %q in it", a.Stays[1].End, row.end)
+					t.Errorf("previous activation's outcome = %q, want it to contain %q", a.Stays[1].End, row.end)
 				}
 			})
 		})
@@ -82,12 +82,12 @@ func TestSearch_TellsThatANewMemberTookItsShare(t *testing.T) {
 		for id, address := range g.visit(n) {
 			a := g.find(id)
 			if a.Where != address {
-				t.Errorf("%s answers from %s, and is found at %s", id, address, a.Where)
+				t.Errorf("%s is hosted on %s, but the search found it on %s", id, address, a.Where)
 			}
 			if address != testkit.NodeAddress(0) {
 				moved++
 				if len(a.Stays) != 2 || !strings.Contains(a.Stays[0].Why, "m3 joined in epoch") {
-					t.Errorf("%s is %+v, want it moved because m3 joined", id, a)
+					t.Errorf("%s = %+v, want it to have moved because m3 joined", id, a)
 				}
 			}
 		}
@@ -101,16 +101,16 @@ func TestSearch_TellsHowActivationsEnded(t *testing.T) {
 	open(t, 1, func(g *gallery) {
 		g.ask(user(1), secret)
 		if reply := g.ask(user(1), 1); reply != "stopping" {
-			t.Fatalf("the reply is %v", reply)
+			t.Fatalf("reply = %v, want stopping", reply)
 		}
 		testkit.Advance(time.Second)
 		a := g.find(user(1))
-		if a.Where != "" || a.Answer != "nobody hosts user/1; the first message to it has it activated" || len(a.Stays) != 1 || a.Stays[0].End != "stopped" {
-			t.Errorf("user/1 is %+v, want that it stopped", a)
+		if a.Where != "" || a.Answer != "user/1 is not active; the next message will activate it" || len(a.Stays) != 1 || a.Stays[0].End != "stopped" {
+			t.Errorf("user/1 = %+v, want stopped", a)
 		}
 		g.ask(user(1), secret)
-		if a := g.find(user(1)); len(a.Stays) != 2 || !strings.Contains(a.Stays[0].Why, "started again on m1") {
-			t.Errorf("user/1 is %+v, want that it started again", a)
+		if a := g.find(user(1)); len(a.Stays) != 2 || !strings.Contains(a.Stays[0].Why, "reactivated on m1") {
+			t.Errorf("user/1 = %+v, want reactivated", a)
 		}
 	})
 }
@@ -120,7 +120,7 @@ func TestSearch_TellsOfAPanic(t *testing.T) {
 		_, _ = g.client.Request(g.t.Context(), user(1), "panic")
 		a := g.find(user(1))
 		if len(a.Stays) != 1 || len(a.Stays[0].Last) != 1 || a.Stays[0].Last[0].Outcome != "panicked" {
-			t.Errorf("user/1 is %+v, want that it panicked", a)
+			t.Errorf("user/1 = %+v, want one message that panicked", a)
 		}
 	})
 }
@@ -132,8 +132,8 @@ func TestSearch_WithoutItsMemberIsToldAsFarAsItIsKnown(t *testing.T) {
 		g.Kill(g.NodeOf(g.client, user(1)))
 		testkit.Advance(2 * time.Second)
 		a := g.find(user(1))
-		if want := "user/1 was on " + before.Stays[0].Name + ", which does not answer any more"; a.Answer != want || len(a.Unasked) != 1 {
-			t.Errorf("user/1 is %+v, want %q", a, want)
+		if want := "user/1 was on " + before.Stays[0].Name + ", which is no longer responding"; a.Answer != want || len(a.Unasked) != 1 {
+			t.Errorf("user/1 = %+v, want %q", a, want)
 		}
 	})
 }
@@ -141,9 +141,9 @@ func TestSearch_WithoutItsMemberIsToldAsFarAsItIsKnown(t *testing.T) {
 func TestSearch_RefusesWhatIsNoIdentity(t *testing.T) {
 	open(t, 1, func(g *gallery) {
 		rows := []struct{ name, query, want string }{
-			{"nothing", "", "write it as kind/identity"},
-			{"no kind", "123", "write it as kind/identity"},
-			{"no identity", "user/", "write it as kind/identity"},
+			{"nothing", "", "use the form kind/identity"},
+			{"no kind", "123", "use the form kind/identity"},
+			{"no identity", "user/", "use the form kind/identity"},
 			{"too long", "user/" + strings.Repeat("1", 1100), "at most 1024 bytes"},
 		}
 		for _, row := range rows {
@@ -155,7 +155,7 @@ func TestSearch_RefusesWhatIsNoIdentity(t *testing.T) {
 	})
 }
 
-// Whatever is looked for, the page stays well, and shows it only as text.
+// No query may break the dashboard or inject markup.
 func FuzzSearch(f *testing.F) {
 	for _, q := range []string{"user/1", "user/<script>alert(1)</script>", "user/\xff\x00", "a/b/c", "user/" + strings.Repeat("ü", 600), "%", "\u2028/\u2028"} {
 		f.Add(q)
@@ -173,10 +173,10 @@ func FuzzSearch(f *testing.F) {
 				want = http.StatusOK
 			}
 			if w.Code != want {
-				t.Errorf("status %d for %s of %q, want %d", w.Code, path, q, want)
+				t.Errorf("got status %d for %s with query %q, want %d", w.Code, path, q, want)
 			}
 			if strings.Contains(w.Body.String(), "<script>") {
-				t.Errorf("the page has a script for %q", q)
+				t.Errorf("query %q injected a script", q)
 			}
 		}
 	})

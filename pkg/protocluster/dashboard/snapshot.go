@@ -13,21 +13,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 )
 
-// snapshot is all that a page shows at one moment. It is never modified.
+// A snapshot is everything the dashboard shows at one moment. It is immutable.
 type snapshot struct {
 	At         time.Time    `json:"at"`
 	Cluster    string       `json:"cluster"`
-	Epoch      uint64       `json:"epoch,string"` // of the view of the page's own node
-	Self       string       `json:"self"`         // its address
+	Epoch      uint64       `json:"epoch,string"` // of the local node's view
+	Self       string       `json:"self"`         // the local node's address
 	Client     bool         `json:"client"`
 	Members    []memberInfo `json:"members"`
-	Identities uint64       `json:"identities"` // activations that live on members that answer
-	Each       uint64       `json:"each"`       // how many identities a dot stands for
+	Identities uint64       `json:"identities"` // activations on responding members
+	Each       uint64       `json:"each"`       // identities per dot
 	Twice      int          `json:"twice"`      // dots that are on two members
-	Names      bool         `json:"names"`      // dots have names
-	Verdict    verdict      `json:"verdict"`    // all of that in one line
+	Names      bool         `json:"names"`      // whether dots have names
+	Verdict    verdict      `json:"verdict"`    // one-line summary
 
-	state   []byte // the above as JSON
+	state   []byte // the exported fields as JSON
 	samples map[string]*sample
 	level   int
 	events  []event
@@ -36,25 +36,25 @@ type snapshot struct {
 	links   []*link
 }
 
-// memberInfo is what a page shows of a member.
+// memberInfo describes one member.
 type memberInfo struct {
 	Address string `json:"address"`
 	Name    string `json:"name"`
 	ID      string `json:"id"`
-	Status  string `json:"status"` // as in the view; "out": not in it
-	Colour  int    `json:"colour"` // its number, by which it has a colour and a shape
-	Heard   bool   `json:"heard"`  // it has answered ever
+	Status  string `json:"status"` // status in the view, or "out" if it is not in the view
+	Colour  int    `json:"colour"` // index that selects its color and shape
+	Heard   bool   `json:"heard"`  // it has responded at least once
 	Answers bool   `json:"answers"`
-	Silent  int64  `json:"silent"`            // milliseconds since it answered
-	Trouble string `json:"trouble,omitempty"` // why it does not
-	Unready string `json:"unready,omitempty"` // why it cannot do its part
-	Version string `json:"version,omitempty"` // of its program
+	Silent  int64  `json:"silent"`            // milliseconds since its last response
+	Trouble string `json:"trouble,omitempty"` // why it is not responding
+	Unready string `json:"unready,omitempty"` // why it is not ready
+	Version string `json:"version,omitempty"` // version of its program
 
-	Age  time.Duration `json:"-"` // since it was started
-	Idle time.Duration `json:"-"` // for how long what it hosts has not been able to act; 0: it is
+	Age  time.Duration `json:"-"` // uptime
+	Idle time.Duration `json:"-"` // how long it has been unable to serve requests, or 0
 
-	Epoch      uint64            `json:"epoch,string"` // of the view that it goes by itself
-	Leases     bool              `json:"leases"`       // there are leases in this cluster
+	Epoch      uint64            `json:"epoch,string"` // of the member's own view
+	Leases     bool              `json:"leases"`       // whether the cluster uses leases
 	Leased     bool              `json:"leased"`
 	Lease      int64             `json:"lease"` // milliseconds
 	Identities uint64            `json:"identities"`
@@ -63,17 +63,17 @@ type memberInfo struct {
 	Lapses     uint64            `json:"lapses"`
 	Evictions  uint64            `json:"evictions"`
 	Violations uint64            `json:"violations"`
-	StoreOut   int64             `json:"storeOut"` // milliseconds for which it has not reached the store
-	Sample     uint64            `json:"sample"`   // changes with what the dots are
+	StoreOut   int64             `json:"storeOut"` // milliseconds for which the view store has been unreachable
+	Sample     uint64            `json:"sample"`   // changes whenever its dots do
 }
 
-// encode fills in what handlers send.
+// encode sets s.state.
 func (s *snapshot) encode() {
-	s.state, _ = json.Marshal(s) // numbers that are finite, and texts
+	s.state, _ = json.Marshal(s) // only strings and finite numbers, so this cannot fail
 }
 
-// dots is a member's sample as browsers get it: the hashes in as many bits as their
-// numbers hold exactly.
+// dots is a member's sample as sent to browsers. The hashes are truncated to fit a
+// JavaScript number.
 type dots struct {
 	Address string   `json:"address"`
 	Version uint64   `json:"version"`
@@ -101,7 +101,7 @@ func (s *snapshot) dots(address string, version uint64) dots {
 	return d
 }
 
-// member returns what is known of the member at an address.
+// member returns the member at address.
 func (s *snapshot) member(address string) (memberInfo, bool) {
 	for _, m := range s.Members {
 		if m.Address == address {
@@ -111,7 +111,7 @@ func (s *snapshot) member(address string) (memberInfo, bool) {
 	return memberInfo{}, false
 }
 
-// name is what people call the member at an address.
+// name returns the display name of the member at address.
 func (s *snapshot) name(address string) string {
 	if m, ok := s.member(address); ok {
 		return m.Name
@@ -119,7 +119,7 @@ func (s *snapshot) name(address string) string {
 	return address
 }
 
-// about is one member as the page's node and the member itself see it.
+// newMemberInfo combines a member's entry in the view with its own report.
 func about(address string, in cluster.Member, s said, now time.Time) memberInfo {
 	m := memberInfo{Address: address, Name: address, ID: in.ID, Status: "out", Heard: s.reply != nil}
 	if in.ID != "" {
@@ -143,7 +143,7 @@ func about(address string, in cluster.Member, s said, now time.Time) memberInfo 
 	m.Lease = time.Duration(r.GetLease()).Milliseconds()
 	m.Identities, m.Kinds = r.GetActivations(), r.GetKinds()
 	if in.ID != "" && r.GetMember() != "" && r.GetMember() != in.ID {
-		m.Identities, m.Kinds = 0, nil // what it said last is of the member that it was, before the others went on without it
+		m.Identities, m.Kinds = 0, nil // the report is from the incarnation that was removed
 	}
 	m.Lapses, m.Evictions, m.Violations = r.GetLapses(), r.GetEvictions(), r.GetViolations()
 	m.StoreOut = time.Duration(r.GetStoreOut()).Milliseconds()
@@ -151,21 +151,21 @@ func about(address string, in cluster.Member, s said, now time.Time) memberInfo 
 	return m
 }
 
-// answers reports whether a node answers at present.
+// responding reports whether a node is currently responding.
 func answers(s said, now time.Time) bool {
 	return s.reply != nil && status.Code(s.err) != codes.Unavailable && now.Sub(s.waited) < silence
 }
 
-// leases reports whether a node goes by leases.
+// leases reports whether a node uses leases.
 func leases(s said) bool { return s.reply.GetStoreAge() != 0 || s.reply.GetLeased() }
 
-// acts reports whether what a node hosts may act at present.
+// serving reports whether a node's actors can currently handle messages.
 func acts(s said, now time.Time) bool {
 	return answers(s, now) && (s.reply.GetStrict() == 0 || s.reply.GetLeased())
 }
 
-// short is an epoch as people can tell it from others: epochs that begin at the
-// time of day have thirteen digits, of which the last ones differ.
+// short abbreviates an epoch to its last six digits. Epochs that start from a timestamp
+// have 13 digits, and only the last few change.
 func short(epoch uint64) string {
 	const most = 6
 	s := strconv.FormatUint(epoch, 10)

@@ -8,30 +8,30 @@ import (
 )
 
 const (
-	// slowest is how long a browser may take to read one piece of its stream.
+	// writeTimeout is how long a browser has to read each update.
 	slowest = 5 * time.Second
-	// quiet is how often a stream says something, at least.
+	// keepaliveEvery is the longest that a stream stays silent.
 	quiet = 15 * time.Second
 )
 
-// viewer is one stream, and how much of everything went into it.
+// A viewer tracks what has been sent on one event stream.
 type viewer struct {
-	at      time.Time // of the newest point
+	at      time.Time // time of the last snapshot sent
 	point   int64
 	event   uint64
-	samples map[string]uint64 // by address
+	samples map[string]uint64 // sample versions by address
 	text    bytes.Buffer
 }
 
-// events streams what the page shows until the reader goes or the page ends: now
-// all of it, later what is new. A reader that is slow skips what has passed.
+// events serves the event stream until the client disconnects or Run returns. It sends
+// the full state first and then updates. A slow client skips intermediate snapshots.
 func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 	select {
 	case p.viewers <- struct{}{}:
 		defer func() { <-p.viewers }()
 	default:
 		w.Header().Set("Retry-After", "5")
-		http.Error(w, "dashboard: as many look on as this page can serve; close one, or try again later", http.StatusServiceUnavailable)
+		http.Error(w, "dashboard: too many viewers; close a tab or try again later", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -44,7 +44,7 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 	for {
 		now, changed := p.now.Load()
 		v.take(now)
-		_ = control.SetWriteDeadline(time.Now().Add(slowest)) // where that is possible
+		_ = control.SetWriteDeadline(time.Now().Add(slowest)) // not every ResponseWriter supports deadlines
 		if _, err := w.Write(v.text.Bytes()); err != nil || control.Flush() != nil {
 			return
 		}
@@ -53,7 +53,7 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-changed:
 		case <-wake.C:
-			v.text.WriteString(": still here\n\n")
+			v.text.WriteString(": keepalive\n\n")
 		case <-r.Context().Done():
 			return
 		case <-p.over:
@@ -62,7 +62,7 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// take adds to the text what is new in a snapshot.
+// update appends everything in the snapshot that has not been sent yet.
 func (v *viewer) take(now *snapshot) {
 	if now.state == nil || now.At.Equal(v.at) {
 		return
@@ -97,7 +97,7 @@ func (v *viewer) take(now *snapshot) {
 }
 
 func (v *viewer) encode(name string, value any) {
-	if text, err := json.Marshal(value); err == nil { // numbers that are finite, and texts
+	if text, err := json.Marshal(value); err == nil { // only strings and finite numbers, so this cannot fail
 		v.write(name, text)
 	}
 }

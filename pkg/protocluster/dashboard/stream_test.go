@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// subscribe opens a stream that nobody reads.
+// subscribe opens the event stream without reading it.
 func (g *gallery) subscribe(ctx context.Context) *http.Response {
 	g.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/events", nil)
@@ -36,20 +36,20 @@ func TestStream_EndsWithThePage(t *testing.T) {
 		testkit.Advance(3 * time.Second)
 		began := time.Now()
 		g.end()
-		reading.Wait() // else the bubble would find that everybody waits
+		reading.Wait() // deadlocks if the stream stays open
 		if took := time.Since(began); took > time.Second || l.state.Cluster != "testkit" {
-			t.Errorf("the stream ended after %v, having told of %q; want at once, of testkit", took, l.state.Cluster)
+			t.Errorf("the stream ended after %v and named cluster %q, want no delay and testkit", took, l.state.Cluster)
 		}
 	})
 }
 
 func TestStream_EndsWithItsReader(t *testing.T) {
 	open(t, 1, func(g *gallery) {
-		for range 200 { // more than may look on at once
+		for range 200 { // more than the viewer limit
 			ctx, cancel := context.WithCancel(g.t.Context())
 			response := g.subscribe(ctx)
 			if response.StatusCode != http.StatusOK {
-				t.Fatalf("status %d, want 200: streams whose reader has gone are in the way", response.StatusCode)
+				t.Fatalf("status = %d, want 200; closed streams still count toward the limit", response.StatusCode)
 			}
 			cancel()
 			_ = response.Body.Close()
@@ -64,20 +64,20 @@ func TestStream_AReaderThatDoesNotReadIsLetGo(t *testing.T) {
 		g.visit(population)
 		response := g.subscribe(g.t.Context())
 		defer response.Body.Close()
-		for range 15 { // more than the connection holds
+		for range 15 { // enough to fill the connection's buffers
 			testkit.Advance(5 * time.Second)
 			g.ask(user(1), secret)
 		}
-		l := g.look() // others are served meanwhile
+		l := g.look() // other viewers are unaffected
 		if l.state.Identities != population {
-			t.Errorf("another reader sees %+v", l.state)
+			t.Errorf("another viewer sees %+v, want all identities", l.state)
 		}
 		n := 0
 		for lines := bufio.NewScanner(response.Body); lines.Scan() && n < 10_000; {
 			n++
 		}
-		if n == 0 || n == 10_000 { // it would go on for ever
-			t.Errorf("the stream that nobody read held %d lines, want it ended by the page", n)
+		if n == 0 || n == 10_000 { // the stream was never closed
+			t.Errorf("the unread stream had %d lines, want the server to have closed it", n)
 		}
 	})
 }
@@ -94,24 +94,23 @@ func TestStream_IsForSoManyAtATime(t *testing.T) {
 		response := g.subscribe(g.t.Context())
 		defer response.Body.Close()
 		if response.StatusCode != http.StatusServiceUnavailable || response.Header.Get("Retry-After") == "" {
-			t.Errorf("status %d for one more, want 503 and when to try again", response.StatusCode)
+			t.Errorf("status = %d beyond the limit, want 503 with Retry-After", response.StatusCode)
 		}
 	})
 }
 
-// A browser that comes back gets all that it needs again.
+// A browser that reconnects receives the full state again.
 func TestStream_BeginsWithEverything(t *testing.T) {
 	open(t, 2, func(g *gallery) {
 		g.visit(population)
 		testkit.Advance(time.Minute)
 		first, second := g.look(), g.look()
 		if len(dotsOf(t, first)) != population || len(dotsOf(t, second)) != population || len(second.points) < 60 {
-			t.Errorf("the second look has %d dots and %d points, want all", len(dotsOf(t, second)), len(second.points))
+			t.Errorf("the second stream has %d dots and %d points, want all of them", len(dotsOf(t, second)), len(second.points))
 		}
 	})
 }
 
-// While nothing changes, little is sent.
 func TestStream_SendsWhatIsNew(t *testing.T) {
 	open(t, 3, func(g *gallery) {
 		g.visit(population)
@@ -120,7 +119,7 @@ func TestStream_SendsWhatIsNew(t *testing.T) {
 		l := &look{dots: make(map[string][]uint64), names: make(map[string][]string)}
 		g.stream(ctx, l)
 		if perSecond := l.bytes / 41; perSecond > 8<<10 {
-			t.Errorf("%d bytes a second for 3 members at rest, want at most 8 KiB", perSecond)
+			t.Errorf("%d bytes per second for 3 idle members, want at most 8 KiB", perSecond)
 		}
 	})
 }
@@ -134,7 +133,7 @@ func TestServe_ReturnsWhenTheListenerFails(t *testing.T) {
 		_ = l.Close()
 		page := lonelyPage()
 		if err := page.Serve(t.Context(), l); err == nil || !strings.HasPrefix(err.Error(), "dashboard: ") {
-			t.Errorf("Serve = %v, want why it does not serve", err)
+			t.Errorf("Serve = %v, want the listener's error", err)
 		}
 		var _ http.Handler = (*dashboard.Page)(nil)
 	})

@@ -10,11 +10,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// unhurried is how long members may take to answer an operator, who asks only once.
+// commandTimeout is how long members have to respond to an admin command. It is longer
+// than pollTimeout because there is only one attempt.
 const unhurried = 3 * time.Second
 
-// survey asks all members at the same time how they are, and returns what a page would
-// know now, if it had begun just then. Call end when nobody is to be asked any more.
+// survey polls all members once, concurrently, and returns a snapshot. Call end to close
+// the snapshot's connections.
 func (r *Reporter) survey(ctx context.Context) (now *snapshot, end func()) {
 	node := r.node.Load()
 	view := node.View()
@@ -39,7 +40,7 @@ func (r *Reporter) survey(ctx context.Context) (now *snapshot, end func()) {
 		all[i].answered, all[i].waited = at, at
 		info := about(m.Address, m, all[i], at)
 		if !acts(all[i], at) {
-			info.Idle = 1 // who knows for how long
+			info.Idle = 1 // the duration is unknown
 		}
 		now.Members = append(now.Members, info)
 	}
@@ -51,16 +52,15 @@ func (r *Reporter) survey(ctx context.Context) (now *snapshot, end func()) {
 	}
 }
 
-// sparse is a level at which there are hardly any samples.
+// noSample is a sampling level so high that the sample is almost always empty.
 const sparse = 63
 
-// history is how the membership changed since Attach, as far as events tell that.
+// history holds the membership changes since Attach, reconstructed from events.
 type history struct {
 	mu      sync.Mutex
-	changes []change // the oldest first; what was taken of it is never modified
+	changes []change // oldest first; copy-on-write
 }
 
-// hear takes in an event of the node.
 func (h *history) hear(event any) {
 	c := change{at: time.Now()}
 	switch e := event.(type) {
@@ -68,7 +68,7 @@ func (h *history) hear(event any) {
 		c.epoch, c.joined = e.Epoch, []string{e.Member.Address}
 	case *cluster.MemberLeft:
 		c.epoch, c.left = e.Epoch, []string{e.Member.Address}
-		if !e.Lost { // before that it has said that it would
+		if !e.Lost { // a graceful departure was announced in an earlier view
 			h.add(change{at: c.at, epoch: e.Epoch - 1, leaving: c.left})
 		}
 	default:

@@ -6,29 +6,28 @@ import (
 	"time"
 )
 
-// mostEvents is how many events are kept.
+// maxEvents is the number of events to keep.
 const mostEvents = 200
 
-// Weights of events.
+// Event severities.
 const (
 	plain = "plain"
 	good  = "good"
 	bad   = "bad"
-	worst = "worst" // what must never happen
+	worst = "worst" // a guarantee was violated
 )
 
-// event is something that happened in the cluster.
+// An event is an entry in the dashboard's event log.
 type event struct {
 	ID     uint64    `json:"id"`
 	At     time.Time `json:"at"`
 	Weight string    `json:"weight"`
 	Text   string    `json:"text"`
-	Member string    `json:"member,omitempty"` // the address of the member that it is about
+	Member string    `json:"member,omitempty"` // address of the member concerned
 	Epoch  uint64    `json:"epoch,omitempty,string"`
 }
 
-// timeline is the events so far, the oldest first. What was taken of it is never
-// modified.
+// A timeline holds recent events, oldest first. The slice is copy-on-write.
 type timeline struct {
 	events []event
 	last   uint64
@@ -47,7 +46,7 @@ func (t *timeline) add(e event, format string, args ...any) {
 	t.events = append(slices.Clip(kept), e)
 }
 
-// after returns the events that came after the one of that id.
+// after returns the events that follow the one with the given ID.
 func after(events []event, id uint64) []event {
 	for i, e := range events {
 		if e.ID > id {

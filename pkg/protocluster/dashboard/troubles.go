@@ -11,10 +11,10 @@ import (
 
 const (
 	mostTroubles = 100
-	mostTrouble  = 1000 // bytes of one
+	mostTrouble  = 1000 // bytes per warning
 )
 
-// troubles are the newest warnings and errors of a node's log, the oldest first.
+// warningLog holds a node's most recent warnings and errors, oldest first.
 type troubles struct {
 	mu  sync.Mutex
 	all []trouble
@@ -26,22 +26,21 @@ type trouble struct {
 	text  string
 }
 
-// Log returns a handler that has next handle all records, and keeps the last hundred of
-// level WARN and above, with their attributes, for operators who ask what went wrong.
-// Those get to read them whom the reporter answers: leave it out if a log of yours has
-// what they must not know.
+// Log returns a handler that passes records to next, and keeps the last 100 at level WARN
+// or above, with their attributes, for the admin failures command. Anyone who can query
+// the reporter can read them, so don't use Log if your warnings contain secrets.
 func (r *Reporter) Log(next slog.Handler) slog.Handler {
 	return &listener{Handler: next, troubles: r.troubles, name: r.config.Name}
 }
 
-// listener is a slog.Handler before another.
+// logHandler is the handler returned by Log.
 type listener struct {
 	slog.Handler
 
 	troubles *troubles
-	name     string // of the member, which operators see beside each record
-	with     string // the attributes of Logger.With
-	group    string // what goes before the keys of those to come
+	name     string // member name; omitted from attributes because the output already shows it
+	with     string // formatted attributes from WithAttrs
+	group    string // key prefix from WithGroup
 }
 
 // Enabled implements slog.Handler.
@@ -94,7 +93,7 @@ func (l *listener) text(record slog.Record) string {
 	return clip(text.String(), mostTrouble)
 }
 
-// describe adds an attribute to text, as it says that it is to be logged.
+// appendAttr appends a to text, resolving any LogValuer and flattening groups.
 func describe(text *strings.Builder, group string, a slog.Attr) {
 	a.Value = a.Value.Resolve()
 	if a.Value.Kind() != slog.KindGroup {

@@ -7,21 +7,23 @@ import (
 	"time"
 )
 
-// verdict says in one line how a cluster is: to a room, and to somebody at night.
+// A verdict is a one-line summary of the cluster's health.
 type verdict struct {
 	Weight string `json:"weight"`
 	Text   string `json:"text"`
 }
 
 const (
-	// patient is for how long the view store may be out until that is said.
+	// outageThreshold is how long a store must be unavailable before the verdict reports
+	// it.
 	patient = 3 * time.Second
-	// fewest is how many of a hundred requests have to fail until that is said.
+	// failureThreshold is the percentage of failed requests at which the verdict reports
+	// them.
 	fewest = 2
 )
 
-// judge finds what matters most about members, of which some identities are active
-// twice, and about the last second.
+// judge returns the verdict for the most serious problem, given the members, the number
+// of duplicate activations, and the latest point.
 func judge(members []memberInfo, twice int, last point) verdict {
 	var (
 		identities, waiting uint64
@@ -32,7 +34,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	for _, m := range members {
 		switch {
 		case m.Status == "out":
-			away = append(away, m.Name+" is out of the view")
+			away = append(away, m.Name+" was removed")
 			continue
 		case m.Status == "up" && m.Idle == 0:
 			up++
@@ -46,7 +48,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 		case m.Answers:
 			why = append(why, m.Name+" has no lease")
 		default:
-			why = append(why, m.Name+" does not answer")
+			why = append(why, m.Name+" is not responding")
 		}
 		waiting += m.unavailable()
 		idle = max(idle, m.Idle)
@@ -55,7 +57,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	where := number(identities, "identity", "identities") + " on " + number(up, "member", "members")
 	switch {
 	case twice > 0:
-		return verdict{worst, fmt.Sprintf("%s active on two members at the same time", number(twice, "identity is", "identities are"))}
+		return verdict{worst, fmt.Sprintf("%s active on two members at once", number(twice, "identity is", "identities are"))}
 	case waiting > 0:
 		return verdict{bad, fmt.Sprintf("%s unavailable%s: %s", number(waiting, "identity", "identities"), during(idle), some(why))}
 	case len(why) > 0:
@@ -63,17 +65,18 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	case up == 0:
 		return verdict{bad, "No member is up"}
 	case out >= patient:
-		return verdict{bad, fmt.Sprintf("The view store is out for %s: nobody can join or be replaced, and strict kinds wait after 68 s",
+		return verdict{bad, fmt.Sprintf("View store unreachable for %s: members cannot join or be replaced, and strict "+
+			"kinds pause after 68 s",
 			roughly(out))}
 	case failing >= fewest:
-		return verdict{bad, fmt.Sprintf("%.0f %% of the requests fail", failing)}
+		return verdict{bad, fmt.Sprintf("%.0f%% of requests are failing", failing)}
 	case len(away) > 0:
 		return verdict{plain, where + "; " + some(away)}
 	}
-	return verdict{good, "All is well: " + where}
+	return verdict{good, "Healthy: " + where}
 }
 
-// unavailable is how many identities wait on m: all of them, while it is idle.
+// unavailable returns the number of identities that m hosts but cannot serve.
 func (m memberInfo) unavailable() uint64 {
 	if m.Idle == 0 {
 		return 0
@@ -81,12 +84,12 @@ func (m memberInfo) unavailable() uint64 {
 	return m.Identities
 }
 
-// failing is how many of a hundred requests fail.
+// failing returns the percentage of requests that failed.
 func (p point) failing() float64 {
-	return 100 * float64(p.Failures) / float64(max(p.ended, p.Failures, 1)) // they were not counted at the same instant
+	return 100 * float64(p.Failures) / float64(max(p.ended, p.Failures, 1)) // the two counters are not read atomically
 }
 
-// roughly is a duration in whole seconds, or a tenth below ten.
+// roughly formats d in whole seconds, or in tenths below ten seconds.
 func roughly(d time.Duration) string {
 	if d < 10*time.Second {
 		return fmt.Sprintf("%.1f s", d.Seconds())
@@ -94,7 +97,7 @@ func roughly(d time.Duration) string {
 	return span(d.Truncate(time.Second).Seconds())
 }
 
-// during says for how long, if that is known.
+// during returns " for " and the duration, or "" if the duration is unknown.
 func during(d time.Duration) string {
 	if d < time.Millisecond {
 		return ""
@@ -102,11 +105,11 @@ func during(d time.Duration) string {
 	return " for " + roughly(d)
 }
 
-// some lists a few of what was said.
+// joinFew joins the first three items and counts the rest.
 func some(said []string) string {
 	const most = 3
 	if len(said) > most {
-		said = append(slices.Clone(said[:most]), fmt.Sprintf("and so on, %d in all", len(said)))
+		said = append(slices.Clone(said[:most]), fmt.Sprintf("… (%d in total)", len(said)))
 	}
 	return strings.Join(said, ", ")
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// A member that was silent tells of half a minute at once: of as many requests as failures.
+// A member that was unresponsive reports 30 seconds of counts at once. The failure rate
+// must compare requests and failures over the same period.
 func TestPoint_Failing(t *testing.T) {
 	at := time.Unix(1e9, 0)
 	tell := func(r *rates, after time.Duration, requests, failures uint64) {
@@ -19,11 +20,10 @@ func TestPoint_Failing(t *testing.T) {
 	tell(&r, 0, 100, 0)
 	tell(&r, 30*time.Second, 3100, 30)
 	if last := r.points[0]; last.Requests != 100 || last.failing() != 1 {
-		t.Errorf("%v requests per second, of which %v %% fail; want 100 and 1 %%", last.Requests, last.failing())
+		t.Errorf("got %v requests per second with %v%% failing, want 100 and 1%%", last.Requests, last.failing())
 	}
 }
 
-// One line says what matters most.
 func TestJudge(t *testing.T) {
 	member := func(name string, change func(m *memberInfo)) memberInfo {
 		m := memberInfo{Name: name, Status: "up", Heard: true, Answers: true, Identities: 700}
@@ -43,17 +43,17 @@ func TestJudge(t *testing.T) {
 		last    point
 		want    verdict
 	}{
-		{"well", []memberInfo{member("m1", nil), member("m2", nil)}, 0, point{Requests: 300}, verdict{good, "All is well: 1,400 identities on 2 members"}},
-		{"a member is silent", []memberInfo{member("m1", nil), member("m2", silent)}, 0, point{Requests: 300, Failures: 22},
-			verdict{bad, "22 identities unavailable for 22 s: m2 does not answer"}},
+		{"healthy", []memberInfo{member("m1", nil), member("m2", nil)}, 0, point{Requests: 300}, verdict{good, "Healthy: 1,400 identities on 2 members"}},
+		{"member not responding", []memberInfo{member("m1", nil), member("m2", silent)}, 0, point{Requests: 300, Failures: 22},
+			verdict{bad, "22 identities unavailable for 22 s: m2 is not responding"}},
 		{"no leases", []memberInfo{member("m1", lapsed), member("m2", lapsed)}, 0, point{},
 			verdict{bad, "1,400 identities unavailable for 3.2 s: m1 has no lease, m2 has no lease"}},
-		{"one is out", []memberInfo{member("m1", nil), member("m2", out)}, 0, point{}, verdict{plain, "700 identities on 1 member; m2 is out of the view"}},
-		{"the store is out", []memberInfo{member("m1", away)}, 0, point{},
-			verdict{bad, "The view store is out for 35 s: nobody can join or be replaced, and strict kinds wait after 68 s"}},
-		{"requests fail", []memberInfo{member("m1", nil)}, 0, point{ended: 200, Failures: 20}, verdict{bad, "10 % of the requests fail"}},
-		{"twice", []memberInfo{member("m1", silent)}, 1, point{}, verdict{worst, "1 identity is active on two members at the same time"}},
-		{"nobody", nil, 0, point{}, verdict{bad, "No member is up"}},
+		{"member removed", []memberInfo{member("m1", nil), member("m2", out)}, 0, point{}, verdict{plain, "700 identities on 1 member; m2 was removed"}},
+		{"view store outage", []memberInfo{member("m1", away)}, 0, point{},
+			verdict{bad, "View store unreachable for 35 s: members cannot join or be replaced, and strict kinds pause after 68 s"}},
+		{"requests fail", []memberInfo{member("m1", nil)}, 0, point{ended: 200, Failures: 20}, verdict{bad, "10% of requests are failing"}},
+		{"duplicate", []memberInfo{member("m1", silent)}, 1, point{}, verdict{worst, "1 identity is active on two members at once"}},
+		{"no members", nil, 0, point{}, verdict{bad, "No member is up"}},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

@@ -11,24 +11,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 )
 
-// calm is how long nothing has moved when a move is told as one event.
+// settleTime is how long nothing must move before the moves are reported as one event.
 const calm = 750 * time.Millisecond
 
-// whereabouts follows the sampled identities from member to member.
+// A moveTracker follows the sampled identities from member to member.
 type whereabouts struct {
-	level int               // of all samples
-	homes map[uint64]string // the address of the member that an identity was last seen on
-	moved map[[2]string]int // from and to
-	began time.Time         // of the move under way
-	last  time.Time         // when something moved last
-	twice map[uint64]bool   // identities seen on two members at once, and told
+	level int               // sampling level for all members
+	homes map[uint64]string // address where each identity was last seen
+	moved map[[2]string]int // unreported moves by source and destination
+	began time.Time         // time of the first unreported move
+	last  time.Time         // time of the latest move
+	twice map[uint64]bool   // identities already reported as duplicates
 }
 
 func newWhereabouts() whereabouts {
 	return whereabouts{homes: make(map[uint64]string), moved: make(map[[2]string]int), twice: make(map[uint64]bool)}
 }
 
-// settle chooses the level at which all samples together are small enough.
+// adjustLevel picks a level at which the combined samples fit the limit.
 func (w *whereabouts) settle(all map[string]said) {
 	total := func(level int) (n int) {
 		for _, s := range all {
@@ -40,11 +40,11 @@ func (w *whereabouts) settle(all map[string]said) {
 		w.level++
 	}
 	if w.level > 0 && total(w.level) < mostSampled/4 {
-		w.level-- // the samples are there after the next answers
+		w.level-- // the larger samples arrive with the next poll
 	}
 }
 
-// count is how many of a sample are of a level.
+// count returns the number of hashes in s that belong to level.
 func (s *sample) count(level int) (n int) {
 	if s == nil {
 		return 0
@@ -60,8 +60,8 @@ func (s *sample) count(level int) (n int) {
 	return n
 }
 
-// follow notes what moved, and what is in two places. Only answers that are not
-// older than fresh count.
+// follow records moves and duplicate activations. It ignores members that are not
+// serving.
 func (w *whereabouts) follow(now time.Time, all map[string]said, tell func(event, string, ...any), name func(string) string) {
 	seen := make(map[uint64]string)
 	for _, address := range slices.Sorted(maps.Keys(all)) {
@@ -97,8 +97,9 @@ func (w *whereabouts) follow(now time.Time, all map[string]said, tell func(event
 	}
 }
 
-// double tells of an identity that two members had at the same time: from when
-// both were seen to have it until both were asked again.
+// checkDuplicate reports an identity that two members list, but only if both were polled
+// again after both had first listed it. Otherwise it may simply have moved between the
+// polls.
 func (w *whereabouts) double(hash uint64, a, b said, tell func(event, string, ...any), one, other string) {
 	since, until := a.sample.since[hash], a.asked
 	if s := b.sample.since[hash]; s.After(since) {
@@ -112,11 +113,11 @@ func (w *whereabouts) double(hash uint64, a, b said, tell func(event, string, ..
 	}
 	w.twice[hash] = true
 	if len(w.twice) == 1 {
-		tell(event{Weight: worst}, "an identity is active twice, on %s and %s", one, other)
+		tell(event{Weight: worst}, "duplicate activation on %s and %s", one, other)
 	}
 }
 
-// still reports whether an identity is on two members.
+// isDuplicate reports whether an identity is still on two members.
 func (w *whereabouts) still(hash uint64, now time.Time, all map[string]said) bool {
 	n := 0
 	for _, s := range all {
@@ -129,7 +130,7 @@ func (w *whereabouts) still(hash uint64, now time.Time, all map[string]said) boo
 	return n > 1
 }
 
-// tell sums a move up.
+// emit adds one event that summarizes the unreported moves.
 func (w *whereabouts) tell(tell func(event, string, ...any), name func(string) string) {
 	total, parts := 0, []string{}
 	pairs := slices.SortedFunc(maps.Keys(w.moved), func(a, b [2]string) int {
@@ -138,11 +139,11 @@ func (w *whereabouts) tell(tell func(event, string, ...any), name func(string) s
 	for i, pair := range pairs {
 		total += w.moved[pair]
 		if i < 4 {
-			parts = append(parts, fmt.Sprintf("%s → %s %d", name(pair[0]), name(pair[1]), w.moved[pair]<<w.level))
+			parts = append(parts, fmt.Sprintf("%s → %s (%d)", name(pair[0]), name(pair[1]), w.moved[pair]<<w.level))
 		}
 	}
 	if len(pairs) > 4 {
-		parts = append(parts, fmt.Sprintf("%d more ways", len(pairs)-4))
+		parts = append(parts, fmt.Sprintf("and %d more", len(pairs)-4))
 	}
 	about := ""
 	if w.level > 0 {

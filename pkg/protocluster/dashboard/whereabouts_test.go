@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// stage is some members whose answers a test writes.
+// A script feeds handwritten reports to a moveTracker.
 type stage struct {
 	where  whereabouts
 	all    map[string]said
@@ -25,14 +25,15 @@ func newStage() *stage {
 	return &stage{where: newWhereabouts(), all: make(map[string]said), now: time.Now()}
 }
 
-// say has a member answer that it hosts those identities: asked a while ago.
+// report records that member hosts the given hashes, in response to a poll sent the given
+// time ago.
 func (s *stage) say(member string, asked time.Duration, reply *dashboardpb.ReportReply, hashes ...uint64) {
 	reply.System, reply.Sample = member, &dashboardpb.Sample{Version: 1, Hashes: hashes}
 	sample := newSample(reply, s.all[member], s.now)
 	s.all[member] = said{reply: reply, asked: s.now.Add(-asked), answered: s.now, waited: s.now, sample: sample}
 }
 
-// pass lets time go by, and then looks.
+// advance moves the clock forward and runs the tracker.
 func (s *stage) pass(d time.Duration) {
 	s.now = s.now.Add(d)
 	for member, m := range s.all {
@@ -58,28 +59,28 @@ func TestWhereabouts_SumsUpWhatMoves(t *testing.T) {
 	s.say("m3", 0, held(), 3)
 	s.pass(100 * time.Millisecond)
 	if len(s.events) != 0 {
-		t.Errorf("told %q while things may move still", s.events)
+		t.Errorf("got events %q before the moves settled, want none", s.events)
 	}
 	s.pass(calm)
-	if want := []string{"2 identities moved: m1 → m2 1, m1 → m3 1"}; !slices.Equal(s.events, want) {
-		t.Errorf("told %q, want %q", s.events, want)
+	if want := []string{"2 identities moved: m1 → m2 (1), m1 → m3 (1)"}; !slices.Equal(s.events, want) {
+		t.Errorf("events = %q, want %q", s.events, want)
 	}
 	s.pass(time.Hour)
 	if len(s.events) != 1 {
-		t.Errorf("told %q, want it once", s.events)
+		t.Errorf("events = %q, want exactly one", s.events)
 	}
 }
 
-// Members answer one after the other, so an identity that moves in between is
-// named by both.
+// Members are polled at different times, so both may list an identity that moved between
+// the polls.
 func TestWhereabouts_TwoAnswersAreNoProofOfTwoActivations(t *testing.T) {
 	s := newStage()
 	s.say("m1", 20*time.Millisecond, held(), 1)
 	s.pass(250 * time.Millisecond)
-	s.say("m2", 20*time.Millisecond, held(), 1) // m1 has let go since, and was not asked again
+	s.say("m2", 20*time.Millisecond, held(), 1) // m1 has released it but has not been polled since
 	s.pass(0)
 	if len(s.where.twice) != 0 || len(s.events) != 0 {
-		t.Errorf("%d are said to be active twice: %q", len(s.where.twice), s.events)
+		t.Errorf("got %d duplicates and events %q, want none", len(s.where.twice), s.events)
 	}
 }
 
@@ -90,13 +91,13 @@ func TestWhereabouts_TellsOfTwoActivations(t *testing.T) {
 		s.say("m2", 20*time.Millisecond, held(), 1, 2)
 		s.pass(250 * time.Millisecond)
 	}
-	if want := []string{"an identity is active twice, on m1 and m2"}; len(s.where.twice) != 1 || !slices.Equal(s.events, want) {
-		t.Errorf("%d are active twice, told %q; want 1 and %q, once", len(s.where.twice), s.events, want)
+	if want := []string{"duplicate activation on m1 and m2"}; len(s.where.twice) != 1 || !slices.Equal(s.events, want) {
+		t.Errorf("got %d duplicates and events %q, want 1 and %q", len(s.where.twice), s.events, want)
 	}
 	s.say("m1", 0, held())
 	s.pass(250 * time.Millisecond)
 	if len(s.where.twice) != 0 {
-		t.Error("it is still said to be active twice after one has ended")
+		t.Error("the duplicate is still reported after one activation ended")
 	}
 }
 
@@ -108,7 +109,7 @@ func TestWhereabouts_WhoHasNoLeaseDoesNotAct(t *testing.T) {
 		s.pass(250 * time.Millisecond)
 	}
 	if len(s.where.twice) != 0 {
-		t.Errorf("%q, though m1 may not act", s.events)
+		t.Errorf("events = %q, want no duplicate because m1 has no lease", s.events)
 	}
 }
 
@@ -118,7 +119,7 @@ func TestWhereabouts_LooksAtSoManyAtMost(t *testing.T) {
 	for i := range 40_000 {
 		all = append(all, journal.Hash(cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}))
 	}
-	for m := range 20 { // as members do by themselves
+	for m := range 20 { // each member's sample is within its own limit
 		own := all[m*2000 : (m+1)*2000]
 		s.say(fmt.Sprint("m", m), 0, held(), own...)
 	}
@@ -128,15 +129,15 @@ func TestWhereabouts_LooksAtSoManyAtMost(t *testing.T) {
 		seen += m.sample.count(s.where.level)
 	}
 	if seen > mostSampled || seen < mostSampled/4 {
-		t.Errorf("%d dots at level %d, want at most %d and not few", seen, s.where.level, mostSampled)
+		t.Errorf("%d dots at level %d, want at most %d and at least a quarter of that", seen, s.where.level, mostSampled)
 	}
-	for _, m := range slices.Sorted(maps.Keys(s.all)) { // nearly all end
+	for _, m := range slices.Sorted(maps.Keys(s.all)) { // most activations end
 		s.say(m, 0, held(), s.all[m].sample.hashes[:20]...)
 	}
 	for range 10 {
 		s.pass(time.Second)
 	}
 	if s.where.level != 0 || strings.Contains(fmt.Sprint(s.events), "moved") {
-		t.Errorf("level %d for 400 identities, want 0; told %q", s.where.level, s.events)
+		t.Errorf("level = %d for 400 identities with events %q, want 0 and no moves", s.where.level, s.events)
 	}
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// expiry is the metric of when the certificate runs out that a node shows to others; 0 if
-// it has none to show.
+// expiry returns a gauge for the expiry time of the node's certificate. The value is 0 if
+// there is no certificate.
 func expiry(secure *tls.Config) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "member_certificate_expiry_timestamp_seconds",
-		Help: "When the certificate runs out that the member shows to others, in seconds since 1970.",
+		Help: "Expiry time of the member's TLS certificate, in seconds since the Unix epoch.",
 	}, func() float64 {
 		cert, err := shown(secure)
 		if err != nil {
@@ -23,7 +23,7 @@ func expiry(secure *tls.Config) prometheus.Collector {
 	})
 }
 
-// shown is the certificate that a node shows to others at this moment.
+// currentCertificate returns the certificate that the node presents to its peers.
 func shown(secure *tls.Config) (*x509.Certificate, error) {
 	var cert *tls.Certificate
 	if secure.GetCertificate != nil {
@@ -37,7 +37,7 @@ func shown(secure *tls.Config) (*x509.Certificate, error) {
 	}
 	switch {
 	case cert == nil || len(cert.Certificate) == 0:
-		return nil, errors.New("monitor: there is no certificate to show")
+		return nil, errors.New("monitor: no certificate configured")
 	case cert.Leaf != nil:
 		return cert.Leaf, nil
 	}

@@ -10,20 +10,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// collector is a node as Prometheus sees it.
+// collector exports the metrics of one node.
 type collector struct {
 	node    *cluster.Cluster
 	metrics []metric
-	descs   []*prometheus.Desc // as many
+	descs   []*prometheus.Desc // parallel to metrics
 	latency *prometheus.Desc
-	kinds   *prometheus.Desc // the same by kind
+	kinds   *prometheus.Desc // latency by kind
 
-	lost, letters atomic.Uint64 // since NewCollector
+	lost, letters atomic.Uint64 // counted since NewCollector
 }
 
-// NewCollector returns the metrics of node, for a registry of the program's own. Make
-// one for each node, before it joins, so that it misses nothing. Two nodes of a process
-// need labels that tell them apart: see prometheus.WrapRegistererWith.
+// NewCollector returns a collector of node's metrics, for use with your own registry.
+// Create it before the node joins, so that it sees every event. To register several nodes
+// in one process, distinguish them with [prometheus.WrapRegistererWith].
 func NewCollector(node *cluster.Cluster) prometheus.Collector {
 	c := &collector{node: node, metrics: metrics()}
 	describe := func(name, help string, labels ...string) *prometheus.Desc {
@@ -36,14 +36,13 @@ func NewCollector(node *cluster.Cluster) prometheus.Collector {
 			c.descs = append(c.descs, describe(m.name, m.help, m.label))
 		}
 	}
-	c.latency = describe("request_duration_seconds", "How long the requests took that this node made, those that failed included."+
-		" The sum is estimated from the buckets.")
-	c.kinds = describe("kind_request_duration_seconds", "The same by kind.", "kind")
+	c.latency = describe("request_duration_seconds", "Latency of requests made by this node, including failed ones. "+
+		"The sum is estimated from the buckets.")
+	c.kinds = describe("kind_request_duration_seconds", "Latency of requests made by this node, by target kind.", "kind")
 	node.System().Events().Subscribe(c.hear)
 	return c
 }
 
-// hear counts events.
 func (c *collector) hear(event any) {
 	switch e := event.(type) {
 	case *actor.DeadLetter:
@@ -87,19 +86,19 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// Buckets of a histogram end at powers of two of a microsecond, where those of a
-// cluster.Latency do: two of these are one.
+// Histogram bounds are powers of two in microseconds. Each bucket combines two buckets of
+// a cluster.Latency.
 const (
 	firstOctave = 6  // 64 µs
 	lastOctave  = 24 // 17 s
 )
 
-// histogram is a latency as Prometheus draws it.
+// histogram converts latency to a Prometheus histogram.
 func histogram(desc *prometheus.Desc, latency cluster.Latency, labels ...string) prometheus.Metric {
 	upto := make(map[float64]uint64)
 	var count uint64
 	var sum float64
-	for i, n := range latency { // of those below 2^(i/2) µs
+	for i, n := range latency { // bucket i ends at 2^(i/2) µs
 		count += n
 		sum += float64(n) * math.Exp2(float64(i)/2-0.25) / 1e6
 		if octave := i / 2; i%2 == 0 && octave >= firstOctave && octave <= lastOctave {

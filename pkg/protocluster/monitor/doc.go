@@ -1,24 +1,22 @@
-// Package monitor tells probes and Prometheus, over HTTP, how a node of a cluster fares.
+// Package monitor serves health probes and Prometheus metrics for a cluster node.
 //
-// Handler is a http.Handler for a port of its own, or for one that is there:
+// [Handler] serves these paths, on a dedicated port or as part of an existing server:
 //
-//   - /livez answers 200 unless the node can only be helped by a new start. That is for
-//     a liveness probe. A member that lost its lease or was voted out mends itself, and
-//     to kill it would cost what it hosts.
-//   - /readyz answers 200 while the node can do its part, and else 503 and in words what
-//     is missing, as cluster.Cluster.Ready has it.
-//   - /metrics is for Prometheus. A scrape reads counts that are kept anyway, so it costs
-//     the same however many identities there are. With Config.TLS it also says when the
-//     node's certificate runs out.
-//   - /debug/pprof/ has Go's profiles, if Config.Profiles says so.
+//   - /livez, for liveness probes, returns 200 unless the node can recover only by
+//     restarting. A member that has lost its lease or been removed recovers by itself,
+//     and killing it would lose its activations.
+//   - /readyz returns 200 while the node is ready. Otherwise it returns 503 and the error
+//     from [cluster.Cluster.Ready].
+//   - /metrics serves Prometheus metrics. A scrape reads existing counters, so its cost
+//     does not depend on the number of identities.
+//   - /debug/pprof/ serves Go profiles if [Config.Profiles] is set.
 //
-// It has no password and speaks HTTP, as probes have no certificate: keep the port to
-// those who run the cluster. It tells addresses, kinds and counts, never identities.
+// The handler has no authentication, because probes have no credentials. Restrict the
+// port to the cluster's operators. It reveals addresses, kinds and counts, but never
+// identities.
 //
-// A program that has a registry of its own adds NewCollector's metrics to it. No label
-// holds an identity or the id of a member: how many series there are depends on how
-// many kinds there are, and on nothing else that grows.
+// To add the metrics to your own registry, use [NewCollector]. No label contains an
+// identity or a member ID, so the number of series grows only with the number of kinds.
 //
-// The package starts no goroutine. Read handler.go, then metrics.go, which is the table
-// of all that a node tells.
+// The package starts no goroutines. The metrics are defined in metrics.go.
 package monitor

@@ -15,22 +15,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Config says what a Handler serves. Zero fields mean the defaults.
+// Config configures a [Handler]. The zero value is valid.
 type Config struct {
-	// Gatherer is what /metrics shows, such as a registry of the program's own to
-	// which NewCollector's metrics were added; nil means these, those of Go's runtime
-	// and those of the process.
+	// Gatherer is the source for /metrics, such as your own registry with [NewCollector]
+	// registered in it. If it is nil, /metrics serves the node's metrics and the standard
+	// Go and process metrics.
 	Gatherer prometheus.Gatherer
-	// TLS is what the node has in remote.WithTLS. With it /metrics also tells when the
-	// certificate runs out, as member_certificate_expiry_timestamp_seconds; nil: it does not.
+	// TLS is the configuration that the node passes to remote.WithTLS. If it is set,
+	// /metrics includes member_certificate_expiry_timestamp_seconds.
 	TLS *tls.Config
 	// Profiles enables /debug/pprof/. Anyone who can reach it can make the process
 	// spend CPU time on profiling. The cmdline endpoint omits the arguments.
 	Profiles bool
 }
 
-// Handler returns what answers probes and Prometheus about node, which need not have
-// joined yet. It may be called concurrently, and goes on answering when the node has left.
+// Handler returns a handler that serves the probes and metrics of node. It works before
+// the node joins and after it leaves, and is safe for concurrent use.
 func Handler(node *cluster.Cluster, config Config) http.Handler {
 	metrics := config.Gatherer
 	if metrics == nil {
@@ -69,7 +69,8 @@ func cmdline(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, os.Args[0])
 }
 
-// answer says well, or why not.
+// probe returns a handler that responds with the given text, or with 503 and the error if
+// the check fails.
 func answer(well string, why func() error) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
@@ -78,6 +79,6 @@ func answer(well string, why func() error) http.HandlerFunc {
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		_, _ = io.WriteString(w, well+"\n") // the prober may have gone
+		_, _ = io.WriteString(w, well+"\n") // the client may have disconnected
 	}
 }

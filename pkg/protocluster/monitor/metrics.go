@@ -7,15 +7,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// metric is one name in /metrics, which stays as it is: people's rules go by it.
+// A metric defines one metric family. Names must never change, because users' alert rules
+// depend on them.
 type metric struct {
 	name, help string
-	counts     bool                                 // and never falls; else it is a gauge
-	label      string                               // "": it has one value
-	values     func(now *moment) map[string]float64 // by the label's value; none if that means nothing here
+	counts     bool                                 // counter rather than gauge
+	label      string                               // empty if the metric has no label
+	values     func(now *moment) map[string]float64 // by label value; empty if the metric does not apply
 }
 
-// moment is what a node says at a scrape.
+// scrapeState is the node's state at the time of a scrape.
 type moment struct {
 	node          *cluster.Cluster
 	stats         cluster.Stats
@@ -24,7 +25,7 @@ type moment struct {
 	lost, letters uint64
 }
 
-// one is the values of a metric without a label.
+// one returns the values of a metric that has no label.
 func one[N uint64 | float64](value N) map[string]float64 {
 	return map[string]float64{"": float64(value)}
 }
@@ -34,7 +35,7 @@ func metrics() []metric { return slices.Concat(ofMembers(), ofMessages(), ofLeas
 func ofMembers() []metric {
 	return []metric{
 		{name: "ready",
-			help: "1 while the node can do its part, 0 while /readyz says why not.", values: func(now *moment) map[string]float64 {
+			help: "1 if the node is ready, otherwise 0. See /readyz for the reason.", values: func(now *moment) map[string]float64 {
 				if now.node.Ready() != nil {
 					return one(0.0)
 				}
@@ -50,20 +51,21 @@ func ofMembers() []metric {
 			}
 			return members
 		}},
-		{name: "members_lost_total", help: "Members that crashed, stood still or were cut off, as the node saw it.", counts: true,
+		{name: "members_lost_total", help: "Members that this node saw crash, stall or become unreachable.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.lost) }},
-		{name: "view_epoch", help: "Epoch of the node's view. With a view store, all members have the same but for a moment.",
+		{name: "view_epoch", help: "Epoch of the node's view. With a view store, it differs between members only briefly.",
 			values: func(now *moment) map[string]float64 { return one(now.view.Epoch) }},
 		{name: "activations",
-			help: "Identities that are active on the node, by kind, as of the last second.", label: "kind", values: activations},
-		{name: "activations_started_total", help: "Activations that began on the node.", counts: true,
+			help: "Active identities on this node, by kind. Updated every second.", label: "kind", values: activations},
+		{name: "activations_started_total", help: "Activations started on this node.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.stats.Activations) }},
-		{name: "activations_displaced_total", help: "Activations that ended because placement gave them to another member.", counts: true,
+		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.stats.Displaced) }},
 	}
 }
 
-// activations is what the member gossips, so that nothing is counted for a scrape.
+// activations returns the counts that the member gossips, so a scrape does not have to
+// count anything.
 func activations(now *moment) map[string]float64 {
 	me, _ := now.node.Self()
 	active := make(map[string]float64)
@@ -76,10 +78,11 @@ func activations(now *moment) map[string]float64 {
 func ofMessages() []metric {
 	return []metric{
 		{name: "request_failures_total",
-			help: "Requests of the node that ended with an error, the virtual actor's own included.", counts: true,
+			help: "Requests made by this node that failed, including errors returned by actors.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.stats.Failures) }},
 		{name: "kind_request_failures_total",
-			help: "The same by kind; none: kinds that no request has reached.", counts: true, label: "kind",
+			help: "Failed requests by target kind. The empty kind " +
+				"collects kinds that no request has reached.", counts: true, label: "kind",
 			values: func(now *moment) map[string]float64 {
 				failures := make(map[string]float64)
 				for kind, stats := range now.kinds {
@@ -88,17 +91,18 @@ func ofMessages() []metric {
 				return failures
 			}},
 		{name: "request_unknown_outcomes_total",
-			help: "Failed requests after which nobody knows whether the message was handled.", counts: true,
+			help: "Failed requests that may or may not have been executed.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.stats.Unknown) }},
-		{name: "retries_total", help: "Tries after the first, of requests, sends and look-ups.", counts: true,
+		{name: "retries_total", help: "Retried attempts of requests, sends and lookups.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.stats.Retries) }},
-		{name: "lookups_total", help: "Look-ups of where an identity lives, by whether the node knew.", counts: true, label: "cache",
+		{name: "lookups_total", help: "Identity lookups, by PID cache result.", counts: true, label: "cache",
 			values: func(now *moment) map[string]float64 {
 				return map[string]float64{"hit": float64(now.stats.CacheHits), "miss": float64(now.stats.CacheMisses)}
 			}},
-		{name: "dead_letters_total", help: "Messages for actors that there are not.", counts: true,
+		{name: "dead_letters_total", help: "Messages sent to actors that do not exist.", counts: true,
 			values: func(now *moment) map[string]float64 { return one(now.letters) }},
-		{name: "rejections_total", help: "What other nodes sent and the node refused, by reason.", counts: true, label: "reason",
+		{name: "rejections_total", help: "Messages and connections from other nodes " +
+			"that this node rejected, by reason.", counts: true, label: "reason",
 			values: func(now *moment) map[string]float64 {
 				rejected := make(map[string]float64)
 				if remote := now.node.Remote(); remote != nil {
@@ -111,7 +115,8 @@ func ofMessages() []metric {
 	}
 }
 
-// stored is the values of a metric that only a member with a view store has.
+// withViewStore returns the values function for a metric that exists only on members with
+// a view store.
 func stored(value func(s *cluster.Stats) float64) func(*moment) map[string]float64 {
 	return func(now *moment) map[string]float64 {
 		if now.stats.StoreAge == 0 {
@@ -124,25 +129,25 @@ func stored(value func(s *cluster.Stats) float64) func(*moment) map[string]float
 func ofLease() []metric {
 	return []metric{
 		{name: "lease_remaining_seconds",
-			help:   "What is left of the lease unless it is renewed; 0 while there is none, and strict kinds wait.",
+			help:   "Time left on the member's lease. At 0, messages to strict kinds wait.",
 			values: stored(func(s *cluster.Stats) float64 { return s.Lease.Seconds() })},
-		{name: "lease_lapses_total", help: "Times that the lease ended, and messages to strict kinds waited.", counts: true,
+		{name: "lease_lapses_total", help: "Times the lease expired, delaying messages to strict kinds.", counts: true,
 			values: stored(func(s *cluster.Stats) float64 { return float64(s.Lapses) })},
-		{name: "evictions_total", help: "Times that the others went on without this member, which had not left.", counts: true,
+		{name: "evictions_total", help: "Times this member was removed from the cluster without having left.", counts: true,
 			values: stored(func(s *cluster.Stats) float64 { return float64(s.Evictions) })},
 		{name: "violations_total",
-			help: "Invariants that did not hold: a bug, or a clock whose rate is off by more than 1 %.", counts: true,
+			help: "Invariant violations, caused by a bug or by a clock rate that is off by more than 1%.", counts: true,
 			values: stored(func(s *cluster.Stats) float64 { return float64(s.Violations) })},
 	}
 }
 
 func ofStore() []metric {
 	return []metric{
-		{name: "store_errors_total", help: "Calls to the view store that failed.", counts: true,
+		{name: "store_errors_total", help: "Failed calls to the view store.", counts: true,
 			values: stored(func(s *cluster.Stats) float64 { return float64(s.StoreErrors) })},
-		{name: "store_writes_total", help: "Writes of the member to the view store.", counts: true,
+		{name: "store_writes_total", help: "Writes to the view store by this member.", counts: true,
 			values: stored(func(s *cluster.Stats) float64 { return float64(s.StoreWrites) })},
-		{name: "store_outage_seconds", help: "For how long the view store has not answered the node; 0 while it does.",
+		{name: "store_outage_seconds", help: "How long the view store has been unreachable, or 0 if it is responding.",
 			values: stored(func(s *cluster.Stats) float64 {
 				if s.StoreOut.IsZero() {
 					return 0
@@ -150,7 +155,8 @@ func ofStore() []metric {
 				return time.Since(s.StoreOut).Seconds()
 			})},
 		{name: "store_evidence_age_seconds",
-			help: "Age of the newest evidence that the store shows the view. Strict kinds wait at 73; none: there is no evidence.",
+			help: "Time since the view was last confirmed in the view store. Strict kinds pause at 73. Absent before " +
+				"the first confirmation.",
 			values: func(now *moment) map[string]float64 {
 				if now.stats.StoreAge <= 0 {
 					return nil

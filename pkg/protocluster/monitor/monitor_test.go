@@ -37,7 +37,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// users answer their address, and an error to those who are rude.
+// users returns a kind that replies to "hello" with its address and to "hey you" with an
+// error.
 func users() cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
@@ -51,7 +52,7 @@ func users() cluster.Kind {
 
 func user(i int) cluster.Identity { return cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)} }
 
-// get is what a handler answers.
+// get returns the handler's response to a GET request.
 func get(t testing.TB, h http.Handler, path string) (status int, text string) {
 	t.Helper()
 	answer := httptest.NewRecorder()
@@ -59,7 +60,7 @@ func get(t testing.TB, h http.Handler, path string) (status int, text string) {
 	return answer.Code, answer.Body.String()
 }
 
-// briefly is a provider that gives up after a minute.
+// failingProvider is a provider that fails after a minute.
 type briefly struct{ cluster.Provider }
 
 func (p briefly) Run(ctx context.Context, node cluster.Node) error {
@@ -75,7 +76,7 @@ func TestHandler_ProbesFollowTheNode(t *testing.T) {
 		expect := func(path string, status int, text string) {
 			t.Helper()
 			got, said := get(t, h, path)
-			assert.Equal(t, status, got, "%s says %s", path, said)
+			assert.Equal(t, status, got, "%s returned %s", path, said)
 			assert.Contains(t, said, text)
 		}
 		expect("/readyz", http.StatusServiceUnavailable, "not joined")
@@ -86,7 +87,7 @@ func TestHandler_ProbesFollowTheNode(t *testing.T) {
 		c.Pause(3)
 		testkit.Advance(10 * time.Second)
 		expect("/readyz", http.StatusServiceUnavailable, "no lease")
-		expect("/livez", http.StatusOK, "alive") // it mends itself
+		expect("/livez", http.StatusOK, "alive") // the member can recover without a restart
 		c.Resume(3)
 		testkit.Advance(time.Minute)
 		expect("/readyz", http.StatusOK, "ready")
@@ -118,7 +119,7 @@ func TestHandler_ProfilesAreThereIfAskedFor(t *testing.T) {
 	}
 }
 
-// The alert before a certificate runs out needs the metric in each program.
+// The expiry alert needs this metric whichever gatherer is used.
 func TestHandler_TellsWhenTheCertificateRunsOut(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -136,11 +137,11 @@ func TestHandler_TellsWhenTheCertificateRunsOut(t *testing.T) {
 		secure *tls.Config
 		want   float64
 	}{
-		"one that stays":          {&tls.Config{Certificates: []tls.Certificate{cert}}, float64(end.Unix())},
-		"one that may be renewed": {show(&cert, nil), float64(end.Unix())},
-		"one that was parsed":     {show(&tls.Certificate{Certificate: [][]byte{raw}, Leaf: template}, nil), float64(end.Unix())},
-		"none":                    {show(nil, nil), 0},
-		"one that cannot be read": {show(nil, errors.New("no such file")), 0},
+		"static":         {&tls.Config{Certificates: []tls.Certificate{cert}}, float64(end.Unix())},
+		"reloadable":     {show(&cert, nil), float64(end.Unix())},
+		"already parsed": {show(&tls.Certificate{Certificate: [][]byte{raw}, Leaf: template}, nil), float64(end.Unix())},
+		"none":           {show(nil, nil), 0},
+		"unreadable":     {show(nil, errors.New("no such file")), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, gatherer := range []prometheus.Gatherer{nil, prometheus.NewRegistry()} {
@@ -153,14 +154,14 @@ func TestHandler_TellsWhenTheCertificateRunsOut(t *testing.T) {
 	assert.NotContains(t, scrape(t, monitor.Handler(node, monitor.Config{})), "member_certificate_expiry_timestamp_seconds")
 }
 
-// scrape is what Prometheus reads, by the name and labels of each value.
+// scrape returns the samples from /metrics, keyed by name and label values.
 func scrape(t testing.TB, h http.Handler) map[string]float64 {
 	t.Helper()
 	status, text := get(t, h, "/metrics")
 	require.Equal(t, http.StatusOK, status, "%s", text)
 	problems, err := promlint.New(strings.NewReader(text)).Lint()
 	require.NoError(t, err)
-	require.Empty(t, problems, "what Prometheus says of the names")
+	require.Empty(t, problems, "promlint problems")
 	values := make(map[string]float64)
 	for decoder := expfmt.NewDecoder(strings.NewReader(text), expfmt.NewFormat(expfmt.TypeTextPlain)); ; {
 		var family dto.MetricFamily
@@ -207,7 +208,7 @@ func TestMetrics_SayHowTheNodeFares(t *testing.T) {
 			"kind_request_duration_seconds user": 31, "kind_request_failures_total user": 1,
 			"lease_lapses_total": 0, "evictions_total": 0, "violations_total": 0, "store_outage_seconds": 0, "store_errors_total": 0,
 		})
-		assert.InDelta(t, 10, before["activations user"], 9, "of 30 users on three members")
+		assert.InDelta(t, 10, before["activations user"], 9, "share of 30 users on three members")
 		assert.Equal(t, before["activations user"], before["activations_started_total"])
 		assert.Positive(t, before["lease_remaining_seconds"])
 		assert.Positive(t, before["store_evidence_age_seconds"])
@@ -219,13 +220,13 @@ func TestMetrics_SayHowTheNodeFares(t *testing.T) {
 		expect(after, map[string]float64{"members up": 1, "members_lost_total": 1})
 		for name := range maps.Keys(after) {
 			if strings.HasSuffix(strings.Fields(name)[0], "_total") {
-				assert.GreaterOrEqual(t, after[name], before[name], "%s counts", name)
+				assert.GreaterOrEqual(t, after[name], before[name], "counter %s decreased", name)
 			}
 		}
 	}, testkit.WithKinds(users()), testkit.WithLookup(partition.New()))
 }
 
-// Where there is no view store, nothing is told of leases.
+// Without a view store, there are no lease or view store metrics.
 func TestMetrics_WithoutAStore(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
 	defer node.Close()
@@ -236,14 +237,14 @@ func TestMetrics_WithoutAStore(t *testing.T) {
 	for name := range values {
 		assert.NotContains(t, name, "lease")
 		assert.NotContains(t, name, "store")
-		assert.NotContains(t, name, "go_") // the program has said what there is
+		assert.NotContains(t, name, "go_") // a custom gatherer replaces the default collectors
 	}
 }
 
 const crowd = 100_000
 
-// scrapeTime is what a scrape takes, and how many bytes it has: the quickest of some, as
-// others tell what else the machine does.
+// scrapeTime returns the duration and size of a scrape. It takes the fastest of 50 runs
+// to reduce noise.
 func scrapeTime(t *testing.T, h http.Handler) (quickest time.Duration, size int) {
 	quickest = time.Hour
 	for range 50 {
@@ -255,10 +256,10 @@ func scrapeTime(t *testing.T, h http.Handler) (quickest time.Duration, size int)
 	return quickest, size
 }
 
-// A scrape reads what is counted already, however much there is.
+// The cost of a scrape does not depend on the number of activations.
 func TestMetrics_AScrapeOfACrowd(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it activates 100,000 users")
+		t.Skip("activates 100,000 users")
 	}
 	node := cluster.New(actor.NewSystem(), cluster.Configure("crowd", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(users()), cluster.WithGossipInterval(50*time.Millisecond)))
@@ -271,10 +272,10 @@ func TestMetrics_AScrapeOfACrowd(t *testing.T) {
 		require.NoError(t, err)
 	}
 	for deadline := time.Now().Add(time.Minute); scrape(t, h)["activations user"] < crowd && time.Now().Before(deadline); {
-		<-time.After(50 * time.Millisecond) // until it has gossiped
+		<-time.After(50 * time.Millisecond) // wait for the next gossip round
 	}
 	quickest, size := scrapeTime(t, h)
-	t.Logf("a scrape takes %v, and %v with %d activations, when it has %d bytes", empty, quickest, crowd, size)
+	t.Logf("a scrape takes %v when empty and %v with %d activations (%d bytes)", empty, quickest, crowd, size)
 	assert.Equal(t, float64(crowd), scrape(t, h)["activations user"])
 	assert.Less(t, quickest, 4*empty)
 }

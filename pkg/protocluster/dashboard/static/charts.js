@@ -1,10 +1,10 @@
-// The charts of the last two minutes: requests, failures, latency.
+// Charts of requests, failures and latency over the last two minutes.
 const span = 120; // seconds
 const $ = (id) => document.getElementById(id);
 const whole = (n) => new Intl.NumberFormat("en").format(Math.round(n));
 const time = (ms) => (ms < 1 ? ms.toFixed(2) + " ms" : ms < 10 ? ms.toFixed(1) + " ms" : ms < 1000 ? Math.round(ms) + " ms" : (ms / 1000).toFixed(2) + " s");
 
-// The next of 1, 2 and 5 times a power of ten.
+// Rounds up to 1, 2 or 5 times a power of ten.
 function nice(n) {
   const p = 10 ** Math.floor(Math.log10(Math.max(n, 1)));
   return [1, 2, 5, 10].map((f) => f * p).find((v) => v >= n);
@@ -23,11 +23,11 @@ export class Charts {
   add(points) {
     this.points.push(...points);
     const p = this.points.at(-1);
-    this.points = this.points.filter((q) => q.at > p.at - span * 1000); // they may be more than a second apart
+    this.points = this.points.filter((q) => q.at > p.at - span * 1000); // points may be more than a second apart
     $("now-requests").textContent = whole(p.requests);
     const recent = this.points.reduce((n, q) => n + q.failures, 0);
     $("now-failures").textContent = recent > 0 ? `${whole(p.failures)} now, ${whole(recent)} in 2 min` : "0";
-    $("now-latency").textContent = p.requests > 0 ? `50 % ${time(p.median)}, 99 % ${time(p.slow)}` : "";
+    $("now-latency").textContent = p.requests > 0 ? `p50 ${time(p.median)}, p99 ${time(p.slow)}` : "";
     this.draw();
   }
 
@@ -78,12 +78,13 @@ export class Charts {
       this.mark(pen, x(m.at), h - bottom, m.weight);
     }
     pen.save();
-    pen.beginPath(); pen.rect(left, 0, w - left, h - bottom + 1); pen.clip(); // the labels stay free
+    pen.beginPath(); pen.rect(left, 0, w - left, h - bottom + 1); pen.clip(); // keep the axis labels clear
     paint(pen, x, y, w, h);
     pen.restore();
   }
 
-  // An event is a soft line with its sign from the list on top: colours are for what is counted.
+  // Draws an event as a gray line topped by its symbol from the event log. Colored lines are
+  // reserved for data.
   mark(pen, x, bottom, weight) {
     pen.strokeStyle = this.colour("--soft");
     pen.globalAlpha = 0.5;
@@ -113,7 +114,7 @@ export class Charts {
     pen.globalAlpha = 1;
   }
 
-  // What was not executed is filled, an unknown outcome is not.
+  // Failures with a known outcome are solid bars, and unknown outcomes are outlined.
   bars(pen, x, y) {
     const width = Math.max(2, x(1000) - x(0) - 1);
     pen.fillStyle = pen.strokeStyle = this.colour("--m1");

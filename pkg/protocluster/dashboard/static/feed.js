@@ -1,18 +1,18 @@
-// What the page's process tells. A browser opens six connections to a site at most, and a stream keeps one for as long as it lasts, so that
-// a seventh tab would wait for ever: all tabs share the stream of one worker, where there are such.
+// Subscribes to the event stream. Browsers allow six connections per site and each stream holds
+// one, so a seventh tab would hang. Where shared workers are available, all tabs share one stream.
 export function follow(tell) {
   if (typeof SharedWorker === "undefined") {
     stream(tell);
     return;
   }
   const worker = new SharedWorker("stream.js", { type: "module" }), { port } = worker;
-  worker.onerror = () => stream(tell); // an old browser's worker knows no modules
+  worker.onerror = () => stream(tell); // older browsers do not support module workers
   port.onmessage = (e) => tell(...e.data);
   addEventListener("pagehide", () => port.postMessage("bye"));
   addEventListener("pageshow", (e) => { if (e.persisted) port.postMessage("again"); });
 }
 
-// stream opens one. The names are open, error, and those of its events.
+// Opens an event stream, and calls emit with "open", "error" or the name of each event.
 export function stream(tell) {
   const source = new EventSource("events");
   source.addEventListener("open", () => tell("open"));

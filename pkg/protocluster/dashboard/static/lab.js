@@ -1,11 +1,11 @@
-// The buttons of the lab, where the page is served by one; elsewhere there is nothing at this address, and no buttons.
+// The lab's buttons. Outside a lab this URL returns 404, and no buttons are shown.
 const address = "lab/actions";
 
 export class Lab {
   actions = [];
-  fields = new Map(); // of members' buttons, by name
-  buttons = new Map(); // all that there ever were, by action and target
-  labels = new Map(); // of the bar, by action
+  fields = new Map(); // button containers by member name
+  buttons = new Map(); // every button created so far, by action and target
+  labels = new Map(); // toolbar labels by action
 
   constructor(bar, tell, done) {
     Object.assign(this, { bar, tell, done });
@@ -16,13 +16,13 @@ export class Lab {
     clearTimeout(this.timer);
     try {
       const response = await fetch(address);
-      if (response.status === 404) return; // there is no lab
+      if (response.status === 404) return; // not a lab
       const got = await response.json();
       this.token = got.token;
       this.actions = got.actions || [];
       this.draw();
       this.done(got.done || []);
-    } catch { /* it is asked again */ }
+    } catch { /* retried below */ }
     this.timer = setTimeout(() => this.load(), 3000);
   }
 
@@ -31,8 +31,8 @@ export class Lab {
     if (this.buttons.size || this.actions.length) this.draw();
   }
 
-  // A button stands in the card of the member that it is about, or in the bar. It stays where it is when it cannot be pressed any more, so
-  // that none moves while somebody aims: each place keeps all that were ever there, in the order in which they came.
+  // A button goes in its target member's card, or else in the toolbar. Unavailable buttons are
+  // disabled rather than removed, so that the others do not shift under the pointer.
   draw() {
     const live = new Set();
     for (const a of this.actions) {
@@ -81,9 +81,9 @@ export class Lab {
       });
       const answer = await response.json().catch(() => ({}));
       if (response.ok) this.tell(answer.message || "done");
-      else this.tell(answer.error || `the lab answers ${response.status}`, true);
+      else this.tell(answer.error || `The lab returned status ${response.status}.`, true);
     } catch {
-      this.tell("the lab does not answer", true);
+      this.tell("The lab is not responding.", true);
     }
     button.busy = false;
     this.load();

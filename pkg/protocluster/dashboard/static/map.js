@@ -1,14 +1,14 @@
-// The dots: each is an identity, or some, drawn in the field of the member that hosts it.
+// Draws each sampled identity as a dot in its host's card.
 import { trace } from "./shapes.js";
 
 const flight = 800, stagger = 350, glow = 5000; // milliseconds
 const calm = matchMedia("(prefers-reduced-motion: reduce)");
 const ease = (t) => (t < 0.5 ? 4 * t * t * t : 1 - (-2 * t + 2) ** 3 / 2);
 
-// Field is a member's share of the canvas: a grid of cells, each empty or with a dot.
+// A Field is a member's area of the canvas: a grid of cells that each hold at most one dot.
 class Field {
   cells = []; // dots, or undefined
-  free = []; // numbers of empty cells, the lowest last
+  free = []; // indexes of empty cells, in descending order
   columns = 1;
   take(dot) {
     dot.cell = this.free.length ? this.free.pop() : this.cells.length;
@@ -69,15 +69,16 @@ export class DotMap {
     this.dirty();
   }
 
-  // All that one event of the stream after the other says is taken in at once.
+  // Batches consecutive stream events into one update.
   dirty() {
     if (this.stale) return;
     this.stale = true;
     requestAnimationFrame((now) => { this.stale = false; this.reconcile(now); });
   }
 
-  // Who hosts an identity: a member that may act before one that may not, one in the view before one that is out. Answers come one after
-  // the other, so that two name the same identity means nothing unless the page's process has found it to be so.
+  // Assigns each identity to a member, preferring members that are serving and in the view.
+  // Members are polled at different times, so an identity that two of them list is drawn twice
+  // only if the server has confirmed the duplicate.
   reconcile(now) {
     const owners = new Map(), extra = [];
     const order = [...this.samples].filter(([a]) => this.fields.has(a))
@@ -93,7 +94,7 @@ export class DotMap {
     }
     const wanted = new Map([...owners].map(([id, f]) => [id, [id, f, false]]));
     for (const [id, f] of extra) wanted.set(id + "@" + f.address, [id, f, true]);
-    for (const [key, dot] of this.dots) { // all leave before any arrives, so that cells are used again
+    for (const [key, dot] of this.dots) { // free cells first, so that arriving dots can reuse them
       const want = wanted.get(key);
       if (want && want[1] === dot.home) continue;
       dot.home.leave(dot);
@@ -134,7 +135,8 @@ export class DotMap {
     if (force) { this.layout(performance.now(), true); this.wake(); }
   }
 
-  // One size for all dots, so that a field that is full is seen to be: the largest that fits, changed only if it has to or is far off.
+  // All dots have the same size, so that members can be compared. It is the largest size that
+  // fits, and changes only when the dots overflow or are much too small.
   layout(now, force) {
     const fits = (s) => [...this.fields.values()].every((f) => !f.width || Math.floor(f.width / s) * Math.floor(f.height / s) >= f.cells.length);
     let size = 26;
@@ -219,7 +221,7 @@ export class DotMap {
     return s;
   }
 
-  // The identity that was looked for has a ring and its name beside it.
+  // Draws a ring and a label on the identity that was searched for.
   spot(dot) {
     const { pen, ratio } = this, style = getComputedStyle(document.documentElement);
     const x = dot.x * ratio, y = dot.y * ratio, r = Math.max(9, this.size * 0.75) * ratio;
@@ -262,7 +264,7 @@ export class DotMap {
     this.tip.hidden = !d;
     this.host.style.cursor = d && d.name ? "pointer" : "";
     if (!d) return;
-    this.tip.textContent = `${d.name || "an identity"} on ${d.home.name}${d.home.acts ? "" : " when it was last heard"}`;
+    this.tip.textContent = `${d.name || "an identity"} on ${d.home.name}${d.home.acts ? "" : " when last seen"}`;
     this.tip.style.left = d.x + "px";
     this.tip.style.top = d.y + "px";
   }

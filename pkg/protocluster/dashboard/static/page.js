@@ -1,4 +1,4 @@
-// The page: what the stream says goes to the cards, the map, the charts and the timeline.
+// Entry point. Routes stream events to the cards, the map, the charts and the event log.
 import { DotMap } from "./map.js";
 import { Charts } from "./charts.js";
 import { Lab } from "./lab.js";
@@ -25,7 +25,7 @@ const lab = new Lab($("lab"), (text, bad) => notice(text, bad), (done) => showDe
 const cards = new Map(); // by address
 let state;
 
-// A notice lies over the page, so that nothing moves away below somebody's finger.
+// A notice overlays the page, so that buttons do not shift under the pointer.
 function notice(text, bad) {
   clearTimeout(notice.timer);
   $("notice").hidden = !text;
@@ -34,7 +34,7 @@ function notice(text, bad) {
   if (text) notice.timer = setTimeout(notice, bad ? 15000 : 6000);
 }
 
-// A card is made once and changed afterwards, so that focus and selection stay.
+// Cards are updated in place to preserve focus and selection.
 function newCard(address) {
   const card = make("article", "card");
   card.dataset.address = address;
@@ -49,11 +49,11 @@ function newCard(address) {
   return { card, icon, name, pill, n, unit, epoch, lease, bar, left, rate, note, field, acts, colour: -1 };
 }
 
-// What people are told of a member, and the class that goes with it.
+// Returns a member's CSS class and status text.
 function status(m) {
-  if (!m.answers && m.heard) return [m.status === "out" ? "out" : "silent", (m.status === "out" ? "out of the view" : "not answering") + ", " + seconds(m.silent)];
-  if (m.status === "out") return ["out", "answers, but out of the view"];
-  if (!m.heard) return m.trouble ? ["silent", "never answered"] : ["changing", m.status];
+  if (!m.answers && m.heard) return [m.status === "out" ? "out" : "silent", (m.status === "out" ? "removed" : "not responding") + ", " + seconds(m.silent)];
+  if (m.status === "out") return ["out", "removed, still responding"];
+  if (!m.heard) return m.trouble ? ["silent", "no response yet"] : ["changing", m.status];
   if (m.status !== "up") return ["changing", m.status];
   return ["up", "up"];
 }
@@ -79,16 +79,16 @@ function showCard(m) {
   set(c.name, m.name);
   set(c.pill, text);
   set(c.n, m.heard ? whole(m.identities) : "–");
-  set(c.unit, (m.identities === 1 ? "identity" : "identities") + (m.answers || !m.heard ? "" : " when last heard"));
+  set(c.unit, (m.identities === 1 ? "identity" : "identities") + (m.answers || !m.heard ? "" : " when last seen"));
   set(c.epoch, m.heard ? "epoch " + short(m.epoch) : "");
   c.epoch.title = m.epoch;
   showLease(c, m);
   set(c.rate, m.answers ? whole(m.rate) + " msg/s" : "");
-  set(c.note, m.storeOut > 0 && m.answers ? "no view store for " + seconds(m.storeOut) : "");
+  set(c.note, m.storeOut > 0 && m.answers ? "view store unreachable for " + seconds(m.storeOut) : "");
   return c;
 }
 
-let longest = 1000; // of all leases so far, in milliseconds: what a full bar is
+let longest = 1000; // longest lease seen, in milliseconds; the scale of the lease bar
 
 function showLease(c, m) {
   c.lease.hidden = !m.leases || !m.answers;
@@ -120,20 +120,20 @@ function showState(s) {
     if (host.children[i] !== c.card) host.insertBefore(c.card, host.children[i] || null);
   });
   for (const [address, c] of cards) if (!seen.has(address)) { c.card.remove(); cards.delete(address); }
-  if (n === 0) host.replaceChildren(make("p", "", "No member is known yet."));
+  if (n === 0) host.replaceChildren(make("p", "", "No members yet."));
   else if (host.firstChild && !host.firstChild.dataset.address) host.firstChild.remove();
   map.members(s.members.map((m) => ({ address: m.address, name: m.name, colour: m.colour, acts: m.answers && !(m.leases && !m.leased && m.identities > 0), away: (m.status === "out" ? 1e9 : 0) + m.silent, field: cards.get(m.address).field })), s.twice > 0);
   lab.place(new Map(s.members.map((m) => [m.name, cards.get(m.address).acts])));
   $("legend").hidden = false;
-  set($("legend-dots"), (s.each > 1 ? `One dot stands for ${whole(s.each)} identities, chosen by hash.` : "One dot is one identity.") +
-    " A ring says that it has just moved; a hollow dot is where one was last seen." +
+  set($("legend-dots"), (s.each > 1 ? `Each dot represents ${whole(s.each)} identities, sampled by hash.` : "Each dot is an identity.") +
+    " A ring marks a recent move, and a hollow dot a last known location." +
     (s.twice > 0 ? ` ${s.twice} are active on two members.` : ""));
   $("app").hidden = false;
   document.documentElement.dataset.ready = "true";
 }
 
-const happened = []; // what the page's process tells
-let deeds = []; // what people did to a lab
+const happened = []; // events from the server
+let deeds = []; // actions taken in the lab
 function showEvents(events) {
   happened.push(...events);
   happened.sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : b.id - a.id));
@@ -141,7 +141,7 @@ function showEvents(events) {
   drawEvents();
 }
 
-// The lab's clock may be another than that of the page's process, so it tells ages.
+// The lab reports ages, because its clock may differ from the dashboard server's.
 function showDeeds(done) {
   if (!state) return;
   const known = new Map(deeds.map((d) => [d.id, d]));
@@ -164,7 +164,7 @@ function drawEvents() {
   charts.events(all);
 }
 
-// The identity that people look at is asked for again as long as they do.
+// The search is repeated for as long as its result is open.
 let wanted = "", asking = 0;
 async function find(q) {
   if (q !== wanted && !q) return;
@@ -176,13 +176,13 @@ async function find(q) {
     const response = await fetch("identity?q=" + encodeURIComponent(q));
     answer = await response.json();
   } catch {
-    answer = { error: "the page's process does not answer" };
+    answer = { error: "The dashboard server is not responding." };
   }
   if (mine !== asking || wanted !== q) return;
   $("found").hidden = false;
   $("app").classList.add("finding");
   set($("found-name"), answer.identity || q);
-  set($("found-answer"), answer.error || answer.answer + (answer.unasked.length ? `. Not asked, for they do not answer: ${answer.unasked.join(", ")}` : "") + ".");
+  set($("found-answer"), answer.error || answer.answer + (answer.unasked.length ? `. No response from: ${answer.unasked.join(", ")}` : "") + ".");
   showStays(answer.stays || []);
   map.highlight(answer.dot, answer.identity);
   clearTimeout(find.timer);
@@ -193,21 +193,21 @@ function showStays(stays) {
   $("stays").replaceChildren(...stays.map((s, i) => {
     const past = !(s.lives && s.seen);
     const e = make("div", `stay c${s.colour < 0 ? "" : s.colour % 8}${past ? " past" : ""}`);
-    e.append(make("h3", "", s.name + (past ? (s.lives ? ", last seen there" : ", before") : "")));
+    e.append(make("h3", "", s.name + (past ? (s.lives ? " (last seen)" : " (previous)") : "")));
     const dl = make("dl");
     const row = (term, text) => dl.append(make("dt", "", term), make("dd", "", text));
-    row("why", s.why);
-    row("activation", s.token ? "fencing token " + s.token : "without a fencing token");
+    row("reason", s.why);
+    row("activation", s.token ? "fencing token " + s.token : "no fencing token");
     row("epoch", s.epoch);
     row("since", clock(s.began) + (s.ended ? " until " + clock(s.ended) : ""));
-    if (s.end) row("end", s.end);
+    if (s.end) row("outcome", s.end);
     row("messages", whole(s.handled));
     e.append(dl);
     if (i < 3 && s.last.length) {
       const table = make("table");
       for (const m of s.last) {
         const tr = make("tr");
-        tr.append(make("td", "", clock(m.at)), make("td", "", m.type), make("td", "", m.outcome), make("td", "", m.took < 1 ? Math.round(m.took * 1000) + " µs" : m.took.toFixed(1) + " ms"));
+        tr.append(make("td", "", clock(m.at)), make("td", "", m.type), make("td", "", { handled: "one-way", asked: "request" }[m.outcome] ?? m.outcome), make("td", "", m.took < 1 ? Math.round(m.took * 1000) + " µs" : m.took.toFixed(1) + " ms"));
         table.append(tr);
       }
       e.append(table);
@@ -238,7 +238,7 @@ document.addEventListener("keydown", (e) => {
   if (e.key === "Escape") { closeFound(); if (typing) e.target.blur(); }
 });
 
-// Only now, lest the key be typed into the field.
+// Focus on keyup, so that the slash is not typed into the field.
 let slash = false;
 document.addEventListener("keyup", (e) => {
   if (e.key === "/" && slash) { $("q").focus(); $("q").select(); }
@@ -250,8 +250,8 @@ function live(on, text) {
   set($("live"), text);
 }
 
-// What is shown is as old as the last news. The process tells something four times a second, so soon after that the page is dimmed, and says
-// how old it is.
+// The server sends four updates a second. If they stop, the page is dimmed and shows the age of
+// its data.
 const fresh = 2500; // milliseconds
 let heard, ended = false;
 function age() {
@@ -260,7 +260,7 @@ function age() {
   document.documentElement.classList.toggle("stale", stale);
   if (!stale) return;
   $("verdict").className = "bad";
-  set($("verdict"), `This is how it was ${seconds(old)} ago: the page's process does not answer${ended ? "; load the page again" : ""}`);
+  set($("verdict"), `Last updated ${seconds(old)} ago: the dashboard server is not responding${ended ? "; reload the page" : ""}`);
   document.title = `? ${state.cluster}`;
 }
 setInterval(age, 500);
@@ -273,7 +273,7 @@ function showVerdict(s) {
 
 const news = {
   open() { happened.length = 0; charts.clear(); live(true, "live"); },
-  error(over) { ended = over; live(false, over ? "ended; load the page again" : "connecting again…"); },
+  error(over) { ended = over; live(false, over ? "disconnected; reload the page" : "reconnecting…"); },
   state(s) { heard = performance.now(); showState(s); showVerdict(s); age(); },
   dots: (d) => map.sample(d),
   events: showEvents,

@@ -1,4 +1,4 @@
-// Each member has a colour and a shape, so that nobody has to tell colours apart.
+// Each member has a shape as well as a color, so that the map is readable without color vision.
 const corners = (n, turn) => Array.from({ length: n }, (_, i) => {
   const a = turn + (i * 2 * Math.PI) / n;
   return [Math.cos(a), Math.sin(a)];
@@ -9,13 +9,13 @@ const polygons = [
   corners(4, Math.PI / 4).map(([x, y]) => [x * 1.15, y * 1.15]), // a square
   corners(3, -Math.PI / 2).map(([x, y]) => [x * 1.2, y * 1.2 + 0.15]), // a triangle
   corners(4, 0).map(([x, y]) => [x * 1.15, y * 1.15]), // a diamond
-  corners(3, Math.PI / 2).map(([x, y]) => [x * 1.2, y * 1.2 - 0.15]), // a triangle upside down
+  corners(3, Math.PI / 2).map(([x, y]) => [x * 1.2, y * 1.2 - 0.15]), // an inverted triangle
   corners(6, 0).map(([x, y]) => [x * 1.05, y * 1.05]), // a hexagon
   star(5, 0.45),
   [[-0.35, -1], [0.35, -1], [0.35, -0.35], [1, -0.35], [1, 0.35], [0.35, 0.35], [0.35, 1], [-0.35, 1], [-0.35, 0.35], [-1, 0.35], [-1, -0.35], [-0.35, -0.35]], // a plus
 ];
 
-// From the ninth member on colours come again, with another shape.
+// Colors repeat after eight members, paired with different shapes.
 export const shapeOf = (number) => polygons[(number + 3 * Math.floor(number / 8)) % 8];
 
 export function trace(path, number, x, y, r) {

@@ -1,4 +1,5 @@
-// The worker that has the stream of all tabs. Who comes later is told at once what the others know.
+// The shared worker that holds the event stream for all tabs. It replays the current state to each
+// new tab.
 import { stream } from "./feed.js";
 
 const ports = new Set(), most = { events: 200, points: 120 };
@@ -10,7 +11,7 @@ function begin() {
 }
 
 function take(name, value) {
-  if (name === "open") Object.assign(said, { dots: new Map(), events: [], points: [] }); // all is told anew
+  if (name === "open") Object.assign(said, { dots: new Map(), events: [], points: [] }); // the server resends everything
   if (name === "open" || name === "error") said.last = [name, value];
   else if (name === "state") {
     said.state = value;
@@ -23,7 +24,7 @@ function take(name, value) {
 
 function welcome(port) {
   ports.add(port);
-  if (source.readyState === EventSource.CLOSED) begin(); // a tab that is loaded again tries again
+  if (source.readyState === EventSource.CLOSED) begin(); // reloading a tab reconnects
   port.postMessage(said.last);
   if (said.last[0] !== "open") return;
   if (said.state) port.postMessage(["state", said.state]);

@@ -9,28 +9,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// mostMessages is how many an entry remembers.
+// maxMessages is the number of messages that an entry remembers.
 const mostMessages = 8
 
-// End is how an activation ended.
+// End describes how an activation ended.
 type End uint8
 
-// The ends of activations.
+// The ways in which an activation can end.
 const (
-	Stopped End = iota // by itself, idle, or because placement gave it to another member
-	Dropped            // without saving: its member had lost the right to it
-	Drained            // its member was told to leave
+	Stopped End = iota // it stopped itself, was idle, or moved to another member
+	Dropped            // its member lost ownership, so it could not save
+	Drained            // its member was leaving
 )
 
-// entry is what is noted of one activation.
+// An entry is the record of one activation.
 type entry struct {
 	id       cluster.Identity
 	serial   uint64
 	hash     uint64
 	token    actor.Token
 	pid      *actor.PID
-	view     uint64        // the epoch of its node's view when it began
-	began    time.Duration // since the journal did, as all times here
+	view     uint64        // epoch of the node's view at activation
+	began    time.Duration // like all times here, relative to Journal.began
 	over     bool          // guarded by Journal.mu, as are gone and end
 	gone     time.Duration
 	end      End
@@ -38,7 +38,7 @@ type entry struct {
 
 	mu      sync.Mutex
 	handled uint64
-	last    []message // a ring: message n is at n % mostMessages
+	last    []message // ring buffer; message n is at n % maxMessages
 }
 
 type message struct {
@@ -61,28 +61,28 @@ func (e *entry) note(m message) {
 	e.handled++
 }
 
-// Activation is one activation of an identity, as it was at some instant.
+// An Activation is a snapshot of one activation.
 type Activation struct {
-	Serial  uint64 // of those of this journal
+	Serial  uint64 // unique within the journal
 	Token   actor.Token
-	View    uint64 // the epoch of its member's view when it began
+	View    uint64 // epoch of the member's view at activation
 	Age     time.Duration
 	Over    bool
-	Gone    time.Duration // since it ended
+	Gone    time.Duration // time since it ended
 	End     End
 	Handled uint64
 	Last    []Message // newest first
 }
 
-// Message is one that an activation handled. What it carried is not kept.
+// A Message describes a handled message, without its content.
 type Message struct {
 	Type      string
 	Age, Took time.Duration
-	Asked     bool // its sender waited for a reply
+	Asked     bool // it was a request
 	Panicked  bool
 }
 
-// activation is e as it is now; Journal.mu is held.
+// activation returns a snapshot of e. The caller must hold Journal.mu.
 func (e *entry) activation(now time.Duration) Activation {
 	a := Activation{Serial: e.serial, Token: e.token, View: e.view, Age: now - e.began, Over: e.over, End: e.end}
 	if a.Over {

@@ -1,5 +1,5 @@
-// Package journal notes what one node's virtual actors do: which live, since when,
-// what they handled last, and how those that ended lately did.
+// Package journal records the activations on one node: which are active, which messages
+// they handled recently, and how the most recent ones ended.
 package journal
 
 import (
@@ -16,35 +16,35 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
-// MostEnded is how many activations are remembered that have ended.
+// MaxEnded is the number of ended activations that a journal remembers.
 const MostEnded = 4096
 
-// Journal is what one node notes. Make it with New. Its methods may be called
-// concurrently, and do not block.
+// A Journal holds the records of one node. Create it with [New]. It is safe for
+// concurrent use.
 type Journal struct {
 	began   time.Time
-	types   sync.Map // of the *string that names a reflect.Type
+	types   sync.Map // reflect.Type → *string, its name
 	handled atomic.Uint64
 	panics  atomic.Uint64
 	took    tally.Durations
 
 	mu     sync.Mutex
 	active map[cluster.Identity]*entry
-	kinds  map[string]int // of active
-	strict int            // likewise
-	serial uint64         // of the newest
+	kinds  map[string]int // active entries by kind
+	strict int            // active entries with a fencing token
+	serial uint64         // of the newest entry
 	sample sample
-	ended  []*entry // a ring, once it is full
-	next   int      // in it
+	ended  []*entry // ring buffer
+	next   int      // next index to overwrite in ended
 }
 
-// New returns an empty journal, whose samples have up to most identities.
+// New returns an empty journal whose samples hold at most limit identities.
 func New(most int) *Journal {
 	return &Journal{began: time.Now(), active: make(map[cluster.Identity]*entry), kinds: make(map[string]int),
 		sample: sample{most: most, of: make(map[*entry]struct{})}}
 }
 
-// Watch is receiver middleware for the actors of kinds.
+// Watch is receiver middleware that records a virtual actor in the journal.
 func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	var e *entry
 	return func(ctx actor.Context) {
@@ -68,11 +68,11 @@ func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	}
 }
 
-// begin notes an activation; after a restart it is there already.
+// begin records an activation. After a restart it returns the existing entry.
 func (j *Journal) begin(ctx actor.Context) *entry {
 	id, ok := cluster.IdentityOf(ctx)
 	if !ok {
-		return nil // an actor of the same Props that is not virtual
+		return nil // an ordinary actor that was spawned from the same Props
 	}
 	token := ctx.Fence()
 	j.mu.Lock()
@@ -98,7 +98,7 @@ func (j *Journal) begin(ctx actor.Context) *entry {
 	return e
 }
 
-// end notes that an activation is no more.
+// end records that an activation has ended.
 func (j *Journal) end(e *entry, ctx actor.Context) {
 	if e == nil {
 		return
@@ -125,13 +125,12 @@ func (j *Journal) end(e *entry, ctx actor.Context) {
 	j.next = (j.next + 1) % MostEnded
 }
 
-// leaving reports whether the node of an activation is on its way out.
 func leaving(node *cluster.Cluster) bool {
 	m, in := node.View().At(node.System().Address())
 	return in && m.Status == cluster.Leaving
 }
 
-// remove takes a living entry out; j.mu is held.
+// remove removes an active entry. The caller must hold j.mu.
 func (j *Journal) remove(e *entry) {
 	delete(j.active, e.id)
 	if j.kinds[e.id.Kind]--; j.kinds[e.id.Kind] == 0 {
@@ -143,7 +142,7 @@ func (j *Journal) remove(e *entry) {
 	j.sample.remove(e, j.active)
 }
 
-// handle has next handle a message, and notes that.
+// handle calls next and records the message.
 func (j *Journal) handle(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
 	began, panicked := time.Now(), true
 	defer func() {
@@ -159,7 +158,7 @@ func (j *Journal) handle(e *entry, ctx actor.Context, next actor.ReceiveFunc) {
 	panicked = false
 }
 
-// nameOf returns the name of a message's type, the same pointer for the same type.
+// nameOf returns the interned name of the message's type.
 func (j *Journal) nameOf(message any) *string {
 	t := reflect.TypeOf(message)
 	if name, ok := j.types.Load(t); ok {
@@ -173,17 +172,17 @@ func (j *Journal) nameOf(message any) *string {
 	return name.(*string)
 }
 
-// Totals are the counts of a journal.
+// Totals holds a journal's counters.
 type Totals struct {
 	Active  int
-	Strict  int // of those that live under a fencing token
+	Strict  int // active entries with a fencing token
 	Kinds   map[string]int
 	Handled uint64
 	Panics  uint64
 	Took    tally.Counts
 }
 
-// Totals returns the counts so far.
+// Totals returns a snapshot of the counters.
 func (j *Journal) Totals() Totals {
 	t := Totals{Handled: j.handled.Load(), Panics: j.panics.Load(), Took: j.took.Counts(), Kinds: make(map[string]int)}
 	j.mu.Lock()
@@ -193,15 +192,15 @@ func (j *Journal) Totals() Totals {
 	return t
 }
 
-// Active returns the identities that live.
+// Active returns the active identities.
 func (j *Journal) Active() []cluster.Identity {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return slices.Collect(maps.Keys(j.active))
 }
 
-// Find returns what is known of an identity: the activation that lives, if there
-// is one, and those that ended lately, newest first.
+// Find returns the current activation of id, if any, followed by its recently ended
+// activations, newest first.
 func (j *Journal) Find(id cluster.Identity) []Activation {
 	now := time.Since(j.began)
 	j.mu.Lock()

@@ -7,31 +7,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Hash is the same for an identity on all nodes. Its low bits are as good as
-// random.
+// Hash returns a hash of id that is the same on every node. Its low bits are uniformly
+// distributed.
 func Hash(id cluster.Identity) uint64 {
 	h := fnv.New64a()
-	_, _ = h.Write([]byte(id.Kind)) // it cannot fail
+	_, _ = h.Write([]byte(id.Kind)) // writing to a hash cannot fail
 	_, _ = h.Write([]byte{'/'})
 	_, _ = h.Write([]byte(id.Identity))
 	x := h.Sum64()
-	x ^= x >> 33 // the finalizer of MurmurHash3; Appleby, 2011
+	x ^= x >> 33 // MurmurHash3 finalizer; Appleby, 2011
 	x *= 0xff51afd7ed558ccd
 	x ^= x >> 33
 	x *= 0xc4ceb9fe1a85ec53
 	return x ^ x>>33
 }
 
-// Level is up to which level an identity of that hash belongs to samples.
+// Level returns the highest sampling level that includes hash.
 func Level(hash uint64) int { return bits.TrailingZeros64(hash) }
 
-// sample keeps those entries whose hash ends in level zeroes: a level that
-// leaves no more than most, and yet not too few. The same identities are
-// sampled at the same level on all nodes, so one that moves is seen to move.
+// A sample holds the entries whose hash has at least level trailing zero bits. The level
+// adapts to keep the sample below its limit without becoming too small. At a given level,
+// all nodes sample the same identities, so a move is visible on both sides.
 type sample struct {
 	most    int
 	level   int
-	version uint64 // grows with each change
+	version uint64 // incremented on every change
 	of      map[*entry]struct{}
 }
 
@@ -51,8 +51,8 @@ func (s *sample) add(e *entry) {
 	}
 }
 
-// remove takes e out. A sample that has become small is made anew from all, which
-// takes as many removals before it happens again.
+// remove removes e. If the sample has become too small, remove rebuilds it from all at a
+// lower level. The cost is amortized over the removals since the last rebuild.
 func (s *sample) remove(e *entry, all map[cluster.Identity]*entry) {
 	if _, in := s.of[e]; !in {
 		return
@@ -70,16 +70,16 @@ func (s *sample) remove(e *entry, all map[cluster.Identity]*entry) {
 	}
 }
 
-// Sample is the identities of some activations that live.
+// A Sample is a subset of the active identities.
 type Sample struct {
-	Version uint64 // another one says that another Sample is to be expected
-	Level   int    // the hashes of all that live and end in so many zeroes
+	Version uint64 // changes whenever the sample does
+	Level   int    // number of trailing zero bits required in a hash
 	Hashes  []uint64
-	IDs     []cluster.Identity // as many
+	IDs     []cluster.Identity // parallel to Hashes
 }
 
-// Sample returns a sample at that level or the next that is small enough. Without
-// a change since the version, of the same level, there is none.
+// Sample returns a sample at the given level, or at the lowest higher level that fits the
+// limit. If since is the current version, the sample has no entries and changed is false.
 func (j *Journal) Sample(level int, since uint64) (s Sample, changed bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

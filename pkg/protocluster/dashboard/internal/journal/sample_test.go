@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// population is a journal's sample of so many users, and all of them.
+// population returns n entries and a sample of them.
 func population(n, most int) (s *sample, all map[cluster.Identity]*entry) {
 	s = &sample{most: most, of: make(map[*entry]struct{})}
 	all = make(map[cluster.Identity]*entry)
@@ -22,7 +22,7 @@ func population(n, most int) (s *sample, all map[cluster.Identity]*entry) {
 	return s, all
 }
 
-// check finds entries that are in the sample and should not be, or the reverse.
+// check verifies that s holds exactly the entries of its level.
 func check(t *testing.T, s *sample, all map[cluster.Identity]*entry) {
 	t.Helper()
 	want := 0
@@ -32,11 +32,11 @@ func check(t *testing.T, s *sample, all map[cluster.Identity]*entry) {
 		}
 	}
 	if len(s.of) != want || want > s.most {
-		t.Errorf("%d of %d are in the sample of level %d, want %d, and at most %d", len(s.of), len(all), s.level, want, s.most)
+		t.Errorf("sampled %d of %d at level %d, want %d (limit %d)", len(s.of), len(all), s.level, want, s.most)
 	}
 	for e := range s.of {
 		if all[e.id] != e || Level(e.hash) < s.level {
-			t.Errorf("%s is in the sample of level %d", e.id, s.level)
+			t.Errorf("%s should not be in the sample at level %d", e.id, s.level)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestSample_StaysSmallHoweverManyThereAre(t *testing.T) {
 		s, all := population(n, most)
 		check(t, s, all)
 		if n > most && len(s.of) < most/4 {
-			t.Errorf("%d of %d are in the sample, want no fewer than %d", len(s.of), n, most/4)
+			t.Errorf("sampled %d of %d, want at least %d", len(s.of), n, most/4)
 		}
 	}
 }
@@ -64,15 +64,14 @@ func TestSample_GrowsBackAsManyEnd(t *testing.T) {
 		}
 	}
 	if level == 0 || s.level != 0 || len(s.of) != 0 {
-		t.Errorf("the sample of nobody has the level %d and %d entries; of 20,000 it had the level %d", s.level, len(s.of), level)
+		t.Errorf("empty population: level %d with %d entries, want 0 and 0; full population: level %d, want above 0", s.level, len(s.of), level)
 	}
 }
 
-// Each change is one that an asker learns of.
 func TestSample_VersionGrowsWithEachChange(t *testing.T) {
 	s, all := population(10, 100)
 	if s.version != 10 {
-		t.Errorf("version %d after 10 changes", s.version)
+		t.Errorf("version = %d after 10 changes, want 10", s.version)
 	}
 	for id, e := range all {
 		delete(all, id)
@@ -80,12 +79,12 @@ func TestSample_VersionGrowsWithEachChange(t *testing.T) {
 		s.remove(e, all)
 		s.remove(e, all)
 		if s.version != before+1 {
-			t.Errorf("version %d after one removal, want %d", s.version, before+1)
+			t.Errorf("version = %d after one removal, want %d", s.version, before+1)
 		}
 	}
 }
 
-// All members, of all versions, choose the same identities.
+// Members that run different versions must sample the same identities.
 func TestHash_IsFixed(t *testing.T) {
 	for id, want := range map[cluster.Identity]uint64{
 		{Kind: "user", Identity: "123"}: 0x168d4ce6da9254d3, {Kind: "a", Identity: "b/c"}: 0x32c668a914de94c6,
