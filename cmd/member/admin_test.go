@@ -49,21 +49,21 @@ func TestAdmin_QueriesAndDrains(t *testing.T) {
 	}
 	text, err := ask("members")
 	require.NoError(t, err)
-	assert.Contains(t, text, "2 members of")
+	assert.Contains(t, text, "2 members in cluster")
 	text, err = ask("where", "user/123")
 	require.NoError(t, err)
-	assert.Contains(t, text, "the first message to it has it activated")
+	assert.Contains(t, text, "the next message will activate it")
 	text, err = ask("drain", "m2", "-dry-run")
 	require.NoError(t, err)
-	assert.Contains(t, text, "m2 stays")
+	assert.Contains(t, text, "Dry run: draining m2")
 	text, err = ask("drain", "m2")
 	require.NoError(t, err)
-	assert.Contains(t, text, "m2 has left")
+	assert.Contains(t, text, "m2 left after")
 	text, err = ask("members", "-at", at[0])
 	require.NoError(t, err)
-	assert.Contains(t, text, "1 member of")
+	assert.Contains(t, text, "1 member in cluster")
 	_, err = ask("members", "-at", at[3])
-	require.ErrorContains(t, err, "does not answer; is a member there, and is its certificate")
+	require.ErrorContains(t, err, "check that a member is running there, and that its certificate")
 }
 
 func TestAdmin_InvalidArguments(t *testing.T) {
@@ -71,11 +71,11 @@ func TestAdmin_InvalidArguments(t *testing.T) {
 		words string
 		want  string
 	}{
-		{"members", "whom to ask? add -at host:port"},
-		{"-at 127.0.0.1:1 where", "where takes KIND/IDENTITY"},
-		{"-at 127.0.0.1:1 weather", `"weather" is no question; ask for members, where, drain or failures`},
-		{"-at 127.0.0.1:1 members m1", `unexpected "m1" after members`},
-		{"-at 127.0.0.1:1 members -dry-run", "-dry-run is about drain"},
+		{"members", "no address to connect to; add -at host:port"},
+		{"-at 127.0.0.1:1 where", "where requires KIND/IDENTITY"},
+		{"-at 127.0.0.1:1 weather", `unknown command "weather"; see member admin -help`},
+		{"-at 127.0.0.1:1 members m1", `unexpected argument "m1" after members`},
+		{"-at 127.0.0.1:1 members -dry-run", "-dry-run applies only to drain"},
 		{"-at 127.0.0.1:1 -tls-ca /nowhere members", "add -tls-cert"},
 		{"-at", "needs an argument"},
 	}

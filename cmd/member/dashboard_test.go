@@ -21,10 +21,10 @@ func TestConfig_DashboardNeedsLoopbackOrToken(t *testing.T) {
 	}{
 		{"none", nil, nil, ""},
 		{"loopback", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-names"}, nil, ""},
-		{"all interfaces", []string{"-dashboard", ":8080"}, nil, "-dashboard and -dashboard-token: dashboard: :8080 can be reached from other machines"},
+		{"all interfaces", []string{"-dashboard", ":8080"}, nil, "-dashboard and -dashboard-token: dashboard: :8080 is reachable from other machines"},
 		{"all interfaces with a token", []string{"-dashboard", ":8080", "-dashboard-token", token}, nil, ""},
 		{"all interfaces with a token from the environment", []string{"-dashboard", ":8080"}, map[string]string{"MEMBER_DASHBOARD_TOKEN": token}, ""},
-		{"short token", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-token", "x"}, nil, "use 16 or more"},
+		{"short token", []string{"-dashboard", "127.0.0.1:8080", "-dashboard-token", "x"}, nil, "use at least 16"},
 		{"reports", []string{"-dashboard-reports", "-dashboard-token", token}, nil, ""},
 		{"token without reports", []string{"-dashboard-token", token, "-dashboard-reports=false"}, nil, "remove -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},
 		{"names without reports", []string{"-dashboard-names", "-dashboard-reports=false"}, nil, "remove -dashboard-reports=false, or add -dashboard 127.0.0.1:8080"},

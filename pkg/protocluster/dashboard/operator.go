@@ -97,10 +97,12 @@ func (s *snapshot) called(name string) (memberInfo, *link, error) {
 	}
 	switch len(those) {
 	case 0:
-		return memberInfo{}, nil, status.Errorf(codes.NotFound, "unknown member %.100q; the members are %s", name, strings.Join(names, ", "))
+		return memberInfo{}, nil, status.Errorf(codes.NotFound,
+			"unknown member %.100q; the members are %s", name, strings.Join(names, ", "))
 	case 1:
 	default:
-		return memberInfo{}, nil, status.Errorf(codes.InvalidArgument, "%d members are named %.100q; use the address instead", len(those), name)
+		return memberInfo{}, nil, status.Errorf(codes.InvalidArgument,
+			"%d members are named %.100q; use the address instead", len(those), name)
 	}
 	for _, l := range s.links {
 		if l.address == those[0].Address {

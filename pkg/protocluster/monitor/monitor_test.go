@@ -104,7 +104,7 @@ func TestHandler_OnlyANewStartHelps(t *testing.T) {
 		testkit.Advance(2 * time.Minute)
 		status, text := get(t, monitor.Handler(n.Cluster, monitor.Config{}), "/livez")
 		assert.Equal(t, http.StatusServiceUnavailable, status)
-		assert.Contains(t, text, "out of paper; start this node anew")
+		assert.Contains(t, text, "out of paper; restart this node")
 	})
 }
 

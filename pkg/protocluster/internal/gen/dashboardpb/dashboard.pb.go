@@ -4,8 +4,8 @@
 // 	protoc        (unknown)
 // source: dashboardpb/dashboard.proto
 
-// What a dashboard, or an operator's terminal, asks the members of a cluster. Nothing of what a message
-// carries is in it, and times are told as ages, for clocks may differ.
+// The protocol by which dashboards and admin commands query members. It never carries the content
+// of application messages. Times are sent as ages, because clocks may differ.
 
 package dashboardpb
 
@@ -27,9 +27,9 @@ const (
 type End int32
 
 const (
-	End_STOPPED End = 0 // by itself, idle, or because placement gave it to another member
-	End_DROPPED End = 1 // without saving: its member had lost the right to it
-	End_DRAINED End = 2 // its member was told to leave
+	End_STOPPED End = 0 // it stopped itself, was idle, or moved to another member
+	End_DROPPED End = 1 // its member lost ownership, so it could not save
+	End_DRAINED End = 2 // its member was leaving
 )
 
 // Enum value maps for End.
@@ -73,13 +73,13 @@ func (End) EnumDescriptor() ([]byte, []int) {
 	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{0}
 }
 
-// ReportRequest names the sample that the asker has; it is left out of the reply
-// while it is the same.
+// ReportRequest identifies the sample that the caller already has. The reply omits the sample if
+// it is unchanged.
 type ReportRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
 	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	Level         uint32                 `protobuf:"varint,3,opt,name=level,proto3" json:"level,omitempty"` // the least to sample at
+	Level         uint32                 `protobuf:"varint,3,opt,name=level,proto3" json:"level,omitempty"` // minimum sampling level
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -137,32 +137,32 @@ func (x *ReportRequest) GetLevel() uint32 {
 
 type ReportReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`                                                                           // the node's id, new at each start
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                                                               // for people
-	Member        string                 `protobuf:"bytes,3,opt,name=member,proto3" json:"member,omitempty"`                                                                           // its id in the view that it goes by; "" if it is not in it
+	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`                                                                           // system ID, which changes on restart
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                                                               // display name
+	Member        string                 `protobuf:"bytes,3,opt,name=member,proto3" json:"member,omitempty"`                                                                           // ID in the member's own view; empty if it is not in the view
 	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                                            // of that view
-	Leased        bool                   `protobuf:"varint,5,opt,name=leased,proto3" json:"leased,omitempty"`                                                                          // its activations of strict kinds may act
-	Lease         int64                  `protobuf:"varint,6,opt,name=lease,proto3" json:"lease,omitempty"`                                                                            // nanoseconds that are left of that, unless it is renewed
-	Activations   uint64                 `protobuf:"varint,10,opt,name=activations,proto3" json:"activations,omitempty"`                                                               // that live
-	Strict        uint64                 `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                                                         // of these under a fencing token
-	Kinds         map[string]uint64      `protobuf:"bytes,12,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // activations that live, per kind
-	Handled       uint64                 `protobuf:"varint,13,opt,name=handled,proto3" json:"handled,omitempty"`                                                                       // messages since the start
-	Handling      []uint64               `protobuf:"varint,14,rep,packed,name=handling,proto3" json:"handling,omitempty"`                                                              // by how long that took
-	Panics        uint64                 `protobuf:"varint,15,opt,name=panics,proto3" json:"panics,omitempty"`                                                                         // of them ended in one
-	Requests      uint64                 `protobuf:"varint,20,opt,name=requests,proto3" json:"requests,omitempty"`                                                                     // that the node itself made, since the start
+	Leased        bool                   `protobuf:"varint,5,opt,name=leased,proto3" json:"leased,omitempty"`                                                                          // whether the member holds a lease
+	Lease         int64                  `protobuf:"varint,6,opt,name=lease,proto3" json:"lease,omitempty"`                                                                            // nanoseconds left on the lease
+	Activations   uint64                 `protobuf:"varint,10,opt,name=activations,proto3" json:"activations,omitempty"`                                                               // current activations
+	Strict        uint64                 `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                                                         // activations with a fencing token
+	Kinds         map[string]uint64      `protobuf:"bytes,12,rep,name=kinds,proto3" json:"kinds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // current activations by kind
+	Handled       uint64                 `protobuf:"varint,13,opt,name=handled,proto3" json:"handled,omitempty"`                                                                       // messages handled since startup
+	Handling      []uint64               `protobuf:"varint,14,rep,packed,name=handling,proto3" json:"handling,omitempty"`                                                              // histogram of handler durations
+	Panics        uint64                 `protobuf:"varint,15,opt,name=panics,proto3" json:"panics,omitempty"`                                                                         // messages whose handler panicked
+	Requests      uint64                 `protobuf:"varint,20,opt,name=requests,proto3" json:"requests,omitempty"`                                                                     // requests made by this node since startup
 	Retries       uint64                 `protobuf:"varint,21,opt,name=retries,proto3" json:"retries,omitempty"`
 	Failures      uint64                 `protobuf:"varint,22,opt,name=failures,proto3" json:"failures,omitempty"`
 	Unknown       uint64                 `protobuf:"varint,23,opt,name=unknown,proto3" json:"unknown,omitempty"`
-	Latency       []uint64               `protobuf:"varint,24,rep,packed,name=latency,proto3" json:"latency,omitempty"` // by how long they took
+	Latency       []uint64               `protobuf:"varint,24,rep,packed,name=latency,proto3" json:"latency,omitempty"` // histogram of request latency
 	Lapses        uint64                 `protobuf:"varint,30,opt,name=lapses,proto3" json:"lapses,omitempty"`
 	Evictions     uint64                 `protobuf:"varint,31,opt,name=evictions,proto3" json:"evictions,omitempty"`
 	Violations    uint64                 `protobuf:"varint,32,opt,name=violations,proto3" json:"violations,omitempty"`
-	StoreAge      int64                  `protobuf:"varint,33,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // nanoseconds; negative: no evidence
-	StoreOut      int64                  `protobuf:"varint,34,opt,name=store_out,json=storeOut,proto3" json:"store_out,omitempty"` // nanoseconds since the store last answered; 0: it answers
+	StoreAge      int64                  `protobuf:"varint,33,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // nanoseconds since the view was confirmed; negative if never
+	StoreOut      int64                  `protobuf:"varint,34,opt,name=store_out,json=storeOut,proto3" json:"store_out,omitempty"` // nanoseconds for which the view store has been unreachable
 	Sample        *Sample                `protobuf:"bytes,40,opt,name=sample,proto3" json:"sample,omitempty"`
-	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"` // why the member cannot do its part; "" if it can
-	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"` // of its program
-	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`        // nanoseconds since it was started
+	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"` // why the member is not ready; empty if it is
+	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"` // version of the member's program
+	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`        // uptime in nanoseconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -379,14 +379,14 @@ func (x *ReportReply) GetAge() int64 {
 	return 0
 }
 
-// Sample is those activations whose identity's hash ends in level zeroes, so
-// that all members choose the same identities.
+// Sample lists the active identities whose hash has at least level trailing zero bits. All members
+// therefore sample the same identities.
 type Sample struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint64                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	Level         uint32                 `protobuf:"varint,2,opt,name=level,proto3" json:"level,omitempty"`
 	Hashes        []uint64               `protobuf:"fixed64,3,rep,packed,name=hashes,proto3" json:"hashes,omitempty"`
-	Names         []string               `protobuf:"bytes,4,rep,name=names,proto3" json:"names,omitempty"` // as many, or none: the member does not tell them
+	Names         []string               `protobuf:"bytes,4,rep,name=names,proto3" json:"names,omitempty"` // parallel to hashes; empty if the member withholds names
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -452,7 +452,7 @@ func (x *Sample) GetNames() []string {
 type FindRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	Identity      []byte                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"` // any bytes
+	Identity      []byte                 `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"` // need not be UTF-8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -501,8 +501,7 @@ func (x *FindRequest) GetIdentity() []byte {
 	return nil
 }
 
-// FindReply has the activation that lives, if there is one, and those that ended
-// lately, newest first.
+// FindReply lists the current activation, if any, followed by recently ended ones, newest first.
 type FindReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activations   []*Activation          `protobuf:"bytes,1,rep,name=activations,proto3" json:"activations,omitempty"`
@@ -557,16 +556,16 @@ func (x *FindReply) GetSystem() string {
 
 type Activation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // of its fencing token; 0: it has none
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the fencing token; 0 if there is none
 	Counter       uint64                 `protobuf:"varint,2,opt,name=counter,proto3" json:"counter,omitempty"`
-	Age           int64                  `protobuf:"varint,3,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds since it began
+	Age           int64                  `protobuf:"varint,3,opt,name=age,proto3" json:"age,omitempty"` // nanoseconds since it started
 	Over          bool                   `protobuf:"varint,4,opt,name=over,proto3" json:"over,omitempty"`
 	Gone          int64                  `protobuf:"varint,5,opt,name=gone,proto3" json:"gone,omitempty"` // nanoseconds since it ended
 	End           End                    `protobuf:"varint,6,opt,name=end,proto3,enum=protocluster.dashboard.End" json:"end,omitempty"`
 	Handled       uint64                 `protobuf:"varint,7,opt,name=handled,proto3" json:"handled,omitempty"` // messages
 	Last          []*Message             `protobuf:"bytes,8,rep,name=last,proto3" json:"last,omitempty"`        // newest first
-	View          uint64                 `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`       // the epoch of its member's view when it began
-	Serial        uint64                 `protobuf:"varint,10,opt,name=serial,proto3" json:"serial,omitempty"`  // of the activations of this system
+	View          uint64                 `protobuf:"varint,9,opt,name=view,proto3" json:"view,omitempty"`       // epoch of the member's view at activation
+	Serial        uint64                 `protobuf:"varint,10,opt,name=serial,proto3" json:"serial,omitempty"`  // unique within the system
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -676,7 +675,7 @@ type Message struct {
 	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
 	Age           int64                  `protobuf:"varint,2,opt,name=age,proto3" json:"age,omitempty"`     // nanoseconds since it was taken from the mailbox
 	Took          int64                  `protobuf:"varint,3,opt,name=took,proto3" json:"took,omitempty"`   // nanoseconds
-	Asked         bool                   `protobuf:"varint,4,opt,name=asked,proto3" json:"asked,omitempty"` // its sender waited for a reply
+	Asked         bool                   `protobuf:"varint,4,opt,name=asked,proto3" json:"asked,omitempty"` // it was a request
 	Panicked      bool                   `protobuf:"varint,5,opt,name=panicked,proto3" json:"panicked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -747,12 +746,12 @@ func (x *Message) GetPanicked() bool {
 	return false
 }
 
-// AskRequest is what an operator wants to know, in a word, and what of.
+// AskRequest holds an admin command and its argument.
 type AskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"` // it is not only a question
+	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"` // apply the change; false for a dry run or a query
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -808,7 +807,7 @@ func (x *AskRequest) GetDo() bool {
 	return false
 }
 
-// AskReply is the answer for people, and the same for programs.
+// AskReply holds the result as text and as JSON.
 type AskReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
@@ -899,7 +898,7 @@ func (*HeirsRequest) Descriptor() ([]byte, []int) {
 
 type HeirsReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Heirs         map[string]uint64      `protobuf:"bytes,1,rep,name=heirs,proto3" json:"heirs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // how many identities go to the member at an address; "": nobody would host them
+	Heirs         map[string]uint64      `protobuf:"bytes,1,rep,name=heirs,proto3" json:"heirs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // identities by destination address; "" if their kind has no other host
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -977,7 +976,7 @@ func (*TroublesRequest) Descriptor() ([]byte, []int) {
 	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
 }
 
-// TroublesReply has the newest last.
+// TroublesReply lists warnings, oldest first.
 type TroublesReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Troubles      []*Trouble             `protobuf:"bytes,1,rep,name=troubles,proto3" json:"troubles,omitempty"`

@@ -4,8 +4,8 @@
 // - protoc             (unknown)
 // source: dashboardpb/dashboard.proto
 
-// What a dashboard, or an operator's terminal, asks the members of a cluster. Nothing of what a message
-// carries is in it, and times are told as ages, for clocks may differ.
+// The protocol by which dashboards and admin commands query members. It never carries the content
+// of application messages. Times are sent as ages, because clocks may differ.
 
 package dashboardpb
 
@@ -34,18 +34,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 type ReporterClient interface {
-	// Report tells how a member fares, and a sample of what it hosts.
+	// Report returns a member's status and a sample of its identities.
 	Report(ctx context.Context, in *ReportRequest, opts ...grpc.CallOption) (*ReportReply, error)
-	// Find tells what a member knows of one identity.
+	// Find returns a member's activations of one identity.
 	Find(ctx context.Context, in *FindRequest, opts ...grpc.CallOption) (*FindReply, error)
-	// Ask answers an operator about the whole cluster, for which the member asks the
-	// others.
+	// Ask runs an admin command. The member queries the other members as needed.
 	Ask(ctx context.Context, in *AskRequest, opts ...grpc.CallOption) (*AskReply, error)
-	// Heirs tells where what a member hosts would go if it left.
+	// Heirs returns where a member's identities would move if it left.
 	Heirs(ctx context.Context, in *HeirsRequest, opts ...grpc.CallOption) (*HeirsReply, error)
-	// Troubles tells what a member has warned of lately.
+	// Troubles returns a member's recent warnings.
 	Troubles(ctx context.Context, in *TroublesRequest, opts ...grpc.CallOption) (*TroublesReply, error)
-	// Leave has a member leave. It returns before that.
+	// Leave tells a member to leave, and returns without waiting.
 	Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveReply, error)
 }
 
@@ -121,18 +120,17 @@ func (c *reporterClient) Leave(ctx context.Context, in *LeaveRequest, opts ...gr
 // All implementations must embed UnimplementedReporterServer
 // for forward compatibility.
 type ReporterServer interface {
-	// Report tells how a member fares, and a sample of what it hosts.
+	// Report returns a member's status and a sample of its identities.
 	Report(context.Context, *ReportRequest) (*ReportReply, error)
-	// Find tells what a member knows of one identity.
+	// Find returns a member's activations of one identity.
 	Find(context.Context, *FindRequest) (*FindReply, error)
-	// Ask answers an operator about the whole cluster, for which the member asks the
-	// others.
+	// Ask runs an admin command. The member queries the other members as needed.
 	Ask(context.Context, *AskRequest) (*AskReply, error)
-	// Heirs tells where what a member hosts would go if it left.
+	// Heirs returns where a member's identities would move if it left.
 	Heirs(context.Context, *HeirsRequest) (*HeirsReply, error)
-	// Troubles tells what a member has warned of lately.
+	// Troubles returns a member's recent warnings.
 	Troubles(context.Context, *TroublesRequest) (*TroublesReply, error)
-	// Leave has a member leave. It returns before that.
+	// Leave tells a member to leave, and returns without waiting.
 	Leave(context.Context, *LeaveRequest) (*LeaveReply, error)
 	mustEmbedUnimplementedReporterServer()
 }
