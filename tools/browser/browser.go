@@ -49,7 +49,7 @@ func Find() (string, error) {
 
 // Open starts a browser with one empty tab. The browser exits when the returned function
 // is called or ctx is done.
-func Open(ctx context.Context, screen Screen) (tab *Tab, closeIt func(), err error) {
+func Open(ctx context.Context, screen Screen) (tab *Tab, closeTab func(), err error) {
 	program, err := Find()
 	if err != nil {
 		return nil, nil, err
@@ -58,20 +58,20 @@ func Open(ctx context.Context, screen Screen) (tab *Tab, closeIt func(), err err
 	// tests.
 	ctx, end := chromedp.NewExecAllocator(ctx, chromedp.ExecPath(program), chromedp.Headless, chromedp.NoSandbox)
 	ctx, cancel := chromedp.NewContext(ctx)
-	closeIt = func() {
+	closeTab = func() {
 		cancel()
 		end()
 	}
 	tab = &Tab{ctx: ctx}
 	if err := tab.begin(screen); err != nil {
-		closeIt()
+		closeTab()
 		return nil, nil, fmt.Errorf("browser: start %s: %w", program, err)
 	}
-	return tab, closeIt, nil
+	return tab, closeTab, nil
 }
 
 // Another opens a new tab in the same browser. Call the returned function to close it.
-func (t *Tab) Another(screen Screen) (tab *Tab, closeIt func(), err error) {
+func (t *Tab) Another(screen Screen) (tab *Tab, closeTab func(), err error) {
 	ctx, cancel := chromedp.NewContext(t.ctx)
 	tab = &Tab{ctx: ctx}
 	if err := tab.begin(screen); err != nil {
@@ -157,7 +157,7 @@ func (t *Tab) Picture() ([]byte, error) { return chromedp.Run(t.ctx, chromedp.Ca
 
 // ScriptTime returns the CPU time used by the page's scripts so far. Unlike elapsed time,
 // it is not affected by other load on the machine.
-func (t *Tab) Worked() (time.Duration, error) {
+func (t *Tab) ScriptTime() (time.Duration, error) {
 	m, err := chromedp.Call(t.ctx, performance.GetMetrics, cdp.Empty{})
 	for _, m := range m.Metrics {
 		if m.Name == "ScriptDuration" {

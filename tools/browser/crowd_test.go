@@ -22,7 +22,7 @@ const (
 
 // serveLargeCluster serves the dashboard's assets with a fake event stream for a large
 // cluster, in which half of the dots move every second.
-func crowd(t *testing.T, page string) (address string) {
+func serveLargeCluster(t *testing.T, page string) (address string) {
 	t.Helper()
 	to, err := url.Parse(page)
 	if err != nil {
@@ -35,7 +35,7 @@ func crowd(t *testing.T, page string) (address string) {
 		second := time.NewTicker(time.Second)
 		defer second.Stop()
 		for n := 0; ; n++ {
-			stir(w, n)
+			writeSecond(w, n)
 			if http.NewResponseController(w).Flush() != nil {
 				return
 			}
@@ -52,7 +52,7 @@ func crowd(t *testing.T, page string) (address string) {
 }
 
 // writeSecond writes the events for second n.
-func stir(w http.ResponseWriter, n int) {
+func writeSecond(w http.ResponseWriter, n int) {
 	event := func(name string, value any) {
 		text, _ := json.Marshal(value)
 		fmt.Fprintf(w, "event: %s\ndata: %s\n\n", name, text)
@@ -83,13 +83,13 @@ func stir(w http.ResponseWriter, n int) {
 
 // largeCluster checks that the animation stays smooth with 100,000 identities on 20
 // members.
-func crowded(t *testing.T, d *demo) {
+func largeCluster(t *testing.T, d *demo) {
 	b := openTab(t, browser.Screen{Width: 1920, Height: 1080, Before: counter, Dark: true})
-	b.load(crowd(t, d.page))
+	b.load(serveLargeCluster(t, d.page))
 	b.await("20 members and all dots", fmt.Sprintf(`document.querySelectorAll('.card[data-state=up]').length === %d
 		&& document.getElementById('map').dataset.dots === '%d'`, crowdMembers, crowdDots))
-	worked := countFrames(b)
+	scriptTime := countFrames(b)
 	b.await("half of the dots to move twice", fmt.Sprintf(`document.getElementById('map').dataset.moves > %d`, 2*crowdDots))
 	b.save("page-dark-crowd.png")
-	fluid(t, b, crowdDots, worked)
+	checkFrames(t, b, crowdDots, scriptTime)
 }

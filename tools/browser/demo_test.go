@@ -20,7 +20,7 @@ import (
 const root = "../.."
 
 // waitTimeout limits each wait for the page.
-const patience = 40 * time.Second
+const waitTimeout = 40 * time.Second
 
 // demo is a running cmd/demo process. It serves the dashboard for three members on a
 // private Consul server, with load on 1,000 users.
@@ -61,7 +61,7 @@ func startDemo(t *testing.T) *demo {
 	})
 	select {
 	case <-up:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 	}
 	if d.page == "" || d.ownPage() == "" {
 		t.Fatal("timed out waiting for the demo to print its dashboard URL")
@@ -120,7 +120,7 @@ func (d *demo) read(lines *bufio.Scanner, up func()) {
 
 // ownPage returns the URL of m1's dashboard, which changes each time m1 starts.
 func (d *demo) ownPage() string {
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); <-time.After(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); <-time.After(10 * time.Millisecond) {
 		d.mu.Lock()
 		page := d.memberPage
 		d.mu.Unlock()

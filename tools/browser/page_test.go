@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	mostBytes = 150_000
-	mostPaint = 1000 // milliseconds
+	maxBytes = 150_000
+	maxPaint = 1000 // milliseconds
 	// halfFrame is the script time allowed per frame: half of the 16.7 ms available at 60
 	// frames per second.
 	halfFrame = 8300 * time.Microsecond
@@ -44,7 +44,7 @@ func TestPage(t *testing.T) {
 	b.save("page-dark.png")
 
 	host := searchByKeyboard(b)
-	worked := countFrames(b)
+	scriptTime := countFrames(b)
 	d.signal(t, host, syscall.SIGKILL)
 	b.await("the killed member to stop responding", fmt.Sprintf(`['silent', 'out'].includes(document.querySelector('.card[data-member=%s]').dataset.state)`, host))
 	b.await("identities to move", `document.getElementById('map').dataset.moves > 200`)
@@ -53,7 +53,7 @@ func TestPage(t *testing.T) {
 	b.await("user/123 on another member", fmt.Sprintf(`/^user\/123 is on m/.test(document.getElementById('found-answer').textContent)
 		&& !document.getElementById('found-answer').textContent.startsWith('user/123 is on %s')`, host))
 	b.settle(time.Second)
-	t.Run("animates smoothly", func(t *testing.T) { fluid(t, b, 1000, worked) })
+	t.Run("animates smoothly", func(t *testing.T) { checkFrames(t, b, 1000, scriptTime) })
 	if why := b.text("#stays dd"); !strings.Contains(why, "moved because "+host+" was removed") {
 		t.Errorf("reason for the move = %q, want the removal of %s", why, host)
 	}
@@ -68,13 +68,13 @@ func TestPage(t *testing.T) {
 		b.await("the panel to close", `document.getElementById('found').hidden`)
 	})
 	b.await("the member to return", threeUp)
-	t.Run("no console errors", func(t *testing.T) { quiet(t, b) })
+	t.Run("no console errors", func(t *testing.T) { checkConsole(t, b) })
 	t.Run("served by a member", func(t *testing.T) { ownPage(t, d) })
 	t.Run("without JavaScript", func(t *testing.T) { withoutJavaScript(t, d) })
-	t.Run("paused member", func(t *testing.T) { standsStill(t, d) })
+	t.Run("paused member", func(t *testing.T) { pausedMember(t, d) })
 	t.Run("many tabs and a paused server", func(t *testing.T) { manyTabs(t, d) })
 	t.Run("lab buttons", func(t *testing.T) { buttons(t, d) })
-	t.Run("large cluster", func(t *testing.T) { crowded(t, d) })
+	t.Run("large cluster", func(t *testing.T) { largeCluster(t, d) })
 }
 
 func scheme(b *tab, dark bool) {
@@ -112,30 +112,30 @@ func firstPaint(t *testing.T, b *tab) {
 	size := value[float64](b, `performance.getEntries().filter((e) => e.encodedBodySize).reduce((n, e) => n + e.encodedBodySize, 0)`)
 	elsewhere := value[float64](b, `performance.getEntriesByType('resource').filter((e) => !e.name.startsWith(location.origin)).length`)
 	t.Logf("first paint after %.0f ms, %.0f bytes", paint, size)
-	if paint > mostPaint || size > mostBytes || size < 10_000 || elsewhere != 0 {
-		t.Errorf("first paint after %.0f ms, %.0f bytes, %.0f external resources; want at most %d ms, %d bytes and none", paint, size, elsewhere, mostPaint, mostBytes)
+	if paint > maxPaint || size > maxBytes || size < 10_000 || elsewhere != 0 {
+		t.Errorf("first paint after %.0f ms, %.0f bytes, %.0f external resources; want at most %d ms, %d bytes and none", paint, size, elsewhere, maxPaint, maxBytes)
 	}
 }
 
 // countFrames resets the frame counter and returns the script time used so far.
-func countFrames(b *tab) (worked time.Duration) {
+func countFrames(b *tab) (scriptTime time.Duration) {
 	b.t.Helper()
 	value[bool](b, `(frames.length = 0, true)`)
-	return b.worked()
+	return b.scriptTime()
 }
 
 // checkFrames checks the script time per frame since countFrames, including the time
 // spent on stream events. The frame rate depends on machine load, so it is only logged.
-func fluid(t *testing.T, b *tab, dots int, worked time.Duration) {
+func checkFrames(t *testing.T, b *tab, dots int, scriptTime time.Duration) {
 	t.Helper()
-	worked = b.worked() - worked
+	scriptTime = b.scriptTime() - scriptTime
 	frames := value[int](b, `frames.length`)
 	gaps := value[[]float64](b, `frames.slice(1).map((f, i) => f - frames[i]).filter((g) => g > 0 && g < 250)`)
 	if len(gaps) < 10 {
 		t.Fatalf("only %d frames were drawn while %d dots moved", frames, dots)
 	}
 	slices.Sort(gaps)
-	each := worked / time.Duration(frames)
+	each := scriptTime / time.Duration(frames)
 	t.Logf("%d dots: %.2f ms of CPU per frame; median %.1f frames per second over %d frames", dots, each.Seconds()*1000,
 		1000/gaps[len(gaps)/2], len(gaps))
 	if each > halfFrame {
@@ -145,7 +145,7 @@ func fluid(t *testing.T, b *tab, dots int, worked time.Duration) {
 
 // checkConsole fails on any console message except the 404 for lab/actions, which only a
 // lab serves.
-func quiet(t *testing.T, b *tab) {
+func checkConsole(t *testing.T, b *tab) {
 	for _, m := range b.Console() {
 		if !strings.Contains(m, "404") || !strings.HasSuffix(m, "/lab/actions") {
 			t.Errorf("unexpected console message: %s", m)
@@ -182,11 +182,11 @@ func manyTabs(t *testing.T, d *demo) {
 	screen := browser.Screen{Width: 1280, Height: 720}
 	tabs := []*tab{openTab(t, screen)}
 	for range 7 {
-		another, closeIt, err := tabs[0].Another(screen)
+		another, closeTab, err := tabs[0].Another(screen)
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(closeIt)
+		t.Cleanup(closeTab)
 		tabs = append(tabs, &tab{Tab: another, t: t})
 	}
 	page := d.ownPage()
@@ -209,7 +209,7 @@ func manyTabs(t *testing.T, d *demo) {
 
 // pausedMember pauses a member for several lease periods, so that it is removed while
 // still running.
-func standsStill(t *testing.T, d *demo) {
+func pausedMember(t *testing.T, d *demo) {
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(d.page)
 	b.await("three members", threeUp)

@@ -13,7 +13,7 @@ import (
 )
 
 // maxPictureBytes limits the size of an image in a README.
-const mostPicture = 200_000
+const maxPictureBytes = 200_000
 
 // TestPictures regenerates the dashboard screenshots. They show user/123 just after its
 // host was killed.
@@ -37,8 +37,8 @@ func TestPictures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(png) > mostPicture {
-			t.Errorf("%s has %d bytes, want at most %d", name, len(png), mostPicture)
+		if len(png) > maxPictureBytes {
+			t.Errorf("%s has %d bytes, want at most %d", name, len(png), maxPictureBytes)
 		}
 		if err := os.WriteFile(filepath.Join(root, "pkg", "protocluster", "dashboard", "pictures", name), png, 0o600); err != nil {
 			t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 
 // minFontSize is the smallest text that is readable from the back row, as a fraction of
 // the screen height.
-const smallest = 0.022
+const minFontSize = 0.022
 
 // rehearsal starts a workshop room with 30 simulated learners, and returns its URL and a
 // function that stops it.
@@ -39,11 +39,11 @@ func rehearsal(t *testing.T) (page string, stop func()) {
 		_ = command.Process.Signal(os.Interrupt)
 		_ = command.Wait()
 	}
-	said, err := bufio.NewReader(out).ReadString('\n')
-	page = regexp.MustCompile(`http://\S+`).FindString(said)
+	line, err := bufio.NewReader(out).ReadString('\n')
+	page = regexp.MustCompile(`http://\S+`).FindString(line)
 	if page == "" {
 		stop()
-		t.Fatalf("the room printed %q (error %v), want a URL", said, err)
+		t.Fatalf("the room printed %q (error %v), want a URL", line, err)
 	}
 	return page, stop
 }
@@ -58,8 +58,8 @@ func TestRoom(t *testing.T) {
 		&& document.querySelector('#hands form') && document.querySelector('.question')`)
 	b.save("room-light.png")
 	if size := value[float64](b, `Math.min(...[...document.querySelectorAll('#view *')].filter((e) => [...e.childNodes].some((n) => n.nodeType === 3 && n.data.trim()))
-		.map((e) => parseFloat(getComputedStyle(e).fontSize))) / innerHeight`); size < smallest {
-		t.Errorf("the smallest text is %.4f of the screen height, want at least %.4f", size, smallest)
+		.map((e) => parseFloat(getComputedStyle(e).fontSize))) / innerHeight`); size < minFontSize {
+		t.Errorf("the smallest text is %.4f of the screen height, want at least %.4f", size, minFontSize)
 	}
 	if elsewhere := value[int](b, `performance.getEntriesByType('resource').filter((e) => !e.name.startsWith(location.origin)).length`); elsewhere != 0 {
 		t.Errorf("the page loads %d external resources, want none", elsewhere)

@@ -21,11 +21,11 @@ type tab struct {
 
 func openTab(t *testing.T, screen browser.Screen) *tab {
 	t.Helper()
-	b, closeIt, err := browser.Open(t.Context(), screen)
+	b, closeTab, err := browser.Open(t.Context(), screen)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(closeIt)
+	t.Cleanup(closeTab)
 	return &tab{Tab: b, t: t}
 }
 
@@ -43,11 +43,11 @@ func (b *tab) await(what, expression string) {
 		const end = Date.now() + %d;
 		const look = () => { let ok = false; try { ok = !!(%s) } catch {} if (ok || Date.now() > end) done(ok); else setTimeout(look, 20); };
 		look();
-	})`, patience.Milliseconds(), expression)
+	})`, waitTimeout.Milliseconds(), expression)
 	if ok, err := browser.Value[bool](b.Tab, script); err != nil || !ok {
 		body, _ := browser.Value[string](b.Tab, "document.body.innerText")
 		b.save("failed.png")
-		b.t.Fatalf("timed out after %v waiting for %s (error: %v); page text:\n%s", patience, what, err, body)
+		b.t.Fatalf("timed out after %v waiting for %s (error: %v); page text:\n%s", waitTimeout, what, err, body)
 	}
 }
 
@@ -64,9 +64,9 @@ func value[T any](b *tab, expression string) T {
 	return v
 }
 
-func (b *tab) worked() time.Duration {
+func (b *tab) scriptTime() time.Duration {
 	b.t.Helper()
-	d, err := b.Worked()
+	d, err := b.ScriptTime()
 	if err != nil {
 		b.t.Fatal(err)
 	}

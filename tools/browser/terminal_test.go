@@ -70,8 +70,8 @@ func TestTerminal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(png) > mostPicture {
-		t.Errorf("the picture is %d bytes, want at most %d", len(png), mostPicture)
+	if len(png) > maxPictureBytes {
+		t.Errorf("the picture is %d bytes, want at most %d", len(png), maxPictureBytes)
 	}
 	if err := os.WriteFile(filepath.Join(root, "cmd", "demo", "terminal.png"), png, 0o600); err != nil {
 		t.Fatal(err)

@@ -36,10 +36,10 @@ type Config struct {
 
 const (
 	// queryTimeout is the default for -timeout.
-	patience = 15 * time.Second
+	queryTimeout = 15 * time.Second
 	// drainTimeout is the default for -timeout when draining a member.
-	departure   = time.Minute
-	tokenHeader = "protocluster-dashboard-token"
+	drainTimeout = time.Minute
+	tokenHeader  = "protocluster-dashboard-token"
 )
 
 const usage = `%[1]s inspects and controls a running cluster.
@@ -73,7 +73,7 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 		secure = credentials.NewTLS(c.TLS)
 	}
 	conn, err := grpc.NewClient("passthrough:///"+c.Address, grpc.WithTransportCredentials(secure), grpc.WithNoProxy(),
-		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(mostAnswer)))
+		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReplyBytes)))
 	if err != nil {
 		return fmt.Errorf("admin: connect to %s: %w", c.Address, err)
 	}
@@ -109,10 +109,10 @@ func escape(text string) string {
 }
 
 // maxReplyBytes limits the size of a reply. The largest is the list of 1,000 members.
-const mostAnswer = 16 << 20
+const maxReplyBytes = 16 << 20
 
 // An invocation is a parsed command line.
-type question struct {
+type invocation struct {
 	dashboardpb.AskRequest
 
 	json    bool
@@ -120,12 +120,12 @@ type question struct {
 }
 
 // parse parses a command line. Flags may come before or after the arguments.
-func (c Config) parse(args []string, out io.Writer) (*question, error) {
+func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
 	command := c.Command
 	if command == "" {
 		command = "admin"
 	}
-	q := new(question)
+	q := new(invocation)
 	flags := flag.NewFlagSet(command, flag.ContinueOnError)
 	flags.SetOutput(out)
 	flags.Usage = func() {
@@ -167,32 +167,32 @@ func (c Config) parse(args []string, out io.Writer) (*question, error) {
 	}
 	q.Do = q.GetQuestion() == "drain" && !*dry
 	if q.timeout <= 0 {
-		q.timeout = q.usual()
+		q.timeout = q.defaultTimeout()
 	}
 	return q, nil
 }
 
-func (q *question) usual() time.Duration {
+func (q *invocation) defaultTimeout() time.Duration {
 	if q.GetDo() {
-		return departure
+		return drainTimeout
 	}
-	return patience
+	return queryTimeout
 }
 
 // explain converts a gRPC error to one that suggests a fix. The drains argument reports
 // whether the command may have started a drain.
 func (c Config) explain(err error, drains bool) error {
-	said := status.New(status.Code(err), escape(status.Convert(err).Message()))
-	switch said.Code() {
+	st := status.New(status.Code(err), escape(status.Convert(err).Message()))
+	switch st.Code() {
 	case codes.Unavailable:
 		hint := "check that a member is running there, and whether it requires TLS"
 		if c.TLS != nil {
 			hint = "check that a member is running there, and that its certificate is valid for that host and signed by a trusted CA"
 		}
-		return fmt.Errorf("admin: cannot reach %s; %s (%s)", c.Address, hint, said.Message())
+		return fmt.Errorf("admin: cannot reach %s; %s (%s)", c.Address, hint, st.Message())
 	case codes.Unimplemented:
 		return fmt.Errorf("admin: the node at %s does not support this command; it has no reporter or runs an older version (%s)",
-			c.Address, said.Message())
+			c.Address, st.Message())
 	case codes.Unauthenticated:
 		return fmt.Errorf("admin: %s requires a token, and the token is missing or wrong", c.Address)
 	case codes.DeadlineExceeded:
@@ -200,7 +200,7 @@ func (c Config) explain(err error, drains bool) error {
 		if drains {
 			hint += "; the drain may have started, so check with the members command"
 		}
-		return fmt.Errorf("admin: %s did not respond in time: %s; %s: %w", c.Address, said.Message(), hint, context.DeadlineExceeded)
+		return fmt.Errorf("admin: %s did not respond in time: %s; %s: %w", c.Address, st.Message(), hint, context.DeadlineExceeded)
 	}
-	return fmt.Errorf("admin: %s", said.Message())
+	return fmt.Errorf("admin: %s", st.Message())
 }

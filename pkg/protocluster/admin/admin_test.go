@@ -25,7 +25,7 @@ func (silent) Ask(ctx context.Context, _ *dashboardpb.AskRequest) (*dashboardpb.
 }
 
 // A drain can continue after the command times out, and the error must say so.
-func TestRunOutOfTime(t *testing.T) {
+func TestRun_Timeout(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -41,11 +41,11 @@ func TestRunOutOfTime(t *testing.T) {
 		}
 	}()
 	const hint = "the drain may have started, so check with the members command"
-	for question, warns := range map[string]bool{"drain m2": true, "drain -dry-run m2": false, "members": false} {
-		args := append(strings.Fields(question), "-timeout", "100ms")
+	for command, warns := range map[string]bool{"drain m2": true, "drain -dry-run m2": false, "members": false} {
+		args := append(strings.Fields(command), "-timeout", "100ms")
 		err := admin.Run(t.Context(), admin.Config{Address: l.Addr().String()}, args, io.Discard)
 		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), hint) != warns {
-			t.Errorf("%s: got %v, want a timeout (containing %q: %t)", question, err, hint, warns)
+			t.Errorf("%s: got %v, want a timeout (containing %q: %t)", command, err, hint, warns)
 		}
 	}
 }

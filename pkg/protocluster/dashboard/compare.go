@@ -7,59 +7,59 @@ import (
 )
 
 // compare adds events for whatever has changed since a node's previous report.
-func (c *composer) compare(l *linked, s said, now time.Time) {
+func (c *composer) compare(l *polledNode, s pollResult, now time.Time) {
 	before := l.before
 	l.before = s
 	if before.reply == nil || s.reply == nil {
 		return
 	}
 	name := c.name(l.address)
-	tell := func(weight, format string, args ...any) {
+	emit := func(weight, format string, args ...any) {
 		e := event{At: now, Weight: weight, Member: l.address, Epoch: s.reply.GetEpoch()}
 		c.timeline.add(e, "%s "+format, append([]any{name}, args...)...)
 	}
-	switch yes := l.self != nil || answers(s, now); {
+	switch yes := l.self != nil || responding(s, now); {
 	case !yes && l.silent.IsZero():
 		l.silent = s.answered
 		if _, in := c.view.At(l.address); in || s.reply.GetMember() != "" {
-			tell(bad, "is not responding")
+			emit(bad, "is not responding")
 		}
 	case yes && !l.silent.IsZero():
-		tell(good, "is responding again after %.1f s", s.answered.Sub(l.silent).Seconds())
+		emit(good, "is responding again after %.1f s", s.answered.Sub(l.silent).Seconds())
 		l.silent = time.Time{}
 	}
 	if s.reply.GetSystem() != before.reply.GetSystem() {
-		tell(plain, "restarted")
+		emit(plain, "restarted")
 		l.lapsed = false
 		return
 	}
-	compareStats(l, before, s, tell)
+	compareStats(l, before, s, emit)
 }
 
 // compareStats adds events for the counters that changed between two reports from the
 // same process.
-func compareStats(l *linked, before, s said, tell func(weight, format string, args ...any)) {
+func compareStats(l *polledNode, before, s pollResult, emit func(weight, format string, args ...any)) {
 	was, is := before.reply, s.reply
 	if is.GetViolations() > was.GetViolations() {
-		tell(worst, "detected an invariant violation; see its log")
+		emit(worst, "detected an invariant violation; see its log")
 	}
 	switch {
 	case is.GetEvictions() > was.GetEvictions():
 		l.lapsed = false
-		tell(bad, "discovered that it was removed; it is dropping its activations and rejoining")
+		emit(bad, "discovered that it was removed; it is dropping its activations and rejoining")
 	case is.GetLapses() > was.GetLapses():
 		l.lapsed = true
-		tell(bad, "lost its lease, which delayed messages to its actors")
+		emit(bad, "lost its lease, which delayed messages to its actors")
 	}
 	if l.lapsed && is.GetLeased() {
 		l.lapsed = false
-		tell(good, "regained its lease")
+		emit(good, "regained its lease")
 	}
 	switch out := is.GetStoreOut() > 0; {
 	case out && was.GetStoreOut() == 0:
-		tell(bad, "cannot reach the view store")
+		emit(bad, "cannot reach the view store")
 	case !out && was.GetStoreOut() > 0:
-		tell(good, "can reach the view store again")
+		emit(good, "can reach the view store again")
 	}
 }
 

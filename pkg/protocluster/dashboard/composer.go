@@ -13,11 +13,11 @@ import (
 
 const (
 	// nameTimeout is how long an event waits for its member's name.
-	nameless = time.Second
+	nameTimeout = time.Second
 	// maxChanges is the number of view changes to remember.
-	mostChanges = 64
+	maxChanges = 64
 	// maxNames is the number of member names to remember.
-	mostNames = 1024
+	maxNames = 1024
 )
 
 // A composer builds a dashboard's snapshots. Only the goroutine that calls Run uses it.
@@ -26,28 +26,28 @@ type composer struct {
 	tasks *background.Tasks
 
 	view     *cluster.View
-	last     time.Time          // time of the last snapshot
-	woke     time.Time          // when this process last resumed from a pause
-	links    map[string]*linked // by address; includes members that left recently
-	names    map[string]string  // by address, for all recently polled nodes
+	last     time.Time              // time of the last snapshot
+	woke     time.Time              // when this process last resumed from a pause
+	links    map[string]*polledNode // by address; includes members that left recently
+	names    map[string]string      // by address, for all recently polled nodes
 	timeline timeline
 	pending  []pending
 	changes  []change // oldest first; copy-on-write
-	where    whereabouts
+	moves    moveTracker
 	rates    rates
 }
 
 // A polledNode is the composer's state for one node.
-type linked struct {
+type polledNode struct {
 	*link
-	cancel context.CancelFunc
-	began  time.Time // time of the first poll
-	colour int       // -1 until the node has responded
-	left   time.Time // when the node left the view; zero while it is in the view
-	before said      // last report that events were derived from
-	silent time.Time // when the node stopped responding; zero if it is responding or never has
-	acted  time.Time // when the node could last serve requests; zero if never
-	lapsed bool
+	cancel     context.CancelFunc
+	began      time.Time  // time of the first poll
+	color      int        // -1 until the node has responded
+	left       time.Time  // when the node left the view; zero while it is in the view
+	before     pollResult // last report that events were derived from
+	silent     time.Time  // when the node stopped responding; zero if it is responding or never has
+	lastServed time.Time  // when the node could last serve requests; zero if never
+	lapsed     bool
 }
 
 // pending is an event that is waiting for its member's name.
@@ -64,13 +64,13 @@ type change struct {
 }
 
 func newComposer(p *Page, tasks *background.Tasks) *composer {
-	c := &composer{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*linked), names: make(map[string]string),
-		where: newWhereabouts()}
+	c := &composer{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*polledNode), names: make(map[string]string),
+		moves: newMoveTracker()}
 	return c
 }
 
 // applyView records a new view.
-func (c *composer) look(view *cluster.View, now time.Time) {
+func (c *composer) applyView(view *cluster.View, now time.Time) {
 	old := c.view
 	if view == old || view.Epoch == 0 {
 		return
@@ -91,37 +91,37 @@ func (c *composer) look(view *cluster.View, now time.Time) {
 			change.left = append(change.left, m.Address)
 		}
 	}
-	if kept := c.changes[max(0, len(c.changes)+1-mostChanges):]; old.Epoch > 0 {
+	if kept := c.changes[max(0, len(c.changes)+1-maxChanges):]; old.Epoch > 0 {
 		c.changes = append(slices.Clip(kept), change)
-		c.tellChange(change, old)
+		c.addChangeEvents(change, old)
 	}
 	c.relink(now)
 	c.compose(now)
 }
 
 // addChangeEvents queues the events for a view change.
-func (c *composer) tellChange(ch change, old *cluster.View) {
-	tell := func(weight, address, text string) {
+func (c *composer) addChangeEvents(ch change, old *cluster.View) {
+	emit := func(weight, address, text string) {
 		c.pending = append(c.pending, pending{event{At: ch.at, Weight: weight, Member: address, Epoch: ch.epoch}, text})
 	}
 	for _, address := range ch.joined {
 		if slices.Contains(ch.left, address) {
-			tell(good, address, "%s rejoined with a new member ID")
+			emit(good, address, "%s rejoined with a new member ID")
 		} else {
-			tell(good, address, "%s joined")
+			emit(good, address, "%s joined")
 		}
 	}
 	for _, address := range ch.leaving {
-		tell(plain, address, "%s is leaving and handing off its actors")
+		emit(plain, address, "%s is leaving and handing off its actors")
 	}
 	for _, address := range ch.left {
 		m, _ := old.At(address)
 		switch {
 		case slices.Contains(ch.joined, address):
 		case m.Status == cluster.Leaving:
-			tell(plain, address, "%s left")
+			emit(plain, address, "%s left")
 		default:
-			tell(bad, address, "%s was removed from the cluster")
+			emit(bad, address, "%s was removed from the cluster")
 		}
 	}
 }
@@ -156,15 +156,15 @@ func (c *composer) begin(address string) {
 	if address == c.page.node.System().Address() {
 		l.self = c.page.reporter
 	}
-	cancel := c.tasks.Go("ask", func(ctx context.Context) { l.run(ctx, c.page.config.Interval) })
-	c.links[address] = &linked{link: l, cancel: cancel, began: time.Now(), colour: -1}
+	cancel := c.tasks.Go("poll", func(ctx context.Context) { l.run(ctx, c.page.config.Interval) })
+	c.links[address] = &polledNode{link: l, cancel: cancel, began: time.Now(), color: -1}
 }
 
 // compose publishes a new snapshot.
 func (c *composer) compose(now time.Time) {
 	c.relink(now)
-	all := make(map[string]said, len(c.links))
-	if now.Sub(c.last) > silence/2 {
+	all := make(map[string]pollResult, len(c.links))
+	if now.Sub(c.last) > silenceLimit/2 {
 		c.woke = now // this process was paused, so the members' silence means nothing
 	}
 	c.last = now
@@ -175,17 +175,17 @@ func (c *composer) compose(now time.Time) {
 		}
 		all[address] = s
 	}
-	c.where.settle(all)
+	c.moves.adjustLevel(all)
 	for _, address := range slices.Sorted(maps.Keys(c.links)) {
 		l := c.links[address]
-		l.want(c.where.level)
+		l.setLevel(c.moves.level)
 		c.compare(l, all[address], now)
-		if acts(all[address], now) {
-			l.acted = all[address].answered
+		if serving(all[address], now) {
+			l.lastServed = all[address].answered
 		}
 	}
-	c.colour(all, now)
-	c.where.follow(now, all, c.timeline.add, c.name)
+	c.assignColors(all, now)
+	c.moves.follow(now, all, c.timeline.add, c.name)
 	c.flush(now)
 	c.rates.add(now, all)
 	c.page.now.Store(c.snapshot(now, all))
@@ -193,40 +193,40 @@ func (c *composer) compose(now time.Time) {
 
 // assignColors numbers the members that have responded, in order of name. It waits
 // briefly for other new members to respond, so that the order is predictable.
-func (c *composer) colour(all map[string]said, now time.Time) {
+func (c *composer) assignColors(all map[string]pollResult, now time.Time) {
 	used := make(map[int]bool)
-	var those []string
+	var matches []string
 	for address, l := range c.links {
 		switch {
-		case l.colour >= 0:
-			used[l.colour] = true
+		case l.color >= 0:
+			used[l.color] = true
 		case c.client(address):
 		case all[address].reply != nil:
-			those = append(those, address)
-		case now.Sub(l.began) < nameless:
+			matches = append(matches, address)
+		case now.Sub(l.began) < nameTimeout:
 			return
 		}
 	}
-	slices.SortFunc(those, func(a, b string) int { return cmp.Or(compareNames(c.name(a), c.name(b)), cmp.Compare(a, b)) })
-	for _, address := range those {
-		n, inherited := c.succeed(address)
+	slices.SortFunc(matches, func(a, b string) int { return cmp.Or(compareNames(c.name(a), c.name(b)), cmp.Compare(a, b)) })
+	for _, address := range matches {
+		n, inherited := c.inheritColor(address)
 		for !inherited && used[n] {
 			n++
 		}
-		used[n], c.links[address].colour = true, n
+		used[n], c.links[address].color = true, n
 	}
 }
 
 // inheritColor looks for a departed member with the same name at a different address. If
 // there is one, it forgets that member and returns its color.
-func (c *composer) succeed(address string) (colour int, ok bool) {
+func (c *composer) inheritColor(address string) (color int, ok bool) {
 	for other, l := range c.links {
-		if l.left.IsZero() || l.colour < 0 || other == address || c.name(other) != c.name(address) {
+		if l.left.IsZero() || l.color < 0 || other == address || c.name(other) != c.name(address) {
 			continue
 		}
 		l.cancel()
 		delete(c.links, other)
-		return l.colour, true
+		return l.color, true
 	}
 	return 0, false
 }
@@ -239,14 +239,14 @@ func (c *composer) client(address string) bool {
 		return false
 	}
 	_, in := c.view.At(address)
-	return !in && l.before.reply.GetMember() == "" && l.colour < 0
+	return !in && l.before.reply.GetMember() == "" && l.color < 0
 }
 
 // name returns the display name of the node at address.
 func (c *composer) name(address string) string {
 	if l := c.links[address]; l != nil {
 		if name := shorten(l.last().reply.GetName()); name != "" {
-			if len(c.names) >= mostNames {
+			if len(c.names) >= maxNames {
 				clear(c.names)
 			}
 			c.names[address] = name
@@ -259,7 +259,7 @@ func (c *composer) name(address string) string {
 func (c *composer) flush(now time.Time) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pending) bool {
 		l := c.links[p.Member]
-		if named := l == nil || l.last().reply != nil; !named && now.Sub(p.At) < nameless {
+		if named := l == nil || l.last().reply != nil; !named && now.Sub(p.At) < nameTimeout {
 			return false
 		}
 		c.timeline.add(p.event, p.text, c.name(p.Member))
@@ -267,11 +267,11 @@ func (c *composer) flush(now time.Time) {
 	})
 }
 
-func (c *composer) snapshot(now time.Time, all map[string]said) *snapshot {
+func (c *composer) snapshot(now time.Time, all map[string]pollResult) *snapshot {
 	self := c.page.node.System().Address()
 	s := &snapshot{
 		At: now, Cluster: c.page.reporter.cluster, Epoch: c.view.Epoch, Self: self, Client: c.client(self),
-		Each: 1 << c.where.level, Twice: len(c.where.twice), Members: []memberInfo{}, level: c.where.level,
+		Each: 1 << c.moves.level, Twice: len(c.moves.duplicates), Members: []memberInfo{}, level: c.moves.level,
 		samples: make(map[string]*sample), events: c.timeline.events, points: c.rates.points, changes: c.changes,
 	}
 	for address, l := range c.links {
@@ -280,15 +280,15 @@ func (c *composer) snapshot(now time.Time, all map[string]said) *snapshot {
 			continue
 		}
 		in, _ := c.view.At(address)
-		m := about(address, in, all[address], now)
-		m.Colour, m.Rate = l.colour, c.rates.each[address]
+		m := newMemberInfo(address, in, all[address], now)
+		m.Colour, m.Rate = l.color, c.rates.each[address]
 		if sample := all[address].sample; sample != nil {
-			m.Sample = sample.version<<6 | uint64(c.where.level)
+			m.Sample = sample.version<<6 | uint64(c.moves.level)
 			s.samples[address] = sample
 			s.Names = s.Names || sample.names != nil
 		}
-		if !l.acted.IsZero() && !acts(all[address], now) {
-			m.Idle = now.Sub(l.acted)
+		if !l.lastServed.IsZero() && !serving(all[address], now) {
+			m.Idle = now.Sub(l.lastServed)
 		}
 		if m.Answers && m.Status != "out" { // a removed member's identities are counted on their new hosts
 			s.Identities += m.Identities

@@ -13,24 +13,24 @@ import (
 func token(epoch, counter uint64) string { return actor.Token{Epoch: epoch, Counter: counter}.String() }
 
 // explain fills in why each activation started. The slice must be sorted newest first.
-func explain(stays []stay, now *snapshot) {
-	for i := range stays {
-		s := &stays[i]
-		var before *stay
-		if i+1 < len(stays) {
-			before = &stays[i+1]
+func explain(activations []activationInfo, now *snapshot) {
+	for i := range activations {
+		s := &activations[i]
+		var before *activationInfo
+		if i+1 < len(activations) {
+			before = &activations[i+1]
 		}
 		s.Why = why(before, s, now)
 	}
-	for i := range stays {
-		if s := &stays[i]; s.Lives && s.left && !s.Seen {
+	for i := range activations {
+		if s := &activations[i]; s.Lives && s.left && !s.Seen {
 			s.Lives, s.lost, s.End = false, true, lost(s, now)
 		}
 	}
 }
 
 // lost describes what happened to an activation whose member is unreachable.
-func lost(s *stay, now *snapshot) string {
+func lost(s *activationInfo, now *snapshot) string {
 	for _, c := range slices.Backward(now.changes) {
 		if slices.Contains(c.left, s.Address) && handedOver(now.changes, s.Address, c) {
 			return ends[dashboardpb.End_DRAINED]
@@ -39,7 +39,7 @@ func lost(s *stay, now *snapshot) string {
 	return "unknown; its member was removed and is not responding"
 }
 
-func why(before, s *stay, now *snapshot) string {
+func why(before, s *activationInfo, now *snapshot) string {
 	switch {
 	case before == nil:
 		return first(s, now)
@@ -85,7 +85,7 @@ func handedOver(changes []change, address string, c change) bool {
 }
 
 // end describes how an activation ended, as far as is known.
-func end(s *stay) string {
+func end(s *activationInfo) string {
 	if s.Lives {
 		return "active when last seen"
 	}
@@ -93,7 +93,7 @@ func end(s *stay) string {
 }
 
 // first explains an activation that has no known predecessor.
-func first(s *stay, now *snapshot) string {
+func first(s *activationInfo, now *snapshot) string {
 	for _, c := range now.changes {
 		if c.epoch == s.Epoch && len(c.left) > 0 {
 			var names []string

@@ -14,9 +14,9 @@ import (
 var static embed.FS
 
 const (
-	mostViewers  = 64 // concurrent event streams
-	mostSearches = 16
-	mostQuery    = 1024 // bytes in a search query
+	maxViewers    = 64 // concurrent event streams
+	maxSearches   = 16
+	maxQueryBytes = 1024 // bytes in a search query
 
 	style  = "text/css; charset=utf-8"
 	script = "text/javascript; charset=utf-8"
@@ -65,8 +65,8 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case p.config.Token == "" && !localHost(r.Host):
 		http.Error(w, fmt.Sprintf("dashboard: host %q is not allowed; without a token, only loopback names such as "+
 			"localhost are accepted", r.Host), http.StatusForbidden)
-	case p.config.Token != "" && r.URL.Path != "/login" && !p.admitted(r):
-		p.ask(w, r)
+	case p.config.Token != "" && r.URL.Path != "/login" && !p.authorized(r):
+		p.challenge(w, r)
 	default:
 		p.routes.ServeHTTP(w, r)
 	}

@@ -15,7 +15,7 @@ import (
 const passwd = "a-token-of-the-page"
 
 // unjoinedPage returns the dashboard of a node that has not joined a cluster.
-func lonelyPage(adapt ...func(*dashboard.Config)) *dashboard.Page {
+func unjoinedPage(adapt ...func(*dashboard.Config)) *dashboard.Page {
 	var config dashboard.Config
 	for _, a := range adapt {
 		a(&config)
@@ -23,7 +23,7 @@ func lonelyPage(adapt ...func(*dashboard.Config)) *dashboard.Page {
 	return dashboard.NewPage(cluster.New(actor.NewSystem(), nil), dashboard.NewReporter(dashboard.ReporterConfig{}), config)
 }
 
-func locked(c *dashboard.Config) { c.Token = passwd }
+func withToken(c *dashboard.Config) { c.Token = passwd }
 
 func host(name string) func(*http.Request) { return func(r *http.Request) { r.Host = name } }
 
@@ -31,8 +31,8 @@ func header(name, value string) func(*http.Request) {
 	return func(r *http.Request) { r.Header.Set(name, value) }
 }
 
-func TestHandler_WithoutATokenAnswersOnlyUnderALoopbackName(t *testing.T) {
-	page := lonelyPage()
+func TestHandler_RequiresLoopbackHostWithoutToken(t *testing.T) {
+	page := unjoinedPage()
 	for name, want := range map[string]int{
 		"localhost": 200, "LOCALHOST:8080": 200, "127.0.0.1:8080": 200, "127.8.9.1": 200, "[::1]:8080": 200, "[::1]": 200,
 		"evil.example": 403, "evil.example:8080": 403, "10.0.0.1:8080": 403, "localhost.evil.example": 403, "": 403, "0.0.0.0": 403,
@@ -45,8 +45,8 @@ func TestHandler_WithoutATokenAnswersOnlyUnderALoopbackName(t *testing.T) {
 	}
 }
 
-func TestHandler_ATokenIsAskedFor(t *testing.T) {
-	page := lonelyPage(locked)
+func TestHandler_RequiresToken(t *testing.T) {
+	page := unjoinedPage(withToken)
 	basic := func(password string) func(*http.Request) {
 		return func(r *http.Request) { r.SetBasicAuth("anybody", password) }
 	}
@@ -79,11 +79,11 @@ func TestHandler_ATokenIsAskedFor(t *testing.T) {
 
 // cookieName returns the name of the session cookie.
 func cookieName() string {
-	return do(lonelyPage(locked), http.MethodPost, "/login", "token="+passwd).Result().Cookies()[0].Name
+	return do(unjoinedPage(withToken), http.MethodPost, "/login", "token="+passwd).Result().Cookies()[0].Name
 }
 
-func TestHandler_ALoginGivesACookie(t *testing.T) {
-	page := lonelyPage(locked)
+func TestHandler_LoginSetsCookie(t *testing.T) {
+	page := unjoinedPage(withToken)
 	for name, w := range map[string]*http.Response{
 		"form":            do(page, http.MethodPost, "/login", "token="+passwd).Result(),
 		"query parameter": get(page, "/?token="+passwd).Result(),
@@ -99,7 +99,7 @@ func TestHandler_ALoginGivesACookie(t *testing.T) {
 		if w := get(page, "/", func(r *http.Request) { r.AddCookie(c) }); w.Code != 200 {
 			t.Errorf("%s: GET / with the cookie = %d, want 200", name, w.Code)
 		}
-		other := lonelyPage(func(c *dashboard.Config) { c.Token = passwd + "2" })
+		other := unjoinedPage(func(c *dashboard.Config) { c.Token = passwd + "2" })
 		if w := get(other, "/", func(r *http.Request) { r.AddCookie(c) }); w.Code != 401 {
 			t.Errorf("%s: a dashboard with a different token accepted the cookie", name)
 		}
@@ -114,21 +114,21 @@ func TestHandler_ALoginGivesACookie(t *testing.T) {
 	}
 }
 
-func TestHandler_RefusesOtherOrigins(t *testing.T) {
-	page := lonelyPage(locked)
+func TestHandler_RejectsCrossOriginRequests(t *testing.T) {
+	page := unjoinedPage(withToken)
 	for _, show := range []func(*http.Request){header("Sec-Fetch-Site", "cross-site"), header("Origin", "http://evil.example")} {
 		if w := do(page, http.MethodPost, "/login", "token="+passwd, show); w.Code != http.StatusForbidden || len(w.Result().Cookies()) > 0 {
 			t.Errorf("cross-site login = %d, want 403", w.Code)
 		}
 	}
-	w := get(lonelyPage(), "/", header("Origin", "http://evil.example"))
+	w := get(unjoinedPage(), "/", header("Origin", "http://evil.example"))
 	if w.Header().Get("Access-Control-Allow-Origin") != "" {
 		t.Error("the response allows cross-origin reads")
 	}
 }
 
-func TestHandler_ChangesNothing(t *testing.T) {
-	page := lonelyPage()
+func TestHandler_IsReadOnly(t *testing.T) {
+	page := unjoinedPage()
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch} {
 		for _, path := range []string{"/", "/events", "/identity?q=user/1", "/lab/actions", "/page.js"} {
 			if w := do(page, method, path, "x=1"); w.Code != http.StatusMethodNotAllowed && w.Code != http.StatusNotFound {
@@ -138,8 +138,8 @@ func TestHandler_ChangesNothing(t *testing.T) {
 	}
 }
 
-func TestHandler_ServesItsOwnFilesAndNothingElse(t *testing.T) {
-	page := lonelyPage()
+func TestHandler_ServesOnlyKnownAssets(t *testing.T) {
+	page := unjoinedPage()
 	for _, path := range []string{
 		"/lab/actions", "/static/page.js", "/page.html", "/login.html", "/handler.go", "/../handler.go", "/static/../handler.go",
 		"/%2e%2e/handler.go", "/..%2fhandler.go", "/page.js/../../handler.go", "//etc/passwd", "/page.js%00", "/.", "/static/",
@@ -156,8 +156,8 @@ func TestHandler_ServesItsOwnFilesAndNothingElse(t *testing.T) {
 }
 
 // The dashboard serves all of its own assets, which total at most 150 KB.
-func TestHandler_IsSmallAndNeedsNobodyElse(t *testing.T) {
-	page := lonelyPage()
+func TestHandler_IsSmallAndSelfContained(t *testing.T) {
+	page := unjoinedPage()
 	index := get(page, "/")
 	total := index.Body.Len()
 	seen := map[string]bool{}
@@ -195,10 +195,10 @@ func TestHandler_IsSmallAndNeedsNobodyElse(t *testing.T) {
 	}
 }
 
-func TestHandler_IsOfUseWithoutJavaScript(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestHandler_WorksWithoutJavaScript(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.visit(20)
-		g.look() // advances the clock by a second
+		g.observe() // advances the clock by a second
 		text := get(g.page, "/?q=user/1").Body.String()
 		for _, want := range []string{"<th>m1</th>", "<th>m2</th>", "<td>up</td>", "user/1 is on m", "fencing token", "string, request", "Last second", "Events"} {
 			if !strings.Contains(text, want) {
@@ -232,7 +232,7 @@ func TestCheck(t *testing.T) {
 			if row.want == "" {
 				return // tests must not listen on public addresses
 			}
-			l, err := lonelyPage(func(c *dashboard.Config) { c.Token = row.token }).Listen(t.Context(), row.address)
+			l, err := unjoinedPage(func(c *dashboard.Config) { c.Token = row.token }).Listen(t.Context(), row.address)
 			if err == nil {
 				_ = l.Close()
 				t.Error("Listen succeeded, want an error")

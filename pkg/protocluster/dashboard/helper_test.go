@@ -25,7 +25,7 @@ import (
 const secret = "the-content-of-a-message"
 
 // A fixture is a cluster with a client that serves the dashboard.
-type gallery struct {
+type fixture struct {
 	*testkit.Cluster
 
 	t         *testing.T
@@ -37,7 +37,7 @@ type gallery struct {
 	end       func() // stops the dashboard and waits for it
 }
 
-type galleryConfig struct {
+type fixtureConfig struct {
 	reporter dashboard.ReporterConfig
 	page     dashboard.Config
 	lookup   cluster.IdentityLookup
@@ -45,9 +45,9 @@ type galleryConfig struct {
 }
 
 // open runs f in a synctest bubble with a fixture of n members.
-func open(t *testing.T, n int, f func(g *gallery), adapt ...func(*galleryConfig)) {
+func open(t *testing.T, n int, f func(g *fixture), adapt ...func(*fixtureConfig)) {
 	t.Helper()
-	config := galleryConfig{reporter: dashboard.ReporterConfig{Names: true}, lookup: partition.New(), kind: users()}
+	config := fixtureConfig{reporter: dashboard.ReporterConfig{Names: true}, lookup: partition.New(), kind: users()}
 	for _, a := range adapt {
 		a(&config)
 	}
@@ -59,7 +59,7 @@ func open(t *testing.T, n int, f func(g *gallery), adapt ...func(*galleryConfig)
 		return reporters[node].Watch(c)
 	})
 	testkit.Run(t, n, func(t *testing.T, c *testkit.Cluster) {
-		g := &gallery{Cluster: c, t: t, reporters: reporters, visitors: c.Network.Host("visitors")}
+		g := &fixture{Cluster: c, t: t, reporters: reporters, visitors: c.Network.Host("visitors")}
 		for i, node := range c.Nodes() {
 			reporters[i].Attach(node.Cluster)
 		}
@@ -73,7 +73,7 @@ func open(t *testing.T, n int, f func(g *gallery), adapt ...func(*galleryConfig)
 }
 
 // serve serves the dashboard on the simulated network.
-func (g *gallery) serve() {
+func (g *fixture) serve() {
 	g.t.Helper()
 	l, err := g.Network.Host("page").Listen(g.t.Context(), ":80")
 	if err != nil {
@@ -94,7 +94,7 @@ func (g *gallery) serve() {
 }
 
 // add starts one more member.
-func (g *gallery) add() *testkit.Node {
+func (g *fixture) add() *testkit.Node {
 	node := g.Add()
 	g.reporters[len(g.reporters)-1].Attach(node.Cluster)
 	return node
@@ -125,7 +125,7 @@ func user(name any) cluster.Identity {
 }
 
 // visit sends a request to each of n users and returns the address of each one's host.
-func (g *gallery) visit(n int) map[cluster.Identity]string {
+func (g *fixture) visit(n int) map[cluster.Identity]string {
 	g.t.Helper()
 	at := make(map[cluster.Identity]string)
 	for i := range n {
@@ -134,7 +134,7 @@ func (g *gallery) visit(n int) map[cluster.Identity]string {
 	return at
 }
 
-func (g *gallery) ask(id cluster.Identity, message any) any {
+func (g *fixture) ask(id cluster.Identity, message any) any {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), time.Minute)
 	defer cancel()
@@ -183,7 +183,7 @@ type answer struct {
 	}
 }
 
-func (g *gallery) find(id cluster.Identity) answer {
+func (g *fixture) find(id cluster.Identity) answer {
 	g.t.Helper()
 	w := get(g.page, "/identity?q="+id.String())
 	var a answer
@@ -197,7 +197,7 @@ func (g *gallery) find(id cluster.Identity) answer {
 }
 
 // browserState is what a browser has learned from the event stream.
-type look struct {
+type browserState struct {
 	state struct {
 		Cluster    string
 		Epoch      string
@@ -228,7 +228,7 @@ type member struct {
 	Rate                                      float64
 }
 
-func (l *look) member(t testing.TB, name string) member {
+func (l *browserState) member(t testing.TB, name string) member {
 	t.Helper()
 	for _, m := range l.state.Members {
 		if m.Name == name {
@@ -240,7 +240,7 @@ func (l *look) member(t testing.TB, name string) member {
 }
 
 // hasEvent reports whether some event contains all of the given strings.
-func (l *look) told(words ...string) bool {
+func (l *browserState) hasEvent(words ...string) bool {
 	for _, e := range l.events {
 		all := true
 		for _, w := range words {
@@ -254,7 +254,7 @@ func (l *look) told(words ...string) bool {
 }
 
 // httpClient returns a client on the simulated network.
-func (g *gallery) visitor() *http.Client {
+func (g *fixture) httpClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return g.visitors.Dial(ctx, g.address) },
@@ -262,23 +262,23 @@ func (g *gallery) visitor() *http.Client {
 }
 
 // observe reads the event stream for one second.
-func (g *gallery) look() *look {
+func (g *fixture) observe() *browserState {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), time.Second)
 	defer cancel()
-	l := &look{dots: make(map[string][]uint64), names: make(map[string][]string)}
+	l := &browserState{dots: make(map[string][]uint64), names: make(map[string][]string)}
 	g.stream(ctx, l)
 	return l
 }
 
 // stream reads the event stream into l until it ends or ctx is done.
-func (g *gallery) stream(ctx context.Context, l *look) {
+func (g *fixture) stream(ctx context.Context, l *browserState) {
 	g.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/events", nil)
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	response, err := g.visitor().Do(r)
+	response, err := g.httpClient().Do(r)
 	if err != nil {
 		g.t.Fatal(err)
 	}
@@ -305,7 +305,7 @@ func (g *gallery) stream(ctx context.Context, l *look) {
 	}
 }
 
-func (l *look) take(t testing.TB, name string, data []byte) {
+func (l *browserState) take(t testing.TB, name string, data []byte) {
 	t.Helper()
 	var err error
 	switch name {

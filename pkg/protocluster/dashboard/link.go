@@ -14,13 +14,13 @@ import (
 
 const (
 	// pollTimeout limits each call to a member.
-	patience = 700 * time.Millisecond
+	pollTimeout = 700 * time.Millisecond
 	// silenceLimit is how long a member can go without responding before the dashboard
 	// reports it. A refused connection is reported immediately.
-	silence = time.Second
+	silenceLimit = time.Second
 	// redialAfter is how long a connection may keep failing before it is replaced. A new
 	// connection notices a healed partition sooner than TCP retransmission does.
-	stale = 2 * time.Second
+	redialAfter = 2 * time.Second
 )
 
 // A link polls one node's reporter and keeps the latest result.
@@ -30,15 +30,15 @@ type link struct {
 	node    *cluster.Cluster
 	token   string
 
-	mu    sync.Mutex
-	level int // sampling level to request
-	said  said
-	conn  *grpc.ClientConn // nil until dialed
-	fresh time.Time        // time of the dial or the last successful call
+	mu     sync.Mutex
+	level  int // sampling level to request
+	result pollResult
+	conn   *grpc.ClientConn // nil until dialed
+	fresh  time.Time        // time of the dial or the last successful call
 }
 
 // A pollResult is the latest report from a node.
-type said struct {
+type pollResult struct {
 	reply    *dashboardpb.ReportReply // nil before the first response
 	asked    time.Time                // when the report was requested
 	answered time.Time                // when it arrived
@@ -68,7 +68,7 @@ func (l *link) run(ctx context.Context, pause time.Duration) {
 			return
 		case <-timer.C:
 		}
-		l.ask(ctx)
+		l.poll(ctx)
 		timer.Reset(pause)
 	}
 }
@@ -83,8 +83,8 @@ func (l *link) close() {
 	}
 }
 
-func (l *link) ask(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (l *link) poll(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	request, level := l.request()
 	began := time.Now()
@@ -92,15 +92,15 @@ func (l *link) ask(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
-		l.said.err = err
+		l.result.err = err
 		l.revive()
 		return
 	}
-	before := l.said
+	before := l.result
 	l.fresh = time.Now()
-	l.said = said{reply: reply, asked: began, answered: time.Now(), sample: before.sample, level: before.level}
+	l.result = pollResult{reply: reply, asked: began, answered: time.Now(), sample: before.sample, level: before.level}
 	if reply.GetSample() != nil {
-		l.said.sample, l.said.level = newSample(reply, before, time.Now()), level
+		l.result.sample, l.result.level = newSample(reply, before, time.Now()), level
 	}
 }
 
@@ -109,7 +109,7 @@ func (l *link) ask(ctx context.Context) {
 func (l *link) revive() {
 	switch {
 	case l.conn == nil:
-	case time.Since(l.fresh) < stale:
+	case time.Since(l.fresh) < redialAfter:
 		l.conn.ResetConnectBackoff()
 	default:
 		_ = l.conn.Close()
@@ -123,22 +123,22 @@ func (l *link) request() (request *dashboardpb.ReportRequest, level int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	request = &dashboardpb.ReportRequest{Level: uint32(l.level)}
-	if s := l.said.sample; s != nil && l.said.level == l.level {
-		request.System, request.Version = l.said.reply.GetSystem(), s.version
+	if s := l.result.sample; s != nil && l.result.level == l.level {
+		request.System, request.Version = l.result.reply.GetSystem(), s.version
 	}
 	return request, l.level
 }
 
 // newSample converts the sample in reply, carrying over first-seen times from before.
-func newSample(reply *dashboardpb.ReportReply, before said, now time.Time) *sample {
+func newSample(reply *dashboardpb.ReportReply, before pollResult, now time.Time) *sample {
 	from := reply.GetSample()
 	s := &sample{version: from.GetVersion(), level: int(from.GetLevel()), hashes: from.GetHashes(), since: make(map[uint64]time.Time)}
 	if len(from.GetNames()) == len(s.hashes) {
 		s.names = from.GetNames()
 	}
-	same := before.sample != nil && before.reply.GetSystem() == reply.GetSystem()
+	sameProcess := before.sample != nil && before.reply.GetSystem() == reply.GetSystem()
 	for _, hash := range s.hashes {
-		if same {
+		if sameProcess {
 			if since, known := before.sample.since[hash]; known {
 				s.since[hash] = since
 				continue
@@ -157,7 +157,7 @@ func (l *link) report(ctx context.Context, request *dashboardpb.ReportRequest) (
 	if err != nil {
 		return nil, err
 	}
-	return client.Report(l.showing(ctx), request)
+	return client.Report(l.withToken(ctx), request)
 }
 
 func (l *link) find(ctx context.Context, request *dashboardpb.FindRequest) (*dashboardpb.FindReply, error) {
@@ -168,11 +168,11 @@ func (l *link) find(ctx context.Context, request *dashboardpb.FindRequest) (*das
 	if err != nil {
 		return nil, err
 	}
-	return client.Find(l.showing(ctx), request)
+	return client.Find(l.withToken(ctx), request)
 }
 
 // withToken adds the token to outgoing calls.
-func (l *link) showing(ctx context.Context) context.Context {
+func (l *link) withToken(ctx context.Context) context.Context {
 	if l.token == "" {
 		return ctx
 	}
@@ -198,15 +198,15 @@ func (l *link) client() (dashboardpb.ReporterClient, error) {
 }
 
 // setLevel sets the minimum sampling level for future polls.
-func (l *link) want(level int) {
+func (l *link) setLevel(level int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.level = level
 }
 
 // last returns the latest result.
-func (l *link) last() said {
+func (l *link) last() pollResult {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.said
+	return l.result
 }

@@ -15,27 +15,27 @@ import (
 const maxConns = 1024
 
 // minTokenBytes is the minimum length of a token.
-const leastToken = 16
+const minTokenBytes = 16
 
 // Check reports every problem with serving a dashboard at address (host:port) with the
 // given token. Without a token, the address must be a loopback address. A token must be
 // at least 16 bytes long.
 func Check(address, token string) error {
-	var faults []error
+	var errs []error
 	host, port, err := net.SplitHostPort(address)
 	switch {
 	case err != nil:
-		faults = append(faults, fmt.Errorf("dashboard: invalid address %q; use host:port, such as 127.0.0.1:8080", address))
+		errs = append(errs, fmt.Errorf("dashboard: invalid address %q; use host:port, such as 127.0.0.1:8080", address))
 	case token == "" && !localHost(host):
-		faults = append(faults, fmt.Errorf("dashboard: %s is reachable from other machines, which requires a token; "+
+		errs = append(errs, fmt.Errorf("dashboard: %s is reachable from other machines, which requires a token; "+
 			"set a token, or listen on 127.0.0.1:%s", address, port))
 	}
-	if token != "" && len(token) < leastToken {
-		faults = append(faults, fmt.Errorf("dashboard: a token of %d bytes is too short; use at least %d, for example "+
+	if token != "" && len(token) < minTokenBytes {
+		errs = append(errs, fmt.Errorf("dashboard: a token of %d bytes is too short; use at least %d, for example "+
 			"from openssl rand -hex 16",
-			len(token), leastToken))
+			len(token), minTokenBytes))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // Listen validates address with [Check] and returns a listener for [Page.Serve]. Port 0
@@ -57,7 +57,7 @@ func (p *Page) Serve(ctx context.Context, l net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	server := &http.Server{
-		Handler: p, MaxHeaderBytes: 16 << 10, ReadHeaderTimeout: slowest, ReadTimeout: 2 * slowest, IdleTimeout: time.Minute,
+		Handler: p, MaxHeaderBytes: 16 << 10, ReadHeaderTimeout: writeTimeout, ReadTimeout: 2 * writeTimeout, IdleTimeout: time.Minute,
 		WriteTimeout: time.Minute, // the event stream extends this before each write
 	}
 	failed := make(chan error, 1)
@@ -66,7 +66,7 @@ func (p *Page) Serve(ctx context.Context, l net.Listener) error {
 		cancel()
 	}()
 	err := p.Run(ctx) // the event streams end when Run returns
-	ending, stop := context.WithTimeout(context.WithoutCancel(ctx), slowest)
+	ending, stop := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer stop()
 	if server.Shutdown(ending) != nil {
 		err = errors.Join(err, server.Close()) // a client has stopped reading

@@ -9,17 +9,17 @@ import (
 )
 
 // maxFormBytes limits the size of the login form.
-const mostForm = 4096
+const maxFormBytes = 4096
 
 // cookieValue returns the session cookie's value, which is derived from the token.
-func (p *Page) pass() string { return p.proof("pass of the dashboard") }
+func (p *Page) cookieValue() string { return p.derive("pass of the dashboard") }
 
 // cookie returns the session cookie's name. It depends on the token, because dashboards
 // on different ports of one host share their cookies.
-func (p *Page) cookie() string { return "protocluster-dashboard-" + p.proof("name of the cookie")[:8] }
+func (p *Page) cookie() string { return "protocluster-dashboard-" + p.derive("name of the cookie")[:8] }
 
 // derive returns an HMAC of a label, keyed with the token.
-func (p *Page) proof(of string) string {
+func (p *Page) derive(of string) string {
 	mac := hmac.New(sha256.New, []byte(p.config.Token))
 	_, _ = mac.Write([]byte(of)) // writing to a hash cannot fail
 	return hex.EncodeToString(mac.Sum(nil))
@@ -27,23 +27,23 @@ func (p *Page) proof(of string) string {
 
 // authorized reports whether r carries the token as a bearer token or a basic auth
 // password, or has a valid session cookie.
-func (p *Page) admitted(r *http.Request) bool {
+func (p *Page) authorized(r *http.Request) bool {
 	if bearer, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
-		return same(bearer, p.config.Token)
+		return secretsEqual(bearer, p.config.Token)
 	}
 	if _, password, ok := r.BasicAuth(); ok {
-		return same(password, p.config.Token)
+		return secretsEqual(password, p.config.Token)
 	}
 	cookie, err := r.Cookie(p.cookie())
-	return err == nil && same(cookie.Value, p.pass())
+	return err == nil && secretsEqual(cookie.Value, p.cookieValue())
 }
 
 // challenge handles a request without credentials. It logs in a browser that has the
 // token in its URL, and otherwise responds with the login form or an error.
-func (p *Page) ask(w http.ResponseWriter, r *http.Request) {
+func (p *Page) challenge(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet && r.URL.Path == "/" {
-		if token := r.URL.Query().Get("token"); token != "" && same(token, p.config.Token) {
-			p.enter(w, r)
+		if token := r.URL.Query().Get("token"); token != "" && secretsEqual(token, p.config.Token) {
+			p.startSession(w, r)
 			return
 		}
 	}
@@ -64,13 +64,13 @@ func (p *Page) ask(w http.ResponseWriter, r *http.Request) {
 
 // login handles the login form.
 func (p *Page) login(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, mostForm)
+	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 	if err := r.ParseForm(); err != nil {
 		http.Error(w, "dashboard: invalid login form", http.StatusBadRequest)
 		return
 	}
-	if p.config.Token == "" || same(r.PostForm.Get("token"), p.config.Token) {
-		p.enter(w, r)
+	if p.config.Token == "" || secretsEqual(r.PostForm.Get("token"), p.config.Token) {
+		p.startSession(w, r)
 		return
 	}
 	redirect(w, "./?wrong")
@@ -84,9 +84,9 @@ func redirect(w http.ResponseWriter, to string) {
 
 // startSession sets the session cookie and redirects, which removes the token from the
 // URL.
-func (p *Page) enter(w http.ResponseWriter, r *http.Request) {
+func (p *Page) startSession(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, &http.Cookie{
-		Name: p.cookie(), Value: p.pass(), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
+		Name: p.cookie(), Value: p.cookieValue(), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil,
 	})
 	redirect(w, "./")
 }

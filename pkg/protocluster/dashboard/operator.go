@@ -19,20 +19,20 @@ import (
 
 // A result is the output of an admin command. It is marshaled as JSON for -json, and
 // otherwise formatted with String.
-type answer interface{ String() string }
+type result interface{ String() string }
 
 // Ask implements dashboardpb.ReporterServer.
 func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
 	now, end := s.r.survey(ctx)
 	defer end()
-	var a answer
+	var a result
 	var err error
 	switch request.GetQuestion() {
 	case "members":
-		a = s.r.roll(now)
+		a = s.r.listMembers(now)
 	case "where":
 		a, err = s.r.where(ctx, now, request.GetAbout())
 	case "drain":
@@ -51,22 +51,22 @@ func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*das
 }
 
 // where locates an identity and explains why it is there.
-func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (answer, error) {
+func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (result, error) {
 	id, err := cluster.ParseIdentity(about)
-	if err != nil || len(about) > mostQuery {
+	if err != nil || len(about) > maxQueryBytes {
 		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
 	}
-	ctx, cancel := context.WithTimeout(ctx, unhurried)
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	said, unasked := now.find(ctx, id)
-	file := dossier{id: id}
-	file.merge(said, now)
-	explain(file.stays, now)
-	return &whereabout{found: newFound(id, file.stays, unasked), Placement: r.placed(ctx, now, id), at: now.At}, nil
+	reported, unasked := now.find(ctx, id)
+	file := identityHistory{id: id}
+	file.merge(reported, now)
+	explain(file.activations, now)
+	return &location{searchResult: newSearchResult(id, file.activations, unasked), Placement: r.describePlacement(ctx, now, id), at: now.At}, nil
 }
 
 // describePlacement describes which member placement assigns id to.
-func (r *Reporter) placed(ctx context.Context, now *snapshot, id cluster.Identity) string {
+func (r *Reporter) describePlacement(ctx context.Context, now *snapshot, id cluster.Identity) string {
 	view := r.node.Load().View()
 	router, end, ok := r.placement(ctx, view)
 	if !ok {
@@ -86,27 +86,27 @@ func (r *Reporter) placed(ctx context.Context, now *snapshot, id cluster.Identit
 }
 
 // lookupMember returns the member with the given name, address or ID.
-func (s *snapshot) called(name string) (memberInfo, *link, error) {
-	var those []memberInfo
+func (s *snapshot) lookupMember(name string) (memberInfo, *link, error) {
+	var matches []memberInfo
 	var names []string
 	for _, m := range s.Members {
 		names = append(names, m.Name)
 		if m.Name == name || m.Address == name || m.ID == name {
-			those = append(those, m)
+			matches = append(matches, m)
 		}
 	}
-	switch len(those) {
+	switch len(matches) {
 	case 0:
 		return memberInfo{}, nil, status.Errorf(codes.NotFound,
 			"unknown member %.100q; the members are %s", name, strings.Join(names, ", "))
 	case 1:
 	default:
 		return memberInfo{}, nil, status.Errorf(codes.InvalidArgument,
-			"%d members are named %.100q; use the address instead", len(those), name)
+			"%d members are named %.100q; use the address instead", len(matches), name)
 	}
 	for _, l := range s.links {
-		if l.address == those[0].Address {
-			return those[0], l, nil
+		if l.address == matches[0].Address {
+			return matches[0], l, nil
 		}
 	}
 	return memberInfo{}, nil, status.Errorf(codes.Unavailable, "no connection to %s", name)
@@ -114,18 +114,18 @@ func (s *snapshot) called(name string) (memberInfo, *link, error) {
 
 // drain reports where a member's identities would move. If do is true, it also tells the
 // member to leave and waits until it has.
-func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do bool) (answer, error) {
-	m, l, err := now.called(name)
+func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do bool) (result, error) {
+	m, l, err := now.lookupMember(name)
 	if err != nil {
 		return nil, err
 	}
 	if do {
-		if err := r.commanded(ctx); err != nil {
+		if err := r.authorizeChange(ctx); err != nil {
 			return nil, err
 		}
 	}
-	d := &departure{Member: m.Name, Address: m.Address, ID: m.ID, Heirs: []heir{}, Itself: l.self != nil}
-	if d.Trouble = l.heirs(ctx, d, now); !do {
+	d := &drainResult{Member: m.Name, Address: m.Address, ID: m.ID, Heirs: []destination{}, Itself: l.self != nil}
+	if d.Trouble = l.destinations(ctx, d, now); !do {
 		return d, nil
 	}
 	views := r.node.Load()
@@ -148,7 +148,7 @@ func (r *Reporter) drain(ctx context.Context, now *snapshot, name string, do boo
 // authorizeChange returns an error unless the caller may run commands that change the
 // cluster. That requires the token, if one is set. Otherwise it requires a member's
 // certificate or, without TLS, a loopback connection.
-func (r *Reporter) commanded(ctx context.Context) error {
+func (r *Reporter) authorizeChange(ctx context.Context) error {
 	node := r.node.Load()
 	remote := node.Remote()
 	caller, ok := peer.FromContext(ctx)
@@ -177,22 +177,22 @@ func (r *Reporter) commanded(ctx context.Context) error {
 
 // Heirs implements dashboardpb.ReporterServer.
 func (s service) Heirs(ctx context.Context, _ *dashboardpb.HeirsRequest) (*dashboardpb.HeirsReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
-	heirs, ok := s.r.heirs(ctx)
+	destinations, ok := s.r.destinations(ctx)
 	if !ok {
 		return nil, status.Error(codes.Unimplemented, "the member's identity lookup cannot predict placement")
 	}
-	return &dashboardpb.HeirsReply{Heirs: heirs}, nil
+	return &dashboardpb.HeirsReply{Heirs: destinations}, nil
 }
 
 // Leave implements dashboardpb.ReporterServer.
 func (s service) Leave(ctx context.Context, _ *dashboardpb.LeaveRequest) (*dashboardpb.LeaveReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.r.commanded(ctx); err != nil {
+	if err := s.r.authorizeChange(ctx); err != nil {
 		return nil, err
 	}
 	return new(dashboardpb.LeaveReply), s.r.leave()
@@ -211,15 +211,15 @@ func (r *Reporter) leave() error {
 
 // Troubles implements dashboardpb.ReporterServer.
 func (s service) Troubles(ctx context.Context, _ *dashboardpb.TroublesRequest) (*dashboardpb.TroublesReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
-	return s.r.told(), nil
+	return s.r.recentWarnings(), nil
 }
 
-func (r *Reporter) told() *dashboardpb.TroublesReply {
+func (r *Reporter) recentWarnings() *dashboardpb.TroublesReply {
 	reply := new(dashboardpb.TroublesReply)
-	for _, t := range r.troubles.newest() {
+	for _, t := range r.warnings.newest() {
 		reply.Troubles = append(reply.Troubles, &dashboardpb.Trouble{Age: int64(time.Since(t.at)), Level: t.level.String(), Text: t.text})
 	}
 	return reply

@@ -22,7 +22,7 @@ import (
 const password = "sixteen bytes or more"
 
 // command runs an admin command on a member and decodes the JSON result into answer.
-func (g *gallery) asks(member int, request *dashboardpb.AskRequest, answer any) (text string, err error) {
+func (g *fixture) command(member int, request *dashboardpb.AskRequest, answer any) (text string, err error) {
 	g.t.Helper()
 	conn, err := g.client.Remote().Dial(testkit.NodeAddress(member))
 	require.NoError(g.t, err)
@@ -51,11 +51,11 @@ type roll struct {
 }
 
 func TestAsk_Members(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+	open(t, 3, func(g *fixture) {
 		at := g.visit(30)
 		for asked := range 3 {
 			var all roll
-			text, err := g.asks(asked, &dashboardpb.AskRequest{Question: "members"}, &all)
+			text, err := g.command(asked, &dashboardpb.AskRequest{Question: "members"}, &all)
 			require.NoError(t, err)
 			require.Len(t, all.Members, 3)
 			total := 0
@@ -70,11 +70,11 @@ func TestAsk_Members(t *testing.T) {
 			assert.Equal(t, testkit.NodeAddress(asked), all.Asked)
 		}
 		var all roll
-		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "members"}, &all)
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "members"}, &all)
 		require.NoError(t, err)
 		assert.True(t, strings.HasPrefix(text, "Healthy: 30 identities on 3 members."), "%s", text)
 		g.Pause(2)
-		text, err = g.asks(0, &dashboardpb.AskRequest{Question: "members"}, &all)
+		text, err = g.command(0, &dashboardpb.AskRequest{Question: "members"}, &all)
 		require.NoError(t, err)
 		assert.True(t, strings.HasPrefix(text, testkit.NodeAddress(2)+" is not responding."), "%s", text)
 		g.Resume(2)
@@ -82,33 +82,33 @@ func TestAsk_Members(t *testing.T) {
 }
 
 func TestAsk_Where(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+	open(t, 3, func(g *fixture) {
 		at := g.visit(30)
 		var found struct {
 			Where, Answer, Placement string
 			Stays                    []struct{ Name, Address, Why string }
 		}
 		for id, address := range at {
-			text, err := g.asks(1, &dashboardpb.AskRequest{Question: "where", About: id.String()}, &found)
+			text, err := g.command(1, &dashboardpb.AskRequest{Question: "where", About: id.String()}, &found)
 			require.NoError(t, err)
 			require.Equal(t, address, found.Where)
 			assert.True(t, strings.HasSuffix(found.Placement, "placement assigns this identity to "+found.Stays[0].Name), "%s", found.Placement)
 			assert.Contains(t, text, id.String()+" is on "+found.Stays[0].Name+".")
 		}
-		text, err := g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "user/nobody"}, &found)
+		text, err := g.command(1, &dashboardpb.AskRequest{Question: "where", About: "user/nobody"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "user/nobody is not active; the next message will activate it")
-		text, err = g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "cat/1"}, &found)
+		text, err = g.command(1, &dashboardpb.AskRequest{Question: "where", About: "cat/1"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "no member that is up hosts kind cat")
-		_, err = g.asks(1, &dashboardpb.AskRequest{Question: "where", About: "nobody"}, &found)
+		_, err = g.command(1, &dashboardpb.AskRequest{Question: "where", About: "nobody"}, &found)
 		assert.Equal(t, codes.InvalidArgument, status.Code(err), "%v", err)
 
 		host := g.NodeOf(g.client, user(1))
 		g.Crash(host)
 		testkit.Advance(10 * time.Second)
 		g.ask(user(1), secret)
-		text, err = g.asks((host+1)%3, &dashboardpb.AskRequest{Question: "where", About: "user/1"}, &found)
+		text, err = g.command((host+1)%3, &dashboardpb.AskRequest{Question: "where", About: "user/1"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "when "+testkit.NodeAddress(host)+" left the cluster", "activation reason")
 	})
@@ -117,7 +117,7 @@ func TestAsk_Where(t *testing.T) {
 // A dry run predicts exactly what the drain then does.
 func TestAsk_Drain(t *testing.T) {
 	var leaving sync.WaitGroup
-	open(t, 3, func(g *gallery) {
+	open(t, 3, func(g *fixture) {
 		at := g.visit(100)
 		g.reporters[1].OnDrain(func() { leaving.Go(func() { g.Leave(1) }) })
 		type departure struct {
@@ -130,15 +130,15 @@ func TestAsk_Drain(t *testing.T) {
 			}
 		}
 		var plan, done departure
-		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2"}, &plan)
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2"}, &plan)
 		require.NoError(t, err)
 		assert.Contains(t, text, "Dry run: draining m2 would move these identities.")
 		require.False(t, plan.Told)
 		require.Len(t, g.client.View().Members, 3, "a dry run must not drain the member")
 
-		_, err = g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m4", Do: true}, &done)
+		_, err = g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m4", Do: true}, &done)
 		require.ErrorContains(t, err, "the members are m1, m2, m3")
-		text, err = g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, &done)
+		text, err = g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, &done)
 		require.NoError(t, err)
 		leaving.Wait()
 		assert.Contains(t, text, "m2 left after ")
@@ -154,24 +154,24 @@ func TestAsk_Drain(t *testing.T) {
 				assert.Equal(t, before, after, "%s must not move", id)
 			}
 		}
-		foretold := make(map[string]int)
+		predicted := make(map[string]int)
 		for _, h := range plan.Heirs {
-			foretold[h.Address] = h.Identities
+			predicted[h.Address] = h.Identities
 		}
-		assert.Equal(t, moved, foretold)
+		assert.Equal(t, moved, predicted)
 		assert.Equal(t, total, plan.Identities)
-	}, func(c *galleryConfig) {
+	}, func(c *fixtureConfig) {
 		c.reporter.Token, c.page.Token = password, password
 	})
 }
 
 // Without TLS or a token, a remote caller has read-only access.
-func TestAsk_StrangersDrainNobody(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestAsk_DrainRequiresAuthorization(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.reporters[1].OnDrain(func() { t.Error("an unauthorized caller drained the member") })
-		_, err := g.asks(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, nil)
+		_, err := g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, nil)
 		assert.Equal(t, codes.PermissionDenied, status.Code(err), "%v", err)
-		_, err = g.asks(0, &dashboardpb.AskRequest{Question: "weather"}, nil)
+		_, err = g.command(0, &dashboardpb.AskRequest{Question: "weather"}, nil)
 		assert.Equal(t, codes.Unimplemented, status.Code(err), "%v", err)
 	})
 }
@@ -183,11 +183,11 @@ func (hidden) LogValue() slog.Value { return slog.StringValue("***") }
 
 // Warnings include their attributes, even those added with Logger.With.
 func TestReporter_LogKeepsAttributes(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+	open(t, 1, func(g *fixture) {
 		log := slog.New(g.reporters[0].Log(slog.DiscardHandler)).With("name", "m1", "store", "etcd")
 		log.WithGroup("seat").With("epoch", 7).Warn("the lease has ended", "token", hidden("abc"), slog.Group("by", "ms", 3))
 		log.Warn("it is back")
-		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "failures"}, new(struct{}))
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "failures"}, new(struct{}))
 		require.NoError(t, err)
 		assert.Contains(t, text, "the lease has ended store=etcd seat.epoch=7 seat.token=*** seat.by.ms=3\n")
 		assert.Contains(t, text, "it is back store=etcd\n")
@@ -195,11 +195,11 @@ func TestReporter_LogKeepsAttributes(t *testing.T) {
 }
 
 func TestAsk_Failures(t *testing.T) {
-	open(t, 2, func(g *gallery) {
-		var told struct {
+	open(t, 2, func(g *fixture) {
+		var got struct {
 			Failures []struct{ Member, Level, Text string }
 		}
-		text, err := g.asks(0, &dashboardpb.AskRequest{Question: "failures"}, &told)
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "failures"}, &got)
 		require.NoError(t, err)
 		assert.Contains(t, text, "No member has logged a warning")
 		for i, name := range []string{"m1", "m2"} {
@@ -210,11 +210,11 @@ func TestAsk_Failures(t *testing.T) {
 				log.Warn("seat: the lease has ended", "epoch", n)
 			}
 		}
-		text, err = g.asks(0, &dashboardpb.AskRequest{Question: "failures"}, &told)
+		text, err = g.command(0, &dashboardpb.AskRequest{Question: "failures"}, &got)
 		require.NoError(t, err)
-		require.Len(t, told.Failures, 100)
-		assert.Equal(t, "m1", told.Failures[0].Member)
-		assert.Equal(t, "seat: the lease has ended epoch=60", told.Failures[0].Text)
+		require.Len(t, got.Failures, 100)
+		assert.Equal(t, "m1", got.Failures[0].Member)
+		assert.Equal(t, "seat: the lease has ended epoch=60", got.Failures[0].Text)
 		assert.True(t, strings.HasSuffix(text, "m2  WARN  seat: the lease has ended epoch=79\n"), "the newest warning must come last: %s", text)
 		assert.NotContains(t, text, "all is well")
 	})

@@ -28,17 +28,17 @@ type Config struct {
 // A Page is a cluster's dashboard. It is an [http.Handler], and can be mounted under any
 // path with [http.StripPrefix]. It is updated only while [Page.Run] is running.
 type Page struct {
-	node     *cluster.Cluster
-	reporter *Reporter
-	config   Config
-	pages    *template.Template
-	routes   http.Handler
-	now      *latest.Value[*snapshot]
-	viewers  chan struct{} // semaphore for event streams
-	searches chan struct{} // semaphore for searches
-	dossiers dossiers
-	over     chan struct{} // closed when Run returns
-	once     sync.Once
+	node        *cluster.Cluster
+	reporter    *Reporter
+	config      Config
+	pages       *template.Template
+	routes      http.Handler
+	now         *latest.Value[*snapshot]
+	viewers     chan struct{} // semaphore for event streams
+	searches    chan struct{} // semaphore for searches
+	searchCache searchCache
+	over        chan struct{} // closed when Run returns
+	once        sync.Once
 }
 
 // NewPage returns a dashboard served by node, and attaches reporter to node. The node may
@@ -49,7 +49,7 @@ func NewPage(node *cluster.Cluster, reporter *Reporter, config Config) *Page {
 		config.Interval = 250 * time.Millisecond
 	}
 	p := &Page{node: node, reporter: reporter, config: config, now: latest.New(&snapshot{Cluster: reporter.cluster}),
-		viewers: make(chan struct{}, mostViewers), searches: make(chan struct{}, mostSearches), over: make(chan struct{})}
+		viewers: make(chan struct{}, maxViewers), searches: make(chan struct{}, maxSearches), over: make(chan struct{})}
 	p.pages, p.routes = templates(), p.router()
 	return p
 }
@@ -80,7 +80,7 @@ func (p *Page) Run(ctx context.Context) error {
 	for {
 		select {
 		case view := <-views:
-			c.look(view, time.Now())
+			c.applyView(view, time.Now())
 		case <-ticker.C:
 			c.compose(time.Now())
 		case <-ctx.Done():

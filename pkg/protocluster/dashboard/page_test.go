@@ -17,7 +17,7 @@ const population = 200
 
 // dotsOf returns the address of each dot on a responding member. It fails the test if a
 // dot appears twice.
-func dotsOf(t testing.TB, l *look) map[uint64]string {
+func dotsOf(t testing.TB, l *browserState) map[uint64]string {
 	t.Helper()
 	dots := make(map[uint64]string)
 	for _, m := range l.state.Members {
@@ -34,10 +34,10 @@ func dotsOf(t testing.TB, l *look) map[uint64]string {
 	return dots
 }
 
-func TestPage_ShowsTheMembersAndWhatTheyHost(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestPage_ShowsMembersAndIdentities(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		at := g.visit(population)
-		l := g.look()
+		l := g.observe()
 		if l.state.Cluster != "testkit" || len(l.state.Members) != 3 || l.state.Identities != population || l.state.Each != 1 || !l.state.Client {
 			t.Errorf("state = %+v, want a client's view of cluster testkit with 3 members and %d identities", l.state, population)
 		}
@@ -68,18 +68,18 @@ func TestPage_ShowsTheMembersAndWhatTheyHost(t *testing.T) {
 	})
 }
 
-func TestPage_ShowsAMemberDieAndItsIdentitiesMove(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestPage_ShowsFailover(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		g.visit(population)
-		before := dotsOf(t, g.look())
+		before := dotsOf(t, g.observe())
 		g.Kill(1)
 		testkit.Advance(500 * time.Millisecond)
-		if m := g.look().member(t, "m2"); m.Answers || m.Silent == 0 {
+		if m := g.observe().member(t, "m2"); m.Answers || m.Silent == 0 {
 			t.Errorf("after the kill, m2 = %+v, want not responding", m)
 		}
 		g.visit(population)
 		testkit.Advance(2 * time.Second)
-		l := g.look()
+		l := g.observe()
 		m := l.member(t, "m2")
 		if m.Status != "out" || m.Answers {
 			t.Errorf("m2 = %+v, want removed", m)
@@ -93,59 +93,59 @@ func TestPage_ShowsAMemberDieAndItsIdentitiesMove(t *testing.T) {
 				t.Errorf("a dot moved from %s to %s; want all of m2's dots to move, and no others", address, after[id])
 			}
 		}
-		if !l.told("m2 is not responding") || !l.told("m2 was removed") || !l.told("identities moved", "m2 → m1", "m2 → m3") {
+		if !l.hasEvent("m2 is not responding") || !l.hasEvent("m2 was removed") || !l.hasEvent("identities moved", "m2 → m1", "m2 → m3") {
 			t.Errorf("expected events are missing from %q", l.events)
 		}
 		testkit.Advance(2 * time.Minute)
-		if l := g.look(); len(l.state.Members) != 2 {
+		if l := g.observe(); len(l.state.Members) != 2 {
 			t.Errorf("two minutes later, members = %+v, want only the two survivors", l.state.Members)
 		}
 	})
 }
 
-func TestPage_ShowsAMemberThatStandsStillAndComesBack(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestPage_ShowsPauseAndRejoin(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		g.visit(population)
 		g.Pause(0)
 		testkit.Advance(5 * time.Second)
-		if m := g.look().member(t, "m1"); m.Answers || m.Status != "out" {
+		if m := g.observe().member(t, "m1"); m.Answers || m.Status != "out" {
 			t.Errorf("m1 = %+v, want removed and not responding", m)
 		}
 		g.visit(population)
 		g.Resume(0)
 		testkit.Advance(15 * time.Second)
-		l := g.look()
+		l := g.observe()
 		if m := l.member(t, "m1"); !m.Answers || m.Status != "up" || !m.Leased || !strings.HasSuffix(m.ID, ".2") {
 			t.Errorf("m1 = %+v, want it to have rejoined with a new ID", m)
 		}
-		if !l.told("m1 is not responding") || !l.told("m1 is responding again") || !l.told("m1 joined") || !l.told("m1 discovered that it was removed") || l.state.Twice != 0 {
+		if !l.hasEvent("m1 is not responding") || !l.hasEvent("m1 is responding again") || !l.hasEvent("m1 joined") || !l.hasEvent("m1 discovered that it was removed") || l.state.Twice != 0 {
 			t.Errorf("got %d duplicates and events %q, want no duplicates and events for the pause and the rejoin", l.state.Twice, l.events)
 		}
 	})
 }
 
-func TestPage_AMemberThatIsStartedAnewKeepsItsPlace(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestPage_RestartedMemberKeepsItsCard(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.Kill(1)
 		testkit.Advance(5 * time.Second)
 		node := g.Restart(1)
 		g.reporters[1].Attach(node.Cluster)
 		testkit.Advance(5 * time.Second)
-		l := g.look()
+		l := g.observe()
 		if m := l.member(t, "m2"); len(l.state.Members) != 2 || !m.Answers || m.Status != "up" || m.Colour != 1 || m.ID != node.System().ID() {
 			t.Errorf("m2 = %+v among %d members, want the new process to replace the old one", m, len(l.state.Members))
 		}
-		if !l.told("m2 restarted") {
+		if !l.hasEvent("m2 restarted") {
 			t.Errorf("expected events are missing from %q", l.events)
 		}
 	})
 }
 
 func TestPage_ShowsRequests(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+	open(t, 2, func(g *fixture) {
 		g.visit(50)
 		testkit.Advance(2 * time.Second)
-		l := g.look()
+		l := g.observe()
 		requests, handled, slow := 0.0, 0.0, 0.0
 		for _, p := range l.points {
 			requests, handled, slow = max(requests, p.Requests), max(handled, p.Handled), max(slow, p.Slow)
@@ -159,7 +159,7 @@ func TestPage_ShowsRequests(t *testing.T) {
 
 // Each failure is counted exactly once, regardless of when the polls happen.
 func TestPage_ShowsFailures(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+	open(t, 1, func(g *fixture) {
 		for i := range 30 {
 			if i%3 == 0 {
 				testkit.Advance(230 * time.Millisecond)
@@ -176,7 +176,7 @@ func TestPage_ShowsFailures(t *testing.T) {
 		}
 		testkit.Advance(2 * time.Second)
 		failures, unknown := 0, 0
-		for _, p := range g.look().points {
+		for _, p := range g.observe().points {
 			failures, unknown = failures+p.Failures, unknown+p.Unknown
 		}
 		if failures != 30 || unknown != 20 {
@@ -185,13 +185,13 @@ func TestPage_ShowsFailures(t *testing.T) {
 	})
 }
 
-func TestPage_OfAMemberWorksAlike(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestPage_ServedByMember(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.end()
 		g.page = dashboard.NewPage(g.Node(0).Cluster, g.reporters[0], dashboard.Config{})
 		g.serve()
 		g.visit(population)
-		l := g.look()
+		l := g.observe()
 		if len(l.state.Members) != 2 || l.state.Identities != population || l.state.Client || len(dotsOf(t, l)) != population {
 			t.Errorf("state = %+v, want 2 members with %d identities", l.state, population)
 		}
@@ -200,51 +200,51 @@ func TestPage_OfAMemberWorksAlike(t *testing.T) {
 }
 
 // Eventual kinds have no fencing tokens, but everything else is shown.
-func TestPage_OfAClusterWithoutLeases(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestPage_EventualKinds(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.visit(population)
-		l := g.look()
+		l := g.observe()
 		if len(dotsOf(t, l)) != population {
 			t.Errorf("state = %+v, want %d dots", l.state, population)
 		}
 		if a := g.find(user(1)); len(a.Stays) != 1 || a.Stays[0].Token != "" || a.Stays[0].Epoch == "0" {
 			t.Errorf("user/1 = %+v, want one activation without a token", a)
 		}
-	}, func(c *galleryConfig) { c.lookup, c.kind = disthash.New(), users(cluster.Eventual()) })
+	}, func(c *fixtureConfig) { c.lookup, c.kind = disthash.New(), users(cluster.Eventual()) })
 }
 
-func TestPage_TellsNoNamesUnlessAllowed(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestPage_HidesNamesByDefault(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.visit(20)
-		l := g.look()
+		l := g.observe()
 		if l.state.Names || len(dotsOf(t, l)) != 20 || slices.ContainsFunc(l.state.Members, func(m member) bool { return len(l.names[m.Address]) > 0 }) {
 			t.Errorf("state = %+v with names %v, want 20 unnamed dots", l.state, l.names)
 		}
-	}, func(c *galleryConfig) { c.reporter.Names = false })
+	}, func(c *fixtureConfig) { c.reporter.Names = false })
 }
 
-func TestPage_MembersAnswerOnlyWithTheirToken(t *testing.T) {
+func TestPage_ReportersRequireToken(t *testing.T) {
 	const token = "sixteen-bytes-at-least"
 	t.Run("wrong token", func(t *testing.T) {
-		open(t, 1, func(g *gallery) {
-			l := g.look()
+		open(t, 1, func(g *fixture) {
+			l := g.observe()
 			if m := l.state.Members[0]; m.Heard || !strings.Contains(m.Trouble, "configure the same token") {
 				t.Errorf("member = %+v, want no report and an error about the token", m)
 			}
-		}, func(c *galleryConfig) { c.reporter.Token = token })
+		}, func(c *fixtureConfig) { c.reporter.Token = token })
 	})
 	t.Run("matching token", func(t *testing.T) {
-		open(t, 1, func(g *gallery) {
+		open(t, 1, func(g *fixture) {
 			text := get(g.page, "/", header("Authorization", "Bearer "+token)).Body.String()
 			if !strings.Contains(text, "<th>m1</th>") || strings.Contains(text, token) {
 				t.Errorf("the page must show m1 and must not show the token:\n%s", text)
 			}
-		}, func(c *galleryConfig) { c.reporter.Token, c.page.Token = token, token })
+		}, func(c *fixtureConfig) { c.reporter.Token, c.page.Token = token, token })
 	})
 }
 
 func TestPage_RunsOnce(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+	open(t, 1, func(g *fixture) {
 		if err := g.page.Run(g.t.Context()); err == nil || !strings.Contains(err.Error(), "NewPage") {
 			t.Errorf("second Run = %v, want an error that mentions NewPage", err)
 		}

@@ -9,32 +9,32 @@ import (
 )
 
 // dryRunHost lets a lookup compute placement for a hypothetical view. It hosts no actors.
-type imagined struct {
+type dryRunHost struct {
 	self cluster.Member
 	view *cluster.View
 }
 
-var errImagined = errors.New("dashboard: cannot activate an actor during a dry run")
+var errDryRun = errors.New("dashboard: cannot activate an actor during a dry run")
 
-func (i imagined) Self() cluster.Member { return i.self }
+func (i dryRunHost) Self() cluster.Member { return i.self }
 
-func (i imagined) View() *cluster.View { return i.view }
+func (i dryRunHost) View() *cluster.View { return i.view }
 
-func (imagined) Activate(context.Context, cluster.Identity) (*actor.PID, error) {
-	return nil, errImagined
+func (dryRunHost) Activate(context.Context, cluster.Identity) (*actor.PID, error) {
+	return nil, errDryRun
 }
 
-func (imagined) Ask(context.Context, cluster.Member, cluster.Identity) (*actor.PID, error) {
-	return nil, errImagined
+func (dryRunHost) Ask(context.Context, cluster.Member, cluster.Identity) (*actor.PID, error) {
+	return nil, errDryRun
 }
 
-func (imagined) Retain(func(cluster.Identity) bool) {}
+func (dryRunHost) Retain(func(cluster.Identity) bool) {}
 
 // placement returns a router for view, or false if the lookup cannot compute placement
 // locally. Call end to release the router.
 func (r *Reporter) placement(ctx context.Context, view *cluster.View) (router cluster.Router, end func(), ok bool) {
 	self, _ := r.node.Load().Self()
-	locator, err := r.lookup.Bind(imagined{self, view})
+	locator, err := r.lookup.Bind(dryRunHost{self, view})
 	if err != nil {
 		return nil, nil, false
 	}
@@ -47,7 +47,7 @@ func (r *Reporter) placement(ctx context.Context, view *cluster.View) (router cl
 
 // destinations counts, by address, where this member's identities would move if it left.
 // The key "" counts identities whose kind has no other host.
-func (r *Reporter) heirs(ctx context.Context) (map[string]uint64, bool) {
+func (r *Reporter) destinations(ctx context.Context) (map[string]uint64, bool) {
 	node := r.node.Load()
 	self, _ := node.Self()
 	view := node.View()
@@ -62,10 +62,10 @@ func (r *Reporter) heirs(ctx context.Context) (map[string]uint64, bool) {
 		return nil, false
 	}
 	defer end()
-	heirs := make(map[string]uint64)
+	destinations := make(map[string]uint64)
 	for _, id := range r.journal.Active() {
-		heir, _ := router.Route(id)
-		heirs[heir.Address]++
+		owner, _ := router.Route(id)
+		destinations[owner.Address]++
 	}
-	return heirs, true
+	return destinations, true
 }

@@ -15,8 +15,8 @@ type plainPage struct {
 	*snapshot
 
 	Query string
-	Found *found
-	Fault *refusal
+	Found *searchResult
+	Fault *httpError
 }
 
 // Events returns the 30 most recent events, newest first.

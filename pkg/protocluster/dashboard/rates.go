@@ -8,7 +8,7 @@ import (
 )
 
 // maxPoints is the number of seconds shown in the charts.
-const mostPoints = 120
+const maxPoints = 120
 
 // A point holds one second of chart data.
 type point struct {
@@ -24,7 +24,7 @@ type point struct {
 }
 
 // counters is a snapshot of a node's counters.
-type counted struct {
+type counters struct {
 	system                     string
 	at                         time.Time
 	requests                   uint64
@@ -32,16 +32,16 @@ type counted struct {
 	latency                    tally.Counts
 }
 
-func count(s said) counted {
+func count(s pollResult) counters {
 	r := s.reply
-	c := counted{system: r.GetSystem(), at: s.answered, failures: r.GetFailures(), unknown: r.GetUnknown(), handled: r.GetHandled()}
+	c := counters{system: r.GetSystem(), at: s.answered, failures: r.GetFailures(), unknown: r.GetUnknown(), handled: r.GetHandled()}
 	copy(c.latency[:], r.GetLatency())
 	c.requests = c.latency.Total()
 	return c
 }
 
 // since returns the increase since before. If the node has restarted, that is all of c.
-func (c counted) since(before counted) counted {
+func (c counters) since(before counters) counters {
 	if c.system != before.system {
 		return c
 	}
@@ -55,22 +55,22 @@ func (c counted) since(before counted) counted {
 
 // rates turns the nodes' counters into chart points.
 type rates struct {
-	at     time.Time          // time of the last point
-	before map[string]counted // counters at that time, by address
-	points []point            // oldest first; copy-on-write
-	each   map[string]float64 // messages per second, by address
+	at     time.Time           // time of the last point
+	before map[string]counters // counters at that time, by address
+	points []point             // oldest first; copy-on-write
+	each   map[string]float64  // messages per second, by address
 }
 
 // add appends a point if a second has passed. A node's first report serves only as its
 // baseline.
-func (r *rates) add(now time.Time, all map[string]said) {
+func (r *rates) add(now time.Time, all map[string]pollResult) {
 	if now.Sub(r.at) < time.Second {
 		return
 	}
 	first := r.at.IsZero()
 	var p point
 	var latency tally.Counts
-	next, each := make(map[string]counted, len(all)), make(map[string]float64, len(all))
+	next, each := make(map[string]counters, len(all)), make(map[string]float64, len(all))
 	for address, s := range all {
 		if s.reply == nil {
 			continue
@@ -99,7 +99,7 @@ func (r *rates) add(now time.Time, all map[string]said) {
 		return
 	}
 	p.At, p.Median, p.Slow = now.UnixMilli(), milliseconds(latency.Quantile(0.5)), milliseconds(latency.Quantile(0.99))
-	kept := r.points[max(0, len(r.points)+1-mostPoints):]
+	kept := r.points[max(0, len(r.points)+1-maxPoints):]
 	r.points = append(slices.Clip(kept), p)
 }
 

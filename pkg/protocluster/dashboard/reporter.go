@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	mostSampled = 2048 // sampled identities per member, and per dashboard
-	mostName    = 120  // bytes of a displayed name
-	mostFound   = 16   // activations reported per identity
-	mostReason  = 1000 // bytes of a readiness error
-	tokenHeader = "protocluster-dashboard-token"
+	maxSampled     = 2048 // sampled identities per member, and per dashboard
+	maxNameBytes   = 120  // bytes of a displayed name
+	maxFound       = 16   // activations reported per identity
+	maxReasonBytes = 1000 // bytes of a readiness error
+	tokenHeader    = "protocluster-dashboard-token"
 )
 
 // ReporterConfig configures a [Reporter]. The zero value is valid.
@@ -53,12 +53,12 @@ type Reporter struct {
 	node     atomic.Pointer[cluster.Cluster]
 	leaving  atomic.Pointer[func()] // set by OnDrain
 	history  *history
-	troubles *troubles
+	warnings *warningLog
 }
 
 // NewReporter returns a reporter. Each node needs its own.
 func NewReporter(config ReporterConfig) *Reporter {
-	return &Reporter{config: config, began: time.Now(), journal: journal.New(mostSampled), history: new(history), troubles: new(troubles)}
+	return &Reporter{config: config, began: time.Now(), journal: journal.New(maxSampled), history: new(history), warnings: new(warningLog)}
 }
 
 // Watch returns a copy of c in which r observes every kind and serves reports on the
@@ -84,7 +84,7 @@ func (r *Reporter) Watch(c *cluster.Config) *cluster.Config {
 // Until then, r rejects all calls.
 func (r *Reporter) Attach(node *cluster.Cluster) {
 	if r.node.Swap(node) != node {
-		node.System().Events().Subscribe(r.history.hear)
+		node.System().Events().Subscribe(r.history.onEvent)
 	}
 }
 
@@ -103,7 +103,7 @@ type service struct {
 
 // Report implements dashboardpb.ReporterServer.
 func (s service) Report(ctx context.Context, request *dashboardpb.ReportRequest) (*dashboardpb.ReportReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
 	return s.r.report(s.r.node.Load(), request), nil
@@ -111,17 +111,17 @@ func (s service) Report(ctx context.Context, request *dashboardpb.ReportRequest)
 
 // Find implements dashboardpb.ReporterServer.
 func (s service) Find(ctx context.Context, request *dashboardpb.FindRequest) (*dashboardpb.FindReply, error) {
-	if err := s.r.admit(ctx); err != nil {
+	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
 	return s.r.find(request), nil
 }
 
 // authenticate returns an error if the caller lacks the token or r is not attached.
-func (r *Reporter) admit(ctx context.Context) error {
+func (r *Reporter) authenticate(ctx context.Context) error {
 	shown := metadata.ValueFromIncomingContext(ctx, tokenHeader)
 	switch {
-	case r.config.Token != "" && (len(shown) != 1 || !same(shown[0], r.config.Token)):
+	case r.config.Token != "" && (len(shown) != 1 || !secretsEqual(shown[0], r.config.Token)):
 		return status.Error(codes.Unauthenticated, "dashboard: wrong token for this member; configure the same token "+
 			"on the dashboard and the members")
 	case r.node.Load() == nil:
@@ -131,7 +131,7 @@ func (r *Reporter) admit(ctx context.Context) error {
 }
 
 // secretsEqual compares two secrets in constant time.
-func same(a, b string) bool {
+func secretsEqual(a, b string) bool {
 	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
 	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
 }
@@ -151,7 +151,7 @@ func (r *Reporter) report(node *cluster.Cluster, request *dashboardpb.ReportRequ
 		reply.StoreOut = int64(time.Since(stats.StoreOut))
 	}
 	if why := node.Ready(); why != nil {
-		reply.Unready = clip(why.Error(), mostReason)
+		reply.Unready = clip(why.Error(), maxReasonBytes)
 	}
 	reply.Version, reply.Age = version(), int64(time.Since(r.began))
 	for kind, n := range totals.Kinds {
@@ -178,11 +178,11 @@ func (r *Reporter) sample(s journal.Sample) *dashboardpb.Sample {
 }
 
 // shorten truncates s to about maxNameBytes and makes it valid UTF-8.
-func shorten(s string) string { return clip(s, mostName) }
+func shorten(s string) string { return clip(s, maxNameBytes) }
 
-func clip(s string, most int) string {
-	if len(s) > most {
-		s = s[:most-len("…")] + "…"
+func clip(s string, limit int) string {
+	if len(s) > limit {
+		s = s[:limit-len("…")] + "…"
 	}
 	return strings.ToValidUTF8(s, "�")
 }
@@ -233,7 +233,7 @@ func (r *Reporter) find(request *dashboardpb.FindRequest) *dashboardpb.FindReply
 			})
 		}
 		reply.Activations = append(reply.Activations, found)
-		if len(reply.Activations) == mostFound {
+		if len(reply.Activations) == maxFound {
 			break
 		}
 	}

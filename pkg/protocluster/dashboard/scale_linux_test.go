@@ -17,7 +17,7 @@ import (
 
 // maxCPU is the fraction of one CPU that a dashboard may use for 20 members and 100,000
 // identities, including the work done by the reporters.
-const mostCPU = 0.3
+const maxCPU = 0.3
 
 // BenchmarkScale measures the additional CPU time and the bytes sent for a dashboard with
 // one viewer.
@@ -42,17 +42,17 @@ func cost(b *testing.B, members, identities int) {
 		reporters[i].Attach(node.Cluster)
 	}
 	client := c.AddClient()
-	crowd(b, client, identities)
+	activateUsers(b, client, identities)
 	var with, without, bytes float64
 	for b.Loop() {
-		without += spent(b)
+		without += cpuUsage(b)
 		page := dashboard.NewPage(client.Cluster, reporters[members], dashboard.Config{})
 		ctx, cancel := context.WithCancel(b.Context())
 		ran := make(chan error, 1)
 		go func() { ran <- page.Run(ctx) }()
 		server := httptest.NewServer(page)
 		read := follow(ctx, b, server.URL)
-		with += spent(b)
+		with += cpuUsage(b)
 		cancel()
 		if err := <-ran; err != nil {
 			b.Error(err)
@@ -65,8 +65,8 @@ func cost(b *testing.B, members, identities int) {
 	b.ReportMetric(cpu, "processors")
 	b.ReportMetric(bytes/n, "bytes")
 	b.ReportMetric(0, "ns/op")
-	if cpu > mostCPU {
-		b.Errorf("the dashboard uses %.3f CPUs, want at most %v", cpu, mostCPU)
+	if cpu > maxCPU {
+		b.Errorf("the dashboard uses %.3f CPUs, want at most %v", cpu, maxCPU)
 	}
 }
 
@@ -92,7 +92,7 @@ func follow(ctx context.Context, b *testing.B, url string) <-chan int64 {
 }
 
 // cpuUsage measures the fraction of one CPU that this process uses over four seconds.
-func spent(b *testing.B) float64 {
+func cpuUsage(b *testing.B) float64 {
 	b.Helper()
 	used := func() time.Duration {
 		var u syscall.Rusage

@@ -12,7 +12,7 @@ import (
 )
 
 // activateUsers activates n users.
-func crowd(t testing.TB, client *testkit.Node, n int) {
+func activateUsers(t testing.TB, client *testkit.Node, n int) {
 	t.Helper()
 	var activating sync.WaitGroup
 	const each = 64
@@ -34,10 +34,10 @@ func crowd(t testing.TB, client *testkit.Node, n int) {
 
 // scale checks that the number of dots and the bytes sent to a browser stay bounded.
 func scale(t *testing.T, members, identities int) {
-	open(t, members, func(g *gallery) {
-		crowd(g.t, g.client, identities)
+	open(t, members, func(g *fixture) {
+		activateUsers(g.t, g.client, identities)
 		testkit.Advance(10 * time.Second)
-		l := g.look()
+		l := g.observe()
 		if l.state.Identities != identities || len(l.state.Members) != members {
 			t.Fatalf("got %d identities on %d members, want %d on %d", l.state.Identities, len(l.state.Members), identities, members)
 		}
@@ -50,10 +50,10 @@ func scale(t *testing.T, members, identities int) {
 		}
 		// The first second has the full initial state and four updates.
 		t.Logf("%d identities on %d members: %d dots, %d bytes in the first second", identities, members, len(dots), l.bytes)
-		if most := 120<<10 + 5*1024*members; l.bytes > most {
-			t.Errorf("%d bytes in the first second, want at most %d", l.bytes, most)
+		if limit := 120<<10 + 5*1024*members; l.bytes > limit {
+			t.Errorf("%d bytes in the first second, want at most %d", l.bytes, limit)
 		}
-	}, func(c *galleryConfig) {
+	}, func(c *fixtureConfig) {
 		c.lookup, c.kind, c.reporter.Names = disthash.New(), users(cluster.Eventual()), false
 	})
 }

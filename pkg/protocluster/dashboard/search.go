@@ -14,58 +14,58 @@ import (
 )
 
 // searchResult holds everything known about one identity.
-type found struct {
-	Identity string   `json:"identity"`
-	Dot      uint64   `json:"dot"` // ID of its dot, if it is sampled
-	Answer   string   `json:"answer"`
-	Where    string   `json:"where,omitempty"` // address of its host
-	Stays    []stay   `json:"stays"`           // newest first
-	Unasked  []string `json:"unasked"`         // names of the members that did not respond
+type searchResult struct {
+	Identity string           `json:"identity"`
+	Dot      uint64           `json:"dot"` // ID of its dot, if it is sampled
+	Answer   string           `json:"answer"`
+	Where    string           `json:"where,omitempty"` // address of its host
+	Stays    []activationInfo `json:"stays"`           // newest first
+	Unasked  []string         `json:"unasked"`         // names of the members that did not respond
 }
 
 // An httpError is an error response.
-type refusal struct {
+type httpError struct {
 	status int
 	text   string
 }
 
 // search looks up an identity on all responding members.
-func (p *Page) search(r *http.Request, q string) (*found, *refusal) {
+func (p *Page) search(r *http.Request, q string) (*searchResult, *httpError) {
 	id, err := cluster.ParseIdentity(q)
 	switch {
-	case len(q) > mostQuery:
-		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", mostQuery)}
+	case len(q) > maxQueryBytes:
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("the query is too long; use at most %d bytes", maxQueryBytes)}
 	case err != nil:
-		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("invalid identity %q; use the form kind/identity, such as user/123", q)}
 	}
 	select {
 	case p.searches <- struct{}{}:
 		defer func() { <-p.searches }()
 	default:
-		return nil, &refusal{http.StatusTooManyRequests, "too many searches in progress; try again shortly"}
+		return nil, &httpError{http.StatusTooManyRequests, "too many searches in progress; try again shortly"}
 	}
 	now, _ := p.now.Load()
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), pollTimeout)
 	defer cancel()
-	said, unasked := now.find(ctx, id)
-	return newFound(id, p.dossiers.add(id, said, now), unasked), nil
+	reported, unasked := now.find(ctx, id)
+	return newSearchResult(id, p.searchCache.add(id, reported, now), unasked), nil
 }
 
-func newFound(id cluster.Identity, stays []stay, unasked []string) *found {
-	f := &found{
+func newSearchResult(id cluster.Identity, activations []activationInfo, unasked []string) *searchResult {
+	f := &searchResult{
 		Identity: shorten(id.String()), Dot: journal.Hash(id) >> (64 - exactBits),
-		Stays: append([]stay{}, stays...), Unasked: unasked,
+		Stays: append([]activationInfo{}, activations...), Unasked: unasked,
 	}
-	f.conclude()
+	f.summarize()
 	return f
 }
 
 // find queries all responding members concurrently.
-func (s *snapshot) find(ctx context.Context, id cluster.Identity) (said []stay, unasked []string) {
+func (s *snapshot) find(ctx context.Context, id cluster.Identity) (reported []activationInfo, unasked []string) {
 	request := &dashboardpb.FindRequest{Kind: id.Kind, Identity: []byte(id.Identity)}
 	unasked = []string{}
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, l := range s.links {
 		m, is := s.member(l.address)
 		if !is || !m.Answers {
@@ -74,7 +74,7 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) (said []stay, 
 			}
 			continue
 		}
-		asking.Go(func() {
+		wg.Go(func() {
 			reply, err := l.find(ctx, request)
 			now := time.Now()
 			mu.Lock()
@@ -83,20 +83,20 @@ func (s *snapshot) find(ctx context.Context, id cluster.Identity) (said []stay, 
 				unasked = append(unasked, m.Name)
 				return
 			}
-			said = append(said, stay{Address: m.Address, system: reply.GetSystem()})
+			reported = append(reported, activationInfo{Address: m.Address, system: reply.GetSystem()})
 			for _, a := range reply.GetActivations() {
-				said = append(said, newStay(m, reply.GetSystem(), a, now))
+				reported = append(reported, newActivationInfo(m, reply.GetSystem(), a, now))
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	slices.SortFunc(unasked, compareNames)
-	return said, unasked
+	return reported, unasked
 }
 
 // summarize sets Where and the one-sentence Answer.
-func (f *found) conclude() {
-	var here []stay
+func (f *searchResult) summarize() {
+	var here []activationInfo
 	for _, s := range f.Stays {
 		if s.Lives && s.Seen {
 			here = append(here, s)

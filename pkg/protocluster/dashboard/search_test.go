@@ -11,14 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func TestSearch_TellsWhereAnIdentityIsAndWhatItDid(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestSearch_ShowsHostAndMessages(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		at := ""
 		for range 12 {
 			at = g.ask(user(123), secret).(string)
 		}
 		a := g.find(user(123))
-		m := g.look().member(t, a.Stays[0].Name)
+		m := g.observe().member(t, a.Stays[0].Name)
 		if a.Identity != "user/123" || a.Where != at || a.Answer != "user/123 is on "+m.Name || len(a.Stays) != 1 || len(a.Unasked) != 0 {
 			t.Fatalf("user/123 = %+v, want it on %s", a, at)
 		}
@@ -32,20 +32,20 @@ func TestSearch_TellsWhereAnIdentityIsAndWhatItDid(t *testing.T) {
 	})
 }
 
-func TestSearch_TellsWhyAnIdentityMoved(t *testing.T) {
+func TestSearch_ExplainsMove(t *testing.T) {
 	rows := []struct {
 		name string
-		move func(g *gallery, host int)
-		want []string                   // substrings of the reason
+		move func(g *fixture, host int)
+		want []string // substrings of the reason
 		end  string
 	}{
-		{"member killed", func(g *gallery, host int) { g.Kill(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
-		{"member left", func(g *gallery, host int) { g.Leave(host) }, []string{"moved because", "started leaving in epoch"}, "handed off"},
-		{"member paused", func(g *gallery, host int) { g.Pause(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
+		{"member killed", func(g *fixture, host int) { g.Kill(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
+		{"member left", func(g *fixture, host int) { g.Leave(host) }, []string{"moved because", "started leaving in epoch"}, "handed off"},
+		{"member paused", func(g *fixture, host int) { g.Pause(host) }, []string{"moved because", "was removed in epoch"}, "unknown"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			open(t, 3, func(g *gallery) {
+			open(t, 3, func(g *fixture) {
 				g.ask(user(1), secret)
 				before := g.find(user(1))
 				host := g.NodeOf(g.client, user(1))
@@ -69,8 +69,8 @@ func TestSearch_TellsWhyAnIdentityMoved(t *testing.T) {
 	}
 }
 
-func TestSearch_TellsThatANewMemberTookItsShare(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestSearch_ExplainsMoveToNewMember(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		const n = 40
 		g.visit(n)
 		for i := range n {
@@ -97,8 +97,8 @@ func TestSearch_TellsThatANewMemberTookItsShare(t *testing.T) {
 	})
 }
 
-func TestSearch_TellsHowActivationsEnded(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestSearch_ShowsEndedActivations(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		g.ask(user(1), secret)
 		if reply := g.ask(user(1), 1); reply != "stopping" {
 			t.Fatalf("reply = %v, want stopping", reply)
@@ -115,8 +115,8 @@ func TestSearch_TellsHowActivationsEnded(t *testing.T) {
 	})
 }
 
-func TestSearch_TellsOfAPanic(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestSearch_ShowsPanic(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		_, _ = g.client.Request(g.t.Context(), user(1), "panic")
 		a := g.find(user(1))
 		if len(a.Stays) != 1 || len(a.Stays[0].Last) != 1 || a.Stays[0].Last[0].Outcome != "panicked" {
@@ -125,8 +125,8 @@ func TestSearch_TellsOfAPanic(t *testing.T) {
 	})
 }
 
-func TestSearch_WithoutItsMemberIsToldAsFarAsItIsKnown(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestSearch_ShowsLastKnownHost(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.ask(user(1), secret)
 		before := g.find(user(1))
 		g.Kill(g.NodeOf(g.client, user(1)))
@@ -138,8 +138,8 @@ func TestSearch_WithoutItsMemberIsToldAsFarAsItIsKnown(t *testing.T) {
 	})
 }
 
-func TestSearch_RefusesWhatIsNoIdentity(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestSearch_RejectsInvalidIdentity(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		rows := []struct{ name, query, want string }{
 			{"nothing", "", "use the form kind/identity"},
 			{"no kind", "123", "use the form kind/identity"},
@@ -160,7 +160,7 @@ func FuzzSearch(f *testing.F) {
 	for _, q := range []string{"user/1", "user/<script>alert(1)</script>", "user/\xff\x00", "a/b/c", "user/" + strings.Repeat("ü", 600), "%", "\u2028/\u2028"} {
 		f.Add(q)
 	}
-	page := lonelyPage()
+	page := unjoinedPage()
 	f.Fuzz(func(t *testing.T, q string) {
 		for _, path := range []string{"/identity", "/"} {
 			w := get(page, path+"?q="+url.QueryEscape(q))

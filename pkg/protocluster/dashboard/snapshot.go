@@ -120,7 +120,7 @@ func (s *snapshot) name(address string) string {
 }
 
 // newMemberInfo combines a member's entry in the view with its own report.
-func about(address string, in cluster.Member, s said, now time.Time) memberInfo {
+func newMemberInfo(address string, in cluster.Member, s pollResult, now time.Time) memberInfo {
 	m := memberInfo{Address: address, Name: address, ID: in.ID, Status: "out", Heard: s.reply != nil}
 	if in.ID != "" {
 		m.Status = in.Status.String()
@@ -132,7 +132,7 @@ func about(address string, in cluster.Member, s said, now time.Time) memberInfo 
 		return m
 	}
 	r := s.reply
-	m.Answers, m.Silent = answers(s, now), now.Sub(s.answered).Milliseconds()
+	m.Answers, m.Silent = responding(s, now), now.Sub(s.answered).Milliseconds()
 	if r.GetName() != "" {
 		m.Name = shorten(r.GetName())
 	}
@@ -152,25 +152,25 @@ func about(address string, in cluster.Member, s said, now time.Time) memberInfo 
 }
 
 // responding reports whether a node is currently responding.
-func answers(s said, now time.Time) bool {
-	return s.reply != nil && status.Code(s.err) != codes.Unavailable && now.Sub(s.waited) < silence
+func responding(s pollResult, now time.Time) bool {
+	return s.reply != nil && status.Code(s.err) != codes.Unavailable && now.Sub(s.waited) < silenceLimit
 }
 
 // leases reports whether a node uses leases.
-func leases(s said) bool { return s.reply.GetStoreAge() != 0 || s.reply.GetLeased() }
+func leases(s pollResult) bool { return s.reply.GetStoreAge() != 0 || s.reply.GetLeased() }
 
 // serving reports whether a node's actors can currently handle messages.
-func acts(s said, now time.Time) bool {
-	return answers(s, now) && (s.reply.GetStrict() == 0 || s.reply.GetLeased())
+func serving(s pollResult, now time.Time) bool {
+	return responding(s, now) && (s.reply.GetStrict() == 0 || s.reply.GetLeased())
 }
 
 // short abbreviates an epoch to its last six digits. Epochs that start from a timestamp
 // have 13 digits, and only the last few change.
 func short(epoch uint64) string {
-	const most = 6
+	const limit = 6
 	s := strconv.FormatUint(epoch, 10)
-	if len(s) <= most {
+	if len(s) <= limit {
 		return s
 	}
-	return "…" + strings.TrimPrefix(s, s[:len(s)-most])
+	return "…" + strings.TrimPrefix(s, s[:len(s)-limit])
 }

@@ -9,9 +9,9 @@ import (
 
 const (
 	// writeTimeout is how long a browser has to read each update.
-	slowest = 5 * time.Second
+	writeTimeout = 5 * time.Second
 	// keepaliveEvery is the longest that a stream stays silent.
-	quiet = 15 * time.Second
+	keepaliveEvery = 15 * time.Second
 )
 
 // A viewer tracks what has been sent on one event stream.
@@ -39,17 +39,17 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 	control := http.NewResponseController(w)
 	v := viewer{samples: make(map[string]uint64)}
 	v.text.WriteString("retry: 1000\n\n")
-	wake := time.NewTimer(quiet)
+	wake := time.NewTimer(keepaliveEvery)
 	defer wake.Stop()
 	for {
 		now, changed := p.now.Load()
-		v.take(now)
-		_ = control.SetWriteDeadline(time.Now().Add(slowest)) // not every ResponseWriter supports deadlines
+		v.update(now)
+		_ = control.SetWriteDeadline(time.Now().Add(writeTimeout)) // not every ResponseWriter supports deadlines
 		if _, err := w.Write(v.text.Bytes()); err != nil || control.Flush() != nil {
 			return
 		}
 		v.text.Reset()
-		wake.Reset(quiet)
+		wake.Reset(keepaliveEvery)
 		select {
 		case <-changed:
 		case <-wake.C:
@@ -63,7 +63,7 @@ func (p *Page) events(w http.ResponseWriter, r *http.Request) {
 }
 
 // update appends everything in the snapshot that has not been sent yet.
-func (v *viewer) take(now *snapshot) {
+func (v *viewer) update(now *snapshot) {
 	if now.state == nil || now.At.Equal(v.at) {
 		return
 	}
@@ -80,9 +80,9 @@ func (v *viewer) take(now *snapshot) {
 			delete(v.samples, address)
 		}
 	}
-	if news := after(now.events, v.event); len(news) > 0 {
-		v.event = news[len(news)-1].ID
-		v.encode("events", news)
+	if fresh := after(now.events, v.event); len(fresh) > 0 {
+		v.event = fresh[len(fresh)-1].ID
+		v.encode("events", fresh)
 	}
 	var points []point
 	for _, pt := range now.points {

@@ -15,22 +15,22 @@ import (
 )
 
 // subscribe opens the event stream without reading it.
-func (g *gallery) subscribe(ctx context.Context) *http.Response {
+func (g *fixture) subscribe(ctx context.Context) *http.Response {
 	g.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/events", nil)
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	response, err := g.visitor().Do(r)
+	response, err := g.httpClient().Do(r)
 	if err != nil {
 		g.t.Fatal(err)
 	}
 	return response
 }
 
-func TestStream_EndsWithThePage(t *testing.T) {
-	open(t, 1, func(g *gallery) {
-		l := &look{dots: make(map[string][]uint64), names: make(map[string][]string)}
+func TestStream_EndsWhenRunReturns(t *testing.T) {
+	open(t, 1, func(g *fixture) {
+		l := &browserState{dots: make(map[string][]uint64), names: make(map[string][]string)}
 		var reading sync.WaitGroup
 		reading.Go(func() { g.stream(g.t.Context(), l) })
 		testkit.Advance(3 * time.Second)
@@ -43,8 +43,8 @@ func TestStream_EndsWithThePage(t *testing.T) {
 	})
 }
 
-func TestStream_EndsWithItsReader(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestStream_EndsWhenClientDisconnects(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		for range 200 { // more than the viewer limit
 			ctx, cancel := context.WithCancel(g.t.Context())
 			response := g.subscribe(ctx)
@@ -59,8 +59,8 @@ func TestStream_EndsWithItsReader(t *testing.T) {
 	})
 }
 
-func TestStream_AReaderThatDoesNotReadIsLetGo(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestStream_ClosesStalledClient(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		g.visit(population)
 		response := g.subscribe(g.t.Context())
 		defer response.Body.Close()
@@ -68,7 +68,7 @@ func TestStream_AReaderThatDoesNotReadIsLetGo(t *testing.T) {
 			testkit.Advance(5 * time.Second)
 			g.ask(user(1), secret)
 		}
-		l := g.look() // other viewers are unaffected
+		l := g.observe() // other viewers are unaffected
 		if l.state.Identities != population {
 			t.Errorf("another viewer sees %+v, want all identities", l.state)
 		}
@@ -82,8 +82,8 @@ func TestStream_AReaderThatDoesNotReadIsLetGo(t *testing.T) {
 	})
 }
 
-func TestStream_IsForSoManyAtATime(t *testing.T) {
-	open(t, 1, func(g *gallery) {
+func TestStream_LimitsViewers(t *testing.T) {
+	open(t, 1, func(g *fixture) {
 		for range 64 {
 			if response := g.subscribe(g.t.Context()); response.StatusCode != http.StatusOK {
 				t.Fatalf("status %d, want 200", response.StatusCode)
@@ -100,23 +100,23 @@ func TestStream_IsForSoManyAtATime(t *testing.T) {
 }
 
 // A browser that reconnects receives the full state again.
-func TestStream_BeginsWithEverything(t *testing.T) {
-	open(t, 2, func(g *gallery) {
+func TestStream_StartsWithFullState(t *testing.T) {
+	open(t, 2, func(g *fixture) {
 		g.visit(population)
 		testkit.Advance(time.Minute)
-		first, second := g.look(), g.look()
+		first, second := g.observe(), g.observe()
 		if len(dotsOf(t, first)) != population || len(dotsOf(t, second)) != population || len(second.points) < 60 {
 			t.Errorf("the second stream has %d dots and %d points, want all of them", len(dotsOf(t, second)), len(second.points))
 		}
 	})
 }
 
-func TestStream_SendsWhatIsNew(t *testing.T) {
-	open(t, 3, func(g *gallery) {
+func TestStream_SendsOnlyChanges(t *testing.T) {
+	open(t, 3, func(g *fixture) {
 		g.visit(population)
 		ctx, cancel := context.WithTimeout(g.t.Context(), 41*time.Second)
 		defer cancel()
-		l := &look{dots: make(map[string][]uint64), names: make(map[string][]string)}
+		l := &browserState{dots: make(map[string][]uint64), names: make(map[string][]string)}
 		g.stream(ctx, l)
 		if perSecond := l.bytes / 41; perSecond > 8<<10 {
 			t.Errorf("%d bytes per second for 3 idle members, want at most 8 KiB", perSecond)
@@ -131,7 +131,7 @@ func TestServe_ReturnsWhenTheListenerFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = l.Close()
-		page := lonelyPage()
+		page := unjoinedPage()
 		if err := page.Serve(t.Context(), l); err == nil || !strings.HasPrefix(err.Error(), "dashboard: ") {
 			t.Errorf("Serve = %v, want the listener's error", err)
 		}

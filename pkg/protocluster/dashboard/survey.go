@@ -12,34 +12,34 @@ import (
 
 // commandTimeout is how long members have to respond to an admin command. It is longer
 // than pollTimeout because there is only one attempt.
-const unhurried = 3 * time.Second
+const commandTimeout = 3 * time.Second
 
 // survey polls all members once, concurrently, and returns a snapshot. Call end to close
 // the snapshot's connections.
 func (r *Reporter) survey(ctx context.Context) (now *snapshot, end func()) {
 	node := r.node.Load()
 	view := node.View()
-	links, all := make([]*link, len(view.Members)), make([]said, len(view.Members))
-	ctx, cancel := context.WithTimeout(ctx, unhurried)
+	links, all := make([]*link, len(view.Members)), make([]pollResult, len(view.Members))
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, m := range view.Members {
 		l := &link{address: m.Address, node: node, token: r.config.Token}
 		if m.Address == node.System().Address() {
 			l.self = r
 		}
 		links[i] = l
-		asking.Go(func() {
-			all[i].reply, all[i].err = l.report(ctx, &dashboardpb.ReportRequest{Level: sparse})
+		wg.Go(func() {
+			all[i].reply, all[i].err = l.report(ctx, &dashboardpb.ReportRequest{Level: noSample})
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	at := time.Now()
 	now = &snapshot{At: at, Cluster: r.cluster, Epoch: view.Epoch, Self: node.System().Address(), changes: r.history.all(), links: links}
 	for i, m := range view.Members {
 		all[i].answered, all[i].waited = at, at
-		info := about(m.Address, m, all[i], at)
-		if !acts(all[i], at) {
+		info := newMemberInfo(m.Address, m, all[i], at)
+		if !serving(all[i], at) {
 			info.Idle = 1 // the duration is unknown
 		}
 		now.Members = append(now.Members, info)
@@ -53,7 +53,7 @@ func (r *Reporter) survey(ctx context.Context) (now *snapshot, end func()) {
 }
 
 // noSample is a sampling level so high that the sample is almost always empty.
-const sparse = 63
+const noSample = 63
 
 // history holds the membership changes since Attach, reconstructed from events.
 type history struct {
@@ -61,7 +61,7 @@ type history struct {
 	changes []change // oldest first; copy-on-write
 }
 
-func (h *history) hear(event any) {
+func (h *history) onEvent(event any) {
 	c := change{at: time.Now()}
 	switch e := event.(type) {
 	case *cluster.MemberJoined:
@@ -80,7 +80,7 @@ func (h *history) hear(event any) {
 func (h *history) add(c change) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	kept := h.changes[max(0, len(h.changes)+1-mostChanges):]
+	kept := h.changes[max(0, len(h.changes)+1-maxChanges):]
 	h.changes = append(slices.Clip(kept), c)
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // maxEvents is the number of events to keep.
-const mostEvents = 200
+const maxEvents = 200
 
 // Event severities.
 const (
@@ -42,7 +42,7 @@ func (t *timeline) add(e event, format string, args ...any) {
 	if e.Weight == "" {
 		e.Weight = plain
 	}
-	kept := t.events[max(0, len(t.events)+1-mostEvents):]
+	kept := t.events[max(0, len(t.events)+1-maxEvents):]
 	t.events = append(slices.Clip(kept), e)
 }
 

@@ -16,10 +16,10 @@ type verdict struct {
 const (
 	// outageThreshold is how long a store must be unavailable before the verdict reports
 	// it.
-	patient = 3 * time.Second
+	outageThreshold = 3 * time.Second
 	// failureThreshold is the percentage of failed requests at which the verdict reports
 	// them.
-	fewest = 2
+	failureThreshold = 2
 )
 
 // judge returns the verdict for the most serious problem, given the members, the number
@@ -59,19 +59,19 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	case twice > 0:
 		return verdict{worst, fmt.Sprintf("%s active on two members at once", number(twice, "identity is", "identities are"))}
 	case waiting > 0:
-		return verdict{bad, fmt.Sprintf("%s unavailable%s: %s", number(waiting, "identity", "identities"), during(idle), some(why))}
+		return verdict{bad, fmt.Sprintf("%s unavailable%s: %s", number(waiting, "identity", "identities"), during(idle), joinFew(why))}
 	case len(why) > 0:
-		return verdict{bad, some(why)}
+		return verdict{bad, joinFew(why)}
 	case up == 0:
 		return verdict{bad, "No member is up"}
-	case out >= patient:
+	case out >= outageThreshold:
 		return verdict{bad, fmt.Sprintf("View store unreachable for %s: members cannot join or be replaced, and strict "+
 			"kinds pause after 68 s",
 			roughly(out))}
-	case failing >= fewest:
+	case failing >= failureThreshold:
 		return verdict{bad, fmt.Sprintf("%.0f%% of requests are failing", failing)}
 	case len(away) > 0:
-		return verdict{plain, where + "; " + some(away)}
+		return verdict{plain, where + "; " + joinFew(away)}
 	}
 	return verdict{good, "Healthy: " + where}
 }
@@ -106,10 +106,10 @@ func during(d time.Duration) string {
 }
 
 // joinFew joins the first three items and counts the rest.
-func some(said []string) string {
-	const most = 3
-	if len(said) > most {
-		said = append(slices.Clone(said[:most]), fmt.Sprintf("… (%d in total)", len(said)))
+func joinFew(items []string) string {
+	const limit = 3
+	if len(items) > limit {
+		items = append(slices.Clone(items[:limit]), fmt.Sprintf("… (%d in total)", len(items)))
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(items, ", ")
 }

@@ -15,7 +15,7 @@ func expiry(secure *tls.Config) prometheus.Collector {
 		Name: "member_certificate_expiry_timestamp_seconds",
 		Help: "Expiry time of the member's TLS certificate, in seconds since the Unix epoch.",
 	}, func() float64 {
-		cert, err := shown(secure)
+		cert, err := currentCertificate(secure)
 		if err != nil {
 			return 0
 		}
@@ -24,7 +24,7 @@ func expiry(secure *tls.Config) prometheus.Collector {
 }
 
 // currentCertificate returns the certificate that the node presents to its peers.
-func shown(secure *tls.Config) (*x509.Certificate, error) {
+func currentCertificate(secure *tls.Config) (*x509.Certificate, error) {
 	var cert *tls.Certificate
 	if secure.GetCertificate != nil {
 		var err error

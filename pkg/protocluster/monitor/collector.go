@@ -18,7 +18,7 @@ type collector struct {
 	latency *prometheus.Desc
 	kinds   *prometheus.Desc // latency by kind
 
-	lost, letters atomic.Uint64 // counted since NewCollector
+	lost, deadLetters atomic.Uint64 // counted since NewCollector
 }
 
 // NewCollector returns a collector of node's metrics, for use with your own registry.
@@ -39,14 +39,14 @@ func NewCollector(node *cluster.Cluster) prometheus.Collector {
 	c.latency = describe("request_duration_seconds", "Latency of requests made by this node, including failed ones. "+
 		"The sum is estimated from the buckets.")
 	c.kinds = describe("kind_request_duration_seconds", "Latency of requests made by this node, by target kind.", "kind")
-	node.System().Events().Subscribe(c.hear)
+	node.System().Events().Subscribe(c.onEvent)
 	return c
 }
 
-func (c *collector) hear(event any) {
+func (c *collector) onEvent(event any) {
 	switch e := event.(type) {
 	case *actor.DeadLetter:
-		c.letters.Add(1)
+		c.deadLetters.Add(1)
 	case *cluster.MemberLeft:
 		if e.Lost {
 			c.lost.Add(1)
@@ -65,11 +65,11 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
-	now := &moment{node: c.node, stats: c.node.Stats(), kinds: c.node.KindStats(), view: c.node.View(),
-		lost: c.lost.Load(), letters: c.letters.Load()}
+	now := &scrapeState{node: c.node, stats: c.node.Stats(), kinds: c.node.KindStats(), view: c.node.View(),
+		lost: c.lost.Load(), deadLetters: c.deadLetters.Load()}
 	for i, m := range c.metrics {
 		kind := prometheus.GaugeValue
-		if m.counts {
+		if m.counter {
 			kind = prometheus.CounterValue
 		}
 		for label, value := range m.values(now) {
@@ -95,15 +95,15 @@ const (
 
 // histogram converts latency to a Prometheus histogram.
 func histogram(desc *prometheus.Desc, latency cluster.Latency, labels ...string) prometheus.Metric {
-	upto := make(map[float64]uint64)
+	buckets := make(map[float64]uint64)
 	var count uint64
 	var sum float64
 	for i, n := range latency { // bucket i ends at 2^(i/2) µs
 		count += n
 		sum += float64(n) * math.Exp2(float64(i)/2-0.25) / 1e6
 		if octave := i / 2; i%2 == 0 && octave >= firstOctave && octave <= lastOctave {
-			upto[math.Exp2(float64(octave))/1e6] = count
+			buckets[math.Exp2(float64(octave))/1e6] = count
 		}
 	}
-	return prometheus.MustNewConstHistogram(desc, count, sum, upto, labels...)
+	return prometheus.MustNewConstHistogram(desc, count, sum, buckets, labels...)
 }

@@ -45,13 +45,13 @@ func Handler(node *cluster.Cluster, config Config) http.Handler {
 		metrics = prometheus.Gatherers{metrics, registry}
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", answer("alive", func() error {
-		if why := node.Ready(); errors.Is(why, cluster.ErrStranded) {
-			return why
+	mux.HandleFunc("GET /livez", probe("alive", func() error {
+		if check := node.Ready(); errors.Is(check, cluster.ErrStranded) {
+			return check
 		}
 		return nil
 	}))
-	mux.HandleFunc("GET /readyz", answer("ready", node.Ready))
+	mux.HandleFunc("GET /readyz", probe("ready", node.Ready))
 	mux.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}))
 	if config.Profiles {
 		mux.HandleFunc("/debug/pprof/", pprof.Index)
@@ -71,14 +71,14 @@ func cmdline(w http.ResponseWriter, _ *http.Request) {
 
 // probe returns a handler that responds with the given text, or with 503 and the error if
 // the check fails.
-func answer(well string, why func() error) http.HandlerFunc {
+func probe(text string, check func() error) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if err := why(); err != nil {
+		if err := check(); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		_, _ = io.WriteString(w, well+"\n") // the client may have disconnected
+		_, _ = io.WriteString(w, text+"\n") // the client may have disconnected
 	}
 }

@@ -11,18 +11,18 @@ import (
 // depend on them.
 type metric struct {
 	name, help string
-	counts     bool                                 // counter rather than gauge
-	label      string                               // empty if the metric has no label
-	values     func(now *moment) map[string]float64 // by label value; empty if the metric does not apply
+	counter    bool                                      // counter rather than gauge
+	label      string                                    // empty if the metric has no label
+	values     func(now *scrapeState) map[string]float64 // by label value; empty if the metric does not apply
 }
 
 // scrapeState is the node's state at the time of a scrape.
-type moment struct {
-	node          *cluster.Cluster
-	stats         cluster.Stats
-	kinds         map[string]cluster.KindStats
-	view          *cluster.View
-	lost, letters uint64
+type scrapeState struct {
+	node              *cluster.Cluster
+	stats             cluster.Stats
+	kinds             map[string]cluster.KindStats
+	view              *cluster.View
+	lost, deadLetters uint64
 }
 
 // one returns the values of a metric that has no label.
@@ -30,18 +30,20 @@ func one[N uint64 | float64](value N) map[string]float64 {
 	return map[string]float64{"": float64(value)}
 }
 
-func metrics() []metric { return slices.Concat(ofMembers(), ofMessages(), ofLease(), ofStore()) }
+func metrics() []metric {
+	return slices.Concat(memberMetrics(), messageMetrics(), leaseMetrics(), viewStoreMetrics())
+}
 
-func ofMembers() []metric {
+func memberMetrics() []metric {
 	return []metric{
 		{name: "ready",
-			help: "1 if the node is ready, otherwise 0. See /readyz for the reason.", values: func(now *moment) map[string]float64 {
+			help: "1 if the node is ready, otherwise 0. See /readyz for the reason.", values: func(now *scrapeState) map[string]float64 {
 				if now.node.Ready() != nil {
 					return one(0.0)
 				}
 				return one(1.0)
 			}},
-		{name: "members", help: "Members in the node's view, by status.", label: "status", values: func(now *moment) map[string]float64 {
+		{name: "members", help: "Members in the node's view, by status.", label: "status", values: func(now *scrapeState) map[string]float64 {
 			members := make(map[string]float64)
 			for _, status := range []cluster.Status{cluster.Joining, cluster.Up, cluster.Leaving} {
 				members[status.String()] = 0
@@ -51,22 +53,22 @@ func ofMembers() []metric {
 			}
 			return members
 		}},
-		{name: "members_lost_total", help: "Members that this node saw crash, stall or become unreachable.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.lost) }},
+		{name: "members_lost_total", help: "Members that this node saw crash, stall or become unreachable.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.lost) }},
 		{name: "view_epoch", help: "Epoch of the node's view. With a view store, it differs between members only briefly.",
-			values: func(now *moment) map[string]float64 { return one(now.view.Epoch) }},
+			values: func(now *scrapeState) map[string]float64 { return one(now.view.Epoch) }},
 		{name: "activations",
 			help: "Active identities on this node, by kind. Updated every second.", label: "kind", values: activations},
-		{name: "activations_started_total", help: "Activations started on this node.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.stats.Activations) }},
-		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.stats.Displaced) }},
+		{name: "activations_started_total", help: "Activations started on this node.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Activations) }},
+		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Displaced) }},
 	}
 }
 
 // activations returns the counts that the member gossips, so a scrape does not have to
 // count anything.
-func activations(now *moment) map[string]float64 {
+func activations(now *scrapeState) map[string]float64 {
 	me, _ := now.node.Self()
 	active := make(map[string]float64)
 	for kind, n := range now.node.Loads()[me.ID].Activations {
@@ -75,15 +77,15 @@ func activations(now *moment) map[string]float64 {
 	return active
 }
 
-func ofMessages() []metric {
+func messageMetrics() []metric {
 	return []metric{
 		{name: "request_failures_total",
-			help: "Requests made by this node that failed, including errors returned by actors.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.stats.Failures) }},
+			help: "Requests made by this node that failed, including errors returned by actors.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Failures) }},
 		{name: "kind_request_failures_total",
 			help: "Failed requests by target kind. The empty kind " +
-				"collects kinds that no request has reached.", counts: true, label: "kind",
-			values: func(now *moment) map[string]float64 {
+				"collects kinds that no request has reached.", counter: true, label: "kind",
+			values: func(now *scrapeState) map[string]float64 {
 				failures := make(map[string]float64)
 				for kind, stats := range now.kinds {
 					failures[kind] = float64(stats.Failures)
@@ -91,19 +93,19 @@ func ofMessages() []metric {
 				return failures
 			}},
 		{name: "request_unknown_outcomes_total",
-			help: "Failed requests that may or may not have been executed.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.stats.Unknown) }},
-		{name: "retries_total", help: "Retried attempts of requests, sends and lookups.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.stats.Retries) }},
-		{name: "lookups_total", help: "Identity lookups, by PID cache result.", counts: true, label: "cache",
-			values: func(now *moment) map[string]float64 {
+			help: "Failed requests that may or may not have been executed.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Unknown) }},
+		{name: "retries_total", help: "Retried attempts of requests, sends and lookups.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Retries) }},
+		{name: "lookups_total", help: "Identity lookups, by PID cache result.", counter: true, label: "cache",
+			values: func(now *scrapeState) map[string]float64 {
 				return map[string]float64{"hit": float64(now.stats.CacheHits), "miss": float64(now.stats.CacheMisses)}
 			}},
-		{name: "dead_letters_total", help: "Messages sent to actors that do not exist.", counts: true,
-			values: func(now *moment) map[string]float64 { return one(now.letters) }},
+		{name: "dead_letters_total", help: "Messages sent to actors that do not exist.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.deadLetters) }},
 		{name: "rejections_total", help: "Messages and connections from other nodes " +
-			"that this node rejected, by reason.", counts: true, label: "reason",
-			values: func(now *moment) map[string]float64 {
+			"that this node rejected, by reason.", counter: true, label: "reason",
+			values: func(now *scrapeState) map[string]float64 {
 				rejected := make(map[string]float64)
 				if remote := now.node.Remote(); remote != nil {
 					for reason, n := range remote.Rejected() {
@@ -117,8 +119,8 @@ func ofMessages() []metric {
 
 // withViewStore returns the values function for a metric that exists only on members with
 // a view store.
-func stored(value func(s *cluster.Stats) float64) func(*moment) map[string]float64 {
-	return func(now *moment) map[string]float64 {
+func withViewStore(value func(s *cluster.Stats) float64) func(*scrapeState) map[string]float64 {
+	return func(now *scrapeState) map[string]float64 {
 		if now.stats.StoreAge == 0 {
 			return nil
 		}
@@ -126,29 +128,29 @@ func stored(value func(s *cluster.Stats) float64) func(*moment) map[string]float
 	}
 }
 
-func ofLease() []metric {
+func leaseMetrics() []metric {
 	return []metric{
 		{name: "lease_remaining_seconds",
 			help:   "Time left on the member's lease. At 0, messages to strict kinds wait.",
-			values: stored(func(s *cluster.Stats) float64 { return s.Lease.Seconds() })},
-		{name: "lease_lapses_total", help: "Times the lease expired, delaying messages to strict kinds.", counts: true,
-			values: stored(func(s *cluster.Stats) float64 { return float64(s.Lapses) })},
-		{name: "evictions_total", help: "Times this member was removed from the cluster without having left.", counts: true,
-			values: stored(func(s *cluster.Stats) float64 { return float64(s.Evictions) })},
+			values: withViewStore(func(s *cluster.Stats) float64 { return s.Lease.Seconds() })},
+		{name: "lease_lapses_total", help: "Times the lease expired, delaying messages to strict kinds.", counter: true,
+			values: withViewStore(func(s *cluster.Stats) float64 { return float64(s.Lapses) })},
+		{name: "evictions_total", help: "Times this member was removed from the cluster without having left.", counter: true,
+			values: withViewStore(func(s *cluster.Stats) float64 { return float64(s.Evictions) })},
 		{name: "violations_total",
-			help: "Invariant violations, caused by a bug or by a clock rate that is off by more than 1%.", counts: true,
-			values: stored(func(s *cluster.Stats) float64 { return float64(s.Violations) })},
+			help: "Invariant violations, caused by a bug or by a clock rate that is off by more than 1%.", counter: true,
+			values: withViewStore(func(s *cluster.Stats) float64 { return float64(s.Violations) })},
 	}
 }
 
-func ofStore() []metric {
+func viewStoreMetrics() []metric {
 	return []metric{
-		{name: "store_errors_total", help: "Failed calls to the view store.", counts: true,
-			values: stored(func(s *cluster.Stats) float64 { return float64(s.StoreErrors) })},
-		{name: "store_writes_total", help: "Writes to the view store by this member.", counts: true,
-			values: stored(func(s *cluster.Stats) float64 { return float64(s.StoreWrites) })},
+		{name: "store_errors_total", help: "Failed calls to the view store.", counter: true,
+			values: withViewStore(func(s *cluster.Stats) float64 { return float64(s.StoreErrors) })},
+		{name: "store_writes_total", help: "Writes to the view store by this member.", counter: true,
+			values: withViewStore(func(s *cluster.Stats) float64 { return float64(s.StoreWrites) })},
 		{name: "store_outage_seconds", help: "How long the view store has been unreachable, or 0 if it is responding.",
-			values: stored(func(s *cluster.Stats) float64 {
+			values: withViewStore(func(s *cluster.Stats) float64 {
 				if s.StoreOut.IsZero() {
 					return 0
 				}
@@ -157,7 +159,7 @@ func ofStore() []metric {
 		{name: "store_evidence_age_seconds",
 			help: "Time since the view was last confirmed in the view store. Strict kinds pause at 73. Absent before " +
 				"the first confirmation.",
-			values: func(now *moment) map[string]float64 {
+			values: func(now *scrapeState) map[string]float64 {
 				if now.stats.StoreAge <= 0 {
 					return nil
 				}

@@ -61,9 +61,9 @@ func get(t testing.TB, h http.Handler, path string) (status int, text string) {
 }
 
 // failingProvider is a provider that fails after a minute.
-type briefly struct{ cluster.Provider }
+type failingProvider struct{ cluster.Provider }
 
-func (p briefly) Run(ctx context.Context, node cluster.Node) error {
+func (p failingProvider) Run(ctx context.Context, node cluster.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	return errors.Join(p.Provider.Run(ctx, node), errors.New("out of paper"))
@@ -75,9 +75,9 @@ func TestHandler_ProbesFollowTheNode(t *testing.T) {
 		h := monitor.Handler(n.Cluster, monitor.Config{})
 		expect := func(path string, status int, text string) {
 			t.Helper()
-			got, said := get(t, h, path)
-			assert.Equal(t, status, got, "%s returned %s", path, said)
-			assert.Contains(t, said, text)
+			got, body := get(t, h, path)
+			assert.Equal(t, status, got, "%s returned %s", path, body)
+			assert.Contains(t, body, text)
 		}
 		expect("/readyz", http.StatusServiceUnavailable, "not joined")
 		expect("/livez", http.StatusOK, "alive")
@@ -97,9 +97,9 @@ func TestHandler_ProbesFollowTheNode(t *testing.T) {
 	}, testkit.WithKinds(users()), testkit.WithLookup(partition.New()))
 }
 
-func TestHandler_OnlyANewStartHelps(t *testing.T) {
+func TestHandler_LivezFailsWhenStranded(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		n := c.New(func(c *cluster.Config) { c.Provider = briefly{c.Provider} })
+		n := c.New(func(c *cluster.Config) { c.Provider = failingProvider{c.Provider} })
 		require.NoError(t, n.Join(t.Context()))
 		testkit.Advance(2 * time.Minute)
 		status, text := get(t, monitor.Handler(n.Cluster, monitor.Config{}), "/livez")
@@ -108,7 +108,7 @@ func TestHandler_OnlyANewStartHelps(t *testing.T) {
 	})
 }
 
-func TestHandler_ProfilesAreThereIfAskedFor(t *testing.T) {
+func TestHandler_ProfilesAreOptIn(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
 	defer node.Close()
 	for want, config := range map[int]monitor.Config{http.StatusNotFound: {}, http.StatusOK: {Profiles: true}} {
@@ -120,7 +120,7 @@ func TestHandler_ProfilesAreThereIfAskedFor(t *testing.T) {
 }
 
 // The expiry alert needs this metric whichever gatherer is used.
-func TestHandler_TellsWhenTheCertificateRunsOut(t *testing.T) {
+func TestHandler_ExportsCertificateExpiry(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
 	end := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -145,9 +145,9 @@ func TestHandler_TellsWhenTheCertificateRunsOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, gatherer := range []prometheus.Gatherer{nil, prometheus.NewRegistry()} {
-				told := scrape(t, monitor.Handler(node, monitor.Config{Gatherer: gatherer, TLS: row.secure}))
-				require.Contains(t, told, "member_certificate_expiry_timestamp_seconds")
-				assert.InDelta(t, row.want, told["member_certificate_expiry_timestamp_seconds"], 0)
+				samples := scrape(t, monitor.Handler(node, monitor.Config{Gatherer: gatherer, TLS: row.secure}))
+				require.Contains(t, samples, "member_certificate_expiry_timestamp_seconds")
+				assert.InDelta(t, row.want, samples["member_certificate_expiry_timestamp_seconds"], 0)
 			}
 		})
 	}
@@ -180,7 +180,7 @@ func scrape(t testing.TB, h http.Handler) map[string]float64 {
 	}
 }
 
-func TestMetrics_SayHowTheNodeFares(t *testing.T) {
+func TestMetrics_TrackRequestsAndMembership(t *testing.T) {
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		n := c.Node(0)
 		h := monitor.Handler(n.Cluster, monitor.Config{})
@@ -241,23 +241,23 @@ func TestMetrics_WithoutAStore(t *testing.T) {
 	}
 }
 
-const crowd = 100_000
+const manyUsers = 100_000
 
 // scrapeTime returns the duration and size of a scrape. It takes the fastest of 50 runs
 // to reduce noise.
-func scrapeTime(t *testing.T, h http.Handler) (quickest time.Duration, size int) {
-	quickest = time.Hour
+func scrapeTime(t *testing.T, h http.Handler) (fastest time.Duration, size int) {
+	fastest = time.Hour
 	for range 50 {
 		answer := httptest.NewRecorder()
 		began := time.Now()
 		h.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
-		quickest, size = min(quickest, time.Since(began)), answer.Body.Len()
+		fastest, size = min(fastest, time.Since(began)), answer.Body.Len()
 	}
-	return quickest, size
+	return fastest, size
 }
 
 // The cost of a scrape does not depend on the number of activations.
-func TestMetrics_AScrapeOfACrowd(t *testing.T) {
+func TestMetrics_ScrapeCostIsConstant(t *testing.T) {
 	if testing.Short() {
 		t.Skip("activates 100,000 users")
 	}
@@ -267,17 +267,17 @@ func TestMetrics_AScrapeOfACrowd(t *testing.T) {
 	defer node.Close()
 	h := monitor.Handler(node, monitor.Config{})
 	empty, _ := scrapeTime(t, h)
-	for i := range crowd {
+	for i := range manyUsers {
 		_, err := node.Locate(t.Context(), user(i))
 		require.NoError(t, err)
 	}
-	for deadline := time.Now().Add(time.Minute); scrape(t, h)["activations user"] < crowd && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(time.Minute); scrape(t, h)["activations user"] < manyUsers && time.Now().Before(deadline); {
 		<-time.After(50 * time.Millisecond) // wait for the next gossip round
 	}
-	quickest, size := scrapeTime(t, h)
-	t.Logf("a scrape takes %v when empty and %v with %d activations (%d bytes)", empty, quickest, crowd, size)
-	assert.Equal(t, float64(crowd), scrape(t, h)["activations user"])
-	assert.Less(t, quickest, 4*empty)
+	fastest, size := scrapeTime(t, h)
+	t.Logf("a scrape takes %v when empty and %v with %d activations (%d bytes)", empty, fastest, manyUsers, size)
+	assert.Equal(t, float64(manyUsers), scrape(t, h)["activations user"])
+	assert.Less(t, fastest, 4*empty)
 }
 
 func TestHandler_CmdlineOmitsArguments(t *testing.T) {

@@ -7,8 +7,8 @@ export class Lab {
   buttons = new Map(); // every button created so far, by action and target
   labels = new Map(); // toolbar labels by action
 
-  constructor(bar, tell, done) {
-    Object.assign(this, { bar, tell, done });
+  constructor(bar, emit, done) {
+    Object.assign(this, { bar, emit, done });
     this.load();
   }
 
@@ -74,16 +74,16 @@ export class Lab {
 
   async act(action, target, button) {
     button.disabled = button.busy = true;
-    this.tell(`${action.label} ${target} …`);
+    this.emit(`${action.label} ${target} …`);
     try {
       const response = await fetch(address, {
         method: "POST", headers: { "Content-Type": "application/json", "X-Lab-Token": this.token }, body: JSON.stringify({ id: action.id, target }),
       });
       const answer = await response.json().catch(() => ({}));
-      if (response.ok) this.tell(answer.message || "done");
-      else this.tell(answer.error || `The lab returned status ${response.status}.`, true);
+      if (response.ok) this.emit(answer.message || "done");
+      else this.emit(answer.error || `The lab returned status ${response.status}.`, true);
     } catch {
-      this.tell("The lab is not responding.", true);
+      this.emit("The lab is not responding.", true);
     }
     button.busy = false;
     this.load();

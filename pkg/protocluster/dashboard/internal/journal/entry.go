@@ -10,7 +10,7 @@ import (
 )
 
 // maxMessages is the number of messages that an entry remembers.
-const mostMessages = 8
+const maxMessages = 8
 
 // End describes how an activation ended.
 type End uint8
@@ -53,10 +53,10 @@ func (e *entry) strict() bool { return e.token != (actor.Token{}) }
 func (e *entry) note(m message) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if len(e.last) < mostMessages {
+	if len(e.last) < maxMessages {
 		e.last = append(e.last, m)
 	} else {
-		e.last[e.handled%mostMessages] = m
+		e.last[e.handled%maxMessages] = m
 	}
 	e.handled++
 }
@@ -92,7 +92,7 @@ func (e *entry) activation(now time.Duration) Activation {
 	defer e.mu.Unlock()
 	a.Handled = e.handled
 	for i := range uint64(len(e.last)) {
-		m := e.last[(e.handled-1-i)%mostMessages]
+		m := e.last[(e.handled-1-i)%maxMessages]
 		a.Last = append(a.Last, Message{*m.name, now - m.at, m.took, m.asked, m.panicked})
 	}
 	return a

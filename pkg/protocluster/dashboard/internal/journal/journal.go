@@ -17,7 +17,7 @@ import (
 )
 
 // MaxEnded is the number of ended activations that a journal remembers.
-const MostEnded = 4096
+const MaxEnded = 4096
 
 // A Journal holds the records of one node. Create it with [New]. It is safe for
 // concurrent use.
@@ -39,9 +39,9 @@ type Journal struct {
 }
 
 // New returns an empty journal whose samples hold at most limit identities.
-func New(most int) *Journal {
+func New(limit int) *Journal {
 	return &Journal{began: time.Now(), active: make(map[cluster.Identity]*entry), kinds: make(map[string]int),
-		sample: sample{most: most, of: make(map[*entry]struct{})}}
+		sample: sample{limit: limit, of: make(map[*entry]struct{})}}
 }
 
 // Watch is receiver middleware that records a virtual actor in the journal.
@@ -117,12 +117,12 @@ func (j *Journal) end(e *entry, ctx actor.Context) {
 	}
 	j.remove(e)
 	e.over, e.gone, e.end = true, time.Since(j.began), end
-	if len(j.ended) < MostEnded {
+	if len(j.ended) < MaxEnded {
 		j.ended = append(j.ended, e)
 		return
 	}
 	j.ended[j.next] = e
-	j.next = (j.next + 1) % MostEnded
+	j.next = (j.next + 1) % MaxEnded
 }
 
 func leaving(node *cluster.Cluster) bool {

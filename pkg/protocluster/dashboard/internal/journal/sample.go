@@ -29,7 +29,7 @@ func Level(hash uint64) int { return bits.TrailingZeros64(hash) }
 // adapts to keep the sample below its limit without becoming too small. At a given level,
 // all nodes sample the same identities, so a move is visible on both sides.
 type sample struct {
-	most    int
+	limit   int
 	level   int
 	version uint64 // incremented on every change
 	of      map[*entry]struct{}
@@ -41,7 +41,7 @@ func (s *sample) add(e *entry) {
 	}
 	s.version++
 	s.of[e] = struct{}{}
-	for len(s.of) > s.most && s.level < 63 {
+	for len(s.of) > s.limit && s.level < 63 {
 		s.level++
 		for e := range s.of {
 			if Level(e.hash) < s.level {
@@ -59,7 +59,7 @@ func (s *sample) remove(e *entry, all map[cluster.Identity]*entry) {
 	}
 	s.version++
 	delete(s.of, e)
-	if s.level == 0 || len(s.of) >= s.most/4 {
+	if s.level == 0 || len(s.of) >= s.limit/4 {
 		return
 	}
 	s.level--

@@ -10,8 +10,8 @@ import (
 )
 
 // population returns n entries and a sample of them.
-func population(n, most int) (s *sample, all map[cluster.Identity]*entry) {
-	s = &sample{most: most, of: make(map[*entry]struct{})}
+func population(n, limit int) (s *sample, all map[cluster.Identity]*entry) {
+	s = &sample{limit: limit, of: make(map[*entry]struct{})}
 	all = make(map[cluster.Identity]*entry)
 	for i := range n {
 		id := cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}
@@ -31,8 +31,8 @@ func check(t *testing.T, s *sample, all map[cluster.Identity]*entry) {
 			want++
 		}
 	}
-	if len(s.of) != want || want > s.most {
-		t.Errorf("sampled %d of %d at level %d, want %d (limit %d)", len(s.of), len(all), s.level, want, s.most)
+	if len(s.of) != want || want > s.limit {
+		t.Errorf("sampled %d of %d at level %d, want %d (limit %d)", len(s.of), len(all), s.level, want, s.limit)
 	}
 	for e := range s.of {
 		if all[e.id] != e || Level(e.hash) < s.level {
@@ -41,18 +41,18 @@ func check(t *testing.T, s *sample, all map[cluster.Identity]*entry) {
 	}
 }
 
-func TestSample_StaysSmallHoweverManyThereAre(t *testing.T) {
-	const most = 2048
-	for _, n := range []int{0, 1, most, most + 1, 100_000} {
-		s, all := population(n, most)
+func TestSample_StaysWithinLimit(t *testing.T) {
+	const limit = 2048
+	for _, n := range []int{0, 1, limit, limit + 1, 100_000} {
+		s, all := population(n, limit)
 		check(t, s, all)
-		if n > most && len(s.of) < most/4 {
-			t.Errorf("sampled %d of %d, want at least %d", len(s.of), n, most/4)
+		if n > limit && len(s.of) < limit/4 {
+			t.Errorf("sampled %d of %d, want at least %d", len(s.of), n, limit/4)
 		}
 	}
 }
 
-func TestSample_GrowsBackAsManyEnd(t *testing.T) {
+func TestSample_LowersLevelAsEntriesEnd(t *testing.T) {
 	s, all := population(20_000, 256)
 	level := s.level
 	for i, id := range slices.SortedFunc(maps.Keys(all), func(a, b cluster.Identity) int { return int(Hash(a)>>33) - int(Hash(b)>>33) }) {

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	mostDossiers = 64 // identities whose search results are kept
-	mostStays    = 16 // activations kept per identity
+	maxSearchResults = 64 // identities whose search results are kept
+	maxActivations   = 16 // activations kept per identity
 )
 
 // activationInfo describes one activation of an identity.
-type stay struct {
+type activationInfo struct {
 	Address string        `json:"address"`
 	Name    string        `json:"name"`
 	Colour  int           `json:"colour"`
@@ -52,57 +52,57 @@ func (m lastMessage) Label() string {
 
 // searchCache keeps the results of recent searches, so that an identity's history
 // survives the members that reported it.
-type dossiers struct {
+type searchCache struct {
 	mu  sync.Mutex
-	all []*dossier // least recently used first
+	all []*identityHistory // least recently used first
 }
 
-type dossier struct {
-	id    cluster.Identity
-	stays []stay
+type identityHistory struct {
+	id          cluster.Identity
+	activations []activationInfo
 }
 
 // add merges newly reported activations into the history of id and returns the whole
 // history, newest first.
-func (d *dossiers) add(id cluster.Identity, said []stay, now *snapshot) []stay {
+func (d *searchCache) add(id cluster.Identity, reported []activationInfo, now *snapshot) []activationInfo {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	i := slices.IndexFunc(d.all, func(f *dossier) bool { return f.id == id })
-	file := &dossier{id: id}
+	i := slices.IndexFunc(d.all, func(f *identityHistory) bool { return f.id == id })
+	file := &identityHistory{id: id}
 	if i >= 0 {
 		file = d.all[i]
 		d.all = slices.Delete(d.all, i, i+1)
 	}
 	d.all = append(d.all, file)
-	if len(d.all) > mostDossiers {
+	if len(d.all) > maxSearchResults {
 		d.all = slices.Delete(d.all, 0, 1)
 	}
-	file.merge(said, now)
-	stays := slices.Clone(file.stays)
-	explain(stays, now)
-	return stays
+	file.merge(reported, now)
+	activations := slices.Clone(file.activations)
+	explain(activations, now)
+	return activations
 }
 
-func (f *dossier) merge(said []stay, now *snapshot) {
+func (f *identityHistory) merge(reported []activationInfo, now *snapshot) {
 	asked := make(map[string]string) // system ID by address, for the members that responded
-	for i := range f.stays {
-		f.stays[i].Seen = false
+	for i := range f.activations {
+		f.activations[i].Seen = false
 	}
-	for _, s := range said {
+	for _, s := range reported {
 		asked[s.Address] = s.system
 		if s.serial == 0 {
 			continue // the member responded but has no activations
 		}
-		i := slices.IndexFunc(f.stays, func(o stay) bool { return o.system == s.system && o.serial == s.serial })
+		i := slices.IndexFunc(f.activations, func(o activationInfo) bool { return o.system == s.system && o.serial == s.serial })
 		if i < 0 {
-			f.stays = append(f.stays, s)
+			f.activations = append(f.activations, s)
 			continue
 		}
-		s.Began = f.stays[i].Began // times are derived from ages and would otherwise jitter
-		f.stays[i] = s
+		s.Began = f.activations[i].Began // times are derived from ages and would otherwise jitter
+		f.activations[i] = s
 	}
-	for i := range f.stays {
-		s := &f.stays[i]
+	for i := range f.activations {
+		s := &f.activations[i]
 		m, known := now.member(s.Address)
 		system, answered := asked[s.Address]
 		s.left = !known || m.Status == "out" || answered && system != s.system
@@ -110,16 +110,16 @@ func (f *dossier) merge(said []stay, now *snapshot) {
 			s.Lives, s.End = false, "lost when its process exited"
 		}
 	}
-	slices.SortFunc(f.stays, func(a, b stay) int {
+	slices.SortFunc(f.activations, func(a, b activationInfo) int {
 		return cmp.Or(cmp.Compare(b.Epoch, a.Epoch), b.Began.Compare(a.Began), cmp.Compare(b.serial, a.serial))
 	})
-	f.stays = f.stays[:min(len(f.stays), mostStays)]
+	f.activations = f.activations[:min(len(f.activations), maxActivations)]
 }
 
 // newActivationInfo converts an activation reported by m.
-func newStay(m memberInfo, system string, a *dashboardpb.Activation, now time.Time) stay {
+func newActivationInfo(m memberInfo, system string, a *dashboardpb.Activation, now time.Time) activationInfo {
 	ago := func(ns int64) time.Time { return now.Add(-time.Duration(ns)) }
-	s := stay{
+	s := activationInfo{
 		Address: m.Address, Name: m.Name, Colour: m.Colour, Lives: !a.GetOver(), Seen: true, Epoch: cmp.Or(a.GetEpoch(), a.GetView()),
 		Began: ago(a.GetAge()), Handled: a.GetHandled(), Last: []lastMessage{}, system: system, serial: a.GetSerial(),
 	}

@@ -18,15 +18,15 @@ import (
 )
 
 // memberList is the result of the members command.
-type roll struct {
-	Verdict verdict      `json:"verdict"` // one-line summary
-	Cluster string       `json:"cluster"`
-	Epoch   uint64       `json:"epoch"`
-	Asked   string       `json:"asked"` // address of the member that ran the command
-	Members []rollMember `json:"members"`
+type memberList struct {
+	Verdict verdict     `json:"verdict"` // one-line summary
+	Cluster string      `json:"cluster"`
+	Epoch   uint64      `json:"epoch"`
+	Asked   string      `json:"asked"` // address of the member that ran the command
+	Members []memberRow `json:"members"`
 }
 
-type rollMember struct {
+type memberRow struct {
 	Name       string            `json:"name"`
 	ID         string            `json:"id"`
 	Address    string            `json:"address"`
@@ -42,11 +42,11 @@ type rollMember struct {
 	Version    string            `json:"version"`
 }
 
-func (r *Reporter) roll(now *snapshot) answer {
-	all := &roll{Verdict: judge(now.Members, 0, point{}), Cluster: now.Cluster, Epoch: now.Epoch, Asked: now.Self, Members: []rollMember{}}
+func (r *Reporter) listMembers(now *snapshot) result {
+	all := &memberList{Verdict: judge(now.Members, 0, point{}), Cluster: now.Cluster, Epoch: now.Epoch, Asked: now.Self, Members: []memberRow{}}
 	loads := r.node.Load().Loads()
 	for _, m := range now.Members {
-		of := rollMember{
+		of := memberRow{
 			Name: m.Name, ID: m.ID, Address: m.Address, Status: m.Status, Answers: m.Answers, Ready: m.Answers && m.Unready == "",
 			Why: cmp.Or(m.Unready, m.Trouble), Identities: m.Identities, Kinds: map[string]uint64{}, Pressure: loads[m.ID].Pressure,
 			Age: m.Age.Seconds(), Version: m.Version,
@@ -61,7 +61,7 @@ func (r *Reporter) roll(now *snapshot) answer {
 	return all
 }
 
-func (r *roll) String() string {
+func (r *memberList) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s.\n\n", r.Verdict.Text)
 	table := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
@@ -126,15 +126,15 @@ func span(seconds float64) string {
 }
 
 // location is the result of the where command.
-type whereabout struct {
-	*found
+type location struct {
+	*searchResult
 
 	Placement string `json:"placement,omitempty"` // where placement assigns the identity
 
 	at time.Time
 }
 
-func (w *whereabout) String() string {
+func (w *location) String() string {
 	var text strings.Builder
 	fmt.Fprintln(&text, oneLine(w.Answer)+".")
 	if w.Placement != "" {
@@ -168,20 +168,20 @@ func (w *whereabout) String() string {
 }
 
 // drainResult is the result of the drain command.
-type departure struct {
-	Member     string  `json:"member"`
-	ID         string  `json:"id"`
-	Address    string  `json:"address"`
-	Identities uint64  `json:"identities"` // hosted by the member
-	Heirs      []heir  `json:"heirs"`      // where those identities go
-	Trouble    string  `json:"trouble,omitempty"`
-	Itself     bool    `json:"itself"` // the drained member is the one that ran the command
-	Told       bool    `json:"told"`
-	Left       bool    `json:"left"`
-	Took       float64 `json:"tookSeconds"`
+type drainResult struct {
+	Member     string        `json:"member"`
+	ID         string        `json:"id"`
+	Address    string        `json:"address"`
+	Identities uint64        `json:"identities"` // hosted by the member
+	Heirs      []destination `json:"heirs"`      // where those identities go
+	Trouble    string        `json:"trouble,omitempty"`
+	Itself     bool          `json:"itself"` // the drained member is the one that ran the command
+	Told       bool          `json:"told"`
+	Left       bool          `json:"left"`
+	Took       float64       `json:"tookSeconds"`
 }
 
-type heir struct {
+type destination struct {
 	Member     string `json:"member"` // empty if no other member hosts the kind
 	Address    string `json:"address"`
 	Identities uint64 `json:"identities"`
@@ -189,32 +189,32 @@ type heir struct {
 
 // destinations asks a member where its identities would move if it left, and adds the
 // result to d. If that fails, it returns the reason.
-func (l *link) heirs(ctx context.Context, d *departure, now *snapshot) (trouble string) {
-	var heirs map[string]uint64
+func (l *link) destinations(ctx context.Context, d *drainResult, now *snapshot) (trouble string) {
+	var destinations map[string]uint64
 	if l.self != nil {
-		heirs, _ = l.self.heirs(ctx)
+		destinations, _ = l.self.destinations(ctx)
 	} else {
-		ctx, cancel := context.WithTimeout(ctx, unhurried)
+		ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 		defer cancel()
 		client, err := l.client()
 		if err != nil {
 			return err.Error()
 		}
-		reply, err := client.Heirs(l.showing(ctx), new(dashboardpb.HeirsRequest))
+		reply, err := client.Heirs(l.withToken(ctx), new(dashboardpb.HeirsRequest))
 		if err != nil {
 			return status.Convert(err).Message()
 		}
-		heirs = reply.GetHeirs()
+		destinations = reply.GetHeirs()
 	}
-	for address, n := range heirs {
+	for address, n := range destinations {
 		d.Identities += n
-		h := heir{Address: address, Identities: n}
+		h := destination{Address: address, Identities: n}
 		if address != "" {
 			h.Member = now.name(address)
 		}
 		d.Heirs = append(d.Heirs, h)
 	}
-	slices.SortFunc(d.Heirs, func(a, b heir) int { return compareNames(a.Member, b.Member) })
+	slices.SortFunc(d.Heirs, func(a, b destination) int { return compareNames(a.Member, b.Member) })
 	return ""
 }
 
@@ -227,11 +227,11 @@ func (l *link) leave(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = client.Leave(l.showing(ctx), new(dashboardpb.LeaveRequest))
+	_, err = client.Leave(l.withToken(ctx), new(dashboardpb.LeaveRequest))
 	return err
 }
 
-func (d *departure) String() string {
+func (d *drainResult) String() string {
 	var text strings.Builder
 	switch {
 	case d.Left:
@@ -273,16 +273,16 @@ type failure struct {
 }
 
 // failures queries all members concurrently.
-func (s *snapshot) failures(ctx context.Context) answer {
-	ctx, cancel := context.WithTimeout(ctx, unhurried)
+func (s *snapshot) failures(ctx context.Context) result {
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	all := &failures{Failures: []failure{}, Unasked: []string{}, at: s.At}
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, l := range s.links {
 		name := s.name(l.address)
-		asking.Go(func() {
-			reply, err := l.troubles(ctx)
+		wg.Go(func() {
+			reply, err := l.warnings(ctx)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -294,22 +294,22 @@ func (s *snapshot) failures(ctx context.Context) answer {
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	slices.SortFunc(all.Unasked, compareNames)
 	slices.SortStableFunc(all.Failures, func(a, b failure) int { return a.At.Compare(b.At) })
-	all.Failures = all.Failures[max(0, len(all.Failures)-mostTroubles):]
+	all.Failures = all.Failures[max(0, len(all.Failures)-maxWarnings):]
 	return all
 }
 
-func (l *link) troubles(ctx context.Context) (*dashboardpb.TroublesReply, error) {
+func (l *link) warnings(ctx context.Context) (*dashboardpb.TroublesReply, error) {
 	if l.self != nil {
-		return l.self.told(), nil
+		return l.self.recentWarnings(), nil
 	}
 	client, err := l.client()
 	if err != nil {
 		return nil, err
 	}
-	return client.Troubles(l.showing(ctx), new(dashboardpb.TroublesRequest))
+	return client.Troubles(l.withToken(ctx), new(dashboardpb.TroublesRequest))
 }
 
 func (f *failures) String() string {

@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	mostTroubles = 100
-	mostTrouble  = 1000 // bytes per warning
+	maxWarnings     = 100
+	maxWarningBytes = 1000 // bytes per warning
 )
 
 // warningLog holds a node's most recent warnings and errors, oldest first.
-type troubles struct {
+type warningLog struct {
 	mu  sync.Mutex
-	all []trouble
+	all []warning
 }
 
-type trouble struct {
+type warning struct {
 	at    time.Time
 	level slog.Level
 	text  string
@@ -30,28 +30,28 @@ type trouble struct {
 // or above, with their attributes, for the admin failures command. Anyone who can query
 // the reporter can read them, so don't use Log if your warnings contain secrets.
 func (r *Reporter) Log(next slog.Handler) slog.Handler {
-	return &listener{Handler: next, troubles: r.troubles, name: r.config.Name}
+	return &logHandler{Handler: next, warnings: r.warnings, name: r.config.Name}
 }
 
 // logHandler is the handler returned by Log.
-type listener struct {
+type logHandler struct {
 	slog.Handler
 
-	troubles *troubles
+	warnings *warningLog
 	name     string // member name; omitted from attributes because the output already shows it
 	with     string // formatted attributes from WithAttrs
 	group    string // key prefix from WithGroup
 }
 
 // Enabled implements slog.Handler.
-func (l *listener) Enabled(ctx context.Context, level slog.Level) bool {
+func (l *logHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn || l.Handler.Enabled(ctx, level)
 }
 
 // Handle implements slog.Handler.
-func (l *listener) Handle(ctx context.Context, record slog.Record) error {
+func (l *logHandler) Handle(ctx context.Context, record slog.Record) error {
 	if record.Level >= slog.LevelWarn {
-		l.troubles.add(trouble{record.Time, record.Level, l.text(record)})
+		l.warnings.add(warning{record.Time, record.Level, l.text(record)})
 	}
 	if !l.Handler.Enabled(ctx, record.Level) {
 		return nil
@@ -60,13 +60,13 @@ func (l *listener) Handle(ctx context.Context, record slog.Record) error {
 }
 
 // WithAttrs implements slog.Handler.
-func (l *listener) WithAttrs(attrs []slog.Attr) slog.Handler {
+func (l *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	next := *l
 	next.Handler = l.Handler.WithAttrs(attrs)
 	var with strings.Builder
 	for _, a := range attrs {
 		if l.group != "" || !a.Equal(slog.String("name", l.name)) {
-			describe(&with, l.group, a)
+			appendAttr(&with, l.group, a)
 		}
 	}
 	next.with += with.String()
@@ -74,7 +74,7 @@ func (l *listener) WithAttrs(attrs []slog.Attr) slog.Handler {
 }
 
 // WithGroup implements slog.Handler.
-func (l *listener) WithGroup(name string) slog.Handler {
+func (l *logHandler) WithGroup(name string) slog.Handler {
 	next := *l
 	next.Handler = l.Handler.WithGroup(name)
 	if name != "" {
@@ -83,18 +83,18 @@ func (l *listener) WithGroup(name string) slog.Handler {
 	return &next
 }
 
-func (l *listener) text(record slog.Record) string {
+func (l *logHandler) text(record slog.Record) string {
 	var text strings.Builder
 	text.WriteString(record.Message + l.with)
 	record.Attrs(func(a slog.Attr) bool {
-		describe(&text, l.group, a)
-		return text.Len() < mostTrouble
+		appendAttr(&text, l.group, a)
+		return text.Len() < maxWarningBytes
 	})
-	return clip(text.String(), mostTrouble)
+	return clip(text.String(), maxWarningBytes)
 }
 
 // appendAttr appends a to text, resolving any LogValuer and flattening groups.
-func describe(text *strings.Builder, group string, a slog.Attr) {
+func appendAttr(text *strings.Builder, group string, a slog.Attr) {
 	a.Value = a.Value.Resolve()
 	if a.Value.Kind() != slog.KindGroup {
 		text.WriteString(" " + group + a.String())
@@ -104,20 +104,20 @@ func describe(text *strings.Builder, group string, a slog.Attr) {
 		group += a.Key + "."
 	}
 	for _, member := range a.Value.Group() {
-		describe(text, group, member)
+		appendAttr(text, group, member)
 	}
 }
 
-func (t *troubles) add(latest trouble) {
+func (t *warningLog) add(latest warning) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.all) == mostTroubles {
+	if len(t.all) == maxWarnings {
 		t.all = slices.Delete(t.all, 0, 1)
 	}
 	t.all = append(t.all, latest)
 }
 
-func (t *troubles) newest() []trouble {
+func (t *warningLog) newest() []warning {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.all)

@@ -12,34 +12,34 @@ import (
 )
 
 // settleTime is how long nothing must move before the moves are reported as one event.
-const calm = 750 * time.Millisecond
+const settleTime = 750 * time.Millisecond
 
 // A moveTracker follows the sampled identities from member to member.
-type whereabouts struct {
-	level int               // sampling level for all members
-	homes map[uint64]string // address where each identity was last seen
-	moved map[[2]string]int // unreported moves by source and destination
-	began time.Time         // time of the first unreported move
-	last  time.Time         // time of the latest move
-	twice map[uint64]bool   // identities already reported as duplicates
+type moveTracker struct {
+	level      int               // sampling level for all members
+	hosts      map[uint64]string // address where each identity was last seen
+	moved      map[[2]string]int // unreported moves by source and destination
+	began      time.Time         // time of the first unreported move
+	last       time.Time         // time of the latest move
+	duplicates map[uint64]bool   // identities already reported as duplicates
 }
 
-func newWhereabouts() whereabouts {
-	return whereabouts{homes: make(map[uint64]string), moved: make(map[[2]string]int), twice: make(map[uint64]bool)}
+func newMoveTracker() moveTracker {
+	return moveTracker{hosts: make(map[uint64]string), moved: make(map[[2]string]int), duplicates: make(map[uint64]bool)}
 }
 
 // adjustLevel picks a level at which the combined samples fit the limit.
-func (w *whereabouts) settle(all map[string]said) {
+func (w *moveTracker) adjustLevel(all map[string]pollResult) {
 	total := func(level int) (n int) {
 		for _, s := range all {
 			n += s.sample.count(level)
 		}
 		return n
 	}
-	for w.level < 63 && total(w.level) > mostSampled {
+	for w.level < 63 && total(w.level) > maxSampled {
 		w.level++
 	}
-	if w.level > 0 && total(w.level) < mostSampled/4 {
+	if w.level > 0 && total(w.level) < maxSampled/4 {
 		w.level-- // the larger samples arrive with the next poll
 	}
 }
@@ -62,11 +62,11 @@ func (s *sample) count(level int) (n int) {
 
 // follow records moves and duplicate activations. It ignores members that are not
 // serving.
-func (w *whereabouts) follow(now time.Time, all map[string]said, tell func(event, string, ...any), name func(string) string) {
+func (w *moveTracker) follow(now time.Time, all map[string]pollResult, emit func(event, string, ...any), name func(string) string) {
 	seen := make(map[uint64]string)
 	for _, address := range slices.Sorted(maps.Keys(all)) {
 		s := all[address]
-		if s.sample == nil || !acts(s, now) {
+		if s.sample == nil || !serving(s, now) {
 			continue
 		}
 		for _, hash := range s.sample.hashes {
@@ -74,33 +74,33 @@ func (w *whereabouts) follow(now time.Time, all map[string]said, tell func(event
 				continue
 			}
 			if other, two := seen[hash]; two {
-				w.double(hash, all[other], s, tell, name(other), name(address))
+				w.checkDuplicate(hash, all[other], s, emit, name(other), name(address))
 				continue
 			}
 			seen[hash] = address
-			if home, known := w.homes[hash]; known && home != address {
+			if home, known := w.hosts[hash]; known && home != address {
 				w.moved[[2]string{home, address}]++
 				w.last = now
 				if w.began.IsZero() {
 					w.began = now
 				}
 			}
-			w.homes[hash] = address
+			w.hosts[hash] = address
 		}
 	}
-	maps.DeleteFunc(w.twice, func(hash uint64, _ bool) bool { return !w.still(hash, now, all) })
-	if len(w.homes) > 8*mostSampled {
-		maps.DeleteFunc(w.homes, func(hash uint64, _ string) bool { _, in := seen[hash]; return !in })
+	maps.DeleteFunc(w.duplicates, func(hash uint64, _ bool) bool { return !w.isDuplicate(hash, now, all) })
+	if len(w.hosts) > 8*maxSampled {
+		maps.DeleteFunc(w.hosts, func(hash uint64, _ string) bool { _, in := seen[hash]; return !in })
 	}
-	if len(w.moved) > 0 && now.Sub(w.last) >= calm {
-		w.tell(tell, name)
+	if len(w.moved) > 0 && now.Sub(w.last) >= settleTime {
+		w.emit(emit, name)
 	}
 }
 
 // checkDuplicate reports an identity that two members list, but only if both were polled
 // again after both had first listed it. Otherwise it may simply have moved between the
 // polls.
-func (w *whereabouts) double(hash uint64, a, b said, tell func(event, string, ...any), one, other string) {
+func (w *moveTracker) checkDuplicate(hash uint64, a, b pollResult, emit func(event, string, ...any), one, other string) {
 	since, until := a.sample.since[hash], a.asked
 	if s := b.sample.since[hash]; s.After(since) {
 		since = s
@@ -108,20 +108,20 @@ func (w *whereabouts) double(hash uint64, a, b said, tell func(event, string, ..
 	if b.asked.Before(until) {
 		until = b.asked
 	}
-	if since.After(until) || w.twice[hash] {
+	if since.After(until) || w.duplicates[hash] {
 		return
 	}
-	w.twice[hash] = true
-	if len(w.twice) == 1 {
-		tell(event{Weight: worst}, "duplicate activation on %s and %s", one, other)
+	w.duplicates[hash] = true
+	if len(w.duplicates) == 1 {
+		emit(event{Weight: worst}, "duplicate activation on %s and %s", one, other)
 	}
 }
 
 // isDuplicate reports whether an identity is still on two members.
-func (w *whereabouts) still(hash uint64, now time.Time, all map[string]said) bool {
+func (w *moveTracker) isDuplicate(hash uint64, now time.Time, all map[string]pollResult) bool {
 	n := 0
 	for _, s := range all {
-		if s.sample != nil && acts(s, now) {
+		if s.sample != nil && serving(s, now) {
 			if _, in := s.sample.since[hash]; in {
 				n++
 			}
@@ -131,7 +131,7 @@ func (w *whereabouts) still(hash uint64, now time.Time, all map[string]said) boo
 }
 
 // emit adds one event that summarizes the unreported moves.
-func (w *whereabouts) tell(tell func(event, string, ...any), name func(string) string) {
+func (w *moveTracker) emit(emit func(event, string, ...any), name func(string) string) {
 	total, parts := 0, []string{}
 	pairs := slices.SortedFunc(maps.Keys(w.moved), func(a, b [2]string) int {
 		return cmp.Or(cmp.Compare(w.moved[b], w.moved[a]), slices.Compare(a[:], b[:]))
@@ -153,7 +153,7 @@ func (w *whereabouts) tell(tell func(event, string, ...any), name func(string) s
 	if total == 1 {
 		noun = "identity"
 	}
-	tell(event{At: w.began}, "%s%d %s moved: %s", about, total<<w.level, noun, strings.Join(parts, ", "))
+	emit(event{At: w.began}, "%s%d %s moved: %s", about, total<<w.level, noun, strings.Join(parts, ", "))
 	clear(w.moved)
 	w.began = time.Time{}
 }
