@@ -90,8 +90,8 @@ func consul(t *testing.T) string {
 
 var (
 	isUp       = regexp.MustCompile(`(m\d+) is up at \S+, process (\d+)`)
-	isPage     = regexp.MustCompile(`the live page is (http://\S+)`)
-	memberPage = regexp.MustCompile(`serves a live page too, .*: (http://\S+)`)
+	isPage     = regexp.MustCompile(`open the dashboard at (http://\S+)`)
+	memberPage = regexp.MustCompile(`m1 has one at (http://\S+)`)
 )
 
 // read parses the demo's output until it ends. It calls up once the dashboard URL is
@@ -104,7 +104,7 @@ func (d *demo) read(lines *bufio.Scanner, up func()) {
 		if match := isUp.FindStringSubmatch(line); match != nil {
 			d.processes[match[1]], _ = strconv.Atoi(match[2])
 		}
-		if strings.Contains(line, "m1 has ended") {
+		if strings.Contains(line, "m1 exited") {
 			d.memberPage = ""
 		}
 		if match := memberPage.FindStringSubmatch(line); match != nil {

@@ -31,7 +31,7 @@ type line struct{ Class, Text string }
 // Patterns for highlighting faults and recoveries.
 var (
 	isBad  = regexp.MustCompile(`kill -(9|STOP|CONT)`)
-	isGood = regexp.MustCompile(`answers again|is back as|went backwards: 0|^ok`)
+	isGood = regexp.MustCompile(`recovered on|rejoined as|stale fencing tokens: 0|^All checks passed`)
 )
 
 // TestTerminal regenerates the screenshot of the demo running on Consul.
@@ -54,9 +54,6 @@ func TestTerminal(t *testing.T) {
 			l.Class = "good"
 		case isBad.MatchString(text):
 			l.Class = "bad"
-		}
-		if strings.HasPrefix(text, "ok") {
-			l.Text, _, _ = strings.Cut(text, ";") // the rest repeats earlier output and would not fit
 		}
 		lines = append(lines, l)
 	}

@@ -62,7 +62,8 @@ func (r *Reporter) where(ctx context.Context, now *snapshot, about string) (resu
 	file := identityHistory{id: id}
 	file.merge(reported, now)
 	explain(file.activations, now)
-	return &location{searchResult: newSearchResult(id, file.activations, unasked), Placement: r.describePlacement(ctx, now, id), at: now.At}, nil
+	found := newSearchResult(id, file.activations, unasked)
+	return &location{searchResult: found, Placement: r.describePlacement(ctx, now, id), at: now.At}, nil
 }
 
 // describePlacement describes which member placement assigns id to.

@@ -43,7 +43,9 @@ type memberRow struct {
 }
 
 func (r *Reporter) listMembers(now *snapshot) result {
-	all := &memberList{Verdict: judge(now.Members, 0, point{}), Cluster: now.Cluster, Epoch: now.Epoch, Asked: now.Self, Members: []memberRow{}}
+	all := &memberList{
+		Verdict: judge(now.Members, 0, point{}), Cluster: now.Cluster, Epoch: now.Epoch, Asked: now.Self, Members: []memberRow{},
+	}
 	loads := r.node.Load().Loads()
 	for _, m := range now.Members {
 		of := memberRow{

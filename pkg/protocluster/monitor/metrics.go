@@ -43,16 +43,17 @@ func memberMetrics() []metric {
 				}
 				return one(1.0)
 			}},
-		{name: "members", help: "Members in the node's view, by status.", label: "status", values: func(now *scrapeState) map[string]float64 {
-			members := make(map[string]float64)
-			for _, status := range []cluster.Status{cluster.Joining, cluster.Up, cluster.Leaving} {
-				members[status.String()] = 0
-			}
-			for _, m := range now.view.Members {
-				members[m.Status.String()]++
-			}
-			return members
-		}},
+		{name: "members",
+			help: "Members in the node's view, by status.", label: "status", values: func(now *scrapeState) map[string]float64 {
+				members := make(map[string]float64)
+				for _, status := range []cluster.Status{cluster.Joining, cluster.Up, cluster.Leaving} {
+					members[status.String()] = 0
+				}
+				for _, m := range now.view.Members {
+					members[m.Status.String()]++
+				}
+				return members
+			}},
 		{name: "members_lost_total", help: "Members that this node saw crash, stall or become unreachable.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.lost) }},
 		{name: "view_epoch", help: "Epoch of the node's view. With a view store, it differs between members only briefly.",
