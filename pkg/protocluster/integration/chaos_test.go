@@ -20,45 +20,46 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// brief is how long a run of CI is at most.
+// shortRun is the maximum duration of a CI run.
 const brief = 10 * time.Minute
 
-// What must be true after every nemesis has healed.
+// Recovery deadlines that apply after every fault has healed.
 const (
-	toAgree  = 2 * time.Second // all nodes go by one view
-	toAnswer = 3 * time.Second // and then every identity answers
+	toAgree  = 2 * time.Second // for all nodes to agree on one view
+	toAnswer = 3 * time.Second // after that, for every identity to respond
 )
 
-// toOthers is the share of the machine that others may use, if the time that
-// something takes is to be the test's to judge.
+// maxOtherCPU is the share of the machine's CPU that unrelated processes may use before
+// the test stops enforcing timing requirements.
 const toOthers = 0.15
 
-// votedOut is what a member may log: three nemeses within minutes may strike the same one.
+// votedOut is the only error that members may log. It is expected when three nemeses hit
+// the same member within a few minutes.
 const votedOut = "membership: this member is voted out again and again"
 
-// bout is one nemesis against a fleet.
+// A faultRound runs one nemesis against a cluster.
 type bout struct {
 	*fleet
 
 	rng    *rand.Rand
-	long   time.Duration // the longest pause
+	long   time.Duration // maximum duration of a pause
 	burner *process
 }
 
-// TestChaos has nemeses torment a cluster of processes, for as long as the
-// environment variable CHAOS says, by default 5m; each of them at least once. The
-// order, and what each does to whom, is CHAOS_SEED's. CHAOS_ONLY leaves only those
-// whose names contain that.
+// TestChaos injects faults into a multi-process cluster for the duration in the CHAOS
+// environment variable (default 5m), running every nemesis at least once. CHAOS_SEED
+// determines the order of the nemeses and their targets. CHAOS_ONLY selects the nemeses
+// whose names contain its value.
 func TestChaos(t *testing.T) {
 	duration, err := time.ParseDuration(cmp.Or(os.Getenv("CHAOS"), "5m"))
 	if err != nil {
-		t.Fatalf("CHAOS: %v; write it as 1h", err)
+		t.Fatalf("CHAOS: %v; use a duration such as 1h", err)
 	}
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("CHAOS_SEED"), fmt.Sprint(rand.Uint64())), 10, 64)
 	if err != nil {
 		t.Fatalf("CHAOS_SEED: %v", err)
 	}
-	t.Logf("the same again, as far as time allows: CHAOS=%v CHAOS_SEED=%d", duration, seed)
+	t.Logf("to repeat this run (timing may differ): CHAOS=%v CHAOS_SEED=%d", duration, seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	long := 10 * time.Second
 	if duration > brief {
@@ -86,28 +87,30 @@ func TestChaos(t *testing.T) {
 		})
 		if !ok {
 			f.dump()
-			break // what comes next would be about what is broken now
+			break // later rounds would only report consequences of this failure
 		}
 	}
 	v := f.referee.Judge()
-	t.Logf("%d identities had %d activations, which were given %d messages; %d replies, %d stragglers, %d violations",
+	t.Logf("%d identities, %d activations, %d messages, %d replies, %d stragglers, %d violations",
 		v.Identities, v.Activations, v.Entries, v.Replies, len(v.Stragglers), len(v.Violations))
 }
 
-// longestBout is more than any bout takes; the longest waits for two overrides.
+// roundTimeout exceeds the duration of any round. The longest round waits for two
+// overrides.
 const longestBout = 10 * time.Minute
 
-// endWithin ends the program with all stacks unless what it returns is called in time:
-// go test has no bound here, as chaos lasts for as long as it is told to.
+// endWithin panics with a dump of all goroutines unless the returned function is called
+// within d. It replaces the go test timeout, which is disabled because a chaos run can be
+// arbitrarily long.
 func endWithin(d time.Duration, what string) (ended func() bool) {
 	return time.AfterFunc(d, func() {
 		debug.SetTraceback("all")
-		panic(fmt.Sprintf("chaos: %q has not ended within %v", what, d))
+		panic(fmt.Sprintf("chaos: %q did not finish within %v", what, d))
 	}).Stop
 }
 
-// fight lets a nemesis strike while clients ask identities that nobody has asked
-// before, and checks what is promised.
+// run injects a fault while clients send requests to fresh identities, then checks the
+// cluster's guarantees.
 func (b *bout) fight(n nemesis, identities []string) {
 	b.Helper()
 	if n.keeps {
@@ -122,7 +125,7 @@ func (b *bout) fight(n nemesis, identities []string) {
 	after := b.sweep(identities, toAnswer)
 	b.answered(after)
 	total := b.halt()
-	b.Logf("one view %v after healing; %d requests were answered, %d not executed, %d refused, %d of unknown outcome",
+	b.Logf("views converged %v after healing; requests: %d answered, %d not executed, %d rejected, %d with unknown outcome",
 		agreed.Round(time.Millisecond), total.Answered, total.NotExecuted, total.Refused, total.Unknown)
 	if total.Answered == 0 {
 		b.Error("no request was answered")
@@ -133,8 +136,9 @@ func (b *bout) fight(n nemesis, identities []string) {
 	b.judge()
 }
 
-// reunited checks that all nodes soon go by one view, and returns after how long. Who has
-// to wait before it joins, as it was voted out again and again, has as much time after that.
+// converged checks that all nodes quickly agree on one view and returns how long that
+// took. If a repeatedly removed member must back off before it rejoins, the deadline
+// counts from the end of the backoff.
 func (b *bout) reunited() (after time.Duration) {
 	b.Helper()
 	try := func(d time.Duration) error {
@@ -157,7 +161,7 @@ func (b *bout) reunited() (after time.Duration) {
 	return after
 }
 
-// barred is until when members were kept from joining, at the latest.
+// barred returns the latest time until which any member was barred from joining.
 func (f *fleet) barred() (last time.Time) {
 	f.Helper()
 	looks, err := f.looks(f.Context())
@@ -172,11 +176,11 @@ func (f *fleet) barred() (last time.Time) {
 	return last
 }
 
-// quiet waits until the view has not changed for a while: what the nemesis before
-// has begun, such as to do without a member, may end after that has healed.
+// quiet waits until the view is stable. A change caused by the previous fault, such as
+// the removal of a member, may complete after that fault has healed.
 func (b *bout) quiet() {
 	b.Helper()
-	const while = 1500 * time.Millisecond // more than a lease
+	const while = 1500 * time.Millisecond // longer than a lease
 	for before := uint64(0); ; {
 		now := b.whole()
 		if now == before {
@@ -187,17 +191,17 @@ func (b *bout) quiet() {
 	}
 }
 
-// answered checks a sweep.
+// answered checks that every identity in a sweep responded.
 func (b *bout) answered(s *swept) {
 	b.Helper()
 	for _, identity := range slices.Sorted(maps.Keys(s.Errors)) {
-		b.Errorf("%s does not answer: %s", identity, s.Errors[identity])
+		b.Errorf("%s did not respond: %s", identity, s.Errors[identity])
 	}
 }
 
-// kept checks that no activation has ended between two sweeps, and no request
-// failed. If a lease has lapsed because the machine was busy with others, that is
-// only noted: a member that gets no processor for half a second is not there.
+// checkPreserved checks that no activation ended between two sweeps and that no request
+// failed. If a lease expired because unrelated processes kept the machine busy, failures
+// are only logged: a member that gets no CPU for half a second is effectively down.
 func (b *bout) kept(before, after *swept, total loaded, busy bool) {
 	b.Helper()
 	fault := b.Errorf
@@ -212,7 +216,7 @@ func (b *bout) kept(before, after *swept, total loaded, busy bool) {
 	}
 }
 
-// changed is how many identities have another activation.
+// changed returns the number of identities whose activation differs between two sweeps.
 func changed(before, after *swept) (n int) {
 	for identity, name := range before.Activations {
 		if after.Activations[identity] != name {
@@ -222,7 +226,7 @@ func changed(before, after *swept) (n int) {
 	return n
 }
 
-// judge checks what the referee knows, and what nodes say of themselves.
+// verify reports the violations found by the checker and by the nodes themselves.
 func (f *fleet) judge() {
 	f.Helper()
 	verdict := f.referee.Judge()
@@ -247,7 +251,7 @@ func (f *fleet) judge() {
 	}
 	for p, r := range looks {
 		if r.Stats.Violations > 0 {
-			f.Errorf("%s noticed %d violations of the protocol", p.config.Process, r.Stats.Violations)
+			f.Errorf("%s detected %d protocol violations", p.config.Process, r.Stats.Violations)
 		}
 	}
 	for _, p := range slices.Concat(f.nodes(), f.gone) {
@@ -257,7 +261,7 @@ func (f *fleet) judge() {
 	}
 }
 
-// lapses is how often a lease has lapsed on members that run.
+// lapses returns the total number of lease expirations on the running members.
 func (f *fleet) lapses() (n uint64) {
 	f.Helper()
 	looks, err := f.looks(f.Context())
@@ -270,8 +274,8 @@ func (f *fleet) lapses() (n uint64) {
 	return n
 }
 
-// burners have so many times more handlers compute than can run at a time, until
-// quench.
+// startCPULoad keeps times as many CPU-bound handlers busy as the members can run
+// concurrently, until stopCPULoad is called.
 func (b *bout) burners(times int) {
 	b.Helper()
 	b.burner = b.launch(nodeConfig{Process: fmt.Sprint("burner-", b.started), Place: b.place(0)})
@@ -282,13 +286,13 @@ func (b *bout) burners(times int) {
 	b.tell(b.burner, order{Load: &l})
 }
 
-// quench ends what burners began, and says how much was burned.
+// stopCPULoad stops the load that startCPULoad started and logs how much work was done.
 func (b *bout) quench() {
 	b.Helper()
 	r := b.tell(b.burner, order{Halt: &struct{}{}})
 	if r.Loaded.Answered == 0 {
-		b.Error("nothing was burned")
+		b.Error("no CPU-bound request completed")
 	}
-	b.Logf("%d times 20 ms of processor time were burned", r.Loaded.Answered)
+	b.Logf("%d requests used 20 ms of CPU time each", r.Loaded.Answered)
 	b.burner.kill()
 }

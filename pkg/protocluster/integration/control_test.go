@@ -13,9 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// The referee is worth what it finds. A cluster that promises one activation only
-// in the end has two of some identities while it is cut, and they lose writes:
-// both have to be seen.
+// This test is a control for the checker. During a partition, an eventual cluster
+// activates some identities twice and loses writes. The checker must detect both.
 func TestControl_ACutEventualClusterIsFoundOut(t *testing.T) {
 	f := launchFleet(t, size{members: 3, clients: 2})
 	f.whole()
@@ -26,18 +25,19 @@ func TestControl_ACutEventualClusterIsFoundOut(t *testing.T) {
 	f.cut(nil)
 	f.halt()
 	verdict := f.referee.Judge()
-	t.Logf("%d violations, the first: %v", len(verdict.Violations), verdict.Violations[:min(1, len(verdict.Violations))])
+	t.Logf("%d violations; first: %v", len(verdict.Violations), verdict.Violations[:min(1, len(verdict.Violations))])
 	if !slices.ContainsFunc(verdict.Violations, func(v referee.Violation) bool { return v.Rule == referee.Overlap }) {
-		t.Error("the referee found no overlap")
+		t.Error("the checker found no overlap")
 	}
 	faults := checkHistory(f.dir, f.referee.History())
-	t.Logf("%d histories are not those of a register", len(faults))
+	t.Logf("%d histories are not linearizable", len(faults))
 	if len(faults) == 0 {
-		t.Error("no history was found wanting")
+		t.Error("all histories are linearizable, want at least one that is not")
 	}
 }
 
-// sides are the cuts that leave one client on each side, and members with it.
+// sides returns the cuts that partition the cluster into two groups of members, each with
+// one client.
 func (f *fleet) sides(one, other []int) map[*process]cuts {
 	by := make(map[*process]cuts)
 	add := func(p *process, slots []int, clients ...int) {

@@ -14,15 +14,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
 )
 
-// database is what a state.Store is on, with its faults.
+// A database is the backend of a state.Store, with fault injection.
 type database interface {
-	// where is what openKept takes.
+	// where returns the argument for openStateStore.
 	where() string
-	// takeAway has nobody write, and returns what undoes that.
+	// takeAway makes the database unavailable for writes and returns a function that
+	// restores it.
 	takeAway(rng *rand.Rand) (back func())
 }
 
-// startDatabase starts the one of that name.
+// startDatabase starts the named database.
 func startDatabase(t testing.TB, name string) database {
 	t.Helper()
 	if name == "postgres" {
@@ -40,7 +41,7 @@ type postgresDatabase struct {
 
 func (d *postgresDatabase) where() string { return d.url }
 
-// takeAway stops the server, or has it crash.
+// takeAway stops or kills the server, at random.
 func (d *postgresDatabase) takeAway(rng *rand.Rand) (back func()) {
 	if rng.IntN(2) == 0 {
 		d.Stop()
@@ -58,8 +59,8 @@ type sqliteDatabase struct {
 
 func (d *sqliteDatabase) where() string { return d.path }
 
-// takeAway has another process, which is this one, write and not come to an end. A member that
-// was halted while it wrote does that as well.
+// takeAway locks the database by holding a write transaction open in the test process. A
+// member that is paused in the middle of a write has the same effect.
 func (d *sqliteDatabase) takeAway(*rand.Rand) (back func()) {
 	d.Helper()
 	db, err := sql.Open("sqlite", "file:"+d.path+"?_txlock=immediate&_pragma=busy_timeout(2000)")
@@ -67,7 +68,7 @@ func (d *sqliteDatabase) takeAway(*rand.Rand) (back func()) {
 	tx, err := db.BeginTx(context.WithoutCancel(d.Context()), nil)
 	if err != nil {
 		require.ErrorContains(d, err, "database is locked")
-		d.Log("a member has it locked")
+		d.Log("a member already holds the database lock")
 		return func() { require.NoError(d, db.Close()) }
 	}
 	return func() {

@@ -21,49 +21,50 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// patience bounds what should happen soon, and is no promise.
+// waitTimeout bounds operations that should finish quickly. It is not a guarantee of the
+// library.
 const patience = 30 * time.Second
 
-// The ports of a member, which has a host to itself.
+// Each member has its own loopback address, so all members use the same ports.
 const (
 	memberPort   = 7000
 	providerPort = 7001
 )
 
-// fleet is a cluster of processes, with its store and its referee. Its methods
-// are for the test's goroutine.
+// A testCluster is a multi-process cluster with its store and checker. Its methods must
+// be called from the test's goroutine.
 type fleet struct {
-	testing.TB // of what runs at present
+	testing.TB // the current subtest
 
-	root    testing.TB    // at whose end all processes end
-	dir     string        // of all logs
-	name    string        // of the cluster
-	network string        // the first bytes of its hosts
-	store   store         // nil of an eventual cluster
+	root    testing.TB    // all processes are killed when this test ends
+	dir     string        // log directory
+	name    string        // cluster name
+	network string        // common prefix of the host addresses
+	store   store         // nil in an eventual cluster
 	starts  time.Duration // how long the store took to start
 	referee *referee.Referee
-	members []*process // by slot; nil if none runs there
+	members []*process // indexed by slot; nil for an empty slot
 	clients []*process
 	started int
-	parents bool  // whoever starts from now on has one
-	rounds  int64 // of spin, in a millisecond
+	parents bool  // whether new members run under a parent process
+	rounds  int64 // iterations of spin per millisecond
 	stalls  *stalls
-	gone    []*process // who have ended as they should
-	alarm   string     // that is right to be in the log; "": none is
-	kept    string     // where virtual actors keep state; "" if none does
+	gone    []*process // processes that the test has ended
+	alarm   string     // an error that is expected in the logs, or ""
+	kept    string     // location of the state store, or "" for none
 }
 
-// size is how many processes a fleet has.
+// size specifies the processes of a testCluster.
 type size struct {
 	servers, members, clients int
-	kept                      string // where virtual actors keep state
+	kept                      string // location of the state store
 }
 
-// launchFleet starts a fleet and returns once all have joined. Without servers
-// it is one of an eventual cluster.
+// startCluster starts a cluster and waits until all nodes have joined. With no store
+// servers, the cluster is eventual.
 func launchFleet(t testing.TB, s size) *fleet {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "chaos-") //nolint:usetesting // it is kept if the test fails
+	dir, err := os.MkdirTemp("", "chaos-") //nolint:usetesting // the directory is kept if the test fails
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +103,8 @@ func launchFleet(t testing.TB, s size) *fleet {
 
 func (f *fleet) host(n int) string { return f.network + fmt.Sprint(n) }
 
-// place is where a node finds the store, if there is one.
+// place returns the store location for the node in slot, or the zero value if there is no
+// store.
 func (f *fleet) place(slot int) place {
 	if f.store == nil {
 		return place{}
@@ -110,7 +112,7 @@ func (f *fleet) place(slot int) place {
 	return f.store.place(slot)
 }
 
-// address is where the member of a slot listens.
+// address returns the listen address of the member in slot.
 func (f *fleet) address(slot int) string { return f.host(11+slot) + fmt.Sprint(":", memberPort) }
 
 func (f *fleet) slots() []int {
@@ -121,7 +123,7 @@ func (f *fleet) slots() []int {
 	return slots
 }
 
-// start starts the members of slots, at once, and returns when they have joined.
+// start starts the members in slots concurrently and waits until they have joined.
 func (f *fleet) start(slots ...int) {
 	f.Helper()
 	for _, slot := range slots {
@@ -132,7 +134,7 @@ func (f *fleet) start(slots ...int) {
 	}
 }
 
-// launchMember is start without waiting.
+// launchMember starts the member in slot without waiting for it to join.
 func (f *fleet) launchMember(slot int) {
 	f.Helper()
 	f.started++
@@ -163,13 +165,13 @@ func (f *fleet) awaitWithin(p *process, d time.Duration) {
 	}
 }
 
-// kill ends the member of a slot without warning.
+// kill sends SIGKILL to the member in slot.
 func (f *fleet) kill(slot int) {
 	f.members[slot].kill()
 	f.dismiss(slot)
 }
 
-// terminate has the member of a slot leave.
+// terminate makes the member in slot leave gracefully.
 func (f *fleet) terminate(slot int) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), patience)
@@ -185,7 +187,7 @@ func (f *fleet) dismiss(slot int) {
 	f.members[slot] = nil
 }
 
-// stop halts the member of a slot.
+// stop pauses the member in slot with SIGSTOP.
 func (f *fleet) stop(slot int) {
 	f.Helper()
 	if err := f.members[slot].stop(f.Context()); err != nil {
@@ -193,10 +195,10 @@ func (f *fleet) stop(slot int) {
 	}
 }
 
-// resume undoes stop.
+// resume continues a stopped member and reports the pause to the checker.
 func (f *fleet) resume(slot int) { f.referee.Stand(f.members[slot].resume()) }
 
-// nodes are all processes that run.
+// nodes returns all running members and clients.
 func (f *fleet) nodes() []*process {
 	var nodes []*process
 	for _, p := range slices.Concat(f.members, f.clients) {
@@ -207,8 +209,9 @@ func (f *fleet) nodes() []*process {
 	return nodes
 }
 
-// cut has each process cut what it is given, and no more; cuts may have no entry
-// for one. It returns when that is so, but for those that are halted.
+// cut replaces each process's cuts with its entry in by; a missing entry heals all of
+// that process's cuts. It skips paused processes and waits for the others to apply the
+// change.
 func (f *fleet) cut(by map[*process]cuts) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), patience)
@@ -231,7 +234,7 @@ func (f *fleet) cut(by map[*process]cuts) {
 	telling.Wait()
 }
 
-// looks are what the nodes that run see.
+// statuses returns the view and statistics of every running node.
 func (f *fleet) looks(ctx context.Context) (map[*process]report, error) {
 	looks := make(map[*process]report)
 	var (
@@ -251,8 +254,8 @@ func (f *fleet) looks(ctx context.Context) (map[*process]report, error) {
 	return looks, errors.Join(faults...)
 }
 
-// agree waits until all nodes go by one view, of all members that run and no
-// others, and returns its epoch. The error says what they see.
+// agree waits until all nodes have the same view, containing exactly the running members,
+// and returns its epoch. On timeout, the error lists each node's view.
 func (f *fleet) agree(ctx context.Context) (epoch uint64, err error) {
 	for {
 		looks, fault := f.looks(ctx)
@@ -261,7 +264,7 @@ func (f *fleet) agree(ctx context.Context) (epoch uint64, err error) {
 				return epoch, nil
 			}
 		}
-		if err == nil || ctx.Err() == nil { // at the end the nodes had no time to answer
+		if err == nil || ctx.Err() == nil { // keep the last error that was not caused by the deadline
 			err = fault
 		}
 		if !background.Sleep(ctx, 10*time.Millisecond) {
@@ -270,7 +273,7 @@ func (f *fleet) agree(ctx context.Context) (epoch uint64, err error) {
 	}
 }
 
-// whole is agree with patience.
+// converge is like agree, but fails the test after waitTimeout.
 func (f *fleet) whole() (epoch uint64) {
 	f.Helper()
 	return f.wholeWithin(patience)
@@ -288,8 +291,8 @@ func (f *fleet) wholeWithin(d time.Duration) (epoch uint64) {
 	return epoch
 }
 
-// oneView returns the epoch that all nodes are in, of a view of all members that
-// run, or says what they see.
+// oneView returns the epoch if all nodes have the same view and it contains exactly the
+// running members. Otherwise it returns an error that lists their views.
 func (f *fleet) oneView(looks map[*process]report) (epoch uint64, err error) {
 	var want []string
 	for slot, p := range f.members {
@@ -312,7 +315,7 @@ func (f *fleet) oneView(looks map[*process]report) (epoch uint64, err error) {
 		slices.Sort(seen[view])
 		fmt.Fprintf(&text, "\n\t%s: %v", view, seen[view])
 	}
-	return 0, fmt.Errorf("the nodes see, instead of %s:%s", whole, text.String())
+	return 0, fmt.Errorf("want view %s, got:%s", whole, text.String())
 }
 
 func upAt(addresses []string) []cluster.Member {
@@ -323,8 +326,8 @@ func upAt(addresses []string) []cluster.Member {
 	return members
 }
 
-// viewText is what a view comes to. The epochs of an eventual cluster are each
-// node's own.
+// viewText summarizes a view for comparison. It omits the epoch in an eventual cluster,
+// where epochs are local to each node.
 func (f *fleet) viewText(v *cluster.View) string {
 	var members []string
 	for _, m := range v.Members {
@@ -338,10 +341,10 @@ func (f *fleet) viewText(v *cluster.View) string {
 	if f.store == nil {
 		return fmt.Sprint(members)
 	}
-	return fmt.Sprintf("epoch %d of %v", v.Epoch, members)
+	return fmt.Sprintf("epoch %d with %v", v.Epoch, members)
 }
 
-// tell gives a process an order that takes it two minutes at most.
+// tell sends a command to p and waits up to two minutes for the report.
 func (f *fleet) tell(p *process, o order) report {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), 2*time.Minute)
@@ -354,13 +357,13 @@ func (f *fleet) tell(p *process, o order) report {
 	return r
 }
 
-// sweep has a client ask identities until all have answered.
+// sweep makes a client send requests to identities until all have responded.
 func (f *fleet) sweep(identities []string, patience time.Duration) *swept {
 	f.Helper()
 	return f.tell(f.clients[0], order{Sweep: &sweep{Identities: identities, Patience: patience}}).Swept
 }
 
-// names are n identities of a group.
+// names returns n identities with the prefix group.
 func names(group string, n int) []string {
 	identities := make([]string, n)
 	for i := range identities {
@@ -369,7 +372,7 @@ func names(group string, n int) []string {
 	return identities
 }
 
-// load has every client ask identities until halt.
+// load makes every client send requests until halt is called.
 func (f *fleet) load(l load) {
 	f.Helper()
 	for _, p := range f.clients {
@@ -377,8 +380,8 @@ func (f *fleet) load(l load) {
 	}
 }
 
-// halt ends the load, and returns what became of the requests once the referee
-// has heard of all.
+// halt stops the load, waits until the checker has received all reports, and returns the
+// outcomes of the requests.
 func (f *fleet) halt() loaded {
 	f.Helper()
 	var total loaded
@@ -394,7 +397,7 @@ func (f *fleet) halt() loaded {
 	return total
 }
 
-// settle waits until the referee has heard what the nodes that run have told.
+// settle waits until the checker has received every report sent by the running nodes.
 func (f *fleet) settle() {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), patience)
@@ -410,7 +413,7 @@ func (f *fleet) settle() {
 	}
 }
 
-// keep keeps the logs of a run that failed, with what every process is at.
+// cleanLogs removes the logs unless the test failed or CHAOS_KEEP is set.
 func (f *fleet) keep() {
 	if !f.Failed() && os.Getenv("CHAOS_KEEP") == "" {
 		_ = os.RemoveAll(f.dir)
@@ -419,13 +422,13 @@ func (f *fleet) keep() {
 	f.Logf("the logs of all processes are in %s", f.dir)
 }
 
-// dump has every process write its goroutines to its log.
+// dump makes every process write its goroutine stacks to its log.
 func (f *fleet) dump() {
 	ctx, cancel := context.WithTimeout(f.Context(), patience)
 	defer cancel()
 	for _, p := range f.nodes() {
 		if p.halted == 0 {
-			_, _ = p.tell(ctx, order{Dump: &struct{}{}}) // it may be what fails
+			_, _ = p.tell(ctx, order{Dump: &struct{}{}}) // best effort: this may be the process that failed
 		}
 	}
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
 )
 
-// checkPatience bounds the check of one history, which may take exponential time.
+// checkTimeout bounds the check of one history, which may take exponential time.
 const checkPatience = 20 * time.Second
 
-// registerModel is a register that is 0 at first, of one identity. A
-// referee.Operation is its input, and for a read the value its output.
+// registerModel models one identity's register, which is initially 0. The input is a
+// checker.Operation, and the output of a read is the value.
 func registerModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return int64(0) },
@@ -38,9 +38,9 @@ func registerModel() porcupine.Model {
 	}
 }
 
-// checkHistory says of which identities the reads and writes are not those of
-// one register, and writes what shows it to files in dir. A write of which
-// nobody knows the outcome may take effect at any time after, or never.
+// checkHistory returns an error for each identity whose reads and writes are not
+// linearizable, and writes a visualization to dir. A write with an unknown outcome may
+// take effect at any later time, or never.
 func checkHistory(dir string, history []referee.Operation) []error {
 	byIdentity := make(map[string][]referee.Operation)
 	for _, o := range history {
@@ -59,18 +59,18 @@ func checkHistory(dir string, history []referee.Operation) []error {
 		if err := porcupine.VisualizePath(registerModel(), info, file); err != nil {
 			faults = append(faults, err)
 		}
-		verdict := "is not that of a register"
+		verdict := "is not linearizable"
 		if result == porcupine.Unknown {
-			verdict = fmt.Sprintf("was not checked within %v", checkPatience)
+			verdict = fmt.Sprintf("could not be checked within %v", checkPatience)
 		}
-		faults = append(faults, fmt.Errorf("the history of %s, of %d reads and writes, %s: see %s", identity, len(operations), verdict, file))
+		faults = append(faults, fmt.Errorf("the history of %s (%d reads and writes) %s: see %s", identity, len(operations), verdict, file))
 	}
 	return faults
 }
 
-// observed are the operations that say something: not those that were not
-// executed, nor reads without an answer, nor writes without one of what nobody
-// has read, for these may have come last.
+// observed returns the operations that constrain the history. It drops operations that
+// were not executed, reads with no reply, and writes with no reply whose value was never
+// read, since those can be ordered last.
 func observed(history []referee.Operation) []porcupine.Operation {
 	read := make(map[int64]bool)
 	for _, o := range history {
@@ -114,19 +114,19 @@ func TestCheckHistory(t *testing.T) {
 		{"an acknowledged write is lost", []referee.Operation{write(1, referee.Answered, 1, 2), read(0, 3, 4)}, true},
 		{"an acknowledged write is overwritten by an older one", []referee.Operation{
 			write(1, referee.Answered, 1, 2), write(2, referee.Answered, 3, 4), read(1, 5, 6)}, true},
-		{"a write without answer is read late", []referee.Operation{
+		{"a write with no reply is read late", []referee.Operation{
 			write(1, referee.Unknown, 1, 2), write(2, referee.Answered, 3, 4), read(2, 5, 6), read(1, 7, 8)}, false},
-		{"a write without answer comes and goes", []referee.Operation{
+		{"a write with no reply appears and disappears", []referee.Operation{
 			write(1, referee.Unknown, 1, 2), read(1, 3, 4), read(0, 5, 6)}, true},
-		{"a write without answer is never read", []referee.Operation{write(1, referee.Unknown, 1, 2), read(0, 3, 4)}, false},
-		{"a refused write is read", []referee.Operation{write(1, referee.Refused, 1, 2), read(1, 3, 4)}, true},
+		{"a write with no reply is never read", []referee.Operation{write(1, referee.Unknown, 1, 2), read(0, 3, 4)}, false},
+		{"a rejected write is read", []referee.Operation{write(1, referee.Refused, 1, 2), read(1, 3, 4)}, true},
 		{"a write that was not executed is read", []referee.Operation{write(1, referee.NotExecuted, 1, 2), read(1, 3, 4)}, true},
 		{"other verbs", []referee.Operation{{Verb: referee.Count, Value: 7, Outcome: referee.Answered}}, false},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			if faults := checkHistory(t.TempDir(), row.history); (len(faults) > 0) != row.fault {
-				t.Errorf("checkHistory finds %v, want a fault: %v", faults, row.fault)
+				t.Errorf("checkHistory = %v, want error: %v", faults, row.fault)
 			}
 		})
 	}

@@ -21,13 +21,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
-// keptStore is a state.Store that whoever has opened it closes.
+// stateStore is a state.Store that the caller must close.
 type keptStore interface {
 	state.Store
 	Close() error
 }
 
-// openKept opens the file of SQLite, or what the words for PostgreSQL name.
+// openStateStore opens a store, given a PostgreSQL connection string or the path of a
+// SQLite file.
 func openKept(ctx context.Context, where string) (keptStore, error) {
 	if strings.Contains(where, "dbname=") {
 		return postgres.Open(ctx, where)
@@ -35,7 +36,8 @@ func openKept(ctx context.Context, where string) (keptStore, error) {
 	return sqlite.Open(ctx, where)
 }
 
-// awaitKept is openKept for a member that starts while the store is down.
+// awaitStateStore retries openStateStore, because a member may start while the database
+// is down.
 func awaitKept(ctx context.Context, where string) (keptStore, error) {
 	for {
 		store, err := openKept(ctx, where)
@@ -45,22 +47,22 @@ func awaitKept(ctx context.Context, where string) (keptStore, error) {
 	}
 }
 
-// enter is what books and journals are told, and what a journal keeps.
+// enter asks a book or journal to append a number. It is also the journal's event type.
 type enter struct {
 	Number int64
-	Remind bool // also have it come again, as a reminder
+	Remind bool // also schedule a reminder for the number
 }
 
-// entered is the answer: the place of the number among all.
+// entered is the reply to enter. Place is the number's index in the book.
 type entered struct{ Place int }
 
-// book is what an identity keeps.
+// book is the persistent state of an identity.
 type book struct {
 	Numbers  []int64
 	Reminded []int64 `json:",omitempty"`
 }
 
-// The kinds that keep a book: as state, or as events.
+// These kinds persist a book, as state and as events respectively.
 const (
 	bookKind    = "book"
 	journalKind = "journal"
@@ -96,7 +98,7 @@ func bookKinds(store state.Store) []cluster.Kind {
 	return []cluster.Kind{books, journals, loans(store), state.Reminders(store)}
 }
 
-// readBook is what is stored of an identity: its state, and the events that came after it.
+// readBook loads an identity's stored state and applies the events that follow it.
 func readBook(t testing.TB, store state.Store, id cluster.Identity) (b book) {
 	t.Helper()
 	r, err := store.Load(t.Context(), id, actor.Token{})
@@ -114,7 +116,7 @@ func readBook(t testing.TB, store state.Store, id cluster.Identity) (b book) {
 	return b
 }
 
-// awaitReminders waits until none is left in the store.
+// awaitReminders waits until the store has no pending reminders.
 func awaitReminders(t testing.TB, store state.Store, deadline time.Time) {
 	t.Helper()
 	for slot := 0; slot < 32; {
@@ -124,7 +126,7 @@ func awaitReminders(t testing.TB, store state.Store, deadline time.Time) {
 			slot++
 			continue
 		}
-		require.True(t, time.Now().Before(deadline), "%v has not come", due)
+		require.True(t, time.Now().Before(deadline), "reminder %v was not delivered", due)
 		background.Sleep(t.Context(), 100*time.Millisecond)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// running is a load under way.
+// running is a load in progress.
 type running struct {
 	load
 
@@ -24,11 +24,11 @@ type running struct {
 	users sync.WaitGroup
 
 	mu    sync.Mutex
-	asked map[string]int // reads and writes, by identity
+	asked map[string]int // number of reads and writes per identity
 	total loaded
 }
 
-// start begins a load, which stop ends.
+// start starts generating load in the background.
 func (n *node) start(ctx context.Context, l load) *running {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &running{load: l, node: n, end: cancel, asked: make(map[string]int)}
@@ -43,20 +43,20 @@ func (n *node) start(ctx context.Context, l load) *running {
 	return r
 }
 
-// stop has every user finish its request.
+// stop waits for every user to finish its current request and returns the totals.
 func (r *running) stop() *loaded {
 	r.end()
 	r.users.Wait()
 	return &r.total
 }
 
-// request makes one request of one user.
+// request sends one request on behalf of user.
 func (r *running) request(ctx context.Context, user int) {
 	o := referee.Operation{Client: user, Verb: referee.Burn, Value: r.Burn}
 	o.Identity = r.pick(user)
 	if r.Burn == 0 {
 		o.Verb = r.verb(o.Identity)
-		o.Value = 1 + rand.Int64N(1<<50) // no other write has it
+		o.Value = 1 + rand.Int64N(1<<50) // unique with high probability
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
@@ -66,19 +66,19 @@ func (r *running) request(ctx context.Context, user int) {
 	}
 	r.node.operate(ctx, &o, options...)
 	if o.Verb != referee.Burn {
-		_ = r.node.desk.Operated(o) // without the referee there is no test
+		_ = r.node.desk.Operated(o) // this fails only if the test has exited
 	}
 	r.count(o)
 }
 
-// pick is one of the user's own identities: who waits for one keeps nobody from
-// asking others.
+// pick returns one of the identities assigned to user. Users have separate identities so
+// that one unavailable identity cannot block them all.
 func (r *running) pick(user int) string {
 	own := max(1, len(r.Identities)/r.Users)
 	return r.Identities[(user+rand.IntN(own)*r.Users)%len(r.Identities)]
 }
 
-// verb picks what to ask of an identity: of reads and writes only so many.
+// verb picks a random request type, limiting the number of reads and writes per identity.
 func (r *running) verb(identity string) referee.Verb {
 	verb := [...]referee.Verb{referee.Count, referee.Read, referee.Write}[rand.IntN(3)]
 	r.mu.Lock()
@@ -107,7 +107,7 @@ func (r *running) count(o referee.Operation) {
 	}
 }
 
-// operate makes a request and completes o.
+// operate sends the request described by o and records its outcome in o.
 func (n *node) operate(ctx context.Context, o *referee.Operation, options ...cluster.CallOption) {
 	id := cluster.Identity{Kind: probeKind, Identity: o.Identity}
 	o.Sent = referee.Now()
@@ -131,7 +131,7 @@ func (n *node) operate(ctx context.Context, o *referee.Operation, options ...clu
 	}
 }
 
-// sweep asks all identities at once, each until it has answered.
+// sweep sends a request to all identities concurrently, retrying each until it responds.
 func (n *node) sweep(ctx context.Context, s sweep) *swept {
 	ctx, cancel := context.WithTimeout(ctx, s.Patience)
 	defer cancel()

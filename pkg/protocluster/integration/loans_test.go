@@ -10,16 +10,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// loanKind is the kind of identities that are reminded of one thing, and keep how late
-// that was.
+// loanKind is a kind whose actors have one reminder and record how late it was delivered.
 const loanKind = "loan"
 
-// lend is when to remind a loan, as time.Time.UnixMilli tells it.
+// lend schedules a loan's reminder at a Unix time in milliseconds.
 type lend struct{ DueMs int64 }
 
-// loan is what it keeps.
+// loan is the persistent state of a loan.
 type loan struct {
-	LateMs int64 // of the first time that it came and was saved
+	LateMs int64 // delay of the first delivery that was saved
 	Times  int
 }
 

@@ -14,11 +14,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
 )
 
-// nodeVariable is the environment variable that makes this program a node of a
-// cluster: a nodeConfig, in JSON.
+// nodeVariable names the environment variable that makes the test binary run as a node.
+// Its value is a JSON-encoded nodeConfig.
 const nodeVariable = "PROTOCLUSTER_TEST_NODE"
 
-// TestMain runs the tests, or one of the processes that they start.
+// TestMain runs the tests, or runs a node if a test started this process.
 func TestMain(m *testing.M) {
 	text := os.Getenv(nodeVariable)
 	if text == "" {

@@ -18,17 +18,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// figures are the rows of a table.
+// figures collects the rows of a results table.
 type figures struct {
-	busy string // what the machine did before
+	busy string // load average before the measurement
 	rows [][4]string
 }
 
-// row adds what was measured, of what, what came of it and what it should be.
+// row adds a row with the scenario, sample size, result and goal.
 func (f *figures) row(t testing.TB, what, of, result, goal string) {
 	t.Helper()
 	f.rows = append(f.rows, [4]string{what, of, result, goal})
-	t.Logf("%s (%s): %s; the goal is %s", what, of, result, goal)
+	t.Logf("%s (%s): %s; goal: %s", what, of, result, goal)
 }
 
 // TestMeasure measures what the library promises in numbers, and fails only if a
@@ -109,7 +109,7 @@ func (f *figures) failover(t *testing.T, kills int) {
 	f.row(t, "until they answer while nobody is killed, which is part of both", fmt.Sprintf("%d times", len(calm)), percentiles(calm), "–")
 }
 
-// percentiles are those of some times.
+// percentiles formats the median, 99th percentile and maximum of times.
 func percentiles(times []time.Duration) string {
 	if len(times) == 0 {
 		return "nothing"
@@ -118,10 +118,10 @@ func percentiles(times []time.Duration) string {
 	at := func(share float64) time.Duration {
 		return times[min(len(times)-1, int(share*float64(len(times))))].Round(100 * time.Microsecond)
 	}
-	return fmt.Sprintf("p50 %v, p99 %v, most %v", at(0.5), at(0.99), at(1))
+	return fmt.Sprintf("p50 %v, p99 %v, max %v", at(0.5), at(0.99), at(1))
 }
 
-// steady measures requests while nothing happens, and what that costs the store.
+// steady measures request latency and store writes in the absence of faults.
 func (f *figures) steady(t *testing.T, b *bout) {
 	background.Sleep(t.Context(), 2*time.Second)
 	writes := func() (n uint64) {
@@ -142,13 +142,13 @@ func (f *figures) steady(t *testing.T, b *bout) {
 	total := b.halt()
 	written := writes() - before
 	if written > 0 {
-		t.Errorf("the store was written to %d times", written)
+		t.Errorf("got %d writes to the store, want 0", written)
 	}
-	f.row(t, "writes to the store in steady state", fmt.Sprintf("20 s, %d requests", total.Answered), fmt.Sprint(written), "0")
-	f.row(t, "time of a request, each of which is also reported to the test", fmt.Sprintf("%d requests", total.Answered), percentiles(total.Latencies), "–")
+	f.row(t, "Writes to the view store in steady state", fmt.Sprintf("20 s, %d requests", total.Answered), fmt.Sprint(written), "0")
+	f.row(t, "Request latency, including reports to the checker", fmt.Sprintf("%d requests", total.Answered), percentiles(total.Latencies), "–")
 }
 
-// pauses halts a member for less than a lease, again and again.
+// pauses repeatedly pauses a member for less than the lease duration.
 func (f *figures) pauses(t *testing.T, b *bout) {
 	const times = 40
 	identities := names("pauses", 100)
@@ -164,13 +164,13 @@ func (f *figures) pauses(t *testing.T, b *bout) {
 		}
 	}
 	total := b.halt()
-	f.row(t, "SIGSTOP of 300–700 ms of one of five members", fmt.Sprintf("%d pauses, %d requests", times, total.Answered),
-		fmt.Sprintf("state lost after %d of them, %d requests failed, %d leases ended", lost, total.failed(), b.lapses()-lapsed), "state kept")
+	f.row(t, "One of five members paused (SIGSTOP) for 300–700 ms", fmt.Sprintf("%d pauses, %d requests", times, total.Answered),
+		fmt.Sprintf("%d pauses lost state, %d requests failed, %d leases expired", lost, total.failed(), b.lapses()-lapsed), "no state lost")
 }
 
 func (l loaded) failed() int { return l.NotExecuted + l.Refused + l.Unknown }
 
-// restarts restarts all members, one after another.
+// restarts measures rolling restarts of all members.
 func (f *figures) restarts(t *testing.T, b *bout) {
 	const times = 3
 	identities := names("restarts", 100)
@@ -183,12 +183,12 @@ func (f *figures) restarts(t *testing.T, b *bout) {
 	each := time.Since(begin) / times
 	b.whole()
 	total := b.halt()
-	f.row(t, "rolling restart of five members", fmt.Sprintf("%d times, %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
-		fmt.Sprintf("%d failed, that is %.3f %%; times of a request: %s", total.failed(),
+	f.row(t, "Rolling restart of five members", fmt.Sprintf("%d restarts of %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
+		fmt.Sprintf("%d failed (%.3f%%); latency %s", total.failed(),
 			100*float64(total.failed())/float64(total.failed()+total.Answered), percentiles(total.Latencies)), "< 0.1 % failed")
 }
 
-// storeDown takes all of the store away.
+// storeDown measures a complete outage of the store.
 func (f *figures) storeDown(t *testing.T, b *bout) {
 	const d = time.Minute
 	identities := names("down", 100)
@@ -199,12 +199,12 @@ func (f *figures) storeDown(t *testing.T, b *bout) {
 	b.whole()
 	total := b.halt()
 	lost := changed(before, b.sweep(identities, patience))
-	f.row(t, fmt.Sprintf("the whole store down for %v", d), fmt.Sprintf("%d requests", total.Answered),
-		fmt.Sprintf("%d failed, %d leases ended, %d identities lost their state; times of a request: %s",
+	f.row(t, fmt.Sprintf("View store down for %v", d), fmt.Sprintf("%d requests", total.Answered),
+		fmt.Sprintf("%d failed, %d leases expired, %d actors lost state; latency %s",
 			total.failed(), b.lapses()-lapsed, lost, percentiles(total.Latencies)), "0 failed")
 }
 
-// burn has identities compute for three times what there is.
+// burn measures the cluster under CPU overload.
 func (f *figures) burn(t *testing.T, b *bout) {
 	identities := names("beside", 100)
 	b.answered(b.sweep(identities, patience))
@@ -214,8 +214,8 @@ func (f *figures) burn(t *testing.T, b *bout) {
 	background.Sleep(t.Context(), 20*time.Second)
 	b.quench()
 	total := b.halt()
-	f.row(t, "virtual actors that compute, three times as many as can run at once", fmt.Sprintf("20 s, %d requests beside that", total.Answered),
-		fmt.Sprintf("%d leases ended; times of a request: %s", b.lapses()-lapsed, percentiles(total.Latencies)), "no lease ends")
+	f.row(t, "CPU-bound actors, three times as many as can run concurrently", fmt.Sprintf("20 s, %d other requests", total.Answered),
+		fmt.Sprintf("%d leases expired; latency %s", b.lapses()-lapsed, percentiles(total.Latencies)), "no lease expires")
 }
 
 // text is the table, with the machine and the day.
@@ -237,14 +237,14 @@ func (f *figures) rowsText() string {
 	return text
 }
 
-// busy is the load average of the last minute; of 0 nobody else used the machine.
+// loadAverage returns the one-minute load average.
 func busy() string {
 	text, _ := os.ReadFile("/proc/loadavg")
 	average, _, _ := strings.Cut(string(text), " ")
 	return cmp.Or(average, "unknown")
 }
 
-// processor is the name that Linux has for it.
+// processor returns the CPU's model name, or the architecture if the name is unavailable.
 func processor() string {
 	text, _ := os.ReadFile("/proc/cpuinfo")
 	for line := range strings.SplitSeq(string(text), "\n") {

@@ -11,62 +11,62 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// nemesis is a fault that a cluster of processes has to bear.
+// A nemesis injects one type of fault into a cluster.
 type nemesis struct {
 	name string
-	// strike does the harm, lasts as long as that, and heals it.
+	// inject causes the fault, waits, and heals it.
 	strike func(b *bout)
-	// keeps says that no activation may end by it.
+	// preserves is true if every activation must survive the fault.
 	keeps bool
-	// long says that it takes minutes, and is for long runs.
+	// long is true if the fault takes minutes. Short runs skip it.
 	long bool
 }
 
-// unsuspected is how long a member may be silent, and be late to begin with,
-// without being accused.
+// unsuspected is the longest pause that cannot cause a member to be suspected, even if
+// its heartbeat was already late.
 const unsuspected = 500 * time.Millisecond
 
-// nemeses are what TestChaos does, each at least once.
+// nemeses returns the faults that TestChaos injects.
 func nemeses() []nemesis {
 	return []nemesis{
 		{name: "kill a member", strike: func(b *bout) { b.killed(1) }},
 		{name: "kill two members", strike: func(b *bout) { b.killed(2) }},
-		{name: "pause a member for a moment", strike: func(b *bout) { b.paused(1, 100*time.Millisecond, unsuspected) }, keeps: true},
+		{name: "pause a member briefly", strike: func(b *bout) { b.paused(1, 100*time.Millisecond, unsuspected) }, keeps: true},
 		{name: "pause a member for about a lease", strike: func(b *bout) { b.paused(1, unsuspected, 3*time.Second) }},
-		{name: "pause a member for long", strike: func(b *bout) { b.paused(1, 5*time.Second, b.long) }},
+		{name: "pause a member for many leases", strike: func(b *bout) { b.paused(1, 5*time.Second, b.long) }},
 		{name: "pause most members", strike: func(b *bout) { b.paused(3, 500*time.Millisecond, 4*time.Second) }},
 		{name: "cut a member from the store", strike: func(b *bout) { b.cutFromStore(1) }, keeps: true},
 		{name: "cut most members from the store", strike: func(b *bout) { b.cutFromStore(3) }, keeps: true},
-		{name: "cut two members from three", strike: (*bout).split},
-		{name: "cut two members and a client from three and the other", strike: (*bout).splitWithClients},
+		{name: "partition two members from three", strike: (*bout).split},
+		{name: "partition two members and a client from the rest", strike: (*bout).splitWithClients},
 		{name: "start a member while another and a client are cut off", strike: (*bout).startBeyondCut},
-		{name: "cut one way between two members", strike: func(b *bout) { b.oneWay(1) }},
-		{name: "cut one way to a member", strike: func(b *bout) { b.oneWay(len(b.members)) }},
-		{name: "cut a member from everything", strike: (*bout).isolate},
+		{name: "cut one direction between two members", strike: func(b *bout) { b.oneWay(1) }},
+		{name: "cut all traffic from other members to one member", strike: func(b *bout) { b.oneWay(len(b.members)) }},
+		{name: "isolate a member", strike: (*bout).isolate},
 		{name: "kill three members", strike: func(b *bout) { b.killMost(3) }, long: true},
 		{name: "kill all members", strike: func(b *bout) { b.killMost(len(b.members)) }, long: true},
-		{name: "restart one member after another", strike: (*bout).rollingRestart},
+		{name: "rolling restart", strike: (*bout).rollingRestart},
 		{name: "kill the store's leader", strike: (*bout).killLeader, keeps: true},
-		{name: "kill all of the store", strike: func(b *bout) { b.withoutStore(30 * time.Second) }, keeps: true},
+		{name: "kill all store servers", strike: func(b *bout) { b.withoutStore(30 * time.Second) }, keeps: true},
 		{name: "kill a member while there is no store", strike: (*bout).killWithoutStore},
 		{name: "restore the store from a backup", strike: (*bout).restoreBackup},
-		{name: "burn three times the processors", strike: (*bout).burn},
+		{name: "overload the CPU threefold", strike: (*bout).burn},
 	}
 }
 
-// about is a time between two others, of whose scale it is evenly distributed.
+// about returns a random duration between least and most, distributed log-uniformly.
 func (b *bout) about(least, most time.Duration) time.Duration {
 	scale := math.Log(float64(most) / float64(least))
 	return time.Duration(float64(least) * math.Exp(scale*b.rng.Float64())).Round(time.Millisecond)
 }
 
-// hold lets the harm last.
+// hold keeps the fault in place for d.
 func (b *bout) hold(d time.Duration) {
 	b.Logf("for %v", d)
 	background.Sleep(b.Context(), d)
 }
 
-// some are n different slots.
+// some returns n distinct random slots.
 func (b *bout) some(n int) []int { return b.rng.Perm(len(b.members))[:n] }
 
 func (b *bout) killed(n int) {
@@ -103,8 +103,8 @@ func (b *bout) cutFromStore(n int) {
 	b.cut(nil)
 }
 
-// between has each of one side cut from each of the other, in a direction as seen
-// from the one.
+// between adds cuts between every member in one and every member in other. The direction
+// d is relative to the members in one.
 func (b *bout) between(by map[*process]cuts, one, other []int, d faultnet.Direction) {
 	reverse := map[faultnet.Direction]faultnet.Direction{faultnet.Out: faultnet.In, faultnet.In: faultnet.Out, faultnet.Both: faultnet.Both}
 	add := func(from, to int, d faultnet.Direction) {
@@ -134,8 +134,8 @@ func (b *bout) split() {
 	b.cut(nil)
 }
 
-// splitWithClients leaves two members alone with a client that hears of no other
-// view: they get requests for as long as the client believes in them.
+// splitWithClients isolates two members together with a client. The client receives no
+// newer view, so it keeps sending them requests for as long as it trusts its old one.
 func (b *bout) splitWithClients() {
 	slots := b.some(len(b.members))
 	b.leaveAlone(slots[:2], slots[2:])
@@ -143,8 +143,8 @@ func (b *bout) splitWithClients() {
 	b.cut(nil)
 }
 
-// leaveAlone cuts a few members and client 2 from most members and client 1, and
-// from the store.
+// leaveAlone partitions the members in few and client 2 from the members in most, from
+// client 1, and from the store.
 func (b *bout) leaveAlone(few, most []int) {
 	b.Helper()
 	b.Logf("cut members %v and client 2 from members %v and client 1, and from the store", numbers(few), numbers(most))
@@ -160,8 +160,9 @@ func (b *bout) leaveAlone(few, most []int) {
 	b.cut(by)
 }
 
-// startBeyondCut has a member join, and take identities from another, that may
-// not have heard of it when it is cut off and has a lease for a while yet.
+// startBeyondCut cuts off a member while another is joining. The new member takes over
+// identities from the isolated one, which may not have seen the new view and still holds
+// a lease.
 func (b *bout) startBeyondCut() {
 	slots := b.some(len(b.members))
 	joiner, alone, others := slots[0], slots[1:2], slots[2:]
@@ -177,7 +178,7 @@ func (b *bout) startBeyondCut() {
 
 func (b *bout) oneWay(n int) {
 	slots := b.some(len(b.members))
-	b.Logf("member %v does not hear members %v", numbers(slots[:1]), numbers(slots[1:min(n+1, len(slots))]))
+	b.Logf("member %v receives nothing from members %v", numbers(slots[:1]), numbers(slots[1:min(n+1, len(slots))]))
 	by := make(map[*process]cuts)
 	b.between(by, slots[:1], slots[1:min(n+1, len(slots))], faultnet.In)
 	b.cut(by)
@@ -185,10 +186,10 @@ func (b *bout) oneWay(n int) {
 	b.cut(nil)
 }
 
-// isolate cuts a member from members, clients and the store.
+// isolate cuts a member off from the other members, the clients and the store.
 func (b *bout) isolate() {
 	slots := b.some(len(b.members))
-	b.Logf("cut member %v from everything", numbers(slots[:1]))
+	b.Logf("isolate member %v", numbers(slots[:1]))
 	by := make(map[*process]cuts)
 	b.between(by, slots[:1], slots[1:], faultnet.Both)
 	maps.Copy(by[b.members[slots[0]]], b.fromStore(slots[0]))
@@ -213,13 +214,14 @@ func (b *bout) killLeader() {
 	b.store.Restart()
 }
 
-// withoutStore takes the store away for about d, with the time that it takes to start.
+// withoutStore makes the store unavailable for about d, including the time it takes to
+// restart.
 func (b *bout) withoutStore(d time.Duration) {
 	begin := time.Now()
 	b.store.Kill()
 	b.hold((d - b.starts).Round(time.Millisecond))
 	b.store.Restart()
-	b.Logf("the store was away for %v", time.Since(begin).Round(time.Second/10))
+	b.Logf("the store was down for %v", time.Since(begin).Round(time.Second/10))
 }
 
 func (b *bout) killWithoutStore() {
@@ -233,19 +235,19 @@ func (b *bout) killWithoutStore() {
 	b.start(slots...)
 }
 
-// restoreBackup takes the store back to before the latest views.
+// restoreBackup restores the store from a backup that predates the latest views.
 func (b *bout) restoreBackup() {
 	restore := b.store.backup(b)
 	slots := b.some(1)
-	b.Logf("kill member %v, and restore what was before that", numbers(slots))
+	b.Logf("kill member %v, then restore an earlier backup", numbers(slots))
 	b.kill(slots[0])
 	b.start(slots[0])
 	restore()
 	b.hold(b.about(500*time.Millisecond, 3*time.Second))
 }
 
-// burn has the identities compute for three times as long as there is time, and
-// no lease must lapse, unless the machine has others to serve.
+// burn overloads the CPU threefold. No lease may expire, unless unrelated processes are
+// also using the machine.
 func (b *bout) burn() {
 	b.burners(3)
 	lapsed, used := b.lapses(), b.usage()
@@ -253,18 +255,18 @@ func (b *bout) burn() {
 	others := b.usage().others(used)
 	b.quench()
 	lapses := b.lapses() - lapsed
-	b.Logf("%d leases have lapsed, while others used %.0f %% of the machine", lapses, 100*others)
+	b.Logf("%d leases expired; other processes used %.0f%% of the CPU", lapses, 100*others)
 	if lapses > 0 && others < toOthers {
-		b.Errorf("leases do not survive load")
+		b.Errorf("leases expired under CPU load")
 	}
 }
 
-// override is how long it takes until a view of which most members are gone is
-// given up, and some more.
+// override is the time after which a view that has lost most of its members is
+// overridden, plus a margin.
 const override = 105 * time.Second
 
-// killMost kills so many that nobody is left to say who is gone, and starts them
-// again at once.
+// killMost kills n members, so many that the survivors have no quorum to remove them, and
+// restarts them immediately.
 func (b *bout) killMost(n int) {
 	slots := b.some(n)
 	b.Logf("kill members %v", numbers(slots))
@@ -280,7 +282,7 @@ func (b *bout) killMost(n int) {
 	b.wholeWithin(override)
 }
 
-// numbers are slots as people count them.
+// numbers converts slots to one-based member numbers.
 func numbers(slots []int) []int {
 	n := make([]int, len(slots))
 	for i, slot := range slots {

@@ -21,27 +21,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// nodeConfig makes a process a node.
+// nodeConfig configures a node process.
 type nodeConfig struct {
 	Cluster string
-	Process string // no other process of a test has it, nor had
-	Host    string // where a member listens; a client has none
+	Process string // a name that is never reused within a test
+	Host    string // a member's listen host; empty for a client
 	Port    int
 	Place   place
-	Bind    string // of the provider of an eventual cluster
+	Bind    string // the provider's address in an eventual cluster
 	Seed    string
 	Referee string
-	Parent  bool   // the process has one, which tells others of its end
-	Kept    string // where virtual actors keep state; "" if none does
+	Parent  bool   // run under a parent process, which reports this process's exit
+	Kept    string // location of the state store, or "" for none
 }
 
-// The times that a node takes at most.
+// Timeouts for joining and leaving the cluster.
 const (
 	joinPatience  = 2 * time.Minute
 	leavePatience = 10 * time.Second
 )
 
-// node is the process of a member or a client.
+// node is the state of a member or client process.
 type node struct {
 	config  nodeConfig
 	network *faultnet.Network
@@ -50,11 +50,11 @@ type node struct {
 
 	mu      sync.Mutex
 	answers *json.Encoder
-	running *running // the load, or nil
+	running *running // the current load, or nil
 }
 
-// runNode is the life of a node: it joins, does as it is told until ctx ends, and
-// leaves. If the test is gone, it is gone at once.
+// runNode joins the cluster, executes commands until ctx is done, and leaves. The process
+// exits immediately if the test exits.
 func runNode(ctx context.Context, config nodeConfig) error {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("process", config.Process)
 	n := &node{config: config, network: faultnet.New(remote.TCP{}), answers: json.NewEncoder(os.Stdout)}
@@ -109,12 +109,12 @@ func (n *node) clusterConfig() *cluster.Config {
 	return config
 }
 
-// messages are what virtual actors are told, and answer.
+// messages registers the virtual actors' request and reply types.
 func messages() remote.Option {
 	return remote.WithTypes(&ask{}, &told{}, &enter{}, &entered{}, &lend{})
 }
 
-// probeKind is the kind of all identities that the referee knows.
+// probeKind is the kind of the virtual actors that report to the checker.
 const probeKind = "probe"
 
 func logEvent(logger *slog.Logger, event any) {
@@ -131,16 +131,16 @@ func logEvent(logger *slog.Logger, event any) {
 func (n *node) report(r report) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	_ = n.answers.Encode(r) // if the test is gone, obey finds out
+	_ = n.answers.Encode(r) // serve detects that the test has exited
 }
 
-// obey does what it is told, each order beside the others.
+// serve reads commands from standard input and executes them concurrently.
 func (n *node) obey(ctx context.Context) {
 	orders := json.NewDecoder(bufio.NewReader(os.Stdin))
 	for {
 		var o order
 		if err := orders.Decode(&o); err != nil {
-			os.Exit(2) // the test is gone
+			os.Exit(2) // the test has exited
 		}
 		go func() {
 			r, err := n.do(ctx, o)
@@ -175,7 +175,7 @@ func (n *node) begin(ctx context.Context, l load) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.running != nil {
-		return errors.New("a load is running")
+		return errors.New("a load is already running")
 	}
 	n.running = n.start(ctx, l)
 	return nil

@@ -9,63 +9,63 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
 )
 
-// order is what the test tells one of its processes, a line of JSON on its
-// standard input; one of the pointers is set. Each is answered by a report with
-// the same Number, when it is done, on the standard output.
+// A command is a request from the test to a node, sent as a line of JSON on the node's
+// standard input. Exactly one pointer field is set. When the command completes, the node
+// writes a report with the same Number to its standard output.
 type order struct {
 	Number int       `json:"number"`
 	Cut    *cuts     `json:"cut,omitempty"`
 	Look   *struct{} `json:"look,omitempty"`
-	Load   *load     `json:"load,omitempty"` // goes on until Halt
+	Load   *load     `json:"load,omitempty"` // runs until Halt
 	Halt   *struct{} `json:"halt,omitempty"`
 	Sweep  *sweep    `json:"sweep,omitempty"`
-	Dump   *struct{} `json:"dump,omitempty"` // every goroutine into the log
+	Dump   *struct{} `json:"dump,omitempty"` // write all goroutine stacks to the log
 }
 
-// cuts are those of a faultnet.Network.
+// cuts is the argument of faultnet.Network.Cut.
 type cuts map[string]faultnet.Direction
 
-// load is what a client asks of identities, again and again.
+// load describes the requests that a client sends continuously.
 type load struct {
 	Identities []string      `json:"identities"`
-	Users      int           `json:"users"` // who each make one request at a time
-	Pause      time.Duration `json:"pause"` // of a user, between two requests, on average
+	Users      int           `json:"users"` // concurrent users; each makes one request at a time
+	Pause      time.Duration `json:"pause"` // mean delay between a user's requests
 	Timeout    time.Duration `json:"timeout"`
-	Most       int           `json:"most"`  // reads and writes of an identity
-	Retry      bool          `json:"retry"` // requests are idempotent
-	Burn       int64         `json:"burn"`  // if not 0, what each request burns
+	Most       int           `json:"most"`  // maximum reads and writes per identity
+	Retry      bool          `json:"retry"` // mark requests as idempotent
+	Burn       int64         `json:"burn"`  // if nonzero, iterations of spin per request
 }
 
-// sweep has a client ask all identities at once, again and again until they have
-// answered.
+// sweep tells a client to send a request to all identities concurrently, retrying each
+// until it responds.
 type sweep struct {
 	Identities []string      `json:"identities"`
 	Patience   time.Duration `json:"patience"`
 }
 
-// report is what a process tells the test. The first, without number, says that
-// the node has joined.
+// A report is a node's response to a command. The first report has no Number and
+// indicates that the node has joined.
 type report struct {
 	Number  int           `json:"number"`
 	Error   string        `json:"error,omitempty"`
-	Self    string        `json:"self,omitempty"`    // its ID now
-	Process int           `json:"process,omitempty"` // its number
+	Self    string        `json:"self,omitempty"`    // the node's current ID
+	Process int           `json:"process,omitempty"` // the node's process ID
 	View    *cluster.View `json:"view,omitempty"`
 	Stats   cluster.Stats `json:"stats,omitzero"`
-	Noted   uint64        `json:"noted,omitempty"` // reports to the referee
+	Noted   uint64        `json:"noted,omitempty"` // number of reports sent to the checker
 	Swept   *swept        `json:"swept,omitempty"`
-	Loaded  *loaded       `json:"loaded,omitempty"` // of Halt
+	Loaded  *loaded       `json:"loaded,omitempty"` // the result of Halt
 }
 
-// loaded is what became of the requests of a load.
+// loadResult summarizes the outcomes of a load's requests.
 type loaded struct {
 	Answered, NotExecuted, Refused, Unknown int
-	Latencies                               []time.Duration // of those that were answered
+	Latencies                               []time.Duration // answered requests only
 }
 
-// swept is what became of a sweep.
+// sweepResult is the outcome of a sweep.
 type swept struct {
-	Last        time.Duration     `json:"last"`        // when the last identity answered
-	Activations map[string]string `json:"activations"` // their names, by identity
-	Errors      map[string]string `json:"errors"`      // by identity, of those that did not answer
+	Last        time.Duration     `json:"last"`        // when the last identity responded
+	Activations map[string]string `json:"activations"` // activation names, keyed by identity
+	Errors      map[string]string `json:"errors"`      // errors of the identities that did not respond
 }

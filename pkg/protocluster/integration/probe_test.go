@@ -13,39 +13,39 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
 )
 
-// ask is what a probe is asked.
+// probeRequest is a request to a probe.
 type ask struct {
 	Verb  referee.Verb
 	Value int64
 }
 
-// told is what it answers.
+// probeReply is a probe's reply.
 type told struct {
 	Activation referee.Activation
 	Value      int64
-	Stale      bool   // the storage refused
-	Fault      string // it is not known what became of it
+	Stale      bool   // the storage rejected the write
+	Fault      string // the storage error; unless Stale is set, the outcome is unknown
 }
 
-// storagePatience bounds a call of the storage.
+// storageTimeout bounds a storage call.
 const storagePatience = 2 * time.Second
 
-// probe is a virtual actor that reports each of its handlers to the referee. It
-// counts in memory, and keeps a register in the referee's storage.
+// A probe is a virtual actor that reports each handler invocation to the checker. It has
+// an in-memory counter and a register in the checker's storage.
 type probe struct {
 	desk    *referee.Desk
 	process string
 
 	self   referee.Activation
-	number uint64 // messages so far
+	number uint64 // number of messages received
 	count  int64
 	value  int64
-	loaded bool // value is that of the register
+	loaded bool // whether value matches the register
 }
 
 // Receive implements actor.Actor.
 func (p *probe) Receive(ctx actor.Context) {
-	at := referee.Now() // before anything else
+	at := referee.Now() // must be the first statement
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		id, _ := cluster.IdentityOf(ctx)
@@ -56,8 +56,8 @@ func (p *probe) Receive(ctx actor.Context) {
 	}
 }
 
-// observed runs a handler between an entry and an exit. Without the referee
-// nothing is handled.
+// observed calls handle and reports its entry and exit. If the checker is unreachable, it
+// skips handle.
 func (p *probe) observed(at time.Duration, handle func()) {
 	number := p.number
 	p.number++
@@ -65,7 +65,8 @@ func (p *probe) observed(at time.Duration, handle func()) {
 		return
 	}
 	handle()
-	_ = p.desk.Exit(referee.Exit{Identity: p.self.Identity, Name: p.self.Name, Number: number, At: referee.Now()}) // then Enter fails next
+	// if this fails, so does the next Enter
+	_ = p.desk.Exit(referee.Exit{Identity: p.self.Identity, Name: p.self.Name, Number: number, At: referee.Now()})
 }
 
 func (p *probe) handle(ctx context.Context, m *ask) *told {
@@ -101,15 +102,16 @@ func (p *probe) load(ctx context.Context) (err error) {
 	return err
 }
 
-// write writes the register before it is answered for; after an error the value
-// that counts is the register's.
+// write saves value before the probe replies. After an error, the next read reloads the
+// register.
 func (p *probe) write(ctx context.Context, value int64) error {
 	err := p.desk.Save(ctx, p.self, value)
 	p.value, p.loaded = value, err == nil
 	return err
 }
 
-// spin computes for so many rounds, of about 1 ns.
+// spin keeps the CPU busy for the given number of iterations, each of which takes about 1
+// ns.
 func spin(rounds int64) int64 {
 	x := rounds | 1
 	for range rounds {

@@ -22,18 +22,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// process is a node as the test sees it. Its methods may be called concurrently,
-// but those that send signals.
+// A process is the test's handle on a node. Its methods are safe for concurrent use,
+// except those that send signals.
 type process struct {
 	config nodeConfig
-	log    string // a file
+	log    string // path of the log file
 	cmd    *exec.Cmd
 	orders io.WriteCloser
-	joined chan int      // gets the number of the node's process, which may have a parent
-	pid    int           // of the node, once it has joined
-	ended  chan struct{} // closed when the process is gone and waited for
-	err    error         // its status, once ended
-	halted time.Duration // since when it is stopped, or 0
+	joined chan int      // receives the node's process ID, which differs from cmd's under a parent process
+	pid    int           // the node's process ID, once it has joined
+	ended  chan struct{} // closed after the process has exited and been reaped
+	err    error         // the exit status, once ended is closed
+	halted time.Duration // when the process was paused, or 0
 
 	mu      sync.Mutex
 	number  int
@@ -55,7 +55,7 @@ func launch(t testing.TB, dir string, config nodeConfig) *process {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	p.cmd = exec.Command(os.Args[0]) //nolint:gosec // it is this program
+	p.cmd = exec.Command(os.Args[0]) //nolint:gosec // runs the test binary itself
 	p.cmd.Env = append(os.Environ(), nodeVariable+"="+string(text))
 	p.cmd.Stderr = log
 	answers, err := p.cmd.StdoutPipe()
@@ -73,7 +73,7 @@ func launch(t testing.TB, dir string, config nodeConfig) *process {
 	return p
 }
 
-// listen hands reports to those who wait for them, until the process is gone.
+// listen delivers reports to their waiting callers until the process exits.
 func (p *process) listen(answers io.Reader) {
 	reports := json.NewDecoder(answers)
 	for {
@@ -102,13 +102,13 @@ func (p *process) join(ctx context.Context) error {
 	case p.pid = <-p.joined:
 		return nil
 	case <-p.ended:
-		return fmt.Errorf("%s ended before it had joined: %w", p.config.Process, p.err)
+		return fmt.Errorf("%s exited before joining: %w", p.config.Process, p.err)
 	case <-ctx.Done():
-		return fmt.Errorf("%s has not joined in time", p.config.Process)
+		return fmt.Errorf("%s timed out while joining", p.config.Process)
 	}
 }
 
-// tell gives an order and returns the report.
+// tell sends a command and returns the report.
 func (p *process) tell(ctx context.Context, o order) (report, error) {
 	answer := make(chan report, 1)
 	p.mu.Lock()
@@ -130,22 +130,23 @@ func (p *process) tell(ctx context.Context, o order) (report, error) {
 		}
 		return r, nil
 	case <-p.ended:
-		return report{}, fmt.Errorf("%s has ended: %w", p.config.Process, p.err)
+		return report{}, fmt.Errorf("%s exited: %w", p.config.Process, p.err)
 	case <-ctx.Done():
-		return report{}, fmt.Errorf("%s does not answer: %w", p.config.Process, ctx.Err())
+		return report{}, fmt.Errorf("%s did not respond: %w", p.config.Process, ctx.Err())
 	}
 }
 
-// kill ends the process without warning, and returns when it is gone.
+// kill sends SIGKILL to the process and waits for it to exit.
 func (p *process) kill() {
-	_ = p.cmd.Process.Kill() // it may be gone
+	_ = p.cmd.Process.Kill() // it may have exited already
 	<-p.ended
 }
 
-// strike ends the node without warning, and does not wait. Its parent goes on, if it has one.
+// crash sends SIGKILL to the node without waiting. Its parent process, if any, keeps
+// running.
 func (p *process) strike() error { return syscall.Kill(p.pid, syscall.SIGKILL) }
 
-// terminate has the node leave, and returns when the process is gone.
+// terminate sends SIGTERM, which makes the node leave, and waits for the process to exit.
 func (p *process) terminate(ctx context.Context) error {
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("%s: %w", p.config.Process, err)
@@ -154,25 +155,25 @@ func (p *process) terminate(ctx context.Context) error {
 	case <-p.ended:
 		return p.err
 	case <-ctx.Done():
-		return fmt.Errorf("%s does not end when told to", p.config.Process)
+		return fmt.Errorf("%s did not exit after SIGTERM", p.config.Process)
 	}
 }
 
-// stop halts the process, and returns when all of it stands still.
+// stop sends SIGSTOP and waits until all threads of the process have stopped.
 func (p *process) stop(ctx context.Context) error {
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return fmt.Errorf("%s: %w", p.config.Process, err)
 	}
 	for !p.stands() {
 		if !background.Sleep(ctx, time.Millisecond) {
-			return errors.New(p.config.Process + " does not stop")
+			return errors.New(p.config.Process + " did not stop")
 		}
 	}
 	p.halted = referee.Now()
 	return nil
 }
 
-// resume undoes stop, and returns how long it lasted.
+// resume sends SIGCONT and returns the interval during which the process was paused.
 func (p *process) resume() referee.Pause {
 	pause := referee.Pause{Process: p.config.Process, From: p.halted, To: referee.Now()}
 	p.halted = 0
@@ -180,13 +181,13 @@ func (p *process) resume() referee.Pause {
 	return pause
 }
 
-// stands reports whether every thread of the process is stopped, as Linux tells.
+// stopped reports whether every thread of the process is stopped, according to /proc.
 func (p *process) stands() bool {
 	stats, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.cmd.Process.Pid))
 	for _, file := range stats {
 		stat, err := os.ReadFile(file)
 		if err != nil {
-			continue // a thread that has ended
+			continue // the thread has exited
 		}
 		_, after, _ := bytes.Cut(stat, []byte(") "))
 		if len(after) > 0 && after[0] != 'T' {
@@ -196,8 +197,8 @@ func (p *process) stands() bool {
 	return len(stats) > 0
 }
 
-// alarms are the lines of the log that no process may write, but for those with what is
-// expected in them, unless that is nothing.
+// logErrors returns the log lines that report an error, panic or data race. If expected
+// is not empty, lines that contain it are ignored.
 func (p *process) alarms(expected string) []string {
 	text, err := os.ReadFile(p.log)
 	if err != nil {

@@ -23,16 +23,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// TestMeasureReminders has reminders come due within a minute, on three members of which
-// one is killed in the middle, and measures how late they come. The environment variable
-// REMINDERS says how many, by default 100,000.
+// TestMeasureReminders measures the delay of reminders that are due over the course of a
+// minute. One of the three members is killed halfway through. The REMINDERS environment
+// variable sets the number of reminders (default 100,000).
 func TestMeasureReminders(t *testing.T) {
 	many, err := strconv.Atoi(cmp.Or(os.Getenv("REMINDERS"), "100000"))
 	require.NoError(t, err, "REMINDERS")
 	table := &figures{busy: busy()}
 	t.Run("sqlite", func(t *testing.T) { table.reminders(t, "SQLite", filepath.Join(t.TempDir(), "shop.db"), many) })
 	t.Run("postgres", func(t *testing.T) { table.reminders(t, "PostgreSQL", postgrestest.Start(t).URL(), many) })
-	t.Logf("the load average was %s before\n%s", table.busy, table.rowsText())
+	t.Logf("load average before the run: %s\n%s", table.busy, table.rowsText())
 }
 
 func (f *figures) reminders(t *testing.T, name, kept string, many int) {
@@ -53,15 +53,15 @@ func (f *figures) reminders(t *testing.T, name, kept string, many int) {
 		})
 	})
 	b := launchFleet(t, size{servers: 1, members: 3, kept: kept})
-	t.Logf("the members were up %v before the minute began", time.Until(begin))
+	t.Logf("the members were ready %v before the first reminder", time.Until(begin))
 	saving.Wait()
 	require.Positive(t, time.Until(begin), "the reminders were not saved in time")
-	t.Logf("the reminders were saved %v before it", time.Until(begin))
+	t.Logf("the reminders were saved %v before the first was due", time.Until(begin))
 	background.Sleep(t.Context(), time.Until(begin.Add(30*time.Second)))
 	b.kill(2)
 	background.Sleep(t.Context(), time.Until(begin.Add(time.Minute)))
 	awaitReminders(t, store, begin.Add(10*time.Minute))
-	t.Logf("the last was settled %v after the minute", time.Since(begin)-time.Minute)
+	t.Logf("the last reminder completed %v after it was due", time.Since(begin)-time.Minute)
 	late, lost, twice := make([]time.Duration, many), 0, 0
 	var mu sync.Mutex
 	concurrently(many, func(i int) {
@@ -81,18 +81,18 @@ func (f *figures) reminders(t *testing.T, name, kept string, many int) {
 		late[i] = time.Duration(l.LateMs) * time.Millisecond
 	})
 	if lost > 0 {
-		t.Errorf("%d were lost", lost)
+		t.Errorf("%d reminders were lost", lost)
 	}
 	for second := range 60 {
 		if some := late[many*second/60 : many*(second+1)/60]; slices.Max(some) > time.Second/2 {
 			t.Logf("due in second %d: %s", second, percentiles(slices.Clone(some)))
 		}
 	}
-	f.row(t, fmt.Sprintf("how late reminders come that are due within a minute, kept in %s, while one of three members is killed", name),
-		fmt.Sprintf("%d reminders", many), fmt.Sprintf("%d lost, %d came twice; %s", lost, twice, percentiles(late)), "0 lost, p99 < 2 s")
+	f.row(t, fmt.Sprintf("Delay of reminders due within one minute, stored in %s, with one of three members killed", name),
+		fmt.Sprintf("%d reminders", many), fmt.Sprintf("%d lost, %d delivered twice; %s", lost, twice, percentiles(late)), "0 lost, p99 < 2 s")
 }
 
-// concurrently calls f for 0 to n-1, many at a time.
+// concurrently calls f(0) through f(n-1) from many goroutines.
 func concurrently(n int, f func(i int)) {
 	const callers = 1000
 	var all sync.WaitGroup

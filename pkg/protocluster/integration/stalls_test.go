@@ -11,9 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
-// stalls measures for how long this machine had no processor for the test, which
-// says how far to trust its clock: what promises to be done in two seconds has
-// them on a machine that runs.
+// stalls measures how long the test process was starved of CPU, so that deadlines can
+// exclude that time.
 type stalls struct {
 	mu    sync.Mutex
 	total time.Duration
@@ -21,7 +20,7 @@ type stalls struct {
 
 const beat = 5 * time.Millisecond
 
-// watchStalls measures until the test ends.
+// watchStalls measures stalls until the test ends.
 func watchStalls(t testing.TB) *stalls {
 	t.Helper()
 	s := new(stalls)
@@ -51,8 +50,8 @@ func (s *stalls) sum() time.Duration {
 	return s.total
 }
 
-// within returns a context that ends after d, and whatever the machine stalls
-// meanwhile; and how long that took, without the stalls.
+// within returns a context that is canceled after d, not counting stalls, and a function
+// that returns the elapsed time on the same basis.
 func (s *stalls) within(ctx context.Context, d time.Duration) (_ context.Context, took func() time.Duration, cancel func()) {
 	begin, before := time.Now(), s.sum()
 	took = func() time.Duration { return time.Since(begin) - (s.sum() - before) }
@@ -66,8 +65,7 @@ func (s *stalls) within(ctx context.Context, d time.Duration) (_ context.Context
 	return ctx, took, stop
 }
 
-// calibrate returns how many rounds of spin take a millisecond where nothing
-// else runs.
+// calibrate returns the number of spin iterations per millisecond on an idle CPU.
 func calibrate() int64 {
 	const rounds = 1 << 20
 	best := time.Hour
@@ -79,4 +77,4 @@ func calibrate() int64 {
 	return rounds * int64(time.Millisecond) / int64(best)
 }
 
-var sink int64 // what calibrate computed
+var sink int64 // keeps the compiler from eliminating the call to spin

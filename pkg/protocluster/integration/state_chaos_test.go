@@ -22,17 +22,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// TestStateChaos has members killed and halted, and their database taken away, while
-// identities write down numbers. What was acknowledged has to be in the database in the end,
-// once and at the place that was told, and what was reported as not executed must not be. The
-// environment variable STATE_CHAOS says how long that goes on with each database, by default
-// until each nemesis has struck once.
+// TestStateChaos kills and pauses members and makes their database unavailable while
+// virtual actors append numbers to their state. At the end, every acknowledged number
+// must be in the database exactly once, at the reported position, and every number
+// reported as not executed must be absent.
+//
+// The STATE_CHAOS environment variable sets the duration for each database. By default,
+// each nemesis runs once.
 func TestStateChaos(t *testing.T) {
 	duration, err := time.ParseDuration(cmp.Or(os.Getenv("STATE_CHAOS"), "0"))
 	require.NoError(t, err, "STATE_CHAOS")
 	rows := []struct {
 		database string
-		servers  int // of Consul; without, kinds are eventual
+		servers  int // number of Consul servers; 0 means eventual kinds
 	}{{"sqlite", 0}, {"postgres", 1}, {"sqlite", 1}, {"postgres", 0}}
 	if duration == 0 {
 		rows = rows[:2]
@@ -52,19 +54,19 @@ func TestStateChaos(t *testing.T) {
 	}
 }
 
-// ordeal is what a fleet and its database go through.
+// A stateRun injects faults into a cluster and its database.
 type ordeal struct {
 	*fleet
 
 	database database
 	rng      *rand.Rand
-	node     *cluster.Cluster // a client
+	node     *cluster.Cluster // a client node
 
 	mu    sync.Mutex
 	deeds []deed
 }
 
-// deed is what an identity was told to write down, and what came of it.
+// A writeResult records a request to append a number, and its outcome.
 type deed struct {
 	enter
 
@@ -73,7 +75,7 @@ type deed struct {
 	err   error
 }
 
-// connect has the test itself be a client of the cluster.
+// connect connects the test process to the cluster as a client.
 func (f *fleet) connect() *cluster.Cluster {
 	f.Helper()
 	c := nodeConfig{Place: f.place(0), Bind: f.host(110) + fmt.Sprint(":", providerPort), Seed: f.host(11) + fmt.Sprint(":", providerPort)}
@@ -85,7 +87,7 @@ func (f *fleet) connect() *cluster.Cluster {
 	return node
 }
 
-// run lets one nemesis after another strike, until duration is over and each has.
+// run cycles through the nemeses until each has run once and duration has elapsed.
 func (o *ordeal) run(duration time.Duration) {
 	nemeses := []struct {
 		name   string
@@ -97,8 +99,8 @@ func (o *ordeal) run(duration time.Duration) {
 			o.hold(3 * time.Second)
 			o.start(slot)
 		}},
-		{"halt a member", func() { o.halted(func() { o.hold(6 * time.Second) }) }},
-		{"take the database away", func() { o.without(func() { o.hold(6 * time.Second) }) }},
+		{"pause a member", func() { o.halted(func() { o.hold(6 * time.Second) }) }},
+		{"make the database unavailable", func() { o.without(func() { o.hold(6 * time.Second) }) }},
 		{"kill a member while there is no database", func() {
 			slot := o.rng.IntN(len(o.members))
 			o.without(func() {
@@ -108,7 +110,7 @@ func (o *ordeal) run(duration time.Duration) {
 			})
 			o.start(slot)
 		}},
-		{"halt a member whose changes wait for the database", func() { // and which others make meanwhile
+		{"pause a member whose writes are waiting for the database", func() { // other members then make those writes stale
 			slot := o.rng.IntN(len(o.members))
 			o.without(func() {
 				background.Sleep(o.Context(), time.Second/2)
@@ -130,7 +132,7 @@ func (o *ordeal) run(duration time.Duration) {
 	}
 }
 
-// hold lets something last for a while, at most for d.
+// hold sleeps for a random duration between 0.1 and 1.1 times d.
 func (o *ordeal) hold(d time.Duration) {
 	background.Sleep(o.Context(), d/10+time.Duration(o.rng.Int64N(int64(d))))
 }
@@ -150,7 +152,7 @@ func (o *ordeal) without(meanwhile func()) {
 
 const (
 	writers = 16
-	books   = 24 // of each round, half of which are journals
+	books   = 24 // per round; half are journals
 )
 
 func bookOf(round, i int) cluster.Identity {
@@ -158,14 +160,14 @@ func bookOf(round, i int) cluster.Identity {
 	return cluster.Identity{Kind: kind, Identity: fmt.Sprintf("%d-%d", round, i)}
 }
 
-// writeAll has the identities of a round write numbers down, until halt is called.
+// writeAll sends numbers to the round's identities until the returned function is called.
 func (o *ordeal) writeAll(round int) (halt func()) {
 	ctx, cancel := context.WithCancel(o.Context())
 	var all sync.WaitGroup
 	for range writers {
 		all.Go(func() {
 			for background.Sleep(ctx, time.Duration(rand.ExpFloat64()*float64(30*time.Millisecond))) {
-				_ = o.write(bookOf(round, rand.IntN(books))) // judge knows it
+				_ = o.write(bookOf(round, rand.IntN(books))) // verify checks the outcome
 			}
 		})
 	}
@@ -175,7 +177,7 @@ func (o *ordeal) writeAll(round int) (halt func()) {
 	}
 }
 
-// write has an identity write down a number that no other has.
+// write asks id to append a unique number.
 func (o *ordeal) write(id cluster.Identity) error {
 	d := deed{id: id, enter: enter{Number: rand.Int64(), Remind: id.Kind == bookKind && rand.IntN(4) == 0}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Context()), 8*time.Second)
@@ -190,7 +192,7 @@ func (o *ordeal) write(id cluster.Identity) error {
 	return err
 }
 
-// recovers waits until all identities of a round answer again.
+// recovers waits until all of the round's identities respond again.
 func (o *ordeal) recovers(round int) {
 	o.Helper()
 	ctx, cancel := context.WithTimeout(o.Context(), patience)
@@ -200,7 +202,7 @@ func (o *ordeal) recovers(round int) {
 		all.Go(func() {
 			for err := o.write(bookOf(round, i)); err != nil; err = o.write(bookOf(round, i)) {
 				if !background.Sleep(ctx, 100*time.Millisecond) {
-					o.Errorf("%v does not answer again: %v", bookOf(round, i), err)
+					o.Errorf("%v did not recover: %v", bookOf(round, i), err)
 					return
 				}
 			}
@@ -209,8 +211,8 @@ func (o *ordeal) recovers(round int) {
 	all.Wait()
 }
 
-// judge compares what was told with what is in the database, once all reminders have come
-// and no member runs any more.
+// verify waits for all reminders, stops the members, and compares the outcomes reported
+// to callers with the contents of the database.
 func (o *ordeal) judge() {
 	o.Helper()
 	store, err := openKept(o.Context(), o.database.where())
@@ -233,20 +235,20 @@ func (o *ordeal) judge() {
 		case d.err == nil:
 			acknowledged++
 			if times != 1 || b.Numbers[d.place] != d.Number {
-				o.Errorf("%v: %d was acknowledged at place %d, and is there %d times", d.id, d.Number, d.place, times)
+				o.Errorf("%v: %d was acknowledged at index %d but is missing, misplaced or duplicated (stored %d times)", d.id, d.Number, d.place, times)
 			}
 			if d.Remind && count(b.Reminded, d.Number) != 1 {
-				o.Errorf("%v: the reminder %d has not come", d.id, d.Number)
+				o.Errorf("%v: reminder %d was not delivered", d.id, d.Number)
 			}
 		case errors.Is(d.err, actor.ErrNotDelivered):
 			undone++
 			if times > 0 {
-				o.Errorf("%v: %d is there, and was reported as not executed: %v", d.id, d.Number, d.err)
+				o.Errorf("%v: %d is stored but was reported as not executed: %v", d.id, d.Number, d.err)
 			}
 		default:
 			unknown++
 			if times > 1 {
-				o.Errorf("%v: %d is there %d times: %v", d.id, d.Number, times, d.err)
+				o.Errorf("%v: %d is stored %d times: %v", d.id, d.Number, times, d.err)
 			}
 		}
 	}
@@ -255,7 +257,7 @@ func (o *ordeal) judge() {
 			o.Error(alarm)
 		}
 	}
-	o.Logf("%d changes of %d identities were acknowledged, %d not executed, %d of unknown outcome", acknowledged, len(found), undone, unknown)
+	o.Logf("%d changes to %d identities acknowledged, %d not executed, %d with unknown outcome", acknowledged, len(found), undone, unknown)
 	require.Greater(o, acknowledged, len(o.deeds)/4)
 }
 

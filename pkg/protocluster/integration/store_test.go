@@ -20,28 +20,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
 )
 
-// store is the servers that keep the view of a fleet's cluster.
+// A store is the set of servers that hold the cluster's view.
 type store interface {
-	// place is where the node of a slot finds it.
+	// place returns the store location for the node in slot.
 	place(slot int) place
 	Kill()
-	// Restart starts those again that were killed, and returns when all answer.
+	// Restart restarts the killed servers and waits until all servers respond.
 	Restart()
-	// killLeader kills the server without which the others have to elect one, if there are
-	// others.
+	// killLeader kills the current leader, or the only server if there is just one.
 	killLeader(b *bout)
-	// backup returns what takes the store back to what it holds now.
+	// backup takes a backup and returns a function that restores it.
 	backup(b *bout) (restore func())
 }
 
-// place is where a node finds the store.
+// place tells a node how to reach the store.
 type place struct {
-	Store     string   // which it is; "" makes the cluster an eventual one
+	Store     string   // the type of store; "" means an eventual cluster
 	Addresses []string // host:port
-	Account   string   // the folder of a service account
+	Account   string   // directory with the service account's credentials
 }
 
-// startStore starts the store that the environment variable STORE names, by default Consul.
+// startStore starts the store named by the STORE environment variable (default Consul).
 func (f *fleet) startStore(servers int) store {
 	f.Helper()
 	var hosts []string
@@ -56,19 +55,19 @@ func (f *fleet) startStore(servers int) store {
 	case "kubernetes":
 		return startKubernetes(f, hosts[0])
 	default:
-		f.Fatalf("STORE=%s is unknown; use consul, etcd or kubernetes", name)
+		f.Fatalf("unknown STORE=%s; use consul, etcd or kubernetes", name)
 		return nil
 	}
 }
 
-// provider is what a node meets the others by.
+// provider returns the cluster provider for the store.
 func (p place) provider() cluster.Provider {
 	switch p.Store {
 	case "etcd":
 		return etcd.New(etcd.WithEndpoints(p.Addresses...))
 	case "kubernetes":
 		trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
-		text, _ := os.ReadFile(filepath.Join(p.Account, "ca.crt")) // without it no connection is trusted
+		text, _ := os.ReadFile(filepath.Join(p.Account, "ca.crt")) // if this fails, so does every TLS handshake
 		trust.RootCAs.AppendCertsFromPEM(text)
 		return kubernetes.New(kubernetes.WithConfig(kubernetes.Config{
 			Server: "https://" + p.Addresses[0], TokenFile: filepath.Join(p.Account, "token"), TLS: trust,
@@ -77,7 +76,7 @@ func (p place) provider() cluster.Provider {
 	return consul.New(consul.WithAddress(p.Addresses[0]))
 }
 
-// fromStore cuts the node of a slot from the store.
+// fromStore returns the cuts that disconnect the node in slot from the store.
 func (f *fleet) fromStore(slot int) cuts {
 	c := make(cuts)
 	for _, address := range f.place(slot).Addresses {
@@ -106,15 +105,16 @@ func (s *consulStore) killLeader(b *bout) {
 	s.leader(b).Kill()
 }
 
-// backup restores by a leader. A server that restores a backup while another catches up may
-// wait for ever, and Consul bounds that by nothing: it is killed then, as people would.
+// backup takes a snapshot and restores it through the leader. A Consul server that
+// restores a snapshot while another server is catching up can hang indefinitely. If that
+// happens, the leader is killed, as an operator would do.
 func (s *consulStore) backup(b *bout) (restore func()) {
 	b.Helper()
 	leader := s.leader(b)
 	kept := leader.Get("snapshot")
 	return func() {
 		if !leader.TryPut("snapshot", kept, patience) {
-			b.Log("Consul does not come to the end of it: kill its leader")
+			b.Log("Consul did not finish the restore; killing its leader")
 			leader.Kill()
 			s.Restart()
 		}
@@ -138,14 +138,15 @@ func (s *etcdStore) killLeader(b *bout) {
 
 func (s *etcdStore) backup(*bout) (restore func()) { return s.Backup() }
 
-// kubernetesStore is one API server, on an etcd of one server.
+// kubernetesStore is one API server backed by a single etcd server.
 type kubernetesStore struct {
 	*kubetest.Server
 
 	address, account string
 }
 
-// startKubernetes permits the nodes what a member needs, and no more.
+// startKubernetes starts an API server and grants the nodes only the permissions that a
+// member needs.
 func startKubernetes(f *fleet, host string) *kubernetesStore {
 	f.Helper()
 	s := &kubernetesStore{Server: kubetest.Start(f, kubetest.Config{Dir: f.dir, Host: host}), address: host + ":6443"}

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 )
 
-// system is what is tested: a strict cluster on a store, or for comparison an
-// eventual one without.
+// system returns the provider and lookup under test: those of a strict cluster if there
+// is a store, and those of an eventual cluster otherwise.
 func (c nodeConfig) system() (cluster.Provider, cluster.IdentityLookup) {
 	if c.Place.Store == "" {
 		return automanaged.NewWith(automanaged.Config{Bind: c.Bind, Seeds: []string{c.Seed}}), disthash.New()

@@ -11,17 +11,18 @@ import (
 	"time"
 )
 
-// usage is processor time, as Linux counts it.
+// usage is a sample of cumulative CPU time, read from /proc.
 type usage struct {
 	at   time.Time
-	all  time.Duration // of the whole machine
-	ours time.Duration // of the nodes and the test
+	all  time.Duration // used by the whole machine
+	ours time.Duration // used by the nodes and the test
 }
 
-// tickOfLinux is the unit in which Linux tells processor time on every platform.
+// clockTick is the unit of CPU time in /proc, on every architecture.
 const tickOfLinux = 10 * time.Millisecond
 
-// usage is what was used so far. Nodes must not end between two calls.
+// usage returns the CPU time used so far. Two samples are comparable only if no node
+// exited between them.
 func (f *fleet) usage() usage {
 	u := usage{at: time.Now()}
 	if fields := statFields("/proc/stat"); len(fields) > 8 {
@@ -40,14 +41,15 @@ func (f *fleet) usage() usage {
 	return u
 }
 
-// others is the share of the machine that went to others since before.
+// others returns the share of the machine's CPU that unrelated processes have used since
+// before.
 func (u usage) others(before usage) float64 {
 	spent := (u.all - before.all) - (u.ours - before.ours)
 	return max(0, spent.Seconds()) / (u.at.Sub(before.at).Seconds() * float64(runtime.NumCPU()))
 }
 
-// statFields are the fields of the first line of a file; this program's name has
-// no blank in it.
+// statFields splits the first line of file into fields. It assumes that the test binary's
+// name contains no spaces.
 func statFields(file string) []string {
 	text, _ := os.ReadFile(file)
 	line, _, _ := strings.Cut(string(text), "\n")

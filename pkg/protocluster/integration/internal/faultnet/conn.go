@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// conn is a connection that was dialled.
+// conn is an outgoing connection.
 type conn struct {
 	net.Conn
 
@@ -18,10 +18,10 @@ type conn struct {
 	writes  deadline
 	reads   deadline
 
-	held arrival // what came while In was cut; owned by whoever reads
+	held arrival // data received while In was cut; owned by the reader
 }
 
-// arrival is what a Read got that nobody has been told yet.
+// arrival is the result of a Read that has not been returned to the caller yet.
 type arrival struct {
 	data []byte
 	err  error
@@ -35,7 +35,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Read implements net.Conn. What comes while the direction is cut is held.
+// Read implements net.Conn. Data that arrives during a cut is held until the cut heals.
 func (c *conn) Read(p []byte) (int, error) {
 	if c.held.data == nil && c.held.err == nil {
 		n, err := c.Conn.Read(p)
@@ -57,7 +57,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// stopped is why a call was given up that a cut held.
+// stopped returns the error for a call that was interrupted while a cut blocked it.
 func (c *conn) stopped(op string) error {
 	err := os.ErrDeadlineExceeded
 	select {

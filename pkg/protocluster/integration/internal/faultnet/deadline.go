@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// deadline is an instant that can be moved while somebody waits for it. The zero
-// value is never.
+// A deadline is a point in time that can be changed while goroutines wait for it. The
+// zero value never expires.
 type deadline struct {
 	mu    sync.Mutex
 	timer *time.Timer
-	over  chan struct{} // closed at the instant
+	over  chan struct{} // closed on expiry
 }
 
-// set moves the deadline; the zero time means never.
+// set changes the deadline. The zero time means no deadline.
 func (d *deadline) set(t time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.timer != nil && !d.timer.Stop() || d.isOver() {
-		d.over = nil // that one is over, or will be any moment
+		d.over = nil // the old channel is closed, or is about to be
 	}
 	d.timer = nil
 	if t.IsZero() {
@@ -32,7 +32,8 @@ func (d *deadline) set(t time.Time) {
 	close(over)
 }
 
-// expired is closed at the deadline, as far as it is set before that.
+// expired returns a channel that is closed when the deadline passes. It reflects later
+// calls to set that are made before then.
 func (d *deadline) expired() <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()

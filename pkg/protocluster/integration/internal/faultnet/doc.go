@@ -1,19 +1,16 @@
-// Package faultnet is a remote.Network whose traffic can be cut, for processes
-// that may not touch the machine's own network: it takes no privileges.
+// Package faultnet implements a [remote.Network] that simulates network partitions
+// without requiring privileges.
 //
-// Promised: while a direction is cut not a byte goes that way, on connections old
-// and new, nor the end of one; dials wait, because a handshake takes both
-// directions. After Heal all that was held goes on, in order, as if it had been
-// sent again and again. To the node it looks like a network that loses packets in
-// silence.
+// While a direction is cut, no data and no EOF pass in that direction, on existing or new
+// connections. Dials block if either direction is cut, because a handshake needs both.
+// After [Network.Heal], held data is delivered in order, as if TCP had retransmitted it.
+// To the node, a cut looks like silent packet loss.
 //
-// The faults are at the end that dials, which knows whom by its address. So a
-// link between two nodes that dial each other is cut at both. Not promised: that
-// an end which closes a connection is not noticed through a cut at the other end,
-// nor that what the machine holds already, and the reading end did not take yet,
-// is stopped at the writing end's own.
+// Faults are injected on the dialing side, which identifies the peer by its address. To
+// partition two nodes that dial each other, cut the link on both nodes. There are two
+// limitations: the accepting side may notice that the dialer has closed a connection
+// during a cut, and data that the dialer has already handed to the kernel is still
+// delivered.
 //
-// The package starts no goroutine.
-//
-// Read network.go, then conn.go; deadline.go is what net.Conn asks for.
+// The package starts no goroutines.
 package faultnet

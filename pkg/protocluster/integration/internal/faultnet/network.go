@@ -9,33 +9,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// Direction is a way that bytes go.
+// Direction is a direction of data flow.
 type Direction uint8
 
-// The directions, which may be added.
+// Directions can be combined with bitwise OR.
 const (
 	Out  Direction = 1 << iota // from this node
 	In                         // to this node
 	Both = Out | In
 )
 
-// Network is a node's network with faults. Make it with New. Its methods may be
-// called concurrently, and but for Dial and Listen do not block.
+// Network is one node's network, with fault injection. Create one with [New]. It is safe
+// for concurrent use, and only Dial and Listen block.
 type Network struct {
 	under remote.Network
 
 	mu      sync.Mutex
-	cuts    map[string]Direction // by address; replaced whole
+	cuts    map[string]Direction // keyed by address; replaced, never modified
 	changed chan struct{}        // closed when cuts changes
 }
 
-// New returns a network without faults, whose connections are those of under.
+// New returns a Network that wraps under and has no cuts.
 func New(under remote.Network) *Network {
 	return &Network{under: under, changed: make(chan struct{})}
 }
 
-// Cut has nothing pass between this node and those that listen at the keys of
-// cuts, in the directions they are given, and heals all other cuts.
+// Cut blocks traffic between this node and each address in cuts, in the given directions.
+// It heals all other cuts.
 func (n *Network) Cut(cuts map[string]Direction) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -44,7 +44,7 @@ func (n *Network) Cut(cuts map[string]Direction) {
 	n.changed = make(chan struct{})
 }
 
-// Heal ends all cuts.
+// Heal removes all cuts.
 func (n *Network) Heal() { n.Cut(nil) }
 
 // Listen implements remote.Network.
@@ -64,7 +64,8 @@ func (n *Network) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return &conn{Conn: under, network: n, address: address, closed: make(chan struct{})}, nil
 }
 
-// pass waits until no direction of d is cut; false if it was given up before.
+// pass waits until no direction in d is cut. It returns false if closed or expired is
+// closed first.
 func (n *Network) pass(address string, d Direction, closed, expired <-chan struct{}) bool {
 	for {
 		n.mu.Lock()

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// pair is a connection from a node with faults to one that listens at "b:1".
+// pair is a connection from a node with fault injection to a listener at "b:1".
 type pair struct {
 	*faultnet.Network
 
@@ -53,7 +53,8 @@ func (p *pair) dial(t *testing.T) (near, far net.Conn) {
 
 func (p *pair) cut(d faultnet.Direction) { p.Cut(map[string]faultnet.Direction{there: d}) }
 
-// send writes from one end in the background, and returns what the other reads.
+// send writes text to one end in the background and returns a channel that receives what
+// the other end reads.
 func send(t *testing.T, from, to net.Conn, text string) <-chan string {
 	t.Helper()
 	got := make(chan string, 1)
@@ -75,11 +76,11 @@ func expect(t *testing.T, got <-chan string, want string) {
 	select {
 	case text := <-got:
 		if text != want {
-			t.Errorf("%q arrived, want %q", text, want)
+			t.Errorf("received %q, want %q", text, want)
 		}
 	default:
 		if want != "" {
-			t.Errorf("nothing arrived, want %q", want)
+			t.Errorf("received nothing, want %q", want)
 		}
 	}
 }
@@ -88,7 +89,7 @@ func TestNetwork_CutsDirectionsAndDeliversLater(t *testing.T) {
 	rows := []struct {
 		name    string
 		cut     faultnet.Direction
-		out, in string // what arrives meanwhile
+		out, in string // data received during the cut
 	}{
 		{"none", 0, "ping", "pong"},
 		{"out", faultnet.Out, "", "pong"},
@@ -132,7 +133,7 @@ func TestNetwork_DialsWaitForBothDirections(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if _, err := p.Dial(ctx, there); !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("a dial through a cut: %v, want that the time is up", err)
+				t.Errorf("Dial during a cut = %v, want context.DeadlineExceeded", err)
 			}
 			time.AfterFunc(time.Second, p.Heal)
 			began := time.Now()
@@ -157,10 +158,10 @@ func TestConn_DeadlinesEndWaitsAndLoseNothing(t *testing.T) {
 			}
 			began := time.Now()
 			if _, err := p.near.Read(make([]byte, 8)); !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(began) != time.Second {
-				t.Errorf("read: %v after %v, want a deadline exceeded after 1s", err, time.Since(began))
+				t.Errorf("Read = %v after %v, want os.ErrDeadlineExceeded after 1s", err, time.Since(began))
 			}
 			if _, err := io.WriteString(p.near, "ping"); !errors.Is(err, os.ErrDeadlineExceeded) {
-				t.Errorf("write: %v, want a deadline exceeded", err)
+				t.Errorf("Write = %v, want os.ErrDeadlineExceeded", err)
 			}
 		}
 		if err := p.near.SetDeadline(time.Time{}); err != nil {
@@ -177,7 +178,7 @@ func TestConn_DeadlinesEndWaitsAndLoseNothing(t *testing.T) {
 			text += string(b[:n])
 		}
 		if text != "pong" {
-			t.Errorf("%q arrived in two parts, want pong", text)
+			t.Errorf("two reads returned %q, want pong", text)
 		}
 	})
 }
@@ -193,11 +194,11 @@ func TestConn_TheEndOfAnotherIsHeldToo(t *testing.T) {
 		go func() { _, ended = p.near.Read(make([]byte, 1)) }()
 		testkit.Advance(time.Hour)
 		if synctest.Wait(); ended != nil {
-			t.Errorf("the end came through the cut: %v", ended)
+			t.Errorf("Read returned during the cut: %v", ended)
 		}
 		p.Heal()
 		if synctest.Wait(); !errors.Is(ended, io.EOF) {
-			t.Errorf("after healing the read says %v, want EOF", ended)
+			t.Errorf("Read after Heal = %v, want EOF", ended)
 		}
 	})
 }

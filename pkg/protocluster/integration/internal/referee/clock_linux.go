@@ -6,12 +6,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Now is the time since the machine started, sleep included. All processes of
-// the machine agree on it.
+// Now returns the time since boot, including time spent suspended. All processes on the
+// machine share this clock.
 func Now() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		return 0 // since Linux 2.6.39 it does not fail
+		return 0 // cannot fail since Linux 2.6.39
 	}
 	return time.Duration(t.Nano())
 }

@@ -4,6 +4,6 @@ package referee
 
 import "time"
 
-// Now is the time of the machine's clock on the wall: all its processes agree
-// on it as long as nobody sets it.
+// Now returns the wall-clock time. All processes on the machine share this clock, but it
+// jumps if the system time is changed.
 func Now() time.Duration { return time.Duration(time.Now().UnixNano()) }

@@ -11,28 +11,27 @@ import (
 	"time"
 )
 
-// Desk is where a process reports to the referee. What a method has returned
-// nil for counts, whatever becomes of the process. Its methods may be called
-// concurrently; they block as long as the referee is busy.
+// A Reporter sends one process's reports to the [Server]. Once a method has returned nil,
+// the report is delivered even if the process is killed. A Reporter is safe for
+// concurrent use. Its methods block while the server is busy.
 type Desk struct {
 	address string
 	process string
 	journal net.Conn
 	noted   atomic.Uint64
-	idle    chan *counter // connections to the storage that nobody uses
+	idle    chan *counter // idle storage connections
 }
 
-// counter is a connection over which the storage answers.
+// storageConn is a connection for storage requests.
 type counter struct {
 	net.Conn
 	answers *json.Decoder
 }
 
-// mostIdle is how many connections to the storage are kept.
+// maxIdle is the maximum number of idle storage connections.
 const mostIdle = 64
 
-// Approach opens the desk of a process at the referee's address. No two
-// processes have the same name.
+// Dial connects to the server at address. The process name must be unique.
 func Approach(ctx context.Context, address, process string) (*Desk, error) {
 	d := &Desk{address: address, process: process, idle: make(chan *counter, mostIdle)}
 	conn, err := d.dial(ctx)
@@ -43,19 +42,20 @@ func Approach(ctx context.Context, address, process string) (*Desk, error) {
 	return d, nil
 }
 
-// dial opens a connection and says who is there.
+// dial opens a connection and sends the process name.
 func (d *Desk) dial(ctx context.Context) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", d.address)
 	if err == nil {
 		err = write(conn, note{Process: d.process})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("referee: %w", err)
+		return nil, fmt.Errorf("checker: %w", err)
 	}
 	return conn, nil
 }
 
-// write writes v as a line at once: from then on it is the machine's to deliver.
+// write sends v as one line of JSON in a single call, after which the kernel is
+// responsible for delivering it.
 func write(to io.Writer, v any) error {
 	line, err := json.Marshal(v)
 	if err == nil {
@@ -64,34 +64,35 @@ func write(to io.Writer, v any) error {
 	return err
 }
 
-// Enter reports an Entry. If it fails, the message must not be handled.
+// Enter reports the start of a handler. If it fails, the caller must not handle the
+// message.
 func (d *Desk) Enter(e Entry) error { return d.note(note{Enter: &e}) }
 
 // Exit reports the end of a handler.
 func (d *Desk) Exit(e Exit) error { return d.note(note{Exit: &e}) }
 
-// Operated reports a request that has ended.
+// Complete reports a finished request.
 func (d *Desk) Operated(o Operation) error { return d.note(note{Operation: &o}) }
 
 func (d *Desk) note(n note) error {
 	if err := write(d.journal, n); err != nil {
-		return fmt.Errorf("referee: report: %w", err)
+		return fmt.Errorf("checker: report: %w", err)
 	}
 	d.noted.Add(1)
 	return nil
 }
 
-// Noted is how many reports were made, for Referee.Settle.
+// Reported returns the number of reports sent so far, for use with [Server.Settle].
 func (d *Desk) Noted() uint64 { return d.noted.Load() }
 
-// Load reads the register of an identity.
+// Load reads an identity's register.
 func (d *Desk) Load(ctx context.Context, identity string) (int64, error) {
 	a, err := d.ask(ctx, note{Load: identity})
 	return a.Value, err
 }
 
-// Save writes the register of an identity. It fails with a *StaleError if it
-// did nothing; after another error it may have happened.
+// Save writes an identity's register. A [*StaleError] means that the write was rejected.
+// After any other error, the outcome is unknown.
 func (d *Desk) Save(ctx context.Context, by Activation, value int64) error {
 	a, err := d.ask(ctx, note{Save: &save{by, value}})
 	if err == nil && a.Stale != nil {
@@ -101,8 +102,8 @@ func (d *Desk) Save(ctx context.Context, by Activation, value int64) error {
 }
 
 func (d *Desk) ask(ctx context.Context, n note) (a answer, err error) {
-	if err := ctx.Err(); err != nil { // the answer may be faster than what follows from that
-		return a, fmt.Errorf("referee: storage: %w", err)
+	if err := ctx.Err(); err != nil { // otherwise the response could arrive before the cancellation takes effect
+		return a, fmt.Errorf("checker: storage: %w", err)
 	}
 	c, err := d.counter(ctx)
 	if err != nil {
@@ -115,7 +116,7 @@ func (d *Desk) ask(ctx context.Context, n note) (a answer, err error) {
 	if !release() || err != nil {
 		_ = c.Close()
 		if err != nil {
-			return a, fmt.Errorf("referee: storage: %w", err)
+			return a, fmt.Errorf("checker: storage: %w", err)
 		}
 		return a, nil
 	}
@@ -140,7 +141,7 @@ func (d *Desk) counter(ctx context.Context) (*counter, error) {
 	return &counter{conn, json.NewDecoder(bufio.NewReader(conn))}, nil
 }
 
-// Close ends the connections.
+// Close closes all connections.
 func (d *Desk) Close() error {
 	for {
 		select {

@@ -1,19 +1,18 @@
-// Package referee watches the activations of a cluster from outside of it, and
-// says whether two of them were ever one too many.
+// Package checker observes a cluster's activations from the outside and detects
+// violations of the single-activation guarantee.
 //
-// A Referee listens on a connection of its own, beside the cluster's network and
-// out of reach of its faults. Activations report to it through a Desk what they
-// are given and when; clients report which replies they accepted. A Ledger holds
-// all of that against the rules, which doc.go of package integration states, and
-// Storage keeps a register for each identity that refuses what is fenced.
+// A [Server] has its own listener, which the faults injected into the cluster's network
+// do not affect. Activations use a [Reporter] to report which messages they handle and
+// when, and clients report the replies they accept. A [Recorder] checks these reports
+// against the invariants documented in package integration. [Storage] provides a register
+// for each identity and rejects writes with stale fencing tokens.
 //
-// What a Desk has reported counts even if its process is killed the instant
-// after. Instants are of the machine's own clock, which all its processes share:
-// see Now.
+// A report is delivered even if its process is killed immediately afterward. Timestamps
+// come from a clock that all processes on the machine share; see [Now].
 //
-// A Referee runs one goroutine that accepts and one for each connection, until
-// Close. A Desk runs none.
+// A Server runs one goroutine to accept connections and one per connection, until it is
+// closed. A Reporter starts no goroutines.
 //
-// Read report.go for the words, ledger.go and rules.go for what is a violation,
-// storage.go; then desk.go and referee.go, how it gets from there to here.
+// Start with report.go for the data types, recorder.go and rules.go for the invariants,
+// and storage.go for the registers. reporter.go and server.go implement the transport.
 package referee

@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// Rule is one that was broken.
+// Rule names an invariant.
 type Rule string
 
-// The rules of a Ledger; the text of each is in package integration's doc.go.
+// The rules that a [Recorder] checks. Package integration documents each of them.
 const (
-	Overlap    Rule = "overlap"     // dispatched after a later activation had begun
-	TokenOrder Rule = "token order" // a later activation without a higher token
-	OneToken   Rule = "one token"   // an activation with several
+	Overlap    Rule = "overlap"     // a message was dispatched after a later activation began
+	TokenOrder Rule = "token order" // a later activation does not have a higher token
+	OneToken   Rule = "one token"   // an activation has more than one token
 	OneAtATime Rule = "one at a time"
-	StaleReply Rule = "stale reply" // accepted for a request made after a later activation had begun
-	Stranger   Rule = "stranger"    // a reply of an activation that never reported
+	StaleReply Rule = "stale reply"        // a reply to a request sent after a later activation began
+	Stranger   Rule = "unknown activation" // a reply from an activation with no entries
 )
 
-// Violation is a rule that was broken.
+// A Violation describes one breach of a rule.
 type Violation struct {
 	Rule     Rule
 	Identity string
-	At       time.Duration // the instant that shows it
+	At       time.Duration // time of the offending event
 	Text     string
 }
 
@@ -34,49 +34,50 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s of %s at %v: %s", v.Rule, v.Identity, v.At, v.Text)
 }
 
-// Verdict is what a Ledger has found so far.
+// Result holds the findings of a [Recorder].
 type Verdict struct {
-	Violations []Violation // by instant
-	// Stragglers are entries after a later activation had begun that are none
-	// of its violations: their process stood still between the check of the
-	// lease and the handler.
+	Violations []Violation // in chronological order
+	// Stragglers are entries that occurred after a later activation began but are not
+	// violations, because their process was paused between the lease check and the
+	// handler.
 	Stragglers []Entry
 
 	Identities, Activations, Entries, Replies int
 }
 
-// Ledger holds what was reported, in whatever order it came. Its methods may be
-// called concurrently.
+// A Recorder collects reports, in any order, and checks them. It is safe for concurrent
+// use.
 type Ledger struct {
 	workers int
 
 	mu         sync.Mutex
 	identities map[string]lives // guarded by mu
 	pauses     map[string][]Pause
-	strangers  []Reply // whose activation has not reported yet
+	strangers  []Reply // replies from activations that have not reported yet
 	replies    int
 }
 
-// lives are the activations of an identity, by name.
+// records holds the activations of one identity, keyed by name.
 type lives map[string]*life
 
-// life is what is known of an activation.
+// A record holds the reports about one activation.
 type life struct {
 	Activation
 
 	entries []Entry
-	exits   map[uint64]time.Duration // by the entry's number
-	other   *Token                   // one that it had, too
-	latest  *Reply                   // the accepted one that was asked for last
+	exits   map[uint64]time.Duration // keyed by entry number
+	other   *Token                   // a second token, if the activation reported one
+	latest  *Reply                   // the accepted reply to the most recent request
 }
 
-// NewLedger returns an empty ledger. workers is how many messages a process may
-// handle at a time: as many stragglers are excused for each Pause.
+// NewRecorder returns an empty Recorder. workers is the number of messages that a process
+// can handle concurrently, and therefore the number of stragglers that each [Pause]
+// excuses.
 func NewLedger(workers int) *Ledger {
 	return &Ledger{workers: workers, identities: make(map[string]lives), pauses: make(map[string][]Pause)}
 }
 
-// Enter takes note of an entry.
+// Enter records the start of a handler.
 func (l *Ledger) Enter(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,7 +88,7 @@ func (l *Ledger) Enter(e Entry) {
 	}
 }
 
-// Exit takes note of the end of a handler, whose entry has been noted.
+// Exit records the end of a handler. Its entry must already be recorded.
 func (l *Ledger) Exit(e Exit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -96,7 +97,7 @@ func (l *Ledger) Exit(e Exit) {
 	}
 }
 
-// Accept takes note of a reply that a client accepted.
+// Accept records a reply that a client accepted.
 func (l *Ledger) Accept(r Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,8 +105,8 @@ func (l *Ledger) Accept(r Reply) {
 	l.credit(r)
 }
 
-// credit adds a reply to its activation, or to the strangers if that has not
-// reported yet; call it with mu held.
+// credit attributes a reply to its activation, or sets it aside if the activation has not
+// reported yet. The caller must hold l.mu.
 func (l *Ledger) credit(r Reply) {
 	a := l.identities[r.Identity][r.Name]
 	switch {
@@ -118,14 +119,14 @@ func (l *Ledger) credit(r Reply) {
 	}
 }
 
-// Stand takes note that a process stood still.
+// Paused records that a process was paused.
 func (l *Ledger) Stand(p Pause) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pauses[p.Process] = append(l.pauses[p.Process], p)
 }
 
-// life is that of a, made if it is news; call it with mu held.
+// record returns the record of a, creating it if necessary. The caller must hold l.mu.
 func (l *Ledger) life(a Activation) *life {
 	all := l.identities[a.Identity]
 	if all == nil {
@@ -138,14 +139,14 @@ func (l *Ledger) life(a Activation) *life {
 	return all[a.Name]
 }
 
-// Judge says what all that was noted so far amounts to.
+// Check checks all reports recorded so far.
 func (l *Ledger) Judge() Verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	early := l.strangers
 	l.strangers = nil
 	for _, r := range early {
-		l.credit(r) // its activation may have reported since
+		l.credit(r) // its activation may have reported in the meantime
 	}
 	t := trial{pauses: l.pauses, workers: l.workers, excused: make(map[Pause]int), known: make(map[straggler]bool)}
 	t.Identities, t.Replies = len(l.identities), l.replies
@@ -153,7 +154,7 @@ func (l *Ledger) Judge() Verdict {
 		t.identity(l.identities[name])
 	}
 	for _, r := range l.strangers {
-		t.find(Stranger, r.Identity, r.Came, "a reply of %v, which reported no message", r.Activation)
+		t.find(Stranger, r.Identity, r.Came, "reply from %v, which reported no messages", r.Activation)
 	}
 	slices.SortStableFunc(t.Violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })
 	return t.Verdict

@@ -11,18 +11,18 @@ import (
 
 const workers = 2
 
-// story is a history of identity "x" for a Ledger, in milliseconds.
+// A scenario builds the history of identity "x" in a Recorder. Times are in milliseconds.
 type story struct{ *referee.Ledger }
 
-// activation is that of a name, whose letter is also its token's counter.
+// activation returns the named activation. The first letter of name is its token's
+// counter.
 func activation(name string) referee.Activation {
 	return referee.Activation{Identity: "x", Name: name, Token: referee.Token{Epoch: 7, Counter: uint64(name[0])}, Process: "p" + name}
 }
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// enters has the activation enter its handlers at those instants, the first
-// being that it is started.
+// enters records entries for a at the given times. The first is for its Started message.
 func (s story) enters(a referee.Activation, at ...int) story {
 	for i, at := range at {
 		s.Enter(referee.Entry{Activation: a, At: ms(at), Number: uint64(i)})
@@ -50,29 +50,29 @@ func TestLedger(t *testing.T) {
 	rows := []struct {
 		name       string
 		tell       func(s story)
-		want       string // the rules that were broken
+		want       string // the violated rules
 		stragglers int
 	}{
 		{name: "nothing", tell: func(story) {}},
 		{name: "one after another", tell: func(s story) {
 			s.enters(a, 10, 20, 30).enters(b, 40, 50).enters(c, 60).replies(a, 25, 31).replies(b, 45, 70).replies(c, 61, 62)
 		}},
-		{name: "told in any order", tell: func(s story) {
+		{name: "reported out of order", tell: func(s story) {
 			s.enters(c, 60).replies(b, 45, 70).enters(b, 40, 50).enters(a, 10, 20, 30).replies(a, 25, 31)
 		}},
-		{name: "a handler that goes on", tell: func(s story) {
+		{name: "handler still running", tell: func(s story) {
 			s.enters(a, 10, 20).enters(b, 40).exits(a, 1, 90)
 		}},
-		{name: "a reply to a request made before", tell: func(s story) {
+		{name: "reply to an earlier request", tell: func(s story) {
 			s.enters(a, 10, 20).enters(b, 40).replies(a, 39, 50)
 		}},
-		{name: "given a message after another began", tell: func(s story) {
+		{name: "message after another activation began", tell: func(s story) {
 			s.enters(a, 10, 20, 45).enters(b, 40)
 		}, want: "overlap"},
-		{name: "given a message after another came and went", tell: func(s story) {
+		{name: "message after two other activations began", tell: func(s story) {
 			s.enters(a, 10, 20, 90).enters(b, 40, 50).enters(c, 60)
 		}, want: "overlap, overlap"},
-		{name: "given a message when another began", tell: func(s story) {
+		{name: "message at the instant another activation began", tell: func(s story) {
 			s.enters(a, 10, 40).enters(b, 40)
 		}, want: "overlap"},
 		{name: "started at the same instant", tell: func(s story) {
@@ -86,7 +86,7 @@ func TestLedger(t *testing.T) {
 			twin.Name = "twin"
 			s.enters(b, 10, 20).enters(twin, 40)
 		}, want: "token order"},
-		{name: "no token after one", tell: func(s story) {
+		{name: "no token after a token", tell: func(s story) {
 			bare := activation("bare")
 			bare.Token = referee.Token{}
 			s.enters(a, 10).enters(bare, 40)
@@ -115,22 +115,22 @@ func TestLedger(t *testing.T) {
 		{name: "reply to a request made after another began", tell: func(s story) {
 			s.enters(a, 10, 20).enters(b, 40).replies(a, 41, 50)
 		}, want: "stale reply"},
-		{name: "reply of nobody", tell: func(s story) {
+		{name: "reply from an unknown activation", tell: func(s story) {
 			s.enters(a, 10).replies(b, 41, 50)
-		}, want: "stranger"},
+		}, want: "unknown activation"},
 		{name: "straggler", tell: func(s story) {
 			s.enters(a, 10, 20, 105).enters(b, 40).stands("pa", 30, 100)
 		}, stragglers: 1},
 		{name: "straggler after two have begun", tell: func(s story) {
 			s.enters(a, 10, 20, 105).enters(b, 40).enters(c, 50).stands("pa", 30, 100)
 		}, stragglers: 1},
-		{name: "started by a straggler", tell: func(s story) {
+		{name: "straggling start", tell: func(s story) {
 			s.enters(a, 105).enters(b, 40, 110).stands("pa", 30, 100).replies(b, 108, 111)
 		}, stragglers: 1},
-		{name: "started by a straggler, and given a message", tell: func(s story) {
+		{name: "straggling start followed by a message", tell: func(s story) {
 			s.enters(a, 105, 106).enters(b, 40).stands("pa", 30, 100)
 		}, want: "token order"},
-		{name: "started by a straggler with a higher token", tell: func(s story) {
+		{name: "straggling start with a higher token", tell: func(s story) {
 			s.enters(b, 105).enters(a, 40, 110).stands("pb", 30, 100)
 		}, want: "overlap"},
 		{name: "started late in a process that was not paused", tell: func(s story) {
@@ -151,7 +151,7 @@ func TestLedger(t *testing.T) {
 		{name: "message after a pause that began too late", tell: func(s story) {
 			s.enters(a, 10, 20, 105).enters(b, 40).stands("pa", 50, 100)
 		}, want: "overlap"},
-		{name: "message in a pause", tell: func(s story) {
+		{name: "message during a pause", tell: func(s story) {
 			s.enters(a, 10, 20, 90).enters(b, 40).stands("pa", 30, 100)
 		}, want: "overlap"},
 	}
@@ -161,7 +161,7 @@ func TestLedger(t *testing.T) {
 			row.tell(s)
 			verdict := s.Judge()
 			if got := rules(verdict); got != row.want {
-				t.Errorf("broken rules = %q, want %q: %v", got, row.want, verdict.Violations)
+				t.Errorf("violated rules = %q, want %q: %v", got, row.want, verdict.Violations)
 			}
 			if got := len(verdict.Stragglers); got != row.stragglers {
 				t.Errorf("%d stragglers, want %d: %v", got, row.stragglers, verdict.Stragglers)
@@ -198,12 +198,12 @@ func TestLedger_JudgesAgainWhatItKnows(t *testing.T) {
 	a, b := activation("a"), activation("b")
 	s.enters(a, 10, 20).replies(a, 15, 21)
 	if v := s.Judge(); len(v.Violations) > 0 || v.Identities != 1 || v.Activations != 1 || v.Entries != 2 || v.Replies != 1 {
-		t.Errorf("the verdict is %+v, want one identity, one activation, two entries and a reply", v)
+		t.Errorf("result = %+v, want one identity, one activation, two entries and one reply", v)
 	}
 	s.enters(b, 19)
 	for range 2 {
 		if got := rules(s.Judge()); got != "overlap" {
-			t.Errorf("broken rules = %q, want overlap", got)
+			t.Errorf("violated rules = %q, want overlap", got)
 		}
 	}
 }
@@ -213,21 +213,21 @@ func TestViolation_SaysWhoWhenAndByHowMuch(t *testing.T) {
 	s.enters(activation("a"), 10, 45).enters(activation("b"), 40)
 	want := "overlap of x at 45ms: message 1 of a in pa with token 7.97, 5ms after b in pb with token 7.98 had begun"
 	if got := fmt.Sprint(s.Judge().Violations); got != "["+want+"]" {
-		t.Errorf("the violation says %s, want [%s]", got, want)
+		t.Errorf("violations = %s, want [%s]", got, want)
 	}
 }
 
-// A reply may be heard of before the entry that it answers.
+// A reply may be reported before the entry of the handler that sent it.
 func TestLedger_JudgesRepliesThatCameFirst(t *testing.T) {
 	l := referee.NewLedger(1)
 	a, b := activation("a"), activation("b")
 	l.Accept(referee.Reply{Activation: a, Sent: ms(41), Came: ms(50)})
-	if got := rules(l.Judge()); got != "stranger" {
-		t.Errorf("broken rules = %q, want stranger, as nothing is known of the activation", got)
+	if got := rules(l.Judge()); got != "unknown activation" {
+		t.Errorf("violated rules = %q, want unknown activation", got)
 	}
 	l.Enter(referee.Entry{Activation: a, At: ms(10)})
 	l.Enter(referee.Entry{Activation: b, At: ms(40)})
 	if got := rules(l.Judge()); got != "stale reply" {
-		t.Errorf("broken rules = %q, want stale reply", got)
+		t.Errorf("violated rules = %q, want stale reply", got)
 	}
 }

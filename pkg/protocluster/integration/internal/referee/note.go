@@ -1,13 +1,13 @@
 package referee
 
-// note is one line on a connection to the referee, in JSON; one field is set.
+// A message is one line of JSON sent to the server. Exactly one field is set.
 type note struct {
-	Process   string     `json:"process,omitempty"` // who speaks, first of all
+	Process   string     `json:"process,omitempty"` // identifies the sender; sent first
 	Enter     *Entry     `json:"enter,omitempty"`
 	Exit      *Exit      `json:"exit,omitempty"`
 	Operation *Operation `json:"op,omitempty"`
-	Load      string     `json:"load,omitempty"` // an identity; answered
-	Save      *save      `json:"save,omitempty"` // answered
+	Load      string     `json:"load,omitempty"` // an identity; the server responds
+	Save      *save      `json:"save,omitempty"` // the server responds
 }
 
 type save struct {
@@ -15,7 +15,7 @@ type save struct {
 	Value int64      `json:"value"`
 }
 
-// answer is the line that answers Load and Save.
+// response is the server's reply to Load and Save.
 type answer struct {
 	Value int64       `json:"value"`
 	Stale *StaleError `json:"stale,omitempty"`

@@ -10,7 +10,8 @@ import (
 	"sync"
 )
 
-// Referee is where Desks report to. Its methods may be called concurrently.
+// A Server receives reports from each process's [Reporter]. It is safe for concurrent
+// use.
 type Referee struct {
 	*Ledger
 	*Storage
@@ -20,19 +21,19 @@ type Referee struct {
 	running  sync.WaitGroup
 
 	mu      sync.Mutex
-	conns   map[net.Conn]struct{} // guarded by mu; nil when closed
-	heard   map[string]uint64     // reports, by process
-	news    chan struct{}         // closed when heard changes
+	conns   map[net.Conn]struct{} // guarded by mu; nil after Close
+	heard   map[string]uint64     // number of reports from each process
+	news    chan struct{}         // closed when received changes
 	history []Operation
-	faults  []error // lines that make no sense
+	faults  []error // malformed lines and journal errors
 }
 
-// Start listens on a free port of this machine. workers is NewLedger's; every
-// report is written to journal, too, as a line.
+// Start starts a server on a free loopback port. workers is passed to [NewRecorder].
+// Every report is also written to journal, one per line.
 func Start(ctx context.Context, workers int, journal io.Writer) (*Referee, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("referee: %w", err)
+		return nil, fmt.Errorf("checker: %w", err)
 	}
 	r := &Referee{
 		Ledger: NewLedger(workers), Storage: NewStorage(), listener: listener, journal: journal,
@@ -42,14 +43,14 @@ func Start(ctx context.Context, workers int, journal io.Writer) (*Referee, error
 	return r, nil
 }
 
-// Address is where desks are.
+// Address returns the address to pass to [Dial].
 func (r *Referee) Address() string { return r.listener.Addr().String() }
 
 func (r *Referee) accept() {
 	for {
 		conn, err := r.listener.Accept()
 		if err != nil {
-			return // it was closed
+			return // the listener was closed
 		}
 		r.running.Go(func() {
 			if r.admit(conn) {
@@ -63,7 +64,8 @@ func (r *Referee) accept() {
 	}
 }
 
-// admit has Close close conn, unless that is over.
+// admit registers conn so that Close will close it. It returns false if the server is
+// already closed.
 func (r *Referee) admit(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -74,19 +76,20 @@ func (r *Referee) admit(conn net.Conn) bool {
 	return true
 }
 
-// serve reads what a desk says, to the last line of one that was killed.
+// serve reads messages from conn until EOF, so it sees the last report of a killed
+// process.
 func (r *Referee) serve(conn net.Conn) {
 	lines := bufio.NewReader(conn)
 	process := ""
 	for {
 		line, err := lines.ReadBytes('\n')
 		if err != nil {
-			return // half a line was not reported
+			return // a partial line does not count as a report
 		}
 		var n note
 		if err := json.Unmarshal(line, &n); err != nil {
 			r.mu.Lock()
-			r.faults = append(r.faults, fmt.Errorf("referee: %s says %q: %w", process, line, err))
+			r.faults = append(r.faults, fmt.Errorf("checker: %s sent %q: %w", process, line, err))
 			r.mu.Unlock()
 			continue
 		}
@@ -97,7 +100,7 @@ func (r *Referee) serve(conn net.Conn) {
 			err = write(conn, answer{Value: r.Load(n.Load)})
 		case n.Save != nil:
 			a := answer{}
-			a.Stale, _ = r.Save(n.Save.By, n.Save.Value).(*StaleError) //nolint:errorlint // it returns no other
+			a.Stale, _ = r.Save(n.Save.By, n.Save.Value).(*StaleError) //nolint:errorlint // Save returns no other error
 			err = write(conn, a)
 		default:
 			r.hear(process, n, line)
@@ -108,7 +111,7 @@ func (r *Referee) serve(conn net.Conn) {
 	}
 }
 
-// hear takes note of a report.
+// receive records a report.
 func (r *Referee) hear(process string, n note, line []byte) {
 	switch {
 	case n.Enter != nil:
@@ -125,14 +128,14 @@ func (r *Referee) hear(process string, n note, line []byte) {
 	}
 	_, err := r.journal.Write(line)
 	if err != nil {
-		r.faults = append(r.faults, fmt.Errorf("referee: journal: %w", err))
+		r.faults = append(r.faults, fmt.Errorf("checker: journal: %w", err))
 	}
 	r.heard[process]++
 	close(r.news)
 	r.news = make(chan struct{})
 }
 
-// Settle waits until that many reports of a process have been heard.
+// Settle waits until the server has received the given number of reports from process.
 func (r *Referee) Settle(ctx context.Context, process string, noted uint64) error {
 	for {
 		r.mu.Lock()
@@ -144,13 +147,13 @@ func (r *Referee) Settle(ctx context.Context, process string, noted uint64) erro
 		select {
 		case <-news:
 		case <-ctx.Done():
-			return fmt.Errorf("referee: heard %d of %d reports of %s: %w", heard, noted, process, context.Cause(ctx))
+			return fmt.Errorf("checker: received %d of %d reports from %s: %w", heard, noted, process, context.Cause(ctx))
 		}
 	}
 }
 
-// History returns the operations since the call before, in the order in which
-// they were reported.
+// History returns the operations reported since the previous call, in the order they were
+// received.
 func (r *Referee) History() []Operation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -159,8 +162,8 @@ func (r *Referee) History() []Operation {
 	return h
 }
 
-// Close stops listening and closes all connections. It returns what was wrong
-// with reports.
+// Close closes the listener and all connections. It returns an error if any report was
+// malformed or could not be written to the journal.
 func (r *Referee) Close() error {
 	_ = r.listener.Close()
 	r.mu.Lock()
@@ -173,7 +176,7 @@ func (r *Referee) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.faults) > 0 {
-		return fmt.Errorf("%d faults, the first: %w", len(r.faults), r.faults[0])
+		return fmt.Errorf("%d errors; first: %w", len(r.faults), r.faults[0])
 	}
 	return nil
 }

@@ -54,13 +54,13 @@ func TestReferee_HearsWhatDesksReport(t *testing.T) {
 		}
 	}
 	if got := rules(r.Judge()); got != "overlap, stale reply" {
-		t.Errorf("broken rules = %q, want overlap, stale reply", got)
+		t.Errorf("violated rules = %q, want overlap, stale reply", got)
 	}
 	if got, want := r.History(), []referee.Operation{stale, lost}; !slices.Equal(got, want) {
-		t.Errorf("history %+v, want %+v", got, want)
+		t.Errorf("History = %+v, want %+v", got, want)
 	}
 	if got := r.History(); len(got) > 0 {
-		t.Errorf("history %+v was told twice", got)
+		t.Errorf("second call to History = %+v, want none", got)
 	}
 	if err := r.Close(); err != nil {
 		t.Error(err)
@@ -81,18 +81,18 @@ func TestReferee_KeepsRegisters(t *testing.T) {
 	}
 	stale, ok := errors.AsType[*referee.StaleError](d.Save(t.Context(), a, 1))
 	if !ok || stale.Newest != b.Token {
-		t.Errorf("an older activation saves: %v, want a StaleError that names %v", stale, b.Token)
+		t.Errorf("Save by an older activation = %v, want a StaleError with token %v", stale, b.Token)
 	}
 	if got, err := d.Load(t.Context(), "x"); got != 'b' || err != nil {
-		t.Errorf("the register is %d (%v), want %d", got, err, 'b')
+		t.Errorf("Load = %d, %v; want %d", got, err, 'b')
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := d.Load(ended, "x"); err == nil {
-		t.Error("a context that has ended does not end a call")
+		t.Error("Load with a canceled context succeeded")
 	}
 	if got, err := d.Load(t.Context(), "x"); got != 'b' || err != nil {
-		t.Errorf("after a call that was given up, the register is %d (%v), want %d", got, err, 'b')
+		t.Errorf("Load after a canceled call = %d, %v; want %d", got, err, 'b')
 	}
 }
 
@@ -102,7 +102,7 @@ func TestReferee_SettleEndsWithItsContext(t *testing.T) {
 	defer cancel()
 	err := r.Settle(ctx, "nobody", 1)
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Settle: %v, want a deadline exceeded", err)
+		t.Errorf("Settle = %v, want context.DeadlineExceeded", err)
 	}
 }
 
@@ -115,17 +115,17 @@ func TestReferee_ToldNonsenseSaysSo(t *testing.T) {
 	if _, err := io.WriteString(conn, "{\"process\":\"p\"}\nnonsense\n{\"load\":\"x\"}\n"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := conn.Read(make([]byte, 1)); err != nil { // the answer to what came after it
+	if _, err := conn.Read(make([]byte, 1)); err != nil { // wait for the response to the line after the malformed one
 		t.Fatal(err)
 	}
-	if err := r.Close(); err == nil || !strings.Contains(err.Error(), `p says "nonsense\n"`) {
-		t.Errorf("Close: %v, want what p said", err)
+	if err := r.Close(); err == nil || !strings.Contains(err.Error(), `p sent "nonsense\n"`) {
+		t.Errorf("Close = %v, want an error that quotes the malformed line", err)
 	}
 }
 
 func TestNow_Runs(t *testing.T) {
 	before := referee.Now()
 	if after := referee.Now(); before <= 0 || after < before {
-		t.Errorf("Now says %v, then %v", before, after)
+		t.Errorf("Now returned %v, then %v", before, after)
 	}
 }

@@ -7,21 +7,21 @@ import (
 	"time"
 )
 
-// prompt is how soon after its process goes on a straggler enters its handler:
-// it has to get a processor, on a machine that is busy.
+// stragglerWindow is how long a straggler may take to enter its handler after its process
+// resumes. It allows for scheduling delays on a busy machine.
 const prompt = 500 * time.Millisecond
 
-// trial is a Ledger's judgement under way.
+// An evaluation holds the state of one call to [Recorder.Check].
 type trial struct {
 	Verdict
 
 	pauses  map[string][]Pause
 	workers int
-	excused map[Pause]int // how many stragglers
+	excused map[Pause]int // number of stragglers attributed to each pause
 	known   map[straggler]bool
 }
 
-// straggler names an Entry.
+// straggler identifies an [Entry].
 type straggler struct {
 	activation string
 	number     uint64
@@ -31,7 +31,7 @@ func (t *trial) find(r Rule, identity string, at time.Duration, format string, a
 	t.Violations = append(t.Violations, Violation{Rule: r, Identity: identity, At: at, Text: fmt.Sprintf(format, args...)})
 }
 
-// identity judges the activations of one identity.
+// identity checks the activations of one identity.
 func (t *trial) identity(all lives) {
 	var order []*life
 	for _, a := range all {
@@ -53,34 +53,35 @@ func (t *trial) identity(all lives) {
 	}
 }
 
-// first is how the activation began, as far as is known.
+// first returns the activation's earliest known entry.
 func (a *life) first() Entry { return a.entries[0] }
 
-// done is when the activation was done with an entry, as far as is known.
+// done returns the time at which the handler of entry i returned, or the time of the
+// entry if no exit was reported.
 func (a *life) done(i int) time.Duration {
 	return max(a.entries[i].At, a.exits[a.entries[i].Number])
 }
 
-// alone judges an activation by itself.
+// alone checks the rules that concern a single activation.
 func (t *trial) alone(a *life) {
 	t.Activations++
 	t.Entries += len(a.entries)
 	if a.other != nil {
-		t.find(OneToken, a.Identity, a.first().At, "%v had %s, too", a.Activation, *a.other)
+		t.find(OneToken, a.Identity, a.first().At, "%v also reported token %s", a.Activation, *a.other)
 	}
 	for i, e := range a.entries[1:] {
 		before := a.entries[i]
 		if e.Number <= before.Number {
-			t.find(OneAtATime, a.Identity, e.At, "%v was given message %d after %d", a.Activation, e.Number, before.Number)
+			t.find(OneAtATime, a.Identity, e.At, "%v received message %d after %d", a.Activation, e.Number, before.Number)
 		}
 		if exit, ok := a.exits[before.Number]; ok && exit > e.At {
-			t.find(OneAtATime, a.Identity, e.At, "%v was given message %d before it was done with %d",
+			t.find(OneAtATime, a.Identity, e.At, "%v received message %d before it finished %d",
 				a.Activation, e.Number, before.Number)
 		}
 	}
 }
 
-// pair judges two activations, the later of which began at its first entry.
+// pair checks the rules that concern two activations of one identity.
 func (t *trial) pair(earlier, later *life) {
 	began := later.first().At
 	fenced := earlier.Token != Token{} || later.Token != Token{}
@@ -97,14 +98,14 @@ func (t *trial) pair(earlier, later *life) {
 			e.Number, earlier.Activation, e.At-began, later.Activation)
 	}
 	if r := earlier.latest; r != nil && r.Sent > began {
-		t.find(StaleReply, r.Identity, r.Came, "%v after %v had begun, a request was made that %v answered",
+		t.find(StaleReply, r.Identity, r.Came, "a request sent %v after %v began was answered by %v",
 			r.Sent-began, later.Activation, earlier.Activation)
 	}
 }
 
-// stillborn reports whether all that an activation was ever given is that it was
-// started, and that straggled behind the beginning of one with a higher token. It
-// was over before it began.
+// superseded reports whether a's only entry is its Started message, and that entry
+// straggled behind the beginning of an activation with a higher token. Such an activation
+// never served a request.
 func (t *trial) stillborn(a *life, all lives) bool {
 	if len(a.entries) > 1 || a.latest != nil {
 		return false
@@ -117,11 +118,10 @@ func (t *trial) stillborn(a *life, all lives) bool {
 	return false
 }
 
-// straggles reports whether the check of the lease for e may have been made
-// before a later activation began, although its handler began after that: if the
-// process stood still meanwhile, and e was the next message of the activation,
-// which was done with the one before already. No process has more of these than
-// it has workers.
+// straggles reports whether the lease check for e may have happened before a later
+// activation began, even though e's handler started afterward. That is possible if the
+// process was paused in between and the activation had already finished its previous
+// message. Each pause excuses at most one straggler per worker.
 func (t *trial) straggles(before time.Duration, e Entry, began time.Duration) bool {
 	name := straggler{e.Name, e.Number}
 	if t.known[name] {

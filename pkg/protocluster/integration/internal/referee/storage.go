@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// StaleError says that a write was refused because a later activation has
+// StaleError reports that a write was rejected because a later activation has already
 // written.
 type StaleError struct {
 	Identity      string
@@ -13,13 +13,12 @@ type StaleError struct {
 }
 
 func (e *StaleError) Error() string {
-	return fmt.Sprintf("referee: %s was written with token %s, that is after %s", e.Identity, e.Newest, e.Token)
+	return fmt.Sprintf("checker: %s was written with token %s, which is newer than %s", e.Identity, e.Newest, e.Token)
 }
 
-// Storage keeps a register for each identity, and refuses what an activation
-// writes once one with a higher token has written. It is only as strict as the
-// fencing of writes: to read leaves no mark. Its methods may be called
-// concurrently.
+// Storage holds a register for each identity and rejects an activation's writes once an
+// activation with a higher token has written. Only writes advance the token; reads have
+// no effect. Storage is safe for concurrent use.
 type Storage struct {
 	mu        sync.Mutex
 	registers map[string]register // guarded by mu
@@ -31,18 +30,18 @@ type register struct {
 	writer Activation
 }
 
-// NewStorage returns a storage whose registers are 0.
+// NewStorage returns a Storage whose registers are all 0.
 func NewStorage() *Storage { return &Storage{registers: make(map[string]register)} }
 
-// Load returns the register of an identity.
+// Load returns the value of an identity's register.
 func (s *Storage) Load(identity string) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.registers[identity].value
 }
 
-// Save writes the register of an identity, or fails with a *StaleError and does
-// nothing.
+// Save writes an identity's register. If the token is stale, it changes nothing and
+// returns a [*StaleError].
 func (s *Storage) Save(by Activation, value int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,13 +50,14 @@ func (s *Storage) Save(by Activation, value int64) error {
 	case order < 0:
 		return &StaleError{Identity: by.Identity, Token: by.Token, Newest: last.Token}
 	case order == 0 && last.Name != by.Name && by.Token != Token{}:
-		s.clashes = append(s.clashes, fmt.Sprintf("%s was written by %v, and by %v", by.Identity, last, by))
+		s.clashes = append(s.clashes, fmt.Sprintf("%s was written by both %v and %v", by.Identity, last, by))
 	}
 	s.registers[by.Identity] = register{value, by}
 	return nil
 }
 
-// Clashes are the writes of two activations with one token, which are violations.
+// Conflicts describes the cases in which two activations wrote with the same token. Each
+// is a violation.
 func (s *Storage) Clashes() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

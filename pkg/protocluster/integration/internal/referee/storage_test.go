@@ -17,17 +17,17 @@ func TestStorage_RefusesOlderTokens(t *testing.T) {
 	}{{a, 1, false}, {a, 2, false}, {b, 3, false}, {a, 4, true}, {b, 5, false}} {
 		err := s.Save(row.by, row.value)
 		if _, stale := errors.AsType[*referee.StaleError](err); stale != row.stale || !stale && err != nil {
-			t.Errorf("%v saves %d: %v, want stale: %v", row.by, row.value, err, row.stale)
+			t.Errorf("Save(%v, %d) = %v, want stale: %v", row.by, row.value, err, row.stale)
 		}
 	}
 	if got := s.Load("x"); got != 5 {
-		t.Errorf("the register is %d, want 5", got)
+		t.Errorf("Load = %d, want 5", got)
 	}
 	if got := s.Load("y"); got != 0 {
-		t.Errorf("a register that nobody wrote is %d, want 0", got)
+		t.Errorf("Load of an unwritten register = %d, want 0", got)
 	}
 	if got := s.Clashes(); len(got) > 0 {
-		t.Errorf("clashes %v, want none", got)
+		t.Errorf("Conflicts = %v, want none", got)
 	}
 }
 
@@ -42,6 +42,6 @@ func TestStorage_NotesTwoActivationsWithOneToken(t *testing.T) {
 		}
 	}
 	if got := s.Clashes(); len(got) != 1 {
-		t.Errorf("clashes %v, want one", got)
+		t.Errorf("Conflicts = %v, want one", got)
 	}
 }
