@@ -27,7 +27,7 @@ func TestAudit(t *testing.T) {
 		{"two activations under one token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m2", "b", 5, 1}}, 0, 1},
 		{"an activation that changes its token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "a", 6, 1}}, 0, 1},
 		{"no token at all", []reply{{"1", "m1", "a", 0, 0}}, 0, 1},
-		{"no token after one", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "b", 0, 0}}, 1, 0},
+		{"no token after a token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "b", 0, 0}}, 1, 0},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {

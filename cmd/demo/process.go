@@ -16,7 +16,7 @@ type process struct {
 	name  string
 	cmd   *exec.Cmd
 	ended chan struct{} // closed when the process is gone and all it wrote was read
-	err   error         // its status, once ended
+	err   error         // the exit status, once ended is closed
 
 	mu   sync.Mutex
 	last []string // the lines it wrote last

@@ -149,7 +149,7 @@ var layers = []layer{
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
 	{pkg: "integration"},
-	{pkg: "integration/internal/referee", modules: []string{"golang.org/x/sys/"}},
+	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
 	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/"}, modules: []string{protobuf, grpc}},
 }

@@ -99,7 +99,7 @@ func Output(ctx context.Context, name string, args ...string) (string, error) {
 
 // Stop has the server end, and waits.
 func (p *Process) Stop() error {
-	_ = p.stdin.Close() // it may be gone
+	_ = p.stdin.Close() // it may have exited already
 	select {
 	case <-p.ended:
 		return p.err
@@ -111,7 +111,7 @@ func (p *Process) Stop() error {
 
 // Kill ends the server without warning, and returns when it is gone.
 func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // it may be gone
+	_ = p.cmd.Process.Kill() // it may have exited already
 	<-p.ended
 }
 

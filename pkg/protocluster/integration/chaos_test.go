@@ -16,30 +16,30 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // shortRun is the maximum duration of a CI run.
-const brief = 10 * time.Minute
+const shortRun = 10 * time.Minute
 
 // Recovery deadlines that apply after every fault has healed.
 const (
-	toAgree  = 2 * time.Second // for all nodes to agree on one view
-	toAnswer = 3 * time.Second // after that, for every identity to respond
+	convergeDeadline = 2 * time.Second // for all nodes to agree on one view
+	respondDeadline  = 3 * time.Second // after that, for every identity to respond
 )
 
 // maxOtherCPU is the share of the machine's CPU that unrelated processes may use before
 // the test stops enforcing timing requirements.
-const toOthers = 0.15
+const maxOtherCPU = 0.15
 
 // votedOut is the only error that members may log. It is expected when three nemeses hit
 // the same member within a few minutes.
 const votedOut = "membership: this member is voted out again and again"
 
 // A faultRound runs one nemesis against a cluster.
-type bout struct {
-	*fleet
+type faultRound struct {
+	*testCluster
 
 	rng    *rand.Rand
 	long   time.Duration // maximum duration of a pause
@@ -62,15 +62,15 @@ func TestChaos(t *testing.T) {
 	t.Logf("to repeat this run (timing may differ): CHAOS=%v CHAOS_SEED=%d", duration, seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	long := 10 * time.Second
-	if duration > brief {
+	if duration > shortRun {
 		long = 30 * time.Second
 	}
 	begin := time.Now()
-	f := launchFleet(t, size{servers: 3, members: 5, clients: 2})
-	f.alarm = votedOut
+	f := startCluster(t, size{servers: 3, members: 5, clients: 2})
+	f.expectedError = votedOut
 	only := os.Getenv("CHAOS_ONLY")
 	all := slices.DeleteFunc(nemeses(), func(n nemesis) bool {
-		return !strings.Contains(n.name, only) || n.long && only == "" && duration <= brief
+		return !strings.Contains(n.name, only) || n.long && only == "" && duration <= shortRun
 	})
 	order := rng.Perm(len(all))
 	for i := 0; i < len(all) || time.Since(begin) < duration; i++ {
@@ -79,25 +79,25 @@ func TestChaos(t *testing.T) {
 		}
 		n := all[order[i]]
 		ok := t.Run(fmt.Sprintf("%03d %s", i, n.name), func(t *testing.T) {
-			b := &bout{fleet: f, rng: rand.New(rand.NewPCG(seed, uint64(1+i))), long: long}
+			b := &faultRound{testCluster: f, rng: rand.New(rand.NewPCG(seed, uint64(1+i))), long: long}
 			f.TB = t
 			defer func() { f.TB = f.root }()
-			defer endWithin(longestBout, n.name)()
-			b.fight(n, names(fmt.Sprint("bout-", i), 24))
+			defer endWithin(roundTimeout, n.name)()
+			b.run(n, names(fmt.Sprint("round-", i), 24))
 		})
 		if !ok {
 			f.dump()
 			break // later rounds would only report consequences of this failure
 		}
 	}
-	v := f.referee.Judge()
+	v := f.checker.Check()
 	t.Logf("%d identities, %d activations, %d messages, %d replies, %d stragglers, %d violations",
 		v.Identities, v.Activations, v.Entries, v.Replies, len(v.Stragglers), len(v.Violations))
 }
 
 // roundTimeout exceeds the duration of any round. The longest round waits for two
 // overrides.
-const longestBout = 10 * time.Minute
+const roundTimeout = 10 * time.Minute
 
 // endWithin panics with a dump of all goroutines unless the returned function is called
 // within d. It replaces the go test timeout, which is disabled because a chaos run can be
@@ -111,18 +111,18 @@ func endWithin(d time.Duration, what string) (ended func() bool) {
 
 // run injects a fault while clients send requests to fresh identities, then checks the
 // cluster's guarantees.
-func (b *bout) fight(n nemesis, identities []string) {
+func (b *faultRound) run(n nemesis, identities []string) {
 	b.Helper()
-	if n.keeps {
+	if n.preserves {
 		b.quiet()
 	}
-	b.load(load{Identities: identities, Users: len(identities), Pause: 150 * time.Millisecond, Timeout: 4 * time.Second, Most: 100})
-	before := b.sweep(identities, patience)
+	b.load(load{Identities: identities, Users: len(identities), Pause: 150 * time.Millisecond, Timeout: 4 * time.Second, MaxOps: 100})
+	before := b.sweep(identities, waitTimeout)
 	b.answered(before)
 	lapsed, used := b.lapses(), b.usage()
-	n.strike(b)
-	agreed := b.reunited()
-	after := b.sweep(identities, toAnswer)
+	n.inject(b)
+	agreed := b.converged()
+	after := b.sweep(identities, respondDeadline)
 	b.answered(after)
 	total := b.halt()
 	b.Logf("views converged %v after healing; requests: %d answered, %d not executed, %d rejected, %d with unknown outcome",
@@ -130,16 +130,16 @@ func (b *bout) fight(n nemesis, identities []string) {
 	if total.Answered == 0 {
 		b.Error("no request was answered")
 	}
-	if n.keeps {
-		b.kept(before, after, total, b.lapses() > lapsed && b.usage().others(used) > toOthers)
+	if n.preserves {
+		b.checkPreserved(before, after, total, b.lapses() > lapsed && b.usage().others(used) > maxOtherCPU)
 	}
-	b.judge()
+	b.verify()
 }
 
 // converged checks that all nodes quickly agree on one view and returns how long that
 // took. If a repeatedly removed member must back off before it rejoins, the deadline
 // counts from the end of the backoff.
-func (b *bout) reunited() (after time.Duration) {
+func (b *faultRound) converged() (after time.Duration) {
 	b.Helper()
 	try := func(d time.Duration) error {
 		ctx, took, cancel := b.stalls.within(b.Context(), d)
@@ -148,11 +148,11 @@ func (b *bout) reunited() (after time.Duration) {
 		after += took()
 		return err
 	}
-	err := try(toAgree)
+	err := try(convergeDeadline)
 	if err == nil {
 		return after
 	}
-	if more := time.Until(b.barred()) + toAgree; more > 0 {
+	if more := time.Until(b.barred()) + convergeDeadline; more > 0 {
 		err = try(more)
 	}
 	if err != nil {
@@ -162,13 +162,13 @@ func (b *bout) reunited() (after time.Duration) {
 }
 
 // barred returns the latest time until which any member was barred from joining.
-func (f *fleet) barred() (last time.Time) {
+func (f *testCluster) barred() (last time.Time) {
 	f.Helper()
-	looks, err := f.looks(f.Context())
+	statuses, err := f.statuses(f.Context())
 	if err != nil {
 		f.Error(err)
 	}
-	for _, r := range looks {
+	for _, r := range statuses {
 		if r.Stats.Barred.After(last) {
 			last = r.Stats.Barred
 		}
@@ -178,11 +178,11 @@ func (f *fleet) barred() (last time.Time) {
 
 // quiet waits until the view is stable. A change caused by the previous fault, such as
 // the removal of a member, may complete after that fault has healed.
-func (b *bout) quiet() {
+func (b *faultRound) quiet() {
 	b.Helper()
 	const while = 1500 * time.Millisecond // longer than a lease
 	for before := uint64(0); ; {
-		now := b.whole()
+		now := b.converge()
 		if now == before {
 			return
 		}
@@ -192,7 +192,7 @@ func (b *bout) quiet() {
 }
 
 // answered checks that every identity in a sweep responded.
-func (b *bout) answered(s *swept) {
+func (b *faultRound) answered(s *sweepResult) {
 	b.Helper()
 	for _, identity := range slices.Sorted(maps.Keys(s.Errors)) {
 		b.Errorf("%s did not respond: %s", identity, s.Errors[identity])
@@ -202,7 +202,7 @@ func (b *bout) answered(s *swept) {
 // checkPreserved checks that no activation ended between two sweeps and that no request
 // failed. If a lease expired because unrelated processes kept the machine busy, failures
 // are only logged: a member that gets no CPU for half a second is effectively down.
-func (b *bout) kept(before, after *swept, total loaded, busy bool) {
+func (b *faultRound) checkPreserved(before, after *sweepResult, total loadResult, busy bool) {
 	b.Helper()
 	fault := b.Errorf
 	if busy {
@@ -217,7 +217,7 @@ func (b *bout) kept(before, after *swept, total loaded, busy bool) {
 }
 
 // changed returns the number of identities whose activation differs between two sweeps.
-func changed(before, after *swept) (n int) {
+func changed(before, after *sweepResult) (n int) {
 	for identity, name := range before.Activations {
 		if after.Activations[identity] != name {
 			n++
@@ -227,48 +227,48 @@ func changed(before, after *swept) (n int) {
 }
 
 // verify reports the violations found by the checker and by the nodes themselves.
-func (f *fleet) judge() {
+func (f *testCluster) verify() {
 	f.Helper()
-	verdict := f.referee.Judge()
-	for _, v := range verdict.Violations {
+	result := f.checker.Check()
+	for _, v := range result.Violations {
 		f.Error(v)
 	}
-	for _, clash := range f.referee.Clashes() {
-		f.Error(clash)
+	for _, conflict := range f.checker.Conflicts() {
+		f.Error(conflict)
 	}
-	history := f.referee.History()
+	history := f.checker.History()
 	for _, err := range checkHistory(f.dir, history) {
 		f.Error(err)
 	}
 	for _, o := range history {
-		if o.Outcome == referee.Misrouted {
+		if o.Outcome == checker.Misrouted {
 			f.Errorf("%s of %s: %s", o.Verb, o.Identity, o.Error)
 		}
 	}
-	looks, err := f.looks(f.Context())
+	statuses, err := f.statuses(f.Context())
 	if err != nil {
 		f.Error(err)
 	}
-	for p, r := range looks {
+	for p, r := range statuses {
 		if r.Stats.Violations > 0 {
 			f.Errorf("%s detected %d protocol violations", p.config.Process, r.Stats.Violations)
 		}
 	}
 	for _, p := range slices.Concat(f.nodes(), f.gone) {
-		for _, alarm := range p.alarms(f.alarm) {
-			f.Error(alarm)
+		for _, line := range p.logErrors(f.expectedError) {
+			f.Error(line)
 		}
 	}
 }
 
 // lapses returns the total number of lease expirations on the running members.
-func (f *fleet) lapses() (n uint64) {
+func (f *testCluster) lapses() (n uint64) {
 	f.Helper()
-	looks, err := f.looks(f.Context())
+	statuses, err := f.statuses(f.Context())
 	if err != nil {
 		f.Error(err)
 	}
-	for _, r := range looks {
+	for _, r := range statuses {
 		n += r.Stats.Lapses
 	}
 	return n
@@ -276,20 +276,20 @@ func (f *fleet) lapses() (n uint64) {
 
 // startCPULoad keeps times as many CPU-bound handlers busy as the members can run
 // concurrently, until stopCPULoad is called.
-func (b *bout) burners(times int) {
+func (b *faultRound) startCPULoad(times int) {
 	b.Helper()
 	b.burner = b.launch(nodeConfig{Process: fmt.Sprint("burner-", b.started), Place: b.place(0)})
 	b.started++
 	b.await(b.burner)
 	users := times * len(b.members) * 2 * runtime.GOMAXPROCS(0)
 	l := load{Identities: names(b.burner.config.Process, users), Users: users, Timeout: time.Minute, Burn: 20 * b.rounds}
-	b.tell(b.burner, order{Load: &l})
+	b.tell(b.burner, command{Load: &l})
 }
 
 // stopCPULoad stops the load that startCPULoad started and logs how much work was done.
-func (b *bout) quench() {
+func (b *faultRound) stopCPULoad() {
 	b.Helper()
-	r := b.tell(b.burner, order{Halt: &struct{}{}})
+	r := b.tell(b.burner, command{Halt: &struct{}{}})
 	if r.Loaded.Answered == 0 {
 		b.Error("no CPU-bound request completed")
 	}

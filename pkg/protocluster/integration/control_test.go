@@ -8,28 +8,28 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // This test is a control for the checker. During a partition, an eventual cluster
 // activates some identities twice and loses writes. The checker must detect both.
-func TestControl_ACutEventualClusterIsFoundOut(t *testing.T) {
-	f := launchFleet(t, size{members: 3, clients: 2})
-	f.whole()
+func TestControl_DetectsSplitBrainInEventualCluster(t *testing.T) {
+	f := startCluster(t, size{members: 3, clients: 2})
+	f.converge()
 	identities := names("control", 24)
-	f.load(load{Identities: identities, Users: 4, Pause: 20 * time.Millisecond, Timeout: time.Second, Most: 60})
+	f.load(load{Identities: identities, Users: 4, Pause: 20 * time.Millisecond, Timeout: time.Second, MaxOps: 60})
 	f.cut(f.sides([]int{0}, []int{1, 2}))
 	background.Sleep(t.Context(), 5*time.Second)
 	f.cut(nil)
 	f.halt()
-	verdict := f.referee.Judge()
-	t.Logf("%d violations; first: %v", len(verdict.Violations), verdict.Violations[:min(1, len(verdict.Violations))])
-	if !slices.ContainsFunc(verdict.Violations, func(v referee.Violation) bool { return v.Rule == referee.Overlap }) {
+	result := f.checker.Check()
+	t.Logf("%d violations; first: %v", len(result.Violations), result.Violations[:min(1, len(result.Violations))])
+	if !slices.ContainsFunc(result.Violations, func(v checker.Violation) bool { return v.Rule == checker.Overlap }) {
 		t.Error("the checker found no overlap")
 	}
-	faults := checkHistory(f.dir, f.referee.History())
+	faults := checkHistory(f.dir, f.checker.History())
 	t.Logf("%d histories are not linearizable", len(faults))
 	if len(faults) == 0 {
 		t.Error("all histories are linearizable, want at least one that is not")
@@ -38,7 +38,7 @@ func TestControl_ACutEventualClusterIsFoundOut(t *testing.T) {
 
 // sides returns the cuts that partition the cluster into two groups of members, each with
 // one client.
-func (f *fleet) sides(one, other []int) map[*process]cuts {
+func (f *testCluster) sides(one, other []int) map[*process]cuts {
 	by := make(map[*process]cuts)
 	add := func(p *process, slots []int, clients ...int) {
 		c := make(cuts)

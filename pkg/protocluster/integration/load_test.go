@@ -11,7 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
@@ -25,7 +25,7 @@ type running struct {
 
 	mu    sync.Mutex
 	asked map[string]int // number of reads and writes per identity
-	total loaded
+	total loadResult
 }
 
 // start starts generating load in the background.
@@ -44,7 +44,7 @@ func (n *node) start(ctx context.Context, l load) *running {
 }
 
 // stop waits for every user to finish its current request and returns the totals.
-func (r *running) stop() *loaded {
+func (r *running) stop() *loadResult {
 	r.end()
 	r.users.Wait()
 	return &r.total
@@ -52,7 +52,7 @@ func (r *running) stop() *loaded {
 
 // request sends one request on behalf of user.
 func (r *running) request(ctx context.Context, user int) {
-	o := referee.Operation{Client: user, Verb: referee.Burn, Value: r.Burn}
+	o := checker.Operation{Client: user, Verb: checker.Burn, Value: r.Burn}
 	o.Identity = r.pick(user)
 	if r.Burn == 0 {
 		o.Verb = r.verb(o.Identity)
@@ -65,8 +65,8 @@ func (r *running) request(ctx context.Context, user int) {
 		options = append(options, cluster.Idempotent())
 	}
 	r.node.operate(ctx, &o, options...)
-	if o.Verb != referee.Burn {
-		_ = r.node.desk.Operated(o) // this fails only if the test has exited
+	if o.Verb != checker.Burn {
+		_ = r.node.reporter.Complete(o) // this fails only if the test has exited
 	}
 	r.count(o)
 }
@@ -79,80 +79,80 @@ func (r *running) pick(user int) string {
 }
 
 // verb picks a random request type, limiting the number of reads and writes per identity.
-func (r *running) verb(identity string) referee.Verb {
-	verb := [...]referee.Verb{referee.Count, referee.Read, referee.Write}[rand.IntN(3)]
+func (r *running) verb(identity string) checker.Verb {
+	verb := [...]checker.Verb{checker.Count, checker.Read, checker.Write}[rand.IntN(3)]
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if verb != referee.Count && r.asked[identity] == r.Most {
-		return referee.Count
-	} else if verb != referee.Count {
+	if verb != checker.Count && r.asked[identity] == r.MaxOps {
+		return checker.Count
+	} else if verb != checker.Count {
 		r.asked[identity]++
 	}
 	return verb
 }
 
-func (r *running) count(o referee.Operation) {
+func (r *running) count(o checker.Operation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch o.Outcome {
-	case referee.Answered:
+	case checker.Answered:
 		r.total.Answered++
-		r.total.Latencies = append(r.total.Latencies, o.Came-o.Sent)
-	case referee.NotExecuted:
+		r.total.Latencies = append(r.total.Latencies, o.Received-o.Sent)
+	case checker.NotExecuted:
 		r.total.NotExecuted++
-	case referee.Refused:
+	case checker.Refused:
 		r.total.Refused++
-	case referee.Unknown:
+	case checker.Unknown:
 		r.total.Unknown++
 	}
 }
 
 // operate sends the request described by o and records its outcome in o.
-func (n *node) operate(ctx context.Context, o *referee.Operation, options ...cluster.CallOption) {
+func (n *node) operate(ctx context.Context, o *checker.Operation, options ...cluster.CallOption) {
 	id := cluster.Identity{Kind: probeKind, Identity: o.Identity}
-	o.Sent = referee.Now()
-	answer, err := cluster.Request[*told](ctx, n.cluster, id, &ask{o.Verb, o.Value}, options...)
-	o.Came = referee.Now()
+	o.Sent = checker.Now()
+	answer, err := cluster.Request[*probeReply](ctx, n.cluster, id, &probeRequest{o.Verb, o.Value}, options...)
+	o.Received = checker.Now()
 	switch {
 	case err == nil && answer.Activation.Identity != o.Identity:
-		o.Outcome, o.Error = referee.Misrouted, answer.Activation.String()+" of "+answer.Activation.Identity+" answered"
+		o.Outcome, o.Error = checker.Misrouted, answer.Activation.String()+" of "+answer.Activation.Identity+" answered"
 	case err == nil:
 		o.Activation, o.Value, o.Error = answer.Activation, answer.Value, answer.Fault
-		o.Outcome = referee.Answered
+		o.Outcome = checker.Answered
 		if answer.Stale {
-			o.Outcome = referee.Refused
+			o.Outcome = checker.Refused
 		} else if answer.Fault != "" {
-			o.Outcome = referee.Unknown
+			o.Outcome = checker.Unknown
 		}
 	case errors.Is(err, actor.ErrNotDelivered):
-		o.Outcome, o.Error = referee.NotExecuted, err.Error()
+		o.Outcome, o.Error = checker.NotExecuted, err.Error()
 	default:
-		o.Outcome, o.Error = referee.Unknown, err.Error()
+		o.Outcome, o.Error = checker.Unknown, err.Error()
 	}
 }
 
 // sweep sends a request to all identities concurrently, retrying each until it responds.
-func (n *node) sweep(ctx context.Context, s sweep) *swept {
-	ctx, cancel := context.WithTimeout(ctx, s.Patience)
+func (n *node) sweep(ctx context.Context, s sweep) *sweepResult {
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	var mu sync.Mutex
-	result := &swept{Activations: make(map[string]string), Errors: make(map[string]string)}
+	result := &sweepResult{Activations: make(map[string]string), Errors: make(map[string]string)}
 	var asking sync.WaitGroup
 	for _, identity := range s.Identities {
 		asking.Go(func() {
-			o := referee.Operation{Verb: referee.Count}
+			o := checker.Operation{Verb: checker.Count}
 			o.Identity = identity
-			for n.operate(ctx, &o, cluster.Idempotent()); o.Outcome != referee.Answered && ctx.Err() == nil; {
+			for n.operate(ctx, &o, cluster.Idempotent()); o.Outcome != checker.Answered && ctx.Err() == nil; {
 				n.operate(ctx, &o, cluster.Idempotent())
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if o.Outcome != referee.Answered {
+			if o.Outcome != checker.Answered {
 				result.Errors[identity] = o.Error
 				return
 			}
 			result.Activations[identity] = o.Name
-			result.Last = max(result.Last, o.Came)
+			result.Last = max(result.Last, o.Received)
 		})
 	}
 	asking.Wait()

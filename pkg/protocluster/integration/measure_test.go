@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
@@ -40,17 +40,17 @@ func TestMeasure(t *testing.T) {
 	if err != nil {
 		t.Fatalf("KILLS: %v", err)
 	}
-	table := &figures{busy: busy()}
+	table := &figures{busy: loadAverage()}
 	t.Run("failover", func(t *testing.T) { table.failover(t, kills) })
 	t.Run("five members", func(t *testing.T) {
-		b := &bout{fleet: launchFleet(t, size{servers: 3, members: 5, clients: 2}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
-		b.whole()
-		measure := func(name string, f func(t *testing.T, b *bout)) {
+		b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 5, clients: 2}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+		b.converge()
+		measure := func(name string, f func(t *testing.T, b *faultRound)) {
 			t.Run(name, func(t *testing.T) {
 				b.TB = t
 				defer func() { b.TB = b.root }()
 				f(t, b)
-				b.judge()
+				b.verify()
 			})
 		}
 		measure("steady", table.steady)
@@ -76,32 +76,32 @@ func TestMeasure(t *testing.T) {
 // takes until all of 1,000 identities have answered since. Every second member that
 // starts has a parent.
 func (f *figures) failover(t *testing.T, kills int) {
-	b := &bout{fleet: launchFleet(t, size{servers: 3, members: 3, clients: 1}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+	b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 3, clients: 1}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
 	identities := names("failover", 1000)
 	took := make(map[bool][]time.Duration) // by whether it had a parent
 	var calm []time.Duration               // the same while nobody is killed
 	for len(took[true]) < kills || len(took[false]) < kills {
-		b.whole()
-		b.answered(b.sweep(identities, patience))
+		b.converge()
+		b.answered(b.sweep(identities, waitTimeout))
 		background.Sleep(t.Context(), time.Second+time.Duration(b.rng.IntN(500))*time.Millisecond)
-		begin := referee.Now()
-		calm = append(calm, b.sweep(identities, patience).Last-begin)
+		begin := checker.Now()
+		calm = append(calm, b.sweep(identities, waitTimeout).Last-begin)
 		slot := b.rng.IntN(len(b.members))
 		victim := b.members[slot]
-		killed := referee.Now()
-		if err := victim.strike(); err != nil {
+		killed := checker.Now()
+		if err := victim.crash(); err != nil {
 			t.Fatal(err)
 		}
-		s := b.sweep(identities, patience)
+		s := b.sweep(identities, waitTimeout)
 		b.answered(s)
 		t.Logf("%s, with a parent %t, was killed at %s: %v", victim.config.Process, victim.config.Parent,
-			time.Now().Add(killed-referee.Now()).UTC().Format("15:04:05.000"), s.Last-killed)
+			time.Now().Add(killed-checker.Now()).UTC().Format("15:04:05.000"), s.Last-killed)
 		took[victim.config.Parent] = append(took[victim.config.Parent], s.Last-killed)
 		b.kill(slot)
 		b.parents = len(took[true]) <= len(took[false])
 		b.start(slot)
 	}
-	b.judge()
+	b.verify()
 	f.row(t, "from kill -9 of one of three members until 1,000 virtual actors answer", fmt.Sprintf("%d kills", len(took[false])),
 		percentiles(took[false]), "p50 ≤ 1.2 s, p99 ≤ 1.6 s")
 	f.row(t, "the same of a member that has a parent, as with `member -parent`", fmt.Sprintf("%d kills, in turns with those", len(took[true])),
@@ -122,22 +122,22 @@ func percentiles(times []time.Duration) string {
 }
 
 // steady measures request latency and store writes in the absence of faults.
-func (f *figures) steady(t *testing.T, b *bout) {
+func (f *figures) steady(t *testing.T, b *faultRound) {
 	background.Sleep(t.Context(), 2*time.Second)
 	writes := func() (n uint64) {
-		looks, err := b.looks(t.Context())
+		statuses, err := b.statuses(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range looks {
+		for _, r := range statuses {
 			n += r.Stats.StoreWrites
 		}
 		return n
 	}
 	identities := names("steady", 100)
-	b.answered(b.sweep(identities, patience))
+	b.answered(b.sweep(identities, waitTimeout))
 	before := writes()
-	b.load(load{Identities: identities, Users: 8, Pause: 20 * time.Millisecond, Timeout: patience})
+	b.load(load{Identities: identities, Users: 8, Pause: 20 * time.Millisecond, Timeout: waitTimeout})
 	background.Sleep(t.Context(), 20*time.Second)
 	total := b.halt()
 	written := writes() - before
@@ -149,17 +149,17 @@ func (f *figures) steady(t *testing.T, b *bout) {
 }
 
 // pauses repeatedly pauses a member for less than the lease duration.
-func (f *figures) pauses(t *testing.T, b *bout) {
+func (f *figures) pauses(t *testing.T, b *faultRound) {
 	const times = 40
 	identities := names("pauses", 100)
 	b.load(load{Identities: identities, Users: 8, Pause: 50 * time.Millisecond, Timeout: 4 * time.Second})
 	lost, lapsed := 0, b.lapses()
 	for range times {
-		before := b.sweep(identities, patience)
+		before := b.sweep(identities, waitTimeout)
 		b.paused(1, 300*time.Millisecond, 700*time.Millisecond)
 		background.Sleep(t.Context(), time.Second)
-		b.whole()
-		if after := b.sweep(identities, patience); changed(before, after) > 0 {
+		b.converge()
+		if after := b.sweep(identities, waitTimeout); changed(before, after) > 0 {
 			lost++
 		}
 	}
@@ -168,20 +168,20 @@ func (f *figures) pauses(t *testing.T, b *bout) {
 		fmt.Sprintf("%d pauses lost state, %d requests failed, %d leases expired", lost, total.failed(), b.lapses()-lapsed), "no state lost")
 }
 
-func (l loaded) failed() int { return l.NotExecuted + l.Refused + l.Unknown }
+func (l loadResult) failed() int { return l.NotExecuted + l.Refused + l.Unknown }
 
 // restarts measures rolling restarts of all members.
-func (f *figures) restarts(t *testing.T, b *bout) {
+func (f *figures) restarts(t *testing.T, b *faultRound) {
 	const times = 3
 	identities := names("restarts", 100)
-	b.answered(b.sweep(identities, patience))
+	b.answered(b.sweep(identities, waitTimeout))
 	b.load(load{Identities: identities, Users: 16, Pause: 20 * time.Millisecond, Timeout: 5 * time.Second, Retry: true})
 	begin := time.Now()
 	for range times {
 		b.rollingRestart()
 	}
 	each := time.Since(begin) / times
-	b.whole()
+	b.converge()
 	total := b.halt()
 	f.row(t, "Rolling restart of five members", fmt.Sprintf("%d restarts of %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
 		fmt.Sprintf("%d failed (%.3f%%); latency %s", total.failed(),
@@ -189,30 +189,30 @@ func (f *figures) restarts(t *testing.T, b *bout) {
 }
 
 // storeDown measures a complete outage of the store.
-func (f *figures) storeDown(t *testing.T, b *bout) {
+func (f *figures) storeDown(t *testing.T, b *faultRound) {
 	const d = time.Minute
 	identities := names("down", 100)
-	before := b.sweep(identities, patience)
+	before := b.sweep(identities, waitTimeout)
 	lapsed := b.lapses()
 	b.load(load{Identities: identities, Users: 8, Pause: 20 * time.Millisecond, Timeout: 5 * time.Second})
 	b.withoutStore(d)
-	b.whole()
+	b.converge()
 	total := b.halt()
-	lost := changed(before, b.sweep(identities, patience))
+	lost := changed(before, b.sweep(identities, waitTimeout))
 	f.row(t, fmt.Sprintf("View store down for %v", d), fmt.Sprintf("%d requests", total.Answered),
 		fmt.Sprintf("%d failed, %d leases expired, %d actors lost state; latency %s",
 			total.failed(), b.lapses()-lapsed, lost, percentiles(total.Latencies)), "0 failed")
 }
 
 // burn measures the cluster under CPU overload.
-func (f *figures) burn(t *testing.T, b *bout) {
+func (f *figures) burn(t *testing.T, b *faultRound) {
 	identities := names("beside", 100)
-	b.answered(b.sweep(identities, patience))
+	b.answered(b.sweep(identities, waitTimeout))
 	lapsed := b.lapses()
-	b.load(load{Identities: identities, Users: 8, Pause: 20 * time.Millisecond, Timeout: patience})
-	b.burners(3)
+	b.load(load{Identities: identities, Users: 8, Pause: 20 * time.Millisecond, Timeout: waitTimeout})
+	b.startCPULoad(3)
 	background.Sleep(t.Context(), 20*time.Second)
-	b.quench()
+	b.stopCPULoad()
 	total := b.halt()
 	f.row(t, "CPU-bound actors, three times as many as can run concurrently", fmt.Sprintf("20 s, %d other requests", total.Answered),
 		fmt.Sprintf("%d leases expired; latency %s", b.lapses()-lapsed, percentiles(total.Latencies)), "no lease expires")
@@ -238,7 +238,7 @@ func (f *figures) rowsText() string {
 }
 
 // loadAverage returns the one-minute load average.
-func busy() string {
+func loadAverage() string {
 	text, _ := os.ReadFile("/proc/loadavg")
 	average, _, _ := strings.Cut(string(text), " ")
 	return cmp.Or(average, "unknown")

@@ -15,9 +15,9 @@ import (
 type nemesis struct {
 	name string
 	// inject causes the fault, waits, and heals it.
-	strike func(b *bout)
+	inject func(b *faultRound)
 	// preserves is true if every activation must survive the fault.
-	keeps bool
+	preserves bool
 	// long is true if the fault takes minutes. Short runs skip it.
 	long bool
 }
@@ -29,47 +29,47 @@ const unsuspected = 500 * time.Millisecond
 // nemeses returns the faults that TestChaos injects.
 func nemeses() []nemesis {
 	return []nemesis{
-		{name: "kill a member", strike: func(b *bout) { b.killed(1) }},
-		{name: "kill two members", strike: func(b *bout) { b.killed(2) }},
-		{name: "pause a member briefly", strike: func(b *bout) { b.paused(1, 100*time.Millisecond, unsuspected) }, keeps: true},
-		{name: "pause a member for about a lease", strike: func(b *bout) { b.paused(1, unsuspected, 3*time.Second) }},
-		{name: "pause a member for many leases", strike: func(b *bout) { b.paused(1, 5*time.Second, b.long) }},
-		{name: "pause most members", strike: func(b *bout) { b.paused(3, 500*time.Millisecond, 4*time.Second) }},
-		{name: "cut a member from the store", strike: func(b *bout) { b.cutFromStore(1) }, keeps: true},
-		{name: "cut most members from the store", strike: func(b *bout) { b.cutFromStore(3) }, keeps: true},
-		{name: "partition two members from three", strike: (*bout).split},
-		{name: "partition two members and a client from the rest", strike: (*bout).splitWithClients},
-		{name: "start a member while another and a client are cut off", strike: (*bout).startBeyondCut},
-		{name: "cut one direction between two members", strike: func(b *bout) { b.oneWay(1) }},
-		{name: "cut all traffic from other members to one member", strike: func(b *bout) { b.oneWay(len(b.members)) }},
-		{name: "isolate a member", strike: (*bout).isolate},
-		{name: "kill three members", strike: func(b *bout) { b.killMost(3) }, long: true},
-		{name: "kill all members", strike: func(b *bout) { b.killMost(len(b.members)) }, long: true},
-		{name: "rolling restart", strike: (*bout).rollingRestart},
-		{name: "kill the store's leader", strike: (*bout).killLeader, keeps: true},
-		{name: "kill all store servers", strike: func(b *bout) { b.withoutStore(30 * time.Second) }, keeps: true},
-		{name: "kill a member while there is no store", strike: (*bout).killWithoutStore},
-		{name: "restore the store from a backup", strike: (*bout).restoreBackup},
-		{name: "overload the CPU threefold", strike: (*bout).burn},
+		{name: "kill a member", inject: func(b *faultRound) { b.killed(1) }},
+		{name: "kill two members", inject: func(b *faultRound) { b.killed(2) }},
+		{name: "pause a member briefly", inject: func(b *faultRound) { b.paused(1, 100*time.Millisecond, unsuspected) }, preserves: true},
+		{name: "pause a member for about a lease", inject: func(b *faultRound) { b.paused(1, unsuspected, 3*time.Second) }},
+		{name: "pause a member for many leases", inject: func(b *faultRound) { b.paused(1, 5*time.Second, b.long) }},
+		{name: "pause most members", inject: func(b *faultRound) { b.paused(3, 500*time.Millisecond, 4*time.Second) }},
+		{name: "cut a member from the store", inject: func(b *faultRound) { b.cutFromStore(1) }, preserves: true},
+		{name: "cut most members from the store", inject: func(b *faultRound) { b.cutFromStore(3) }, preserves: true},
+		{name: "partition two members from three", inject: (*faultRound).split},
+		{name: "partition two members and a client from the rest", inject: (*faultRound).splitWithClients},
+		{name: "start a member while another and a client are cut off", inject: (*faultRound).startBeyondCut},
+		{name: "cut one direction between two members", inject: func(b *faultRound) { b.oneWay(1) }},
+		{name: "cut all traffic from other members to one member", inject: func(b *faultRound) { b.oneWay(len(b.members)) }},
+		{name: "isolate a member", inject: (*faultRound).isolate},
+		{name: "kill three members", inject: func(b *faultRound) { b.killMost(3) }, long: true},
+		{name: "kill all members", inject: func(b *faultRound) { b.killMost(len(b.members)) }, long: true},
+		{name: "rolling restart", inject: (*faultRound).rollingRestart},
+		{name: "kill the store's leader", inject: (*faultRound).killLeader, preserves: true},
+		{name: "kill all store servers", inject: func(b *faultRound) { b.withoutStore(30 * time.Second) }, preserves: true},
+		{name: "kill a member while there is no store", inject: (*faultRound).killWithoutStore},
+		{name: "restore the store from a backup", inject: (*faultRound).restoreBackup},
+		{name: "overload the CPU threefold", inject: (*faultRound).burn},
 	}
 }
 
 // about returns a random duration between least and most, distributed log-uniformly.
-func (b *bout) about(least, most time.Duration) time.Duration {
+func (b *faultRound) about(least, most time.Duration) time.Duration {
 	scale := math.Log(float64(most) / float64(least))
 	return time.Duration(float64(least) * math.Exp(scale*b.rng.Float64())).Round(time.Millisecond)
 }
 
 // hold keeps the fault in place for d.
-func (b *bout) hold(d time.Duration) {
+func (b *faultRound) hold(d time.Duration) {
 	b.Logf("for %v", d)
 	background.Sleep(b.Context(), d)
 }
 
 // some returns n distinct random slots.
-func (b *bout) some(n int) []int { return b.rng.Perm(len(b.members))[:n] }
+func (b *faultRound) some(n int) []int { return b.rng.Perm(len(b.members))[:n] }
 
-func (b *bout) killed(n int) {
+func (b *faultRound) killed(n int) {
 	slots := b.some(n)
 	b.Logf("kill members %v", numbers(slots))
 	for _, slot := range slots {
@@ -79,7 +79,7 @@ func (b *bout) killed(n int) {
 	b.start(slots...)
 }
 
-func (b *bout) paused(n int, least, most time.Duration) {
+func (b *faultRound) paused(n int, least, most time.Duration) {
 	slots := b.some(n)
 	b.Logf("pause members %v", numbers(slots))
 	for _, slot := range slots {
@@ -91,7 +91,7 @@ func (b *bout) paused(n int, least, most time.Duration) {
 	}
 }
 
-func (b *bout) cutFromStore(n int) {
+func (b *faultRound) cutFromStore(n int) {
 	slots := b.some(n)
 	b.Logf("cut members %v from the store", numbers(slots))
 	by := make(map[*process]cuts)
@@ -105,7 +105,7 @@ func (b *bout) cutFromStore(n int) {
 
 // between adds cuts between every member in one and every member in other. The direction
 // d is relative to the members in one.
-func (b *bout) between(by map[*process]cuts, one, other []int, d faultnet.Direction) {
+func (b *faultRound) between(by map[*process]cuts, one, other []int, d faultnet.Direction) {
 	reverse := map[faultnet.Direction]faultnet.Direction{faultnet.Out: faultnet.In, faultnet.In: faultnet.Out, faultnet.Both: faultnet.Both}
 	add := func(from, to int, d faultnet.Direction) {
 		p := b.members[from]
@@ -124,7 +124,7 @@ func (b *bout) between(by map[*process]cuts, one, other []int, d faultnet.Direct
 	}
 }
 
-func (b *bout) split() {
+func (b *faultRound) split() {
 	slots := b.some(len(b.members))
 	b.Logf("cut members %v from %v", numbers(slots[:2]), numbers(slots[2:]))
 	by := make(map[*process]cuts)
@@ -136,7 +136,7 @@ func (b *bout) split() {
 
 // splitWithClients isolates two members together with a client. The client receives no
 // newer view, so it keeps sending them requests for as long as it trusts its old one.
-func (b *bout) splitWithClients() {
+func (b *faultRound) splitWithClients() {
 	slots := b.some(len(b.members))
 	b.leaveAlone(slots[:2], slots[2:])
 	b.hold(b.about(2*time.Second, 8*time.Second))
@@ -145,7 +145,7 @@ func (b *bout) splitWithClients() {
 
 // leaveAlone partitions the members in few and client 2 from the members in most, from
 // client 1, and from the store.
-func (b *bout) leaveAlone(few, most []int) {
+func (b *faultRound) leaveAlone(few, most []int) {
 	b.Helper()
 	b.Logf("cut members %v and client 2 from members %v and client 1, and from the store", numbers(few), numbers(most))
 	by := map[*process]cuts{b.clients[0]: {}, b.clients[1]: b.fromStore(1)}
@@ -163,11 +163,11 @@ func (b *bout) leaveAlone(few, most []int) {
 // startBeyondCut cuts off a member while another is joining. The new member takes over
 // identities from the isolated one, which may not have seen the new view and still holds
 // a lease.
-func (b *bout) startBeyondCut() {
+func (b *faultRound) startBeyondCut() {
 	slots := b.some(len(b.members))
 	joiner, alone, others := slots[0], slots[1:2], slots[2:]
 	b.kill(joiner)
-	b.whole()
+	b.converge()
 	b.launchMember(joiner)
 	b.hold(b.about(50*time.Millisecond, 300*time.Millisecond))
 	b.leaveAlone(alone, append([]int{joiner}, others...))
@@ -176,7 +176,7 @@ func (b *bout) startBeyondCut() {
 	b.cut(nil)
 }
 
-func (b *bout) oneWay(n int) {
+func (b *faultRound) oneWay(n int) {
 	slots := b.some(len(b.members))
 	b.Logf("member %v receives nothing from members %v", numbers(slots[:1]), numbers(slots[1:min(n+1, len(slots))]))
 	by := make(map[*process]cuts)
@@ -187,7 +187,7 @@ func (b *bout) oneWay(n int) {
 }
 
 // isolate cuts a member off from the other members, the clients and the store.
-func (b *bout) isolate() {
+func (b *faultRound) isolate() {
 	slots := b.some(len(b.members))
 	b.Logf("isolate member %v", numbers(slots[:1]))
 	by := make(map[*process]cuts)
@@ -201,14 +201,14 @@ func (b *bout) isolate() {
 	b.cut(nil)
 }
 
-func (b *bout) rollingRestart() {
+func (b *faultRound) rollingRestart() {
 	for _, slot := range b.some(len(b.members)) {
 		b.terminate(slot)
 		b.start(slot)
 	}
 }
 
-func (b *bout) killLeader() {
+func (b *faultRound) killLeader() {
 	b.store.killLeader(b)
 	b.hold(b.about(time.Second, 5*time.Second))
 	b.store.Restart()
@@ -216,7 +216,7 @@ func (b *bout) killLeader() {
 
 // withoutStore makes the store unavailable for about d, including the time it takes to
 // restart.
-func (b *bout) withoutStore(d time.Duration) {
+func (b *faultRound) withoutStore(d time.Duration) {
 	begin := time.Now()
 	b.store.Kill()
 	b.hold((d - b.starts).Round(time.Millisecond))
@@ -224,7 +224,7 @@ func (b *bout) withoutStore(d time.Duration) {
 	b.Logf("the store was down for %v", time.Since(begin).Round(time.Second/10))
 }
 
-func (b *bout) killWithoutStore() {
+func (b *faultRound) killWithoutStore() {
 	slots := b.some(1)
 	b.store.Kill()
 	b.hold(time.Second)
@@ -236,7 +236,7 @@ func (b *bout) killWithoutStore() {
 }
 
 // restoreBackup restores the store from a backup that predates the latest views.
-func (b *bout) restoreBackup() {
+func (b *faultRound) restoreBackup() {
 	restore := b.store.backup(b)
 	slots := b.some(1)
 	b.Logf("kill member %v, then restore an earlier backup", numbers(slots))
@@ -248,15 +248,15 @@ func (b *bout) restoreBackup() {
 
 // burn overloads the CPU threefold. No lease may expire, unless unrelated processes are
 // also using the machine.
-func (b *bout) burn() {
-	b.burners(3)
+func (b *faultRound) burn() {
+	b.startCPULoad(3)
 	lapsed, used := b.lapses(), b.usage()
 	b.hold(10 * time.Second)
 	others := b.usage().others(used)
-	b.quench()
+	b.stopCPULoad()
 	lapses := b.lapses() - lapsed
 	b.Logf("%d leases expired; other processes used %.0f%% of the CPU", lapses, 100*others)
-	if lapses > 0 && others < toOthers {
+	if lapses > 0 && others < maxOtherCPU {
 		b.Errorf("leases expired under CPU load")
 	}
 }
@@ -267,7 +267,7 @@ const override = 105 * time.Second
 
 // killMost kills n members, so many that the survivors have no quorum to remove them, and
 // restarts them immediately.
-func (b *bout) killMost(n int) {
+func (b *faultRound) killMost(n int) {
 	slots := b.some(n)
 	b.Logf("kill members %v", numbers(slots))
 	for _, slot := range slots {
@@ -279,7 +279,7 @@ func (b *bout) killMost(n int) {
 	for _, slot := range slots {
 		b.awaitWithin(b.members[slot], override)
 	}
-	b.wholeWithin(override)
+	b.convergeWithin(override)
 }
 
 // numbers converts slots to one-based member numbers.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/faultnet"
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -30,23 +30,23 @@ type nodeConfig struct {
 	Place   place
 	Bind    string // the provider's address in an eventual cluster
 	Seed    string
-	Referee string
+	Checker string
 	Parent  bool   // run under a parent process, which reports this process's exit
-	Kept    string // location of the state store, or "" for none
+	StateDB string // location of the state store, or "" for none
 }
 
 // Timeouts for joining and leaving the cluster.
 const (
-	joinPatience  = 2 * time.Minute
-	leavePatience = 10 * time.Second
+	joinTimeout  = 2 * time.Minute
+	leaveTimeout = 10 * time.Second
 )
 
 // node is the state of a member or client process.
 type node struct {
-	config  nodeConfig
-	network *faultnet.Network
-	desk    *referee.Desk
-	cluster *cluster.Cluster
+	config   nodeConfig
+	network  *faultnet.Network
+	reporter *checker.Reporter
+	cluster  *cluster.Cluster
 
 	mu      sync.Mutex
 	answers *json.Encoder
@@ -59,17 +59,17 @@ func runNode(ctx context.Context, config nodeConfig) error {
 	logger := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("process", config.Process)
 	n := &node{config: config, network: faultnet.New(remote.TCP{}), answers: json.NewEncoder(os.Stdout)}
 	var err error
-	if n.desk, err = referee.Approach(ctx, config.Referee, config.Process); err != nil {
+	if n.reporter, err = checker.Dial(ctx, config.Checker, config.Process); err != nil {
 		return err
 	}
-	defer n.desk.Close()
+	defer n.reporter.Close()
 	system := actor.NewSystem(actor.WithLogger(logger))
 	defer system.Events().Subscribe(func(event any) { logEvent(logger, event) })()
-	joining, cancel := context.WithTimeout(ctx, joinPatience)
+	joining, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	clusterConfig := n.clusterConfig()
-	if config.Kept != "" {
-		store, err := awaitKept(joining, config.Kept)
+	if config.StateDB != "" {
+		store, err := awaitStateStore(joining, config.StateDB)
 		if err != nil {
 			return err
 		}
@@ -86,10 +86,10 @@ func runNode(ctx context.Context, config nodeConfig) error {
 	}
 	logger.Info("joined", "id", system.ID())
 	n.report(report{Self: system.ID(), Process: os.Getpid()})
-	go n.obey(ctx)
+	go n.serve(ctx)
 	<-ctx.Done()
 	logger.Info("leaving")
-	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), leavePatience)
+	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	return n.cluster.Leave(leaving)
 }
@@ -101,7 +101,7 @@ func (n *node) clusterConfig() *cluster.Config {
 		listen = remote.Configure("", 0, remote.WithoutListener())
 	}
 	provider, lookup := c.system()
-	kind := cluster.NewKind(probeKind, actor.PropsFromProducer(func() actor.Actor { return &probe{desk: n.desk, process: c.Process} }))
+	kind := cluster.NewKind(probeKind, actor.PropsFromProducer(func() actor.Actor { return &probe{reporter: n.reporter, process: c.Process} }))
 	config := cluster.Configure(c.Cluster, provider, lookup, listen.With(remote.WithNetwork(n.network), messages()))
 	if c.Host != "" {
 		config = config.With(cluster.WithKinds(kind))
@@ -111,7 +111,7 @@ func (n *node) clusterConfig() *cluster.Config {
 
 // messages registers the virtual actors' request and reply types.
 func messages() remote.Option {
-	return remote.WithTypes(&ask{}, &told{}, &enter{}, &entered{}, &lend{})
+	return remote.WithTypes(&probeRequest{}, &probeReply{}, &enter{}, &entered{}, &lend{})
 }
 
 // probeKind is the kind of the virtual actors that report to the checker.
@@ -135,11 +135,11 @@ func (n *node) report(r report) {
 }
 
 // serve reads commands from standard input and executes them concurrently.
-func (n *node) obey(ctx context.Context) {
-	orders := json.NewDecoder(bufio.NewReader(os.Stdin))
+func (n *node) serve(ctx context.Context) {
+	commands := json.NewDecoder(bufio.NewReader(os.Stdin))
 	for {
-		var o order
-		if err := orders.Decode(&o); err != nil {
+		var o command
+		if err := commands.Decode(&o); err != nil {
 			os.Exit(2) // the test has exited
 		}
 		go func() {
@@ -147,17 +147,17 @@ func (n *node) obey(ctx context.Context) {
 			if err != nil {
 				r.Error = err.Error()
 			}
-			r.Number, r.Noted = o.Number, n.desk.Noted()
+			r.Number, r.Reported = o.Number, n.reporter.Reported()
 			n.report(r)
 		}()
 	}
 }
 
-func (n *node) do(ctx context.Context, o order) (r report, err error) {
+func (n *node) do(ctx context.Context, o command) (r report, err error) {
 	switch {
 	case o.Cut != nil:
 		n.network.Cut(*o.Cut)
-	case o.Look != nil:
+	case o.Status != nil:
 		r.View, r.Stats = n.cluster.View(), n.cluster.Stats()
 	case o.Load != nil:
 		err = n.begin(ctx, *o.Load)
@@ -181,7 +181,7 @@ func (n *node) begin(ctx context.Context, l load) error {
 	return nil
 }
 
-func (n *node) halt() (*loaded, error) {
+func (n *node) halt() (*loadResult, error) {
 	n.mu.Lock()
 	r := n.running
 	n.running = nil

@@ -10,33 +10,33 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 )
 
 // probeRequest is a request to a probe.
-type ask struct {
-	Verb  referee.Verb
+type probeRequest struct {
+	Verb  checker.Verb
 	Value int64
 }
 
 // probeReply is a probe's reply.
-type told struct {
-	Activation referee.Activation
+type probeReply struct {
+	Activation checker.Activation
 	Value      int64
 	Stale      bool   // the storage rejected the write
 	Fault      string // the storage error; unless Stale is set, the outcome is unknown
 }
 
 // storageTimeout bounds a storage call.
-const storagePatience = 2 * time.Second
+const storageTimeout = 2 * time.Second
 
 // A probe is a virtual actor that reports each handler invocation to the checker. It has
 // an in-memory counter and a register in the checker's storage.
 type probe struct {
-	desk    *referee.Desk
-	process string
+	reporter *checker.Reporter
+	process  string
 
-	self   referee.Activation
+	self   checker.Activation
 	number uint64 // number of messages received
 	count  int64
 	value  int64
@@ -45,13 +45,13 @@ type probe struct {
 
 // Receive implements actor.Actor.
 func (p *probe) Receive(ctx actor.Context) {
-	at := referee.Now() // must be the first statement
+	at := checker.Now() // must be the first statement
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		id, _ := cluster.IdentityOf(ctx)
-		p.self = referee.Activation{Identity: id.Identity, Name: rand.Text(), Token: referee.Token(ctx.Fence()), Process: p.process}
+		p.self = checker.Activation{Identity: id.Identity, Name: rand.Text(), Token: checker.Token(ctx.Fence()), Process: p.process}
 		p.observed(at, func() {})
-	case *ask:
+	case *probeRequest:
 		p.observed(at, func() { ctx.Respond(p.handle(ctx, m)) })
 	}
 }
@@ -61,33 +61,33 @@ func (p *probe) Receive(ctx actor.Context) {
 func (p *probe) observed(at time.Duration, handle func()) {
 	number := p.number
 	p.number++
-	if err := p.desk.Enter(referee.Entry{Activation: p.self, At: at, Number: number}); err != nil {
+	if err := p.reporter.Enter(checker.Entry{Activation: p.self, At: at, Number: number}); err != nil {
 		return
 	}
 	handle()
 	// if this fails, so does the next Enter
-	_ = p.desk.Exit(referee.Exit{Identity: p.self.Identity, Name: p.self.Name, Number: number, At: referee.Now()})
+	_ = p.reporter.Exit(checker.Exit{Identity: p.self.Identity, Name: p.self.Name, Number: number, At: checker.Now()})
 }
 
-func (p *probe) handle(ctx context.Context, m *ask) *told {
-	ctx, cancel := context.WithTimeout(ctx, storagePatience)
+func (p *probe) handle(ctx context.Context, m *probeRequest) *probeReply {
+	ctx, cancel := context.WithTimeout(ctx, storageTimeout)
 	defer cancel()
-	answer := &told{Activation: p.self}
+	answer := &probeReply{Activation: p.self}
 	var err error
 	switch m.Verb {
-	case referee.Count:
+	case checker.Count:
 		p.count++
 		answer.Value = p.count
-	case referee.Read:
+	case checker.Read:
 		err = p.load(ctx)
 		answer.Value = p.value
-	case referee.Write:
+	case checker.Write:
 		err = p.write(ctx, m.Value)
 		answer.Value = m.Value
-	case referee.Burn:
+	case checker.Burn:
 		answer.Value = spin(m.Value)
 	}
-	if _, answer.Stale = errors.AsType[*referee.StaleError](err); err != nil {
+	if _, answer.Stale = errors.AsType[*checker.StaleError](err); err != nil {
 		answer.Fault = err.Error()
 	}
 	return answer
@@ -97,7 +97,7 @@ func (p *probe) load(ctx context.Context) (err error) {
 	if p.loaded {
 		return nil
 	}
-	p.value, err = p.desk.Load(ctx, p.self.Identity)
+	p.value, err = p.reporter.Load(ctx, p.self.Identity)
 	p.loaded = err == nil
 	return err
 }
@@ -105,7 +105,7 @@ func (p *probe) load(ctx context.Context) (err error) {
 // write saves value before the probe replies. After an error, the next read reloads the
 // register.
 func (p *probe) write(ctx context.Context, value int64) error {
-	err := p.desk.Save(ctx, p.self, value)
+	err := p.reporter.Save(ctx, p.self, value)
 	p.value, p.loaded = value, err == nil
 	return err
 }

@@ -18,27 +18,27 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // A process is the test's handle on a node. Its methods are safe for concurrent use,
 // except those that send signals.
 type process struct {
-	config nodeConfig
-	log    string // path of the log file
-	cmd    *exec.Cmd
-	orders io.WriteCloser
-	joined chan int      // receives the node's process ID, which differs from cmd's under a parent process
-	pid    int           // the node's process ID, once it has joined
-	ended  chan struct{} // closed after the process has exited and been reaped
-	err    error         // the exit status, once ended is closed
-	halted time.Duration // when the process was paused, or 0
+	config   nodeConfig
+	log      string // path of the log file
+	cmd      *exec.Cmd
+	commands io.WriteCloser
+	joined   chan int      // receives the node's process ID, which differs from cmd's under a parent process
+	pid      int           // the node's process ID, once it has joined
+	ended    chan struct{} // closed after the process has exited and been reaped
+	err      error         // the exit status, once ended is closed
+	pausedAt time.Duration // when the process was paused, or 0
 
-	mu      sync.Mutex
-	number  int
-	waiting map[int]chan report // guarded by mu
-	noted   uint64
+	mu       sync.Mutex
+	number   int
+	waiting  map[int]chan report // guarded by mu
+	reported uint64
 }
 
 // launch starts a process that logs to a file in dir.
@@ -60,7 +60,7 @@ func launch(t testing.TB, dir string, config nodeConfig) *process {
 	p.cmd.Stderr = log
 	answers, err := p.cmd.StdoutPipe()
 	if err == nil {
-		p.orders, err = p.cmd.StdinPipe()
+		p.commands, err = p.cmd.StdinPipe()
 	}
 	if err == nil {
 		err = p.cmd.Start()
@@ -86,7 +86,7 @@ func (p *process) listen(answers io.Reader) {
 			continue
 		}
 		p.mu.Lock()
-		p.noted = max(p.noted, r.Noted)
+		p.reported = max(p.reported, r.Reported)
 		waiting := p.waiting[r.Number]
 		delete(p.waiting, r.Number)
 		p.mu.Unlock()
@@ -109,7 +109,7 @@ func (p *process) join(ctx context.Context) error {
 }
 
 // tell sends a command and returns the report.
-func (p *process) tell(ctx context.Context, o order) (report, error) {
+func (p *process) tell(ctx context.Context, o command) (report, error) {
 	answer := make(chan report, 1)
 	p.mu.Lock()
 	p.number++
@@ -120,7 +120,7 @@ func (p *process) tell(ctx context.Context, o order) (report, error) {
 	if err != nil {
 		return report{}, err
 	}
-	if _, err := p.orders.Write(append(text, '\n')); err != nil {
+	if _, err := p.commands.Write(append(text, '\n')); err != nil {
 		return report{}, fmt.Errorf("%s: %w", p.config.Process, err)
 	}
 	select {
@@ -144,7 +144,7 @@ func (p *process) kill() {
 
 // crash sends SIGKILL to the node without waiting. Its parent process, if any, keeps
 // running.
-func (p *process) strike() error { return syscall.Kill(p.pid, syscall.SIGKILL) }
+func (p *process) crash() error { return syscall.Kill(p.pid, syscall.SIGKILL) }
 
 // terminate sends SIGTERM, which makes the node leave, and waits for the process to exit.
 func (p *process) terminate(ctx context.Context) error {
@@ -164,25 +164,25 @@ func (p *process) stop(ctx context.Context) error {
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return fmt.Errorf("%s: %w", p.config.Process, err)
 	}
-	for !p.stands() {
+	for !p.stopped() {
 		if !background.Sleep(ctx, time.Millisecond) {
 			return errors.New(p.config.Process + " did not stop")
 		}
 	}
-	p.halted = referee.Now()
+	p.pausedAt = checker.Now()
 	return nil
 }
 
 // resume sends SIGCONT and returns the interval during which the process was paused.
-func (p *process) resume() referee.Pause {
-	pause := referee.Pause{Process: p.config.Process, From: p.halted, To: referee.Now()}
-	p.halted = 0
+func (p *process) resume() checker.Pause {
+	pause := checker.Pause{Process: p.config.Process, From: p.pausedAt, To: checker.Now()}
+	p.pausedAt = 0
 	_ = p.cmd.Process.Signal(syscall.SIGCONT) // it may have been killed
 	return pause
 }
 
 // stopped reports whether every thread of the process is stopped, according to /proc.
-func (p *process) stands() bool {
+func (p *process) stopped() bool {
 	stats, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.cmd.Process.Pid))
 	for _, file := range stats {
 		stat, err := os.ReadFile(file)
@@ -199,18 +199,18 @@ func (p *process) stands() bool {
 
 // logErrors returns the log lines that report an error, panic or data race. If expected
 // is not empty, lines that contain it are ignored.
-func (p *process) alarms(expected string) []string {
+func (p *process) logErrors(expected string) []string {
 	text, err := os.ReadFile(p.log)
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var alarms []string
+	var logErrors []string
 	for line := range strings.SplitSeq(string(text), "\n") {
 		for _, word := range []string{"DATA RACE", "panic:", "fatal error:", "level=ERROR"} {
 			if strings.Contains(line, word) && (expected == "" || !strings.Contains(line, expected)) {
-				alarms = append(alarms, p.config.Process+": "+line)
+				logErrors = append(logErrors, p.config.Process+": "+line)
 			}
 		}
 	}
-	return alarms
+	return logErrors
 }

@@ -29,14 +29,14 @@ import (
 func TestMeasureReminders(t *testing.T) {
 	many, err := strconv.Atoi(cmp.Or(os.Getenv("REMINDERS"), "100000"))
 	require.NoError(t, err, "REMINDERS")
-	table := &figures{busy: busy()}
+	table := &figures{busy: loadAverage()}
 	t.Run("sqlite", func(t *testing.T) { table.reminders(t, "SQLite", filepath.Join(t.TempDir(), "shop.db"), many) })
 	t.Run("postgres", func(t *testing.T) { table.reminders(t, "PostgreSQL", postgrestest.Start(t).URL(), many) })
 	t.Logf("load average before the run: %s\n%s", table.busy, table.rowsText())
 }
 
-func (f *figures) reminders(t *testing.T, name, kept string, many int) {
-	store, err := openKept(t.Context(), kept)
+func (f *figures) reminders(t *testing.T, name, stateDB string, many int) {
+	store, err := openStateStore(t.Context(), stateDB)
 	require.NoError(t, err)
 	defer store.Close()
 	begin := time.Now().Add(15*time.Second + time.Duration(many)*200*time.Microsecond)
@@ -52,7 +52,7 @@ func (f *figures) reminders(t *testing.T, name, kept string, many int) {
 			}
 		})
 	})
-	b := launchFleet(t, size{servers: 1, members: 3, kept: kept})
+	b := startCluster(t, size{servers: 1, members: 3, stateDB: stateDB})
 	t.Logf("the members were ready %v before the first reminder", time.Until(begin))
 	saving.Wait()
 	require.Positive(t, time.Until(begin), "the reminders were not saved in time")

@@ -45,29 +45,29 @@ func TestStateChaos(t *testing.T) {
 			seed := rand.Uint64()
 			t.Logf("seed %d", seed)
 			d := startDatabase(t, row.database)
-			f := launchFleet(t, size{servers: row.servers, members: 3, kept: d.where()})
-			f.alarm = votedOut
-			r := &ordeal{fleet: f, database: d, rng: rand.New(rand.NewPCG(seed, 0)), node: f.connect()}
+			f := startCluster(t, size{servers: row.servers, members: 3, stateDB: d.where()})
+			f.expectedError = votedOut
+			r := &stateRun{testCluster: f, database: d, rng: rand.New(rand.NewPCG(seed, 0)), node: f.connect()}
 			r.run(duration)
-			r.judge()
+			r.verify()
 		})
 	}
 }
 
 // A stateRun injects faults into a cluster and its database.
-type ordeal struct {
-	*fleet
+type stateRun struct {
+	*testCluster
 
 	database database
 	rng      *rand.Rand
 	node     *cluster.Cluster // a client node
 
-	mu    sync.Mutex
-	deeds []deed
+	mu     sync.Mutex
+	writes []writeResult
 }
 
 // A writeResult records a request to append a number, and its outcome.
-type deed struct {
+type writeResult struct {
 	enter
 
 	id    cluster.Identity
@@ -76,7 +76,7 @@ type deed struct {
 }
 
 // connect connects the test process to the cluster as a client.
-func (f *fleet) connect() *cluster.Cluster {
+func (f *testCluster) connect() *cluster.Cluster {
 	f.Helper()
 	c := nodeConfig{Place: f.place(0), Bind: f.host(110) + fmt.Sprint(":", providerPort), Seed: f.host(11) + fmt.Sprint(":", providerPort)}
 	provider, lookup := c.system()
@@ -88,10 +88,10 @@ func (f *fleet) connect() *cluster.Cluster {
 }
 
 // run cycles through the nemeses until each has run once and duration has elapsed.
-func (o *ordeal) run(duration time.Duration) {
+func (o *stateRun) run(duration time.Duration) {
 	nemeses := []struct {
 		name   string
-		strike func()
+		inject func()
 	}{
 		{"kill a member", func() {
 			slot := o.rng.IntN(len(o.members))
@@ -99,7 +99,7 @@ func (o *ordeal) run(duration time.Duration) {
 			o.hold(3 * time.Second)
 			o.start(slot)
 		}},
-		{"pause a member", func() { o.halted(func() { o.hold(6 * time.Second) }) }},
+		{"pause a member", func() { o.whilePaused(func() { o.hold(6 * time.Second) }) }},
 		{"make the database unavailable", func() { o.without(func() { o.hold(6 * time.Second) }) }},
 		{"kill a member while there is no database", func() {
 			slot := o.rng.IntN(len(o.members))
@@ -126,25 +126,25 @@ func (o *ordeal) run(duration time.Duration) {
 		o.Logf("%v: %s", time.Since(begin).Round(time.Second), n.name)
 		halt := o.writeAll(i)
 		o.hold(time.Second)
-		n.strike()
+		n.inject()
 		o.recovers(i)
 		halt()
 	}
 }
 
 // hold sleeps for a random duration between 0.1 and 1.1 times d.
-func (o *ordeal) hold(d time.Duration) {
+func (o *stateRun) hold(d time.Duration) {
 	background.Sleep(o.Context(), d/10+time.Duration(o.rng.Int64N(int64(d))))
 }
 
-func (o *ordeal) halted(meanwhile func()) {
+func (o *stateRun) whilePaused(meanwhile func()) {
 	slot := o.rng.IntN(len(o.members))
 	o.stop(slot)
 	meanwhile()
 	o.resume(slot)
 }
 
-func (o *ordeal) without(meanwhile func()) {
+func (o *stateRun) without(meanwhile func()) {
 	back := o.database.takeAway(o.rng)
 	meanwhile()
 	back()
@@ -161,7 +161,7 @@ func bookOf(round, i int) cluster.Identity {
 }
 
 // writeAll sends numbers to the round's identities until the returned function is called.
-func (o *ordeal) writeAll(round int) (halt func()) {
+func (o *stateRun) writeAll(round int) (halt func()) {
 	ctx, cancel := context.WithCancel(o.Context())
 	var all sync.WaitGroup
 	for range writers {
@@ -178,8 +178,8 @@ func (o *ordeal) writeAll(round int) (halt func()) {
 }
 
 // write asks id to append a unique number.
-func (o *ordeal) write(id cluster.Identity) error {
-	d := deed{id: id, enter: enter{Number: rand.Int64(), Remind: id.Kind == bookKind && rand.IntN(4) == 0}}
+func (o *stateRun) write(id cluster.Identity) error {
+	d := writeResult{id: id, enter: enter{Number: rand.Int64(), Remind: id.Kind == bookKind && rand.IntN(4) == 0}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Context()), 8*time.Second)
 	defer cancel()
 	answer, err := cluster.Request[*entered](ctx, o.node, id, &enter{d.Number, d.Remind})
@@ -188,14 +188,14 @@ func (o *ordeal) write(id cluster.Identity) error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.deeds = append(o.deeds, d)
+	o.writes = append(o.writes, d)
 	return err
 }
 
 // recovers waits until all of the round's identities respond again.
-func (o *ordeal) recovers(round int) {
+func (o *stateRun) recovers(round int) {
 	o.Helper()
-	ctx, cancel := context.WithTimeout(o.Context(), patience)
+	ctx, cancel := context.WithTimeout(o.Context(), waitTimeout)
 	defer cancel()
 	var all sync.WaitGroup
 	for i := range books {
@@ -213,9 +213,9 @@ func (o *ordeal) recovers(round int) {
 
 // verify waits for all reminders, stops the members, and compares the outcomes reported
 // to callers with the contents of the database.
-func (o *ordeal) judge() {
+func (o *stateRun) verify() {
 	o.Helper()
-	store, err := openKept(o.Context(), o.database.where())
+	store, err := openStateStore(o.Context(), o.database.where())
 	require.NoError(o, err)
 	defer store.Close()
 	awaitReminders(o, store, time.Now().Add(2*time.Minute))
@@ -224,7 +224,7 @@ func (o *ordeal) judge() {
 	}
 	found := make(map[cluster.Identity]book)
 	acknowledged, undone, unknown := 0, 0, 0
-	for _, d := range o.deeds {
+	for _, d := range o.writes {
 		b, ok := found[d.id]
 		if !ok {
 			b = readBook(o, store, d.id)
@@ -253,12 +253,12 @@ func (o *ordeal) judge() {
 		}
 	}
 	for _, p := range o.gone {
-		for _, alarm := range p.alarms(o.alarm) {
-			o.Error(alarm)
+		for _, line := range p.logErrors(o.expectedError) {
+			o.Error(line)
 		}
 	}
 	o.Logf("%d changes to %d identities acknowledged, %d not executed, %d with unknown outcome", acknowledged, len(found), undone, unknown)
-	require.Greater(o, acknowledged, len(o.deeds)/4)
+	require.Greater(o, acknowledged, len(o.writes)/4)
 }
 
 func count(all []int64, one int64) (n int) {

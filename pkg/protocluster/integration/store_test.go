@@ -28,9 +28,9 @@ type store interface {
 	// Restart restarts the killed servers and waits until all servers respond.
 	Restart()
 	// killLeader kills the current leader, or the only server if there is just one.
-	killLeader(b *bout)
+	killLeader(b *faultRound)
 	// backup takes a backup and returns a function that restores it.
-	backup(b *bout) (restore func())
+	backup(b *faultRound) (restore func())
 }
 
 // place tells a node how to reach the store.
@@ -41,7 +41,7 @@ type place struct {
 }
 
 // startStore starts the store named by the STORE environment variable (default Consul).
-func (f *fleet) startStore(servers int) store {
+func (f *testCluster) startStore(servers int) store {
 	f.Helper()
 	var hosts []string
 	for i := range servers {
@@ -77,7 +77,7 @@ func (p place) provider() cluster.Provider {
 }
 
 // fromStore returns the cuts that disconnect the node in slot from the store.
-func (f *fleet) fromStore(slot int) cuts {
+func (f *testCluster) fromStore(slot int) cuts {
 	c := make(cuts)
 	for _, address := range f.place(slot).Addresses {
 		c[address] = faultnet.Both
@@ -91,16 +91,16 @@ func (s *consulStore) place(slot int) place {
 	return place{Store: "consul", Addresses: []string{s.Agents[slot%len(s.Agents)].Address}}
 }
 
-func (s *consulStore) leader(b *bout) *consultest.Agent {
+func (s *consulStore) leader(b *faultRound) *consultest.Agent {
 	b.Helper()
-	leader := s.Leader(patience)
+	leader := s.Leader(waitTimeout)
 	if leader == nil {
 		b.Fatal("Consul has no leader")
 	}
 	return leader
 }
 
-func (s *consulStore) killLeader(b *bout) {
+func (s *consulStore) killLeader(b *faultRound) {
 	b.Helper()
 	s.leader(b).Kill()
 }
@@ -108,12 +108,12 @@ func (s *consulStore) killLeader(b *bout) {
 // backup takes a snapshot and restores it through the leader. A Consul server that
 // restores a snapshot while another server is catching up can hang indefinitely. If that
 // happens, the leader is killed, as an operator would do.
-func (s *consulStore) backup(b *bout) (restore func()) {
+func (s *consulStore) backup(b *faultRound) (restore func()) {
 	b.Helper()
 	leader := s.leader(b)
-	kept := leader.Get("snapshot")
+	snapshot := leader.Get("snapshot")
 	return func() {
-		if !leader.TryPut("snapshot", kept, patience) {
+		if !leader.TryPut("snapshot", snapshot, waitTimeout) {
 			b.Log("Consul did not finish the restore; killing its leader")
 			leader.Kill()
 			s.Restart()
@@ -127,16 +127,16 @@ func (s *etcdStore) place(int) place { return place{Store: "etcd", Addresses: s.
 
 func (s *etcdStore) Kill() { s.Servers.Kill() }
 
-func (s *etcdStore) killLeader(b *bout) {
+func (s *etcdStore) killLeader(b *faultRound) {
 	b.Helper()
-	leader := s.Leader(patience)
+	leader := s.Leader(waitTimeout)
 	if leader < 0 {
 		b.Fatal("etcd has no leader")
 	}
 	s.Servers.Kill(leader)
 }
 
-func (s *etcdStore) backup(*bout) (restore func()) { return s.Backup() }
+func (s *etcdStore) backup(*faultRound) (restore func()) { return s.Backup() }
 
 // kubernetesStore is one API server backed by a single etcd server.
 type kubernetesStore struct {
@@ -147,7 +147,7 @@ type kubernetesStore struct {
 
 // startKubernetes starts an API server and grants the nodes only the permissions that a
 // member needs.
-func startKubernetes(f *fleet, host string) *kubernetesStore {
+func startKubernetes(f *testCluster, host string) *kubernetesStore {
 	f.Helper()
 	s := &kubernetesStore{Server: kubetest.Start(f, kubetest.Config{Dir: f.dir, Host: host}), address: host + ":6443"}
 	s.Apply("default", fmt.Appendf(nil, `
@@ -174,9 +174,9 @@ func (s *kubernetesStore) place(int) place {
 	return place{Store: "kubernetes", Addresses: []string{s.address}, Account: s.account}
 }
 
-func (s *kubernetesStore) killLeader(*bout) { s.Kill() }
+func (s *kubernetesStore) killLeader(*faultRound) { s.Kill() }
 
-func (s *kubernetesStore) backup(*bout) (restore func()) {
+func (s *kubernetesStore) backup(*faultRound) (restore func()) {
 	s.Kill()
 	back := s.Etcd.Backup()
 	s.Restart()

@@ -19,11 +19,11 @@ type usage struct {
 }
 
 // clockTick is the unit of CPU time in /proc, on every architecture.
-const tickOfLinux = 10 * time.Millisecond
+const clockTick = 10 * time.Millisecond
 
 // usage returns the CPU time used so far. Two samples are comparable only if no node
 // exited between them.
-func (f *fleet) usage() usage {
+func (f *testCluster) usage() usage {
 	u := usage{at: time.Now()}
 	if fields := statFields("/proc/stat"); len(fields) > 8 {
 		u.all = ticks(fields[1], fields[2], fields[3], fields[6], fields[7]) // user, nice, system, interrupts
@@ -59,7 +59,7 @@ func statFields(file string) []string {
 func ticks(fields ...string) (sum time.Duration) {
 	for _, field := range fields {
 		n, _ := strconv.ParseInt(field, 10, 64)
-		sum += time.Duration(n) * tickOfLinux
+		sum += time.Duration(n) * clockTick
 	}
 	return sum
 }

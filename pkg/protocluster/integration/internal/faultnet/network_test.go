@@ -117,7 +117,7 @@ func TestNetwork_CutsDirectionsAndDeliversLater(t *testing.T) {
 	}
 }
 
-func TestNetwork_CutsOnlyTheAddressesItIsGiven(t *testing.T) {
+func TestNetwork_CutsOnlyGivenAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := connect(t)
 		p.Cut(map[string]faultnet.Direction{"c:1": faultnet.Both})
@@ -145,7 +145,7 @@ func TestNetwork_DialsWaitForBothDirections(t *testing.T) {
 	}
 }
 
-func TestConn_DeadlinesEndWaitsAndLoseNothing(t *testing.T) {
+func TestConn_DeadlinesInterruptWithoutDataLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := connect(t)
 		p.cut(faultnet.Both)
@@ -183,7 +183,7 @@ func TestConn_DeadlinesEndWaitsAndLoseNothing(t *testing.T) {
 	})
 }
 
-func TestConn_TheEndOfAnotherIsHeldToo(t *testing.T) {
+func TestConn_CutDelaysEOF(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := connect(t)
 		p.cut(faultnet.In)
@@ -203,7 +203,7 @@ func TestConn_TheEndOfAnotherIsHeldToo(t *testing.T) {
 	})
 }
 
-func TestConn_CloseEndsWhatACutHolds(t *testing.T) {
+func TestConn_CloseInterruptsBlockedCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := connect(t)
 		p.cut(faultnet.Both)

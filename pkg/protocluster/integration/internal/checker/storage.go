@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"fmt"
@@ -22,7 +22,7 @@ func (e *StaleError) Error() string {
 type Storage struct {
 	mu        sync.Mutex
 	registers map[string]register // guarded by mu
-	clashes   []string
+	conflicts []string
 }
 
 type register struct {
@@ -50,7 +50,7 @@ func (s *Storage) Save(by Activation, value int64) error {
 	case order < 0:
 		return &StaleError{Identity: by.Identity, Token: by.Token, Newest: last.Token}
 	case order == 0 && last.Name != by.Name && by.Token != Token{}:
-		s.clashes = append(s.clashes, fmt.Sprintf("%s was written by both %v and %v", by.Identity, last, by))
+		s.conflicts = append(s.conflicts, fmt.Sprintf("%s was written by both %v and %v", by.Identity, last, by))
 	}
 	s.registers[by.Identity] = register{value, by}
 	return nil
@@ -58,8 +58,8 @@ func (s *Storage) Save(by Activation, value int64) error {
 
 // Conflicts describes the cases in which two activations wrote with the same token. Each
 // is a violation.
-func (s *Storage) Clashes() []string {
+func (s *Storage) Conflicts() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]string(nil), s.clashes...)
+	return append([]string(nil), s.conflicts...)
 }

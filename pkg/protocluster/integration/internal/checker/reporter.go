@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"bufio"
@@ -14,26 +14,26 @@ import (
 // A Reporter sends one process's reports to the [Server]. Once a method has returned nil,
 // the report is delivered even if the process is killed. A Reporter is safe for
 // concurrent use. Its methods block while the server is busy.
-type Desk struct {
-	address string
-	process string
-	journal net.Conn
-	noted   atomic.Uint64
-	idle    chan *counter // idle storage connections
+type Reporter struct {
+	address  string
+	process  string
+	journal  net.Conn
+	reported atomic.Uint64
+	idle     chan *storageConn // idle storage connections
 }
 
 // storageConn is a connection for storage requests.
-type counter struct {
+type storageConn struct {
 	net.Conn
-	answers *json.Decoder
+	responses *json.Decoder
 }
 
 // maxIdle is the maximum number of idle storage connections.
-const mostIdle = 64
+const maxIdle = 64
 
 // Dial connects to the server at address. The process name must be unique.
-func Approach(ctx context.Context, address, process string) (*Desk, error) {
-	d := &Desk{address: address, process: process, idle: make(chan *counter, mostIdle)}
+func Dial(ctx context.Context, address, process string) (*Reporter, error) {
+	d := &Reporter{address: address, process: process, idle: make(chan *storageConn, maxIdle)}
 	conn, err := d.dial(ctx)
 	if err != nil {
 		return nil, err
@@ -43,10 +43,10 @@ func Approach(ctx context.Context, address, process string) (*Desk, error) {
 }
 
 // dial opens a connection and sends the process name.
-func (d *Desk) dial(ctx context.Context) (net.Conn, error) {
+func (d *Reporter) dial(ctx context.Context) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", d.address)
 	if err == nil {
-		err = write(conn, note{Process: d.process})
+		err = write(conn, message{Process: d.process})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("checker: %w", err)
@@ -66,52 +66,52 @@ func write(to io.Writer, v any) error {
 
 // Enter reports the start of a handler. If it fails, the caller must not handle the
 // message.
-func (d *Desk) Enter(e Entry) error { return d.note(note{Enter: &e}) }
+func (d *Reporter) Enter(e Entry) error { return d.send(message{Enter: &e}) }
 
 // Exit reports the end of a handler.
-func (d *Desk) Exit(e Exit) error { return d.note(note{Exit: &e}) }
+func (d *Reporter) Exit(e Exit) error { return d.send(message{Exit: &e}) }
 
 // Complete reports a finished request.
-func (d *Desk) Operated(o Operation) error { return d.note(note{Operation: &o}) }
+func (d *Reporter) Complete(o Operation) error { return d.send(message{Operation: &o}) }
 
-func (d *Desk) note(n note) error {
+func (d *Reporter) send(n message) error {
 	if err := write(d.journal, n); err != nil {
 		return fmt.Errorf("checker: report: %w", err)
 	}
-	d.noted.Add(1)
+	d.reported.Add(1)
 	return nil
 }
 
 // Reported returns the number of reports sent so far, for use with [Server.Settle].
-func (d *Desk) Noted() uint64 { return d.noted.Load() }
+func (d *Reporter) Reported() uint64 { return d.reported.Load() }
 
 // Load reads an identity's register.
-func (d *Desk) Load(ctx context.Context, identity string) (int64, error) {
-	a, err := d.ask(ctx, note{Load: identity})
+func (d *Reporter) Load(ctx context.Context, identity string) (int64, error) {
+	a, err := d.roundTrip(ctx, message{Load: identity})
 	return a.Value, err
 }
 
 // Save writes an identity's register. A [*StaleError] means that the write was rejected.
 // After any other error, the outcome is unknown.
-func (d *Desk) Save(ctx context.Context, by Activation, value int64) error {
-	a, err := d.ask(ctx, note{Save: &save{by, value}})
+func (d *Reporter) Save(ctx context.Context, by Activation, value int64) error {
+	a, err := d.roundTrip(ctx, message{Save: &save{by, value}})
 	if err == nil && a.Stale != nil {
 		return a.Stale
 	}
 	return err
 }
 
-func (d *Desk) ask(ctx context.Context, n note) (a answer, err error) {
+func (d *Reporter) roundTrip(ctx context.Context, n message) (a response, err error) {
 	if err := ctx.Err(); err != nil { // otherwise the response could arrive before the cancellation takes effect
 		return a, fmt.Errorf("checker: storage: %w", err)
 	}
-	c, err := d.counter(ctx)
+	c, err := d.storageConn(ctx)
 	if err != nil {
 		return a, err
 	}
 	release := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(0, 0)) })
 	if err = write(c, n); err == nil {
-		err = c.answers.Decode(&a)
+		err = c.responses.Decode(&a)
 	}
 	if !release() || err != nil {
 		_ = c.Close()
@@ -128,7 +128,7 @@ func (d *Desk) ask(ctx context.Context, n note) (a answer, err error) {
 	return a, nil
 }
 
-func (d *Desk) counter(ctx context.Context) (*counter, error) {
+func (d *Reporter) storageConn(ctx context.Context) (*storageConn, error) {
 	select {
 	case c := <-d.idle:
 		return c, nil
@@ -138,11 +138,11 @@ func (d *Desk) counter(ctx context.Context) (*counter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &counter{conn, json.NewDecoder(bufio.NewReader(conn))}, nil
+	return &storageConn{conn, json.NewDecoder(bufio.NewReader(conn))}, nil
 }
 
 // Close closes all connections.
-func (d *Desk) Close() error {
+func (d *Reporter) Close() error {
 	for {
 		select {
 		case c := <-d.idle:

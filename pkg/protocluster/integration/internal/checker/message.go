@@ -1,7 +1,7 @@
-package referee
+package checker
 
 // A message is one line of JSON sent to the server. Exactly one field is set.
-type note struct {
+type message struct {
 	Process   string     `json:"process,omitempty"` // identifies the sender; sent first
 	Enter     *Entry     `json:"enter,omitempty"`
 	Exit      *Exit      `json:"exit,omitempty"`
@@ -16,7 +16,7 @@ type save struct {
 }
 
 // response is the server's reply to Load and Save.
-type answer struct {
+type response struct {
 	Value int64       `json:"value"`
 	Stale *StaleError `json:"stale,omitempty"`
 }

@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"cmp"
@@ -9,11 +9,11 @@ import (
 
 // stragglerWindow is how long a straggler may take to enter its handler after its process
 // resumes. It allows for scheduling delays on a busy machine.
-const prompt = 500 * time.Millisecond
+const stragglerWindow = 500 * time.Millisecond
 
 // An evaluation holds the state of one call to [Recorder.Check].
-type trial struct {
-	Verdict
+type evaluation struct {
+	Result
 
 	pauses  map[string][]Pause
 	workers int
@@ -27,23 +27,23 @@ type straggler struct {
 	number     uint64
 }
 
-func (t *trial) find(r Rule, identity string, at time.Duration, format string, args ...any) {
+func (t *evaluation) find(r Rule, identity string, at time.Duration, format string, args ...any) {
 	t.Violations = append(t.Violations, Violation{Rule: r, Identity: identity, At: at, Text: fmt.Sprintf(format, args...)})
 }
 
 // identity checks the activations of one identity.
-func (t *trial) identity(all lives) {
-	var order []*life
+func (t *evaluation) identity(all records) {
+	var order []*record
 	for _, a := range all {
 		slices.SortFunc(a.entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
 		t.alone(a)
 	}
 	for _, a := range all {
-		if !t.stillborn(a, all) {
+		if !t.superseded(a, all) {
 			order = append(order, a)
 		}
 	}
-	slices.SortFunc(order, func(a, b *life) int {
+	slices.SortFunc(order, func(a, b *record) int {
 		return cmp.Or(cmp.Compare(a.first().At, b.first().At), a.Token.Compare(b.Token))
 	})
 	for i, later := range order {
@@ -54,16 +54,16 @@ func (t *trial) identity(all lives) {
 }
 
 // first returns the activation's earliest known entry.
-func (a *life) first() Entry { return a.entries[0] }
+func (a *record) first() Entry { return a.entries[0] }
 
 // done returns the time at which the handler of entry i returned, or the time of the
 // entry if no exit was reported.
-func (a *life) done(i int) time.Duration {
+func (a *record) done(i int) time.Duration {
 	return max(a.entries[i].At, a.exits[a.entries[i].Number])
 }
 
 // alone checks the rules that concern a single activation.
-func (t *trial) alone(a *life) {
+func (t *evaluation) alone(a *record) {
 	t.Activations++
 	t.Entries += len(a.entries)
 	if a.other != nil {
@@ -82,7 +82,7 @@ func (t *trial) alone(a *life) {
 }
 
 // pair checks the rules that concern two activations of one identity.
-func (t *trial) pair(earlier, later *life) {
+func (t *evaluation) pair(earlier, later *record) {
 	began := later.first().At
 	fenced := earlier.Token != Token{} || later.Token != Token{}
 	if fenced && earlier.Token.Compare(later.Token) >= 0 {
@@ -98,7 +98,7 @@ func (t *trial) pair(earlier, later *life) {
 			e.Number, earlier.Activation, e.At-began, later.Activation)
 	}
 	if r := earlier.latest; r != nil && r.Sent > began {
-		t.find(StaleReply, r.Identity, r.Came, "a request sent %v after %v began was answered by %v",
+		t.find(StaleReply, r.Identity, r.Received, "a request sent %v after %v began was answered by %v",
 			r.Sent-began, later.Activation, earlier.Activation)
 	}
 }
@@ -106,7 +106,7 @@ func (t *trial) pair(earlier, later *life) {
 // superseded reports whether a's only entry is its Started message, and that entry
 // straggled behind the beginning of an activation with a higher token. Such an activation
 // never served a request.
-func (t *trial) stillborn(a *life, all lives) bool {
+func (t *evaluation) superseded(a *record, all records) bool {
 	if len(a.entries) > 1 || a.latest != nil {
 		return false
 	}
@@ -122,13 +122,13 @@ func (t *trial) stillborn(a *life, all lives) bool {
 // activation began, even though e's handler started afterward. That is possible if the
 // process was paused in between and the activation had already finished its previous
 // message. Each pause excuses at most one straggler per worker.
-func (t *trial) straggles(before time.Duration, e Entry, began time.Duration) bool {
+func (t *evaluation) straggles(before time.Duration, e Entry, began time.Duration) bool {
 	name := straggler{e.Name, e.Number}
 	if t.known[name] {
 		return true
 	}
 	for _, p := range t.pauses[e.Process] {
-		if before <= p.From && p.From <= began && p.To <= e.At && e.At <= p.To+prompt && t.excused[p] < t.workers {
+		if before <= p.From && p.From <= began && p.To <= e.At && e.At <= p.To+stragglerWindow && t.excused[p] < t.workers {
 			t.excused[p]++
 			t.known[name] = true
 			t.Stragglers = append(t.Stragglers, e)

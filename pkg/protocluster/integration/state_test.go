@@ -22,14 +22,14 @@ import (
 )
 
 // stateStore is a state.Store that the caller must close.
-type keptStore interface {
+type stateStore interface {
 	state.Store
 	Close() error
 }
 
 // openStateStore opens a store, given a PostgreSQL connection string or the path of a
 // SQLite file.
-func openKept(ctx context.Context, where string) (keptStore, error) {
+func openStateStore(ctx context.Context, where string) (stateStore, error) {
 	if strings.Contains(where, "dbname=") {
 		return postgres.Open(ctx, where)
 	}
@@ -38,9 +38,9 @@ func openKept(ctx context.Context, where string) (keptStore, error) {
 
 // awaitStateStore retries openStateStore, because a member may start while the database
 // is down.
-func awaitKept(ctx context.Context, where string) (keptStore, error) {
+func awaitStateStore(ctx context.Context, where string) (stateStore, error) {
 	for {
-		store, err := openKept(ctx, where)
+		store, err := openStateStore(ctx, where)
 		if err == nil || !background.Sleep(ctx, 100*time.Millisecond) {
 			return store, err
 		}

@@ -17,13 +17,13 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // waitTimeout bounds operations that should finish quickly. It is not a guarantee of the
 // library.
-const patience = 30 * time.Second
+const waitTimeout = 30 * time.Second
 
 // Each member has its own loopback address, so all members use the same ports.
 const (
@@ -33,56 +33,56 @@ const (
 
 // A testCluster is a multi-process cluster with its store and checker. Its methods must
 // be called from the test's goroutine.
-type fleet struct {
+type testCluster struct {
 	testing.TB // the current subtest
 
-	root    testing.TB    // all processes are killed when this test ends
-	dir     string        // log directory
-	name    string        // cluster name
-	network string        // common prefix of the host addresses
-	store   store         // nil in an eventual cluster
-	starts  time.Duration // how long the store took to start
-	referee *referee.Referee
-	members []*process // indexed by slot; nil for an empty slot
-	clients []*process
-	started int
-	parents bool  // whether new members run under a parent process
-	rounds  int64 // iterations of spin per millisecond
-	stalls  *stalls
-	gone    []*process // processes that the test has ended
-	alarm   string     // an error that is expected in the logs, or ""
-	kept    string     // location of the state store, or "" for none
+	root          testing.TB    // all processes are killed when this test ends
+	dir           string        // log directory
+	name          string        // cluster name
+	network       string        // common prefix of the host addresses
+	store         store         // nil in an eventual cluster
+	starts        time.Duration // how long the store took to start
+	checker       *checker.Server
+	members       []*process // indexed by slot; nil for an empty slot
+	clients       []*process
+	started       int
+	parents       bool  // whether new members run under a parent process
+	rounds        int64 // iterations of spin per millisecond
+	stalls        *stalls
+	gone          []*process // processes that the test has ended
+	expectedError string     // an error that is expected in the logs, or ""
+	stateDB       string     // location of the state store, or "" for none
 }
 
 // size specifies the processes of a testCluster.
 type size struct {
 	servers, members, clients int
-	kept                      string // location of the state store
+	stateDB                   string // location of the state store
 }
 
 // startCluster starts a cluster and waits until all nodes have joined. With no store
 // servers, the cluster is eventual.
-func launchFleet(t testing.TB, s size) *fleet {
+func startCluster(t testing.TB, s size) *testCluster {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "chaos-") //nolint:usetesting // the directory is kept if the test fails
 	if err != nil {
 		t.Fatal(err)
 	}
 	pid := os.Getpid()
-	f := &fleet{TB: t, root: t, dir: dir, name: filepath.Base(dir), kept: s.kept, network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
+	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
 	f.rounds = calibrate()
 	f.stalls = watchStalls(t)
-	t.Cleanup(func() { f.keep() })
+	t.Cleanup(func() { f.cleanLogs() })
 	f.Logf("logs are in %s", dir)
 	journal, err := os.Create(filepath.Join(dir, "journal.jsonl"))
 	if err == nil {
-		f.referee, err = referee.Start(t.Context(), 2*runtime.GOMAXPROCS(0), journal)
+		f.checker, err = checker.Start(t.Context(), 2*runtime.GOMAXPROCS(0), journal)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := f.referee.Close(); err != nil {
+		if err := f.checker.Close(); err != nil {
 			t.Error(err)
 		}
 		_ = journal.Close()
@@ -101,11 +101,11 @@ func launchFleet(t testing.TB, s size) *fleet {
 	return f
 }
 
-func (f *fleet) host(n int) string { return f.network + fmt.Sprint(n) }
+func (f *testCluster) host(n int) string { return f.network + fmt.Sprint(n) }
 
 // place returns the store location for the node in slot, or the zero value if there is no
 // store.
-func (f *fleet) place(slot int) place {
+func (f *testCluster) place(slot int) place {
 	if f.store == nil {
 		return place{}
 	}
@@ -113,9 +113,9 @@ func (f *fleet) place(slot int) place {
 }
 
 // address returns the listen address of the member in slot.
-func (f *fleet) address(slot int) string { return f.host(11+slot) + fmt.Sprint(":", memberPort) }
+func (f *testCluster) address(slot int) string { return f.host(11+slot) + fmt.Sprint(":", memberPort) }
 
-func (f *fleet) slots() []int {
+func (f *testCluster) slots() []int {
 	slots := make([]int, len(f.members))
 	for i := range slots {
 		slots[i] = i
@@ -124,7 +124,7 @@ func (f *fleet) slots() []int {
 }
 
 // start starts the members in slots concurrently and waits until they have joined.
-func (f *fleet) start(slots ...int) {
+func (f *testCluster) start(slots ...int) {
 	f.Helper()
 	for _, slot := range slots {
 		f.launchMember(slot)
@@ -135,28 +135,28 @@ func (f *fleet) start(slots ...int) {
 }
 
 // launchMember starts the member in slot without waiting for it to join.
-func (f *fleet) launchMember(slot int) {
+func (f *testCluster) launchMember(slot int) {
 	f.Helper()
 	f.started++
 	f.members[slot] = f.launch(nodeConfig{
 		Process: fmt.Sprintf("member-%d.%d", slot+1, f.started), Host: f.host(11 + slot), Port: memberPort,
-		Place: f.place(slot), Bind: f.host(11+slot) + fmt.Sprint(":", providerPort), Parent: f.parents, Kept: f.kept,
+		Place: f.place(slot), Bind: f.host(11+slot) + fmt.Sprint(":", providerPort), Parent: f.parents, StateDB: f.stateDB,
 	})
 }
 
-func (f *fleet) launch(config nodeConfig) *process {
+func (f *testCluster) launch(config nodeConfig) *process {
 	f.Helper()
-	config.Cluster, config.Referee = f.name, f.referee.Address()
+	config.Cluster, config.Checker = f.name, f.checker.Address()
 	config.Seed = f.host(11) + fmt.Sprint(":", providerPort)
 	return launch(f.root, f.dir, config)
 }
 
-func (f *fleet) await(p *process) {
+func (f *testCluster) await(p *process) {
 	f.Helper()
-	f.awaitWithin(p, patience)
+	f.awaitWithin(p, waitTimeout)
 }
 
-func (f *fleet) awaitWithin(p *process, d time.Duration) {
+func (f *testCluster) awaitWithin(p *process, d time.Duration) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), d)
 	defer cancel()
@@ -166,15 +166,15 @@ func (f *fleet) awaitWithin(p *process, d time.Duration) {
 }
 
 // kill sends SIGKILL to the member in slot.
-func (f *fleet) kill(slot int) {
+func (f *testCluster) kill(slot int) {
 	f.members[slot].kill()
 	f.dismiss(slot)
 }
 
 // terminate makes the member in slot leave gracefully.
-func (f *fleet) terminate(slot int) {
+func (f *testCluster) terminate(slot int) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(f.Context(), patience)
+	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
 	if err := f.members[slot].terminate(ctx); err != nil {
 		f.Errorf("leave: %v", err)
@@ -182,13 +182,13 @@ func (f *fleet) terminate(slot int) {
 	f.dismiss(slot)
 }
 
-func (f *fleet) dismiss(slot int) {
+func (f *testCluster) dismiss(slot int) {
 	f.gone = append(f.gone, f.members[slot])
 	f.members[slot] = nil
 }
 
 // stop pauses the member in slot with SIGSTOP.
-func (f *fleet) stop(slot int) {
+func (f *testCluster) stop(slot int) {
 	f.Helper()
 	if err := f.members[slot].stop(f.Context()); err != nil {
 		f.Fatal(err)
@@ -196,10 +196,10 @@ func (f *fleet) stop(slot int) {
 }
 
 // resume continues a stopped member and reports the pause to the checker.
-func (f *fleet) resume(slot int) { f.referee.Stand(f.members[slot].resume()) }
+func (f *testCluster) resume(slot int) { f.checker.Paused(f.members[slot].resume()) }
 
 // nodes returns all running members and clients.
-func (f *fleet) nodes() []*process {
+func (f *testCluster) nodes() []*process {
 	var nodes []*process
 	for _, p := range slices.Concat(f.members, f.clients) {
 		if p != nil {
@@ -212,9 +212,9 @@ func (f *fleet) nodes() []*process {
 // cut replaces each process's cuts with its entry in by; a missing entry heals all of
 // that process's cuts. It skips paused processes and waits for the others to apply the
 // change.
-func (f *fleet) cut(by map[*process]cuts) {
+func (f *testCluster) cut(by map[*process]cuts) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(f.Context(), patience)
+	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
 	var telling sync.WaitGroup
 	for _, p := range f.nodes() {
@@ -222,11 +222,11 @@ func (f *fleet) cut(by map[*process]cuts) {
 		if c == nil {
 			c = cuts{}
 		}
-		if p.halted != 0 {
+		if p.pausedAt != 0 {
 			continue
 		}
 		telling.Go(func() {
-			if _, err := p.tell(ctx, order{Cut: &c}); err != nil {
+			if _, err := p.tell(ctx, command{Cut: &c}); err != nil {
 				f.Error(err)
 			}
 		})
@@ -235,8 +235,8 @@ func (f *fleet) cut(by map[*process]cuts) {
 }
 
 // statuses returns the view and statistics of every running node.
-func (f *fleet) looks(ctx context.Context) (map[*process]report, error) {
-	looks := make(map[*process]report)
+func (f *testCluster) statuses(ctx context.Context) (map[*process]report, error) {
+	statuses := make(map[*process]report)
 	var (
 		mu     sync.Mutex
 		faults []error
@@ -244,23 +244,23 @@ func (f *fleet) looks(ctx context.Context) (map[*process]report, error) {
 	)
 	for _, p := range f.nodes() {
 		asking.Go(func() {
-			r, err := p.tell(ctx, order{Look: &struct{}{}})
+			r, err := p.tell(ctx, command{Status: &struct{}{}})
 			mu.Lock()
 			defer mu.Unlock()
-			looks[p], faults = r, append(faults, err)
+			statuses[p], faults = r, append(faults, err)
 		})
 	}
 	asking.Wait()
-	return looks, errors.Join(faults...)
+	return statuses, errors.Join(faults...)
 }
 
 // agree waits until all nodes have the same view, containing exactly the running members,
 // and returns its epoch. On timeout, the error lists each node's view.
-func (f *fleet) agree(ctx context.Context) (epoch uint64, err error) {
+func (f *testCluster) agree(ctx context.Context) (epoch uint64, err error) {
 	for {
-		looks, fault := f.looks(ctx)
+		statuses, fault := f.statuses(ctx)
 		if fault == nil {
-			if epoch, fault = f.oneView(looks); fault == nil {
+			if epoch, fault = f.oneView(statuses); fault == nil {
 				return epoch, nil
 			}
 		}
@@ -274,12 +274,12 @@ func (f *fleet) agree(ctx context.Context) (epoch uint64, err error) {
 }
 
 // converge is like agree, but fails the test after waitTimeout.
-func (f *fleet) whole() (epoch uint64) {
+func (f *testCluster) converge() (epoch uint64) {
 	f.Helper()
-	return f.wholeWithin(patience)
+	return f.convergeWithin(waitTimeout)
 }
 
-func (f *fleet) wholeWithin(d time.Duration) (epoch uint64) {
+func (f *testCluster) convergeWithin(d time.Duration) (epoch uint64) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), d)
 	defer cancel()
@@ -293,7 +293,7 @@ func (f *fleet) wholeWithin(d time.Duration) (epoch uint64) {
 
 // oneView returns the epoch if all nodes have the same view and it contains exactly the
 // running members. Otherwise it returns an error that lists their views.
-func (f *fleet) oneView(looks map[*process]report) (epoch uint64, err error) {
+func (f *testCluster) oneView(statuses map[*process]report) (epoch uint64, err error) {
 	var want []string
 	for slot, p := range f.members {
 		if p != nil {
@@ -301,13 +301,13 @@ func (f *fleet) oneView(looks map[*process]report) (epoch uint64, err error) {
 		}
 	}
 	seen := make(map[string][]string)
-	for p, r := range looks {
+	for p, r := range statuses {
 		text := f.viewText(r.View)
 		seen[text] = append(seen[text], p.config.Process)
 		epoch = max(epoch, r.View.Epoch)
 	}
-	whole := f.viewText(&cluster.View{Epoch: epoch, Members: upAt(want)})
-	if len(seen) == 1 && seen[whole] != nil {
+	expected := f.viewText(&cluster.View{Epoch: epoch, Members: upAt(want)})
+	if len(seen) == 1 && seen[expected] != nil {
 		return epoch, nil
 	}
 	var text strings.Builder
@@ -315,7 +315,7 @@ func (f *fleet) oneView(looks map[*process]report) (epoch uint64, err error) {
 		slices.Sort(seen[view])
 		fmt.Fprintf(&text, "\n\t%s: %v", view, seen[view])
 	}
-	return 0, fmt.Errorf("want view %s, got:%s", whole, text.String())
+	return 0, fmt.Errorf("want view %s, got:%s", expected, text.String())
 }
 
 func upAt(addresses []string) []cluster.Member {
@@ -328,7 +328,7 @@ func upAt(addresses []string) []cluster.Member {
 
 // viewText summarizes a view for comparison. It omits the epoch in an eventual cluster,
 // where epochs are local to each node.
-func (f *fleet) viewText(v *cluster.View) string {
+func (f *testCluster) viewText(v *cluster.View) string {
 	var members []string
 	for _, m := range v.Members {
 		text := strings.TrimSuffix(strings.TrimPrefix(m.Address, f.network), fmt.Sprint(":", memberPort))
@@ -345,7 +345,7 @@ func (f *fleet) viewText(v *cluster.View) string {
 }
 
 // tell sends a command to p and waits up to two minutes for the report.
-func (f *fleet) tell(p *process, o order) report {
+func (f *testCluster) tell(p *process, o command) report {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), 2*time.Minute)
 	defer cancel()
@@ -358,9 +358,9 @@ func (f *fleet) tell(p *process, o order) report {
 }
 
 // sweep makes a client send requests to identities until all have responded.
-func (f *fleet) sweep(identities []string, patience time.Duration) *swept {
+func (f *testCluster) sweep(identities []string, timeout time.Duration) *sweepResult {
 	f.Helper()
-	return f.tell(f.clients[0], order{Sweep: &sweep{Identities: identities, Patience: patience}}).Swept
+	return f.tell(f.clients[0], command{Sweep: &sweep{Identities: identities, Timeout: timeout}}).Swept
 }
 
 // names returns n identities with the prefix group.
@@ -373,20 +373,20 @@ func names(group string, n int) []string {
 }
 
 // load makes every client send requests until halt is called.
-func (f *fleet) load(l load) {
+func (f *testCluster) load(l load) {
 	f.Helper()
 	for _, p := range f.clients {
-		f.tell(p, order{Load: &l})
+		f.tell(p, command{Load: &l})
 	}
 }
 
 // halt stops the load, waits until the checker has received all reports, and returns the
 // outcomes of the requests.
-func (f *fleet) halt() loaded {
+func (f *testCluster) halt() loadResult {
 	f.Helper()
-	var total loaded
+	var total loadResult
 	for _, p := range f.clients {
-		r := f.tell(p, order{Halt: &struct{}{}})
+		r := f.tell(p, command{Halt: &struct{}{}})
 		total.Answered += r.Loaded.Answered
 		total.NotExecuted += r.Loaded.NotExecuted
 		total.Refused += r.Loaded.Refused
@@ -398,23 +398,23 @@ func (f *fleet) halt() loaded {
 }
 
 // settle waits until the checker has received every report sent by the running nodes.
-func (f *fleet) settle() {
+func (f *testCluster) settle() {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(f.Context(), patience)
+	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
-	looks, err := f.looks(ctx)
+	statuses, err := f.statuses(ctx)
 	if err != nil {
 		f.Fatal(err)
 	}
-	for p, r := range looks {
-		if err := f.referee.Settle(ctx, p.config.Process, r.Noted); err != nil {
+	for p, r := range statuses {
+		if err := f.checker.Settle(ctx, p.config.Process, r.Reported); err != nil {
 			f.Error(err)
 		}
 	}
 }
 
 // cleanLogs removes the logs unless the test failed or CHAOS_KEEP is set.
-func (f *fleet) keep() {
+func (f *testCluster) cleanLogs() {
 	if !f.Failed() && os.Getenv("CHAOS_KEEP") == "" {
 		_ = os.RemoveAll(f.dir)
 		return
@@ -423,12 +423,12 @@ func (f *fleet) keep() {
 }
 
 // dump makes every process write its goroutine stacks to its log.
-func (f *fleet) dump() {
-	ctx, cancel := context.WithTimeout(f.Context(), patience)
+func (f *testCluster) dump() {
+	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
 	for _, p := range f.nodes() {
-		if p.halted == 0 {
-			_, _ = p.tell(ctx, order{Dump: &struct{}{}}) // best effort: this may be the process that failed
+		if p.pausedAt == 0 {
+			_, _ = p.tell(ctx, command{Dump: &struct{}{}}) // best effort: this may be the process that failed
 		}
 	}
 }

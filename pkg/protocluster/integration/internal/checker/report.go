@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"cmp"
@@ -56,8 +56,8 @@ type Exit struct {
 type Reply struct {
 	Activation
 
-	Sent time.Duration `json:"sent"` // when the request was sent
-	Came time.Duration `json:"came"`
+	Sent     time.Duration `json:"sent"` // when the request was sent
+	Received time.Duration `json:"received"`
 }
 
 // A Pause is an interval during which a process was stopped.

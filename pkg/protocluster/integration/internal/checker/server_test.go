@@ -1,4 +1,4 @@
-package referee_test
+package checker_test
 
 import (
 	"bytes"
@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/referee"
+	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
 )
 
-func start(t *testing.T, journal io.Writer) *referee.Referee {
+func start(t *testing.T, journal io.Writer) *checker.Server {
 	t.Helper()
-	r, err := referee.Start(t.Context(), workers, journal)
+	r, err := checker.Start(t.Context(), workers, journal)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,9 +24,9 @@ func start(t *testing.T, journal io.Writer) *referee.Referee {
 	return r
 }
 
-func approach(t *testing.T, r *referee.Referee, process string) *referee.Desk {
+func dial(t *testing.T, r *checker.Server, process string) *checker.Reporter {
 	t.Helper()
-	d, err := referee.Approach(t.Context(), r.Address(), process)
+	d, err := checker.Dial(t.Context(), r.Address(), process)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,29 +34,29 @@ func approach(t *testing.T, r *referee.Referee, process string) *referee.Desk {
 	return d
 }
 
-func TestReferee_HearsWhatDesksReport(t *testing.T) {
+func TestServer_ReceivesReports(t *testing.T) {
 	var journal bytes.Buffer
 	r := start(t, &journal)
 	a, b := activation("a"), activation("b")
-	first, second, client := approach(t, r, "pa"), approach(t, r, "pb"), approach(t, r, "client")
-	stale := referee.Operation{Reply: referee.Reply{Activation: a, Sent: ms(41), Came: ms(50)}, Verb: referee.Read, Outcome: referee.Answered}
-	lost := referee.Operation{Verb: referee.Write, Value: 3, Outcome: referee.Unknown}
+	first, second, client := dial(t, r, "pa"), dial(t, r, "pb"), dial(t, r, "client")
+	stale := checker.Operation{Reply: checker.Reply{Activation: a, Sent: ms(41), Received: ms(50)}, Verb: checker.Read, Outcome: checker.Answered}
+	lost := checker.Operation{Verb: checker.Write, Value: 3, Outcome: checker.Unknown}
 	for _, err := range []error{
-		first.Enter(referee.Entry{Activation: a, At: ms(10)}),
-		first.Exit(referee.Exit{Identity: "x", Name: "a", At: ms(11)}),
-		first.Enter(referee.Entry{Activation: a, At: ms(45), Number: 1}),
-		second.Enter(referee.Entry{Activation: b, At: ms(40)}),
-		client.Operated(stale), client.Operated(lost),
-		r.Settle(t.Context(), "pa", first.Noted()), r.Settle(t.Context(), "pb", 1), r.Settle(t.Context(), "client", 2),
+		first.Enter(checker.Entry{Activation: a, At: ms(10)}),
+		first.Exit(checker.Exit{Identity: "x", Name: "a", At: ms(11)}),
+		first.Enter(checker.Entry{Activation: a, At: ms(45), Number: 1}),
+		second.Enter(checker.Entry{Activation: b, At: ms(40)}),
+		client.Complete(stale), client.Complete(lost),
+		r.Settle(t.Context(), "pa", first.Reported()), r.Settle(t.Context(), "pb", 1), r.Settle(t.Context(), "client", 2),
 	} {
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := rules(r.Judge()); got != "overlap, stale reply" {
+	if got := rules(r.Check()); got != "overlap, stale reply" {
 		t.Errorf("violated rules = %q, want overlap, stale reply", got)
 	}
-	if got, want := r.History(), []referee.Operation{stale, lost}; !slices.Equal(got, want) {
+	if got, want := r.History(), []checker.Operation{stale, lost}; !slices.Equal(got, want) {
 		t.Errorf("History = %+v, want %+v", got, want)
 	}
 	if got := r.History(); len(got) > 0 {
@@ -70,16 +70,16 @@ func TestReferee_HearsWhatDesksReport(t *testing.T) {
 	}
 }
 
-func TestReferee_KeepsRegisters(t *testing.T) {
+func TestServer_StoresRegisters(t *testing.T) {
 	r := start(t, io.Discard)
 	a, b := activation("a"), activation("b")
-	d := approach(t, r, "pa")
-	for _, by := range []referee.Activation{a, b} {
+	d := dial(t, r, "pa")
+	for _, by := range []checker.Activation{a, b} {
 		if err := d.Save(t.Context(), by, int64(by.Token.Counter)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	stale, ok := errors.AsType[*referee.StaleError](d.Save(t.Context(), a, 1))
+	stale, ok := errors.AsType[*checker.StaleError](d.Save(t.Context(), a, 1))
 	if !ok || stale.Newest != b.Token {
 		t.Errorf("Save by an older activation = %v, want a StaleError with token %v", stale, b.Token)
 	}
@@ -96,7 +96,7 @@ func TestReferee_KeepsRegisters(t *testing.T) {
 	}
 }
 
-func TestReferee_SettleEndsWithItsContext(t *testing.T) {
+func TestServer_SettleHonorsContext(t *testing.T) {
 	r := start(t, io.Discard)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
@@ -106,7 +106,7 @@ func TestReferee_SettleEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestReferee_ToldNonsenseSaysSo(t *testing.T) {
+func TestServer_ReportsMalformedInput(t *testing.T) {
 	r := start(t, io.Discard)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", r.Address())
 	if err != nil {
@@ -123,9 +123,9 @@ func TestReferee_ToldNonsenseSaysSo(t *testing.T) {
 	}
 }
 
-func TestNow_Runs(t *testing.T) {
-	before := referee.Now()
-	if after := referee.Now(); before <= 0 || after < before {
+func TestNow_IsMonotonic(t *testing.T) {
+	before := checker.Now()
+	if after := checker.Now(); before <= 0 || after < before {
 		t.Errorf("Now returned %v, then %v", before, after)
 	}
 }

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package referee
+package checker
 
 import "time"
 

@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"cmp"
@@ -14,12 +14,12 @@ type Rule string
 
 // The rules that a [Recorder] checks. Package integration documents each of them.
 const (
-	Overlap    Rule = "overlap"     // a message was dispatched after a later activation began
-	TokenOrder Rule = "token order" // a later activation does not have a higher token
-	OneToken   Rule = "one token"   // an activation has more than one token
-	OneAtATime Rule = "one at a time"
-	StaleReply Rule = "stale reply"        // a reply to a request sent after a later activation began
-	Stranger   Rule = "unknown activation" // a reply from an activation with no entries
+	Overlap           Rule = "overlap"     // a message was dispatched after a later activation began
+	TokenOrder        Rule = "token order" // a later activation does not have a higher token
+	OneToken          Rule = "one token"   // an activation has more than one token
+	OneAtATime        Rule = "one at a time"
+	StaleReply        Rule = "stale reply"        // a reply to a request sent after a later activation began
+	UnknownActivation Rule = "unknown activation" // a reply from an activation with no entries
 )
 
 // A Violation describes one breach of a rule.
@@ -35,7 +35,7 @@ func (v Violation) String() string {
 }
 
 // Result holds the findings of a [Recorder].
-type Verdict struct {
+type Result struct {
 	Violations []Violation // in chronological order
 	// Stragglers are entries that occurred after a later activation began but are not
 	// violations, because their process was paused between the lease check and the
@@ -47,21 +47,21 @@ type Verdict struct {
 
 // A Recorder collects reports, in any order, and checks them. It is safe for concurrent
 // use.
-type Ledger struct {
+type Recorder struct {
 	workers int
 
 	mu         sync.Mutex
-	identities map[string]lives // guarded by mu
+	identities map[string]records // guarded by mu
 	pauses     map[string][]Pause
-	strangers  []Reply // replies from activations that have not reported yet
+	unmatched  []Reply // replies from activations that have not reported yet
 	replies    int
 }
 
 // records holds the activations of one identity, keyed by name.
-type lives map[string]*life
+type records map[string]*record
 
 // A record holds the reports about one activation.
-type life struct {
+type record struct {
 	Activation
 
 	entries []Entry
@@ -73,15 +73,15 @@ type life struct {
 // NewRecorder returns an empty Recorder. workers is the number of messages that a process
 // can handle concurrently, and therefore the number of stragglers that each [Pause]
 // excuses.
-func NewLedger(workers int) *Ledger {
-	return &Ledger{workers: workers, identities: make(map[string]lives), pauses: make(map[string][]Pause)}
+func NewRecorder(workers int) *Recorder {
+	return &Recorder{workers: workers, identities: make(map[string]records), pauses: make(map[string][]Pause)}
 }
 
 // Enter records the start of a handler.
-func (l *Ledger) Enter(e Entry) {
+func (l *Recorder) Enter(e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a := l.life(e.Activation)
+	a := l.record(e.Activation)
 	a.entries = append(a.entries, e)
 	if e.Token != a.Token {
 		a.other = &e.Token
@@ -89,7 +89,7 @@ func (l *Ledger) Enter(e Entry) {
 }
 
 // Exit records the end of a handler. Its entry must already be recorded.
-func (l *Ledger) Exit(e Exit) {
+func (l *Recorder) Exit(e Exit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if a := l.identities[e.Identity][e.Name]; a != nil {
@@ -98,7 +98,7 @@ func (l *Ledger) Exit(e Exit) {
 }
 
 // Accept records a reply that a client accepted.
-func (l *Ledger) Accept(r Reply) {
+func (l *Recorder) Accept(r Reply) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.replies++
@@ -107,11 +107,11 @@ func (l *Ledger) Accept(r Reply) {
 
 // credit attributes a reply to its activation, or sets it aside if the activation has not
 // reported yet. The caller must hold l.mu.
-func (l *Ledger) credit(r Reply) {
+func (l *Recorder) credit(r Reply) {
 	a := l.identities[r.Identity][r.Name]
 	switch {
 	case a == nil:
-		l.strangers = append(l.strangers, r)
+		l.unmatched = append(l.unmatched, r)
 	case r.Token != a.Token:
 		a.other = &r.Token
 	case a.latest == nil || a.latest.Sent < r.Sent:
@@ -120,42 +120,42 @@ func (l *Ledger) credit(r Reply) {
 }
 
 // Paused records that a process was paused.
-func (l *Ledger) Stand(p Pause) {
+func (l *Recorder) Paused(p Pause) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pauses[p.Process] = append(l.pauses[p.Process], p)
 }
 
 // record returns the record of a, creating it if necessary. The caller must hold l.mu.
-func (l *Ledger) life(a Activation) *life {
+func (l *Recorder) record(a Activation) *record {
 	all := l.identities[a.Identity]
 	if all == nil {
-		all = make(lives)
+		all = make(records)
 		l.identities[a.Identity] = all
 	}
 	if all[a.Name] == nil {
-		all[a.Name] = &life{Activation: a, exits: make(map[uint64]time.Duration)}
+		all[a.Name] = &record{Activation: a, exits: make(map[uint64]time.Duration)}
 	}
 	return all[a.Name]
 }
 
 // Check checks all reports recorded so far.
-func (l *Ledger) Judge() Verdict {
+func (l *Recorder) Check() Result {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	early := l.strangers
-	l.strangers = nil
+	early := l.unmatched
+	l.unmatched = nil
 	for _, r := range early {
 		l.credit(r) // its activation may have reported in the meantime
 	}
-	t := trial{pauses: l.pauses, workers: l.workers, excused: make(map[Pause]int), known: make(map[straggler]bool)}
+	t := evaluation{pauses: l.pauses, workers: l.workers, excused: make(map[Pause]int), known: make(map[straggler]bool)}
 	t.Identities, t.Replies = len(l.identities), l.replies
 	for _, name := range slices.Sorted(maps.Keys(l.identities)) {
 		t.identity(l.identities[name])
 	}
-	for _, r := range l.strangers {
-		t.find(Stranger, r.Identity, r.Came, "reply from %v, which reported no messages", r.Activation)
+	for _, r := range l.unmatched {
+		t.find(UnknownActivation, r.Identity, r.Received, "reply from %v, which reported no messages", r.Activation)
 	}
 	slices.SortStableFunc(t.Violations, func(a, b Violation) int { return cmp.Compare(a.At, b.At) })
-	return t.Verdict
+	return t.Result
 }

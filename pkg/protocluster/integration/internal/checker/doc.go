@@ -15,4 +15,4 @@
 //
 // Start with report.go for the data types, recorder.go and rules.go for the invariants,
 // and storage.go for the registers. reporter.go and server.go implement the transport.
-package referee
+package checker

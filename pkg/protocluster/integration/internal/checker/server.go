@@ -1,4 +1,4 @@
-package referee
+package checker
 
 import (
 	"bufio"
@@ -12,41 +12,41 @@ import (
 
 // A Server receives reports from each process's [Reporter]. It is safe for concurrent
 // use.
-type Referee struct {
-	*Ledger
+type Server struct {
+	*Recorder
 	*Storage
 
 	listener net.Listener
 	journal  io.Writer
 	running  sync.WaitGroup
 
-	mu      sync.Mutex
-	conns   map[net.Conn]struct{} // guarded by mu; nil after Close
-	heard   map[string]uint64     // number of reports from each process
-	news    chan struct{}         // closed when received changes
-	history []Operation
-	faults  []error // malformed lines and journal errors
+	mu       sync.Mutex
+	conns    map[net.Conn]struct{} // guarded by mu; nil after Close
+	received map[string]uint64     // number of reports from each process
+	changed  chan struct{}         // closed when received changes
+	history  []Operation
+	errs     []error // malformed lines and journal errors
 }
 
 // Start starts a server on a free loopback port. workers is passed to [NewRecorder].
 // Every report is also written to journal, one per line.
-func Start(ctx context.Context, workers int, journal io.Writer) (*Referee, error) {
+func Start(ctx context.Context, workers int, journal io.Writer) (*Server, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("checker: %w", err)
 	}
-	r := &Referee{
-		Ledger: NewLedger(workers), Storage: NewStorage(), listener: listener, journal: journal,
-		conns: make(map[net.Conn]struct{}), heard: make(map[string]uint64), news: make(chan struct{}),
+	r := &Server{
+		Recorder: NewRecorder(workers), Storage: NewStorage(), listener: listener, journal: journal,
+		conns: make(map[net.Conn]struct{}), received: make(map[string]uint64), changed: make(chan struct{}),
 	}
 	r.running.Go(r.accept)
 	return r, nil
 }
 
 // Address returns the address to pass to [Dial].
-func (r *Referee) Address() string { return r.listener.Addr().String() }
+func (r *Server) Address() string { return r.listener.Addr().String() }
 
-func (r *Referee) accept() {
+func (r *Server) accept() {
 	for {
 		conn, err := r.listener.Accept()
 		if err != nil {
@@ -66,7 +66,7 @@ func (r *Referee) accept() {
 
 // admit registers conn so that Close will close it. It returns false if the server is
 // already closed.
-func (r *Referee) admit(conn net.Conn) bool {
+func (r *Server) admit(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.conns == nil {
@@ -78,7 +78,7 @@ func (r *Referee) admit(conn net.Conn) bool {
 
 // serve reads messages from conn until EOF, so it sees the last report of a killed
 // process.
-func (r *Referee) serve(conn net.Conn) {
+func (r *Server) serve(conn net.Conn) {
 	lines := bufio.NewReader(conn)
 	process := ""
 	for {
@@ -86,10 +86,10 @@ func (r *Referee) serve(conn net.Conn) {
 		if err != nil {
 			return // a partial line does not count as a report
 		}
-		var n note
+		var n message
 		if err := json.Unmarshal(line, &n); err != nil {
 			r.mu.Lock()
-			r.faults = append(r.faults, fmt.Errorf("checker: %s sent %q: %w", process, line, err))
+			r.errs = append(r.errs, fmt.Errorf("checker: %s sent %q: %w", process, line, err))
 			r.mu.Unlock()
 			continue
 		}
@@ -97,13 +97,13 @@ func (r *Referee) serve(conn net.Conn) {
 		case n.Process != "":
 			process = n.Process
 		case n.Load != "":
-			err = write(conn, answer{Value: r.Load(n.Load)})
+			err = write(conn, response{Value: r.Load(n.Load)})
 		case n.Save != nil:
-			a := answer{}
+			a := response{}
 			a.Stale, _ = r.Save(n.Save.By, n.Save.Value).(*StaleError) //nolint:errorlint // Save returns no other error
 			err = write(conn, a)
 		default:
-			r.hear(process, n, line)
+			r.receive(process, n, line)
 		}
 		if err != nil {
 			return
@@ -112,7 +112,7 @@ func (r *Referee) serve(conn net.Conn) {
 }
 
 // receive records a report.
-func (r *Referee) hear(process string, n note, line []byte) {
+func (r *Server) receive(process string, n message, line []byte) {
 	switch {
 	case n.Enter != nil:
 		r.Enter(*n.Enter)
@@ -128,33 +128,33 @@ func (r *Referee) hear(process string, n note, line []byte) {
 	}
 	_, err := r.journal.Write(line)
 	if err != nil {
-		r.faults = append(r.faults, fmt.Errorf("checker: journal: %w", err))
+		r.errs = append(r.errs, fmt.Errorf("checker: journal: %w", err))
 	}
-	r.heard[process]++
-	close(r.news)
-	r.news = make(chan struct{})
+	r.received[process]++
+	close(r.changed)
+	r.changed = make(chan struct{})
 }
 
 // Settle waits until the server has received the given number of reports from process.
-func (r *Referee) Settle(ctx context.Context, process string, noted uint64) error {
+func (r *Server) Settle(ctx context.Context, process string, reported uint64) error {
 	for {
 		r.mu.Lock()
-		heard, news := r.heard[process], r.news
+		received, changed := r.received[process], r.changed
 		r.mu.Unlock()
-		if heard >= noted {
+		if received >= reported {
 			return nil
 		}
 		select {
-		case <-news:
+		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("checker: received %d of %d reports from %s: %w", heard, noted, process, context.Cause(ctx))
+			return fmt.Errorf("checker: received %d of %d reports from %s: %w", received, reported, process, context.Cause(ctx))
 		}
 	}
 }
 
 // History returns the operations reported since the previous call, in the order they were
 // received.
-func (r *Referee) History() []Operation {
+func (r *Server) History() []Operation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := r.history
@@ -164,7 +164,7 @@ func (r *Referee) History() []Operation {
 
 // Close closes the listener and all connections. It returns an error if any report was
 // malformed or could not be written to the journal.
-func (r *Referee) Close() error {
+func (r *Server) Close() error {
 	_ = r.listener.Close()
 	r.mu.Lock()
 	for conn := range r.conns {
@@ -175,8 +175,8 @@ func (r *Referee) Close() error {
 	r.running.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.faults) > 0 {
-		return fmt.Errorf("%d errors; first: %w", len(r.faults), r.faults[0])
+	if len(r.errs) > 0 {
+		return fmt.Errorf("%d errors; first: %w", len(r.errs), r.errs[0])
 	}
 	return nil
 }
