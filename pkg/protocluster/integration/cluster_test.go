@@ -25,7 +25,7 @@ import (
 // library.
 const waitTimeout = 30 * time.Second
 
-// Each member has its own loopback address, so all members use the same ports.
+// Each member normally has its own loopback address, so all members use the same ports.
 const (
 	memberPort   = 7000
 	providerPort = 7001
@@ -46,7 +46,7 @@ type testCluster struct {
 	members       []*process // indexed by slot; nil for an empty slot
 	clients       []*process
 	started       int
-	parents       bool  // whether new members run under a parent process
+	layout        layout
 	rounds        int64 // iterations of spin per millisecond
 	stalls        *stalls
 	gone          []*process // processes that the test has ended
@@ -58,6 +58,17 @@ type testCluster struct {
 type size struct {
 	servers, members, clients int
 	stateDB                   string // location of the state store
+	layout                    layout
+}
+
+// layout specifies how the member processes run.
+type layout struct {
+	// sameHost puts all members on one host address, which lets them verify that
+	// another member's process has exited. Otherwise they behave as if they were on
+	// separate machines. It is supported only in strict clusters.
+	sameHost bool
+	// parents runs each member under a parent process.
+	parents bool
 }
 
 // startCluster starts a cluster and waits until all nodes have joined. With no store
@@ -69,7 +80,8 @@ func startCluster(t testing.TB, s size) *testCluster {
 		t.Fatal(err)
 	}
 	pid := os.Getpid()
-	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
+	f := &testCluster{TB: t, root: t, dir: dir, name: filepath.Base(dir), stateDB: s.stateDB, layout: s.layout,
+		network: fmt.Sprintf("127.%d.%d.", 64+pid/256%64, pid%256)}
 	f.rounds = calibrate()
 	f.stalls = watchStalls(t)
 	t.Cleanup(func() { f.cleanLogs() })
@@ -113,7 +125,17 @@ func (f *testCluster) place(slot int) place {
 }
 
 // address returns the listen address of the member in slot.
-func (f *testCluster) address(slot int) string { return f.host(11+slot) + fmt.Sprint(":", memberPort) }
+func (f *testCluster) address(slot int) string {
+	host, port := f.hostPort(slot)
+	return fmt.Sprint(host, ":", port)
+}
+
+func (f *testCluster) hostPort(slot int) (host string, port int) {
+	if f.layout.sameHost {
+		return f.host(11), memberPort + 10*slot
+	}
+	return f.host(11 + slot), memberPort
+}
 
 func (f *testCluster) slots() []int {
 	slots := make([]int, len(f.members))
@@ -138,9 +160,10 @@ func (f *testCluster) start(slots ...int) {
 func (f *testCluster) launchMember(slot int) {
 	f.Helper()
 	f.started++
+	host, port := f.hostPort(slot)
 	f.members[slot] = f.launch(nodeConfig{
-		Process: fmt.Sprintf("member-%d.%d", slot+1, f.started), Host: f.host(11 + slot), Port: memberPort,
-		Place: f.place(slot), Bind: f.host(11+slot) + fmt.Sprint(":", providerPort), Parent: f.parents, StateDB: f.stateDB,
+		Process: fmt.Sprintf("member-%d.%d", slot+1, f.started), Host: host, Port: port,
+		Place: f.place(slot), Bind: f.host(11+slot) + fmt.Sprint(":", providerPort), Parent: f.layout.parents, StateDB: f.stateDB,
 	})
 }
 

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/integration/internal/checker"
+	"github.com/stretchr/testify/require"
+
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 )
 
 // figures collects the rows of a results table.
 type figures struct {
-	busy string // load average before the measurement
 	rows [][4]string
 }
 
@@ -31,94 +31,80 @@ func (f *figures) row(t testing.TB, what, of, result, goal string) {
 	t.Logf("%s (%s): %s; goal: %s", what, of, result, goal)
 }
 
-// TestMeasure measures what the library promises in numbers, and fails only if a
-// promise is broken that is none of time. The environment variable MEASURED names
-// the file that the table goes to, and KILLS says how often to kill, by default
-// 100 times.
+// TestMeasure measures failover and the cost of other faults. It fails if a
+// guarantee is violated, but not if a timing goal is missed.
+//
+// The KILLS environment variable sets the number of failovers per configuration
+// (default 20). If MEASURED names a Markdown file, the results replace its regions
+// <!-- machine -->, <!-- failover --> and <!-- faults -->, each of which extends
+// to the next <!-- end -->.
 func TestMeasure(t *testing.T) {
-	kills, err := strconv.Atoi(cmp.Or(os.Getenv("KILLS"), "100"))
-	if err != nil {
-		t.Fatalf("KILLS: %v", err)
+	kills, err := strconv.Atoi(cmp.Or(os.Getenv("KILLS"), "20"))
+	require.NoError(t, err, "KILLS")
+	require.Positive(t, kills, "KILLS")
+	file := os.Getenv("MEASURED")
+	if file != "" { // fail now rather than after measuring
+		fillRegions(t, file, map[string]string{"machine": "", "failover": "", "faults": ""})
 	}
-	table := &figures{busy: loadAverage()}
-	t.Run("failover", func(t *testing.T) { table.failover(t, kills) })
-	t.Run("five members", func(t *testing.T) {
-		b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 5, clients: 2}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
-		b.converge()
-		measure := func(name string, f func(t *testing.T, b *faultRound)) {
-			t.Run(name, func(t *testing.T) {
-				b.TB = t
-				defer func() { b.TB = b.root }()
-				f(t, b)
-				b.verify()
-			})
-		}
-		measure("steady", table.steady)
-		measure("pauses", table.pauses)
-		measure("restarts", table.restarts)
-		measure("store down", table.storeDown)
-		measure("burn", table.burn)
-	})
-	text := table.text()
-	t.Log("\n" + text)
-	if file := os.Getenv("MEASURED"); file != "" && !t.Failed() {
-		old, _ := os.ReadFile(file)
-		if _, others, ok := strings.Cut(string(old), "\n## "); ok { // which others have measured
-			text += "\n## " + others
-		}
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil { //nolint:gosec // a page to read
-			t.Error(err)
-		}
+	regions := map[string]string{"machine": machine()}
+	t.Run("failover", func(t *testing.T) { regions["failover"] = failoverTable(t, kills) })
+	t.Run("faults", func(t *testing.T) { regions["faults"] = faultTable(t) })
+	t.Logf("\n%s\n%s\n%s", regions["machine"], regions["failover"], regions["faults"])
+	if file != "" && !t.Failed() {
+		require.NoError(t, os.WriteFile(file, []byte(fillRegions(t, file, regions)), 0o644)) //nolint:gosec // a public document
 	}
 }
 
-// failover kills one of three members, again and again, and measures how long it
-// takes until all of 1,000 identities have answered since. Every second member that
-// starts has a parent.
-func (f *figures) failover(t *testing.T, kills int) {
-	b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 3, clients: 1}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
-	identities := names("failover", 1000)
-	took := make(map[bool][]time.Duration) // by whether it had a parent
-	var calm []time.Duration               // the same while nobody is killed
-	for len(took[true]) < kills || len(took[false]) < kills {
-		b.converge()
-		b.answered(b.sweep(identities, waitTimeout))
-		background.Sleep(t.Context(), time.Second+time.Duration(b.rng.IntN(500))*time.Millisecond)
-		begin := checker.Now()
-		calm = append(calm, b.sweep(identities, waitTimeout).Last-begin)
-		slot := b.rng.IntN(len(b.members))
-		victim := b.members[slot]
-		killed := checker.Now()
-		if err := victim.crash(); err != nil {
-			t.Fatal(err)
-		}
-		s := b.sweep(identities, waitTimeout)
-		b.answered(s)
-		t.Logf("%s, with a parent %t, was killed at %s: %v", victim.config.Process, victim.config.Parent,
-			time.Now().Add(killed-checker.Now()).UTC().Format("15:04:05.000"), s.Last-killed)
-		took[victim.config.Parent] = append(took[victim.config.Parent], s.Last-killed)
-		b.kill(slot)
-		b.parents = len(took[true]) <= len(took[false])
-		b.start(slot)
+// fillRegions returns the contents of file with the named regions replaced.
+func fillRegions(t *testing.T, file string, regions map[string]string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	require.NoError(t, err)
+	page := string(data)
+	for name, text := range regions {
+		begin, end := "<!-- "+name+" -->", "<!-- end -->"
+		before, rest, _ := strings.Cut(page, begin)
+		_, after, ok := strings.Cut(rest, end)
+		require.True(t, ok, "%s has no region from %s to %s", file, begin, end)
+		page = before + begin + "\n\n" + text + "\n" + end + after
 	}
-	b.verify()
-	f.row(t, "from kill -9 of one of three members until 1,000 virtual actors answer", fmt.Sprintf("%d kills", len(took[false])),
-		percentiles(took[false]), "p50 ≤ 1.2 s, p99 ≤ 1.6 s")
-	f.row(t, "the same of a member that has a parent, as with `member -parent`", fmt.Sprintf("%d kills, in turns with those", len(took[true])),
-		percentiles(took[true]), "p50 ≤ 0.3 s")
-	f.row(t, "until they answer while nobody is killed, which is part of both", fmt.Sprintf("%d times", len(calm)), percentiles(calm), "–")
+	return page
+}
+
+// faultTable measures the faults other than failover, in a cluster of five members.
+func faultTable(t *testing.T) string {
+	table := new(figures)
+	b := &faultRound{testCluster: startCluster(t, size{servers: 3, members: 5, clients: 2}), rng: rand.New(rand.NewPCG(rand.Uint64(), 0))}
+	b.converge()
+	measure := func(name string, f func(t *testing.T, b *faultRound)) {
+		t.Run(name, func(t *testing.T) {
+			b.TB = t
+			defer func() { b.TB = b.root }()
+			f(t, b)
+			b.verify()
+		})
+	}
+	measure("steady", table.steady)
+	measure("pauses", table.pauses)
+	measure("restarts", table.restarts)
+	measure("store down", table.storeDown)
+	measure("burn", table.burn)
+	return table.text()
 }
 
 // percentiles formats the median, 99th percentile and maximum of times.
 func percentiles(times []time.Duration) string {
 	if len(times) == 0 {
-		return "nothing"
+		return "no samples"
 	}
-	slices.Sort(times)
-	at := func(share float64) time.Duration {
-		return times[min(len(times)-1, int(share*float64(len(times))))].Round(100 * time.Microsecond)
-	}
+	at := func(share float64) time.Duration { return quantile(times, share).Round(100 * time.Microsecond) }
 	return fmt.Sprintf("p50 %v, p99 %v, max %v", at(0.5), at(0.99), at(1))
+}
+
+// quantile sorts times and returns the value at the given share, between 0 and 1.
+func quantile(times []time.Duration, share float64) time.Duration {
+	slices.Sort(times)
+	return times[min(len(times)-1, int(share*float64(len(times))))]
 }
 
 // steady measures request latency and store writes in the absence of faults.
@@ -185,7 +171,7 @@ func (f *figures) restarts(t *testing.T, b *faultRound) {
 	total := b.halt()
 	f.row(t, "Rolling restart of five members", fmt.Sprintf("%d restarts of %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
 		fmt.Sprintf("%d failed (%.3f%%); latency %s", total.failed(),
-			100*float64(total.failed())/float64(total.failed()+total.Answered), percentiles(total.Latencies)), "< 0.1 % failed")
+			100*float64(total.failed())/float64(total.failed()+total.Answered), percentiles(total.Latencies)), "< 0.1% failed")
 }
 
 // storeDown measures a complete outage of the store.
@@ -218,19 +204,15 @@ func (f *figures) burn(t *testing.T, b *faultRound) {
 		fmt.Sprintf("%d leases expired; latency %s", b.lapses()-lapsed, percentiles(total.Latencies)), "no lease expires")
 }
 
-// text is the table, with the machine and the day.
-func (f *figures) text() string {
-	var b strings.Builder
-	b.WriteString("# Measured\n\n")
-	b.WriteString("What faults cost. `make measure` runs a cluster of processes, a Consul of three servers and the clients on one machine, and writes the table that follows.\n\n")
-	fmt.Fprintf(&b, "%s: %s, %d processors, %s; leases of 1 s. Before, the load average was %s.\n\n",
-		time.Now().Format(time.DateOnly), processor(), runtime.NumCPU(), runtime.Version(), f.busy)
-	b.WriteString(f.rowsText())
-	return b.String()
+// machine describes the date and conditions of a measurement that is about to start.
+func machine() string {
+	return fmt.Sprintf("Measured on %s with %s (%d CPUs) and %s.\nThe load average before the run was %s.\n",
+		time.Now().Format(time.DateOnly), processor(), runtime.NumCPU(), runtime.Version(), loadAverage())
 }
 
-func (f *figures) rowsText() string {
-	text := "| what | tried | result | goal |\n|---|---|---|---|\n"
+// text formats the rows as a Markdown table.
+func (f *figures) text() string {
+	text := "| Scenario | Sample | Result | Goal |\n|---|---|---|---|\n"
 	for _, r := range f.rows {
 		text += fmt.Sprintf("| %s | %s | %s | %s |\n", r[0], r[1], r[2], r[3])
 	}

@@ -29,10 +29,10 @@ import (
 func TestMeasureReminders(t *testing.T) {
 	many, err := strconv.Atoi(cmp.Or(os.Getenv("REMINDERS"), "100000"))
 	require.NoError(t, err, "REMINDERS")
-	table := &figures{busy: loadAverage()}
+	table, conditions := new(figures), machine()
 	t.Run("sqlite", func(t *testing.T) { table.reminders(t, "SQLite", filepath.Join(t.TempDir(), "shop.db"), many) })
 	t.Run("postgres", func(t *testing.T) { table.reminders(t, "PostgreSQL", postgrestest.Start(t).URL(), many) })
-	t.Logf("load average before the run: %s\n%s", table.busy, table.rowsText())
+	t.Logf("\n%s\n%s", conditions, table.text())
 }
 
 func (f *figures) reminders(t *testing.T, name, stateDB string, many int) {
