@@ -8,19 +8,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// audit checks the tokens of answers: as long as no user is in two places, no
-// token of a user is older than one before it, and each stands for one
-// activation. Of answers of one user only the order counts, so each has to be
-// there before the next is asked for.
+// An audit checks the fencing tokens in replies. If no user is ever active in two places,
+// each user's tokens never decrease, and each token belongs to exactly one activation.
+// The check depends on the order of replies, so each user must have at most one request
+// in flight.
 type audit struct {
 	newest    map[cluster.Identity]*userpb.Visited
 	checked   int
-	backwards int   // tokens older than the one before
-	odd       int   // answers without a token, or where it does not stand for the activation
-	fault     error // the first of either
+	backwards int   // replies with an older token than the previous one
+	odd       int   // replies whose token is missing or does not match the activation
+	fault     error // the first violation of either type
 }
 
-// check takes in the next answer of id.
+// check checks the next reply from id.
 func (a *audit) check(id cluster.Identity, answer *userpb.Visited) {
 	a.checked++
 	before := a.newest[id]
@@ -35,19 +35,19 @@ func (a *audit) check(id cluster.Identity, answer *userpb.Visited) {
 		return
 	}
 	if a.fault == nil {
-		a.fault = fmt.Errorf("demo: %v answered %s, after %s", id, source(answer), source(before))
+		a.fault = fmt.Errorf("demo: fencing violation: %v replied %s, but previously %s", id, source(answer), source(before))
 	}
 }
 
-// compare tells which of two tokens is newer: a if it is positive.
+// compare returns -1 if a is older than b, 0 if they are equal, and +1 if a is newer.
 func compare(a, b *userpb.Token) int {
 	return cmp.Or(cmp.Compare(a.GetEpoch(), b.GetEpoch()), cmp.Compare(a.GetCounter(), b.GetCounter()))
 }
 
-// source tells where an answer comes from.
+// source describes the origin of a reply.
 func source(v *userpb.Visited) string {
-	return fmt.Sprintf("from %s under token %s, activation %s", v.GetMember(), text(v.GetToken()), v.GetActivation())
+	return fmt.Sprintf("from %s with token %s (activation %s)", v.GetMember(), text(v.GetToken()), v.GetActivation())
 }
 
-// text is a token as people see it.
+// text formats a token for display.
 func text(t *userpb.Token) string { return fmt.Sprintf("%d.%d", t.GetEpoch(), t.GetCounter()) }

@@ -19,12 +19,12 @@ func TestAudit(t *testing.T) {
 		backwards, odd int
 	}{
 		{"one activation", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "a", 5, 1}}, 0, 0},
-		{"the next in the same view", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "b", 5, 2}}, 0, 0},
-		{"the next in a newer view, whose counters begin anew", []reply{{"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}}, 0, 0},
-		{"two users, each by itself", []reply{{"1", "m1", "a", 6, 7}, {"2", "m2", "b", 5, 1}}, 0, 0},
-		{"a zombie's answer", []reply{{"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}, {"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}}, 1, 0},
-		{"an older counter of the same view", []reply{{"1", "m1", "a", 5, 2}, {"1", "m1", "b", 5, 1}}, 1, 0},
-		{"two activations under one token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m2", "b", 5, 1}}, 0, 1},
+		{"new activation in the same view", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "b", 5, 2}}, 0, 0},
+		{"new activation in a newer view, with a lower counter", []reply{{"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}}, 0, 0},
+		{"two independent users", []reply{{"1", "m1", "a", 6, 7}, {"2", "m2", "b", 5, 1}}, 0, 0},
+		{"reply from a stale activation", []reply{{"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}, {"1", "m1", "a", 5, 7}, {"1", "m2", "b", 6, 1}}, 1, 0},
+		{"older counter in the same view", []reply{{"1", "m1", "a", 5, 2}, {"1", "m1", "b", 5, 1}}, 1, 0},
+		{"two activations with one token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m2", "b", 5, 1}}, 0, 1},
 		{"an activation that changes its token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "a", 6, 1}}, 0, 1},
 		{"no token at all", []reply{{"1", "m1", "a", 0, 0}}, 0, 1},
 		{"no token after a token", []reply{{"1", "m1", "a", 5, 1}, {"1", "m1", "b", 0, 0}}, 1, 0},
@@ -40,29 +40,29 @@ func TestAudit(t *testing.T) {
 				a.check(cluster.Identity{Kind: "user", Identity: r.user}, answer)
 			}
 			if a.backwards != row.backwards || a.odd != row.odd || a.checked != len(row.replies) {
-				t.Errorf("%d backwards and %d odd of %d, want %d and %d of %d",
+				t.Errorf("got %d backwards and %d odd in %d replies, want %d and %d in %d",
 					a.backwards, a.odd, a.checked, row.backwards, row.odd, len(row.replies))
 			}
 			if faulty := row.backwards+row.odd > 0; faulty != (a.fault != nil) {
-				t.Errorf("fault = %v, want one: %v", a.fault, faulty)
-			} else if faulty && !strings.Contains(a.fault.Error(), "user/1 answered from m") {
-				t.Errorf("fault = %v, want the user and the member in it", a.fault)
+				t.Errorf("fault = %v, want error: %v", a.fault, faulty)
+			} else if faulty && !strings.Contains(a.fault.Error(), "user/1 replied from m") {
+				t.Errorf("fault = %v, want it to name the user and the member", a.fault)
 			}
 		})
 	}
 }
 
-// A user who counts fewer visits than it has acknowledged has forgotten some.
+// A visit count that does not increase means that acknowledged visits were lost.
 func TestLoad_FindsForgottenVisits(t *testing.T) {
 	l := &load{kept: true, answers: map[cluster.Identity]answer{}, changed: make(chan struct{})}
 	for _, visits := range []int64{1, 2, 5} {
 		l.note(user123, &userpb.Visited{Visits: visits}, nil)
 	}
 	if l.forgot != nil {
-		t.Errorf("forgot = %v, want nothing", l.forgot)
+		t.Errorf("lost = %v, want nil", l.forgot)
 	}
 	l.note(user123, &userpb.Visited{Visits: 1}, nil)
 	if l.forgot == nil {
-		t.Error("nothing was forgotten, want visits 2 to 5")
+		t.Error("lost = nil, want an error for visits 2 to 5")
 	}
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/protocluster/workshop/internal/console"
 )
 
-// board shows how the demo goes: on a terminal a picture that is drawn again
-// and again under the story so far, elsewhere the story alone, a line at a
-// time.
+// A board displays the demo's progress as a log of events. On a terminal, it also keeps a
+// live chart of the members below the log.
 type board struct {
 	out   io.Writer
 	live  bool
@@ -24,23 +23,23 @@ type board struct {
 	mu      sync.Mutex
 	members []*row
 	load    *load
-	drawn   int // lines of the picture on the screen
+	drawn   int // height of the chart on the screen, in lines
 }
 
-// row is what the picture shows of a member.
+// A row is one member's line in the chart.
 type row struct {
 	name, address string
 	note          string
 }
 
-// barWidth is that of 50 users: a row fits into 80 columns.
+// barWidth is the width of a bar for 50 users. It keeps rows within 80 columns.
 const barWidth = 28
 
 func newBoard(out *os.File, plain bool) *board {
 	return &board{out: out, live: !plain && console.Screen(out), start: time.Now()}
 }
 
-// run draws the picture until done is closed.
+// run redraws the chart until done is closed.
 func (b *board) run(done <-chan struct{}) {
 	if !b.live {
 		return
@@ -59,14 +58,14 @@ func (b *board) run(done <-chan struct{}) {
 	}
 }
 
-// add shows another member.
+// add adds a member to the chart.
 func (b *board) add(m *member) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.members = append(b.members, &row{name: m.name, address: m.address})
 }
 
-// mark puts a note behind a member's row.
+// mark sets the note at the end of a member's row.
 func (b *board) mark(name, note string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -77,14 +76,14 @@ func (b *board) mark(name, note string) {
 	}
 }
 
-// watch has the picture show what l knows.
+// watch makes l the chart's data source.
 func (b *board) watch(l *load) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.load = l
 }
 
-// tell adds a line to the story.
+// logf adds a line to the log.
 func (b *board) tell(format string, args ...any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -93,7 +92,7 @@ func (b *board) tell(format string, args ...any) {
 	b.redraw()
 }
 
-// snapshot adds the picture, as it is now, to a story told in plain lines.
+// snapshot prints the current chart, unless it is already displayed live.
 func (b *board) snapshot() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +101,7 @@ func (b *board) snapshot() {
 	}
 }
 
-// clear takes the picture off the screen; b.mu is held.
+// clear erases the chart from the screen. The caller must hold b.mu.
 func (b *board) clear() {
 	if b.drawn > 0 {
 		fmt.Fprintf(b.out, "\x1b[%dA\x1b[J", b.drawn)
@@ -141,11 +140,11 @@ func (b *board) picture() string {
 		line := fmt.Sprintf("    %-3s %-15s %3d users %-*s %s", r.name, r.address, users, barWidth, bar, note)
 		fmt.Fprintln(&s, strings.TrimRight(line, " "))
 	}
-	fmt.Fprintf(&s, "    %d visits answered%s\n\n", now.answered, failures(now))
+	fmt.Fprintf(&s, "    %d visits succeeded%s\n\n", now.answered, failures(now))
 	return s.String()
 }
 
-// failures lists what failed, by what is known of the outcome.
+// failures summarizes the failed visits by outcome.
 func failures(s state) string {
 	if s.failures == 0 {
 		return ", none failed"

@@ -11,7 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// loaded is a load that knows answers of users, one of which is user123.
+// loaded returns a load with replies from the given number of users per member. One of
+// them is user123.
 func loaded(hosts map[string]int) *load {
 	l := &load{answers: make(map[cluster.Identity]answer), failed: map[string]int{"not executed": 2, "outcome unknown": 1}, answered: 7}
 	n := 0
@@ -37,15 +38,15 @@ func TestBoard_PictureShowsWhoHostsHowMany(t *testing.T) {
 	for _, want := range []string{
 		"m1  127.0.0.1:40001  50 users " + strings.Repeat("█", barWidth) + " ← user/123",
 		"m2  127.0.0.1:40002   0 users " + strings.Repeat(" ", barWidth) + " killed",
-		"7 visits answered, 3 failed (2 not executed, 1 outcome unknown)",
+		"7 visits succeeded, 3 failed (2 not executed, 1 outcome unknown)",
 	} {
 		if !strings.Contains(picture, want) {
-			t.Errorf("the picture lacks %q:\n%s", want, picture)
+			t.Errorf("the chart does not contain %q:\n%s", want, picture)
 		}
 	}
 	for line := range strings.Lines(picture) {
 		if n := utf8.RuneCountInString(line); n > 80 {
-			t.Errorf("a line has %d columns, more than a terminal: %q", n, line)
+			t.Errorf("line has %d columns, want at most 80: %q", n, line)
 		}
 	}
 }
@@ -58,8 +59,8 @@ func TestBoard_WithoutATerminalItTellsPlainLines(t *testing.T) {
 	if strings.Contains(out.String(), "\x1b") {
 		t.Errorf("plain output has escape sequences: %q", out.String())
 	}
-	if !strings.Contains(out.String(), "m1 is up\n") || !strings.Contains(out.String(), "visits answered") {
-		t.Errorf("plain output lacks the story or the snapshot: %q", out.String())
+	if !strings.Contains(out.String(), "m1 is up\n") || !strings.Contains(out.String(), "visits succeeded") {
+		t.Errorf("plain output is missing the log or the chart: %q", out.String())
 	}
 }
 
@@ -71,7 +72,7 @@ func TestBoard_ATerminalsPictureIsDrawnOverItself(t *testing.T) {
 	out.Reset()
 	b.tell("second")
 	if want := "\x1b[" + string(rune('0'+lines)) + "A\x1b[J"; !strings.HasPrefix(out.String(), want) {
-		t.Errorf("the second drawing begins with %q, want %q: up by the %d lines of the first", out.String()[:8], want, lines)
+		t.Errorf("the redraw begins with %q, want %q (cursor up %d lines)", out.String()[:8], want, lines)
 	}
 }
 
@@ -86,6 +87,6 @@ func TestMoved_IsByActivation(t *testing.T) {
 		t.Errorf("moved = %v, want m1 to m2", got)
 	}
 	if got := moved(at("m1", "a"), at("m1", "b")); len(got) != 1 {
-		t.Errorf("moved = %v for another activation on the same member, want it told", got)
+		t.Errorf("moved = %v for a new activation on the same member, want one entry", got)
 	}
 }

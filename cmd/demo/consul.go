@@ -14,29 +14,29 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ports"
 )
 
-// agent is a Consul, an etcd or an API server of the demo's own, one process.
+// An agent is a Consul, etcd or Kubernetes API server process that the demo has started.
 type agent struct {
 	process
 
-	front   *http.Server // what is before an API server; nil for others
+	front   *http.Server // the proxy in front of an API server, or nil
 	serving sync.WaitGroup
 
-	url    string // of its HTTP API
-	health string // a path below url
-	status int    // of the answer there, once it answers as a cluster needs it
+	url    string // base URL of the HTTP API
+	health string // path of the readiness check
+	status int    // the status that means ready
 }
 
-// end ends the process, and what is before it.
+// end stops the process and its proxy.
 func (a *agent) end() {
 	a.kill()
 	if a.front != nil {
-		_ = a.front.Close() // streams do not end by themselves
+		_ = a.front.Close() // Shutdown would wait forever for open watches
 		a.serving.Wait()
 	}
 }
 
-// findServer returns the program: given, or else $CONSUL_BIN and the like, or else the
-// one in the PATH, or else the one that make consul and the like make.
+// findServer returns the path of the named server. It tries given, an environment
+// variable such as $CONSUL_BIN, the PATH, and the .bin directory, in that order.
 func findServer(name, given string) (string, error) {
 	variable := strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "_BIN"
 	if program := cmp.Or(given, os.Getenv(variable)); program != "" {
@@ -47,15 +47,14 @@ func findServer(name, given string) (string, error) {
 	}
 	made := ".bin/" + name
 	if _, err := os.Stat(made); err != nil {
-		return "", fmt.Errorf("demo: there is no %s: %w; run make %s, or set %s", name, err, name, variable)
+		return "", fmt.Errorf("demo: %s not found: %w; run \"make %s\" or set %s", name, err, name, variable)
 	}
 	return made, nil
 }
 
-// startConsul runs one that is agent and server, in development mode, which keeps
-// everything in memory.
+// startConsul starts Consul in development mode, as a single in-memory server.
 func startConsul(ctx context.Context, program string) (*agent, error) {
-	for attempt := 1; ; attempt++ { // others may take a port meanwhile
+	for attempt := 1; ; attempt++ { // another process may take a port first
 		free, err := ports.Free(ctx, 3)
 		if err != nil {
 			return nil, fmt.Errorf("demo: %w", err)
@@ -69,7 +68,7 @@ func startConsul(ctx context.Context, program string) (*agent, error) {
 			"-serf-wan-port=-1", "-grpc-port=-1", "-grpc-tls-port=-1", "-dns-port=-1",
 			"-hcl=disable_update_check = true", "-hcl=connect { enabled = false }")
 		if err != nil {
-			return nil, fmt.Errorf("demo: start %s: %w; set CONSUL_BIN to a Consul that works", program, err)
+			return nil, fmt.Errorf("demo: start %s: %w; set CONSUL_BIN to a working Consul binary", program, err)
 		}
 		if err = a.serves(ctx); err == nil {
 			return a, nil
@@ -80,7 +79,7 @@ func startConsul(ctx context.Context, program string) (*agent, error) {
 	}
 }
 
-// serves waits until the agent answers reads that decide.
+// waitReady waits until the agent passes its readiness check.
 func (a *agent) serves(ctx context.Context) error {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -102,7 +101,8 @@ func (a *agent) serves(ctx context.Context) error {
 	return a.ready(ctx, up)
 }
 
-// answers reports whether there is a leader, which can tell that a key is not there.
+// healthy performs the readiness check. For Consul, this is a consistent read of a
+// missing key, which requires a leader.
 func (a *agent) answers(ctx context.Context) bool {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, a.url+a.health, nil)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ports"
 )
 
-// startEtcd runs one of one server, which keeps its data in dir.
+// startEtcd starts a single etcd server that stores its data in dir.
 func startEtcd(ctx context.Context, program, dir string) (*agent, error) {
 	free, err := ports.Free(ctx, 2)
 	if err != nil {
@@ -20,7 +20,7 @@ func startEtcd(ctx context.Context, program, dir string) (*agent, error) {
 		"--listen-client-urls", a.url, "--advertise-client-urls", a.url,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
 	if err != nil {
-		return nil, fmt.Errorf("demo: start %s: %w; set ETCD_BIN to an etcd that works", program, err)
+		return nil, fmt.Errorf("demo: start %s: %w; set ETCD_BIN to a working etcd binary", program, err)
 	}
 	return a, a.serves(ctx)
 }

@@ -19,8 +19,9 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ports"
 )
 
-// startKubernetes runs an API server of Kubernetes, which keeps all in that etcd and its own
-// files in dir. Members reach it without a certificate or a token, as through kubectl proxy.
+// startKubernetes starts a Kubernetes API server that is backed by etcd and keeps its own
+// files in dir. Members connect through a local proxy, like kubectl proxy, so they need
+// no certificate or token.
 func startKubernetes(ctx context.Context, program string, etcd *agent, dir string) (*agent, error) {
 	free, err := ports.Free(ctx, 1)
 	if err != nil {
@@ -51,13 +52,13 @@ func startKubernetes(ctx context.Context, program string, etcd *agent, dir strin
 		"--endpoint-reconciler-type", "none", "--disable-admission-plugins", "ServiceAccount")
 	if err != nil {
 		a.end()
-		return nil, fmt.Errorf("demo: start %s: %w; set KUBE_APISERVER_BIN to an API server that works", program, err)
+		return nil, fmt.Errorf("demo: start %s: %w; set KUBE_APISERVER_BIN to a working kube-apiserver binary", program, err)
 	}
 	return a, a.serves(ctx)
 }
 
-// passTo has a.url answer as the server does that knows the token. Its certificate need not
-// be there yet.
+// startProxy starts a proxy at a.url that forwards requests to server with a bearer
+// token. The certificate file need not exist yet.
 func (a *agent) passTo(ctx context.Context, server *url.URL, token, certificate string) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -81,6 +82,6 @@ func (a *agent) passTo(ctx context.Context, server *url.URL, token, certificate 
 			return (&tls.Dialer{Config: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}}).DialContext(ctx, network, address)
 		}},
 	}}
-	a.serving.Go(func() { _ = a.front.Serve(listener) }) // until end
+	a.serving.Go(func() { _ = a.front.Serve(listener) }) // returns after end is called
 	return nil
 }

@@ -15,36 +15,37 @@ import (
 )
 
 const (
-	pause   = 50 * time.Millisecond  // between two visits of one user, in the story
-	timeout = 500 * time.Millisecond // of one visit
+	pause   = 50 * time.Millisecond  // between a user's visits in the scripted demo
+	timeout = 500 * time.Millisecond // per visit
 )
 
-// answer is what a user said last.
+// answer is a user's latest reply.
 type answer struct {
 	*userpb.Visited
 	at time.Time
 }
 
-// load visits every user again and again, each in a goroutine of its own, and
-// keeps what they answer.
+// A load visits every user repeatedly, with one goroutine per user, and records the
+// replies.
 type load struct {
 	node   *cluster.Cluster
-	pause  time.Duration // between two visits of one user
+	pause  time.Duration // between a user's visits
 	cancel context.CancelFunc
 	wait   sync.WaitGroup
 
 	mu       sync.Mutex
 	answers  map[cluster.Identity]answer
 	answered int
-	failed   map[string]int // by what is known of the outcome
-	example  error          // the last failure
-	audit    *audit         // nil where tokens are not to be expected
-	kept     bool           // users are to remember their visits
-	forgot   error          // the first visit that was acknowledged and is not counted any more
-	changed  chan struct{}  // closed and replaced with each answer
+	failed   map[string]int // keyed by outcome
+	example  error          // the latest failure
+	audit    *audit         // nil if replies have no fencing tokens
+	kept     bool           // users persist their visit counts
+	forgot   error          // the first loss of an acknowledged visit
+	changed  chan struct{}  // closed and replaced after each reply
 }
 
-// startLoad visits users until stop; fenced says that their answers have tokens.
+// startLoad visits users until stop is called. If fenced is true, it audits the fencing
+// tokens in their replies.
 func startLoad(ctx context.Context, node *cluster.Cluster, users []cluster.Identity, pause time.Duration, fenced bool) *load {
 	ctx, cancel := context.WithCancel(ctx)
 	l := &load{
@@ -64,21 +65,21 @@ func startLoad(ctx context.Context, node *cluster.Cluster, users []cluster.Ident
 	return l
 }
 
-// expectMemory has it looked at whether users forget visits that they have acknowledged.
+// expectPersistence enables the check that no acknowledged visit is lost.
 func (l *load) expectMemory() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.kept = true
 }
 
-// stop ends the visits and waits for those under way.
+// stop cancels the visits and waits for their goroutines to exit.
 func (l *load) stop() {
 	l.cancel()
 	l.wait.Wait()
 }
 
 func (l *load) visit(ctx context.Context, id cluster.Identity) {
-	select { // not all at the same time
+	select { // stagger the users
 	case <-time.After(rand.N(l.pause)):
 	case <-ctx.Done():
 	}
@@ -108,7 +109,7 @@ func (l *load) note(id cluster.Identity, reply *userpb.Visited, err error) {
 	}
 	l.answered++
 	if before := l.answers[id].GetVisits(); l.kept && l.forgot == nil && reply.GetVisits() <= before {
-		l.forgot = fmt.Errorf("demo: %v counts visit %d, after it had counted %d", id, reply.GetVisits(), before)
+		l.forgot = fmt.Errorf("demo: %v lost visits: its count is %d, but was previously %d", id, reply.GetVisits(), before)
 	}
 	l.answers[id] = answer{reply, time.Now()}
 	if l.audit != nil {
@@ -118,7 +119,7 @@ func (l *load) note(id cluster.Identity, reply *userpb.Visited, err error) {
 	l.changed = make(chan struct{})
 }
 
-// outcome names what a caller knows after a failure.
+// outcome classifies a failed visit.
 func outcome(err error) string {
 	switch {
 	case errors.Is(err, actor.ErrUnknownOutcome):
@@ -126,18 +127,18 @@ func outcome(err error) string {
 	case errors.Is(err, actor.ErrNotDelivered):
 		return "not executed"
 	}
-	return "refused by the user"
+	return "rejected by the actor"
 }
 
-// state is what the load knows at one moment.
+// state is a snapshot of a load.
 type state struct {
 	answers  map[cluster.Identity]answer
-	hosts    map[string]int // users by the name of the member that answered last
+	hosts    map[string]int // number of users per member, by latest reply
 	answered int
 	failed   map[string]int
 	failures int
 	example  error
-	audit    audit // without its map
+	audit    audit // counters only
 	forgot   error
 }
 
@@ -163,7 +164,7 @@ func (l *load) state() (state, <-chan struct{}) {
 	return s, l.changed
 }
 
-// await waits until ok holds of the state.
+// await waits until ok returns true for the current state.
 func (l *load) await(ctx context.Context, ok func(state) bool) (state, error) {
 	for {
 		s, changed := l.state()
@@ -178,7 +179,7 @@ func (l *load) await(ctx context.Context, ok func(state) bool) (state, error) {
 	}
 }
 
-// since reports whether every user has answered after t.
+// since reports whether every user has replied after t.
 func (s state) since(users []cluster.Identity, t time.Time) bool {
 	for _, id := range users {
 		if !s.answers[id].at.After(t) {

@@ -12,17 +12,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 )
 
-// meeting is how the nodes of the demo find each other: in Consul, etcd or Kubernetes, where
-// they also keep each user to one place at a time, or else by themselves.
+// discovery describes how the nodes find each other: by gossip, or through Consul, etcd
+// or Kubernetes. The latter three also guarantee a single activation per user.
 type meeting struct {
-	consul, etcd *agent // both nil: by themselves
-	kubernetes   *agent // has the etcd for itself
+	consul, etcd *agent // both nil for gossip
+	kubernetes   *agent // if set, etcd is only its backend
 }
 
-// fenced reports whether users are kept to one place.
+// fenced reports whether the single-activation guarantee applies.
 func (m *meeting) fenced() bool { return m.consul != nil || m.etcd != nil }
 
-// flags are those of a member that is to meet the ones that are up.
+// flags returns the flags with which a new member finds the members in up.
 func (m *meeting) flags(up []*member) []string {
 	if m.consul != nil {
 		return []string{"-provider", "consul", "-consul", m.consul.url, "-lookup", "partition"}
@@ -36,7 +36,7 @@ func (m *meeting) flags(up []*member) []string {
 	return []string{"-bind", "127.0.0.1:0", "-seeds", strings.Join(endpoints(up), ",")}
 }
 
-// parts are what the demo itself meets them with.
+// parts returns the provider and lookup for the demo's own node.
 func (m *meeting) parts(up []*member) (cluster.Provider, cluster.IdentityLookup) {
 	if m.consul != nil {
 		return consul.New(consul.WithAddress(m.consul.url)), partition.New()

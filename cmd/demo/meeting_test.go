@@ -18,10 +18,10 @@ func TestMeeting_EachHasItsProviderAndLookup(t *testing.T) {
 		flags   string
 		fenced  bool
 	}{
-		{"by themselves", meeting{}, "-bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
-		{"in Consul", meeting{consul: &agent{url: "http://127.0.0.1:3"}}, "-provider consul -consul http://127.0.0.1:3 -lookup partition", true},
-		{"in etcd", meeting{etcd: &agent{url: "http://127.0.0.1:4"}}, "-provider etcd -etcd http://127.0.0.1:4 -lookup partition", true},
-		{"in Kubernetes", meeting{etcd: &agent{}, kubernetes: &agent{url: "http://127.0.0.1:5"}},
+		{"gossip", meeting{}, "-bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
+		{"Consul", meeting{consul: &agent{url: "http://127.0.0.1:3"}}, "-provider consul -consul http://127.0.0.1:3 -lookup partition", true},
+		{"etcd", meeting{etcd: &agent{url: "http://127.0.0.1:4"}}, "-provider etcd -etcd http://127.0.0.1:4 -lookup partition", true},
+		{"Kubernetes", meeting{etcd: &agent{}, kubernetes: &agent{url: "http://127.0.0.1:5"}},
 			"-provider kubernetes -kubernetes http://127.0.0.1:5 -lookup partition", true},
 	}
 	for _, row := range rows {

@@ -6,26 +6,26 @@ import (
 	"fmt"
 )
 
-// member is a cluster member that runs as a process of its own.
+// A member is a cluster member that runs in its own process.
 type member struct {
 	process
 
-	address  string // of its remote
-	endpoint string // of its membership provider: a seed for others
-	page     string // the URL of its live page, if it serves one
+	address  string // its remote address
+	endpoint string // its gossip address, which other nodes use as a seed
+	page     string // the URL of its dashboard, if any
 }
 
-// startMember runs the program and returns once it says that it is up.
+// startMember starts program and waits until it logs that it is up.
 func startMember(ctx context.Context, program, name string, flags []string) (*member, error) {
 	m := &member{process: process{name: name}}
 	up := make(chan struct{})
 	read := func(line string) {
 		var entry struct{ Msg, Address, Endpoint, URL string }
 		if json.Unmarshal([]byte(line), &entry) != nil {
-			return // not a line of the log
+			return // not a JSON log line
 		}
 		switch {
-		case m.address != "": // who was up may read these
+		case m.address != "": // once the member is up, other goroutines read its fields
 		case entry.Endpoint != "":
 			m.endpoint = entry.Endpoint
 		case entry.URL != "":
@@ -37,7 +37,7 @@ func startMember(ctx context.Context, program, name string, flags []string) (*me
 	}
 	args := append([]string{"-name", name, "-cluster", clusterName, "-log-level", "debug"}, flags...)
 	if err := m.start(read, program, args...); err != nil {
-		return nil, fmt.Errorf("demo: start %s: %w; build it with make demo", program, err)
+		return nil, fmt.Errorf("demo: start %s: %w; run \"make demo\" to build it", program, err)
 	}
 	if err := m.ready(ctx, up); err != nil {
 		return nil, err
@@ -45,20 +45,20 @@ func startMember(ctx context.Context, program, name string, flags []string) (*me
 	return m, nil
 }
 
-// drain asks the member to leave and waits until it has; a status other than 0
-// is an error.
+// drain asks the member to leave and waits for it to exit. It returns an error if the
+// exit status is not 0.
 func (m *member) drain(ctx context.Context) error {
 	if err := m.terminate(); err != nil {
-		return fmt.Errorf("demo: %s cannot be told to leave: %w", m.name, err)
+		return fmt.Errorf("demo: failed to ask %s to leave: %w", m.name, err)
 	}
 	select {
 	case <-m.ended:
 	case <-ctx.Done():
 		m.kill()
-		return fmt.Errorf("demo: %s did not leave in time; it said:\n%s", m.name, m.lastWords())
+		return fmt.Errorf("demo: %s did not leave in time; recent output:\n%s", m.name, m.lastWords())
 	}
 	if m.err != nil {
-		return fmt.Errorf("demo: %s left with %w; it said:\n%s", m.name, m.err, m.lastWords())
+		return fmt.Errorf("demo: %s failed while leaving: %w; recent output:\n%s", m.name, m.err, m.lastWords())
 	}
 	return nil
 }

@@ -15,25 +15,25 @@ import (
 )
 
 const (
-	// pageVisits is how often a user is visited while people look on.
+	// pageVisits is the interval between a user's visits in dashboard mode.
 	pageVisits = 500 * time.Millisecond
-	// away is how long a member that has ended stays away.
+	// restartDelay is the time before an exited member is restarted.
 	away = 8 * time.Second
 )
 
-// exhibition is the demo as people watch it on the live page: members, a load, and
-// no story but what they do to the members.
+// dashboardMode runs the members and the load without a script. The viewer injects faults
+// and watches their effects on the dashboard.
 type exhibition struct {
-	address string // of the page
+	address string // the dashboard's listen address
 	users   int
 
 	reporter *dashboard.Reporter
 	page     *dashboard.Page
 
-	mu sync.Mutex // of demo.members, once members are started anew
+	mu sync.Mutex // guards demo.members once restarts are possible
 }
 
-// watched makes the demo's own node one that serves the page.
+// newNode creates the demo's own node. If e is not nil, it also creates the dashboard.
 func (e *exhibition) watched(config *cluster.Config) *cluster.Cluster {
 	system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(io.Discard, nil))))
 	if e == nil {
@@ -45,8 +45,8 @@ func (e *exhibition) watched(config *cluster.Config) *cluster.Cluster {
 	return node
 }
 
-// memberFlags are those of a member that the page asks. The first serves a page as
-// well.
+// memberFlags returns the flags that make a member report to the dashboard. The first
+// member also serves a dashboard of its own.
 func (e *exhibition) memberFlags(name string) []string {
 	switch {
 	case e == nil:
@@ -57,7 +57,7 @@ func (e *exhibition) memberFlags(name string) []string {
 	return []string{"-dashboard-reports", "-dashboard-names"}
 }
 
-// show serves the page until ctx ends, and starts members anew that have ended.
+// show serves the dashboard until ctx is done, restarting members that exit.
 func (d *demo) show(ctx context.Context, node *cluster.Cluster) error {
 	e := d.exhibition
 	listener, err := e.page.Listen(ctx, e.address)
@@ -69,9 +69,9 @@ func (d *demo) show(ctx context.Context, node *cluster.Cluster) error {
 		d.users = append(d.users, cluster.Identity{Kind: "user", Identity: fmt.Sprint(1 + n)})
 	}
 	load := startLoad(ctx, node, d.users, pageVisits, d.meeting.fenced())
-	d.board.tell("kill -9 a member, or kill -STOP and later kill -CONT it, and watch; Ctrl-C ends everything")
+	d.board.tell("try kill -9 on a member, or kill -STOP followed by kill -CONT; press Ctrl-C to quit")
 	d.tellOfPage(d.members[0])
-	d.board.tell("the live page is http://%s/", listener.Addr())
+	d.board.tell("open the dashboard at http://%s/", listener.Addr())
 	var keeping sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
 	for i := range d.members {
@@ -84,7 +84,7 @@ func (d *demo) show(ctx context.Context, node *cluster.Cluster) error {
 	return err
 }
 
-// keep starts the member of that number anew, under its name, whenever it has ended.
+// supervise restarts member i under the same name whenever it exits.
 func (d *demo) keep(ctx context.Context, i int) {
 	m, _ := d.others(i)
 	for {
@@ -93,7 +93,7 @@ func (d *demo) keep(ctx context.Context, i int) {
 		case <-ctx.Done():
 			return
 		}
-		d.board.tell("%s has ended; it is started anew in %v", m.name, away)
+		d.board.tell("%s exited; restarting it in %v", m.name, away)
 		select {
 		case <-time.After(away):
 		case <-ctx.Done():
@@ -102,7 +102,7 @@ func (d *demo) keep(ctx context.Context, i int) {
 		_, others := d.others(i)
 		next, err := startMember(ctx, d.program, m.name, append(d.meeting.flags(others), d.exhibition.memberFlags(m.name)...))
 		if err != nil {
-			d.board.tell("%s was not started: %v", m.name, err)
+			d.board.tell("failed to restart %s: %v", m.name, err)
 			continue
 		}
 		d.board.tell("%s is up at %s, process %d", next.name, next.address, next.cmd.Process.Pid)
@@ -113,15 +113,15 @@ func (d *demo) keep(ctx context.Context, i int) {
 	}
 }
 
-// tellOfPage says where a member serves a page, if it does: at another port each
-// time that it starts.
+// logDashboard logs the URL of m's dashboard, if it has one. The port changes with every
+// restart.
 func (d *demo) tellOfPage(m *member) {
 	if m.page != "" {
-		d.board.tell("%s serves a live page too, as any member can: %s", m.name, m.page)
+		d.board.tell("any member can serve a dashboard; %s has one at %s", m.name, m.page)
 	}
 }
 
-// others returns the member of that number, and all others.
+// others returns member i and all other members.
 func (d *demo) others(i int) (m *member, others []*member) {
 	d.exhibition.mu.Lock()
 	defer d.exhibition.mu.Unlock()

@@ -4,10 +4,10 @@ package main
 
 import "errors"
 
-var errNoPause = errors.New("demo: no process can be made to stand still on this system")
+var errNoPause = errors.New("demo: pausing a process is not supported on this operating system")
 
-// stop says that it cannot be done here.
+// stop is not supported on this operating system.
 func (p *process) stop() error { return errNoPause }
 
-// proceed undoes stop.
+// resume undoes stop.
 func (p *process) proceed() error { return errNoPause }

@@ -4,11 +4,11 @@ package main
 
 import "syscall"
 
-// terminate asks the process to end by itself.
+// terminate asks the process to exit gracefully.
 func (p *process) terminate() error { return p.signal(syscall.SIGTERM) }
 
-// stop has the process stand still until proceed, as kill -STOP does.
+// stop pauses the process, like kill -STOP.
 func (p *process) stop() error { return p.signal(syscall.SIGSTOP) }
 
-// proceed undoes stop.
+// resume undoes stop.
 func (p *process) proceed() error { return p.signal(syscall.SIGCONT) }

@@ -11,22 +11,22 @@ import (
 	"syscall"
 )
 
-// process is a program that the demo has started, and ends.
+// A process is a child process of the demo.
 type process struct {
 	name  string
 	cmd   *exec.Cmd
-	ended chan struct{} // closed when the process is gone and all it wrote was read
+	ended chan struct{} // closed after the process has exited and its output has been read
 	err   error         // the exit status, once ended is closed
 
 	mu   sync.Mutex
-	last []string // the lines it wrote last
+	last []string // the most recent lines of output
 }
 
-// start runs a program; read sees each line that it writes, in order. The
-// program has no environment: nothing that is said there is for it.
+// start runs program and calls read with each line of its output, in order. The program
+// gets an empty environment, so the user's settings cannot affect it.
 func (p *process) start(read func(line string), program string, args ...string) error {
 	p.ended = make(chan struct{})
-	p.cmd = exec.Command(program, args...) //nolint:noctx // ended by kill or by a signal, not with a ctx
+	p.cmd = exec.Command(program, args...) //nolint:noctx // stopped by a signal, not a context
 	p.cmd.Env = []string{}
 	prepare(p.cmd)
 	out, in := io.Pipe()
@@ -46,7 +46,7 @@ func (p *process) start(read func(line string), program string, args ...string) 
 	return nil
 }
 
-// follow reads what the process writes until its end.
+// follow reads the process's output until EOF.
 func (p *process) follow(out io.Reader, read func(line string)) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
@@ -57,20 +57,20 @@ func (p *process) follow(out io.Reader, read func(line string)) {
 		p.mu.Unlock()
 		read(lines.Text())
 	}
-	_, _ = io.Copy(io.Discard, out) // a line too long must not block the process
+	_, _ = io.Copy(io.Discard, out) // an overlong line must not block the process
 }
 
-// ready waits until up is closed. If the process ends before or ctx does, the
-// process is gone and the error has its last words.
+// ready waits until up is closed. If the process exits or ctx is done first, ready makes
+// sure that the process has exited and returns an error with its recent output.
 func (p *process) ready(ctx context.Context, up <-chan struct{}) error {
 	select {
 	case <-up:
 		return nil
 	case <-p.ended:
-		return fmt.Errorf("demo: %s ended before it was up: %w; it said:\n%s", p.name, p.err, p.lastWords())
+		return fmt.Errorf("demo: %s exited during startup: %w; recent output:\n%s", p.name, p.err, p.lastWords())
 	case <-ctx.Done():
 		p.kill()
-		return fmt.Errorf("demo: %s is not up in time: %w; it said:\n%s", p.name, context.Cause(ctx), p.lastWords())
+		return fmt.Errorf("demo: %s did not start in time: %w; recent output:\n%s", p.name, context.Cause(ctx), p.lastWords())
 	}
 }
 
@@ -80,11 +80,11 @@ func (p *process) lastWords() string {
 	return strings.Join(p.last, "\n")
 }
 
-// kill ends the process at once, as kill -9 does, and waits for it. One that is
-// stopped ends as well.
+// kill kills the process, like kill -9, and waits for it to exit. It also works on a
+// paused process.
 func (p *process) kill() {
 	if p.cmd != nil && p.cmd.Process != nil {
-		_ = p.cmd.Process.Kill() // it may have ended
+		_ = p.cmd.Process.Kill() // it may have exited already
 		<-p.ended
 	}
 }
@@ -96,7 +96,7 @@ func (p *process) signal(s syscall.Signal) error {
 	return nil
 }
 
-// gone reports whether the process has ended.
+// exited reports whether the process has exited.
 func (p *process) gone() bool {
 	select {
 	case <-p.ended:

@@ -5,8 +5,7 @@ import (
 	"syscall"
 )
 
-// prepare has the system kill the process if the demo is killed itself,
-// and cannot do it.
+// prepare makes the kernel kill the process if the demo dies without cleaning up.
 func prepare(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }

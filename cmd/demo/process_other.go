@@ -4,6 +4,6 @@ package main
 
 import "os/exec"
 
-// prepare does nothing: only Linux ends a process with the one that started it. The demo
-// has to be killed for that to matter.
+// prepare does nothing, because only Linux can kill a child when its parent dies. This
+// matters only if the demo itself is killed.
 func prepare(*exec.Cmd) {}

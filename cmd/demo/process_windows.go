@@ -6,8 +6,9 @@ import (
 	"github.com/protocluster/workshop/internal/console"
 )
 
-// prepare gives the process a group of its own, which terminate needs.
+// prepare puts the process in its own process group, which terminate requires.
 func prepare(cmd *exec.Cmd) { console.Group(cmd) }
 
-// terminate asks the process to end by itself. Windows has no SIGTERM that could be sent.
+// terminate asks the process to exit gracefully. It sends a console interrupt, because
+// Windows has no SIGTERM.
 func (p *process) terminate() error { return console.Interrupt(p.cmd) }

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// sleeper is a process that would go on for long.
+// sleeper starts a long-running process.
 func sleeper(t *testing.T) *process {
 	t.Helper()
 	p := &process{name: "sleeper"}
@@ -35,7 +35,7 @@ func TestProcess_KillEndsOneThatIsStopped(t *testing.T) {
 	}
 	p.kill()
 	if !p.gone() {
-		t.Error("a process that was stopped is there after kill")
+		t.Error("the paused process is still running after kill")
 	}
 }
 
@@ -47,7 +47,7 @@ func TestProcess_NotReadyInTimeItIsGone(t *testing.T) {
 		t.Errorf("ready = %v, want the cause", err)
 	}
 	if !p.gone() {
-		t.Error("a process that was not ready in time is there")
+		t.Error("the process is still running after ready timed out")
 	}
 }
 
@@ -57,15 +57,14 @@ func TestProcess_TheErrorOfOneThatEndsHasItsLastWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := p.ready(t.Context(), nil)
-	for _, want := range []string{"sh ended before it was up", "exit status 3", "no luck"} {
+	for _, want := range []string{"sh exited during startup", "exit status 3", "no luck"} {
 		if !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("ready = %v, want %q in it", err, want)
+			t.Errorf("ready = %v, want it to contain %q", err, want)
 		}
 	}
 }
 
-// What the demo has started ends with it, also when it is told to end in the
-// middle of the story.
+// The demo stops all its child processes, even if it is interrupted partway through.
 func TestDemo_EndsEverythingWhenInterrupted(t *testing.T) {
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "../member", ".")
@@ -105,19 +104,20 @@ func interrupt(t *testing.T, bin, provider string) {
 		}
 	}
 	if err := demo.Wait(); err == nil || demo.ProcessState.ExitCode() != 1 || !strings.Contains(complaint.String(), "interrupt") {
-		t.Errorf("the demo ends with %v and says %q; want status 1, and that it was interrupted", err, complaint.String())
+		t.Errorf("the demo exited with %v and printed %q; want status 1 and a message about the interrupt", err, complaint.String())
 	}
 	if len(started) < 3 {
-		t.Fatalf("the demo tells of the processes %v, want all", started)
+		t.Fatalf("the demo reported processes %v, want at least 3", started)
 	}
 	for _, pid := range started {
 		if err := syscall.Kill(pid, 0); err == nil {
-			t.Errorf("process %d is there after the demo", pid)
+			t.Errorf("process %d is still running after the demo", pid)
 		}
 	}
 }
 
-// consulOrSkip is a Consul for a demo that runs in this folder.
+// consulOrSkip returns the absolute path of the Consul binary, or skips the test if there
+// is none.
 func consulOrSkip(t *testing.T) string {
 	t.Helper()
 	t.Chdir("../..")

@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// nap is how long the member sleeps: several leases.
+// pauseDuration is how long the member is paused. It spans several leases.
 const nap = 3 * time.Second
 
-// sleep stops the member that hosts user/123, and lets it go on when others host
-// its users. It has not noticed anything, and yet must not answer for them.
+// pauseMember pauses the member that hosts user/123 and resumes it after its users have
+// moved. The member still has its old view, but must not serve those users.
 func (d *demo) sleep(ctx context.Context) (string, error) {
 	before, _ := d.load.state()
 	m := d.host(before)
 	lost := of(m, before)
-	d.board.tell("kill -STOP %s, which hosts user/123 and %d more, for %v", m.name, len(lost)-1, nap)
-	d.board.mark(m.name, "asleep")
+	d.board.tell("kill -STOP %s, which hosts user/123 and %d other users, for %v", m.name, len(lost)-1, nap)
+	d.board.mark(m.name, "paused")
 	if err := m.stop(); err != nil {
 		return "", err
 	}
@@ -32,7 +32,7 @@ func (d *demo) sleep(ctx context.Context) (string, error) {
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
 	}
-	d.board.tell("kill -CONT %s: it goes on where it was, in a view that has passed", m.name)
+	d.board.tell("kill -CONT %s: it resumes with an outdated view and an expired lease", m.name)
 	d.board.mark(m.name, "")
 	if err := m.proceed(); err != nil {
 		return "", err
@@ -40,41 +40,42 @@ func (d *demo) sleep(ctx context.Context) (string, error) {
 	if err := d.returned(ctx, m); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("kill -STOP %s: user/123 answered again after %.2f s; kill -CONT: it came back as another member",
+	return fmt.Sprintf("kill -STOP %s: user/123 recovered in %.2f s; kill -CONT: it rejoined as a new member",
 		m.name, back.Seconds()), nil
 }
 
-// replaced waits until others answer for what m has lost, and returns when
-// user/123 did.
+// replaced waits until other members serve all of m's users, and returns how long
+// user/123 took to recover.
 func (d *demo) replaced(ctx context.Context, m *member, before state, lost []cluster.Identity) (time.Duration, error) {
 	from := time.Now()
-	again, err := d.await(ctx, "user/123 does not answer", func(s state) bool { return s.answers[user123].Member != m.name })
+	again, err := d.await(ctx, "user/123 did not recover", func(s state) bool { return s.answers[user123].Member != m.name })
 	if err != nil {
 		return 0, err
 	}
 	back := time.Since(from)
-	d.board.tell("user/123 answers again, from %s, %.2f s after that", again.answers[user123].Member, back.Seconds())
-	d.board.tell("its token is %s now, and was %s", text(again.answers[user123].Token), text(before.answers[user123].Token))
-	after, err := d.await(ctx, "not all users of "+m.name+" answer from others", func(s state) bool { return s.hosts[m.name] == 0 })
+	d.board.tell("user/123 recovered on %s after %.2f s", again.answers[user123].Member, back.Seconds())
+	d.board.tell("its fencing token is now %s (previously %s)", text(again.answers[user123].Token), text(before.answers[user123].Token))
+	after, err := d.await(ctx, "some users of "+m.name+" did not recover", func(s state) bool { return s.hosts[m.name] == 0 })
 	if err != nil {
 		return 0, err
 	}
 	for _, id := range lost {
 		if now, was := after.answers[id].Token, before.answers[id].Token; compare(now, was) <= 0 {
-			return 0, fmt.Errorf("demo: %v answers under token %s, which is no newer than %s on %s", id, text(now), text(was), m.name)
+			return 0, fmt.Errorf("demo: %v replied with token %s, which "+
+				"is not newer than token %s on %s", id, text(now), text(was), m.name)
 		}
 	}
-	d.board.tell("its %d users answer from others, each under a newer token; %d visits failed meanwhile",
+	d.board.tell("all %d users recovered with newer tokens; %d visits failed in the meantime",
 		len(lost), after.failures-before.failures)
 	d.board.snapshot()
 	return back, nil
 }
 
-// returned waits until m, that goes on, has its share as a new member.
+// returned waits until m has rejoined as a new member and hosts its share of the users.
 func (d *demo) returned(ctx context.Context, m *member) error {
 	from := time.Now()
 	before, _ := d.load.state()
-	if _, err := d.await(ctx, m.name+" does not come back", func(s state) bool { return s.hosts[m.name] > 0 }); err != nil {
+	if _, err := d.await(ctx, m.name+" did not rejoin", func(s state) bool { return s.hosts[m.name] > 0 }); err != nil {
 		return err
 	}
 	back := time.Since(from)
@@ -82,19 +83,19 @@ func (d *demo) returned(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	d.board.tell("%s is back as another member, %.2f s after that, and hosts %d users, each activated anew",
+	d.board.tell("%s rejoined as a new member after %.2f s and hosts %d users, all newly activated",
 		m.name, back.Seconds(), after.hosts[m.name])
-	d.board.tell("tokens that went backwards: %d of %d", after.audit.backwards, after.audit.checked)
+	d.board.tell("stale fencing tokens: %d in %d replies", after.audit.backwards, after.audit.checked)
 	d.board.snapshot()
 	for id, move := range moved(before, after) {
 		if move[1] != m.name {
-			return fmt.Errorf("demo: %v moved from %s to %s; only %s should gain", id, move[0], move[1], m.name)
+			return fmt.Errorf("demo: %v moved from %s to %s, but users should move only to %s", id, move[0], move[1], m.name)
 		}
 	}
 	return nil
 }
 
-// of lists the users that m answered for last.
+// usersOn returns the users whose latest reply came from m.
 func of(m *member, s state) []cluster.Identity {
 	var users []cluster.Identity
 	for id, a := range s.answers {
