@@ -12,11 +12,11 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/report"
 )
 
-// compare runs this library and that of the program f.against in turns, and prints what
-// differs beyond the noise.
+// compare alternates between this build and the build named by -against, and reports
+// which differences are statistically significant.
 func compare(ctx context.Context, chosen []bench.Workload, f *flags, out io.Writer) error {
 	if f.page != "" {
-		return errors.New("benchmarks: -write takes all contenders, and -against only two; choose one of them")
+		return errors.New("benchmarks: -write and -against cannot be used together")
 	}
 	var results []bench.Result
 	for _, w := range chosen {
@@ -30,7 +30,8 @@ func compare(ctx context.Context, chosen []bench.Workload, f *flags, out io.Writ
 	return errors.Join(report.Changes(out, results), failures(results))
 }
 
-// versions has the workload's first contender twice: of this program, and of the other.
+// versions returns w with two contenders: this library in this build, and in the other
+// build.
 func versions(w bench.Workload, f *flags) bench.Workload {
 	args := []string{w.Name, bench.Protocluster, strconv.FormatBool(f.quick)}
 	w.Contenders = []bench.Contender{
@@ -38,7 +39,7 @@ func versions(w bench.Workload, f *flags) bench.Workload {
 		apart.Contender(f.against, report.Before, args...),
 	}
 	if !f.quick {
-		w.Slices = max(w.Slices, 2) // new processes for each round
+		w.Slices = max(w.Slices, 2) // use new processes for each round
 	}
 	return w
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// The variables by which the process of a contender, and a server of its, are
-// told the files for their CPU profiles.
+// These environment variables pass the paths of CPU profiles to a contender's process and
+// to its server.
 const (
 	contenderProfile = "BENCHMARKS_PROFILE"
 	serverProfile    = "BENCHMARKS_SERVER_PROFILE"
 )
 
-// flags are what the command line says.
+// flags holds the command-line options.
 type flags struct {
 	quick      bool
 	list       bool
@@ -30,27 +30,27 @@ type flags struct {
 	against    string
 	options    bench.Options
 
-	cpuProfile, serverProfile string // files
+	cpuProfile, serverProfile string // file paths
 }
 
 func parseFlags(args []string, out io.Writer) (*flags, error) {
 	f := &flags{}
 	set := flag.NewFlagSet("benchmarks", flag.ContinueOnError)
 	set.SetOutput(out)
-	workloads := set.String("run", "", "`regexp` of the workloads to run; all if empty")
-	contenders := set.String("contenders", "", "`regexp` of the contenders to run; all if empty")
-	set.BoolVar(&f.list, "list", false, "list the workloads and run none")
-	set.BoolVar(&f.quick, "quick", false, "run small workloads in one round, to see that all is right and not how fast")
-	set.IntVar(&f.options.Rounds, "rounds", 5, "how often each contender runs and counts")
-	set.StringVar(&f.against, "against", "", "`file` of this program, built with another version of the library, to compare with")
-	set.StringVar(&f.page, "write", "", "`file` of the page that gets the tables, with a picture and all samples beside it")
-	set.StringVar(&f.cpuProfile, "cpuprofile", "", "`file` for a CPU profile of the (last) process of a contender; choose one for it")
-	set.StringVar(&f.serverProfile, "serverprofile", "", "`file` for one of the contender's other process, if it has one")
+	workloads := set.String("run", "", "run only the workloads that match `regexp`")
+	contenders := set.String("contenders", "", "run only the contenders that match `regexp`")
+	set.BoolVar(&f.list, "list", false, "list the workloads without running them")
+	set.BoolVar(&f.quick, "quick", false, "run one small round of each workload, to check correctness rather than speed")
+	set.IntVar(&f.options.Rounds, "rounds", 5, "number of measured rounds per contender")
+	set.StringVar(&f.against, "against", "", "compare with `file`, a build of this program that uses another version of the library")
+	set.StringVar(&f.page, "write", "", "write the tables to the Markdown `file`, and the chart and samples next to it")
+	set.StringVar(&f.cpuProfile, "cpuprofile", "", "write a CPU profile of the contender's last process to `file`; select one contender")
+	set.StringVar(&f.serverProfile, "serverprofile", "", "write a CPU profile of the contender's server process, if any, to `file`")
 	if err := set.Parse(args); err != nil {
 		return nil, err
 	}
 	if set.NArg() > 0 {
-		return nil, fmt.Errorf("benchmarks: %q is no flag; choose workloads with -run", set.Args())
+		return nil, fmt.Errorf("benchmarks: unexpected arguments %q; use -run to select workloads", set.Args())
 	}
 	if f.quick {
 		f.options.Rounds, f.options.Cold = 1, true
@@ -61,7 +61,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	return f, errors.Join(errs[:]...)
 }
 
-// choose returns those of all that the flags name.
+// choose returns the workloads and contenders that the flags select.
 func (f *flags) choose(all []bench.Workload) []bench.Workload {
 	var chosen []bench.Workload
 	for _, w := range all {
@@ -75,7 +75,8 @@ func (f *flags) choose(all []bench.Workload) []bench.Workload {
 	return chosen
 }
 
-// profile begins a CPU profile, if there is a name for it; stop ends it.
+// profile starts writing a CPU profile to the named file. It does nothing if name is
+// empty.
 func profile(name string) (stop func(), err error) {
 	if name == "" {
 		return func() {}, nil
@@ -89,6 +90,6 @@ func profile(name string) (stop func(), err error) {
 	}
 	return func() {
 		pprof.StopCPUProfile()
-		_ = file.Close() // the profile is for a person, who sees whether it is there
+		_ = file.Close() // best effort
 	}, nil
 }

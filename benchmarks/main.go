@@ -1,5 +1,5 @@
-// Command benchmarks measures this library beside protoactor-go and beside what
-// the machine can do at most: see README.md, and -help.
+// Command benchmarks compares this library with protoactor-go and with baselines that use
+// no actors. See README.md, or run it with -help.
 package main
 
 import (
@@ -43,14 +43,14 @@ func main() {
 	}
 }
 
-// begin runs what args select, or one of the processes that this starts.
+// begin runs the benchmarks, or a server if this is a subprocess.
 func begin(ctx context.Context, args []string) error {
 	if len(args) < 2 || args[0] != process.Command {
 		return run(ctx, args, os.Stdout, os.Stderr)
 	}
 	server, ok := servers()[args[1]]
 	if !ok {
-		return fmt.Errorf("benchmarks: no contender is called %q", args[1])
+		return fmt.Errorf("benchmarks: unknown server %q", args[1])
 	}
 	name := os.Getenv(serverProfile)
 	if args[1] == apart.Server {
@@ -64,16 +64,16 @@ func begin(ctx context.Context, args []string) error {
 	return process.Serve(ctx, server, args[2:])
 }
 
-// workloads returns all there are.
+// workloads returns all workloads.
 func workloads(quick bool) []bench.Workload {
 	all := slices.Concat(local.Workloads(quick), remote.Workloads(quick), cluster.Workloads(quick))
 	limited := processors.Workloads(all, map[string]string{
-		"local/tell/8to8": "tells", "local/ask/64to64": "asks", "cluster/request/half/64": "requests",
+		"local/tell/8to8": "local messages", "local/ask/64to64": "local requests", "cluster/request/half/64": "cluster requests",
 	})
 	return slices.Concat(all, services(quick), crowd.Workloads(quick), limited)
 }
 
-// servers returns what other processes run, by name.
+// servers returns the servers that run in subprocesses, keyed by name.
 func servers() map[string]process.Server {
 	all := remote.Servers()
 	maps.Copy(all, cluster.Servers())
@@ -82,8 +82,7 @@ func servers() map[string]process.Server {
 	return all
 }
 
-// apartFrom has each contender of w in a process of its own, which find knows it
-// by.
+// isolated returns w with each contender in its own process.
 func apartFrom(w bench.Workload, quick bool) bench.Workload {
 	contenders := w.Contenders
 	w.Contenders = nil
@@ -93,7 +92,7 @@ func apartFrom(w bench.Workload, quick bool) bench.Workload {
 	return w
 }
 
-// find returns the contender that apartFrom has given those arguments.
+// find returns the contender identified by args, which come from isolated.
 func find(args []string) (bench.Contender, error) {
 	if len(args) == 3 {
 		for _, w := range workloads(args[2] == "true") {
@@ -104,11 +103,11 @@ func find(args []string) (bench.Contender, error) {
 			}
 		}
 	}
-	return bench.Contender{}, fmt.Errorf("benchmarks: no contender is %q", args)
+	return bench.Contender{}, fmt.Errorf("benchmarks: unknown contender %q", args)
 }
 
-// run measures what args select, prints the table to out and what is being done
-// to log. It fails if any contender has no result.
+// run runs the workloads that args select, printing results to out and progress to log.
+// It returns an error if any contender fails.
 func run(ctx context.Context, args []string, out, log io.Writer) error {
 	f, err := parseFlags(args, log)
 	if err != nil {
@@ -116,7 +115,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	}
 	chosen := f.choose(workloads(f.quick))
 	if len(chosen) == 0 {
-		return errors.New("benchmarks: nothing fits -run and -contenders; -list tells the names, and make wants $$ for $")
+		return errors.New("benchmarks: nothing matches -run and -contenders; use -list to see the names (with make, write $ as $$)")
 	}
 	if f.list {
 		for _, w := range chosen {
@@ -126,7 +125,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	}
 	if f.page != "" {
 		if _, _, err := report.Around(f.page); err != nil {
-			return err // now, and not after an hour
+			return err // fail now rather than after measuring
 		}
 	}
 	err = errors.Join(os.Setenv(contenderProfile, f.cpuProfile), os.Setenv(serverProfile, f.serverProfile))
@@ -138,7 +137,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 		return compare(ctx, chosen, f, out)
 	}
 	results := measure(ctx, chosen, f)
-	if err := report.Text(out, report.Rows(results)); err != nil {
+	if err := report.Text(out, report.Tables(results)); err != nil {
 		return err
 	}
 	err = failures(results)
@@ -148,8 +147,8 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	return err
 }
 
-// write makes the page and its picture, with what earlier runs found of the
-// workloads that this one left out.
+// write updates the page and its charts. Workloads that were not run keep their archived
+// results.
 func write(f *flags, results []bench.Result) error {
 	var names []string
 	for _, w := range workloads(f.quick) {
@@ -172,7 +171,7 @@ func write(f *flags, results []bench.Result) error {
 	return errors.Join(err, m.Write(f.page))
 }
 
-// beside is the file of the same name with another extension.
+// beside returns the path of page with a different extension.
 func beside(page, extension string) string {
 	return strings.TrimSuffix(page, filepath.Ext(page)) + extension
 }
@@ -195,7 +194,7 @@ func failures(results []bench.Result) error {
 	return errors.Join(errs...)
 }
 
-// progress prints what is done next, but not more often than a person reads.
+// progress returns a function that logs at most one progress line every two seconds.
 func progress(log io.Writer) func(text string) {
 	const interval = 2 * time.Second
 	start := time.Now()

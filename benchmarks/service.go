@@ -7,5 +7,6 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/service"
 )
 
-// services take packages of the library that its first version does not have.
+// services returns the workloads that need packages missing from the library's first
+// release.
 func services(quick bool) []bench.Workload { return service.Workloads(quick) }

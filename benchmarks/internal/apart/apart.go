@@ -1,6 +1,6 @@
-// Package apart runs each contender in a process of its own, so that none has
-// another's heap to collect, nor its goroutines and timers beside its own. Those
-// that wait for their turn do nothing but what idle members do.
+// Package isolate runs each contender in its own process, so that contenders do not share
+// a heap, goroutines or timers. A contender that is waiting for its turn does only the
+// background work of an idle member.
 package apart
 
 import (
@@ -19,15 +19,15 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 )
 
-// Server is the name by which a process is told to serve a contender.
+// Server is the server name that makes a process host a contender.
 const Server = "contender"
 
-// patience is more than any run may take.
+// runTimeout exceeds the duration of any run.
 const patience = time.Hour
 
-// Contender returns the one of that name in a process of its own, which is to serve it
-// with those arguments. The process is of program, a build of this one. Open starts it,
-// and Close ends it.
+// Contender returns a contender that runs in a separate process. program is a build of
+// the benchmarks, and args identify the contender to it. Open starts the process, and
+// Close stops it.
 func Contender(program, name string, args ...string) bench.Contender {
 	return bench.Contender{Name: name, Open: func(ctx context.Context) (*bench.Instance, error) {
 		p, err := process.StartOf(ctx, program, Server, args...)
@@ -41,7 +41,7 @@ func Contender(program, name string, args ...string) bench.Contender {
 	}}
 }
 
-// run has the contender of the process at address run once.
+// run asks the process at address to perform one run.
 func run(ctx context.Context, address string) (sample bench.Sample, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, nil)
 	if err != nil {
@@ -49,7 +49,7 @@ func run(ctx context.Context, address string) (sample bench.Sample, err error) {
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return nil, fmt.Errorf("apart: %w", err)
+		return nil, fmt.Errorf("isolate: %w", err)
 	}
 	defer func() { err = errors.Join(err, answer.Body.Close()) }()
 	text, err := io.ReadAll(answer.Body)
@@ -62,7 +62,7 @@ func run(ctx context.Context, address string) (sample bench.Sample, err error) {
 	return sample, err
 }
 
-// Serve serves the contender that find returns for the arguments.
+// Serve returns a server that hosts the contender that find returns for its arguments.
 func Serve(find func(args []string) (bench.Contender, error)) process.Server {
 	return func(ctx context.Context, args []string, ready func(address string)) error {
 		c, err := find(args)
@@ -81,15 +81,15 @@ func Serve(find func(args []string) (bench.Contender, error)) process.Server {
 	}
 }
 
-// listen runs the instance when it is asked to, until ctx ends.
+// listen runs instance once for each HTTP request, until ctx is done.
 func listen(ctx context.Context, instance *bench.Instance, ready func(address string)) error {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		runtime.GC()                                              // what is left of the run before is not this one's to collect
-		ctx, cancel := context.WithTimeout(r.Context(), patience) // whoever asks has a deadline, in each contender
+		runtime.GC()                                              // don't charge this run for the previous run's garbage
+		ctx, cancel := context.WithTimeout(r.Context(), patience) // all contenders run with a deadline
 		defer cancel()
 		sample, err := instance.Run(ctx)
 		if err == nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// serve serves the contender that open makes, for as long as the test lasts, and
-// returns its address; ended yields what came of it.
+// serve hosts the contender that open creates. It returns the server's address and a
+// function that stops the server and returns its error.
 func serve(t *testing.T, open func(ctx context.Context) (*bench.Instance, error)) (address string, end func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -23,7 +23,7 @@ func serve(t *testing.T, open func(ctx context.Context) (*bench.Instance, error)
 	}()
 	address = <-addresses
 	if address == "" {
-		t.Fatalf("it does not serve: %v", <-ended)
+		t.Fatalf("Serve failed: %v", <-ended)
 	}
 	return address, func() error {
 		cancel()
@@ -38,7 +38,7 @@ func TestServe_RunsWhenAskedTo(t *testing.T) {
 		return &bench.Instance{
 			Run: func(ctx context.Context) (bench.Sample, error) {
 				if _, bounded := ctx.Deadline(); !bounded {
-					t.Error("a run has no deadline; callers would time what their libraries do about that")
+					t.Error("the run has no deadline, so it would measure the libraries' default timeouts")
 				}
 				if runs++; runs == 3 {
 					return nil, lost
@@ -55,17 +55,17 @@ func TestServe_RunsWhenAskedTo(t *testing.T) {
 		}
 	}
 	if sample, err := run(t.Context(), address); err == nil || err.Error() != lost.Error() {
-		t.Errorf("a run that lost a message = %v, %v", sample, err)
+		t.Errorf("run that lost a message = %v, %v; want its error", sample, err)
 	}
 	if err := end(); !errors.Is(err, closed) {
-		t.Errorf("the end = %v, want what Close returns", err)
+		t.Errorf("Serve = %v, want the error from Close", err)
 	}
-	if _, err := run(t.Context(), address); err == nil || !strings.HasPrefix(err.Error(), "apart: ") {
-		t.Errorf("a run after the end = %v", err)
+	if _, err := run(t.Context(), address); err == nil || !strings.HasPrefix(err.Error(), "isolate: ") {
+		t.Errorf("run after shutdown = %v, want a connection error", err)
 	}
 }
 
-// A run ends when nobody waits for it any more.
+// A run is canceled when its caller stops waiting.
 func TestServe_EndsWithItsAsker(t *testing.T) {
 	begun, over := make(chan struct{}), make(chan struct{})
 	address, end := serve(t, func(context.Context) (*bench.Instance, error) {
@@ -82,7 +82,7 @@ func TestServe_EndsWithItsAsker(t *testing.T) {
 		cancel()
 	}()
 	if _, err := run(ctx, address); !errors.Is(err, context.Canceled) {
-		t.Errorf("run = %v, want that it was canceled", err)
+		t.Errorf("run = %v, want context.Canceled", err)
 	}
 	<-over
 	if err := end(); err != nil {
@@ -95,7 +95,7 @@ func TestServe_TellsWhatDoesNotOpen(t *testing.T) {
 	find := func([]string) (bench.Contender, error) {
 		return bench.Contender{Open: func(context.Context) (*bench.Instance, error) { return nil, broken }}, nil
 	}
-	ready := func(string) { t.Error("it says that it can be reached") }
+	ready := func(string) { t.Error("Serve called ready although Open failed") }
 	if err := Serve(find)(t.Context(), nil, ready); !errors.Is(err, broken) {
 		t.Errorf("Serve = %v, want %v", err, broken)
 	}

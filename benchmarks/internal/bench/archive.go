@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// archived is a result without what only a run needs.
+// archived is the stored form of a Result.
 type archived struct {
 	Name, Date, Title string
 	Growth            Growth
@@ -22,9 +22,9 @@ type archivedScore struct {
 	Err     string
 }
 
-// Archive keeps results in a file: those of a workload replace what it had of
-// that before. It returns all that are there now, in the order of names, and
-// those of other workloads after them.
+// Archive merges results into a JSON file, replacing earlier results of the same
+// workloads. It returns all results in the file, ordered by names. Workloads that are not
+// in names come last.
 func Archive(file string, results []Result, names []string) ([]Result, error) {
 	kept, err := load(file)
 	if err != nil {

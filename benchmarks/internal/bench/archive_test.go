@@ -26,9 +26,9 @@ func TestArchive(t *testing.T) {
 		t.Fatalf("results = %+v, want a and b", all)
 	}
 	if a, b := all[0].Scores[0].Median(0), all[1].Scores[0].Median(0); a != 2 || b != 3 || all[1].Err() != nil {
-		t.Errorf("medians = %v and %v, want 2 as it was kept and 3 as it was replaced", a, b)
+		t.Errorf("medians = %v and %v, want 2 (kept) and 3 (replaced)", a, b)
 	}
 	if len(all[0].Verdicts(0)) != 1 {
-		t.Error("the goal was not kept")
+		t.Error("the goal was not archived")
 	}
 }

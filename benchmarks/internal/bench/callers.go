@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Times is how long things took that several callers did.
+// Times holds the durations of operations performed by concurrent callers.
 type Times struct {
-	Took time.Duration   // all together, from the first to the last
-	Each []time.Duration // sorted; at least one
+	Took time.Duration   // elapsed time of the whole run
+	Each []time.Duration // one per operation, sorted; never empty
 }
 
-// Callers has a number of callers do n things each, one after the other. It
-// returns once all have, or have failed.
+// Callers starts the given number of goroutines, each of which calls do n times. It waits
+// until all have finished or failed.
 func Callers(ctx context.Context, callers, n int, do func(ctx context.Context, caller, i int) error) (*Times, error) {
 	each := make([]time.Duration, callers*n)
 	errs := make([]error, callers)
@@ -40,10 +40,10 @@ func Callers(ctx context.Context, callers, n int, do func(ctx context.Context, c
 	return t, errors.Join(errs...)
 }
 
-// Rate is how many were done in a second.
+// Rate returns the number of operations per second.
 func (t *Times) Rate() float64 { return float64(len(t.Each)) / t.Took.Seconds() }
 
-// Within is the time, in nanoseconds, that percent of them kept within.
+// Percentile returns the given percentile of the durations, in nanoseconds.
 func (t *Times) Within(percent int) float64 {
 	return float64(t.Each[min(len(t.Each)*percent/100, len(t.Each)-1)])
 }

@@ -1,7 +1,6 @@
-// Package bench runs workloads: the same thing done by several contenders, one
-// after the other, round after round, so that a machine that gets slower gets
-// slower for all of them. What counts is the ratios within a round.
+// Package bench runs workloads. In each round, the contenders perform the same work one
+// after another, so a change in the machine's speed affects all of them. Contenders are
+// compared by their ratios within a round.
 //
-// workload.go is what there is to run, run.go how it is run, result.go what
-// comes of it.
+// workload.go defines workloads, run.go runs them, and result.go evaluates the samples.
 package bench

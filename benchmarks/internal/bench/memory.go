@@ -2,19 +2,19 @@ package bench
 
 import "runtime"
 
-// Allocations counts those of this process so far. It stops the process for a
-// moment.
+// Allocations returns the number of heap allocations that this process has made. It
+// briefly stops the world.
 func Allocations() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.Mallocs
 }
 
-// HeldBytes is what the process holds once its garbage is gone: the heap, and
-// the stacks of goroutines.
+// HeldBytes collects garbage and returns the size of the live heap plus the goroutine
+// stacks.
 func HeldBytes() int64 {
 	runtime.GC()
-	runtime.GC() // what had a finalizer, or lay in a sync.Pool
+	runtime.GC() // frees objects that had a finalizer or were in a sync.Pool
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc + m.StackInuse)

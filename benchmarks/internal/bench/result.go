@@ -6,21 +6,21 @@ import (
 	"slices"
 )
 
-// Result is what came of a workload.
+// Result is the outcome of a workload.
 type Result struct {
 	Workload Workload
-	Scores   []Score // in the order of the contenders
-	Date     string  // on which it was measured, as in 2026-12-31
+	Scores   []Score // one per contender, in order
+	Date     string  // date of the measurement, such as 2026-12-31
 }
 
-// Score is what one contender did.
+// Score holds one contender's samples.
 type Score struct {
 	Name    string
-	Samples []Sample // one a round
-	Err     error    // why there is no result, or nil
+	Samples []Sample // one per round
+	Err     error    // non-nil if the contender failed
 }
 
-// Err joins the errors of the contenders; nil if each has a result.
+// Err returns the joined errors of all contenders, or nil if none failed.
 func (r Result) Err() error {
 	var errs []error
 	for _, s := range r.Scores {
@@ -31,7 +31,8 @@ func (r Result) Err() error {
 	return errors.Join(errs...)
 }
 
-// Score returns that of the contender name; false if it has none.
+// Score returns the named contender's score. It returns false if the contender is absent
+// or failed.
 func (r Result) Score(name string) (Score, bool) {
 	i := slices.IndexFunc(r.Scores, func(s Score) bool { return s.Name == name && s.Err == nil })
 	if i < 0 {
@@ -40,7 +41,7 @@ func (r Result) Score(name string) (Score, bool) {
 	return r.Scores[i], true
 }
 
-// Median returns that of the metric's values.
+// Median returns the median of a metric over all samples.
 func (s Score) Median(metric int) float64 { return Median(s.values(metric)) }
 
 func (s Score) values(metric int) []float64 {
@@ -51,8 +52,7 @@ func (s Score) values(metric int) []float64 {
 	return values
 }
 
-// Ratio returns the median, over the rounds, of s's value divided by that of o
-// in the same round.
+// Ratio returns the median of the per-round ratios of s to o.
 func (s Score) Ratio(o Score, metric int) float64 {
 	ratios := make([]float64, min(len(s.Samples), len(o.Samples)))
 	for i := range ratios {
@@ -61,15 +61,15 @@ func (s Score) Ratio(o Score, metric int) float64 {
 	return Median(ratios)
 }
 
-// Verdict is whether a goal was reached.
+// Verdict reports whether a goal was met.
 type Verdict struct {
 	Goal  Goal
-	Value float64 // the ratio, or if the goal is a number, the value
+	Value float64 // the ratio, or the value itself for an absolute goal
 	Met   bool
 }
 
-// Verdicts judges the first contender by the metric's goals; those without a
-// result are left out.
+// Verdicts evaluates the first contender against a metric's goals. It omits goals that
+// involve a contender with no result.
 func (r Result) Verdicts(metric int) []Verdict {
 	m := r.Workload.Metrics[metric]
 	var verdicts []Verdict
@@ -94,7 +94,7 @@ func (r Result) Verdicts(metric int) []Verdict {
 	return verdicts
 }
 
-// Median returns the middle of values, which are at least one, or the mean of the two in the middle.
+// Median returns the median of values, which must not be empty.
 func Median(values []float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	n := len(sorted)

@@ -7,23 +7,22 @@ import (
 	"time"
 )
 
-// Options say how workloads are run. Zero fields mean the defaults.
+// Options configures [Run]. The zero value selects the defaults.
 type Options struct {
-	// Rounds is how often each contender runs and counts, unless the workload has
-	// slices; 0 means 5.
+	// Rounds is the number of measured rounds. Zero means 5. See also [Workload.Slices].
 	Rounds int
-	// Cold leaves out the round that warms up.
+	// Cold skips the warm-up round.
 	Cold bool
-	// Patience bounds one run, and one Open; 0 means three minutes.
+	// Timeout limits each call to Open and Run. Zero means three minutes.
 	Patience time.Duration
-	// Progress is told what is done next; nil means nobody is.
+	// Progress, if not nil, is called with a description of each run before it starts.
 	Progress func(text string)
 }
 
-// Run does the workload: each contender once to warm up, and then in rounds,
-// one after the other in each. With slices, contenders are opened and warmed up anew
-// for each of the usual rounds. A contender that fails is out, with its error in
-// the result. It blocks until all is done and closed.
+// Run performs one warm-up round and then the measured rounds, running every contender
+// once per round. If the workload has slices, the contenders are reopened and warmed up
+// again for each round. A contender that fails is dropped, and its error is recorded in
+// the result. Run returns after all contenders are closed.
 func Run(ctx context.Context, w Workload, o Options) Result {
 	if o.Rounds == 0 {
 		o.Rounds = 5
@@ -57,7 +56,8 @@ func Run(ctx context.Context, w Workload, o Options) Result {
 	return result
 }
 
-// race has racers that are not out do so many rounds, after one to warm up.
+// race opens the contenders, runs a warm-up round and the measured rounds, and closes
+// them.
 func race(ctx context.Context, racers []*racer, rounds int, o Options, next func(round int, name string)) {
 	for _, r := range racers {
 		r.open(ctx)
@@ -76,7 +76,7 @@ func race(ctx context.Context, racers []*racer, rounds int, o Options, next func
 	}
 }
 
-// racer is a contender in a workload.
+// A racer tracks one contender during a workload.
 type racer struct {
 	contender Contender
 	metrics   int
@@ -84,7 +84,7 @@ type racer struct {
 
 	instance *Instance
 	samples  []Sample
-	err      error // why it is out
+	err      error // the failure that ended its participation
 }
 
 func (r *racer) open(ctx context.Context) {
@@ -96,7 +96,7 @@ func (r *racer) open(ctx context.Context) {
 	r.instance, r.err = r.contender.Open(ctx)
 }
 
-// run runs it once.
+// run runs the contender once and keeps the sample if counts is true.
 func (r *racer) run(ctx context.Context, counts bool) {
 	if r.err != nil {
 		return
@@ -108,7 +108,7 @@ func (r *racer) run(ctx context.Context, counts bool) {
 	case err != nil:
 		r.err = err
 	case len(sample) != r.metrics:
-		r.err = fmt.Errorf("bench: %s yields %d values for %d metrics", r.contender.Name, len(sample), r.metrics)
+		r.err = fmt.Errorf("bench: %s returned %d values for %d metrics", r.contender.Name, len(sample), r.metrics)
 	case counts:
 		r.samples = append(r.samples, sample)
 	}

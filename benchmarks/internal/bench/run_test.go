@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// recorder makes contenders that yield 1, 2, 3, … times their factor, and notes
-// who ran.
+// A recorder creates contenders whose samples are 1, 2, 3, … times a factor, and logs
+// their calls.
 type recorder struct{ log []string }
 
 func (r *recorder) contender(name string, factor float64) bench.Contender {
@@ -40,7 +40,7 @@ func TestRun_Interleaves(t *testing.T) {
 	}
 	a, b := result.Scores[0], result.Scores[1]
 	if len(a.Samples) != 2 || a.Samples[0][0] != 20 || a.Median(0) != 25 {
-		t.Errorf("samples of a = %v, want 20 and 30: the first round warms up", a.Samples)
+		t.Errorf("samples of a = %v, want 20 and 30 after the warm-up round", a.Samples)
 	}
 	if got := a.Ratio(b, 0); got != 10 {
 		t.Errorf("ratio = %v, want 10", got)
@@ -57,13 +57,13 @@ func TestRun_Slices(t *testing.T) {
 	o := bench.Options{Rounds: 2, Progress: func(text string) { progress = append(progress, text) }}
 	got := bench.Run(t.Context(), w, o).Scores[0].Samples
 	if len(got) != 4 || got[0][0] != 2 || got[1][0] != 3 || got[2][0] != 2 {
-		t.Errorf("samples = %v, want two slices for each of two rounds, each time after one to warm up", got)
+		t.Errorf("samples = %v, want two rounds of two slices, each round after a warm-up", got)
 	}
 	if want := []string{"open a", "a", "a", "a", "close a", "open a", "a", "a", "a", "close a"}; !slices.Equal(r.log, want) {
 		t.Errorf("order = %q, want %q", r.log, want)
 	}
 	if want := ": round 4 of 4, a"; len(progress) != 6 || progress[5] != want || progress[3] != ": round 0 of 4, a" {
-		t.Errorf("progress = %q, want six, the last %q", progress, want)
+		t.Errorf("progress = %q, want six lines ending with %q", progress, want)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestRun_ContenderThatFailsIsOut(t *testing.T) {
 		Contenders: []bench.Contender{r.contender("a", 1), bad, short, closed}}
 	result := bench.Run(t.Context(), w, bench.Options{Rounds: 3})
 	if err := result.Err(); !errors.Is(err, lost) || !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("error = %v, want that of each contender that failed", err)
+		t.Errorf("error = %v, want the errors of all failed contenders", err)
 	}
 	for _, name := range []string{"bad", "short", "closed"} {
 		if _, ok := result.Score(name); ok {
@@ -98,10 +98,10 @@ func TestRun_ContenderThatFailsIsOut(t *testing.T) {
 		}
 	}
 	if a, ok := result.Score("a"); !ok || len(a.Samples) != 3 {
-		t.Errorf("a has samples %v, want 3: others must not disturb it", a.Samples)
+		t.Errorf("a has samples %v, want 3 despite the other contenders' failures", a.Samples)
 	}
 	if v := result.Verdicts(0); len(v) != 1 || !v[0].Met {
-		t.Errorf("verdicts = %+v, want that of the number alone", v)
+		t.Errorf("verdicts = %+v, want only the absolute goal", v)
 	}
 }
 
@@ -113,12 +113,12 @@ func TestVerdicts(t *testing.T) {
 		ours, theirs float64
 		want         bool
 	}{
-		{"twice as much", false, bench.Goal{Than: "b", Factor: 2}, 2, 1, true},
-		{"not twice as much", false, bench.Goal{Than: "b", Factor: 2}, 1.9, 1, false},
+		{"twice the rate", false, bench.Goal{Than: "b", Factor: 2}, 2, 1, true},
+		{"less than twice the rate", false, bench.Goal{Than: "b", Factor: 2}, 1.9, 1, false},
 		{"half the time", true, bench.Goal{Than: "b", Factor: 0.5}, 1, 2, true},
 		{"more than half", true, bench.Goal{Than: "b", Factor: 0.5}, 1.1, 2, false},
-		{"few enough", true, bench.Goal{Factor: 500}, 500, 1, true},
-		{"too many", true, bench.Goal{Factor: 500}, 501, 1, false},
+		{"at the limit", true, bench.Goal{Factor: 500}, 500, 1, true},
+		{"over the limit", true, bench.Goal{Factor: 500}, 501, 1, false},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestVerdicts(t *testing.T) {
 				Scores:   []bench.Score{{Name: "a", Samples: []bench.Sample{{row.ours}}}, {Name: "b", Samples: []bench.Sample{{row.theirs}}}},
 			}
 			if v := r.Verdicts(0); len(v) != 1 || v[0].Met != row.want {
-				t.Errorf("verdicts = %+v, want one that is %v", v, row.want)
+				t.Errorf("verdicts = %+v, want one with Met = %v", v, row.want)
 			}
 		})
 	}

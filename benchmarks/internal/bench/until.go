@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Until looks every millisecond whether ok holds, until it does or ctx ends.
+// Until polls ok every millisecond until it returns true or ctx is done. what describes
+// the condition in the error.
 func Until(ctx context.Context, what string, ok func() bool) error {
 	ticker := time.NewTicker(time.Millisecond)
 	defer ticker.Stop()
@@ -14,7 +15,7 @@ func Until(ctx context.Context, what string, ok func() bool) error {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return fmt.Errorf("bench: waited in vain until %s: %w", what, context.Cause(ctx))
+			return fmt.Errorf("bench: waiting until %s: %w", what, context.Cause(ctx))
 		}
 	}
 	return nil

@@ -2,72 +2,70 @@ package bench
 
 import "context"
 
-// The contenders that several packages know. Protocluster comes first in a
-// workload; Eventual is this library without leases.
+// Contender names shared by several packages. Protocluster is the first contender of
+// every workload. Eventual is this library without leases.
 const (
 	Protocluster = "protocluster"
 	ProtoActor   = "protoactor-go"
 	Eventual     = "disthash"
 )
 
-// Workload is one thing to do, and those who do it.
+// A Workload is a task and the contenders that perform it.
 type Workload struct {
-	Name       string // of segments with slashes, such as "local/tell/1to1"
-	Title      string // as the table has it, such as "tell 1→1"
+	Name       string // slash-separated, such as "local/tell/1to1"
+	Title      string // the row label in the report
 	Metrics    []Metric
-	Contenders []Contender // the first is the one in question
+	Contenders []Contender // the first is compared with the others
 	Growth     Growth
-	// Slices is how many rounds there are for each of the usual, which is as
-	// much shorter; 0 means one. Where ratios are close to one, many short rounds
-	// tell more than a few long ones: the machine changes less within one. What a
-	// process has in which place of memory makes some per cent, too, so that there are
-	// several, one after the other.
+	// Slices splits each round into this many shorter runs. Zero means one. When ratios
+	// are close to 1, many short runs are more precise than a few long ones, because the
+	// machine's speed changes less within a run. Memory layout alone can shift a result
+	// by several percent, so each round of a sliced workload uses new processes.
 	Slices int
 }
 
-// Growth is what a workload has more of than another that does the same.
+// Growth places a workload in a series that varies one parameter.
 type Growth struct {
-	Of   string // such as "members"; "" if it is not one of several
+	Of   string // the parameter, such as "members"; "" if not in a series
 	Size int
 }
 
-// Metric is one of the numbers that a run yields.
+// A Metric describes one of the values that a run measures.
 type Metric struct {
-	Name       string // such as "allocations"; "" if the workload has but one
-	Unit       string // such as "/s", "ns", "B", or "" for a count
+	Name       string // such as "allocations"; may be empty for the first metric
+	Unit       string // "/s", "ns", "B", "%", or "" for a count
 	LessBetter bool
 	Goals      []Goal
 }
 
-// Goal is how the first contender shall do: at least, or if less is better at
-// most, Factor times as much as another.
+// A Goal requires the first contender's result to be at least Factor times another's, or
+// at most that if lower is better.
 type Goal struct {
-	Than   string // a contender, or "" for the number Factor itself
+	Than   string // a contender, or "" if Factor is an absolute value
 	Factor float64
 }
 
-// Contender does the workload in its way.
+// A Contender is one implementation of a workload.
 type Contender struct {
 	Name string
-	// Open prepares what the runs need, for a first run and any number of
-	// further ones.
+	// Open prepares the contender for any number of runs.
 	Open func(ctx context.Context) (*Instance, error)
 }
 
-// Instance is a contender that is ready to run. Its functions are called one at
-// a time.
+// An Instance is a contender that is ready to run. Its functions are never called
+// concurrently.
 type Instance struct {
-	// Run does the workload once and returns a value for each metric. A run
-	// that loses or reorders a message returns an error.
+	// Run performs the workload once and returns a value for each metric. It returns an
+	// error if a message is lost or reordered.
 	Run func(ctx context.Context) (Sample, error)
-	// Close ends what Open began; nil if there is nothing to end.
+	// Close releases the instance's resources. It may be nil.
 	Close func() error
 }
 
-// Sample is what one run yields: a value for each metric, in their order.
+// A Sample holds one run's value for each metric, in order.
 type Sample []float64
 
-// Pick returns a size of a workload: the small one if it shall be quick.
+// Pick returns small for a quick run, and full otherwise.
 func Pick(quick bool, small, full int) int {
 	if quick {
 		return small

@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/remote"
 )
 
-// sameNode is the contender that activates grains on the node that asks: with a remote ask,
-// that is what a first request to another node takes at least.
+// sameNode is the contender that activates virtual actors on the caller's node. Its cost
+// plus that of a remote ask is a lower bound for a remote activation.
 const sameNode = "same node"
 
-// activations asks grains that are not there yet, all in one other process.
+// activations returns the workload that activates new virtual actors in another process.
 func activations(quick bool) bench.Workload {
 	const callers = 64
 	grains := bench.Pick(quick, 640, 50_000) / callers * callers
-	w := bench.Workload{Name: "cluster/activate", Title: "first activations, all remote, 64 callers", Metrics: []bench.Metric{
+	w := bench.Workload{Name: "cluster/activate", Title: "Remote activation, 64 callers", Metrics: []bench.Metric{
 		{Unit: "/s", Goals: []bench.Goal{{Than: bench.ProtoActor, Factor: 2}}},
-		{Name: "p99", Unit: "ns", LessBetter: true},
+		{Name: "p99 latency", Unit: "ns", LessBetter: true},
 	}}
 	add := func(s system, l layout) {
 		round := 0

@@ -1,8 +1,7 @@
-// Package cluster has the workloads of clusters: requests, activations and
-// failover, between processes.
+// Package cluster defines the multi-process cluster workloads: requests, activations and
+// failover.
 //
-// request.go, activate.go and failover.go say what is done and counted;
-// protocluster.go is this library, once with partition on a view store and once
-// with disthash among members that watch each other, and protoactor.go is
-// protoactor-go.
+// The workloads are in request.go, activate.go and failover.go. protocluster.go sets up
+// this library in two configurations: partition with a view store, and disthash with
+// gossip. protoactor.go sets up protoactor-go.
 package cluster

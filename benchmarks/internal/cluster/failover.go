@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/remote"
 )
 
-// failover is a workload: one of two processes that host grains is killed, and
-// callers ask each grain until it answers.
+// failover is a workload that kills one of two hosting processes and measures the time
+// until every virtual actor responds again.
 type failover struct {
 	callers int
 	grains  int
@@ -20,7 +20,7 @@ type failover struct {
 
 func failovers(quick bool) bench.Workload {
 	f := failover{callers: 64, grains: bench.Pick(quick, 128, 1_000)}
-	w := bench.Workload{Name: "cluster/failover", Title: fmt.Sprintf("kill of a member until all of %d grains answer", f.grains),
+	w := bench.Workload{Name: "cluster/failover", Title: fmt.Sprintf("Failover of %d virtual actors, members on one host", f.grains),
 		Metrics: []bench.Metric{{Unit: "ns", LessBetter: true}}}
 	for _, s := range systems() {
 		round := 0
@@ -32,15 +32,15 @@ func failovers(quick bool) bench.Workload {
 	return w
 }
 
-// run adds a process, activates grains whose names have that prefix, and kills
-// it.
+// run starts a member, activates virtual actors whose identities begin with prefix, and
+// kills the member.
 func (f failover) run(ctx context.Context, n node, prefix string) (bench.Sample, error) {
 	victim, err := n.launch(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer victim.Kill()
-	if err := bench.Until(ctx, "two members host grains", func() bool { return n.hosts() == 2 }); err != nil {
+	if err := bench.Until(ctx, "two members host actors", func() bool { return n.hosts() == 2 }); err != nil {
 		return nil, err
 	}
 	if err := f.each(ctx, n, prefix); err != nil {
@@ -55,10 +55,11 @@ func (f failover) run(ctx context.Context, n node, prefix string) (bench.Sample,
 		return nil, err
 	}
 	took := time.Since(start)
-	return bench.Sample{float64(took)}, bench.Until(ctx, "the killed member is gone", func() bool { return n.hosts() == 1 })
+	return bench.Sample{float64(took)}, bench.Until(ctx, "the killed member is removed", func() bool { return n.hosts() == 1 })
 }
 
-// mustHost fails unless a fair share of the grains is at that address.
+// mustHost returns an error unless at least a quarter of the virtual actors are at
+// address.
 func (f failover) mustHost(ctx context.Context, n node, prefix, address string) error {
 	there := 0
 	for i := range f.grains {
@@ -71,12 +72,12 @@ func (f failover) mustHost(ctx context.Context, n node, prefix, address string) 
 		}
 	}
 	if there < f.grains/4 {
-		return fmt.Errorf("cluster: only %d of %d grains are on the member that is to be killed", there, f.grains)
+		return fmt.Errorf("cluster: only %d of %d actors are on the member to be killed", there, f.grains)
 	}
 	return nil
 }
 
-// each asks every grain, again and again until it answers.
+// each sends a request to every virtual actor, retrying until it responds.
 func (f failover) each(ctx context.Context, n node, prefix string) error {
 	payload := remote.Payload()
 	_, err := bench.Callers(ctx, f.callers, (f.grains+f.callers-1)/f.callers, func(ctx context.Context, caller, i int) error {
@@ -90,14 +91,14 @@ func (f failover) each(ctx context.Context, n node, prefix string) error {
 			select {
 			case <-time.After(10 * time.Millisecond):
 			case <-ctx.Done():
-				return fmt.Errorf("cluster: grain %s does not answer: %w", identity, err)
+				return fmt.Errorf("cluster: actor %s did not respond: %w", identity, err)
 			}
 		}
 	})
 	return err
 }
 
-// try asks once, and waits for a second.
+// try sends one request with a timeout of one second.
 func try(ctx context.Context, n node, identity string, m *benchpb.Item) (*benchpb.Item, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

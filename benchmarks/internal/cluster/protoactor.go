@@ -22,11 +22,11 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 )
 
-// protoMembers bounds the processes of a cluster of protoactor-go: each polls
-// every address at which one may be.
+// protoMembers is the maximum size of a protoactor-go cluster. Each member polls every
+// possible address.
 const protoMembers = 3
 
-// protoActor is a node of protoactor-go, whose members poll each other.
+// protoActor is a protoactor-go node whose members poll each other.
 type protoActor struct {
 	cluster  *cluster.Cluster
 	polled   []string // host:port; the first is this node's
@@ -47,7 +47,7 @@ func newProtoActor(ctx context.Context, here bool) (node, error) {
 	return p, err
 }
 
-// joinProtoActor starts the member that is polled at the address of that number.
+// joinProtoActor starts the member whose health endpoint is polled[self].
 func joinProtoActor(polled []string, self int, hosts bool) (*cluster.Cluster, error) {
 	_, text, err := net.SplitHostPort(polled[self])
 	if err != nil {
@@ -58,7 +58,7 @@ func joinProtoActor(polled []string, self int, hosts bool) (*cluster.Cluster, er
 		return nil, err
 	}
 	var c *cluster.Cluster
-	polls := echo.New() // what the provider would make, but it prints where it listens
+	polls := echo.New() // the provider's own server would print a banner
 	polls.HideBanner, polls.HidePort = true, true
 	polls.GET("/_health", func(ctx echo.Context) error {
 		host, at, err := c.ActorSystem.GetHostPort()
@@ -67,7 +67,7 @@ func joinProtoActor(polled []string, self int, hosts bool) (*cluster.Cluster, er
 		}
 		return ctx.JSON(http.StatusOK, automanaged.NewNode(clusterName, c.ActorSystem.ID, host, at, port, c.GetClusterKinds()))
 	})
-	provider := automanaged.NewWithTesting(2*time.Second, port, polls, polled...) // as often as by default
+	provider := automanaged.NewWithTesting(2*time.Second, port, polls, polled...) // the default interval
 	config := cluster.Configure(clusterName, provider, disthash.New(), remote.Configure("127.0.0.1", 0))
 	if hosts {
 		cluster.WithKinds(protoKind())(config)
@@ -85,7 +85,7 @@ func protoKind() *cluster.Kind {
 	}))
 }
 
-// serveProtoActor has the number of its address as the first argument, and then
+// serveProtoActor runs a member. The arguments are the index of its address, followed by
 // all addresses.
 func serveProtoActor(ctx context.Context, args []string, ready func(string)) error {
 	self, err := strconv.Atoi(args[0])
@@ -98,7 +98,7 @@ func serveProtoActor(ctx context.Context, args []string, ready func(string)) err
 	}
 	ready(c.ActorSystem.Address())
 	<-ctx.Done()
-	return nil // its Shutdown would wait for seconds, and the process ends anyway
+	return nil // Shutdown would take seconds, and the process is about to exit
 }
 
 func (p *protoActor) request(ctx context.Context, identity string, m *benchpb.Item) (*benchpb.Item, error) {
@@ -117,7 +117,7 @@ func (p *protoActor) request(ctx context.Context, identity string, m *benchpb.It
 func (p *protoActor) locate(_ context.Context, identity string) (string, error) {
 	pid := p.cluster.Get(identity, kind)
 	if pid == nil {
-		return "", fmt.Errorf("cluster: %s is nowhere", identity)
+		return "", fmt.Errorf("cluster: could not locate %s", identity)
 	}
 	return pid.Address, nil
 }
@@ -132,8 +132,8 @@ func (p *protoActor) hosts() int {
 	return hosts
 }
 
-// launch takes the next address, or the last again: whoever was there is gone by
-// then.
+// launch starts a member at the next unused address. Once all are used, it reuses the
+// last, whose previous member has exited by then.
 func (p *protoActor) launch(ctx context.Context) (*process.Process, error) {
 	self := min(1+p.launched, len(p.polled)-1)
 	p.launched++

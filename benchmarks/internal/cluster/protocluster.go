@@ -25,20 +25,20 @@ const clusterName = "bench"
 // protocluster is a node of this library.
 type protocluster struct {
 	cluster *cluster.Cluster
-	name    string   // of the contender
-	args    []string // of the processes
+	name    string   // the contender's name
+	args    []string // arguments for the member processes
 	end     func() error
 }
 
-// newStrict joins a cluster with leases; a fake of Consul in this process is its
-// view store.
+// newStrict joins a cluster with leases. Its view store is a fake Consul server in this
+// process.
 func newStrict(ctx context.Context, here bool) (node, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 	store := &http.Server{Handler: consultest.NewServer(), ReadHeaderTimeout: time.Minute}
-	go func() { _ = store.Serve(l) }() // Close ends it
+	go func() { _ = store.Serve(l) }() // returns after Close
 	address := l.Addr().String()
 	c, err := join(ctx, strict(address), here)
 	if err != nil {
@@ -55,7 +55,7 @@ func serveStrict(ctx context.Context, args []string, ready func(string)) error {
 	return serve(ctx, strict(args[0]), ready)
 }
 
-// newEventual joins a cluster without leases, whose members watch each other.
+// newEventual joins a gossip-based cluster without leases.
 func newEventual(ctx context.Context, here bool) (node, error) {
 	seed, err := freeAddress(ctx)
 	if err != nil {
@@ -76,7 +76,7 @@ func serveEventual(ctx context.Context, args []string, ready func(string)) error
 	return serve(ctx, eventual(automanaged.Config{Bind: "127.0.0.1:0", Seeds: args}), ready)
 }
 
-// freeAddress is one of loopback that nobody listens at.
+// freeAddress returns an unused loopback address.
 func freeAddress(ctx context.Context) (string, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -85,7 +85,7 @@ func freeAddress(ctx context.Context) (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-// join makes a member, which hosts grains or not.
+// join starts a member, which hosts virtual actors if hosts is true.
 func join(ctx context.Context, config *cluster.Config, hosts bool) (*cluster.Cluster, error) {
 	if hosts {
 		config = config.With(cluster.WithKinds(echoKind()))
@@ -94,7 +94,7 @@ func join(ctx context.Context, config *cluster.Config, hosts bool) (*cluster.Clu
 	return c, c.Join(ctx)
 }
 
-// echoKind is the kind of grains that reply with what they are asked.
+// echoKind returns a kind whose actors reply with the request.
 func echoKind() cluster.Kind {
 	return cluster.NewKind(kind, actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*benchpb.Item); ok {
@@ -103,7 +103,7 @@ func echoKind() cluster.Kind {
 	}))
 }
 
-// serve is the life of a member in a process of its own.
+// serve runs a hosting member until ctx is done.
 func serve(ctx context.Context, config *cluster.Config, ready func(string)) error {
 	c, err := join(ctx, config, true)
 	if err != nil {

@@ -9,15 +9,15 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/remote"
 )
 
-// request is a workload: callers ask warm grains, each waiting for the reply
-// before it asks another.
+// request is a workload in which each caller sends requests, one at a time, to active
+// virtual actors.
 type request struct {
 	callers    int
-	identities []string // made before, as the actors of the remote ask are
-	requests   int      // in all, about
+	identities []string // precomputed, like the PIDs of the remote ask contender
+	requests   int      // approximate total
 }
 
-// allRemote has all grains in one other process.
+// allRemote returns the workload with all virtual actors in one other process.
 func allRemote(callers, requests int, quick bool) bench.Workload {
 	r := newRequest(callers, requests, quick)
 	w := r.workload("remote", "all remote", elsewhere)
@@ -30,7 +30,7 @@ func allRemote(callers, requests int, quick bool) bench.Workload {
 	return w
 }
 
-// halfRemote has about half of them in this process.
+// halfRemote returns the workload with about half of the virtual actors in this process.
 func halfRemote(callers, requests int, quick bool) bench.Workload {
 	return newRequest(callers, requests, quick).workload("half", "half remote", layout{here: true, others: 1})
 }
@@ -46,16 +46,16 @@ func newRequest(callers, requests int, quick bool) request {
 func (r request) workload(name, title string, l layout) bench.Workload {
 	w := bench.Workload{
 		Name:   fmt.Sprintf("cluster/request/%s/%d", name, r.callers),
-		Title:  fmt.Sprintf("cluster request, %s, %d callers", title, r.callers),
+		Title:  fmt.Sprintf("Cluster request, %s, %d callers", title, r.callers),
 		Slices: 5,
 		Metrics: []bench.Metric{
 			{Unit: "/s"},
-			{Name: "p99", Unit: "ns", LessBetter: true},
+			{Name: "p99 latency", Unit: "ns", LessBetter: true},
 		},
 	}
 	if r.callers == 1 {
 		w.Slices = 1
-		w.Title = fmt.Sprintf("cluster request, %s, 1 caller, p50", title)
+		w.Title = fmt.Sprintf("Cluster request, %s, 1 caller: p50 latency", title)
 		w.Metrics = []bench.Metric{{Unit: "ns", LessBetter: true}}
 	}
 	for _, s := range systems() {
@@ -64,7 +64,7 @@ func (r request) workload(name, title string, l layout) bench.Workload {
 	return w
 }
 
-// warm activates all grains.
+// warm activates all virtual actors.
 func (r request) warm(ctx context.Context, n node) error {
 	const callers = 64
 	_, err := askEach(ctx, n, callers, (len(r.identities)+callers-1)/callers, func(caller, i int) string {
@@ -73,8 +73,8 @@ func (r request) warm(ctx context.Context, n node) error {
 	return err
 }
 
-// run yields the median latency of one caller, or of more their rate and the
-// latency that 99 % keep within.
+// run returns the median latency for a single caller, or the throughput and p99 latency
+// for several.
 func (r request) run(ctx context.Context, n node) (bench.Sample, error) {
 	times, err := askEach(ctx, n, r.callers, r.requests/r.callers, func(caller, i int) string {
 		return r.identities[r.which(caller, i)]
@@ -88,11 +88,11 @@ func (r request) run(ctx context.Context, n node) (bench.Sample, error) {
 	return bench.Sample{times.Rate(), times.Within(99)}, nil
 }
 
-// which is the identity that a caller asks which has asked i before: each goes
-// through them with a stride of its own.
+// which returns the index of the target of a caller's ith request. Each caller steps
+// through the identities with a different stride.
 func (r request) which(caller, i int) int { return (caller*7919 + i*(2*caller+1)) % len(r.identities) }
 
-// askEach has callers ask n grains each, and compares the replies.
+// askEach makes each caller send n requests and verifies the replies.
 func askEach(ctx context.Context, nd node, callers, n int, identity func(caller, i int) string) (*bench.Times, error) {
 	payload := remote.Payload()
 	return bench.Callers(ctx, callers, n, func(ctx context.Context, caller, i int) error {

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// kind is what the grains are.
+	// kind is the kind of the virtual actors.
 	kind = "echo"
-	// RemoteAsk is the contender that asks actors of another process, as many as
-	// there are grains.
+	// RemoteAsk is the contender that calls the same number of plain actors in another
+	// process, by PID.
 	RemoteAsk = "remote ask"
 )
 
@@ -36,7 +36,7 @@ func Workloads(quick bool) []bench.Workload {
 	return append(all, activations(quick), failovers(quick))
 }
 
-// Servers are what runs in other processes, by the contender's name.
+// Servers returns the servers that run in other processes, keyed by name.
 func Servers() map[string]process.Server {
 	return map[string]process.Server{
 		server(bench.Protocluster): serveStrict,
@@ -47,31 +47,31 @@ func Servers() map[string]process.Server {
 
 func server(name string) string { return "cluster/" + name }
 
-// layout is where the grains of a workload live: in other processes, and if here
-// is set in this one too.
+// layout specifies which processes host virtual actors: a number of other processes, and
+// this one if here is set.
 type layout struct {
 	here   bool
 	others int
 }
 
-// elsewhere is the layout with all grains in one other process.
+// elsewhere is the layout with all virtual actors in one other process.
 var elsewhere = layout{others: 1}
 
-// node is the node of this process in a cluster.
+// node is this process's cluster node.
 type node interface {
-	// request asks a grain, which replies with m.
+	// request sends m to a virtual actor, which echoes it.
 	request(ctx context.Context, identity string, m *benchpb.Item) (*benchpb.Item, error)
-	// locate is the address of the member where a grain lives, which it
-	// activates if need be.
+	// locate returns the address of a virtual actor's member, activating the actor if
+	// necessary.
 	locate(ctx context.Context, identity string) (string, error)
-	// hosts is how many members host grains, as this node sees it.
+	// hosts returns the number of hosting members in this node's view.
 	hosts() int
-	// launch starts one more process that hosts grains.
+	// launch starts another hosting member in a new process.
 	launch(ctx context.Context) (*process.Process, error)
 	close() error
 }
 
-// systems are how the contenders make their nodes, in the order of the table.
+// systems returns the contenders' node constructors, in report order.
 func systems() []system {
 	return []system{{bench.Protocluster, newStrict}, {bench.ProtoActor, newProtoActor}, {bench.Eventual, newEventual}}
 }
@@ -81,7 +81,8 @@ type system struct {
 	open func(ctx context.Context, here bool) (node, error)
 }
 
-// contender makes the Contender of a workload of several processes.
+// contender returns a contender that starts a cluster with layout l, calls prepare once,
+// and calls run for each run.
 func (s system) contender(l layout, prepare func(ctx context.Context, n node) error,
 	run func(ctx context.Context, n node) (bench.Sample, error)) bench.Contender {
 	return bench.Contender{Name: s.name, Open: func(ctx context.Context) (*bench.Instance, error) {
@@ -99,7 +100,7 @@ func (s system) contender(l layout, prepare func(ctx context.Context, n node) er
 	}}
 }
 
-// assembled is a cluster that is complete.
+// assembled is a cluster whose members have all joined.
 type assembled struct {
 	node   node
 	others []*process.Process
@@ -122,7 +123,7 @@ func assemble(ctx context.Context, s system, l layout) (*assembled, error) {
 		}
 		c.others = append(c.others, p)
 	}
-	return c, bench.Until(ctx, fmt.Sprintf("%d members host grains", want), func() bool { return c.node.hosts() == want })
+	return c, bench.Until(ctx, fmt.Sprintf("%d members host actors", want), func() bool { return c.node.hosts() == want })
 }
 
 func (c *assembled) close() error {

@@ -1,7 +1,7 @@
-// Package crowd has the workloads of many members, or many grains, in one
-// process: what they cost while nobody asks anything.
+// Package scale defines the workloads that measure the cost of many idle members or many
+// idle virtual actors.
 //
-// members.go and grains.go say what is measured, each time in a process of its
-// own that has held nothing before; protocluster.go and protoactor.go make the
-// members, which talk over loopback, and segments_linux.go counts what they say.
+// The workloads are in members.go and grains.go. Each measurement uses a fresh process.
+// protocluster.go and protoactor.go create the members, which communicate over loopback,
+// and segments_linux.go measures their traffic.
 package crowd

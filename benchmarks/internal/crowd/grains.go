@@ -9,21 +9,21 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// idle is a workload: n grains on one member that nobody asks anything.
+// idle returns the workload with n idle virtual actors on one member.
 func idle(n int) bench.Workload {
 	return bench.Workload{
 		Name:   fmt.Sprintf("grains/%d", n),
-		Title:  fmt.Sprintf("%d idle grains on a member", n),
+		Title:  fmt.Sprintf("%d virtual actors on one member", n),
 		Growth: bench.Growth{Of: "identities", Size: n},
 		Metrics: []bench.Metric{
 			{Name: "activations", Unit: "/s"},
-			{Name: "bytes each", Unit: "B", LessBetter: true},
+			{Name: "memory per actor", Unit: "B", LessBetter: true},
 		},
 		Contenders: contenders("grains", n, 0, bench.Protocluster, bench.ProtoActor),
 	}
 }
 
-// measureGrains has 64 callers activate n grains.
+// measureGrains activates n virtual actors from 64 callers.
 func measureGrains(ctx context.Context, gather gather, n int, _ time.Duration) (bench.Sample, error) {
 	c, err := gather(1)
 	if err != nil {
@@ -32,10 +32,10 @@ func measureGrains(ctx context.Context, gather gather, n int, _ time.Duration) (
 	if err := c.add(ctx, 1); err != nil {
 		return nil, err
 	}
-	if err := bench.Until(ctx, "the member sees itself", func() bool { return c.agreed(1) }); err != nil {
+	if err := bench.Until(ctx, "the member has joined", func() bool { return c.agreed(1) }); err != nil {
 		return nil, err
 	}
-	if err := c.activate(ctx, "first"); err != nil { // which waits until the member may
+	if err := c.activate(ctx, "first"); err != nil { // waits until the member may host actors
 		return nil, err
 	}
 	const callers = 64

@@ -10,11 +10,11 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// mostProtoActor is how many members of protoactor-go are tried: 100 do not agree
-// within a minute.
+// maxProtoActor is the largest protoactor-go cluster measured. With 100 members, it does
+// not converge within a minute.
 const mostProtoActor = 30
 
-// members is a workload: n members that nobody asks anything.
+// members returns the workload with n idle members.
 func members(n int, quick bool) bench.Workload {
 	window := 2 * time.Second
 	if quick {
@@ -26,27 +26,27 @@ func members(n int, quick bool) bench.Workload {
 	}
 	return bench.Workload{
 		Name:   fmt.Sprintf("members/%d", n),
-		Title:  fmt.Sprintf("%d members", n),
+		Title:  fmt.Sprintf("%d idle members", n),
 		Growth: bench.Growth{Of: "members", Size: n},
 		Metrics: []bench.Metric{
-			{Name: "background segments", Unit: "/s", LessBetter: true},
-			{Name: "processor time", Unit: "%", LessBetter: true},
-			{Name: "a join until all agree", Unit: "ns", LessBetter: true},
-			{Name: "bytes each", Unit: "B", LessBetter: true},
+			{Name: "TCP segments", Unit: "/s", LessBetter: true},
+			{Name: "CPU usage", Unit: "%", LessBetter: true},
+			{Name: "join convergence time", Unit: "ns", LessBetter: true},
+			{Name: "memory per member", Unit: "B", LessBetter: true},
 		},
 		Contenders: contenders("members", n, window, names...),
 	}
 }
 
-// settling is how long the last join is given to come to an end, with all that it begins:
-// for some seconds members tell each other of it.
+// settling is the time allowed for gossip about the last join to die down.
 const settling = 5 * time.Second
 
-// together is how many members join at a time: as many as a rolling start of a
-// large cluster would.
+// together is the number of members that join concurrently, as in the rolling start of a
+// large cluster.
 const together = 10
 
-// measureMembers has all but one join, then the last, and then waits.
+// measureMembers starts all members but one, times the last join, and then measures the
+// idle cluster.
 func measureMembers(ctx context.Context, gather gather, n int, window time.Duration) (bench.Sample, error) {
 	c, err := gather(n)
 	if err != nil {
@@ -83,7 +83,7 @@ func measureMembers(ctx context.Context, gather gather, n int, window time.Durat
 		float64(agreement), float64(held) / float64(n)}, err
 }
 
-// join has some more members join, and returns once all see that there are n.
+// join starts more members and waits until every member's view has n members.
 func join(ctx context.Context, c crowd, more, n int) error {
 	joining, ctx := errgroup.WithContext(ctx)
 	joining.Go(func() error { return c.add(ctx, more) })

@@ -14,11 +14,11 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/peers"
 )
 
-// queueSlots is how many messages the queue to another member begins with. By
-// default it is a million, 16 MB for each pair: 100 members would not fit.
+// queueSlots is the initial size of each per-peer queue. The default of a million takes
+// 16 MB per pair of members, which would exhaust memory in a large cluster.
 const queueSlots = 1000
 
-// protoActor is members of protoactor-go, who meet in memory.
+// protoActor is a group of protoactor-go members with an in-memory provider.
 type protoActor struct {
 	agent *test.InMemAgent
 
@@ -58,7 +58,7 @@ func (p *protoActor) agreed(members int) bool {
 
 func (p *protoActor) activate(_ context.Context, identity string) error {
 	if p.members[0].Get(identity, kind) == nil {
-		return fmt.Errorf("crowd: %s was not activated", identity)
+		return fmt.Errorf("scale: %s was not activated", identity)
 	}
 	return nil
 }

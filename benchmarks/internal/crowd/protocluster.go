@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// protocluster is members of this library; their view store is in memory.
+// protocluster is a group of this library's members with an in-memory view store.
 type protocluster struct {
 	config *cluster.Config
 
@@ -23,13 +23,13 @@ type protocluster struct {
 	members []*cluster.Cluster
 }
 
-// newStrict gathers members with leases. Each has a connection to each of a few
-// others for gossip, and one with each of five for leases, or two while it joins.
+// newStrict returns a group that uses leases. Each member has gossip connections to a few
+// others, and one lease connection to each of the five voters (two while it is joining).
 func newStrict(members int) (crowd, error) {
 	return newProtocluster(partition.New()), allow(members, 1)
 }
 
-// newEventual gathers members without leases.
+// newEventual returns a group without leases.
 func newEventual(members int) (crowd, error) {
 	return newProtocluster(disthash.New()), allow(members, 1)
 }

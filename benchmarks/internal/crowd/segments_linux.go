@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// usage counts the TCP segments with data that the open connections of this
-// process have sent, and the processor time that it has used.
+// usage returns the number of TCP data segments sent on this process's open connections,
+// and the CPU time that the process has used.
 func usage() (segments uint64, used time.Duration, err error) {
 	files, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
@@ -22,7 +22,7 @@ func usage() (segments uint64, used time.Duration, err error) {
 			continue
 		}
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
-		if err == nil { // else it is no TCP socket, or is closed by now
+		if err == nil { // otherwise fd is not a TCP socket, or has been closed
 			segments += uint64(info.Data_segs_out)
 		}
 	}
@@ -31,8 +31,8 @@ func usage() (segments uint64, used time.Duration, err error) {
 	return segments, time.Duration(r.Utime.Nano() + r.Stime.Nano()), err
 }
 
-// allow lets this process have as many open files as it takes for both ends of
-// the connections that each member has to each other.
+// allow raises the open file limit to cover both ends of the connections between all
+// pairs of members.
 func allow(members, connections int) error {
 	const others = 200
 	want := uint64(members*(members-1)*connections*2 + others)
@@ -44,7 +44,7 @@ func allow(members, connections int) error {
 		return nil
 	}
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: want, Max: max(limit.Max, want)}); err != nil {
-		return fmt.Errorf("crowd: connections need %d open files, and %d are allowed; raise that with ulimit -n: %w", want, limit.Max, err)
+		return fmt.Errorf("scale: need %d open files, but the limit is %d; raise it with ulimit -n: %w", want, limit.Max, err)
 	}
 	return nil
 }

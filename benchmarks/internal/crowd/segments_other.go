@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// usage is measured on Linux only.
+// usage is supported only on Linux.
 func usage() (segments uint64, used time.Duration, err error) {
-	return 0, 0, errors.New("crowd: only Linux tells what a connection has sent; leave the workloads members/ out")
+	return 0, 0, errors.New("scale: counting TCP segments requires Linux; exclude the members/ workloads")
 }
 
-// allow leaves the number of open files as it is.
+// allow leaves the open file limit unchanged.
 func allow(int, int) error { return nil }

@@ -11,22 +11,22 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 )
 
-const kind = "idler" // of the grains
+const kind = "idler" // the kind of the virtual actors
 
-// crowd is the members of one cluster.
+// A group is the members of one cluster, all in this process.
 type crowd interface {
-	// add starts n members, and returns once each says that it has joined.
+	// add starts n members and waits until they have joined.
 	add(ctx context.Context, n int) error
-	// agreed tells whether each member sees that many.
+	// agreed reports whether every member's view has the given size.
 	agreed(members int) bool
-	// activate makes the first member activate a grain.
+	// activate activates a virtual actor through the first member.
 	activate(ctx context.Context, identity string) error
 }
 
-// gather prepares a crowd of up to that many members.
+// A groupFactory creates an empty group that can grow to the given size.
 type gather func(members int) (crowd, error)
 
-// gathers are those of the contenders.
+// factories holds each contender's groupFactory.
 var gathers = map[string]gather{bench.Protocluster: newStrict, bench.ProtoActor: newProtoActor, bench.Eventual: newEventual}
 
 // Workloads returns the workloads of this package.
@@ -45,8 +45,7 @@ func Workloads(quick bool) []bench.Workload {
 	return all
 }
 
-// Servers are the processes that measure, by what they measure and the
-// contender's name.
+// Servers returns the measuring processes, keyed by workload and contender.
 func Servers() map[string]process.Server {
 	servers := make(map[string]process.Server)
 	for name, g := range gathers {
@@ -56,11 +55,11 @@ func Servers() map[string]process.Server {
 	return servers
 }
 
-// measure gathers n members, or one with n grains, and watches it for a while.
+// measure measures n members, or one member with n virtual actors. window is the
+// observation time.
 type measure func(ctx context.Context, gather gather, n int, window time.Duration) (bench.Sample, error)
 
-// serve measures with the number of members or grains, and the time in which
-// nothing happens, as arguments.
+// serve returns a server that reports one measurement. Its arguments are n and window.
 func serve(gather gather, measure measure) process.Server {
 	return func(ctx context.Context, args []string, ready func(string)) error {
 		n, err := strconv.Atoi(args[0])
@@ -75,11 +74,11 @@ func serve(gather gather, measure measure) process.Server {
 		if err == nil {
 			ready(strings.Trim(fmt.Sprint([]float64(sample)), "[]"))
 		}
-		return err // the crowd ends with the process
+		return err // the members stop when the process exits
 	}
 }
 
-// contenders are those of the names, which measure what in processes of their own.
+// contenders returns the named contenders, which start a new process for each run.
 func contenders(what string, n int, window time.Duration, names ...string) []bench.Contender {
 	var all []bench.Contender
 	for _, name := range names {

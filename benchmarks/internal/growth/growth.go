@@ -1,30 +1,30 @@
-// Package growth says how costs grow: as which power of the number of members,
-// of identities, or of the bytes of a message. picture.go draws it.
+// Package growth fits and plots how costs scale with the number of members, identities or
+// processors, or with message size.
 package growth
 
 import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// Curve is one cost of one contender over what it grows with. Two points are
-// the least it has.
+// A Curve is one contender's cost as a function of a parameter. It has at least two
+// points.
 type Curve struct {
-	With      string // "members", "identities", "bytes of a message"
+	With      string // the parameter, such as "members"
 	What      string // the metric's name
-	Unit      string // of the costs
+	Unit      string // the unit of Costs
 	Contender string
 	Sizes     []float64 // ascending
-	Costs     []float64 // medians, above 0
-	Exponent  float64   // of the power of the size that fits best
+	Costs     []float64 // medians; always positive
+	Exponent  float64   // exponent of the best-fitting power law
 }
 
-// Curves makes them of all results that are one of several with a Growth. What
-// is better when more counts as its inverse, the time of one. Curves that
-// belong into one picture follow one another.
+// Curves returns the curves of all results that have a Growth. A rate is converted to the
+// time per operation. Curves that belong in the same chart are adjacent.
 func Curves(results []bench.Result) []Curve {
 	var curves []Curve
 	for _, r := range results {
@@ -46,15 +46,15 @@ func Curves(results []bench.Result) []Curve {
 	return sorted(curves)
 }
 
-// put adds a point to the curve that it belongs to.
+// put adds a point to the matching curve, creating the curve if necessary.
 func put(curves []Curve, g bench.Growth, m bench.Metric, contender string, v float64) []Curve {
 	c := Curve{With: g.Of, What: m.Name, Unit: m.Unit, Contender: contender}
 	if !m.LessBetter {
 		c.Unit, v = "ns", 1e9/v
-		c.What = "time of one of the " + m.Name
+		c.What = "time per " + strings.TrimSuffix(m.Name, "s")
 	}
 	if v <= 0 || math.IsInf(v, 0) {
-		return curves // a power has no such point
+		return curves // cannot be shown on a logarithmic scale
 	}
 	i := slices.IndexFunc(curves, func(o Curve) bool { return o.With == c.With && o.What == c.What && o.Contender == contender })
 	if i < 0 {
@@ -66,7 +66,7 @@ func put(curves []Curve, g bench.Growth, m bench.Metric, contender string, v flo
 	return curves
 }
 
-// sorted keeps the order in which pictures and contenders came first.
+// sorted groups curves by chart, preserving the order of first appearance.
 func sorted(curves []Curve) []Curve {
 	first := make(map[[2]string]int)
 	for i, c := range curves {
@@ -81,7 +81,7 @@ func sorted(curves []Curve) []Curve {
 	return curves
 }
 
-// exponent is the slope of the least squares through the logarithms.
+// exponent returns the slope of the least-squares line on a log-log scale.
 func exponent(sizes, costs []float64) float64 {
 	n := float64(len(sizes))
 	var sx, sy, sxx, sxy float64

@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/growth"
 )
 
-// result is that of one contender at a size: a cost that grows with its square,
-// and a rate that falls with its root.
+// result returns a result whose cost grows with the square of size, and whose rate falls
+// with its square root.
 func result(size float64) bench.Result {
 	return bench.Result{
 		Workload: bench.Workload{Growth: bench.Growth{Of: "members", Size: int(size)},
@@ -28,7 +28,7 @@ func TestCurves(t *testing.T) {
 	}
 	for i, want := range []growth.Curve{
 		{With: "members", What: "bytes", Unit: "B", Contender: "a", Sizes: []float64{3, 10, 100}, Exponent: 2},
-		{With: "members", What: "time of one of the joins", Unit: "ns", Contender: "a", Sizes: []float64{3, 10, 100}, Exponent: 0.5},
+		{With: "members", What: "time per join", Unit: "ns", Contender: "a", Sizes: []float64{3, 10, 100}, Exponent: 0.5},
 	} {
 		got := curves[i]
 		if got.With != want.With || got.What != want.What || got.Unit != want.Unit || !slices.Equal(got.Sizes, want.Sizes) ||
@@ -37,7 +37,7 @@ func TestCurves(t *testing.T) {
 		}
 	}
 	if got := curves[1].Costs[1]; math.Abs(got-1000*math.Sqrt(10)) > 1e-6 {
-		t.Errorf("the time of one join is %v ns, want %v", got, 1000*math.Sqrt(10))
+		t.Errorf("time per join = %v ns, want %v", got, 1000*math.Sqrt(10))
 	}
 }
 
@@ -48,10 +48,10 @@ func TestPicture(t *testing.T) {
 	}
 	for _, want := range []string{"<svg", "</svg>", "bytes", "members", ">a, 2.00<", ">a, 0.50<", ">100<", ">10 µs<"} {
 		if !strings.Contains(svg.String(), want) {
-			t.Errorf("the picture has no %q", want)
+			t.Errorf("the SVG does not contain %q", want)
 		}
 	}
 	if err := growth.Picture(&svg, nil); err == nil {
-		t.Error("a picture of nothing has no error")
+		t.Error("Picture with no curves succeeded, want an error")
 	}
 }

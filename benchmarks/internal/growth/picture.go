@@ -17,11 +17,11 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// panelsPerRow is how many diagrams stand side by side.
+// panelsPerRow is the number of charts in each row.
 const panelsPerRow = 3
 
-// Picture draws a diagram for each cost, with a line for each contender and
-// logarithmic axes, so that a power is a straight line. It writes SVG.
+// Picture writes an SVG image with one chart per cost and one line per contender. Both
+// axes are logarithmic, so a power law is a straight line.
 func Picture(w io.Writer, curves []Curve) error {
 	var panels []*plot.Plot
 	for len(curves) > 0 {
@@ -37,7 +37,7 @@ func Picture(w io.Writer, curves []Curve) error {
 		curves = curves[end:]
 	}
 	if len(panels) == 0 {
-		return errors.New("growth: nothing was measured in several sizes")
+		return errors.New("growth: no workload was measured at more than one size")
 	}
 	var rows [][]*plot.Plot
 	for row := range slices.Chunk(panels, panelsPerRow) {
@@ -58,17 +58,17 @@ func Picture(w io.Writer, curves []Curve) error {
 	return err
 }
 
-// headroom is how many times the largest cost an axis has room for: the legend
-// stands above the lines.
+// headroom is the factor by which the y-axis extends beyond the largest cost, to leave
+// room for the legend.
 const headroom = 30
 
-// background makes the picture readable on a dark page.
+// background fills the canvas with white so that it is readable on a dark page.
 func background(c draw.Canvas) {
 	low, high := c.Min, c.Max
 	c.FillPolygon(color.White, []vg.Point{low, {X: high.X, Y: low.Y}, high, {X: low.X, Y: high.Y}})
 }
 
-// panel is the diagram of one cost.
+// panel returns the chart of one cost.
 func panel(curves []Curve) (*plot.Plot, error) {
 	p := plot.New()
 	first := curves[0]
@@ -95,10 +95,10 @@ func panel(curves []Curve) (*plot.Plot, error) {
 	return p, nil
 }
 
-// rounded has two digits after the point, and no minus before a zero.
+// rounded rounds v to two decimal places, avoiding negative zero.
 func rounded(v float64) float64 { return math.Round(100*v)/100 + 0 }
 
-// sizes marks powers of ten, or where there are none each size.
+// sizes returns ticks at powers of ten, or at each size if all sizes are below 10.
 func sizes(all []float64) plot.Ticker {
 	if all[len(all)-1] >= 10 {
 		return ticks("")
@@ -110,7 +110,7 @@ func sizes(all []float64) plot.Ticker {
 	return marks
 }
 
-// ticks marks the powers of ten with a unit of their own: 1 µs, not 1e+06.
+// ticks labels powers of ten with a scaled unit, such as 1 µs rather than 1e+03.
 type ticks string
 
 func (u ticks) Ticks(low, high float64) []plot.Tick {
@@ -123,7 +123,7 @@ func (u ticks) Ticks(low, high float64) []plot.Tick {
 	return all
 }
 
-// label is a power of ten in a fitting multiple of unit.
+// label formats v with a suitable SI prefix.
 func label(v float64, unit string) string {
 	prefixes := []string{"", "k", "M", "G"}
 	switch unit {

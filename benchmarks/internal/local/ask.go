@@ -11,20 +11,20 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// ask is a workload: callers ask, each waiting for the reply before it asks
-// again.
+// ask is a workload in which each caller sends requests one at a time.
 type ask struct {
 	callers, actors int
-	asks            int  // in all, about
-	latency         bool // what is measured is the time of one, and its allocations
+	asks            int  // approximate total
+	latency         bool // measure latency and allocations instead of throughput
 }
 
-// asker is a system that can be asked.
+// A requester is a system that supports requests.
 type asker interface {
 	system
-	// echo starts n actors that reply with what they are asked.
+	// echo starts n actors that reply with the request.
 	echo(n int)
-	// ask asks actor to and returns the reply; caller counts from 0.
+	// ask sends m to the actor with index to and returns the reply. Callers are numbered
+	// from 0.
 	ask(ctx context.Context, caller, to int, m *tally.Tick) (any, error)
 }
 
@@ -56,7 +56,7 @@ func (a ask) run(ctx context.Context, s asker) (bench.Sample, error) {
 	return bench.Sample{total / took.Seconds()}, errors.Join(errs...)
 }
 
-// askInTurn asks n times and compares each reply with what was asked.
+// askInTurn sends n requests and verifies each reply.
 func askInTurn(ctx context.Context, s asker, caller, to, n int) error {
 	messages := [2]tally.Tick{{Number: 0}, {Number: 1}}
 	for i := range n {
@@ -66,7 +66,7 @@ func askInTurn(ctx context.Context, s asker, caller, to, n int) error {
 			return err
 		}
 		if reply != any(m) {
-			return fmt.Errorf("local: caller %d was replied to with %v, want %v, which it asked", caller, reply, m)
+			return fmt.Errorf("local: caller %d received %v, want %v", caller, reply, m)
 		}
 	}
 	return nil

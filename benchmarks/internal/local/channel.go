@@ -7,7 +7,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// channels is a goroutine and a buffered channel for each actor.
+// channels implements each actor as a goroutine with a buffered channel.
 type channels struct {
 	inboxes []chan *tally.Tick
 	actors  sync.WaitGroup
@@ -33,7 +33,7 @@ func (c *channels) send(first, last int, ticks []tally.Tick) {
 	inTurn(c.inboxes[first:last], ticks, func(to chan *tally.Tick, m *tally.Tick) { to <- m })
 }
 
-// idle makes unbuffered channels, which are the smallest.
+// idle uses unbuffered channels, which take the least memory.
 func (c *channels) idle(n int, started func()) {
 	for range n {
 		inbox := make(chan *tally.Tick)
@@ -53,10 +53,10 @@ func (c *channels) close(context.Context) error {
 	return nil
 }
 
-// askedChannels is channels whose actors reply on the caller's channel.
+// requestChannels is like channels, but each actor replies on its caller's channel.
 type askedChannels struct {
 	inboxes []chan question
-	replies []chan *tally.Tick // one a caller
+	replies []chan *tally.Tick // one per caller
 	actors  sync.WaitGroup
 }
 

@@ -1,9 +1,8 @@
-// Package local has the workloads of actors in one process: tell, ask, spawn.
+// Package local defines the single-process actor workloads: tell, ask and spawn.
 //
-// tell.go, ask.go and spawn.go say what is done and counted; a file for each
-// contender says how. protocluster.go and protoactor.go are actor systems. The
-// rest are limits, which do what the workload needs and no more: channel.go is a
-// goroutine and a channel for each actor, mailbox.go a goroutine and a mutex
-// around a slice that is swapped out whole, pool.go such mailboxes on a fixed
-// pool of workers.
+// The workloads are in tell.go, ask.go and spawn.go, and each contender has its own file.
+// protocluster.go and protoactor.go use actor systems. The others are baselines that do
+// only what the workload needs: channel.go uses a goroutine and a channel per actor,
+// mailbox.go uses a goroutine and a mutex-protected slice, and pool.go serves such slices
+// with a fixed pool of workers.
 package local

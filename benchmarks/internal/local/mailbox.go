@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// mailboxes is a goroutine and a mailbox for each actor.
+// mailboxes implements each actor as a goroutine with a mailbox.
 type mailboxes struct {
 	boxes  []*box
 	actors sync.WaitGroup

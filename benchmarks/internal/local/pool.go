@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// pool is a fixed number of workers over a run queue of the mailboxes that have
-// messages. It is swapped out whole too: a worker takes a share of it at a time.
+// A pool is a fixed set of workers that serve a run queue of non-empty mailboxes. Each
+// worker takes several mailboxes at a time.
 type pool struct {
 	actors  []*pooled
 	workers sync.WaitGroup
@@ -21,7 +21,7 @@ type pool struct {
 	work   sync.Cond
 }
 
-// pooled is an actor of a pool.
+// pooled is an actor that runs on a pool.
 type pooled struct {
 	pool    *pool
 	counter *tally.Counter
@@ -29,8 +29,8 @@ type pooled struct {
 
 	mu     sync.Mutex
 	queue  []*tally.Tick
-	spare  []*tally.Tick // what queue was before
-	queued bool          // in the run queue, or with a worker
+	spare  []*tally.Tick // the previous queue, kept for reuse
+	queued bool          // in the run queue or being run by a worker
 }
 
 func newPool() *pool {
@@ -73,7 +73,7 @@ func (p *pool) push(a *pooled) {
 	}
 }
 
-// serve gives turns until the pool is closed.
+// serve runs actors until the pool is closed.
 func (p *pool) serve() {
 	var share []*pooled
 	for {
@@ -86,7 +86,7 @@ func (p *pool) serve() {
 	}
 }
 
-// take moves up to a run of ready actors, the oldest, to share.
+// take moves a batch of the longest-waiting actors from the run queue to share.
 func (p *pool) take(share []*pooled) []*pooled {
 	const run = 16
 	p.mu.Lock()
@@ -102,7 +102,7 @@ func (p *pool) take(share []*pooled) []*pooled {
 	return share
 }
 
-// turn handles what is in the mailbox, once.
+// turn handles the messages that are currently in the mailbox.
 func (a *pooled) turn() {
 	a.mu.Lock()
 	run := a.queue

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// protoActor is an actor system of protoactor-go.
+// protoActor is a protoactor-go actor system.
 type protoActor struct {
 	system *actor.ActorSystem
 	pids   []*actor.PID
@@ -43,7 +43,7 @@ func (p *protoActor) echo(n int) {
 	}
 }
 
-// ask has a time-out because without one the future has no end.
+// ask uses a timeout because the future would otherwise never expire.
 func (p *protoActor) ask(_ context.Context, _, to int, m *tally.Tick) (any, error) {
 	return p.system.Root.RequestFuture(p.pids[to], m, 10*time.Second).Result()
 }
@@ -59,11 +59,11 @@ func (p *protoActor) spawn(receive func(actor.Context)) {
 	p.pids = append(p.pids, p.system.Root.Spawn(actor.PropsFromFunc(receive)))
 }
 
-// close stops the actors, because the system's Shutdown does not.
+// close stops the actors explicitly, because Shutdown does not.
 func (p *protoActor) close(ctx context.Context) error {
 	for i, pid := range p.pids {
 		if ctx.Err() != nil {
-			return fmt.Errorf("local: %d of %d actors were stopped: %w", i, len(p.pids), context.Cause(ctx))
+			return fmt.Errorf("local: stopped only %d of %d actors: %w", i, len(p.pids), context.Cause(ctx))
 		}
 		p.system.Root.Stop(pid)
 	}
@@ -71,7 +71,7 @@ func (p *protoActor) close(ctx context.Context) error {
 	return nil
 }
 
-// protoSleeper is an actor that has nothing to do.
+// protoSleeper is an idle actor.
 type protoSleeper struct{ started func() }
 
 func (s *protoSleeper) Receive(ctx actor.Context) {

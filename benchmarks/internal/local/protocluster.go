@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// protocluster is an actor.System.
+// protocluster is this library's actor system.
 type protocluster struct {
 	system *actor.System
 	pids   []*actor.PID
@@ -59,7 +59,7 @@ func (p *protocluster) spawn(receive func(actor.Context)) {
 
 func (p *protocluster) close(ctx context.Context) error { return p.system.Shutdown(ctx) }
 
-// sleeper is an actor that has nothing to do.
+// sleeper is an idle actor.
 type sleeper struct{ started func() }
 
 func (s *sleeper) Receive(ctx actor.Context) {

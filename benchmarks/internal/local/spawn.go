@@ -9,10 +9,10 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// spawner is a system that can be filled with actors that wait for a message.
+// A spawner is a system that can start idle actors.
 type spawner interface {
 	system
-	// idle starts n actors, each of which calls started when it has.
+	// idle starts n actors, each of which calls started once it is running.
 	idle(n int, started func())
 }
 

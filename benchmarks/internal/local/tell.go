@@ -9,20 +9,19 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// tell is a workload: senders send messages, none of which is answered.
+// tell is a workload of one-way messages.
 type tell struct {
 	senders, actors int
-	pairs           bool // each sender has an actor of its own; else it sends to all in turn
-	messages        int  // in all, about
+	pairs           bool // each sender has its own actor; otherwise senders cycle through all actors
+	messages        int  // approximate total
 }
 
-// teller is a system that can be told.
+// A sender is a system that supports one-way messages.
 type teller interface {
 	system
-	// count starts an actor for each counter, which calls done when it has
-	// taken its last message.
+	// count starts one actor per counter. Each calls done after its last message.
 	count(counters []*tally.Counter, done func())
-	// send sends the ticks to the actors from first to before last, in turn.
+	// send distributes ticks round-robin over the actors in the range [first, last).
 	send(first, last int, ticks []tally.Tick)
 }
 
@@ -36,7 +35,7 @@ func tellers(t tell) []bench.Contender {
 	}
 }
 
-// run measures from the first message that is sent to the last that is handled.
+// run measures the time from sending the first message to handling the last.
 func (t tell) run(ctx context.Context, s teller) (bench.Sample, error) {
 	ticks, counters := t.prepare()
 	var handled sync.WaitGroup
@@ -59,13 +58,13 @@ func (t tell) run(ctx context.Context, s teller) (bench.Sample, error) {
 	return bench.Sample{total / took.Seconds(), float64(bench.Allocations()-before) / total}, tally.Check(counters)
 }
 
-// prepare returns what each sender sends, and what counts it at each actor.
+// prepare returns each sender's messages and each actor's counter.
 func (t tell) prepare() ([][]tally.Tick, []*tally.Counter) {
-	receivers := t.actors // of a sender
+	receivers := t.actors // per sender
 	if t.pairs {
 		receivers = 1
 	}
-	each := t.messages / t.senders // of a sender
+	each := t.messages / t.senders // per sender
 	each -= each % receivers
 	counters := make([]*tally.Counter, t.actors)
 	for i := range counters {
@@ -74,7 +73,7 @@ func (t tell) prepare() ([][]tally.Tick, []*tally.Counter) {
 	return tally.Ticks(t.senders, receivers, each), counters
 }
 
-// inTurn calls send for each tick, with the actors in turn.
+// inTurn calls send for each tick, cycling through actors.
 func inTurn[A any](actors []A, ticks []tally.Tick, send func(to A, m *tally.Tick)) {
 	to := 0
 	for i := range ticks {

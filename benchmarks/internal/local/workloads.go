@@ -14,40 +14,41 @@ func Workloads(quick bool) []bench.Workload {
 	asks := bench.Pick(quick, 2_000, 100_000)
 	tells := func(factor float64) []bench.Metric {
 		return []bench.Metric{{Unit: "/s", Goals: against(factor)},
-			{Name: "allocations", LessBetter: true, Goals: []bench.Goal{{Factor: 0.01}}}} // 0, but for what comes with a slice that grows
+			{Name: "allocations each", LessBetter: true, Goals: []bench.Goal{{Factor: 0.01}}}} // zero, apart from slice growth
 	}
 	return []bench.Workload{
-		{Name: "local/tell/1to1", Title: "tell 1→1", Metrics: tells(2),
+		{Name: "local/tell/1to1", Title: "Local send, 1 sender → 1 actor", Metrics: tells(2),
 			Contenders: tellers(tell{senders: 1, actors: 1, messages: messages})},
-		{Name: "local/tell/8to8", Title: "tell 8→8, in pairs", Metrics: tells(1.5),
+		{Name: "local/tell/8to8", Title: "Local send, 8 senders → 8 actors", Metrics: tells(1.5),
 			Contenders: tellers(tell{senders: 8, actors: 8, pairs: true, messages: messages})},
-		{Name: "local/tell/8to1", Title: "tell 8→1", Metrics: tells(2.5),
+		{Name: "local/tell/8to1", Title: "Local send, 8 senders → 1 actor", Metrics: tells(2.5),
 			Contenders: tellers(tell{senders: 8, actors: 1, messages: messages})},
-		{Name: "local/tell/1to1000", Title: "tell 1→1,000", Metrics: tells(4),
+		{Name: "local/tell/1to1000", Title: "Local send, 1 sender → 1000 actors", Metrics: tells(4),
 			Contenders: tellers(tell{senders: 1, actors: 1000, messages: messages})},
-		{Name: "local/ask/1to1", Title: "ask, one after the other", Metrics: []bench.Metric{
-			{Unit: "ns", LessBetter: true, Goals: against(0.4)},
-			{Name: "allocations", LessBetter: true, Goals: []bench.Goal{{Factor: 1.01}}},
+		{Name: "local/ask/1to1", Title: "Local request, 1 caller", Metrics: []bench.Metric{
+			{Name: "latency", Unit: "ns", LessBetter: true, Goals: against(0.4)},
+			{Name: "allocations each", LessBetter: true, Goals: []bench.Goal{{Factor: 1.01}}},
 		}, Contenders: askers(ask{callers: 1, actors: 1, asks: asks, latency: true})},
-		{Name: "local/ask/64to1", Title: "ask 64→1", Metrics: []bench.Metric{{Unit: "/s", Goals: against(3)}},
+		{Name: "local/ask/64to1", Title: "Local request, 64 callers → 1 actor",
+			Metrics:    []bench.Metric{{Unit: "/s", Goals: against(3)}},
 			Contenders: askers(ask{callers: 64, actors: 1, asks: 2 * asks})},
-		{Name: "local/ask/64to64", Title: "ask 64→64", Metrics: []bench.Metric{{Unit: "/s", Goals: against(3)}},
+		{Name: "local/ask/64to64", Title: "Local request, 64 callers → 64 actors",
+			Metrics:    []bench.Metric{{Unit: "/s", Goals: against(3)}},
 			Contenders: askers(ask{callers: 64, actors: 64, asks: 2 * asks})},
-		{Name: "local/spawn", Title: "spawn idle actors", Metrics: []bench.Metric{
+		{Name: "local/spawn", Title: "Spawn idle actors", Metrics: []bench.Metric{
 			{Unit: "/s", Goals: against(2)},
-			{Name: "bytes each", Unit: "B", LessBetter: true, Goals: []bench.Goal{{Factor: 500}}},
+			{Name: "memory per actor", Unit: "B", LessBetter: true, Goals: []bench.Goal{{Factor: 500}}},
 		}, Contenders: spawners(bench.Pick(quick, 5_000, 200_000))},
 	}
 }
 
-// system is a set of actors, numbered from 0, for one run of one workload.
+// A system is a set of actors, numbered from 0, that lasts for one run.
 type system interface {
-	// close ends what the system runs; it may be called once.
+	// close stops the system. It must be called only once.
 	close(ctx context.Context) error
 }
 
-// contender makes the Contender of a workload that has a system of its own for
-// each run.
+// contender returns a contender that creates a new system for each run.
 func contender[S system](name string, open func() S, run func(ctx context.Context, s S) (bench.Sample, error)) bench.Contender {
 	once := func(ctx context.Context) (bench.Sample, error) {
 		s := open()

@@ -1,32 +1,31 @@
-// Package mailbox is a queue of many producers and one consumer: a mutex around
-// a slice that the consumer swaps out whole, one lock for a run of messages.
+// Package mailbox implements a multi-producer, single-consumer queue. It is a
+// mutex-protected slice that the consumer swaps out whole, taking the lock once per
+// batch.
 package mailbox
 
 import "sync"
 
-// Mailbox is a queue. Put and Close may be called concurrently.
+// Mailbox is a message queue. Put and Close may be called concurrently.
 type Mailbox[T any] struct {
 	limit int
 
 	mu     sync.Mutex
 	queue  []T
-	waits  bool // the consumer, for filled
-	full   int  // producers that wait for room
+	waits  bool // the consumer is waiting on filled
+	full   int  // number of producers waiting on room
 	closed bool
 	filled sync.Cond
 	room   sync.Cond
 }
 
-// New returns a mailbox in which at most limit messages wait; 0 means any
-// number.
+// New returns a mailbox that holds at most limit messages. Zero means no limit.
 func New[T any](limit int) *Mailbox[T] {
 	m := &Mailbox[T]{limit: limit}
 	m.filled.L, m.room.L = &m.mu, &m.mu
 	return m
 }
 
-// Put adds a message. It waits while there is no room; after Close it does
-// nothing.
+// Put adds a message, blocking while the mailbox is full. It does not block after Close.
 func (m *Mailbox[T]) Put(message T) {
 	m.mu.Lock()
 	for m.limit > 0 && len(m.queue) >= m.limit && !m.closed {
@@ -42,8 +41,8 @@ func (m *Mailbox[T]) Put(message T) {
 	}
 }
 
-// Swap takes all that is there in exchange for an empty slice, and waits until
-// there is something. Nothing means that the mailbox is closed.
+// Swap waits for messages and returns all of them, taking empty as the new queue. An
+// empty result means that the mailbox is closed.
 func (m *Mailbox[T]) Swap(empty []T) []T {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,7 +59,7 @@ func (m *Mailbox[T]) Swap(empty []T) []T {
 	return run
 }
 
-// Close has Swap return what is left, and then nothing.
+// Close closes the mailbox. Swap still returns any remaining messages.
 func (m *Mailbox[T]) Close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -19,7 +19,7 @@ func TestMailbox_SwapsWholeRuns(t *testing.T) {
 	m.Put(3)
 	m.Close()
 	if got := m.Swap(nil); !slices.Equal(got, []int{3}) {
-		t.Errorf("Swap after Close = %v, want what was left", got)
+		t.Errorf("Swap after Close = %v, want the remaining message", got)
 	}
 	if got := m.Swap(nil); len(got) != 0 {
 		t.Errorf("Swap of an empty closed mailbox = %v, want nothing", got)
@@ -51,7 +51,7 @@ func TestMailbox_ProducerWaitsForRoom(t *testing.T) {
 		}()
 		synctest.Wait()
 		if sent != 2 {
-			t.Errorf("%d messages were put where there is room for 2", sent)
+			t.Errorf("%d calls to Put returned, want 2", sent)
 		}
 		var got []int
 		for len(got) < 5 {

@@ -1,4 +1,4 @@
-// Package peers starts other libraries the way that is fair to them.
+// Package peers configures other libraries for a fair comparison.
 package peers
 
 import (
@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// NewProtoActor returns an actor system of protoactor-go that logs nothing.
+// NewProtoActor returns a protoactor-go actor system with logging disabled.
 func NewProtoActor() *actor.ActorSystem {
 	logger := slog.New(slog.DiscardHandler)
 	return actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return logger }))

@@ -1,4 +1,4 @@
-// Package process runs this program once more, as a server of a contender.
+// Package process runs the benchmark binary as a subprocess that serves a contender.
 package process
 
 import (
@@ -13,19 +13,19 @@ import (
 	"time"
 )
 
-// Command is the first argument of a program that is a server; the name of what
-// it serves is the second, and more may follow.
+// Command is the first argument of a server process. It is followed by the server's name
+// and arguments.
 const Command = "serve"
 
-// patience is how long a server may take to end.
+// stopTimeout is how long Stop waits before killing the server.
 const patience = 10 * time.Second
 
-// Server is what a process serves: it calls ready with its address once it can
-// be reached, and ends when ctx does.
+// A Server runs in a subprocess. It calls ready with its address once it is reachable,
+// and returns when ctx is done.
 type Server func(ctx context.Context, args []string, ready func(address string)) error
 
-// Serve runs server in this process until standard input ends, which it does
-// when the program that started it is gone.
+// Serve runs server in this process until standard input is closed, which also happens
+// when the parent process exits.
 func Serve(ctx context.Context, server Server, args []string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -36,23 +36,23 @@ func Serve(ctx context.Context, server Server, args []string) error {
 	return server(ctx, args, func(address string) { fmt.Println(address) })
 }
 
-// Process is a server that was started.
+// Process is a running server.
 type Process struct {
 	Address string
 
 	cmd   *exec.Cmd
 	stdin io.Closer
-	ended chan struct{} // closed when it is gone
-	err   error         // its status
+	ended chan struct{} // closed when the process has exited
+	err   error         // the exit status
 }
 
-// Start starts a server and returns once it can be reached. Stop or Kill ends
-// it.
+// Start starts the named server and waits until it is reachable. The caller must call
+// Stop or Kill.
 func Start(ctx context.Context, name string, args ...string) (*Process, error) {
 	return StartOf(ctx, os.Args[0], name, args...)
 }
 
-// StartOf is Start with another build of this program.
+// StartProgram is like [Start], but runs the given build of the benchmarks.
 func StartOf(ctx context.Context, program, name string, args ...string) (*Process, error) {
 	p := &Process{ended: make(chan struct{})}
 	args = append([]string{Command, name}, args...)
@@ -66,12 +66,12 @@ func StartOf(ctx context.Context, program, name string, args ...string) (*Proces
 		err = p.cmd.Start()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("process: start of %s: %w", name, err)
+		return nil, fmt.Errorf("process: start %s: %w", name, err)
 	}
 	address := make(chan string, 1)
 	go func() {
 		lines := bufio.NewReader(out)
-		line, _ := lines.ReadString('\n') // without one it has failed, as Wait tells
+		line, _ := lines.ReadString('\n') // if this fails, Wait reports why
 		address <- strings.TrimSpace(line)
 		_, _ = io.Copy(io.Discard, lines)
 		p.err = p.cmd.Wait()
@@ -88,7 +88,8 @@ func StartOf(ctx context.Context, program, name string, args ...string) (*Proces
 	return p, nil
 }
 
-// Output is what a server calls ready with, which then has nothing left to do.
+// Output starts the named server, stops it, and returns the string that it passed to
+// ready.
 func Output(ctx context.Context, name string, args ...string) (string, error) {
 	p, err := Start(ctx, name, args...)
 	if err != nil {
@@ -97,7 +98,7 @@ func Output(ctx context.Context, name string, args ...string) (string, error) {
 	return p.Address, p.Stop()
 }
 
-// Stop has the server end, and waits.
+// Stop asks the server to exit and waits for it.
 func (p *Process) Stop() error {
 	_ = p.stdin.Close() // it may have exited already
 	select {
@@ -105,15 +106,15 @@ func (p *Process) Stop() error {
 		return p.err
 	case <-time.After(patience):
 		p.Kill()
-		return fmt.Errorf("process: %s does not end when told to", strings.Join(p.cmd.Args[1:], " "))
+		return fmt.Errorf("process: %s did not exit in time", strings.Join(p.cmd.Args[1:], " "))
 	}
 }
 
-// Kill ends the server without warning, and returns when it is gone.
+// Kill kills the server and waits for it to exit.
 func (p *Process) Kill() {
 	_ = p.cmd.Process.Kill() // it may have exited already
 	<-p.ended
 }
 
-// Pid is the process's number.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }

@@ -1,5 +1,5 @@
-// Package processors has workloads run on one, two, four and eight processors, as a
-// container with that limit does: Go takes its number of threads from there.
+// Package processors repeats workloads with GOMAXPROCS set to 1, 2, 4 and 8, as a
+// container's CPU limit would set it.
 package processors
 
 import (
@@ -13,12 +13,13 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// limits are the numbers of processors. More than the machine has show that nothing gets
-// worse when threads outnumber them.
+// limits are the GOMAXPROCS values. Values above the machine's core count show the cost
+// of oversubscription.
 var limits = []int{1, 2, 4, 8}
 
-// Workloads returns those of all that names has, once for each limit, with this library and
-// protoactor-go. The value of a name is what there is a number of: "asks".
+// Workloads returns one variant per limit of each workload listed in names, with this
+// library and protoactor-go as contenders. names maps a workload's name to the operations
+// that it counts, such as "local requests".
 func Workloads(all []bench.Workload, names map[string]string) []bench.Workload {
 	var limited []bench.Workload
 	for _, w := range all {
@@ -34,12 +35,8 @@ func Workloads(all []bench.Workload, names map[string]string) []bench.Workload {
 }
 
 func limit(w bench.Workload, what string, n int) bench.Workload {
-	unit := "processors"
-	if n == 1 {
-		unit = "processor"
-	}
 	l := bench.Workload{
-		Name: fmt.Sprintf("processors/%d/%s", n, w.Name), Title: fmt.Sprintf("%d %s, %s", n, unit, w.Title),
+		Name: fmt.Sprintf("processors/%d/%s", n, w.Name), Title: fmt.Sprintf("%s, GOMAXPROCS=%d", w.Title, n),
 		Metrics: slices.Clone(w.Metrics[:1]), Slices: w.Slices, Growth: bench.Growth{Of: "processors", Size: n},
 	}
 	l.Metrics[0].Name, l.Metrics[0].Goals = what, nil
@@ -51,11 +48,11 @@ func limit(w bench.Workload, what string, n int) bench.Workload {
 	return l
 }
 
-// within is c with so many processors. It has a process of its own.
+// within returns c with GOMAXPROCS set to n. The contender must run in its own process.
 func within(c bench.Contender, n int) bench.Contender {
 	return bench.Contender{Name: c.Name, Open: func(ctx context.Context) (*bench.Instance, error) {
 		runtime.GOMAXPROCS(n)
-		if err := os.Setenv("GOMAXPROCS", strconv.Itoa(n)); err != nil { // of the processes that it starts
+		if err := os.Setenv("GOMAXPROCS", strconv.Itoa(n)); err != nil { // inherited by subprocesses
 			return nil, err
 		}
 		instance, err := c.Open(ctx)

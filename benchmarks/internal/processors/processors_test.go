@@ -14,7 +14,7 @@ import (
 )
 
 func TestWorkloads(t *testing.T) {
-	t.Setenv("GOMAXPROCS", os.Getenv("GOMAXPROCS")) // back to what it was
+	t.Setenv("GOMAXPROCS", os.Getenv("GOMAXPROCS")) // restored after the test
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	contender := func(name string) bench.Contender {
 		return bench.Contender{Name: name, Open: func(context.Context) (*bench.Instance, error) {
@@ -30,7 +30,7 @@ func TestWorkloads(t *testing.T) {
 	var names []string
 	for _, w := range all {
 		names = append(names, w.Name)
-		require.Len(t, w.Contenders, 1, "the limits of the machine are measured on all of it")
+		require.Len(t, w.Contenders, 1, "baselines should be omitted")
 		instance, err := w.Contenders[0].Open(t.Context())
 		require.NoError(t, err)
 		sample, err := instance.Run(t.Context())
@@ -39,6 +39,6 @@ func TestWorkloads(t *testing.T) {
 		assert.Equal(t, []bench.Metric{{Name: "asks", Unit: "/s"}}, w.Metrics)
 	}
 	assert.Equal(t, []string{"processors/1/ask", "processors/2/ask", "processors/4/ask", "processors/8/ask"}, names)
-	assert.Equal(t, "1 processor, ask 64→64", all[0].Title)
-	assert.Equal(t, []bench.Goal{{Factor: 9}}, metrics[0].Goals, "the goals of the workload itself stay")
+	assert.Equal(t, "ask 64→64, GOMAXPROCS=1", all[0].Title)
+	assert.Equal(t, []bench.Goal{{Factor: 9}}, metrics[0].Goals, "the original workload should keep its goals")
 }

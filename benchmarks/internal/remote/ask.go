@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/gen/benchpb"
 )
 
-// ask is a workload: callers ask, each waiting for the reply before it asks
-// again.
+// ask is a workload in which each caller sends requests one at a time.
 type ask struct {
 	callers int
-	asks    int // in all, about
+	asks    int // approximate total
 }
 
-// asker is a peer that can ask.
+// A requester is a peer that can send requests.
 type asker interface {
 	peer
-	// ask returns the reply, which is to be m again; caller counts from 0.
+	// ask sends m and returns the reply, which should equal m. Callers are numbered from
+	// 0.
 	ask(ctx context.Context, caller int, m *benchpb.Item) (*benchpb.Item, error)
 }
 
@@ -40,8 +40,8 @@ func askers(a ask) []bench.Contender {
 	return append(contenders, contender(tcp, socket, a.run))
 }
 
-// run yields the median latency of one caller, or of more their rate and the
-// latency that 99 % keep within.
+// run returns the median latency for a single caller, or the throughput and p99 latency
+// for several.
 func (a ask) run(ctx context.Context, p asker) (bench.Sample, error) {
 	payload := Payload()
 	times, err := bench.Callers(ctx, a.callers, a.asks/a.callers, func(ctx context.Context, caller, i int) error {
@@ -61,26 +61,26 @@ func (a ask) run(ctx context.Context, p asker) (bench.Sample, error) {
 	return bench.Sample{times.Rate(), times.Within(99)}, nil
 }
 
-// Payload is that of the small message.
+// Payload returns the payload of the smallest message.
 func Payload() []byte { return make([]byte, payloadOf(smallest)) }
 
-// Question is the message that caller asks when it has asked i before.
+// NewRequest returns a caller's ith request.
 func Question(caller, i int, payload []byte) *benchpb.Item {
 	return &benchpb.Item{From: uint32(caller), Number: uint32(i), Payload: payload}
 }
 
-// Answers is nil if the reply is what was asked.
+// CheckReply returns an error unless reply matches the request.
 func Answers(reply, asked *benchpb.Item) error {
 	if reply.GetFrom() == asked.From && reply.GetNumber() == asked.Number && len(reply.GetPayload()) == len(asked.Payload) {
 		return nil
 	}
-	return fmt.Errorf("remote: the reply to %v is %v", asked, reply)
+	return fmt.Errorf("remote: request %v got reply %v", asked, reply)
 }
 
-// Asks is how this library asks actors of another process, as a limit for what
-// else it does: a contender called remote ask. There are as many actors as grains
-// of the others, and which says whom a caller asks that has asked i before: to ask
-// an actor again that was just asked is cheaper.
+// Asks returns the "remote ask" contender, a baseline for the cluster workloads that
+// calls plain actors in another process. which selects the target of a caller's ith
+// request. It should match the other contenders' access pattern, because a recently used
+// actor is cheaper to call.
 func Asks(callers, asks, actors int, which func(caller, i int) int) bench.Contender {
 	return bench.Contender{Name: "remote ask", Open: open(server(bench.Protocluster), func(ctx context.Context, at string) (asker, error) {
 		p, err := connectProtocluster(ctx, at, actors)
@@ -88,7 +88,7 @@ func Asks(callers, asks, actors int, which func(caller, i int) int) bench.Conten
 	}, ask{callers: callers, asks: asks}.run, fmt.Sprint(actors))}
 }
 
-// walk asks one actor after the other.
+// walk is a requester that selects the target of each request with which.
 type walk struct {
 	*protocluster
 	which func(caller, i int) int

@@ -8,17 +8,17 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/mailbox"
 )
 
-// outboxItems is how many messages may wait to be sent.
+// outboxItems is the capacity of the send queue.
 const outboxItems = 16 << 10
 
-// calls are the asks of a number of callers over one connection. A caller has
-// one at a time, so that its number says whose a reply is.
+// calls multiplexes the requests of several callers over one connection. Each caller has
+// at most one request in flight, so the caller's number identifies the reply.
 type calls struct {
 	outbox  *mailbox.Mailbox[*benchpb.Item]
-	replies []chan *benchpb.Item // one a caller
+	replies []chan *benchpb.Item // one per caller
 
 	once   sync.Once
-	broken chan struct{} // closed, after err was set, when there is nothing more to come
+	broken chan struct{} // closed after err is set
 	err    error
 }
 
@@ -42,10 +42,10 @@ func (c *calls) call(ctx context.Context, caller int, m *benchpb.Item) (*benchpb
 	}
 }
 
-// reply ends a call.
+// reply delivers m to its caller.
 func (c *calls) reply(m *benchpb.Item) { c.replies[m.From] <- m }
 
-// fail ends all calls with err, unless that is nil.
+// fail fails all calls with err, unless err is nil.
 func (c *calls) fail(err error) {
 	if err != nil {
 		c.once.Do(func() {
@@ -55,8 +55,7 @@ func (c *calls) fail(err error) {
 	}
 }
 
-// feed has senders fill the outbox with what they tell, and closes it when they
-// have.
+// feed starts the senders, which fill outbox, and closes outbox when they finish.
 func feed(outbox *mailbox.Mailbox[*benchpb.Item], senders, n int, payload []byte) {
 	var sent sync.WaitGroup
 	for from := range senders {

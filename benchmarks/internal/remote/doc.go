@@ -1,7 +1,7 @@
-// Package remote has the workloads of two processes on loopback: tell and ask.
+// Package remote defines the tell and ask workloads between two processes on loopback.
 //
-// tell.go and ask.go say what is done and counted; receiver.go is what counts on
-// the other side. A file for each contender says how: protocluster.go and
-// protoactor.go are actors, grpc.go and tcp.go limits. Those send what is
-// waiting in one batch, as the actors' remotes do, but know nothing of actors.
+// The workloads are in tell.go and ask.go, and receiver.go counts messages on the server
+// side. Each contender has its own file. protocluster.go and protoactor.go use actors.
+// grpc.go and tcp.go are baselines that batch pending messages in the same way but
+// involve no actors.
 package remote

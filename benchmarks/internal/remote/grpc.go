@@ -15,13 +15,13 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// A batch has at most so many items, and about so many bytes.
+// Limits on a batch. The byte limit is approximate.
 const (
 	batchItems = 1024
 	batchBytes = 64 << 10
 )
 
-// limit is the server of what gRPC itself can do.
+// limit is the server of the gRPC baseline.
 type limit struct {
 	benchpb.UnimplementedLimitServer
 }
@@ -78,7 +78,7 @@ func dial(address string) (*grpc.ClientConn, error) {
 	return grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()))
 }
 
-// unary makes a call of each ask.
+// unary makes one unary call per request.
 type unary struct {
 	conn   *grpc.ClientConn
 	client benchpb.LimitClient
@@ -98,7 +98,7 @@ func (u *unary) ask(ctx context.Context, _ int, m *benchpb.Item) (*benchpb.Item,
 
 func (u *unary) close(context.Context) error { return u.conn.Close() }
 
-// stream sends what waits in batches on one stream.
+// stream sends pending messages in batches on a single stream.
 type stream struct {
 	unary
 	*calls
@@ -106,7 +106,8 @@ type stream struct {
 	done   sync.WaitGroup
 }
 
-// connectStream opens a stream for so many callers; none is enough to tell.
+// connectStream opens a stream for the given number of callers. Use zero callers for
+// one-way messages.
 func connectStream(ctx context.Context, address string, callers int) (*stream, error) {
 	u, err := connectUnary(address)
 	if err != nil {
@@ -148,7 +149,7 @@ func write(outbox *mailbox.Mailbox[*benchpb.Item], send func(*benchpb.Batch) err
 	}
 }
 
-// read hands replies to who waits for them.
+// read delivers replies to their callers.
 func (s *stream) read(asks benchpb.Limit_AsksClient) error {
 	for {
 		b, err := asks.Recv()

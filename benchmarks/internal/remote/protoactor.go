@@ -15,16 +15,16 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/peers"
 )
 
-// protoActor is a node of protoactor-go.
+// protoActor is a protoactor-go node.
 type protoActor struct {
 	system *actor.ActorSystem
 	remote *remote.Remote
 
-	receivers, echoes []*actor.PID // of the other node
+	receivers, echoes []*actor.PID // actors on the other node
 }
 
-// mostBatchBytes lets a batch of a thousand large messages through, which is what
-// waits at most; beyond gRPC's own 4 MiB it would end the stream and be lost.
+// maxBatchBytes admits a full batch of 1,000 large messages. With gRPC's default limit of
+// 4 MiB, such a batch would break the stream and be lost.
 const mostBatchBytes = 2<<30 - 1
 
 func startProtoActor() *protoActor {
@@ -104,14 +104,16 @@ func (p *protoActor) ask(ctx context.Context, caller int, m *benchpb.Item) (*ben
 	return request[*benchpb.Item](ctx, p.system, p.echoes[caller%echoes], m)
 }
 
-// close ends the connections, which a graceful end would wait for in vain.
+// close shuts down abruptly, because a graceful shutdown would block on the open
+// connections.
 func (p *protoActor) close(context.Context) error {
 	p.remote.Shutdown(false)
 	p.system.Shutdown()
 	return nil
 }
 
-// request asks and waits until ctx ends, or for ten seconds.
+// request sends m and waits for the reply until ctx's deadline, or for ten seconds if it
+// has none.
 func request[R any](ctx context.Context, system *actor.ActorSystem, to *actor.PID, m any) (R, error) {
 	patience := 10 * time.Second
 	if end, ok := ctx.Deadline(); ok {

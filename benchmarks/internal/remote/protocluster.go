@@ -18,7 +18,7 @@ type protocluster struct {
 	system *actor.System
 	remote *remote.Remote
 
-	receivers, echoes []*actor.PID // of the other node
+	receivers, echoes []*actor.PID // actors on the other node
 }
 
 func startProtocluster(ctx context.Context) (*protocluster, error) {
@@ -27,13 +27,13 @@ func startProtocluster(ctx context.Context) (*protocluster, error) {
 	return p, p.remote.Start(ctx)
 }
 
-// serveProtocluster has as many echoes as the first argument says, or the usual
-// number.
+// serveProtocluster runs the server. The optional argument overrides the number of echo
+// actors.
 func serveProtocluster(ctx context.Context, args []string, ready func(address string)) error {
 	n := echoes
 	if len(args) > 0 {
 		if _, err := fmt.Sscan(args[0], &n); err != nil {
-			return fmt.Errorf("remote: %q is no number of echoes: %w", args[0], err)
+			return fmt.Errorf("remote: invalid number of echo actors %q: %w", args[0], err)
 		}
 	}
 	p, err := startProtocluster(ctx)
@@ -111,8 +111,8 @@ func (p *protocluster) tell(ctx context.Context, senders, n int, payload []byte)
 	return await(ctx, p, senders)
 }
 
-// send waits while too much waits for the other node: that is how the library
-// holds a sender back.
+// send retries while the queue to the other node is full, which is how the library
+// signals backpressure.
 func (p *protocluster) send(ctx context.Context, to *actor.PID, m any) error {
 	for {
 		err := p.system.TrySend(to, m)

@@ -5,7 +5,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// How many actors a server of actors has, and their names before the number.
+// The number of actors on a server, and the prefixes of their names.
 const (
 	receivers    = 8
 	echoes       = 64
@@ -13,10 +13,10 @@ const (
 	echoName     = "echo"
 )
 
-// receiver is an actor that counts. Its methods are for one goroutine at a time.
+// A receiver counts messages. It is not safe for concurrent use.
 type receiver struct {
 	counter *tally.Counter
-	waiting func(m any) // replies to an Await; nil if nobody waits
+	waiting func(m any) // replies to a pending Await; nil if there is none
 	done    bool
 }
 
@@ -32,7 +32,7 @@ func (r *receiver) take(m *benchpb.Item) {
 	}
 }
 
-// obey does what an Expect or Await says; reply may be kept.
+// control handles an Expect or Await message. It may retain reply.
 func (r *receiver) obey(m any, reply func(m any)) {
 	switch m := m.(type) {
 	case *benchpb.Expect:

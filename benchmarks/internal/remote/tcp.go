@@ -15,15 +15,15 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// A connection begins with a byte that says what its frames are for. A frame is
-// how many bytes follow, the sender, the number, each a little-endian uint32,
-// and the payload.
+// The first byte of a connection selects its mode. Each frame consists of three
+// little-endian uint32 values (the number of bytes that follow, the sender and the
+// sequence number) and the payload.
 const (
-	forAsk  = 'a' // each comes back
-	forTell = 't' // they are counted, and replied to with one frame at the end
+	forAsk  = 'a' // echo each frame
+	forTell = 't' // count the frames and send one reply at EOF
 
 	frameHeader = 12
-	socketBytes = 64 << 10 // of the buffers
+	socketBytes = 64 << 10 // buffer size
 )
 
 func serveTCP(ctx context.Context, _ []string, ready func(address string)) error {
@@ -36,11 +36,11 @@ func serveTCP(ctx context.Context, _ []string, ready func(address string)) error
 	for {
 		conn, err := l.Accept()
 		if err != nil {
-			return nil //nolint:nilerr // it was closed, as it should be
+			return nil //nolint:nilerr // the listener was closed
 		}
 		go func() {
 			defer conn.Close()
-			_ = serveConn(conn) // the other side sees what came back
+			_ = serveConn(conn) // the client detects any failure
 		}()
 	}
 }
@@ -75,7 +75,7 @@ func serveConn(conn net.Conn) error {
 	}
 }
 
-// readFrame reads one into m, whose payload it reuses.
+// readFrame reads a frame into m, reusing its payload buffer.
 func readFrame(in *bufio.Reader, m *benchpb.Item) error {
 	var header [frameHeader]byte
 	if _, err := io.ReadFull(in, header[:]); err != nil {
@@ -83,7 +83,7 @@ func readFrame(in *bufio.Reader, m *benchpb.Item) error {
 	}
 	length := int(binary.LittleEndian.Uint32(header[:])) - frameHeader + 4
 	if length < 0 || length > 4<<20 {
-		return fmt.Errorf("remote: a frame of %d bytes", length)
+		return fmt.Errorf("remote: invalid frame length %d", length)
 	}
 	m.From, m.Number = binary.LittleEndian.Uint32(header[4:]), binary.LittleEndian.Uint32(header[8:])
 	if cap(m.Payload) < length {
@@ -115,7 +115,7 @@ func dialTCP(ctx context.Context, address string, what byte) (*net.TCPConn, erro
 	return conn.(*net.TCPConn), err
 }
 
-// tcpTeller has a connection for each run.
+// tcpSender opens a new connection for each run.
 type tcpTeller struct{ address string }
 
 func (t tcpTeller) tell(ctx context.Context, senders, n int, payload []byte) (*benchpb.Tally, error) {
@@ -139,7 +139,7 @@ func (t tcpTeller) tell(ctx context.Context, senders, n int, payload []byte) (*b
 
 func (t tcpTeller) close(context.Context) error { return nil }
 
-// writeAll writes frames until the outbox is closed, and flushes after each run.
+// writeAll writes frames until outbox is closed, flushing after each batch.
 func writeAll(conn net.Conn, outbox *mailbox.Mailbox[*benchpb.Item]) error {
 	out := bufio.NewWriterSize(conn, socketBytes)
 	var run []*benchpb.Item
@@ -158,7 +158,7 @@ func writeAll(conn net.Conn, outbox *mailbox.Mailbox[*benchpb.Item]) error {
 	}
 }
 
-// tcpCalls sends the asks of many callers in batches over one connection.
+// tcpCalls batches the requests of many callers over one connection.
 type tcpCalls struct {
 	*calls
 	conn net.Conn
@@ -198,7 +198,7 @@ func (t *tcpCalls) close(context.Context) error {
 	return err
 }
 
-// pingPong is one caller that writes and reads itself.
+// pingPong serves a single caller, which reads and writes the connection directly.
 type pingPong struct {
 	conn net.Conn
 	in   *bufio.Reader

@@ -12,22 +12,22 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/tally"
 )
 
-// smallest is how many bytes the small message has, encoded.
+// smallest is the encoded size of the smallest message, in bytes.
 const smallest = 32
 
-// tell is a workload: each sender sends to a receiver of its own.
+// tell is a workload in which each sender sends one-way messages to its own receiver.
 type tell struct {
 	senders  int
-	messages int  // in all
-	bytes    int  // of a message, encoded
-	cost     bool // what is measured is the time of one
+	messages int  // total
+	bytes    int  // encoded size of each message
+	cost     bool // measure time per message instead of throughput
 }
 
-// teller is a peer that can tell.
+// A sender is a peer that can send one-way messages.
 type teller interface {
 	peer
-	// tell has each sender send n messages with that payload to the receiver of
-	// its number, and returns what came there once it is all, or when ctx ends.
+	// tell makes each sender send n messages to its receiver. It returns the count once
+	// all messages have arrived or ctx is done.
 	tell(ctx context.Context, senders, n int, payload []byte) (*benchpb.Tally, error)
 }
 
@@ -42,8 +42,7 @@ func tellers(t tell) []bench.Contender {
 	}
 }
 
-// run measures from the first message that is sent until it is known that the
-// last was handled.
+// run measures the time from sending the first message until the last is confirmed.
 func (t tell) run(ctx context.Context, p teller) (bench.Sample, error) {
 	n := t.messages / t.senders
 	payload := make([]byte, payloadOf(t.bytes))
@@ -63,19 +62,18 @@ func (t tell) run(ctx context.Context, p teller) (bench.Sample, error) {
 	return bench.Sample{float64(total) / took.Seconds()}, nil
 }
 
-// payloadOf is how long the payload of an Item is that has that many bytes,
-// encoded.
+// payloadOf returns the payload length that gives an Item the given encoded size.
 func payloadOf(bytes int) int {
 	const numbers, tag = 2 * (1 + 4), 1
 	length := bytes - numbers - tag - 1
 	for size := 128; length >= size && size <= math.MaxInt32; size *= 128 {
-		length-- // the length takes one byte more
+		length-- // the varint length prefix grows by one byte
 	}
 	return length
 }
 
-// items yields what one sender sends. Each is a message of its own, for an
-// actor's may be kept.
+// items yields one sender's messages. Each is allocated separately, because an actor may
+// retain it.
 func items(from, n int, payload []byte) func(yield func(*benchpb.Item) bool) {
 	return func(yield func(*benchpb.Item) bool) {
 		for number := range n {
@@ -86,10 +84,9 @@ func items(from, n int, payload []byte) func(yield func(*benchpb.Item) bool) {
 	}
 }
 
-// orders are what a receiver of actors is told beside the messages that it
-// counts.
+// A controller sends control messages to receivers.
 type orders interface {
-	// order asks receiver for a Tally.
+	// command sends m to a receiver and returns its Tally.
 	order(ctx context.Context, receiver int, m any) (*benchpb.Tally, error)
 }
 
@@ -104,7 +101,8 @@ func expect(ctx context.Context, o orders, senders, n int) error {
 	return nil
 }
 
-// await returns what came when it is all, or what there is shortly before ctx ends.
+// await waits for all messages and returns the total count. If some are missing, it
+// returns the partial count shortly before ctx's deadline.
 func await(ctx context.Context, o orders, senders int) (*benchpb.Tally, error) {
 	const margin = 5 * time.Second
 	patient, cancel := ctx, context.CancelFunc(func() {})

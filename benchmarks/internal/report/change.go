@@ -8,27 +8,23 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// The contenders of a comparison of two versions.
+// The contender names in a comparison of two versions.
 const (
 	Now    = "now"
 	Before = "before"
 )
 
-// Changes prints how the first contender of each result differs from the second, and
-// which of the differences are beyond the noise.
+// Changes prints the ratio of the first contender to the second for each metric, and
+// marks the statistically significant differences.
 func Changes(w io.Writer, results []bench.Result) error {
-	rows := []Row{{"workload", Before, Now, "ratio", "95 % between", ""}}
+	rows := []Row{{"Workload", "Before", "Now", "Ratio", "95% CI", ""}}
 	for _, r := range results {
 		for metric, m := range r.Workload.Metrics {
-			title := r.Workload.Title
-			if m.Name != "" {
-				title += ", " + m.Name
-			}
 			now, before := r.Scores[0], r.Scores[1]
-			row := Row{title, cell(before, metric, m.Unit), cell(now, metric, m.Unit), ratioTo(r, before, metric), "", ""}
+			row := Row{label(r.Workload, m), cell(before, metric, m.Unit), cell(now, metric, m.Unit), ratioTo(r, before, metric), "", ""}
 			if row[3] != "–" {
 				low, high, sure := between(rounds(now, before, metric, max(r.Workload.Slices, 1)))
-				row[4], row[5] = fmt.Sprintf("%s and %s", plain(low), plain(high)), verdict(low, high, sure, m.LessBetter)
+				row[4], row[5] = fmt.Sprintf("%s to %s", plain(low), plain(high)), verdict(low, high, sure, m.LessBetter)
 			}
 			rows = append(rows, row)
 		}
@@ -36,8 +32,8 @@ func Changes(w io.Writer, results []bench.Result) error {
 	return align(w, rows)
 }
 
-// rounds returns the ratio for each pair of processes, which did as many runs: what a
-// process has in which place of memory shifts all of its runs alike.
+// rounds returns one ratio per pair of processes. The runs of one process are not
+// independent, because its memory layout affects all of them alike.
 func rounds(now, before bench.Score, metric, runs int) []float64 {
 	var ratios []float64
 	for first := 0; first+runs <= min(len(now.Samples), len(before.Samples)); first += runs {
@@ -48,16 +44,16 @@ func rounds(now, before bench.Score, metric, runs int) []float64 {
 	return ratios
 }
 
-// between returns bounds that the true median is within at 95 %, whatever the noise is
-// like: the order statistics that the sign test yields. It is not sure with less than six
-// ratios.
+// between returns a distribution-free 95% confidence interval for the median of ratios,
+// based on the sign test. sure is false if there are fewer than six ratios.
 func between(ratios []float64) (low, high float64, sure bool) {
 	sorted := slices.Sorted(slices.Values(ratios))
 	n := len(sorted)
 	if n == 0 {
 		return 0, 0, false
 	}
-	// outside is the probability that more than n-k of n fall on one side of the median.
+	// outside is the probability that more than n-k of the n ratios fall on one side of
+	// the median.
 	k, term, outside := 0, 1.0, 0.0
 	for range n {
 		term /= 2
@@ -73,7 +69,7 @@ func between(ratios []float64) (low, high float64, sure bool) {
 	return sorted[k-1], sorted[n-k], true
 }
 
-// small is a difference that nobody needs to know of.
+// small is the largest relative difference that is considered negligible.
 const small = 0.01
 
 func verdict(low, high float64, sure, lessBetter bool) string {

@@ -17,12 +17,12 @@ func TestBetween(t *testing.T) {
 		sure      bool
 	}{
 		{nil, 0, 0, false},
-		{[]float64{3, 1, 2, 5, 4}, 1, 5, false},                     // all on one side: 1 in 16
+		{[]float64{3, 1, 2, 5, 4}, 1, 5, false},                     // probability that all are on one side: 1 in 16
 		{[]float64{6, 3, 1, 2, 5, 4}, 1, 6, true},                   // 1 in 32
-		{[]float64{8, 7, 6, 5, 4, 3, 2, 1}, 1, 8, true},             // with seven of eight it were 7 %
-		{[]float64{9, 8, 7, 6, 5, 4, 3, 2, 1}, 2, 8, true},          // 3.9 %
-		{[]float64{10, 9, 8, 7, 6, 5, 4, 3, 2, 1}, 2, 9, true},      // 2.1 %
-		{[]float64{1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 9}, 1, 1, true}, // one that was disturbed
+		{[]float64{8, 7, 6, 5, 4, 3, 2, 1}, 1, 8, true},             // seven of eight would be 7%
+		{[]float64{9, 8, 7, 6, 5, 4, 3, 2, 1}, 2, 8, true},          // 3.9%
+		{[]float64{10, 9, 8, 7, 6, 5, 4, 3, 2, 1}, 2, 9, true},      // 2.1%
+		{[]float64{1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 9}, 1, 1, true}, // one outlier
 	} {
 		low, high, sure := between(row.ratios)
 		assert.Equal(t, []any{row.low, row.high, row.sure}, []any{low, high, sure}, "%v", row.ratios)
@@ -51,11 +51,11 @@ func TestChanges(t *testing.T) {
 	}))
 	var verdicts []string
 	for line := range strings.Lines(out.String()) {
-		if fields := strings.Fields(line); !strings.Contains(line, ", bytes") {
+		if fields := strings.Fields(line); !strings.Contains(line, ": bytes") {
 			verdicts = append(verdicts, fields[0]+" "+fields[len(fields)-1])
 		} else {
-			assert.Equal(t, "1.00", fields[len(fields)-1], "what is the same is no change: %s", line)
+			assert.Equal(t, "1.00", fields[len(fields)-1], "equal values should not be reported as a change: %s", line)
 		}
 	}
-	assert.Equal(t, []string{"workload between", "rate better", "time WORSE", "noise 1.30", "few 1.20"}, verdicts, out.String())
+	assert.Equal(t, []string{"Workload CI", "rate better", "time WORSE", "noise 1.30", "few 1.20"}, verdicts, out.String())
 }

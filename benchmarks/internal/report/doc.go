@@ -1,5 +1,5 @@
-// Package report shows results: as lines of text, and as the page that is kept.
+// Package report formats benchmark results as plain text and as Markdown.
 //
-// row.go makes rows of results, which text.go and page.go print; value.go prints
-// a number with its unit, machine.go says where it was measured.
+// row.go builds the tables, and text.go and page.go print them. change.go compares two
+// versions. value.go formats numbers, and machine.go describes the environment.
 package report

@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// Machine describes where this process runs, as far as that is known: such as
-// "linux/amd64, 2 processors, 24.0 GiB, some processor".
+// Machine describes this machine, for example "linux/amd64, 2 CPUs, 24.0 GiB, AMD EPYC".
+// It omits details that are unavailable.
 func Machine() string {
-	parts := []string{runtime.GOOS + "/" + runtime.GOARCH, fmt.Sprintf("%d processors", runtime.GOMAXPROCS(0))}
+	parts := []string{runtime.GOOS + "/" + runtime.GOARCH, fmt.Sprintf("%d CPUs", runtime.GOMAXPROCS(0))}
 	if total, ok := field("/proc/meminfo", "MemTotal"); ok {
 		var kilobytes float64
 		if _, err := fmt.Sscan(total, &kilobytes); err == nil {
@@ -27,7 +27,7 @@ func Machine() string {
 	return strings.Join(parts, ", ")
 }
 
-// field is what stands after name and a colon, first, in a file.
+// field returns the value of the first "name: value" line in file.
 func field(file, name string) (string, bool) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -41,7 +41,8 @@ func field(file, name string) (string, bool) {
 	return "", false
 }
 
-// Versions lists Go, the commit if it is known, and the modules named.
+// Versions returns the Go version, the commit if it is known, and the versions of the
+// named modules.
 func Versions(modules ...string) []string {
 	versions := []string{runtime.Version()}
 	info, ok := debug.ReadBuildInfo()
@@ -54,11 +55,11 @@ func Versions(modules ...string) []string {
 		case s.Key == "vcs.revision":
 			revision = s.Value[:min(12, len(s.Value))]
 		case s.Key == "vcs.modified" && s.Value == "true":
-			changed = " and changes to it"
+			changed = " (modified)"
 		}
 	}
 	if revision != "" {
-		versions = append(versions, "this repository at "+revision+changed)
+		versions = append(versions, "commit "+revision+changed)
 	}
 	for _, m := range info.Deps {
 		if slices.Contains(modules, m.Path) {

@@ -27,7 +27,7 @@ func TestValue(t *testing.T) {
 	}
 }
 
-func TestRows(t *testing.T) {
+func TestTables_SeparatesHigherFromLowerIsBetter(t *testing.T) {
 	of := func(name string, v float64) bench.Score {
 		return bench.Score{Name: name, Samples: []bench.Sample{{v, v}}}
 	}
@@ -40,19 +40,25 @@ func TestRows(t *testing.T) {
 	}
 	want := []report.Row{
 		{"tell", "400 /s", "200 /s", "2.00 ×", "channel 500 /s (0.80 ×), pool no result (–)", "✓ ≥ 2 × protoactor-go, ✗ ≥ 0.9 × channel"},
-		{"tell, bytes", "400 B", "200 B", "2.00 ×", "channel 500 B (0.80 ×), pool no result (–)", "✓ ≤ 500 B"},
+		{"tell: bytes", "400 B", "200 B", "2.00 ×", "channel 500 B (0.80 ×), pool no result (–)", "✓ ≤ 500 B"},
 	}
-	got := report.Rows([]bench.Result{result})
-	if !slices.EqualFunc(got, want, slices.Equal) {
-		t.Errorf("rows = %q, want %q", got, want)
+	got := report.Tables([]bench.Result{result})
+	if len(got) != 2 || !strings.Contains(got[0].Title, "higher is better") || !strings.Contains(got[1].Title, "lower is better") {
+		t.Fatalf("tables = %q, want one where higher is better and one where lower is better", got)
+	}
+	for i, table := range got {
+		if !slices.EqualFunc(table.Rows, want[i:i+1], slices.Equal) {
+			t.Errorf("%s: rows = %q, want %q", table.Title, table.Rows, want[i:i+1])
+		}
 	}
 	var text strings.Builder
 	if err := report.Text(&text, got); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(text.String()), "\n")
-	if len(lines) != 3 || !strings.HasPrefix(lines[1], "tell         400 /s        200 /s") {
-		t.Errorf("text = %q, want three lines in columns", lines)
+	if len(lines) != 7 || !strings.HasPrefix(lines[2], "tell      400 /s        200 /s") ||
+		!strings.HasPrefix(lines[6], "tell: bytes  400 B         200 B") {
+		t.Errorf("text = %q, want two aligned tables", lines)
 	}
 }
 
@@ -72,7 +78,7 @@ func TestMeasured_Write(t *testing.T) {
 	later.Date, later.Workload.Title = "2026-06-01", "ask"
 	m := report.Measured{Results: []bench.Result{later, result, result}, Picture: "page.svg", Rounds: 3,
 		Machine: "a machine", Versions: []string{"go1", "peer v2"}}
-	for range 2 { // it finds its place again
+	for range 2 { // the second Write must find the markers again
 		if err := m.Write(page); err != nil {
 			t.Fatal(err)
 		}
@@ -81,14 +87,14 @@ func TestMeasured_Write(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"# Mine\n", "## Mine too\n", "Measured on 4 May 2026 and 1 June 2026 (ask), in 3 rounds, on a machine; with go1, peer v2.",
+	for _, want := range []string{"# Mine\n", "## Mine too\n", "Measured on 4 May 2026 and 1 June 2026 (ask), in 3 rounds, on a machine.\nVersions: go1, peer v2.",
 		"| ask | 200 /s | no result | – |  |  |", "](page.svg)"} {
 		if strings.Count(string(got), want) != 1 {
-			t.Errorf("the page has %d times %q, want it once:\n%s", strings.Count(string(got), want), want, got)
+			t.Errorf("found %d occurrences of %q, want 1:\n%s", strings.Count(string(got), want), want, got)
 		}
 	}
 	if strings.Contains(string(got), "old") {
-		t.Error("the page still has what was there before")
+		t.Error("the page still contains the old results")
 	}
 }
 
@@ -98,6 +104,6 @@ func TestMeasured_WriteNeedsItsPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := (report.Measured{}).Write(page); err == nil {
-		t.Error("a page without a place was written")
+		t.Error("Write succeeded on a page without markers")
 	}
 }

@@ -1,42 +1,63 @@
 package report
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 )
 
-// Columns are the headings of the table.
-var Columns = []string{"workload", "protocluster", "protoactor-go", "ratio", "others (ratio)", "goal"}
+// columns are the headings of every Table.
+var columns = Row{"Workload", "protocluster", "protoactor-go", "Ratio", "Others (ratio)", "Goal"}
 
-// Row is a line of the table: a cell for each of Columns.
+// A Row holds the cells of one table row.
 type Row []string
 
-// Rows returns a row for each metric of each result.
-func Rows(results []bench.Result) []Row {
-	var rows []Row
+// A Table holds metrics whose ratios all improve in the same direction.
+type Table struct {
+	Title string
+	Rows  []Row
+}
+
+// Tables returns one row for each metric of each result, split into a table in which
+// higher is better and one in which lower is better. It omits empty tables.
+func Tables(results []bench.Result) []Table {
+	tables := []Table{{Title: "Throughput (higher is better)"}, {Title: "Latency, memory and cost (lower is better)"}}
 	for _, r := range results {
 		for metric, m := range r.Workload.Metrics {
-			title := r.Workload.Title
-			if m.Name != "" {
-				title += ", " + m.Name
+			t := &tables[0]
+			if m.LessBetter {
+				t = &tables[1]
 			}
-			ours, theirs, ratio, others := "", "", "", []string(nil)
-			for i, s := range r.Scores {
-				switch {
-				case i == 0:
-					ours = cell(s, metric, m.Unit)
-				case s.Name == bench.ProtoActor:
-					theirs, ratio = cell(s, metric, m.Unit), ratioTo(r, s, metric)
-				default:
-					others = append(others, strings.TrimSpace(s.Name+" "+cell(s, metric, m.Unit)+" ("+ratioTo(r, s, metric)+")"))
-				}
-			}
-			rows = append(rows, Row{title, ours, theirs, ratio, strings.Join(others, ", "), verdicts(r, metric)})
+			t.Rows = append(t.Rows, metricRow(r, metric))
 		}
 	}
-	return rows
+	return slices.DeleteFunc(tables, func(t Table) bool { return len(t.Rows) == 0 })
+}
+
+func metricRow(r bench.Result, metric int) Row {
+	m := r.Workload.Metrics[metric]
+	ours, theirs, ratio, others := "", "", "", []string(nil)
+	for i, s := range r.Scores {
+		switch {
+		case i == 0:
+			ours = cell(s, metric, m.Unit)
+		case s.Name == bench.ProtoActor:
+			theirs, ratio = cell(s, metric, m.Unit), ratioTo(r, s, metric)
+		default:
+			others = append(others, s.Name+" "+cell(s, metric, m.Unit)+" ("+ratioTo(r, s, metric)+")")
+		}
+	}
+	return Row{label(r.Workload, m), ours, theirs, ratio, strings.Join(others, ", "), verdicts(r, metric)}
+}
+
+// label returns the row label of a workload's metric.
+func label(w bench.Workload, m bench.Metric) string {
+	if m.Name == "" {
+		return w.Title
+	}
+	return w.Title + ": " + m.Name
 }
 
 func cell(s bench.Score, metric int, unit string) string {
@@ -54,7 +75,7 @@ func ratioTo(r bench.Result, s bench.Score, metric int) string {
 	return Ratio(first.Ratio(s, metric))
 }
 
-// verdicts lists the goals, each with whether it was met.
+// verdicts lists a metric's goals and marks each as met or missed.
 func verdicts(r bench.Result, metric int) string {
 	m := r.Workload.Metrics[metric]
 	sign := "≥ "

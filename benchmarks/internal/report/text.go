@@ -7,12 +7,20 @@ import (
 	"unicode/utf8"
 )
 
-// Text prints the table with its columns aligned.
-func Text(w io.Writer, rows []Row) error {
-	return align(w, append([]Row{Columns}, rows...))
+// Text prints tables as plain text with aligned columns.
+func Text(w io.Writer, tables []Table) error {
+	for _, t := range tables {
+		if _, err := fmt.Fprintf(w, "\n%s\n", t.Title); err != nil {
+			return err
+		}
+		if err := align(w, append([]Row{columns}, t.Rows...)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// align prints rows that have as many cells.
+// align prints rows in aligned columns. All rows must have the same number of cells.
 func align(w io.Writer, rows []Row) error {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Value prints v with three digits that count, in a fitting multiple of unit:
-// "7.72 M/s", "4.03 µs", "675 B", "0.00".
+// Value formats v with three significant digits and a scaled unit, as in "7.72 M/s",
+// "4.03 µs", "675 B" or "0.00".
 func Value(v float64, unit string) string {
 	switch unit {
 	case "":
@@ -23,7 +23,7 @@ func Value(v float64, unit string) string {
 	return plain(v) + " " + unit
 }
 
-// Ratio prints a quotient: "1.32 ×".
+// Ratio formats a ratio, as in "1.32 ×".
 func Ratio(v float64) string {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return "–"
@@ -40,7 +40,7 @@ func scaled(v, step float64, units []string) string {
 	return plain(v) + units[unit]
 }
 
-// plain prints v with two decimals, one, or none, by its size.
+// plain formats v with two, one or no decimal places, depending on its magnitude.
 func plain(v float64) string {
 	switch size := math.Abs(v); {
 	case size >= 99.95:
@@ -51,7 +51,7 @@ func plain(v float64) string {
 	return fmt.Sprintf("%.2f", v)
 }
 
-// grouped puts commas between groups of three digits.
+// grouped inserts thousands separators.
 func grouped(digits string) string {
 	sign := ""
 	if strings.HasPrefix(digits, "-") {

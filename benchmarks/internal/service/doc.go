@@ -1,6 +1,6 @@
-// Package service measures what people build: a service whose HTTP requests change accounts
-// that survive. Each account is a typed virtual actor that keeps its state with package
-// state, or a row that a handler changes with database/sql alone.
+// Package service benchmarks a realistic application: an HTTP service that updates
+// persistent accounts. Each account is either a typed grain that uses package state, or a
+// row that the handler updates through database/sql.
 //
-// Read workload.go, then grains.go and plain.go.
+// The workload is in workload.go, and the two contenders are in grains.go and plain.go.
 package service

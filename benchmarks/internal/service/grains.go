@@ -15,19 +15,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// kept is the state of an account.
+// accountState is the persistent state of an account.
 type kept struct{ Cents int64 }
 
 type account struct{}
 
-// Deposit implements accountpb.AccountGrain. Its answer leaves when the state is saved.
+// Deposit implements accountpb.AccountGrain. The reply is sent after the state is saved.
 func (account) Deposit(ctx grain.Context, amount *accountpb.Amount) (*accountpb.Balance, error) {
 	a := state.Of[kept](ctx)
 	a.Cents += amount.GetCents()
 	return &accountpb.Balance{Cents: a.Cents}, nil
 }
 
-// withGrains has a member of a cluster, with leases, host the accounts.
+// withGrains hosts the accounts on a cluster member that uses leases.
 func withGrains(ctx context.Context, s store, place string) (deposit, func() error, error) {
 	db, err := s.keep(ctx, place)
 	if err != nil {

@@ -12,7 +12,7 @@ const (
 		ON CONFLICT (name) DO UPDATE SET cents = account.cents + excluded.cents RETURNING cents`
 )
 
-// withSQL has the database add.
+// withSQL updates the accounts directly in the database.
 func withSQL(ctx context.Context, s store, place string) (deposit, func() error, error) {
 	db, err := sql.Open(s.driver, s.source(place))
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
+	_ "github.com/jackc/pgx/v5/stdlib" // registers the "pgx" driver
 
 	"github.com/protocluster/workshop/internal/installed"
 	"github.com/protocluster/workshop/internal/pgserver"
@@ -16,10 +16,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
-// store is a database, and how both contenders come to it.
+// A store describes a database and how each contender connects to it.
 type store struct {
 	name, title string
-	// open makes an empty one, and says where; release removes it.
+	// open creates an empty database and returns its location. release removes it.
 	open func(ctx context.Context) (place string, release func() error, err error)
 
 	keep func(ctx context.Context, place string) (closer, error) // for package state
@@ -34,13 +34,14 @@ type closer interface {
 	io.Closer
 }
 
-// stores returns those that this machine has.
+// stores returns the databases that are available on this machine.
 func stores() []store {
 	all := []store{{
 		name: "sqlite", title: "SQLite", open: folder,
 		keep:   func(ctx context.Context, place string) (closer, error) { return sqlite.Open(ctx, place) },
 		driver: "sqlite",
-		// As durable as what package sqlite writes. One writes at a time, so more connections only wait for each other.
+		// These settings match the durability of package sqlite. SQLite has a single
+		// writer, so more connections would only contend.
 		source: func(place string) string {
 			return "file:" + place + "?_pragma=busy_timeout(4000)&_pragma=journal_mode(wal)&_pragma=synchronous(full)"
 		},
@@ -59,7 +60,7 @@ func stores() []store {
 	return all
 }
 
-// serve runs a PostgreSQL server.
+// serve starts a PostgreSQL server.
 func serve(ctx context.Context, binary string) (place string, release func() error, err error) {
 	server, err := pgserver.New(ctx, binary)
 	if err != nil {
@@ -71,7 +72,7 @@ func serve(ctx context.Context, binary string) (place string, release func() err
 	return server.Place(), server.Remove, nil
 }
 
-// folder has a file for SQLite.
+// tempFile returns the path of a SQLite file in a new temporary directory.
 func folder(context.Context) (string, func() error, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	return filepath.Join(dir, "bank.db"), func() error { return os.RemoveAll(dir) }, err

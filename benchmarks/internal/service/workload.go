@@ -16,17 +16,17 @@ import (
 
 const (
 	callers  = 64
-	accounts = 16 // of each caller
+	accounts = 16 // per caller
 )
 
-// Workloads returns the workloads of this package: one for each store that is at hand.
+// Workloads returns one workload for each available database.
 func Workloads(quick bool) []bench.Workload {
-	requests := bench.Pick(quick, 5, 100) // of each caller
+	requests := bench.Pick(quick, 5, 100) // per caller
 	var all []bench.Workload
 	for _, s := range stores() {
 		all = append(all, bench.Workload{
 			Name: "service/" + s.name, Title: fmt.Sprintf("HTTP service with %s, %d callers", s.title, callers),
-			Metrics: []bench.Metric{{Unit: "/s"}, {Name: "p99", Unit: "ns", LessBetter: true}},
+			Metrics: []bench.Metric{{Unit: "/s"}, {Name: "p99 latency", Unit: "ns", LessBetter: true}},
 			Contenders: []bench.Contender{
 				contender(bench.Protocluster, requests, s, withGrains),
 				contender("database/sql", requests, s, withSQL),
@@ -36,13 +36,14 @@ func Workloads(quick bool) []bench.Workload {
 	return all
 }
 
-// deposit adds to an account, and returns what is in it. It returns once that is durable.
+// deposit adds to an account and returns the new balance once the change is durable.
 type deposit func(ctx context.Context, account string, cents int64) (balance int64, err error)
 
-// opener begins to use what is at a place of the store, until end.
+// An opener connects to the database at place. end closes the connection.
 type opener func(ctx context.Context, s store, place string) (pay deposit, end func() error, err error)
 
-// contender serves HTTP with what open returns, and asks it.
+// contender returns a contender that serves open's deposit function over HTTP and sends
+// requests to it.
 func contender(name string, requests int, s store, open opener) bench.Contender {
 	return bench.Contender{Name: name, Open: func(ctx context.Context) (*bench.Instance, error) {
 		place, release, err := s.open(ctx)
@@ -58,7 +59,7 @@ func contender(name string, requests int, s store, open opener) bench.Contender 
 			return nil, errors.Join(err, end(), release())
 		}
 		server := &http.Server{Handler: pay, ReadHeaderTimeout: time.Minute}
-		go func() { _ = server.Serve(l) }() // Close ends it
+		go func() { _ = server.Serve(l) }() // returns after Close
 		client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: callers}}
 		c := &customers{url: "http://" + l.Addr().String() + "/", client: client}
 		return &bench.Instance{
@@ -71,11 +72,12 @@ func contender(name string, requests int, s store, open opener) bench.Contender 
 	}}
 }
 
-// ServeHTTP has "POST /ada?cents=5" add to ada's account, and replies with the balance.
+// ServeHTTP handles requests such as "POST /ada?cents=5" and responds with the new
+// balance.
 func (d deposit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cents, err := strconv.ParseInt(r.URL.Query().Get("cents"), 10, 64)
 	if err != nil {
-		http.Error(w, "how many cents?", http.StatusBadRequest)
+		http.Error(w, "cents must be an integer", http.StatusBadRequest)
 		return
 	}
 	balance, err := d(r.Context(), strings.TrimPrefix(r.URL.Path, "/"), cents)
@@ -83,10 +85,10 @@ func (d deposit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	_, _ = io.WriteString(w, strconv.FormatInt(balance, 10)) // who has gone needs none
+	_, _ = io.WriteString(w, strconv.FormatInt(balance, 10)) // fails only if the client has disconnected
 }
 
-// customers pay in, each to accounts of their own, of which they know the balance.
+// customers deposit into their own accounts and track the expected balances.
 type customers struct {
 	url     string
 	client  *http.Client
@@ -99,7 +101,7 @@ func (c *customers) run(ctx context.Context, requests int) (bench.Sample, error)
 		balance, err := c.pay(ctx, fmt.Sprintf("%d-%d", caller, account))
 		c.balance[caller][account]++
 		if err == nil && balance != c.balance[caller][account] {
-			err = fmt.Errorf("service: the balance is %d, not %d", balance, c.balance[caller][account])
+			err = fmt.Errorf("service: balance is %d, want %d", balance, c.balance[caller][account])
 		}
 		return err
 	})

@@ -1,5 +1,4 @@
-// Package tally counts messages that are lost or come in another order than
-// they were sent in.
+// Package tally detects lost and reordered messages.
 package tally
 
 import (
@@ -9,15 +8,15 @@ import (
 	"sync"
 )
 
-// Tick is a message that a Counter takes: the number counts from 0 what one
-// sender sends to one receiver.
+// A Tick is a message with a sequence number, which starts at 0 for each pair of sender
+// and receiver.
 type Tick struct {
 	From   uint32
 	Number uint32
 }
 
-// Ticks returns n messages for each of a number of senders, each of whom sends
-// to that many receivers in turn, beginning with the first.
+// Ticks returns n messages for each sender, numbered for round-robin delivery to the
+// receivers.
 func Ticks(senders, receivers, n int) [][]Tick {
 	all := make([][]Tick, senders)
 	for from := range all {
@@ -29,24 +28,24 @@ func Ticks(senders, receivers, n int) [][]Tick {
 	return all
 }
 
-// Counter is what one receiver got. Its methods are for one goroutine at a time.
+// A Counter counts the messages of one receiver. It is not safe for concurrent use.
 type Counter struct {
 	want      int
 	got       int
 	misplaced int
-	next      []uint32 // number, by sender
+	next      []uint32 // next expected number from each sender
 }
 
-// NewCounter returns the Counter of a receiver that shall get want messages, in
-// all, of that many senders.
+// NewCounter returns a Counter that expects a total of want messages from the given
+// number of senders.
 func NewCounter(senders, want int) *Counter {
 	return &Counter{want: want, next: make([]uint32, senders)}
 }
 
-// Take counts a message, and reports whether it was the last.
+// Take counts a message and reports whether it was the last.
 func (c *Counter) Take(t *Tick) (last bool) { return c.Count(t.From, t.Number) }
 
-// Count is Take for a message of other form.
+// Count is like [Counter.Take], but takes the message's fields.
 func (c *Counter) Count(from, number uint32) (last bool) {
 	if number != c.next[from] {
 		c.misplaced++
@@ -56,13 +55,13 @@ func (c *Counter) Count(from, number uint32) (last bool) {
 	return c.got == c.want
 }
 
-// Got is how many messages were counted.
+// Got returns the number of messages received.
 func (c *Counter) Got() int { return c.got }
 
-// Misplaced is how many of them did not follow the one sent before.
+// Misplaced returns the number of messages that arrived out of sequence.
 func (c *Counter) Misplaced() int { return c.misplaced }
 
-// Err says what was lost or reordered, or nil.
+// Err returns a [*LossError] if any message was lost or reordered.
 func (c *Counter) Err() error {
 	if c.got == c.want && c.misplaced == 0 {
 		return nil
@@ -70,17 +69,17 @@ func (c *Counter) Err() error {
 	return &LossError{Want: c.want, Got: c.got, Misplaced: c.misplaced}
 }
 
-// LossError says that not all messages came, or not in order.
+// LossError reports lost or reordered messages.
 type LossError struct {
 	Want, Got int
-	Misplaced int // messages that did not follow the one sent before
+	Misplaced int // messages that arrived out of sequence
 }
 
 func (e *LossError) Error() string {
-	return fmt.Sprintf("tally: of %d messages %d came, %d of them not after the one sent before", e.Want, e.Got, e.Misplaced)
+	return fmt.Sprintf("tally: sent %d messages, received %d, %d out of sequence", e.Want, e.Got, e.Misplaced)
 }
 
-// Check joins what the counters say.
+// Check returns a [*LossError] with the totals if any counter has an error.
 func Check(counters []*Counter) error {
 	var total LossError
 	ok := true
@@ -96,7 +95,7 @@ func Check(counters []*Counter) error {
 	return &total
 }
 
-// Await waits until all of a group are done, or ctx ends.
+// Await waits for wg, or until ctx is done.
 func Await(ctx context.Context, wg *sync.WaitGroup) error {
 	done := make(chan struct{})
 	go func() {

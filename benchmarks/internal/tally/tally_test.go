@@ -17,10 +17,10 @@ func TestCounter(t *testing.T) {
 		want string
 	}{
 		{"all in order", []tally.Tick{{0, 0}, {1, 0}, {1, 1}, {0, 1}}, ""},
-		{"one lost", []tally.Tick{{0, 0}, {1, 0}, {0, 1}}, "tally: of 4 messages 3 came, 0 of them not after the one sent before"},
-		{"one lost in the middle", []tally.Tick{{0, 1}, {1, 0}, {1, 1}}, "tally: of 4 messages 3 came, 1 of them not after the one sent before"},
-		{"two swapped", []tally.Tick{{0, 1}, {0, 0}, {1, 0}, {1, 1}}, "tally: of 4 messages 4 came, 2 of them not after the one sent before"},
-		{"one twice", []tally.Tick{{0, 0}, {0, 0}, {0, 1}, {1, 0}}, "tally: of 4 messages 4 came, 1 of them not after the one sent before"},
+		{"one lost", []tally.Tick{{0, 0}, {1, 0}, {0, 1}}, "tally: sent 4 messages, received 3, 0 out of sequence"},
+		{"one lost in the middle", []tally.Tick{{0, 1}, {1, 0}, {1, 1}}, "tally: sent 4 messages, received 3, 1 out of sequence"},
+		{"two swapped", []tally.Tick{{0, 1}, {0, 0}, {1, 0}, {1, 1}}, "tally: sent 4 messages, received 4, 2 out of sequence"},
+		{"one duplicated", []tally.Tick{{0, 0}, {0, 0}, {0, 1}, {1, 0}}, "tally: sent 4 messages, received 4, 1 out of sequence"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -32,7 +32,7 @@ func TestCounter(t *testing.T) {
 				}
 			}
 			if want := len(row.take) / 4; last != want {
-				t.Errorf("%d messages were the last, want %d", last, want)
+				t.Errorf("Take reported the last message %d times, want %d", last, want)
 			}
 			got := ""
 			if err := tally.Check([]*tally.Counter{c}); err != nil {
@@ -48,7 +48,7 @@ func TestCounter(t *testing.T) {
 func TestTicks(t *testing.T) {
 	got := tally.Ticks(2, 2, 4)
 	if want := []tally.Tick{{1, 0}, {1, 0}, {1, 1}, {1, 1}}; len(got) != 2 || !slices.Equal(got[1], want) {
-		t.Errorf("ticks = %v, want of each of 2 senders %v", got, want)
+		t.Errorf("Ticks = %v, want 2 senders, the second with %v", got, want)
 	}
 }
 
@@ -62,6 +62,6 @@ func TestAwait(t *testing.T) {
 	}
 	group.Done()
 	if err := tally.Await(t.Context(), &group); err != nil {
-		t.Errorf("Await = %v, want none", err)
+		t.Errorf("Await = %v, want nil", err)
 	}
 }

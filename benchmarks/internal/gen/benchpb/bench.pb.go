@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: benchpb/bench.proto
 
-// What the benchmarks send.
+// Messages used by the benchmarks.
 
 package benchpb
 
@@ -23,11 +23,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Item is a message that is counted, or that is asked and comes back.
+// Item is a message that the receiver counts or echoes.
 type Item struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint32                 `protobuf:"fixed32,1,opt,name=from,proto3" json:"from,omitempty"`     // the sender
-	Number        uint32                 `protobuf:"fixed32,2,opt,name=number,proto3" json:"number,omitempty"` // counts from 0 what that sender sends to one receiver
+	Number        uint32                 `protobuf:"fixed32,2,opt,name=number,proto3" json:"number,omitempty"` // sequence number per sender and receiver, from 0
 	Payload       []byte                 `protobuf:"bytes,3,opt,name=payload,proto3" json:"payload,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -84,7 +84,7 @@ func (x *Item) GetPayload() []byte {
 	return nil
 }
 
-// Batch is several, in order.
+// Batch is an ordered list of items.
 type Batch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Items         []*Item                `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
@@ -129,7 +129,7 @@ func (x *Batch) GetItems() []*Item {
 	return nil
 }
 
-// Expect has a receiver count anew; it replies with a Tally of nothing.
+// Expect resets a receiver's count. The reply is an empty Tally.
 type Expect struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Senders       uint32                 `protobuf:"varint,1,opt,name=senders,proto3" json:"senders,omitempty"`
@@ -182,7 +182,7 @@ func (x *Expect) GetMessages() uint32 {
 	return 0
 }
 
-// Await is replied to when all that was expected has come; with now, at once.
+// Await requests a Tally once all expected items have arrived, or immediately if now is set.
 type Await struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Now           bool                   `protobuf:"varint,1,opt,name=now,proto3" json:"now,omitempty"`
@@ -227,11 +227,11 @@ func (x *Await) GetNow() bool {
 	return false
 }
 
-// Tally is what a receiver has counted.
+// Tally is a receiver's count.
 type Tally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Messages      uint32                 `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"`
-	Misplaced     uint32                 `protobuf:"varint,2,opt,name=misplaced,proto3" json:"misplaced,omitempty"` // of them came not after the one sent before
+	Misplaced     uint32                 `protobuf:"varint,2,opt,name=misplaced,proto3" json:"misplaced,omitempty"` // messages that arrived out of sequence
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

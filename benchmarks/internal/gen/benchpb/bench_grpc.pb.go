@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: benchpb/bench.proto
 
-// What the benchmarks send.
+// Messages used by the benchmarks.
 
 package benchpb
 
@@ -30,7 +30,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Limit is what gRPC itself can do.
+// Limit is the baseline that uses gRPC without actors.
 type LimitClient interface {
 	Ask(ctx context.Context, in *Item, opts ...grpc.CallOption) (*Item, error)
 	Asks(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Batch, Batch], error)
@@ -85,7 +85,7 @@ type Limit_TellClient = grpc.ClientStreamingClient[Batch, Tally]
 // All implementations must embed UnimplementedLimitServer
 // for forward compatibility.
 //
-// Limit is what gRPC itself can do.
+// Limit is the baseline that uses gRPC without actors.
 type LimitServer interface {
 	Ask(context.Context, *Item) (*Item, error)
 	Asks(grpc.BidiStreamingServer[Batch, Batch]) error

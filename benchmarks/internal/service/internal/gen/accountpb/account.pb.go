@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: accountpb/account.proto
 
-// What the benchmark of a service has virtual actors for.
+// The typed grain of the HTTP service benchmark.
 
 package accountpb
 

@@ -13,7 +13,7 @@ import (
 // AccountGrain is the interface implemented by grains of kind protocluster.bench.account.Account.
 // A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
-// Account keeps what is paid in.
+// Account holds a balance.
 type AccountGrain interface {
 	Deposit(ctx grain.Context, request *Amount) (*Balance, error)
 }
