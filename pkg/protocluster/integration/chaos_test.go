@@ -33,9 +33,9 @@ const (
 // the test stops enforcing timing requirements.
 const maxOtherCPU = 0.15
 
-// votedOut is the only error that members may log. It is expected when three nemeses hit
+// removedRepeatedly is the only error that members may log. It is expected when three nemeses hit
 // the same member within a few minutes.
-const votedOut = "membership: this member is voted out again and again"
+const removedRepeatedly = "membership: this member is being removed repeatedly"
 
 // A faultRound runs one nemesis against a cluster.
 type faultRound struct {
@@ -67,7 +67,7 @@ func TestChaos(t *testing.T) {
 	}
 	begin := time.Now()
 	f := startCluster(t, size{servers: 3, members: 5, clients: 2})
-	f.expectedError = votedOut
+	f.expectedError = removedRepeatedly
 	only := os.Getenv("CHAOS_ONLY")
 	all := slices.DeleteFunc(nemeses(), func(n nemesis) bool {
 		return !strings.Contains(n.name, only) || n.long && only == "" && duration <= shortRun

@@ -46,7 +46,7 @@ func TestStateChaos(t *testing.T) {
 			t.Logf("seed %d", seed)
 			d := startDatabase(t, row.database)
 			f := startCluster(t, size{servers: row.servers, members: 3, stateDB: d.where()})
-			f.expectedError = votedOut
+			f.expectedError = removedRepeatedly
 			r := &stateRun{testCluster: f, database: d, rng: rand.New(rand.NewPCG(seed, 0)), node: f.connect()}
 			r.run(duration)
 			r.verify()
