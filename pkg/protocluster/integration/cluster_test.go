@@ -107,7 +107,8 @@ func startCluster(t testing.TB, s size) *testCluster {
 	f.members, f.clients = make([]*process, s.members), make([]*process, s.clients)
 	f.start(f.slots()...)
 	for i := range f.clients {
-		f.clients[i] = f.launch(nodeConfig{Process: fmt.Sprint("client-", i+1), Place: f.place(i), Bind: f.host(101+i) + fmt.Sprint(":", providerPort)})
+		f.clients[i] = f.launch(nodeConfig{Process: fmt.Sprint("client-", i+1), Place: f.place(i),
+			Bind: f.host(101+i) + fmt.Sprint(":", providerPort)})
 		f.await(f.clients[i])
 	}
 	return f

@@ -131,7 +131,8 @@ func (f *figures) steady(t *testing.T, b *faultRound) {
 		t.Errorf("got %d writes to the store, want 0", written)
 	}
 	f.row(t, "Writes to the view store in steady state", fmt.Sprintf("20 s, %d requests", total.Answered), fmt.Sprint(written), "0")
-	f.row(t, "Request latency, including reports to the checker", fmt.Sprintf("%d requests", total.Answered), percentiles(total.Latencies), "–")
+	f.row(t, "Request latency, including reports to the checker", fmt.Sprintf("%d requests", total.Answered),
+		percentiles(total.Latencies), "–")
 }
 
 // pauses repeatedly pauses a member for less than the lease duration.
@@ -169,7 +170,8 @@ func (f *figures) restarts(t *testing.T, b *faultRound) {
 	each := time.Since(begin) / times
 	b.converge()
 	total := b.halt()
-	f.row(t, "Rolling restart of five members", fmt.Sprintf("%d restarts of %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
+	f.row(t, "Rolling restart of five members",
+		fmt.Sprintf("%d restarts of %v each, %d idempotent requests", times, each.Round(100*time.Millisecond), total.Answered),
 		fmt.Sprintf("%d failed (%.3f%%); latency %s", total.failed(),
 			100*float64(total.failed())/float64(total.failed()+total.Answered), percentiles(total.Latencies)), "< 0.1% failed")
 }

@@ -235,7 +235,8 @@ func (o *stateRun) verify() {
 		case d.err == nil:
 			acknowledged++
 			if times != 1 || b.Numbers[d.place] != d.Number {
-				o.Errorf("%v: %d was acknowledged at index %d but is missing, misplaced or duplicated (stored %d times)", d.id, d.Number, d.place, times)
+				o.Errorf("%v: %d was acknowledged at index %d but is missing, misplaced or duplicated (stored %d times)",
+					d.id, d.Number, d.place, times)
 			}
 			if d.Remind && count(b.Reminded, d.Number) != 1 {
 				o.Errorf("%v: reminder %d was not delivered", d.id, d.Number)
