@@ -53,16 +53,16 @@ func TestAudit(t *testing.T) {
 }
 
 // A visit count that does not increase means that acknowledged visits were lost.
-func TestLoad_FindsForgottenVisits(t *testing.T) {
-	l := &load{kept: true, answers: map[cluster.Identity]answer{}, changed: make(chan struct{})}
+func TestLoad_DetectsLostVisits(t *testing.T) {
+	l := &load{persistent: true, answers: map[cluster.Identity]answer{}, changed: make(chan struct{})}
 	for _, visits := range []int64{1, 2, 5} {
 		l.note(user123, &userpb.Visited{Visits: visits}, nil)
 	}
-	if l.forgot != nil {
-		t.Errorf("lost = %v, want nil", l.forgot)
+	if l.lostVisits != nil {
+		t.Errorf("lostVisits = %v, want nil", l.lostVisits)
 	}
 	l.note(user123, &userpb.Visited{Visits: 1}, nil)
-	if l.forgot == nil {
-		t.Error("lost = nil, want an error for visits 2 to 5")
+	if l.lostVisits == nil {
+		t.Error("lostVisits = nil, want an error for visits 2 to 5")
 	}
 }

@@ -84,7 +84,7 @@ func (b *board) watch(l *load) {
 }
 
 // logf adds a line to the log.
-func (b *board) tell(format string, args ...any) {
+func (b *board) logf(format string, args ...any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.clear()
@@ -97,7 +97,7 @@ func (b *board) snapshot() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.live {
-		fmt.Fprint(b.out, b.picture())
+		fmt.Fprint(b.out, b.chart())
 	}
 }
 
@@ -114,12 +114,12 @@ func (b *board) redraw() {
 		return
 	}
 	b.clear()
-	picture := b.picture()
-	fmt.Fprint(b.out, picture)
-	b.drawn = strings.Count(picture, "\n")
+	chart := b.chart()
+	fmt.Fprint(b.out, chart)
+	b.drawn = strings.Count(chart, "\n")
 }
 
-func (b *board) picture() string {
+func (b *board) chart() string {
 	var s strings.Builder
 	if b.load == nil {
 		return ""

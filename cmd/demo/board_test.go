@@ -29,32 +29,32 @@ func loaded(hosts map[string]int) *load {
 	return l
 }
 
-func TestBoard_PictureShowsWhoHostsHowMany(t *testing.T) {
+func TestBoard_ChartShowsUsersPerMember(t *testing.T) {
 	b := &board{load: loaded(map[string]int{"m1": 50})}
 	b.add(&member{process: process{name: "m1"}, address: "127.0.0.1:40001"})
 	b.add(&member{process: process{name: "m2"}, address: "127.0.0.1:40002"})
 	b.mark("m2", "killed")
-	picture := b.picture()
+	chart := b.chart()
 	for _, want := range []string{
 		"m1  127.0.0.1:40001  50 users " + strings.Repeat("█", barWidth) + " ← user/123",
 		"m2  127.0.0.1:40002   0 users " + strings.Repeat(" ", barWidth) + " killed",
 		"7 visits succeeded, 3 failed (2 not executed, 1 outcome unknown)",
 	} {
-		if !strings.Contains(picture, want) {
-			t.Errorf("the chart does not contain %q:\n%s", want, picture)
+		if !strings.Contains(chart, want) {
+			t.Errorf("the chart does not contain %q:\n%s", want, chart)
 		}
 	}
-	for line := range strings.Lines(picture) {
+	for line := range strings.Lines(chart) {
 		if n := utf8.RuneCountInString(line); n > 80 {
 			t.Errorf("line has %d columns, want at most 80: %q", n, line)
 		}
 	}
 }
 
-func TestBoard_WithoutATerminalItTellsPlainLines(t *testing.T) {
+func TestBoard_PrintsPlainTextWithoutTerminal(t *testing.T) {
 	var out bytes.Buffer
 	b := &board{out: &out, start: time.Now(), load: loaded(map[string]int{"m1": 1})}
-	b.tell("m1 is up")
+	b.logf("m1 is up")
 	b.snapshot()
 	if strings.Contains(out.String(), "\x1b") {
 		t.Errorf("plain output has escape sequences: %q", out.String())
@@ -64,19 +64,19 @@ func TestBoard_WithoutATerminalItTellsPlainLines(t *testing.T) {
 	}
 }
 
-func TestBoard_ATerminalsPictureIsDrawnOverItself(t *testing.T) {
+func TestBoard_RedrawsChartInPlace(t *testing.T) {
 	var out bytes.Buffer
 	b := &board{out: &out, live: true, start: time.Now(), load: loaded(map[string]int{"m1": 1})}
-	b.tell("first")
-	lines := strings.Count(b.picture(), "\n")
+	b.logf("first")
+	lines := strings.Count(b.chart(), "\n")
 	out.Reset()
-	b.tell("second")
+	b.logf("second")
 	if want := "\x1b[" + string(rune('0'+lines)) + "A\x1b[J"; !strings.HasPrefix(out.String(), want) {
 		t.Errorf("the redraw begins with %q, want %q (cursor up %d lines)", out.String()[:8], want, lines)
 	}
 }
 
-func TestMoved_IsByActivation(t *testing.T) {
+func TestMoved_ComparesActivations(t *testing.T) {
 	at := func(member, activation string) state {
 		return state{answers: map[cluster.Identity]answer{user123: {Visited: &userpb.Visited{Member: member, Activation: activation}}}}
 	}

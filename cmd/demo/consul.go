@@ -18,7 +18,7 @@ import (
 type agent struct {
 	process
 
-	front   *http.Server // the proxy in front of an API server, or nil
+	proxy   *http.Server // the proxy in front of an API server, or nil
 	serving sync.WaitGroup
 
 	url    string // base URL of the HTTP API
@@ -29,8 +29,8 @@ type agent struct {
 // end stops the process and its proxy.
 func (a *agent) end() {
 	a.kill()
-	if a.front != nil {
-		_ = a.front.Close() // Shutdown would wait forever for open watches
+	if a.proxy != nil {
+		_ = a.proxy.Close() // Shutdown would wait forever for open watches
 		a.serving.Wait()
 	}
 }
@@ -70,7 +70,7 @@ func startConsul(ctx context.Context, program string) (*agent, error) {
 		if err != nil {
 			return nil, fmt.Errorf("demo: start %s: %w; set CONSUL_BIN to a working Consul binary", program, err)
 		}
-		if err = a.serves(ctx); err == nil {
+		if err = a.waitReady(ctx); err == nil {
 			return a, nil
 		}
 		if attempt == 3 || ctx.Err() != nil {
@@ -80,19 +80,19 @@ func startConsul(ctx context.Context, program string) (*agent, error) {
 }
 
 // waitReady waits until the agent passes its readiness check.
-func (a *agent) serves(ctx context.Context) error {
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	asked, cancel := context.WithCancel(ctx)
+func (a *agent) waitReady(ctx context.Context) error {
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	pollCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	up := make(chan struct{})
-	asking.Go(func() {
+	polling.Go(func() {
 		next := time.NewTicker(50 * time.Millisecond)
 		defer next.Stop()
-		for !a.answers(asked) {
+		for !a.healthy(pollCtx) {
 			select {
 			case <-next.C:
-			case <-asked.Done():
+			case <-pollCtx.Done():
 				return
 			}
 		}
@@ -103,7 +103,7 @@ func (a *agent) serves(ctx context.Context) error {
 
 // healthy performs the readiness check. For Consul, this is a consistent read of a
 // missing key, which requires a leader.
-func (a *agent) answers(ctx context.Context) bool {
+func (a *agent) healthy(ctx context.Context) bool {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, a.url+a.health, nil)
 	if err != nil {
 		return false

@@ -14,16 +14,16 @@ import (
 
 // discovery describes how the nodes find each other: by gossip, or through Consul, etcd
 // or Kubernetes. The latter three also guarantee a single activation per user.
-type meeting struct {
+type discovery struct {
 	consul, etcd *agent // both nil for gossip
 	kubernetes   *agent // if set, etcd is only its backend
 }
 
 // fenced reports whether the single-activation guarantee applies.
-func (m *meeting) fenced() bool { return m.consul != nil || m.etcd != nil }
+func (m *discovery) fenced() bool { return m.consul != nil || m.etcd != nil }
 
 // flags returns the flags with which a new member finds the members in up.
-func (m *meeting) flags(up []*member) []string {
+func (m *discovery) flags(up []*member) []string {
 	if m.consul != nil {
 		return []string{"-provider", "consul", "-consul", m.consul.url, "-lookup", "partition"}
 	}
@@ -37,7 +37,7 @@ func (m *meeting) flags(up []*member) []string {
 }
 
 // parts returns the provider and lookup for the demo's own node.
-func (m *meeting) parts(up []*member) (cluster.Provider, cluster.IdentityLookup) {
+func (m *discovery) parts(up []*member) (cluster.Provider, cluster.IdentityLookup) {
 	if m.consul != nil {
 		return consul.New(consul.WithAddress(m.consul.url)), partition.New()
 	}

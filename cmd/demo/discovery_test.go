@@ -10,36 +10,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 )
 
-func TestMeeting_EachHasItsProviderAndLookup(t *testing.T) {
+func TestDiscovery_ProviderAndLookup(t *testing.T) {
 	up := []*member{{endpoint: "127.0.0.1:1"}, {endpoint: "127.0.0.1:2"}}
 	rows := []struct {
-		name    string
-		meeting meeting
-		flags   string
-		fenced  bool
+		name      string
+		discovery discovery
+		flags     string
+		fenced    bool
 	}{
-		{"gossip", meeting{}, "-bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
-		{"Consul", meeting{consul: &agent{url: "http://127.0.0.1:3"}}, "-provider consul -consul http://127.0.0.1:3 -lookup partition", true},
-		{"etcd", meeting{etcd: &agent{url: "http://127.0.0.1:4"}}, "-provider etcd -etcd http://127.0.0.1:4 -lookup partition", true},
-		{"Kubernetes", meeting{etcd: &agent{}, kubernetes: &agent{url: "http://127.0.0.1:5"}},
+		{"gossip", discovery{}, "-bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
+		{"Consul", discovery{consul: &agent{url: "http://127.0.0.1:3"}}, "-provider consul -consul http://127.0.0.1:3 -lookup partition", true},
+		{"etcd", discovery{etcd: &agent{url: "http://127.0.0.1:4"}}, "-provider etcd -etcd http://127.0.0.1:4 -lookup partition", true},
+		{"Kubernetes", discovery{etcd: &agent{}, kubernetes: &agent{url: "http://127.0.0.1:5"}},
 			"-provider kubernetes -kubernetes http://127.0.0.1:5 -lookup partition", true},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			if got := strings.Join(row.meeting.flags(up), " "); got != row.flags {
+			if got := strings.Join(row.discovery.flags(up), " "); got != row.flags {
 				t.Errorf("flags = %q, want %q", got, row.flags)
 			}
-			provider, lookup := row.meeting.parts(up)
+			provider, lookup := row.discovery.parts(up)
 			_, stores := provider.(cluster.ViewStore)
 			_, seals := lookup.(*partition.Lookup)
-			if fenced := row.meeting.fenced(); fenced != row.fenced || stores != row.fenced || seals != row.fenced {
+			if fenced := row.discovery.fenced(); fenced != row.fenced || stores != row.fenced || seals != row.fenced {
 				t.Errorf("fenced = %v, with a %T and a %T; want %v", fenced, provider, lookup, row.fenced)
 			}
 		})
 	}
 }
 
-func TestFindServer_InItsOrder(t *testing.T) {
+func TestFindServer_SearchOrder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("CONSUL_BIN", "")
 	t.Setenv("PATH", t.TempDir())

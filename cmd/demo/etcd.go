@@ -22,5 +22,5 @@ func startEtcd(ctx context.Context, program, dir string) (*agent, error) {
 	if err != nil {
 		return nil, fmt.Errorf("demo: start %s: %w; set ETCD_BIN to a working etcd binary", program, err)
 	}
-	return a, a.serves(ctx)
+	return a, a.waitReady(ctx)
 }

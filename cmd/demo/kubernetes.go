@@ -42,7 +42,7 @@ func startKubernetes(ctx context.Context, program string, etcd *agent, dir strin
 	}
 	server := &url.URL{Scheme: "https", Host: fmt.Sprint("127.0.0.1:", free[0])}
 	a := &agent{process: process{name: "kube-apiserver"}, health: "/readyz", status: http.StatusOK}
-	if err := a.passTo(ctx, server, token, in("certificates/apiserver.crt")); err != nil {
+	if err := a.startProxy(ctx, server, token, in("certificates/apiserver.crt")); err != nil {
 		return nil, fmt.Errorf("demo: %w", err)
 	}
 	err = a.start(func(string) {}, program, "--etcd-servers", etcd.url, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(free[0]),
@@ -54,18 +54,18 @@ func startKubernetes(ctx context.Context, program string, etcd *agent, dir strin
 		a.end()
 		return nil, fmt.Errorf("demo: start %s: %w; set KUBE_APISERVER_BIN to a working kube-apiserver binary", program, err)
 	}
-	return a, a.serves(ctx)
+	return a, a.waitReady(ctx)
 }
 
 // startProxy starts a proxy at a.url that forwards requests to server with a bearer
 // token. The certificate file need not exist yet.
-func (a *agent) passTo(ctx context.Context, server *url.URL, token, certificate string) error {
+func (a *agent) startProxy(ctx context.Context, server *url.URL, token, certificate string) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
 	a.url = "http://" + listener.Addr().String()
-	a.front = &http.Server{ReadHeaderTimeout: longest, Handler: &httputil.ReverseProxy{
+	a.proxy = &http.Server{ReadHeaderTimeout: timeLimit, Handler: &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(server)
 			r.Out.Header.Set("Authorization", "Bearer "+token)
@@ -82,6 +82,6 @@ func (a *agent) passTo(ctx context.Context, server *url.URL, token, certificate 
 			return (&tls.Dialer{Config: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS12}}).DialContext(ctx, network, address)
 		}},
 	}}
-	a.serving.Go(func() { _ = a.front.Serve(listener) }) // returns after end is called
+	a.serving.Go(func() { _ = a.proxy.Serve(listener) }) // returns after end is called
 	return nil
 }

@@ -33,15 +33,15 @@ type load struct {
 	cancel context.CancelFunc
 	wait   sync.WaitGroup
 
-	mu       sync.Mutex
-	answers  map[cluster.Identity]answer
-	answered int
-	failed   map[string]int // keyed by outcome
-	example  error          // the latest failure
-	audit    *audit         // nil if replies have no fencing tokens
-	kept     bool           // users persist their visit counts
-	forgot   error          // the first loss of an acknowledged visit
-	changed  chan struct{}  // closed and replaced after each reply
+	mu         sync.Mutex
+	answers    map[cluster.Identity]answer
+	answered   int
+	failed     map[string]int // keyed by outcome
+	example    error          // the latest failure
+	audit      *audit         // nil if replies have no fencing tokens
+	persistent bool           // users persist their visit counts
+	lostVisits error          // the first loss of an acknowledged visit
+	changed    chan struct{}  // closed and replaced after each reply
 }
 
 // startLoad visits users until stop is called. If fenced is true, it audits the fencing
@@ -66,10 +66,10 @@ func startLoad(ctx context.Context, node *cluster.Cluster, users []cluster.Ident
 }
 
 // expectPersistence enables the check that no acknowledged visit is lost.
-func (l *load) expectMemory() {
+func (l *load) expectPersistence() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.kept = true
+	l.persistent = true
 }
 
 // stop cancels the visits and waits for their goroutines to exit.
@@ -108,8 +108,8 @@ func (l *load) note(id cluster.Identity, reply *userpb.Visited, err error) {
 		return
 	}
 	l.answered++
-	if before := l.answers[id].GetVisits(); l.kept && l.forgot == nil && reply.GetVisits() <= before {
-		l.forgot = fmt.Errorf("demo: %v lost visits: its count is %d, but was previously %d", id, reply.GetVisits(), before)
+	if before := l.answers[id].GetVisits(); l.persistent && l.lostVisits == nil && reply.GetVisits() <= before {
+		l.lostVisits = fmt.Errorf("demo: %v lost visits: its count is %d, but was previously %d", id, reply.GetVisits(), before)
 	}
 	l.answers[id] = answer{reply, time.Now()}
 	if l.audit != nil {
@@ -132,14 +132,14 @@ func outcome(err error) string {
 
 // state is a snapshot of a load.
 type state struct {
-	answers  map[cluster.Identity]answer
-	hosts    map[string]int // number of users per member, by latest reply
-	answered int
-	failed   map[string]int
-	failures int
-	example  error
-	audit    audit // counters only
-	forgot   error
+	answers    map[cluster.Identity]answer
+	hosts      map[string]int // number of users per member, by latest reply
+	answered   int
+	failed     map[string]int
+	failures   int
+	example    error
+	audit      audit // counters only
+	lostVisits error
 }
 
 func (l *load) state() (state, <-chan struct{}) {
@@ -147,7 +147,7 @@ func (l *load) state() (state, <-chan struct{}) {
 	defer l.mu.Unlock()
 	s := state{
 		answers: make(map[cluster.Identity]answer, len(l.answers)), hosts: make(map[string]int),
-		answered: l.answered, failed: make(map[string]int), example: l.example, forgot: l.forgot,
+		answered: l.answered, failed: make(map[string]int), example: l.example, lostVisits: l.lostVisits,
 	}
 	for id, a := range l.answers {
 		s.answers[id] = a

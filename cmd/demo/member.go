@@ -55,10 +55,10 @@ func (m *member) drain(ctx context.Context) error {
 	case <-m.ended:
 	case <-ctx.Done():
 		m.kill()
-		return fmt.Errorf("demo: %s did not leave in time; recent output:\n%s", m.name, m.lastWords())
+		return fmt.Errorf("demo: %s did not leave in time; recent output:\n%s", m.name, m.recentOutput())
 	}
 	if m.err != nil {
-		return fmt.Errorf("demo: %s failed while leaving: %w; recent output:\n%s", m.name, m.err, m.lastWords())
+		return fmt.Errorf("demo: %s failed while leaving: %w; recent output:\n%s", m.name, m.err, m.recentOutput())
 	}
 	return nil
 }

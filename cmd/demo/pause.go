@@ -9,32 +9,32 @@ import (
 )
 
 // pauseDuration is how long the member is paused. It spans several leases.
-const nap = 3 * time.Second
+const pauseDuration = 3 * time.Second
 
 // pauseMember pauses the member that hosts user/123 and resumes it after its users have
 // moved. The member still has its old view, but must not serve those users.
-func (d *demo) sleep(ctx context.Context) (string, error) {
+func (d *demo) pauseMember(ctx context.Context) (string, error) {
 	before, _ := d.load.state()
 	m := d.host(before)
-	lost := of(m, before)
-	d.board.tell("kill -STOP %s, which hosts user/123 and %d other users, for %v", m.name, len(lost)-1, nap)
+	lost := usersOn(m, before)
+	d.board.logf("kill -STOP %s, which hosts user/123 and %d other users, for %v", m.name, len(lost)-1, pauseDuration)
 	d.board.mark(m.name, "paused")
 	if err := m.stop(); err != nil {
 		return "", err
 	}
-	slept := time.Now()
+	pausedAt := time.Now()
 	back, err := d.replaced(ctx, m, before, lost)
 	if err != nil {
 		return "", err
 	}
 	select {
-	case <-time.After(nap - time.Since(slept)):
+	case <-time.After(pauseDuration - time.Since(pausedAt)):
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
 	}
-	d.board.tell("kill -CONT %s: it resumes with an outdated view and an expired lease", m.name)
+	d.board.logf("kill -CONT %s: it resumes with an outdated view and an expired lease", m.name)
 	d.board.mark(m.name, "")
-	if err := m.proceed(); err != nil {
+	if err := m.resume(); err != nil {
 		return "", err
 	}
 	if err := d.returned(ctx, m); err != nil {
@@ -53,8 +53,8 @@ func (d *demo) replaced(ctx context.Context, m *member, before state, lost []clu
 		return 0, err
 	}
 	back := time.Since(from)
-	d.board.tell("user/123 recovered on %s after %.2f s", again.answers[user123].Member, back.Seconds())
-	d.board.tell("its fencing token is now %s (previously %s)", text(again.answers[user123].Token), text(before.answers[user123].Token))
+	d.board.logf("user/123 recovered on %s after %.2f s", again.answers[user123].Member, back.Seconds())
+	d.board.logf("its fencing token is now %s (previously %s)", text(again.answers[user123].Token), text(before.answers[user123].Token))
 	after, err := d.await(ctx, "some users of "+m.name+" did not recover", func(s state) bool { return s.hosts[m.name] == 0 })
 	if err != nil {
 		return 0, err
@@ -65,7 +65,7 @@ func (d *demo) replaced(ctx context.Context, m *member, before state, lost []clu
 				"is not newer than token %s on %s", id, text(now), text(was), m.name)
 		}
 	}
-	d.board.tell("all %d users recovered with newer tokens; %d visits failed in the meantime",
+	d.board.logf("all %d users recovered with newer tokens; %d visits failed in the meantime",
 		len(lost), after.failures-before.failures)
 	d.board.snapshot()
 	return back, nil
@@ -83,9 +83,9 @@ func (d *demo) returned(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	d.board.tell("%s rejoined as a new member after %.2f s and hosts %d users, all newly activated",
+	d.board.logf("%s rejoined as a new member after %.2f s and hosts %d users, all newly activated",
 		m.name, back.Seconds(), after.hosts[m.name])
-	d.board.tell("stale fencing tokens: %d in %d replies", after.audit.backwards, after.audit.checked)
+	d.board.logf("stale fencing tokens: %d in %d replies", after.audit.backwards, after.audit.checked)
 	d.board.snapshot()
 	for id, move := range moved(before, after) {
 		if move[1] != m.name {
@@ -96,7 +96,7 @@ func (d *demo) returned(ctx context.Context, m *member) error {
 }
 
 // usersOn returns the users whose latest reply came from m.
-func of(m *member, s state) []cluster.Identity {
+func usersOn(m *member, s state) []cluster.Identity {
 	var users []cluster.Identity
 	for id, a := range s.answers {
 		if a.Member == m.name {

@@ -10,4 +10,4 @@ var errNoPause = errors.New("demo: pausing a process is not supported on this op
 func (p *process) stop() error { return errNoPause }
 
 // resume undoes stop.
-func (p *process) proceed() error { return errNoPause }
+func (p *process) resume() error { return errNoPause }

@@ -11,4 +11,4 @@ func (p *process) terminate() error { return p.signal(syscall.SIGTERM) }
 func (p *process) stop() error { return p.signal(syscall.SIGSTOP) }
 
 // resume undoes stop.
-func (p *process) proceed() error { return p.signal(syscall.SIGCONT) }
+func (p *process) resume() error { return p.signal(syscall.SIGCONT) }

@@ -67,14 +67,14 @@ func (p *process) ready(ctx context.Context, up <-chan struct{}) error {
 	case <-up:
 		return nil
 	case <-p.ended:
-		return fmt.Errorf("demo: %s exited during startup: %w; recent output:\n%s", p.name, p.err, p.lastWords())
+		return fmt.Errorf("demo: %s exited during startup: %w; recent output:\n%s", p.name, p.err, p.recentOutput())
 	case <-ctx.Done():
 		p.kill()
-		return fmt.Errorf("demo: %s did not start in time: %w; recent output:\n%s", p.name, context.Cause(ctx), p.lastWords())
+		return fmt.Errorf("demo: %s did not start in time: %w; recent output:\n%s", p.name, context.Cause(ctx), p.recentOutput())
 	}
 }
 
-func (p *process) lastWords() string {
+func (p *process) recentOutput() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return strings.Join(p.last, "\n")
@@ -97,7 +97,7 @@ func (p *process) signal(s syscall.Signal) error {
 }
 
 // exited reports whether the process has exited.
-func (p *process) gone() bool {
+func (p *process) exited() bool {
 	select {
 	case <-p.ended:
 		return true

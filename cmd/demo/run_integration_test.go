@@ -28,30 +28,30 @@ func sleeper(t *testing.T) *process {
 	return p
 }
 
-func TestProcess_KillEndsOneThatIsStopped(t *testing.T) {
+func TestProcess_KillWorksWhilePaused(t *testing.T) {
 	p := sleeper(t)
 	if err := p.stop(); err != nil {
 		t.Fatal(err)
 	}
 	p.kill()
-	if !p.gone() {
+	if !p.exited() {
 		t.Error("the paused process is still running after kill")
 	}
 }
 
-func TestProcess_NotReadyInTimeItIsGone(t *testing.T) {
+func TestProcess_KilledIfNotReadyInTime(t *testing.T) {
 	p := sleeper(t)
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, errTooLong)
 	defer cancel()
 	if err := p.ready(ctx, nil); err == nil || !strings.Contains(err.Error(), errTooLong.Error()) {
 		t.Errorf("ready = %v, want the cause", err)
 	}
-	if !p.gone() {
+	if !p.exited() {
 		t.Error("the process is still running after ready timed out")
 	}
 }
 
-func TestProcess_TheErrorOfOneThatEndsHasItsLastWords(t *testing.T) {
+func TestProcess_StartupErrorIncludesOutput(t *testing.T) {
 	p := &process{name: "sh"}
 	if err := p.start(func(string) {}, "sh", "-c", "echo no luck >&2; exit 3"); err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestProcess_TheErrorOfOneThatEndsHasItsLastWords(t *testing.T) {
 }
 
 // The demo stops all its child processes, even if it is interrupted partway through.
-func TestDemo_EndsEverythingWhenInterrupted(t *testing.T) {
+func TestDemo_StopsAllProcessesWhenInterrupted(t *testing.T) {
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", bin, "../member", ".")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -87,8 +87,8 @@ func interrupt(t *testing.T, bin, provider string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var complaint strings.Builder
-	demo.Stderr = &complaint
+	var stderr strings.Builder
+	demo.Stderr = &stderr
 	if err := demo.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -103,8 +103,8 @@ func interrupt(t *testing.T, bin, provider string) {
 			_ = demo.Process.Signal(os.Interrupt)
 		}
 	}
-	if err := demo.Wait(); err == nil || demo.ProcessState.ExitCode() != 1 || !strings.Contains(complaint.String(), "interrupt") {
-		t.Errorf("the demo exited with %v and printed %q; want status 1 and a message about the interrupt", err, complaint.String())
+	if err := demo.Wait(); err == nil || demo.ProcessState.ExitCode() != 1 || !strings.Contains(stderr.String(), "interrupt") {
+		t.Errorf("the demo exited with %v and printed %q; want status 1 and a message about the interrupt", err, stderr.String())
 	}
 	if len(started) < 3 {
 		t.Fatalf("the demo reported processes %v, want at least 3", started)

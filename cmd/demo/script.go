@@ -13,7 +13,7 @@ import (
 )
 
 // settleTime is how long no user may move before the cluster counts as stable.
-const calm = time.Second
+const settleTime = time.Second
 
 // play runs the steps of the demo and returns a summary. Each step verifies what it
 // reports.
@@ -22,15 +22,15 @@ func (d *demo) play(ctx context.Context) (string, error) {
 		return "", err
 	}
 	acts := []func(context.Context) (string, error){d.crash, d.grow}
-	if d.meeting.fenced() {
-		acts = append(acts, d.sleep)
+	if d.discovery.fenced() {
+		acts = append(acts, d.pauseMember)
 	}
 	var sums []string
 	for _, act := range acts {
 		what, err := act(ctx)
 		if err == nil {
 			s, _ := d.load.state()
-			err = errors.Join(s.audit.fault, s.forgot)
+			err = errors.Join(s.audit.fault, s.lostVisits)
 		}
 		if err != nil {
 			return "", err
@@ -39,10 +39,10 @@ func (d *demo) play(ctx context.Context) (string, error) {
 	}
 	d.load.stop()
 	end, _ := d.load.state()
-	if d.meeting.fenced() {
+	if d.discovery.fenced() {
 		sums = append(sums, fmt.Sprintf("stale fencing tokens: %d in %d replies", end.audit.backwards, end.audit.checked))
 	}
-	if err := errors.Join(end.audit.fault, end.forgot); err != nil {
+	if err := errors.Join(end.audit.fault, end.lostVisits); err != nil {
 		return "", err
 	}
 	if err := d.leave(ctx); err != nil {
@@ -72,7 +72,7 @@ func (d *demo) first(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.board.tell("%d users (virtual actors) were activated "+
+	d.board.logf("%d users (virtual actors) were activated "+
 		"by their first visit; user/123 is on %s", len(s.answers), s.answers[user123].Member)
 	d.board.snapshot()
 	for _, m := range d.members {
@@ -90,7 +90,7 @@ func (d *demo) settle(ctx context.Context) (state, error) {
 		before, _ := d.load.state()
 		from := time.Now()
 		after, err := d.await(ctx, "users are still moving or failing", func(s state) bool {
-			return time.Since(from) > calm && s.since(d.users, from)
+			return time.Since(from) > settleTime && s.since(d.users, from)
 		})
 		if err != nil || len(moved(before, after)) == 0 {
 			return after, err
@@ -121,7 +121,7 @@ func (d *demo) crash(ctx context.Context) (string, error) {
 	before, _ := d.load.state()
 	m := d.host(before)
 	victim := m.name
-	d.board.tell("kill -9 %s, which hosts user/123 and %d other users", victim, before.hosts[victim]-1)
+	d.board.logf("kill -9 %s, which hosts user/123 and %d other users", victim, before.hosts[victim]-1)
 	d.board.mark(victim, "killed")
 	m.kill()
 	killed := time.Now()
@@ -130,13 +130,13 @@ func (d *demo) crash(ctx context.Context) (string, error) {
 		return "", err
 	}
 	back := time.Since(killed)
-	d.board.tell("user/123 recovered on %s after %.2f s; %d visits failed in the meantime",
+	d.board.logf("user/123 recovered on %s after %.2f s; %d visits failed in the meantime",
 		again.answers[user123].Member, back.Seconds(), again.failures-before.failures)
 	if again.example != nil {
-		d.board.tell("example error: %s", strings.ReplaceAll(again.example.Error(), "\n", "; "))
+		d.board.logf("example error: %s", strings.ReplaceAll(again.example.Error(), "\n", "; "))
 	}
-	if d.keeps() {
-		d.board.tell("user/123 kept its state: it counted visit %d on %s, then visit %d on %s",
+	if d.persistent() {
+		d.board.logf("user/123 kept its state: it counted visit %d on %s, then visit %d on %s",
 			before.answers[user123].GetVisits(), victim, again.answers[user123].GetVisits(), again.answers[user123].Member)
 	}
 	after, err := d.settle(ctx)
@@ -144,7 +144,7 @@ func (d *demo) crash(ctx context.Context) (string, error) {
 		return "", err
 	}
 	moves := moved(before, after)
-	d.board.tell("all users recovered: %d were reactivated on other members, %d did not move", len(moves), len(d.users)-len(moves))
+	d.board.logf("all users recovered: %d were reactivated on other members, %d did not move", len(moves), len(d.users)-len(moves))
 	d.board.snapshot()
 	for id, move := range moves {
 		if move[0] != victim || move[1] == victim {
@@ -173,7 +173,7 @@ func (d *demo) grow(ctx context.Context) (string, error) {
 		return "", err
 	}
 	moves := moved(before, after)
-	d.board.tell("rebalanced: %d users moved to m4, %d did not move, %d visits failed",
+	d.board.logf("rebalanced: %d users moved to m4, %d did not move, %d visits failed",
 		len(moves), len(d.users)-len(moves), after.failures-before.failures)
 	d.board.snapshot()
 	for id, move := range moves {
@@ -187,12 +187,12 @@ func (d *demo) grow(ctx context.Context) (string, error) {
 // leave drains the members one at a time.
 func (d *demo) leave(ctx context.Context) error {
 	for _, m := range d.members {
-		if m.gone() {
+		if m.exited() {
 			continue // it was killed
 		}
 		err := m.drain(ctx)
 		if errors.Is(err, console.ErrNone) {
-			d.board.tell("killing the members, because a graceful shutdown requires a console")
+			d.board.logf("killing the members, because a graceful shutdown requires a console")
 			return nil
 		}
 		if err != nil {
@@ -200,6 +200,6 @@ func (d *demo) leave(ctx context.Context) error {
 		}
 		d.board.mark(m.name, "left")
 	}
-	d.board.tell("all members left the cluster gracefully")
+	d.board.logf("all members left the cluster gracefully")
 	return nil
 }
