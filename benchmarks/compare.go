@@ -7,8 +7,8 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/protocluster/workshop/benchmarks/internal/apart"
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
+	"github.com/protocluster/workshop/benchmarks/internal/isolate"
 	"github.com/protocluster/workshop/benchmarks/internal/report"
 )
 
@@ -35,8 +35,8 @@ func compare(ctx context.Context, chosen []bench.Workload, f *flags, out io.Writ
 func versions(w bench.Workload, f *flags) bench.Workload {
 	args := []string{w.Name, bench.Protocluster, strconv.FormatBool(f.quick)}
 	w.Contenders = []bench.Contender{
-		apart.Contender(os.Args[0], report.Now, args...),
-		apart.Contender(f.against, report.Before, args...),
+		isolate.Contender(os.Args[0], report.Now, args...),
+		isolate.Contender(f.against, report.Before, args...),
 	}
 	if !f.quick {
 		w.Slices = max(w.Slices, 2) // use new processes for each round

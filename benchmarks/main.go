@@ -19,16 +19,16 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/protocluster/workshop/benchmarks/internal/apart"
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 	"github.com/protocluster/workshop/benchmarks/internal/cluster"
-	"github.com/protocluster/workshop/benchmarks/internal/crowd"
 	"github.com/protocluster/workshop/benchmarks/internal/growth"
+	"github.com/protocluster/workshop/benchmarks/internal/isolate"
 	"github.com/protocluster/workshop/benchmarks/internal/local"
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 	"github.com/protocluster/workshop/benchmarks/internal/processors"
 	"github.com/protocluster/workshop/benchmarks/internal/remote"
 	"github.com/protocluster/workshop/benchmarks/internal/report"
+	"github.com/protocluster/workshop/benchmarks/internal/scale"
 )
 
 func main() {
@@ -53,7 +53,7 @@ func begin(ctx context.Context, args []string) error {
 		return fmt.Errorf("benchmarks: unknown server %q", args[1])
 	}
 	name := os.Getenv(serverProfile)
-	if args[1] == apart.Server {
+	if args[1] == isolate.Server {
 		name = os.Getenv(contenderProfile)
 	}
 	stopProfile, err := profile(name)
@@ -70,24 +70,24 @@ func workloads(quick bool) []bench.Workload {
 	limited := processors.Workloads(all, map[string]string{
 		"local/tell/8to8": "local messages", "local/ask/64to64": "local requests", "cluster/request/half/64": "cluster requests",
 	})
-	return slices.Concat(all, services(quick), crowd.Workloads(quick), limited)
+	return slices.Concat(all, services(quick), scale.Workloads(quick), limited)
 }
 
 // servers returns the servers that run in subprocesses, keyed by name.
 func servers() map[string]process.Server {
 	all := remote.Servers()
 	maps.Copy(all, cluster.Servers())
-	maps.Copy(all, crowd.Servers())
-	all[apart.Server] = apart.Serve(find)
+	maps.Copy(all, scale.Servers())
+	all[isolate.Server] = isolate.Serve(find)
 	return all
 }
 
 // isolated returns w with each contender in its own process.
-func apartFrom(w bench.Workload, quick bool) bench.Workload {
+func isolated(w bench.Workload, quick bool) bench.Workload {
 	contenders := w.Contenders
 	w.Contenders = nil
 	for _, c := range contenders {
-		w.Contenders = append(w.Contenders, apart.Contender(os.Args[0], c.Name, w.Name, c.Name, strconv.FormatBool(quick)))
+		w.Contenders = append(w.Contenders, isolate.Contender(os.Args[0], c.Name, w.Name, c.Name, strconv.FormatBool(quick)))
 	}
 	return w
 }
@@ -180,7 +180,7 @@ func measure(ctx context.Context, chosen []bench.Workload, f *flags) []bench.Res
 	var results []bench.Result
 	for _, w := range chosen {
 		if ctx.Err() == nil {
-			results = append(results, bench.Run(ctx, apartFrom(w, f.quick), f.options))
+			results = append(results, bench.Run(ctx, isolated(w, f.quick), f.options))
 		}
 	}
 	return results

@@ -44,6 +44,6 @@ func Callers(ctx context.Context, callers, n int, do func(ctx context.Context, c
 func (t *Times) Rate() float64 { return float64(len(t.Each)) / t.Took.Seconds() }
 
 // Percentile returns the given percentile of the durations, in nanoseconds.
-func (t *Times) Within(percent int) float64 {
+func (t *Times) Percentile(percent int) float64 {
 	return float64(t.Each[min(len(t.Each)*percent/100, len(t.Each)-1)])
 }

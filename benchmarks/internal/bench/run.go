@@ -14,7 +14,7 @@ type Options struct {
 	// Cold skips the warm-up round.
 	Cold bool
 	// Timeout limits each call to Open and Run. Zero means three minutes.
-	Patience time.Duration
+	Timeout time.Duration
 	// Progress, if not nil, is called with a description of each run before it starts.
 	Progress func(text string)
 }
@@ -27,15 +27,15 @@ func Run(ctx context.Context, w Workload, o Options) Result {
 	if o.Rounds == 0 {
 		o.Rounds = 5
 	}
-	if o.Patience == 0 {
-		o.Patience = 3 * time.Minute
+	if o.Timeout == 0 {
+		o.Timeout = 3 * time.Minute
 	}
 	if o.Progress == nil {
 		o.Progress = func(string) {}
 	}
 	racers := make([]*racer, len(w.Contenders))
 	for i, c := range w.Contenders {
-		racers[i] = &racer{contender: c, metrics: len(w.Metrics), patience: o.Patience}
+		racers[i] = &racer{contender: c, metrics: len(w.Metrics), timeout: o.Timeout}
 	}
 	times, rounds := 1, o.Rounds
 	if w.Slices > 1 {
@@ -80,7 +80,7 @@ func race(ctx context.Context, racers []*racer, rounds int, o Options, next func
 type racer struct {
 	contender Contender
 	metrics   int
-	patience  time.Duration
+	timeout   time.Duration
 
 	instance *Instance
 	samples  []Sample
@@ -91,7 +91,7 @@ func (r *racer) open(ctx context.Context) {
 	if r.err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.patience)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	r.instance, r.err = r.contender.Open(ctx)
 }
@@ -101,7 +101,7 @@ func (r *racer) run(ctx context.Context, counts bool) {
 	if r.err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.patience)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	sample, err := r.instance.Run(ctx)
 	switch {

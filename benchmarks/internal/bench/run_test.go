@@ -76,7 +76,7 @@ func TestRun_Cold(t *testing.T) {
 	}
 }
 
-func TestRun_ContenderThatFailsIsOut(t *testing.T) {
+func TestRun_DropsFailedContender(t *testing.T) {
 	lost := errors.New("lost one")
 	var r recorder
 	bad := bench.Contender{Name: "bad", Open: func(context.Context) (*bench.Instance, error) {

@@ -29,7 +29,7 @@ func activations(quick bool) bench.Workload {
 			if err != nil {
 				return nil, err
 			}
-			return bench.Sample{times.Rate(), times.Within(99)}, nil
+			return bench.Sample{times.Rate(), times.Percentile(99)}, nil
 		}))
 	}
 	for _, s := range systems() {

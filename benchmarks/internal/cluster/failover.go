@@ -81,12 +81,12 @@ func (f failover) mustHost(ctx context.Context, n node, prefix, address string) 
 func (f failover) each(ctx context.Context, n node, prefix string) error {
 	payload := remote.Payload()
 	_, err := bench.Callers(ctx, f.callers, (f.grains+f.callers-1)/f.callers, func(ctx context.Context, caller, i int) error {
-		m := remote.Question(caller, i, payload)
+		m := remote.NewRequest(caller, i, payload)
 		identity := prefix + strconv.Itoa((i*f.callers+caller)%f.grains)
 		for {
 			reply, err := try(ctx, n, identity, m)
 			if err == nil {
-				return remote.Answers(reply, m)
+				return remote.CheckReply(reply, m)
 			}
 			select {
 			case <-time.After(10 * time.Millisecond):

@@ -83,9 +83,9 @@ func (r request) run(ctx context.Context, n node) (bench.Sample, error) {
 	case err != nil:
 		return nil, err
 	case r.callers == 1:
-		return bench.Sample{times.Within(50)}, nil
+		return bench.Sample{times.Percentile(50)}, nil
 	}
-	return bench.Sample{times.Rate(), times.Within(99)}, nil
+	return bench.Sample{times.Rate(), times.Percentile(99)}, nil
 }
 
 // which returns the index of the target of a caller's ith request. Each caller steps
@@ -96,11 +96,11 @@ func (r request) which(caller, i int) int { return (caller*7919 + i*(2*caller+1)
 func askEach(ctx context.Context, nd node, callers, n int, identity func(caller, i int) string) (*bench.Times, error) {
 	payload := remote.Payload()
 	return bench.Callers(ctx, callers, n, func(ctx context.Context, caller, i int) error {
-		m := remote.Question(caller, i, payload)
+		m := remote.NewRequest(caller, i, payload)
 		reply, err := nd.request(ctx, identity(caller, i), m)
 		if err != nil {
 			return err
 		}
-		return remote.Answers(reply, m)
+		return remote.CheckReply(reply, m)
 	})
 }

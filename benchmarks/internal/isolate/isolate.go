@@ -1,7 +1,7 @@
 // Package isolate runs each contender in its own process, so that contenders do not share
 // a heap, goroutines or timers. A contender that is waiting for its turn does only the
 // background work of an idle member.
-package apart
+package isolate
 
 import (
 	"context"
@@ -23,14 +23,14 @@ import (
 const Server = "contender"
 
 // runTimeout exceeds the duration of any run.
-const patience = time.Hour
+const runTimeout = time.Hour
 
 // Contender returns a contender that runs in a separate process. program is a build of
 // the benchmarks, and args identify the contender to it. Open starts the process, and
 // Close stops it.
 func Contender(program, name string, args ...string) bench.Contender {
 	return bench.Contender{Name: name, Open: func(ctx context.Context) (*bench.Instance, error) {
-		p, err := process.StartOf(ctx, program, Server, args...)
+		p, err := process.StartProgram(ctx, program, Server, args...)
 		if err != nil {
 			return nil, err
 		}
@@ -47,13 +47,13 @@ func run(ctx context.Context, address string) (sample bench.Sample, err error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(r)
+	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("isolate: %w", err)
 	}
-	defer func() { err = errors.Join(err, answer.Body.Close()) }()
-	text, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
+	defer func() { err = errors.Join(err, response.Body.Close()) }()
+	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
 		err = errors.New(strings.TrimSpace(string(text)))
 	}
 	if err == nil {
@@ -88,8 +88,8 @@ func listen(ctx context.Context, instance *bench.Instance, ready func(address st
 		return err
 	}
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		runtime.GC()                                              // don't charge this run for the previous run's garbage
-		ctx, cancel := context.WithTimeout(r.Context(), patience) // all contenders run with a deadline
+		runtime.GC()                                                // don't charge this run for the previous run's garbage
+		ctx, cancel := context.WithTimeout(r.Context(), runTimeout) // all contenders run with a deadline
 		defer cancel()
 		sample, err := instance.Run(ctx)
 		if err == nil {

@@ -1,4 +1,4 @@
-package apart
+package isolate
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func serve(t *testing.T, open func(ctx context.Context) (*bench.Instance, error)
 	}
 }
 
-func TestServe_RunsWhenAskedTo(t *testing.T) {
+func TestServe_RunsOnRequest(t *testing.T) {
 	lost, closed := errors.New("lost one"), errors.New("closed")
 	runs := 0.0
 	address, end := serve(t, func(context.Context) (*bench.Instance, error) {
@@ -66,7 +66,7 @@ func TestServe_RunsWhenAskedTo(t *testing.T) {
 }
 
 // A run is canceled when its caller stops waiting.
-func TestServe_EndsWithItsAsker(t *testing.T) {
+func TestServe_CancelsRunWithCaller(t *testing.T) {
 	begun, over := make(chan struct{}), make(chan struct{})
 	address, end := serve(t, func(context.Context) (*bench.Instance, error) {
 		return &bench.Instance{Run: func(ctx context.Context) (bench.Sample, error) {
@@ -90,7 +90,7 @@ func TestServe_EndsWithItsAsker(t *testing.T) {
 	}
 }
 
-func TestServe_TellsWhatDoesNotOpen(t *testing.T) {
+func TestServe_ReturnsOpenError(t *testing.T) {
 	broken := errors.New("broken")
 	find := func([]string) (bench.Contender, error) {
 		return bench.Contender{Open: func(context.Context) (*bench.Instance, error) { return nil, broken }}, nil

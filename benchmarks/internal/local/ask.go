@@ -19,7 +19,7 @@ type ask struct {
 }
 
 // A requester is a system that supports requests.
-type asker interface {
+type requester interface {
 	system
 	// echo starts n actors that reply with the request.
 	echo(n int)
@@ -28,16 +28,16 @@ type asker interface {
 	ask(ctx context.Context, caller, to int, m *tally.Tick) (any, error)
 }
 
-func askers(a ask) []bench.Contender {
-	run := func(ctx context.Context, s asker) (bench.Sample, error) { return a.run(ctx, s) }
+func requesterContenders(a ask) []bench.Contender {
+	run := func(ctx context.Context, s requester) (bench.Sample, error) { return a.run(ctx, s) }
 	return []bench.Contender{
-		contender(bench.Protocluster, func() asker { return newProtocluster() }, run),
-		contender(bench.ProtoActor, func() asker { return newProtoActor() }, run),
-		contender("channel", func() asker { return newAskedChannels(a.callers) }, run),
+		contender(bench.Protocluster, func() requester { return newProtocluster() }, run),
+		contender(bench.ProtoActor, func() requester { return newProtoActor() }, run),
+		contender("channel", func() requester { return newRequestChannels(a.callers) }, run),
 	}
 }
 
-func (a ask) run(ctx context.Context, s asker) (bench.Sample, error) {
+func (a ask) run(ctx context.Context, s requester) (bench.Sample, error) {
 	s.echo(a.actors)
 	each := a.asks / a.callers
 	errs := make([]error, a.callers)
@@ -57,7 +57,7 @@ func (a ask) run(ctx context.Context, s asker) (bench.Sample, error) {
 }
 
 // askInTurn sends n requests and verifies each reply.
-func askInTurn(ctx context.Context, s asker, caller, to, n int) error {
+func askInTurn(ctx context.Context, s requester, caller, to, n int) error {
 	messages := [2]tally.Tick{{Number: 0}, {Number: 1}}
 	for i := range n {
 		m := &messages[i%2]

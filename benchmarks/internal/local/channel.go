@@ -54,28 +54,28 @@ func (c *channels) close(context.Context) error {
 }
 
 // requestChannels is like channels, but each actor replies on its caller's channel.
-type askedChannels struct {
-	inboxes []chan question
+type requestChannels struct {
+	inboxes []chan request
 	replies []chan *tally.Tick // one per caller
 	actors  sync.WaitGroup
 }
 
-type question struct {
+type request struct {
 	m     *tally.Tick
 	reply chan<- *tally.Tick
 }
 
-func newAskedChannels(callers int) *askedChannels {
-	a := &askedChannels{replies: make([]chan *tally.Tick, callers)}
+func newRequestChannels(callers int) *requestChannels {
+	a := &requestChannels{replies: make([]chan *tally.Tick, callers)}
 	for i := range a.replies {
 		a.replies[i] = make(chan *tally.Tick, 1)
 	}
 	return a
 }
 
-func (a *askedChannels) echo(n int) {
+func (a *requestChannels) echo(n int) {
 	for range n {
-		inbox := make(chan question, 1024)
+		inbox := make(chan request, 1024)
 		a.inboxes = append(a.inboxes, inbox)
 		a.actors.Go(func() {
 			for q := range inbox {
@@ -85,12 +85,12 @@ func (a *askedChannels) echo(n int) {
 	}
 }
 
-func (a *askedChannels) ask(_ context.Context, caller, to int, m *tally.Tick) (any, error) {
-	a.inboxes[to] <- question{m, a.replies[caller]}
+func (a *requestChannels) ask(_ context.Context, caller, to int, m *tally.Tick) (any, error) {
+	a.inboxes[to] <- request{m, a.replies[caller]}
 	return <-a.replies[caller], nil
 }
 
-func (a *askedChannels) close(context.Context) error {
+func (a *requestChannels) close(context.Context) error {
 	for _, inbox := range a.inboxes {
 		close(inbox)
 	}

@@ -17,7 +17,7 @@ type tell struct {
 }
 
 // A sender is a system that supports one-way messages.
-type teller interface {
+type sender interface {
 	system
 	// count starts one actor per counter. Each calls done after its last message.
 	count(counters []*tally.Counter, done func())
@@ -25,18 +25,18 @@ type teller interface {
 	send(first, last int, ticks []tally.Tick)
 }
 
-func tellers(t tell) []bench.Contender {
+func senderContenders(t tell) []bench.Contender {
 	return []bench.Contender{
-		contender(bench.Protocluster, func() teller { return newProtocluster() }, t.run),
-		contender(bench.ProtoActor, func() teller { return newProtoActor() }, t.run),
-		contender("channel", func() teller { return newChannels() }, t.run),
-		contender("mailbox", func() teller { return newMailboxes() }, t.run),
-		contender("pool", func() teller { return newPool() }, t.run),
+		contender(bench.Protocluster, func() sender { return newProtocluster() }, t.run),
+		contender(bench.ProtoActor, func() sender { return newProtoActor() }, t.run),
+		contender("channel", func() sender { return newChannels() }, t.run),
+		contender("mailbox", func() sender { return newMailboxes() }, t.run),
+		contender("pool", func() sender { return newPool() }, t.run),
 	}
 }
 
 // run measures the time from sending the first message to handling the last.
-func (t tell) run(ctx context.Context, s teller) (bench.Sample, error) {
+func (t tell) run(ctx context.Context, s sender) (bench.Sample, error) {
 	ticks, counters := t.prepare()
 	var handled sync.WaitGroup
 	handled.Add(t.actors)

@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/mailbox"
 )
 
-func TestMailbox_SwapsWholeRuns(t *testing.T) {
+func TestMailbox_SwapsWholeBatches(t *testing.T) {
 	m := mailbox.New[int](0)
 	for i := range 3 {
 		m.Put(i)

@@ -18,7 +18,7 @@ import (
 const Command = "serve"
 
 // stopTimeout is how long Stop waits before killing the server.
-const patience = 10 * time.Second
+const stopTimeout = 10 * time.Second
 
 // A Server runs in a subprocess. It calls ready with its address once it is reachable,
 // and returns when ctx is done.
@@ -49,11 +49,11 @@ type Process struct {
 // Start starts the named server and waits until it is reachable. The caller must call
 // Stop or Kill.
 func Start(ctx context.Context, name string, args ...string) (*Process, error) {
-	return StartOf(ctx, os.Args[0], name, args...)
+	return StartProgram(ctx, os.Args[0], name, args...)
 }
 
 // StartProgram is like [Start], but runs the given build of the benchmarks.
-func StartOf(ctx context.Context, program, name string, args ...string) (*Process, error) {
+func StartProgram(ctx context.Context, program, name string, args ...string) (*Process, error) {
 	p := &Process{ended: make(chan struct{})}
 	args = append([]string{Command, name}, args...)
 	p.cmd = exec.CommandContext(context.WithoutCancel(ctx), program, args...)
@@ -104,7 +104,7 @@ func (p *Process) Stop() error {
 	select {
 	case <-p.ended:
 		return p.err
-	case <-time.After(patience):
+	case <-time.After(stopTimeout):
 		p.Kill()
 		return fmt.Errorf("process: %s did not exit in time", strings.Join(p.cmd.Args[1:], " "))
 	}

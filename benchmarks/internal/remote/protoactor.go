@@ -25,11 +25,11 @@ type protoActor struct {
 
 // maxBatchBytes admits a full batch of 1,000 large messages. With gRPC's default limit of
 // 4 MiB, such a batch would break the stream and be lost.
-const mostBatchBytes = 2<<30 - 1
+const maxBatchBytes = 2<<30 - 1
 
 func startProtoActor() *protoActor {
 	system := peers.NewProtoActor()
-	config := remote.Configure("127.0.0.1", 0, remote.WithServerOptions(grpc.MaxRecvMsgSize(mostBatchBytes)))
+	config := remote.Configure("127.0.0.1", 0, remote.WithServerOptions(grpc.MaxRecvMsgSize(maxBatchBytes)))
 	p := &protoActor{system: system, remote: remote.NewRemote(system, config)}
 	p.remote.Start()
 	return p
@@ -45,8 +45,8 @@ func serveProtoActor(ctx context.Context, _ []string, ready func(address string)
 			case *benchpb.Item:
 				r.take(m)
 			case *benchpb.Expect, *benchpb.Await:
-				asker := ctx.Sender()
-				r.obey(m, func(reply any) { p.system.Root.Send(asker, reply) })
+				replyTo := ctx.Sender()
+				r.control(m, func(reply any) { p.system.Root.Send(replyTo, reply) })
 			}
 		}), fmt.Sprint(receiverName, i))
 		errs = append(errs, err)
@@ -80,7 +80,7 @@ func connectProtoActor(ctx context.Context, address string) (*protoActor, error)
 	return p, err
 }
 
-func (p *protoActor) order(ctx context.Context, receiver int, m any) (*benchpb.Tally, error) {
+func (p *protoActor) command(ctx context.Context, receiver int, m any) (*benchpb.Tally, error) {
 	return request[*benchpb.Tally](ctx, p.system, p.receivers[receiver], m)
 }
 
@@ -115,11 +115,11 @@ func (p *protoActor) close(context.Context) error {
 // request sends m and waits for the reply until ctx's deadline, or for ten seconds if it
 // has none.
 func request[R any](ctx context.Context, system *actor.ActorSystem, to *actor.PID, m any) (R, error) {
-	patience := 10 * time.Second
+	timeout := 10 * time.Second
 	if end, ok := ctx.Deadline(); ok {
-		patience = time.Until(end)
+		timeout = time.Until(end)
 	}
-	reply, err := system.Root.RequestFuture(to, m, patience).Result()
+	reply, err := system.Root.RequestFuture(to, m, timeout).Result()
 	r, ok := reply.(R)
 	if err == nil && !ok {
 		err = fmt.Errorf("remote: reply is a %T, want a %T", reply, r)

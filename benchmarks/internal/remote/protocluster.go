@@ -47,7 +47,7 @@ func serveProtocluster(ctx context.Context, args []string, ready func(address st
 			case *benchpb.Item:
 				r.take(m)
 			case *benchpb.Expect, *benchpb.Await:
-				r.obey(m, ctx.Respond)
+				r.control(m, ctx.Respond)
 			}
 		})
 		_, failed := p.system.SpawnNamed(props, fmt.Sprint(receiverName, i))
@@ -85,7 +85,7 @@ func connectProtocluster(ctx context.Context, address string, n int) (*protoclus
 	return p, err
 }
 
-func (p *protocluster) order(ctx context.Context, receiver int, m any) (*benchpb.Tally, error) {
+func (p *protocluster) command(ctx context.Context, receiver int, m any) (*benchpb.Tally, error) {
 	return actor.Ask[*benchpb.Tally](ctx, p.system, p.receivers[receiver], m)
 }
 

@@ -33,7 +33,7 @@ func (r *receiver) take(m *benchpb.Item) {
 }
 
 // control handles an Expect or Await message. It may retain reply.
-func (r *receiver) obey(m any, reply func(m any)) {
+func (r *receiver) control(m any, reply func(m any)) {
 	switch m := m.(type) {
 	case *benchpb.Expect:
 		r.counter, r.waiting, r.done = tally.NewCounter(int(m.Senders), int(m.Messages)), nil, false

@@ -116,9 +116,9 @@ func dialTCP(ctx context.Context, address string, what byte) (*net.TCPConn, erro
 }
 
 // tcpSender opens a new connection for each run.
-type tcpTeller struct{ address string }
+type tcpSender struct{ address string }
 
-func (t tcpTeller) tell(ctx context.Context, senders, n int, payload []byte) (*benchpb.Tally, error) {
+func (t tcpSender) tell(ctx context.Context, senders, n int, payload []byte) (*benchpb.Tally, error) {
 	conn, err := dialTCP(ctx, t.address, forTell)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (t tcpTeller) tell(ctx context.Context, senders, n int, payload []byte) (*b
 	return &benchpb.Tally{Messages: m.From, Misplaced: m.Number}, nil
 }
 
-func (t tcpTeller) close(context.Context) error { return nil }
+func (t tcpSender) close(context.Context) error { return nil }
 
 // writeAll writes frames until outbox is closed, flushing after each batch.
 func writeAll(conn net.Conn, outbox *mailbox.Mailbox[*benchpb.Item]) error {

@@ -24,37 +24,37 @@ type tell struct {
 }
 
 // A sender is a peer that can send one-way messages.
-type teller interface {
+type sender interface {
 	peer
 	// tell makes each sender send n messages to its receiver. It returns the count once
 	// all messages have arrived or ctx is done.
 	tell(ctx context.Context, senders, n int, payload []byte) (*benchpb.Tally, error)
 }
 
-func tellers(t tell) []bench.Contender {
+func senderContenders(t tell) []bench.Contender {
 	return []bench.Contender{
-		contender(bench.Protocluster, func(ctx context.Context, at string) (teller, error) {
+		contender(bench.Protocluster, func(ctx context.Context, at string) (sender, error) {
 			return connectProtocluster(ctx, at, echoes)
 		}, t.run),
-		contender(bench.ProtoActor, func(ctx context.Context, at string) (teller, error) { return connectProtoActor(ctx, at) }, t.run),
-		contender(grpcStream, func(ctx context.Context, at string) (teller, error) { return connectStream(ctx, at, 0) }, t.run),
-		contender(tcp, func(_ context.Context, at string) (teller, error) { return tcpTeller{at}, nil }, t.run),
+		contender(bench.ProtoActor, func(ctx context.Context, at string) (sender, error) { return connectProtoActor(ctx, at) }, t.run),
+		contender(grpcStream, func(ctx context.Context, at string) (sender, error) { return connectStream(ctx, at, 0) }, t.run),
+		contender(tcp, func(_ context.Context, at string) (sender, error) { return tcpSender{at}, nil }, t.run),
 	}
 }
 
 // run measures the time from sending the first message until the last is confirmed.
-func (t tell) run(ctx context.Context, p teller) (bench.Sample, error) {
+func (t tell) run(ctx context.Context, p sender) (bench.Sample, error) {
 	n := t.messages / t.senders
 	payload := make([]byte, payloadOf(t.bytes))
 	start := time.Now()
-	came, err := p.tell(ctx, t.senders, n, payload)
+	received, err := p.tell(ctx, t.senders, n, payload)
 	took := time.Since(start)
 	if err != nil {
 		return nil, err
 	}
 	total := n * t.senders
-	if int(came.Messages) != total || came.Misplaced > 0 {
-		return nil, &tally.LossError{Want: total, Got: int(came.Messages), Misplaced: int(came.Misplaced)}
+	if int(received.Messages) != total || received.Misplaced > 0 {
+		return nil, &tally.LossError{Want: total, Got: int(received.Messages), Misplaced: int(received.Misplaced)}
 	}
 	if t.cost {
 		return bench.Sample{float64(took) / float64(total)}, nil
@@ -85,16 +85,16 @@ func items(from, n int, payload []byte) func(yield func(*benchpb.Item) bool) {
 }
 
 // A controller sends control messages to receivers.
-type orders interface {
+type controller interface {
 	// command sends m to a receiver and returns its Tally.
-	order(ctx context.Context, receiver int, m any) (*benchpb.Tally, error)
+	command(ctx context.Context, receiver int, m any) (*benchpb.Tally, error)
 }
 
 // expect prepares receivers 0 to senders-1 for n messages each.
-func expect(ctx context.Context, o orders, senders, n int) error {
+func expect(ctx context.Context, o controller, senders, n int) error {
 	for receiver := range senders {
 		m := &benchpb.Expect{Senders: uint32(senders), Messages: uint32(n)}
-		if _, err := o.order(ctx, receiver, m); err != nil {
+		if _, err := o.command(ctx, receiver, m); err != nil {
 			return fmt.Errorf("remote: receiver %d: %w", receiver, err)
 		}
 	}
@@ -103,19 +103,19 @@ func expect(ctx context.Context, o orders, senders, n int) error {
 
 // await waits for all messages and returns the total count. If some are missing, it
 // returns the partial count shortly before ctx's deadline.
-func await(ctx context.Context, o orders, senders int) (*benchpb.Tally, error) {
+func await(ctx context.Context, o controller, senders int) (*benchpb.Tally, error) {
 	const margin = 5 * time.Second
-	patient, cancel := ctx, context.CancelFunc(func() {})
+	waiting, cancel := ctx, context.CancelFunc(func() {})
 	if end, ok := ctx.Deadline(); ok {
-		patient, cancel = context.WithDeadline(ctx, end.Add(-margin))
+		waiting, cancel = context.WithDeadline(ctx, end.Add(-margin))
 	}
 	defer cancel()
 	var sum benchpb.Tally
 	for receiver := range senders {
-		got, err := o.order(patient, receiver, &benchpb.Await{})
+		got, err := o.command(waiting, receiver, &benchpb.Await{})
 		if err != nil {
 			var late error
-			if got, late = o.order(ctx, receiver, &benchpb.Await{Now: true}); late != nil {
+			if got, late = o.command(ctx, receiver, &benchpb.Await{Now: true}); late != nil {
 				return nil, errors.Join(err, late)
 			}
 		}

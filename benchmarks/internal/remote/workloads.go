@@ -29,17 +29,17 @@ func Workloads(quick bool) []bench.Workload {
 	all := []bench.Workload{
 		{Name: "remote/tell/1to1", Title: "Remote send, 1 sender → 1 actor",
 			Metrics:    []bench.Metric{{Unit: "/s", Goals: than(grpcStream, 0.65)}},
-			Contenders: tellers(tell{senders: 1, messages: messages, bytes: smallest})},
+			Contenders: senderContenders(tell{senders: 1, messages: messages, bytes: smallest})},
 		{Name: "remote/tell/8to8", Title: "Remote send, 8 senders → 8 actors", Metrics: []bench.Metric{{Unit: "/s"}},
-			Contenders: tellers(tell{senders: 8, messages: messages, bytes: smallest})},
+			Contenders: senderContenders(tell{senders: 8, messages: messages, bytes: smallest})},
 		{Name: "remote/ask/1", Title: "Remote request, 1 caller: p50 latency",
 			Metrics:    []bench.Metric{{Unit: "ns", LessBetter: true, Goals: than(grpcStream, 1.1)}},
 			Slices:     5,
-			Contenders: askers(ask{callers: 1, asks: asks})},
+			Contenders: requesterContenders(ask{callers: 1, asks: asks})},
 		{Name: "remote/ask/64", Title: "Remote request, 64 callers", Metrics: goals(0.8),
-			Contenders: askers(ask{callers: 64, asks: 10 * asks})},
+			Contenders: requesterContenders(ask{callers: 64, asks: 10 * asks})},
 		{Name: "remote/ask/512", Title: "Remote request, 512 callers", Metrics: goals(0.9),
-			Contenders: askers(ask{callers: 512, asks: 10 * asks})},
+			Contenders: requesterContenders(ask{callers: 512, asks: 10 * asks})},
 	}
 	sizes := []int{smallest, 1 << 10, 32 << 10, 1 << 20}
 	if quick {
@@ -59,7 +59,7 @@ func sized(size, bytes int) bench.Workload {
 		Title:      fmt.Sprintf("Remote send, %d-byte messages", size),
 		Growth:     bench.Growth{Of: "message size (bytes)", Size: size},
 		Metrics:    []bench.Metric{{Name: "time per message", Unit: "ns", LessBetter: true}},
-		Contenders: tellers(tell{senders: 1, messages: min(most, bytes/size), bytes: size, cost: true}),
+		Contenders: senderContenders(tell{senders: 1, messages: min(most, bytes/size), bytes: size, cost: true}),
 	}
 }
 

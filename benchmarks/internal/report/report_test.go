@@ -98,7 +98,7 @@ func TestMeasured_Write(t *testing.T) {
 	}
 }
 
-func TestMeasured_WriteNeedsItsPlace(t *testing.T) {
+func TestMeasured_WriteRequiresMarkers(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "page.md")
 	if err := os.WriteFile(page, []byte("# Mine\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package crowd
+package scale
 
 import (
 	"context"
@@ -24,8 +24,8 @@ func idle(n int) bench.Workload {
 }
 
 // measureGrains activates n virtual actors from 64 callers.
-func measureGrains(ctx context.Context, gather gather, n int, _ time.Duration) (bench.Sample, error) {
-	c, err := gather(1)
+func measureGrains(ctx context.Context, newGroup groupFactory, n int, _ time.Duration) (bench.Sample, error) {
+	c, err := newGroup(1)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package crowd
+package scale
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 // maxProtoActor is the largest protoactor-go cluster measured. With 100 members, it does
 // not converge within a minute.
-const mostProtoActor = 30
+const maxProtoActor = 30
 
 // members returns the workload with n idle members.
 func members(n int, quick bool) bench.Workload {
@@ -21,7 +21,7 @@ func members(n int, quick bool) bench.Workload {
 		window = 200 * time.Millisecond
 	}
 	names := []string{bench.Protocluster, bench.ProtoActor, bench.Eventual}
-	if n > mostProtoActor {
+	if n > maxProtoActor {
 		names = []string{bench.Protocluster, bench.Eventual}
 	}
 	return bench.Workload{
@@ -47,8 +47,8 @@ const together = 10
 
 // measureMembers starts all members but one, times the last join, and then measures the
 // idle cluster.
-func measureMembers(ctx context.Context, gather gather, n int, window time.Duration) (bench.Sample, error) {
-	c, err := gather(n)
+func measureMembers(ctx context.Context, newGroup groupFactory, n int, window time.Duration) (bench.Sample, error) {
+	c, err := newGroup(n)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func measureMembers(ctx context.Context, gather gather, n int, window time.Durat
 }
 
 // join starts more members and waits until every member's view has n members.
-func join(ctx context.Context, c crowd, more, n int) error {
+func join(ctx context.Context, c group, more, n int) error {
 	joining, ctx := errgroup.WithContext(ctx)
 	joining.Go(func() error { return c.add(ctx, more) })
 	joining.Go(func() error {

@@ -1,4 +1,4 @@
-package crowd
+package scale
 
 import (
 	"context"
@@ -26,7 +26,7 @@ type protoActor struct {
 	members []*cluster.Cluster
 }
 
-func newProtoActor(members int) (crowd, error) {
+func newProtoActor(members int) (group, error) {
 	return &protoActor{agent: test.NewInMemAgent()}, allow(members, 1)
 }
 
@@ -34,7 +34,7 @@ func (p *protoActor) add(_ context.Context, n int) error {
 	var joining sync.WaitGroup
 	for range n {
 		idler := cluster.NewKind(kind, actor.PropsFromFunc(func(actor.Context) {}))
-		m := cluster.New(peers.NewProtoActor(), cluster.Configure("crowd", test.NewTestProvider(p.agent), disthash.New(),
+		m := cluster.New(peers.NewProtoActor(), cluster.Configure("scale", test.NewTestProvider(p.agent), disthash.New(),
 			remote.Configure("127.0.0.1", 0, remote.WithEndpointWriterQueueSize(queueSlots)), cluster.WithKinds(idler)))
 		p.mu.Lock()
 		p.members = append(p.members, m)

@@ -1,4 +1,4 @@
-package crowd
+package scale
 
 import (
 	"context"
@@ -25,18 +25,18 @@ type protocluster struct {
 
 // newStrict returns a group that uses leases. Each member has gossip connections to a few
 // others, and one lease connection to each of the five voters (two while it is joining).
-func newStrict(members int) (crowd, error) {
+func newStrict(members int) (group, error) {
 	return newProtocluster(partition.New()), allow(members, 1)
 }
 
 // newEventual returns a group without leases.
-func newEventual(members int) (crowd, error) {
+func newEventual(members int) (group, error) {
 	return newProtocluster(disthash.New()), allow(members, 1)
 }
 
 func newProtocluster(lookup cluster.IdentityLookup) *protocluster {
 	idler := cluster.NewKind(kind, actor.PropsFromFunc(func(actor.Context) {}))
-	return &protocluster{config: cluster.Configure("crowd", test.NewTestProvider(test.NewInMemAgent()), lookup,
+	return &protocluster{config: cluster.Configure("scale", test.NewTestProvider(test.NewInMemAgent()), lookup,
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(idler))}
 }
 

@@ -1,4 +1,4 @@
-package crowd
+package scale
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 const kind = "idler" // the kind of the virtual actors
 
 // A group is the members of one cluster, all in this process.
-type crowd interface {
+type group interface {
 	// add starts n members and waits until they have joined.
 	add(ctx context.Context, n int) error
 	// agreed reports whether every member's view has the given size.
@@ -24,10 +24,10 @@ type crowd interface {
 }
 
 // A groupFactory creates an empty group that can grow to the given size.
-type gather func(members int) (crowd, error)
+type groupFactory func(members int) (group, error)
 
 // factories holds each contender's groupFactory.
-var gathers = map[string]gather{bench.Protocluster: newStrict, bench.ProtoActor: newProtoActor, bench.Eventual: newEventual}
+var factories = map[string]groupFactory{bench.Protocluster: newStrict, bench.ProtoActor: newProtoActor, bench.Eventual: newEventual}
 
 // Workloads returns the workloads of this package.
 func Workloads(quick bool) []bench.Workload {
@@ -48,7 +48,7 @@ func Workloads(quick bool) []bench.Workload {
 // Servers returns the measuring processes, keyed by workload and contender.
 func Servers() map[string]process.Server {
 	servers := make(map[string]process.Server)
-	for name, g := range gathers {
+	for name, g := range factories {
 		servers["members/"+name] = serve(g, measureMembers)
 		servers["grains/"+name] = serve(g, measureGrains)
 	}
@@ -57,10 +57,10 @@ func Servers() map[string]process.Server {
 
 // measure measures n members, or one member with n virtual actors. window is the
 // observation time.
-type measure func(ctx context.Context, gather gather, n int, window time.Duration) (bench.Sample, error)
+type measure func(ctx context.Context, newGroup groupFactory, n int, window time.Duration) (bench.Sample, error)
 
 // serve returns a server that reports one measurement. Its arguments are n and window.
-func serve(gather gather, measure measure) process.Server {
+func serve(newGroup groupFactory, measure measure) process.Server {
 	return func(ctx context.Context, args []string, ready func(string)) error {
 		n, err := strconv.Atoi(args[0])
 		if err != nil {
@@ -70,7 +70,7 @@ func serve(gather gather, measure measure) process.Server {
 		if err != nil {
 			return err
 		}
-		sample, err := measure(ctx, gather, n, window)
+		sample, err := measure(ctx, newGroup, n, window)
 		if err == nil {
 			ready(strings.Trim(fmt.Sprint([]float64(sample)), "[]"))
 		}

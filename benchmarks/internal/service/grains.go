@@ -16,13 +16,13 @@ import (
 )
 
 // accountState is the persistent state of an account.
-type kept struct{ Cents int64 }
+type accountState struct{ Cents int64 }
 
 type account struct{}
 
 // Deposit implements accountpb.AccountGrain. The reply is sent after the state is saved.
 func (account) Deposit(ctx grain.Context, amount *accountpb.Amount) (*accountpb.Balance, error) {
-	a := state.Of[kept](ctx)
+	a := state.Of[accountState](ctx)
 	a.Cents += amount.GetCents()
 	return &accountpb.Balance{Cents: a.Cents}, nil
 }
@@ -33,7 +33,7 @@ func withGrains(ctx context.Context, s store, place string) (deposit, func() err
 	if err != nil {
 		return nil, nil, err
 	}
-	kind := accountpb.NewAccountKind(func() accountpb.AccountGrain { return account{} }, state.Keep(db, state.Type[kept]{}))
+	kind := accountpb.NewAccountKind(func() accountpb.AccountGrain { return account{} }, state.Keep(db, state.Type[accountState]{}))
 	config := cluster.Configure("bank", test.NewTestProvider(test.NewInMemAgent()), partition.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind))
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)

@@ -37,7 +37,7 @@ type closer interface {
 // stores returns the databases that are available on this machine.
 func stores() []store {
 	all := []store{{
-		name: "sqlite", title: "SQLite", open: folder,
+		name: "sqlite", title: "SQLite", open: tempFile,
 		keep:   func(ctx context.Context, place string) (closer, error) { return sqlite.Open(ctx, place) },
 		driver: "sqlite",
 		// These settings match the durability of package sqlite. SQLite has a single
@@ -73,7 +73,7 @@ func serve(ctx context.Context, binary string) (place string, release func() err
 }
 
 // tempFile returns the path of a SQLite file in a new temporary directory.
-func folder(context.Context) (string, func() error, error) {
+func tempFile(context.Context) (string, func() error, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	return filepath.Join(dir, "bank.db"), func() error { return os.RemoveAll(dir) }, err
 }

@@ -108,7 +108,7 @@ func (c *customers) run(ctx context.Context, requests int) (bench.Sample, error)
 	if err != nil {
 		return nil, err
 	}
-	return bench.Sample{times.Rate(), times.Within(99)}, nil
+	return bench.Sample{times.Rate(), times.Percentile(99)}, nil
 }
 
 func (c *customers) pay(ctx context.Context, account string) (balance int64, err error) {
@@ -116,17 +116,17 @@ func (c *customers) pay(ctx context.Context, account string) (balance int64, err
 	if err != nil {
 		return 0, err
 	}
-	answer, err := c.client.Do(r)
+	response, err := c.client.Do(r)
 	if err != nil {
 		return 0, err
 	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return 0, err
 	}
-	if answer.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("service: %s: %s", answer.Status, text)
+	if response.StatusCode != http.StatusOK {
+		return 0, fmt.Errorf("service: %s: %s", response.Status, text)
 	}
 	return strconv.ParseInt(string(text), 10, 64)
 }
