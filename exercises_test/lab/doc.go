@@ -6,4 +6,7 @@
 //
 // The tests use their own project name and port, so they don't interfere with a running
 // lab. They take at most four minutes and clean up after themselves.
+//
+// The package is a separate module so that programs that use the library don't depend on
+// Docker.
 package lab

@@ -66,7 +66,7 @@ slides-test: ## Check the slides' code excerpts and the agendas' times
 	$(GO) test -C slides -count=1 ./...
 
 # The nested modules that contain code, and the build tags that their checks need.
-MODULES := tools/protogen tools/api tools/browser slides benchmarks
+MODULES := tools/protogen tools/api tools/browser slides benchmarks exercises_test/lab
 TAGS := integration,pictures,containers
 
 .PHONY: api vet vet-others lint fmt tidy tidy-check
@@ -85,10 +85,11 @@ lint: $(BIN)/golangci-lint ## Run the linters in .golangci.yml
 	for dir in $(MODULES); do (cd $$dir && $(ABS_BIN)/golangci-lint run --build-tags=$(TAGS)) || exit 1; done
 fmt: $(BIN)/golangci-lint ## Format the code
 	$(BIN)/golangci-lint fmt $(PACKAGES) ./exercises_test/...
+	cd exercises_test/lab && $(ABS_BIN)/golangci-lint fmt
 tidy: ## Run go mod tidy in every module
-	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks; do $(GO) mod tidy -C $$dir || exit 1; done
+	for dir in . $(dir $(wildcard tools/*/go.mod)) slides benchmarks exercises_test/lab; do $(GO) mod tidy -C $$dir || exit 1; done
 tidy-check: ## Check that this module and the modules that import it are tidy
-	for dir in . benchmarks slides tools/browser; do $(GO) mod tidy -C $$dir -diff || exit 1; done
+	for dir in . benchmarks slides tools/browser exercises_test/lab; do $(GO) mod tidy -C $$dir -diff || exit 1; done
 
 .PHONY: generate generate-check
 generate: $(BIN)/protogen ## Generate Go code from the .proto files, and the options reference

@@ -21,7 +21,7 @@ images: $(WORKSHOP) $(BIN)/consul ## Build the lab's images from local programs,
 verify-lab: images ## Run the reference solutions through every lab scenario (3 min)
 	$(WORKSHOP) verify -lab
 test-lab: images ## Test the lab with real containers (4 min)
-	$(GO) test -v -count=1 -tags=integration -timeout=20m ./exercises_test/lab
+	$(GO) test -C exercises_test/lab -v -count=1 -tags=integration -timeout=20m .
 
 BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 
