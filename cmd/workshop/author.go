@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
@@ -26,11 +27,16 @@ func author(ctx context.Context, a *app, args []string) error {
 		return authorNew(a, args)
 	case "stubs":
 		return authorStubs(a, args)
+	case "expand":
+		return convertIncorrect(a, what, args, variant.Expand)
+	case "patch":
+		return convertIncorrect(a, what, args, variant.Compact)
 	case "check":
 		return authorCheck(ctx, a, args)
 	}
 	return &usageError{"author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" regenerates " +
-		"stubs and test checksums, and \"author check\" verifies an exercise"}
+		"stubs and test checksums, \"author check\" verifies an exercise, and \"author patch\" and \"author expand\" " +
+		"convert incorrect solutions to patches and back"}
 }
 
 // authorNew creates the files for an exercise that the manifest lists as a draft.
@@ -86,6 +92,44 @@ func writeStubs(e *course.Exercise) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// convertIncorrect calls convert for the incorrect solutions that args names: an exercise,
+// optionally followed by misconceptions. It prints the files that were written.
+func convertIncorrect(a *app, command string, args []string, convert func(*course.Exercise, string) ([]string, error)) error {
+	if len(args) == 0 {
+		return &usageError{"author " + command + " needs an exercise, such as 4.4, optionally followed by misconceptions"}
+	}
+	exercises, err := a.exercises(args[:1])
+	if err != nil {
+		return err
+	}
+	var written []string
+	for _, e := range exercises {
+		names, err := e.Misconceptions()
+		if err != nil {
+			return err
+		}
+		if len(args) > 1 {
+			if i := slices.IndexFunc(args[1:], func(name string) bool { return !slices.Contains(names, name) }); i >= 0 {
+				return &usageError{fmt.Sprintf("%s has no incorrect solution %q; choose from %s", e.ID, args[1+i], strings.Join(names, ", "))}
+			}
+			names = args[1:]
+		}
+		for _, name := range names {
+			files, err := convert(e, name)
+			if err != nil {
+				return err
+			}
+			written = append(written, files...)
+		}
+	}
+	if len(written) == 0 {
+		fmt.Fprintln(a.out, "Nothing to convert.")
+		return nil
+	}
+	fmt.Fprintf(a.out, "Wrote:\n  %s\n", strings.Join(written, "\n  "))
 	return nil
 }
 

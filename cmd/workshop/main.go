@@ -57,7 +57,7 @@ func commands() []command {
 		{"room", "[-http host:port]", "serve a page that shows the class's progress", openRoom},
 		{"slides", "[-http host:port]", "serve the slides", slides},
 		{"verify", "[exercise …]", "verify the workshop's own exercises", verify},
-		{"author", "new|stubs|check", "create and check exercises", author},
+		{"author", "new|patch|…|check", "create and check exercises", author},
 	}
 }
 

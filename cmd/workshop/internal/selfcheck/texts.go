@@ -165,6 +165,9 @@ func solution(e *course.Exercise) []string {
 	}
 	for _, w := range e.Wrong {
 		problems = append(problems, unformatted(e, e.IncorrectDir(w.Misconception))...)
+		if _, err := variant.Patched(e, w.Misconception); err != nil {
+			problems = append(problems, err.Error())
+		}
 	}
 	alternatives, err := e.Alternatives()
 	if err != nil {

@@ -3,8 +3,8 @@
 //
 // The tests always import the learner's packages. A [Plan] produces a file for go test
 // -overlay that substitutes other files and hides the rest of the learner's directory,
-// without modifying it. Overlays and stubs are written to a cache directory under stable
-// names, so that go test can cache its results.
+// without modifying it. Overlays, stubs and patched files are written to a cache directory
+// under stable names, so that go test can cache its results.
 //
 // A Plan is not safe for concurrent use, but several processes may call [Plan.Write] at
 // once.
@@ -25,7 +25,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
-// Cache is the directory for overlays and stubs, relative to the repository root.
+// Cache is the directory for overlays and the files they refer to, relative to the
+// repository root.
 const Cache = ".workshop/cache"
 
 // Plan selects the code to test for each exercise. The zero Plan tests the learner's own
@@ -36,11 +37,6 @@ type Plan struct {
 
 // Solution selects the reference solution for e.
 func (p *Plan) Solution(e *course.Exercise) error { return p.use(e, e.SolutionDir()) }
-
-// Wrong selects the incorrect solution with the given misconception for e.
-func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
-	return p.use(e, e.IncorrectDir(misconception))
-}
 
 // Right selects the named alternative solution for e.
 func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.AlternativeDir(name)) }

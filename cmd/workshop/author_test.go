@@ -1,0 +1,47 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+)
+
+func TestAuthor_PatchAndExpand(t *testing.T) {
+	const (
+		solution = "solutions/chapter9/01_one/one.go"
+		wrong    = "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"
+	)
+	l := workshop(t)
+	edit := func(file, from, to string) {
+		fixture.Write(t, l.root, file, strings.Replace(fixture.Read(t, l.root, file), from, to, 1))
+	}
+	l.run(2, "", "author", "patch").has("needs an exercise")
+	l.run(2, "", "author", "expand", "9.1", "other").has(`no incorrect solution "other"`, "example-misconception")
+	l.run(0, "", "author", "patch", "9.1").has("Nothing to convert") // the example is a different program
+
+	fixture.Write(t, l.root, wrong, fixture.Read(t, l.root, solution))
+	edit(wrong, "n < 0", "n < -1000")
+	l.run(0, "", "author", "patch", "9.1").has(wrong + ".patch")
+	assert.NoFileExists(t, filepath.Join(l.root, wrong))
+	assert.Contains(t, fixture.Read(t, l.root, wrong+".patch"), "-\tif n < 0 {\n+\tif n < -1000 {\n")
+	assert.NotContains(t, fixture.Read(t, l.root, wrong+".patch"), "//workshop:")
+
+	edit(solution, "package one\n", "package one\n\n// An unrelated edit.\n")
+	l.run(0, "", "verify", "-wrong", "9.1").has("1 incorrect solution")
+
+	edit(solution, "n < 0", "0 > n")
+	for _, check := range []string{"-texts", "-wrong"} {
+		out := l.run(1, "", "verify", check, "9.1")
+		assert.Contains(t, strings.Join(strings.Fields(out.text), " "), "author expand 9.1 example-misconception")
+	}
+	edit(solution, "0 > n", "n < 0")
+
+	l.run(0, "", "author", "expand", "9.1", "example-misconception").has(wrong)
+	assert.NoFileExists(t, filepath.Join(l.root, wrong+".patch"))
+	assert.Contains(t, fixture.Read(t, l.root, wrong), "// An unrelated edit.")
+	assert.Contains(t, fixture.Read(t, l.root, wrong), "n < -1000")
+}
