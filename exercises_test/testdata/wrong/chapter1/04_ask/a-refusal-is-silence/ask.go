@@ -9,7 +9,7 @@ import (
 // a way to reply. Only Ask creates Requests.
 type Request struct {
 	Message any
-	reply   chan any // capacity 1
+	reply   chan any
 }
 
 // Reply sends reply to the caller without blocking. Only the first reply is delivered.

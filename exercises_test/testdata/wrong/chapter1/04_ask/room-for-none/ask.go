@@ -17,7 +17,7 @@ type Request struct {
 func (r *Request) Reply(reply any) {
 	select {
 	case r.reply <- reply:
-	default:
+	default: // an earlier reply is already buffered
 	}
 }
 

@@ -66,19 +66,20 @@ func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error)
 func (t *Tree) enter(parent, id string, p Process) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	above := t.actors[parent]
+	parentNode := t.actors[parent]
 	switch {
-	case above == nil:
+	case parentNode == nil:
 		return actor.ErrStopped
 	case t.actors[id] != nil:
 		return actor.ErrNameTaken
 	}
-	t.actors[id] = &node{parent: above, process: p, children: map[string]Process{}}
-	above.children[id] = p
+	t.actors[id] = &node{parent: parentNode, process: p, children: map[string]Process{}}
+	parentNode.children[id] = p
 	return nil
 }
 
-// Spawn is like SpawnNamed, but generates a name that this Tree has never used.
+// Spawn is like [Tree.SpawnNamed], but generates an unused name. It never generates the
+// same name twice.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	for {
 		t.mu.Lock()

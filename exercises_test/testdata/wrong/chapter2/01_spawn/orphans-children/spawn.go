@@ -69,16 +69,17 @@ func (t *Tree) enter(parent, id string, p Process) error {
 	if t.actors[id] != nil {
 		return actor.ErrNameTaken
 	}
-	above := t.actors[parent]
-	if above == nil {
-		above = &node{children: map[string]Process{}}
+	parentNode := t.actors[parent]
+	if parentNode == nil {
+		parentNode = &node{children: map[string]Process{}}
 	}
-	t.actors[id] = &node{parent: above, children: map[string]Process{}}
-	above.children[id] = p
+	t.actors[id] = &node{parent: parentNode, children: map[string]Process{}}
+	parentNode.children[id] = p
 	return nil
 }
 
-// Spawn is like SpawnNamed, but generates a name that this Tree has never used.
+// Spawn is like [Tree.SpawnNamed], but generates an unused name. It never generates the
+// same name twice.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 	for {
 		t.mu.Lock()

@@ -65,15 +65,15 @@ func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error)
 func (t *Tree) enter(parent, id string, p Process) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	above := t.actors[parent]
+	parentNode := t.actors[parent]
 	switch {
-	case above == nil:
+	case parentNode == nil:
 		return actor.ErrStopped
 	case t.actors[id] != nil:
 		return actor.ErrNameTaken
 	}
-	t.actors[id] = &node{parent: above, children: map[string]Process{}}
-	above.children[id] = p
+	t.actors[id] = &node{parent: parentNode, children: map[string]Process{}}
+	parentNode.children[id] = p
 	return nil
 }
 

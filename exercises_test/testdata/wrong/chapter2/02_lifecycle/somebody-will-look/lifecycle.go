@@ -23,9 +23,9 @@ type Host interface {
 // Life manages the lifecycle of one actor. The actor's goroutine calls Start, then calls
 // Receive for each message. Any goroutine may call Stop at any time.
 type Life struct {
-	host  Host
-	told  atomic.Bool // whether Stop has been called
-	ended bool
+	host          Host
+	stopRequested atomic.Bool // whether Stop has been called
+	ended         bool
 }
 
 // New returns the Life of an actor that has not started yet.
@@ -39,7 +39,7 @@ func (l *Life) Start() {
 // Stop makes the actor stop after its current message. It does not wait, and later calls
 // have no effect.
 func (l *Life) Stop() {
-	l.told.Store(true) // Receive checks this flag
+	l.stopRequested.Store(true) // Receive checks this flag
 }
 
 // Receive passes the next message from the mailbox to the actor. If the message is an
@@ -56,7 +56,7 @@ func (l *Life) Receive(message any) error {
 		return actor.ErrStopped
 	case pill:
 		l.end()
-	case l.told.Load():
+	case l.stopRequested.Load():
 		l.end()
 		return actor.ErrStopped
 	default:

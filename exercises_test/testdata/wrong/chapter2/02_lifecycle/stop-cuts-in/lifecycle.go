@@ -23,9 +23,9 @@ type Host interface {
 // Life manages the lifecycle of one actor. The actor's goroutine calls Start, then calls
 // Receive for each message. Any goroutine may call Stop at any time.
 type Life struct {
-	host  Host
-	told  atomic.Bool // whether Stop has been called
-	ended bool
+	host          Host
+	stopRequested atomic.Bool // whether Stop has been called
+	ended         bool
 }
 
 // New returns the Life of an actor that has not started yet.
@@ -39,7 +39,7 @@ func (l *Life) Start() {
 // Stop makes the actor stop after its current message. It does not wait, and later calls
 // have no effect.
 func (l *Life) Stop() {
-	if !l.told.Swap(true) {
+	if !l.stopRequested.Swap(true) {
 		l.end()
 	}
 }
@@ -58,7 +58,7 @@ func (l *Life) Receive(message any) error {
 		return actor.ErrStopped
 	case pill:
 		l.end()
-	case l.told.Load():
+	case l.stopRequested.Load():
 		l.end()
 		return actor.ErrStopped
 	default:

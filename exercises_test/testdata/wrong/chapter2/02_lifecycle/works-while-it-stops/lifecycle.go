@@ -23,10 +23,10 @@ type Host interface {
 // Life manages the lifecycle of one actor. The actor's goroutine calls Start, then calls
 // Receive for each message. Any goroutine may call Stop at any time.
 type Life struct {
-	host     Host
-	told     atomic.Bool // whether Stop has been called
-	stopping bool
-	ended    bool
+	host          Host
+	stopRequested atomic.Bool // whether Stop has been called
+	stopping      bool
+	ended         bool
 }
 
 // New returns the Life of an actor that has not started yet.
@@ -40,7 +40,7 @@ func (l *Life) Start() {
 // Stop makes the actor stop after its current message. It does not wait, and later calls
 // have no effect.
 func (l *Life) Stop() {
-	if !l.told.Swap(true) {
+	if !l.stopRequested.Swap(true) {
 		l.host.Post(&actor.Stop{}) // wakes the actor if its mailbox is empty
 	}
 }
@@ -66,7 +66,7 @@ func (l *Life) Receive(message any) error {
 		l.host.Handle(message)
 	case pill:
 		l.end()
-	case l.told.Load():
+	case l.stopRequested.Load():
 		l.end()
 		return actor.ErrStopped
 	default:

@@ -91,7 +91,7 @@ func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 		if d != actor.DirectiveRestart {
 			return d, reason
 		}
-		_ = try(c.Instance, &actor.Restarting{})
+		_ = try(c.Instance, &actor.Restarting{}) // the instance is replaced even if this panics
 		c.Instance = c.Produce()
 		if try(c.Instance, &actor.Started{}) == nil {
 			return d, reason

@@ -13,12 +13,12 @@ import (
 type Board struct {
 	tell func(watcher, target string)
 
-	mu     sync.Mutex
-	living map[string]*one // keyed by ID; guarded by mu
+	mu      sync.Mutex
+	running map[string]*entry // keyed by ID; guarded by mu
 }
 
-// one holds the watch state of a running actor.
-type one struct {
+// entry holds the watch state of a running actor.
+type entry struct {
 	watchers map[string]bool
 	watching map[string]bool // removed when the notification is read
 }
@@ -27,14 +27,14 @@ type one struct {
 // that target has stopped. The tell function does not block and does not call back
 // into the Board.
 func New(tell func(watcher, target string)) *Board {
-	return &Board{tell: tell, living: map[string]*one{}}
+	return &Board{tell: tell, running: map[string]*entry{}}
 }
 
 // Spawned records that an actor with the given ID now exists.
 func (b *Board) Spawned(id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.living[id] = &one{watchers: map[string]bool{}, watching: map[string]bool{}}
+	b.running[id] = &entry{watchers: map[string]bool{}, watching: map[string]bool{}}
 }
 
 // Handled records that an actor has handled a lifecycle message: *actor.Started,
@@ -43,16 +43,16 @@ func (b *Board) Spawned(id string) {
 func (b *Board) Handled(id string, message any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	a := b.living[id]
+	a := b.running[id]
 	if _, stopped := message.(*actor.Stopped); !stopped || a == nil {
 		return
 	}
-	delete(b.living, id)
+	delete(b.running, id)
 	for watcher := range a.watchers {
 		b.tell(watcher, id)
 	}
 	for target := range a.watching {
-		if w := b.living[target]; w != nil {
+		if w := b.running[target]; w != nil {
 			delete(w.watchers, id)
 		}
 	}
@@ -64,7 +64,7 @@ func (b *Board) Handled(id string, message any) {
 func (b *Board) Watch(watcher, target string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, a := b.living[watcher], b.living[target]
+	w, a := b.running[watcher], b.running[target]
 	switch {
 	case w == nil:
 		return fmt.Errorf("watch: %s: %w", watcher, actor.ErrStopped)
@@ -83,10 +83,10 @@ func (b *Board) Watch(watcher, target string) error {
 func (b *Board) Unwatch(watcher, target string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if w := b.living[watcher]; w != nil {
+	if w := b.running[watcher]; w != nil {
 		delete(w.watching, target)
 	}
-	if a := b.living[target]; a != nil {
+	if a := b.running[target]; a != nil {
 		delete(a.watchers, watcher)
 	}
 }
@@ -97,7 +97,7 @@ func (b *Board) Unwatch(watcher, target string) {
 func (b *Board) Wants(watcher, target string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w := b.living[watcher]
+	w := b.running[watcher]
 	if w == nil || !w.watching[target] {
 		return false
 	}

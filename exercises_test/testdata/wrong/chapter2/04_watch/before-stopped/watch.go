@@ -13,29 +13,29 @@ import (
 type Board struct {
 	tell func(watcher, target string)
 
-	mu     sync.Mutex
-	living map[string]*one // keyed by ID; guarded by mu
+	mu      sync.Mutex
+	running map[string]*entry // keyed by ID; guarded by mu
 }
 
-// one holds the watch state of a running actor.
-type one struct {
+// entry holds the watch state of a running actor.
+type entry struct {
 	watchers map[string]bool
 	watching map[string]bool // the actors that this one watches
-	news     map[string]bool // stopped actors whose notifications are queued but unread
+	pending  map[string]bool // stopped actors whose notifications are queued but unread
 }
 
 // New returns an empty Board. The Board calls tell to queue a notification for watcher
 // that target has stopped. The tell function does not block and does not call back
 // into the Board.
 func New(tell func(watcher, target string)) *Board {
-	return &Board{tell: tell, living: map[string]*one{}}
+	return &Board{tell: tell, running: map[string]*entry{}}
 }
 
 // Spawned records that an actor with the given ID now exists.
 func (b *Board) Spawned(id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.living[id] = &one{map[string]bool{}, map[string]bool{}, map[string]bool{}}
+	b.running[id] = &entry{map[string]bool{}, map[string]bool{}, map[string]bool{}}
 }
 
 // Handled records that an actor has handled a lifecycle message: *actor.Started,
@@ -44,18 +44,18 @@ func (b *Board) Spawned(id string) {
 func (b *Board) Handled(id string, message any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	a := b.living[id]
+	a := b.running[id]
 	if _, stopping := message.(*actor.Stopping); !stopping || a == nil {
 		return
 	}
 	for target := range a.watching {
-		delete(b.living[target].watchers, id)
+		delete(b.running[target].watchers, id)
 	}
-	delete(b.living, id)
+	delete(b.running, id)
 	for watcher := range a.watchers {
-		w := b.living[watcher]
+		w := b.running[watcher]
 		delete(w.watching, id)
-		w.news[id] = true
+		w.pending[id] = true
 		b.tell(watcher, id)
 	}
 }
@@ -66,15 +66,15 @@ func (b *Board) Handled(id string, message any) {
 func (b *Board) Watch(watcher, target string) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w, a := b.living[watcher], b.living[target]
+	w, a := b.running[watcher], b.running[target]
 	switch {
 	case w == nil:
 		return fmt.Errorf("watch: %s: %w", watcher, actor.ErrStopped)
 	case a != nil:
 		a.watchers[watcher] = true
 		w.watching[target] = true
-	case !w.news[target]:
-		w.news[target] = true
+	case !w.pending[target]:
+		w.pending[target] = true
 		b.tell(watcher, target)
 	}
 	return nil
@@ -85,11 +85,11 @@ func (b *Board) Watch(watcher, target string) error {
 func (b *Board) Unwatch(watcher, target string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if w := b.living[watcher]; w != nil {
+	if w := b.running[watcher]; w != nil {
 		delete(w.watching, target)
-		delete(w.news, target)
+		delete(w.pending, target)
 	}
-	if a := b.living[target]; a != nil {
+	if a := b.running[target]; a != nil {
 		delete(a.watchers, watcher)
 	}
 }
@@ -100,10 +100,10 @@ func (b *Board) Unwatch(watcher, target string) {
 func (b *Board) Wants(watcher, target string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	w := b.living[watcher]
-	if w == nil || !w.news[target] {
+	w := b.running[watcher]
+	if w == nil || !w.pending[target] {
 		return false
 	}
-	delete(w.news, target)
+	delete(w.pending, target)
 	return true
 }

@@ -19,14 +19,14 @@ type Stats struct {
 
 // Meter collects metrics about actors. It is safe for concurrent use.
 type Meter struct {
-	mu    sync.Mutex
-	sorts map[string]*Stats // guarded by mu
-	lost  int               // guarded by mu
+	mu     sync.Mutex
+	labels map[string]*Stats // guarded by mu
+	lost   int               // guarded by mu
 }
 
 // New returns an empty Meter.
 func New() *Meter {
-	return &Meter{sorts: map[string]*Stats{}}
+	return &Meter{labels: map[string]*Stats{}}
 }
 
 // own reports whether message comes from the actor system rather than from a user.
@@ -43,13 +43,13 @@ func own(message any) bool {
 //
 // The middleware is transparent: it does not make actors wait for each other, and panics
 // reach their supervisors unchanged.
-func (m *Meter) Middleware(sort string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
+func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	stats := m.sorts[sort]
+	stats := m.labels[label]
 	if stats == nil {
 		stats = new(Stats)
-		m.sorts[sort] = stats
+		m.labels[label] = stats
 	}
 	var began time.Time
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc {
@@ -99,11 +99,11 @@ func (m *Meter) Lost() int {
 
 // Read returns the current metrics for a label. It returns an error if Middleware has
 // never been called with that label.
-func (m *Meter) Read(sort string) (Stats, error) {
+func (m *Meter) Read(label string) (Stats, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if s := m.sorts[sort]; s != nil {
+	if s := m.labels[label]; s != nil {
 		return *s, nil
 	}
-	return Stats{}, fmt.Errorf("observe: no middleware for label %q", sort)
+	return Stats{}, fmt.Errorf("observe: no middleware for label %q", label)
 }

@@ -87,18 +87,18 @@ var ErrOver = errors.New("once: request expired")
 // Window deduplicates an actor's requests by caching their replies. Only the actor uses
 // it, so it does not need to be safe for concurrent use.
 type Window struct {
-	clients map[string]*done
+	clients map[string]*clientState
 }
 
-// done is the deduplication state of one client.
-type done struct {
+// clientState is the deduplication state of one client.
+type clientState struct {
 	oldest  uint64         // requests with lower numbers have expired
 	replies map[uint64]any // keyed by request number
 }
 
 // NewWindow returns an empty Window.
 func NewWindow() *Window {
-	return &Window{clients: map[string]*done{}}
+	return &Window{clients: map[string]*clientState{}}
 }
 
 // Handle returns the reply to r. It calls execute for the first copy of a request, and
@@ -109,7 +109,7 @@ func NewWindow() *Window {
 func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
 	d := w.clients[r.Client]
 	if d == nil {
-		d = &done{replies: map[uint64]any{}}
+		d = &clientState{replies: map[uint64]any{}}
 		w.clients[r.Client] = d
 	}
 	d.oldest = max(d.oldest, r.Oldest)

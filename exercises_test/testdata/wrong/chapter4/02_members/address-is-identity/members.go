@@ -28,7 +28,7 @@ type Change struct {
 // View is one member's view of the cluster. The zero value is an empty view. A View is
 // not safe for concurrent use.
 type View struct {
-	known map[string]Event // the newest event for each address
+	known map[string]Event // the newest event for each node, by ID
 }
 
 // Apply merges e into the view and returns the resulting changes.

@@ -10,8 +10,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Owner returns the member that should host id, or a [*cluster.NoHostError] if no member
-// is up and hosts its kind.
+// Owner returns the member that should host id. Among the members that are up and host
+// id's kind, it picks the one whose address scores highest for id, and breaks ties in
+// favor of the greater ID. If no member qualifies, it returns a [*cluster.NoHostError]
+// that lists all of members.
+//
+// The result is the same in every process and for every ordering of members. When a
+// member leaves, only its identities move. When a member joins, identities move only to
+// that member. Owner does not modify members.
 func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
 	var hosts []cluster.Member
 	for _, m := range members {
@@ -44,6 +50,8 @@ func key(id cluster.Identity) uint64 {
 	return Mix(h.Sum64())
 }
 
+// separator separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
+// This byte never appears in UTF-8.
 const separator = 0xff
 
 // Mix has the avalanche property that FNV lacks: flipping one bit of z flips about half

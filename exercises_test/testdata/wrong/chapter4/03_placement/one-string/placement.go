@@ -8,8 +8,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Owner returns the member that should host id, or a [*cluster.NoHostError] if no member
-// is up and hosts its kind.
+// Owner returns the member that should host id. Among the members that are up and host
+// id's kind, it picks the one whose address scores highest for id, and breaks ties in
+// favor of the greater ID. If no member qualifies, it returns a [*cluster.NoHostError]
+// that lists all of members.
+//
+// The result is the same in every process and for every ordering of members. When a
+// member leaves, only its identities move. When a member joins, identities move only to
+// that member. Owner does not modify members.
 func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
 	var owner cluster.Member
 	var best uint64

@@ -88,7 +88,7 @@ func (l *Locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID
 	l.mu.Unlock()
 	if a == nil {
 		a = &activation{started: make(chan struct{})}
-		go l.start(context.WithoutCancel(ctx), id, a)
+		go l.start(context.WithoutCancel(ctx), id, a) // the start must outlive this caller
 	}
 	select {
 	case <-a.started:

@@ -110,6 +110,7 @@ func (c *Cache) locate(ctx context.Context, r Router, id cluster.Identity) (*act
 	return r.Locate(ctx, id)
 }
 
+// try makes one attempt. It keeps the PID cached only if the actor replies.
 func try(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
 	pid, known := c.Get(id)
 	if !known {

@@ -42,8 +42,8 @@ type Gate struct {
 
 // replaced is a view that has been superseded.
 type replaced struct {
-	view    *cluster.View
-	expires time.Time // when the last lease for this view expires
+	view    *cluster.View // nil stands for all views from before this member joined
+	expires time.Time     // when the last lease for this view expires
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,

@@ -42,7 +42,7 @@ type Gate struct {
 
 // replaced is a view that has been superseded.
 type replaced struct {
-	view *cluster.View
+	view *cluster.View // nil stands for all views from before this member joined
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,

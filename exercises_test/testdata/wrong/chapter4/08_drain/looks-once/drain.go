@@ -85,7 +85,8 @@ func (d *Drainer) drain(ctx context.Context) error {
 	return errors.Join(cordoned, stopped, d.member.Withdraw(ctx))
 }
 
-// stop stops ids concurrently.
+// stop stops ids concurrently. Each call gets a new timeout, because an earlier round may
+// have used up its own.
 func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
 	ctx, cancel := part(ctx, 0.75)
 	defer cancel()

@@ -90,7 +90,8 @@ func (d *Drainer) unknown(known map[cluster.Identity]bool) (ids []cluster.Identi
 	return ids
 }
 
-// stop stops ids concurrently.
+// stop stops ids concurrently. Each call gets a new timeout, because an earlier round may
+// have used up its own.
 func (d *Drainer) stop(ctx context.Context, ids []cluster.Identity) error {
 	ctx, cancel := part(ctx, 0.75)
 	defer cancel()

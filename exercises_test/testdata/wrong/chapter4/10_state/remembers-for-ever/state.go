@@ -61,7 +61,7 @@ type Account struct {
 // book is the content of a snapshot.
 type book struct {
 	Amount int64
-	Done   []entry // all deposits
+	Done   []entry // the most recent deposits, at most remembered
 }
 
 // entry records a deposit's request ID and its reply.

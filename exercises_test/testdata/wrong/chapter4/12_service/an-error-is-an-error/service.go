@@ -12,6 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
+// Generate the Go code for show.proto. "go tool workshop test" and "watch" do this too.
+//go:generate go tool workshop generate 4.12
+
 // House is the number of seats in each show.
 const House = 100
 

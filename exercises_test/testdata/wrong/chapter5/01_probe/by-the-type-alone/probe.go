@@ -1,4 +1,4 @@
-// Package probe is exercise 5.1.
+// Package probe is exercise 5.1: testing an actor with a test probe.
 package probe
 
 import (
@@ -22,7 +22,9 @@ type Shipped struct{ ID int }
 // Shop returns the props for a shop that sends its reports to the given actor.
 type Shop func(reports *actor.PID) *actor.Props
 
-// TestShop checks that a shop follows its contract.
+// TestShop checks that a shop follows its contract. For each order, the shop sends Packed
+// and then Shipped, each within half a second and with itself as the sender. It sends
+// nothing else. A failure message must name the report that was missing or wrong.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
 	probe := testkit.NewProbe(t, system)
 	pid := system.Spawn(shop(probe.PID()))

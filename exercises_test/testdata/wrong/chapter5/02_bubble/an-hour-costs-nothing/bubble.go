@@ -59,7 +59,7 @@ func TestCache(t *testing.T, open Open) {
 		value, kept := cache.Get("used")
 		require.True(t, kept && value == "1", "Get(used) = %q, %v", value, kept)
 
-		time.Sleep(39 * time.Second)
+		time.Sleep(39 * time.Second) // now at 78s; "used" was last read at 39s
 		value, kept = cache.Get("used")
 		require.True(t, kept && value == "1", "Get(used) = %q, %v", value, kept)
 

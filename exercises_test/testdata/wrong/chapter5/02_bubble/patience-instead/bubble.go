@@ -1,4 +1,4 @@
-// Package bubble is exercise 5.2.
+// Package bubble is exercise 5.2: testing timeouts in virtual time.
 package bubble
 
 import (
@@ -28,7 +28,9 @@ type Cache interface {
 // returns.
 type Open func(idle time.Duration, forgotten func(key string)) Cache
 
-// TestCache checks that a cache follows its contract.
+// TestCache checks that a cache with a 40-second idle timeout behaves as [Open] and
+// [Cache] describe: unused entries expire and are reported once, and entries in use are
+// kept. It must run in milliseconds of real time.
 func TestCache(t *testing.T, open Open) {
 	var mu sync.Mutex
 	forgotten := map[string]int{}

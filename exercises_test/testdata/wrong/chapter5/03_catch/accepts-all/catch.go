@@ -1,4 +1,4 @@
-// Package catch is exercise 5.3.
+// Package catch is exercise 5.3: writing a test that catches seeded bugs.
 package catch
 
 import (
@@ -27,7 +27,8 @@ type Passivator interface {
 // idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator checks that a Passivator follows its contract.
+// TestPassivator checks that a [Passivator] follows its contract. It must accept every
+// correct implementation.
 func TestPassivator(t *testing.T, open Open) {
 	p := open(10 * time.Second)
 	now := time.Unix(0, 0)

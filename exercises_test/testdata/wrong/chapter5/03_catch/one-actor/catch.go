@@ -1,4 +1,4 @@
-// Package catch is exercise 5.3.
+// Package catch is exercise 5.3: writing a test that catches seeded bugs.
 package catch
 
 import (
@@ -29,7 +29,8 @@ type Passivator interface {
 // idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator checks that a Passivator follows its contract.
+// TestPassivator checks that a [Passivator] follows its contract. It must accept every
+// correct implementation.
 func TestPassivator(t *testing.T, open Open) {
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	p := open(10 * time.Second)

@@ -1,4 +1,4 @@
-// Package catch is exercise 5.3.
+// Package catch is exercise 5.3: writing a test that catches seeded bugs.
 package catch
 
 import (
@@ -29,7 +29,8 @@ type Passivator interface {
 // idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator checks that a Passivator follows its contract.
+// TestPassivator checks that a [Passivator] follows its contract. It must accept every
+// correct implementation.
 func TestPassivator(t *testing.T, open Open) {
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	p := open(10 * time.Second)
@@ -42,7 +43,7 @@ func TestPassivator(t *testing.T, open Open) {
 	p.Started("b", at(0))
 	require.True(t, p.Deliver("a", at(5)))
 	swept(9)
-	swept(10, "b")
+	swept(10, "b") // a still has a message to handle
 	require.False(t, p.Deliver("b", at(10)))
 	p.Handled("a", at(31))
 	swept(40)

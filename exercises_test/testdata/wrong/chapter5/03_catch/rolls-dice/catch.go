@@ -1,4 +1,4 @@
-// Package catch is exercise 5.3.
+// Package catch is exercise 5.3: writing a test that catches seeded bugs.
 package catch
 
 import (
@@ -30,7 +30,8 @@ type Passivator interface {
 // idle.
 type Open func(idle time.Duration) Passivator
 
-// TestPassivator checks that a Passivator follows its contract.
+// TestPassivator checks that a [Passivator] follows its contract. It must accept every
+// correct implementation.
 func TestPassivator(t *testing.T, open Open) {
 	type actor struct {
 		queued int

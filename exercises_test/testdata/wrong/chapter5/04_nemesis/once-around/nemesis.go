@@ -1,4 +1,5 @@
-// Package nemesis is exercise 5.4.
+// Package nemesis is exercise 5.4: finding bugs with randomized fault injection and
+// shrinking.
 package nemesis
 
 import (
@@ -63,10 +64,12 @@ func Random(r *rand.Rand, n int) Schedule {
 	return s
 }
 
-// World runs a cluster under the faults in s and returns an error if it breaks. It is
-// deterministic and does not modify s.
+// World runs a cluster under the faults in s. It returns an error that describes the
+// violated invariant, or nil. A World is deterministic, does not modify s, and is safe
+// for concurrent use.
 type World func(s Schedule) error
 
+// Limits for [Break].
 const (
 	Tries  = 1000 // schedules to try before giving up
 	Faults = 8    // faults in each random schedule
@@ -76,7 +79,10 @@ const (
 // ErrHolds is returned by [Break] if it finds no schedule that breaks the world.
 var ErrHolds = errors.New("nemesis: no failing schedule found")
 
-// Break finds a schedule that breaks world.
+// Break returns a schedule of at most three faults that breaks world. The schedule is
+// minimal: without any one of its faults, world succeeds. If Break finds no such schedule
+// in a thousand attempts, it returns [ErrHolds]. The same seed always gives the same
+// result.
 func Break(world World, seed uint64) (Schedule, error) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 1000 {

@@ -1,4 +1,4 @@
-// Package history is exercise 5.5.
+// Package history is exercise 5.5: checking a history for linearizability.
 package history
 
 import (
@@ -35,7 +35,10 @@ func (o Op) String() string {
 // ErrImpossible is returned by [Check] for a history that is not linearizable.
 var ErrImpossible = errors.New("history: not linearizable: no order of the operations explains the reads")
 
-// Check returns nil if ops is linearizable.
+// Check returns nil if ops is linearizable, and [ErrImpossible] otherwise. A history is
+// linearizable if a counter that starts at 0 could have produced it by executing each
+// operation atomically at some instant between its start and end. There are at most 64
+// operations.
 func Check(ops []Op) error {
 	ops = slices.Clone(ops)
 	slices.SortFunc(ops, func(a, b Op) int { return cmp.Compare(a.Start, b.Start) })

@@ -1,4 +1,4 @@
-// Package history is exercise 5.5.
+// Package history is exercise 5.5: checking a history for linearizability.
 package history
 
 import (
@@ -34,16 +34,19 @@ func (o Op) String() string {
 // ErrImpossible is returned by [Check] for a history that is not linearizable.
 var ErrImpossible = errors.New("history: not linearizable: no order of the operations explains the reads")
 
-// Check returns nil if ops is linearizable.
+// Check returns nil if ops is linearizable, and [ErrImpossible] otherwise. A history is
+// linearizable if a counter that starts at 0 could have produced it by executing each
+// operation atomically at some instant between its start and end. There are at most 64
+// operations.
 func Check(ops []Op) error {
-	seen := map[uint64]bool{}
+	seen := map[uint64]bool{} // sets of completed operations already explored
 	var explain func(done uint64, value int) bool
 	explain = func(done uint64, value int) bool {
 		if seen[done] {
 			return false
 		}
 		seen[done] = true
-		next := time.Duration(math.MaxInt64)
+		next := time.Duration(math.MaxInt64) // earliest end among the remaining operations
 		for i, op := range ops {
 			if done>>i&1 == 0 && !op.Unknown {
 				next = min(next, op.End)

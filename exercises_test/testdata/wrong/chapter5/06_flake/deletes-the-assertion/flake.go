@@ -1,4 +1,4 @@
-// Package flake is exercise 5.6.
+// Package flake is exercise 5.6: fixing a flaky test that fails in 3 of 500 runs.
 package flake
 
 import (
@@ -18,7 +18,7 @@ type Mailer interface {
 	Inbox(name string) []string
 }
 
-// TestMailer checks that a mailer follows its contract.
+// TestMailer checks that every subscriber receives every letter exactly once.
 func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("ann")
 	m.Subscribe("bob")
