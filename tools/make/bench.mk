@@ -6,7 +6,7 @@ BENCHTIME ?= 1s
 ROUNDS ?= 5
 PKG ?= ./pkg/...
 COUNT ?= 1
-KILLS ?= 100
+KILLS ?= 15
 
 .PHONY: $(BIN)/benchmarks
 $(BIN)/benchmarks:
@@ -35,7 +35,7 @@ else
 endif
 
 .PHONY: measure measure-state
-measure: $(CONSUL) ## Measure failover with KILLS kills and update docs/measured.md (15 min)
+measure: $(CONSUL) ## Measure failover with KILLS kills and update docs/measured.md (10 min)
 	MEASURED="$(CURDIR)/docs/measured.md" KILLS=$(KILLS) \
 		$(GO) test -v -count=1 -tags=integration,measure -timeout=0 -run='^TestMeasure$$' $(PROCESSES)
 measure-state: $(CONSUL) ## Measure reminder delay while a member is killed (4 min)

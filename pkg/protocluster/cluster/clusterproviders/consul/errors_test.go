@@ -97,7 +97,7 @@ func TestStore_ServerErrors(t *testing.T) {
 
 func TestProvider_RunRejectsForeignNode(t *testing.T) {
 	err := consul.New().Run(t.Context(), storetest.Node{Name: "shop"})
-	if err == nil || !strings.Contains(err.Error(), "the Node that Run was given") {
+	if err == nil || !strings.Contains(err.Error(), "the Node that was passed to Run") {
 		t.Errorf("Run with a foreign node = %v, want an error explaining which node is required", err)
 	}
 }
