@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ledger"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -22,7 +22,7 @@ import (
 func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluster.Cluster) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w := witness.New(c.load)
+	w := checker.New(c.load)
 	records := ledger.New(w)
 	served, listener, err := serveLab(ctx, c.observe, w, records)
 	if err != nil {
@@ -60,7 +60,7 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 // serveLab returns a server and a listener for the ledger, under /ledger/, and the
 // checker's report, at /report. The server has no authentication, so address should be on
 // a private network.
-func serveLab(ctx context.Context, address string, w *witness.Witness, records *ledger.Ledger) (*http.Server, net.Listener, error) {
+func serveLab(ctx context.Context, address string, w *checker.Checker, records *ledger.Ledger) (*http.Server, net.Listener, error) {
 	listener, err := listen(ctx, address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("member: -observe %s: %w; choose another port", address, err)
@@ -74,7 +74,7 @@ func serveLab(ctx context.Context, address string, w *witness.Witness, records *
 
 // serveReport responds with the checker's report. The optional query parameter "since" is
 // an RFC 3339 time at which the report starts.
-func serveReport(rw http.ResponseWriter, r *http.Request, w *witness.Witness) {
+func serveReport(rw http.ResponseWriter, r *http.Request, w *checker.Checker) {
 	var since time.Time
 	if text := r.URL.Query().Get("since"); text != "" {
 		var err error

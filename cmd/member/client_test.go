@@ -12,8 +12,8 @@ import (
 
 	"google.golang.org/grpc/credentials/insecure"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ports"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -58,9 +58,9 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 	for _, client := range []string{"first", "another"} {
 		t.Run(client, func(t *testing.T) {
 			startMember(t, "-cluster", "TestRun_LoadClientChecksMember", "-load", "20", "-observe", observe, "-bind", at[3], "-seeds", endpoint)
-			r := awaitReport(t, observe, func(total witness.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
-			if r.On()["m1"] != 20 || len(r.Breaches) > 0 || len(r.Members) != 1 {
-				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Breaches)
+			r := awaitReport(t, observe, func(total checker.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
+			if r.On()["m1"] != 20 || len(r.Violations) > 0 || len(r.Members) != 1 {
+				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Violations)
 			}
 			var text bytes.Buffer
 			if err := probe(t.Context(), "http://"+observe+"/report?since=today", insecure.NewCredentials(), &text); err == nil ||
@@ -76,23 +76,23 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 }
 
 // awaitReport polls a client's report until enough returns true, and returns that report.
-func awaitReport(t *testing.T, observe string, enough func(witness.Counts) bool) *witness.Report {
+func awaitReport(t *testing.T, observe string, enough func(checker.Counts) bool) *checker.Report {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	pace := time.NewTicker(50 * time.Millisecond)
 	defer pace.Stop()
-	r := new(witness.Report)
+	r := new(checker.Report)
 	for !enough(r.Total()) {
 		if ctx.Err() != nil {
-			t.Fatalf("timed out with counts %+v; violations: %v", r.Total(), r.Breaches)
+			t.Fatalf("timed out with counts %+v; violations: %v", r.Total(), r.Violations)
 		}
 		<-pace.C
 		var text bytes.Buffer
 		if probe(ctx, "http://"+observe+"/report", insecure.NewCredentials(), &text) != nil {
 			continue // the server has not started yet
 		}
-		*r = witness.Report{}
+		*r = checker.Report{}
 		if err := json.Unmarshal(text.Bytes(), r); err != nil {
 			t.Fatal(err)
 		}

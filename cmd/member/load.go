@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
 	"github.com/protocluster/workshop/cmd/internal/ledger"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
@@ -27,7 +27,7 @@ const (
 type load struct {
 	node      *cluster.Cluster
 	ledger    *ledger.Ledger
-	witness   *witness.Witness
+	checker   *checker.Checker
 	outageLog *outageLog
 }
 
@@ -78,7 +78,7 @@ func (l *load) once(ctx context.Context, user string, acknowledged int64, write 
 		return acknowledged, ctx.Err()
 	}
 	if err != nil {
-		l.witness.Failed(user, sent, outcome(err))
+		l.checker.Failed(user, sent, outcome(err))
 		l.outageLog.failed(user, sent, err)
 		return acknowledged, err
 	}
@@ -88,21 +88,21 @@ func (l *load) once(ctx context.Context, user string, acknowledged int64, write 
 		Epoch: reply.GetToken().GetEpoch(), Counter: reply.GetToken().GetCounter(),
 	}
 	l.ledger.Resume(claim, reply.GetRecorded())
-	answer := witness.Answer{Claim: claim, Recorded: reply.GetRecorded()}
+	answer := checker.Answer{Claim: claim, Recorded: reply.GetRecorded()}
 	if reply.GetKept() {
 		answer.Visits = reply.GetVisits()
 	}
-	l.witness.Answered(sent, answer, write)
+	l.checker.Answered(sent, answer, write)
 	return max(acknowledged, reply.GetRecorded()), nil
 }
 
 // outcome classifies the error of a failed request.
-func outcome(err error) witness.Outcome {
+func outcome(err error) checker.Outcome {
 	switch {
 	case errors.Is(err, actor.ErrUnknownOutcome):
-		return witness.Unknown
+		return checker.Unknown
 	case errors.Is(err, actor.ErrNotDelivered):
-		return witness.NotExecuted
+		return checker.NotExecuted
 	}
-	return witness.Refused
+	return checker.Refused
 }

@@ -19,8 +19,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ports"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
@@ -121,14 +121,14 @@ type client struct {
 	url string
 }
 
-func (c client) report(ctx context.Context) witness.Report {
+func (c client) report(ctx context.Context) checker.Report {
 	c.t.Helper()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url, nil)
 	require.NoError(c.t, err)
 	answer, err := http.DefaultClient.Do(request)
 	require.NoError(c.t, err)
 	defer answer.Body.Close()
-	var report witness.Report
+	var report checker.Report
 	require.NoError(c.t, json.NewDecoder(answer.Body).Decode(&report))
 	return report
 }
@@ -143,14 +143,14 @@ func (c client) awaitMembers(ctx context.Context, members int) {
 		for _, member := range report.Homes {
 			homes[member] = true
 		}
-		if len(report.Members) == members && len(homes) == members && len(report.Homes) == report.Users && report.Unheard == 0 {
+		if len(report.Members) == members && len(homes) == members && len(report.Homes) == report.Users && report.Unavailable == 0 {
 			return
 		}
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
 			require.FailNow(c.t, "timed out waiting for all users to be available", "%s sees members %v; %d of %d users reply, from %v",
-				c.name, report.Members, len(report.Homes)-report.Unheard, report.Users, homes)
+				c.name, report.Members, len(report.Homes)-report.Unavailable, report.Users, homes)
 		}
 	}
 }
@@ -211,7 +211,7 @@ func testRollingReplacement(t *testing.T, programs map[string]string) {
 				t.Logf("%+v", total) // on a busy machine, a request may time out
 				require.Zero(t, total.Failed, "users replied with errors")
 				require.NotZero(t, total.Recorded)
-				require.Empty(t, report.Breaches)
+				require.Empty(t, report.Violations)
 			})
 		}
 	}

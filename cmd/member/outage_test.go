@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ledger"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -33,14 +33,14 @@ func TestLoad_LogsWhyUsersAreUnavailable(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				var logs bytes.Buffer
 				logger := slog.New(slog.NewTextHandler(&logs, &slog.HandlerOptions{ReplaceAttr: replaceAttr}))
-				w := witness.New(3)
-				l := &load{node: c.AddClient().Cluster, ledger: ledger.New(w), witness: w, outageLog: newOutageLog(logger)}
+				w := checker.New(3)
+				l := &load{node: c.AddClient().Cluster, ledger: ledger.New(w), checker: w, outageLog: newOutageLog(logger)}
 				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
 				defer cancel()
 				l.run(ctx, 3)
 				assert.Contains(t, logs.String(), row.want)
 				assert.Equal(t, 1, strings.Count(logs.String(), "\n"), "number of lines in:\n%s", logs.String())
-				assert.Empty(t, w.Report(time.Time{}).Breaches)
+				assert.Empty(t, w.Report(time.Time{}).Violations)
 			}, testkit.WithKinds(row.kinds...))
 		})
 	}

@@ -125,7 +125,7 @@ func statusText(s *lab.Status) string {
 	out := new(strings.Builder)
 	if s.Silence == "" {
 		fmt.Fprintf(out, "%s is running -code %s at epoch %d; "+
-			"%d of %d users are unavailable.\n\n", s.Page, s.Code, s.Epoch, s.Unheard, s.Users)
+			"%d of %d users are unavailable.\n\n", s.Page, s.Code, s.Epoch, s.Unavailable, s.Users)
 	} else {
 		fmt.Fprintf(out, "%s is running -code %s; user locations are unknown: %s\n\n", s.Page, s.Code, s.Silence)
 	}

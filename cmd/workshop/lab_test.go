@@ -9,13 +9,13 @@ import (
 
 func TestStatusText_UnreachableClient(t *testing.T) {
 	s := &lab.Status{
-		Code: lab.Mine, Page: "http://127.0.0.1:8080", Epoch: 7, Unheard: 1, Users: 3,
+		Code: lab.Mine, Page: "http://127.0.0.1:8080", Epoch: 7, Unavailable: 1, Users: 3,
 		Rows: []lab.Row{{Name: "client", State: "running", Health: "healthy"}, {Name: "member-1", State: "running", Health: "healthy", Users: 2, InView: true}},
 	}
 	if got := statusText(s); !strings.Contains(got, "at epoch 7; 1 of 3 users are unavailable") || !strings.Contains(got, "2 users  in the view") {
 		t.Errorf("status =\n%s", got)
 	}
-	s.Epoch, s.Unheard, s.Users, s.Rows[1].Users, s.Rows[1].InView = 0, 0, 0, 0, false
+	s.Epoch, s.Unavailable, s.Users, s.Rows[1].Users, s.Rows[1].InView = 0, 0, 0, 0, false
 	s.Silence = "failed to get the client's report"
 	got := statusText(s)
 	if !strings.Contains(got, s.Silence) || !strings.Contains(got, "member-1  running  healthy\n") {

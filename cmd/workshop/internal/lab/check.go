@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 )
 
@@ -83,7 +83,7 @@ func (l *Lab) settle(ctx context.Context) error {
 	defer cancel()
 	for {
 		r, err := l.Report(ctx, time.Now())
-		if err == nil && r.Unheard == 0 {
+		if err == nil && r.Unavailable == 0 {
 			return nil
 		}
 		select {
@@ -94,16 +94,16 @@ func (l *Lab) settle(ctx context.Context) error {
 		if r == nil {
 			return err
 		}
-		return fmt.Errorf("after 30 s, %d of %d users are still unavailable", r.Unheard, r.Users)
+		return fmt.Errorf("after 30 s, %d of %d users are still unavailable", r.Unavailable, r.Users)
 	}
 }
 
 // evaluate compares the client's observations with the cluster's guarantees.
-func evaluate(code Code, r *witness.Report, actions []Action) *Checked {
+func evaluate(code Code, r *checker.Report, actions []Action) *Checked {
 	f := &Facts{
-		Code: code, Users: r.Users, Total: r.Total(), Silence: r.Silence(),
-		Overlaps: r.Broken(witness.Overlap), Stale: r.Broken(witness.Stale), Lost: r.Broken(witness.Lost),
-		Forgotten: r.Broken(witness.Forgotten),
+		Code: code, Users: r.Users, Total: r.Total(), OutageSummary: r.OutageSummary(),
+		Overlaps: r.Broken(checker.Overlap), Stale: r.Broken(checker.Stale), Lost: r.Broken(checker.Lost),
+		Forgotten: r.Broken(checker.Forgotten),
 	}
 	victims := map[string]bool{}
 	for _, a := range actions {
@@ -116,7 +116,7 @@ func evaluate(code Code, r *witness.Report, actions []Action) *Checked {
 		for _, wave := range c.Begun {
 			f.Begun += wave.N
 		}
-		if len(actions) > 0 && c.At.Add(witness.Tick).Before(actions[0].At) {
+		if len(actions) > 0 && c.At.Add(checker.Tick).Before(actions[0].At) {
 			for member, n := range c.Answers {
 				homes[member] += n
 			}
@@ -145,16 +145,16 @@ func evaluate(code Code, r *witness.Report, actions []Action) *Checked {
 			f.Forgotten, f.Total.Visited)
 	}
 	find(true, "%d late writes from stale activations were rejected by the ledger", f.Total.Refused)
-	if f.Silence.Users == 0 {
+	if f.OutageSummary.Users == 0 {
 		find(true, "no user was unavailable")
 	} else {
 		why := ""
-		if f.Silence.Longest > maxOutage {
+		if f.OutageSummary.Longest > maxOutage {
 			why = overloadNote()
 		}
-		find(f.Silence.Longest <= maxOutage,
+		find(f.OutageSummary.Longest <= maxOutage,
 			"%d of %d users were unavailable; the longest outage lasted %s and the median %s%s",
-			f.Silence.Users, f.Users, seconds(f.Silence.Longest), seconds(f.Silence.Median), why)
+			f.OutageSummary.Users, f.Users, seconds(f.OutageSummary.Longest), seconds(f.OutageSummary.Median), why)
 		if f.Back > 0 {
 			find(true, "all users were available again %s after the first action", seconds(f.Back))
 		}
@@ -181,14 +181,14 @@ func share(answers map[string]int, victims map[string]bool, users int) int {
 func seconds(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
 
 // keep writes the full result of a check to a file.
-func (l *Lab) keep(c *Checked, r *witness.Report, actions []Action) error {
+func (l *Lab) keep(c *Checked, r *checker.Report, actions []Action) error {
 	c.File = l.path("check.json")
 	text, err := json.MarshalIndent(struct {
 		Facts    *Facts          `json:"facts"`
 		Findings []Finding       `json:"findings"`
 		Timeline []string        `json:"timeline"`
 		Actions  []Action        `json:"actions"`
-		Report   *witness.Report `json:"report"`
+		Report   *checker.Report `json:"report"`
 	}{c.Facts, c.Findings, strings.Split(c.Timeline, "\n"), actions, r}, "", " ")
 	if err != nil {
 		return err

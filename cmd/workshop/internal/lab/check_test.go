@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
@@ -17,24 +17,24 @@ func at(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecon
 
 // failover returns the client's report on three users, when the member hosting one of
 // them is killed at 2 s.
-func failover() *witness.Report {
-	r := &witness.Report{
+func failover() *checker.Report {
+	r := &checker.Report{
 		Since: start, Until: at(5000), Users: 3, Epoch: 8, Members: []string{"member-1", "member-3"},
 		Homes:   map[string]string{"1": "member-1", "2": "member-1", "3": "member-3"},
-		Outages: []witness.Outage{{User: "2", From: at(2100), To: at(3200)}},
-		Views:   []witness.View{{At: at(3000), Epoch: 8, Members: []string{"member-1", "member-3"}}},
+		Outages: []checker.Outage{{User: "2", From: at(2100), To: at(3200)}},
+		Views:   []checker.View{{At: at(3000), Epoch: 8, Members: []string{"member-1", "member-3"}}},
 	}
 	for ms := 0; ms < 5000; ms += 250 {
-		c := witness.Cell{At: at(ms), Answers: map[string]int{"member-1": 1, "member-2": 1, "member-3": 1}, Counts: witness.Counts{Answered: 3, Recorded: 1}}
+		c := checker.Cell{At: at(ms), Answers: map[string]int{"member-1": 1, "member-2": 1, "member-3": 1}, Counts: checker.Counts{Answered: 3, Recorded: 1}}
 		if ms >= 2000 {
 			c.Answers = map[string]int{"member-1": 1, "member-3": 1}
 			c.Counts.Answered = 2
 		}
 		if ms >= 2000 && ms < 3250 {
-			c.Unheard, c.Counts.Unknown = 1, 1
+			c.Unavailable, c.Counts.Unknown = 1, 1
 		}
 		if ms == 3000 {
-			c.Begun = map[string]witness.Wave{"member-1": {N: 1, First: at(3100), Last: at(3150)}}
+			c.Begun = map[string]checker.Wave{"member-1": {N: 1, First: at(3100), Last: at(3150)}}
 		}
 		r.Cells = append(r.Cells, c)
 	}
@@ -103,7 +103,7 @@ func TestCheck_RecoveryEndsWithLastOutage(t *testing.T) {
 	f := machine(t, "none) ;;")
 	f.runs(1, 1)
 	r := failover()
-	r.Outages = append(r.Outages, witness.Outage{User: "1", From: at(4000), To: at(4500)})
+	r.Outages = append(r.Outages, checker.Outage{User: "1", From: at(4000), To: at(4500)})
 	f.sees(r)
 	f.did(killed())
 	if c := f.checks(); c.Facts.Back != 2500*time.Millisecond {
@@ -145,17 +145,17 @@ func TestCheck_DockerIsSlow(t *testing.T) {
 func TestCheck_DetectsViolations(t *testing.T) {
 	rows := []struct {
 		name string
-		edit func(r *witness.Report)
+		edit func(r *checker.Report)
 		want string
 	}{
-		{"double activation", func(r *witness.Report) { r.Breaches = breach(witness.Overlap) }, "1 users were active in two places at once"},
-		{"stale reply", func(r *witness.Report) { r.Breaches = breach(witness.Stale) }, "2 replies came from stale activations"},
-		{"lost write", func(r *witness.Report) { r.Breaches = breach(witness.Lost) }, "2 of 20 acknowledged writes were lost"},
-		{"lost visit", func(r *witness.Report) {
-			r.Breaches, r.Cells[0].Counts.Visited = breach(witness.Forgotten), 9
+		{"double activation", func(r *checker.Report) { r.Violations = violation(checker.Overlap) }, "1 users were active in two places at once"},
+		{"stale reply", func(r *checker.Report) { r.Violations = violation(checker.Stale) }, "2 replies came from stale activations"},
+		{"lost write", func(r *checker.Report) { r.Violations = violation(checker.Lost) }, "2 of 20 acknowledged writes were lost"},
+		{"lost visit", func(r *checker.Report) {
+			r.Violations, r.Cells[0].Counts.Visited = violation(checker.Forgotten), 9
 		}, "2 of 9 acknowledged visits, stored in PostgreSQL, were lost"},
-		{"long outage", func(r *witness.Report) { r.Outages = []witness.Outage{{User: "2", From: at(1), To: at(20001)}} }, "the longest outage lasted 20.00 s"},
-		{"no replies", func(r *witness.Report) { r.Cells = nil }, "0 requests succeeded"},
+		{"long outage", func(r *checker.Report) { r.Outages = []checker.Outage{{User: "2", From: at(1), To: at(20001)}} }, "the longest outage lasted 20.00 s"},
+		{"no replies", func(r *checker.Report) { r.Cells = nil }, "0 requests succeeded"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -175,15 +175,15 @@ func TestCheck_DetectsViolations(t *testing.T) {
 			if c.OK() || len(broken) != 1 || !strings.Contains(broken[0], row.want) {
 				t.Errorf("failed findings = %q, want one containing %q", broken, row.want)
 			}
-			if len(r.Breaches) > 0 && !strings.Contains(c.Timeline, "VIOLATED") {
+			if len(r.Violations) > 0 && !strings.Contains(c.Timeline, "VIOLATED") {
 				t.Errorf("timeline does not show the violation:\n%s", c.Timeline)
 			}
 		})
 	}
 }
 
-func breach(kind witness.Kind) []witness.Breach {
-	return slices.Repeat([]witness.Breach{{At: at(2500), Kind: kind, User: "2", Member: "member-2", Text: "too late"}}, 2)
+func violation(kind checker.Kind) []checker.Violation {
+	return slices.Repeat([]checker.Violation{{At: at(2500), Kind: kind, User: "2", Member: "member-2", Text: "too late"}}, 2)
 }
 
 func TestCheck_ScoresThePrediction(t *testing.T) {
@@ -219,7 +219,7 @@ func TestCheck_ScoresThePrediction(t *testing.T) {
 func TestScenarios_StatementsDependOnFacts(t *testing.T) {
 	quiet := &lab.Facts{Users: 3}
 	loud := &lab.Facts{Users: 3, Overlaps: 1, Stale: 1, Lost: 1, Forgotten: 1, Begun: 30, Evicted: true,
-		Total: witness.Counts{Unknown: 1}, Silence: witness.Silence{Users: 3, Longest: time.Minute}}
+		Total: checker.Counts{Unknown: 1}, OutageSummary: checker.OutageSummary{Users: 3, Longest: time.Minute}}
 	for _, s := range lab.Scenarios() {
 		for _, statement := range s.Statements {
 			if statement.True(quiet) == statement.True(loud) {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ports"
-	"github.com/protocluster/workshop/cmd/internal/witness"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
@@ -113,7 +113,7 @@ const token = "the token of the lab"
 var start = time.Date(2026, 1, 2, 15, 4, 0, 0, time.UTC)
 
 // sees makes the client return r as its report.
-func (f *fake) sees(r *witness.Report) {
+func (f *fake) sees(r *checker.Report) {
 	f.t.Helper()
 	text, err := json.Marshal(r)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
@@ -215,7 +215,7 @@ const maxSkew = time.Second
 // Report returns what the client has observed since the given time. All times are
 // converted to this machine's clock, because Docker may run in a virtual machine whose
 // clock drifts during sleep.
-func (l *Lab) Report(ctx context.Context, since time.Time) (*witness.Report, error) {
+func (l *Lab) Report(ctx context.Context, since time.Time) (*checker.Report, error) {
 	r, ahead, err := l.report(ctx, since)
 	if err != nil || ahead.Abs() < maxSkew {
 		return r, err
@@ -231,7 +231,7 @@ func (l *Lab) Report(ctx context.Context, since time.Time) (*witness.Report, err
 
 // report returns the client's report in the client's own time, and a lower bound on how
 // far its clock is ahead. The bound allows for Docker being slow to run the query.
-func (l *Lab) report(ctx context.Context, since time.Time) (r *witness.Report, ahead time.Duration, err error) {
+func (l *Lab) report(ctx context.Context, since time.Time) (r *checker.Report, ahead time.Duration, err error) {
 	c, err := l.container(ctx, "client")
 	if err != nil {
 		return nil, 0, err
@@ -255,7 +255,7 @@ func (l *Lab) report(ctx context.Context, since time.Time) (r *witness.Report, a
 	if err != nil {
 		return nil, 0, fmt.Errorf("failed to get the client's report: %w", err)
 	}
-	r = new(witness.Report)
+	r = new(checker.Report)
 	if err := json.Unmarshal([]byte(out), r); err != nil {
 		return nil, 0, fmt.Errorf("failed to decode the client's report: %w", err)
 	}

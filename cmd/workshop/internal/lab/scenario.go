@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/internal/checker"
 )
 
 // Scenario is a sequence of faults, with statements about its outcome for the learner to
@@ -26,14 +26,14 @@ type Statement struct {
 
 // Scenarios returns the scenarios of exercise 4.11, in order.
 func Scenarios() []Scenario {
-	nobody := Statement{"every user stays available throughout", func(f *Facts) bool { return f.Silence.Users == 0 }}
+	nobody := Statement{"every user stays available throughout", func(f *Facts) bool { return f.OutageSummary.Users == 0 }}
 	twice := Statement{"a user is active in two places at once", func(f *Facts) bool { return f.Overlaps > 0 }}
 	lost := Statement{"an acknowledged write is lost", func(f *Facts) bool { return f.Lost+f.Forgotten > 0 }}
 	share := Statement{"more than half of the users are unavailable at some point", func(f *Facts) bool {
-		return 2*f.Silence.Users > f.Users
+		return 2*f.OutageSummary.Users > f.Users
 	}}
 	long := Statement{"a user is unavailable for more than two seconds", func(f *Facts) bool {
-		return f.Silence.Longest > 2*time.Second
+		return f.OutageSummary.Longest > 2*time.Second
 	}}
 	evicted := Statement{"the other members remove that member from the view", func(f *Facts) bool { return f.Evicted }}
 	moved := Statement{"far more users are reactivated than the victim hosted before and after", func(f *Facts) bool {
@@ -238,16 +238,16 @@ func (p *Prediction) Score(s Scenario, f *Facts) float64 {
 
 // Facts holds the measurements from a check.
 type Facts struct {
-	Code      Code
-	Users     int
-	Total     witness.Counts
-	Silence   witness.Silence
-	Overlaps  int // users that were active in two places at once
-	Stale     int // replies from stale activations
-	Lost      int // acknowledged writes missing from a later reply
-	Forgotten int // acknowledged visits that were not counted
-	Begun     int // activations started
-	OnVictim  int // users hosted on the members that were targeted
-	Evicted   bool
-	Back      time.Duration // time from the first action to full recovery; 0 if there was no outage
+	Code          Code
+	Users         int
+	Total         checker.Counts
+	OutageSummary checker.OutageSummary `json:"Silence"`
+	Overlaps      int                   // users that were active in two places at once
+	Stale         int                   // replies from stale activations
+	Lost          int                   // acknowledged writes missing from a later reply
+	Forgotten     int                   // acknowledged visits that were not counted
+	Begun         int                   // activations started
+	OnVictim      int                   // users hosted on the members that were targeted
+	Evicted       bool
+	Back          time.Duration // time from the first action to full recovery; 0 if there was no outage
 }

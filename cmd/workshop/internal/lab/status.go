@@ -9,14 +9,14 @@ import (
 
 // Status is a snapshot of the lab.
 type Status struct {
-	Code    Code
-	Page    string // URL of the dashboard
-	Rows    []Row
-	Epoch   uint64 // epoch of the client's view
-	Unheard int    // users that are unavailable
-	Users   int
-	Cuts    []string // "member-1 from consul"
-	Silence string   // why the client's report is unavailable, or ""
+	Code        Code
+	Page        string // URL of the dashboard
+	Rows        []Row
+	Epoch       uint64 // epoch of the client's view
+	Unavailable int    // users that are unavailable
+	Users       int
+	Cuts        []string // "member-1 from consul"
+	Silence     string   // why the client's report is unavailable, or ""
 }
 
 // Row describes one container.
@@ -50,7 +50,7 @@ func (l *Lab) Status(ctx context.Context) (*Status, error) {
 	if r, err := l.Report(ctx, s.Since); err != nil {
 		st.Silence = err.Error()
 	} else {
-		st.Epoch, st.Unheard, st.Users, on = r.Epoch, r.Unheard, r.Users, r.On()
+		st.Epoch, st.Unavailable, st.Users, on = r.Epoch, r.Unavailable, r.Users, r.On()
 		for _, m := range r.Members {
 			view[m] = true
 		}

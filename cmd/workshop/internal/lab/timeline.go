@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/witness"
+	"github.com/protocluster/workshop/cmd/internal/checker"
 )
 
 // margin is how much time before the first action the timeline shows.
@@ -14,7 +14,7 @@ const margin = 2 * time.Second
 
 // timeline draws a bar chart for each member and one for unavailable users, followed by a
 // list of events.
-func timeline(r *witness.Report, actions []Action) string {
+func timeline(r *checker.Report, actions []Action) string {
 	var b strings.Builder
 	zero := r.Since
 	if len(actions) > 0 {
@@ -35,13 +35,13 @@ const (
 
 // strips charts the number of replies from each member and the number of unavailable
 // users.
-func strips(b *strings.Builder, r *witness.Report, zero time.Time) {
+func strips(b *strings.Builder, r *checker.Report, zero time.Time) {
 	if len(r.Cells) == 0 {
 		b.WriteString("  no activity\n")
 		return
 	}
 	first, last := r.Cells[0].At, r.Cells[len(r.Cells)-1].At
-	columns := int(last.Sub(first)/witness.Tick) + 1
+	columns := int(last.Sub(first)/checker.Tick) + 1
 	each := (columns + width - 1) / width // cells per column
 	columns = (columns + each - 1) / each
 	answers, silent := make(map[string][]int), make([]int, columns)
@@ -49,8 +49,8 @@ func strips(b *strings.Builder, r *witness.Report, zero time.Time) {
 		answers[name] = make([]int, columns)
 	}
 	for _, c := range r.Cells {
-		at := int(c.At.Sub(first)/witness.Tick) / each
-		silent[at] = max(silent[at], c.Unheard)
+		at := int(c.At.Sub(first)/checker.Tick) / each
+		silent[at] = max(silent[at], c.Unavailable)
 		for member, n := range c.Answers {
 			if row, ok := answers[member]; ok {
 				row[at] += n
@@ -66,10 +66,10 @@ func strips(b *strings.Builder, r *witness.Report, zero time.Time) {
 	}
 	fmt.Fprintf(b, "  %-11s %s\n", "unavailable", bars(silent, max(r.Users/3, slices.Max(silent), 1)))
 	ruler := []rune(strings.Repeat(" ", columns))
-	if at := int(zero.Sub(first)/witness.Tick) / each; at >= 0 && at < columns {
+	if at := int(zero.Sub(first)/checker.Tick) / each; at >= 0 && at < columns {
 		ruler[at] = '^'
 	}
-	fmt.Fprintf(b, "  %-11s %s  each column is %v\n", "", string(ruler), time.Duration(each)*witness.Tick)
+	fmt.Fprintf(b, "  %-11s %s  each column is %v\n", "", string(ruler), time.Duration(each)*checker.Tick)
 }
 
 func bars(values []int, most int) string {
@@ -93,7 +93,7 @@ type event struct {
 }
 
 // events returns the actions and their effects in chronological order.
-func events(r *witness.Report, actions []Action) []event {
+func events(r *checker.Report, actions []Action) []event {
 	var all []event
 	for _, a := range actions {
 		what := fmt.Sprint(a.Verb, " ", a.Who)
@@ -110,7 +110,7 @@ func events(r *witness.Report, actions []Action) []event {
 	return all
 }
 
-func views(r *witness.Report) []event {
+func views(r *checker.Report) []event {
 	var all []event
 	for _, v := range r.Views {
 		var gone []string
@@ -132,10 +132,10 @@ func views(r *witness.Report) []event {
 const waveGap = 2 * time.Second
 
 // waves summarizes each burst of activations on a member as one event.
-func waves(r *witness.Report) []event {
+func waves(r *checker.Report) []event {
 	var all []event
 	for _, name := range Members {
-		var w witness.Wave
+		var w checker.Wave
 		end := func() {
 			if w.N > 0 {
 				all = append(all, event{w.First, name, fmt.Sprintf("activates %d users within %s", w.N, seconds(w.Last.Sub(w.First)))})
@@ -158,7 +158,7 @@ func waves(r *witness.Report) []event {
 }
 
 // outages returns events for the start and end of each outage.
-func outages(r *witness.Report) []event {
+func outages(r *checker.Report) []event {
 	var all []event
 	for _, g := range r.Gaps() {
 		all = append(all, event{g.From, "client", fmt.Sprintf("outage begins, affecting %d users", g.Users)})
@@ -172,10 +172,10 @@ func outages(r *witness.Report) []event {
 // shown is the number of violations of each kind that the timeline lists.
 const shown = 3
 
-func violations(r *witness.Report) []event {
+func violations(r *checker.Report) []event {
 	var all []event
-	n := map[witness.Kind]int{}
-	for _, b := range r.Breaches {
+	n := map[checker.Kind]int{}
+	for _, b := range r.Violations {
 		if n[b.Kind]++; n[b.Kind] <= shown {
 			all = append(all, event{b.At, "VIOLATED", fmt.Sprintf("%s, user/%s: %s", b.Kind, b.User, b.Text)})
 		}

@@ -169,7 +169,7 @@ func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
 	defer cancel()
 	for {
 		r, err := l.Report(ctx, time.Now())
-		if err == nil && len(r.Members) == len(Members) && r.Unheard == 0 && len(r.Homes) == r.Users && r.Users > 0 {
+		if err == nil && len(r.Members) == len(Members) && r.Unavailable == 0 && len(r.Homes) == r.Users && r.Users > 0 {
 			return nil
 		}
 		select {
@@ -183,7 +183,7 @@ func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
 		case r != nil:
 			return fmt.Errorf("after %v, the client sees %s, and %d of %d users are unavailable; run \"go tool workshop "+
 				"lab status\" for details",
-				timeout, strings.Join(r.Members, ", "), r.Unheard, r.Users)
+				timeout, strings.Join(r.Members, ", "), r.Unavailable, r.Users)
 		}
 		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to retry", timeout)
 	}

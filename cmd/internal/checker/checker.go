@@ -1,4 +1,4 @@
-// Package witness is the lab's invariant checker. It checks a cluster from the outside,
+// Package checker is the lab's invariant checker. It checks a cluster from the outside,
 // using a client's requests and replies and the activations' accesses to the ledger. All
 // events are timestamped with the checker's own clock.
 //
@@ -8,9 +8,9 @@
 // if the ledger accepts one of its writes. A rejected write is not a violation, because a
 // process can be paused between its last lease check and its write.
 //
-// A [Witness] is safe for concurrent use. It starts no goroutines and discards events
+// A [Checker] is safe for concurrent use. It starts no goroutines and discards events
 // older than 30 minutes.
-package witness
+package checker
 
 import (
 	"fmt"
@@ -26,12 +26,12 @@ import (
 const Slow = 300 * time.Millisecond
 
 const (
-	retention   = 30 * time.Minute
-	maxBreaches = 10_000
+	retention     = 30 * time.Minute
+	maxViolations = 10_000
 )
 
-// A Witness records events and checks them for violations.
-type Witness struct {
+// A Checker records events and checks them for violations.
+type Checker struct {
 	userCount int // number of users under load
 
 	mu          sync.Mutex // guards the fields below
@@ -39,7 +39,7 @@ type Witness struct {
 	unavailable int
 	cells       []Cell
 	outages     []Outage
-	breaches    []Breach
+	violations  []Violation
 	views       []View
 }
 
@@ -61,7 +61,7 @@ type begun struct {
 }
 
 // New returns a checker for the given number of users.
-func New(users int) *Witness { return &Witness{userCount: users, users: make(map[string]*user)} }
+func New(users int) *Checker { return &Checker{userCount: users, users: make(map[string]*user)} }
 
 // An Answer is a user's reply.
 type Answer struct {
@@ -72,7 +72,7 @@ type Answer struct {
 
 // Answered records the reply to a request made at the time sent. If wrote is true, the
 // reply acknowledges a write.
-func (w *Witness) Answered(sent time.Time, a Answer, wrote bool) {
+func (w *Checker) Answered(sent time.Time, a Answer, wrote bool) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -102,21 +102,21 @@ func (w *Witness) Answered(sent time.Time, a Answer, wrote bool) {
 }
 
 // check checks a reply for violations.
-func (w *Witness) check(u *user, now, sent time.Time, a Answer) {
+func (w *Checker) check(u *user, now, sent time.Time, a Answer) {
 	from, known := u.begun[a.Claim.Activation]
 	switch newest := u.newest; {
 	case !known:
-		w.breach(now, Stale, a.Claim, "reply from an activation that never loaded its state")
+		w.violation(now, Stale, a.Claim, "reply from an activation that never loaded its state")
 	case from.index < newest.index && newest.at.Before(sent):
-		w.breach(now, Stale, a.Claim, "%s replied to a request sent %v after %s took over%s",
+		w.violation(now, Stale, a.Claim, "%s replied to a request sent %v after %s took over%s",
 			a.Claim.Member, sent.Sub(newest.at).Round(time.Millisecond), other(a.Claim, newest.claim), tokens(a.Claim, newest.claim))
-		w.breach(now, Overlap, a.Claim, "%s and %s both replied", a.Claim.Member, other(a.Claim, newest.claim))
+		w.violation(now, Overlap, a.Claim, "%s and %s both replied", a.Claim.Member, other(a.Claim, newest.claim))
 	}
 	if a.Recorded < u.recorded {
-		w.breach(now, Lost, a.Claim, "write %d was acknowledged, but %s has seen only write %d", u.recorded, a.Claim.Member, a.Recorded)
+		w.violation(now, Lost, a.Claim, "write %d was acknowledged, but %s has seen only write %d", u.recorded, a.Claim.Member, a.Recorded)
 	}
 	if a.Visits > 0 && a.Visits <= u.visits {
-		w.breach(now, Forgotten, a.Claim, "visit %d was acknowledged, but %s "+
+		w.violation(now, Forgotten, a.Claim, "visit %d was acknowledged, but %s "+
 			"counted the next visit as %d", u.visits, a.Claim.Member, a.Visits)
 	}
 }
@@ -147,7 +147,7 @@ const (
 )
 
 // Failed records the failure of a request made to the named user at the time sent.
-func (w *Witness) Failed(name string, sent time.Time, o Outcome) {
+func (w *Checker) Failed(name string, sent time.Time, o Outcome) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -165,22 +165,22 @@ func (w *Witness) Failed(name string, sent time.Time, o Outcome) {
 	}
 }
 
-func (w *Witness) startOutage(u *user, now, since time.Time) {
+func (w *Checker) startOutage(u *user, now, since time.Time) {
 	u.downSince = since
 	w.unavailable++
 	c := w.cell(now)
-	c.Unheard = max(c.Unheard, w.unavailable)
+	c.Unavailable = max(c.Unavailable, w.unavailable)
 }
 
 // Saw records a cluster view.
-func (w *Witness) Saw(epoch uint64, members []string) {
+func (w *Checker) Saw(epoch uint64, members []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.views = append(w.views, View{At: time.Now(), Epoch: epoch, Members: slices.Sorted(slices.Values(members))})
 }
 
 // Began implements [ledger.Observer].
-func (w *Witness) Began(c ledger.Claim) {
+func (w *Checker) Began(c ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -203,30 +203,30 @@ func (w *Witness) Began(c ledger.Claim) {
 }
 
 // Wrote implements [ledger.Observer].
-func (w *Witness) Wrote(c, _ ledger.Claim) {
+func (w *Checker) Wrote(c, _ ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	u := w.user(c.User)
 	if from, known := u.begun[c.Activation]; known && from.index < u.newest.index {
-		w.breach(now, Overlap, c, "a write by %s was accepted %v after %s took over", c.Member,
+		w.violation(now, Overlap, c, "a write by %s was accepted %v after %s took over", c.Member,
 			now.Sub(u.newest.at).Round(time.Millisecond), other(c, u.newest.claim))
 	}
 }
 
 // Refused implements [ledger.Observer].
-func (w *Witness) Refused(ledger.Claim, ledger.Claim) {
+func (w *Checker) Refused(ledger.Claim, ledger.Claim) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cell(time.Now()).Counts.Refused++
 }
 
 // Report returns the recorded events from since until now.
-func (w *Witness) Report(since time.Time) *Report {
+func (w *Checker) Report(since time.Time) *Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	r := &Report{Since: since, Until: now, Users: w.userCount, Unheard: w.unavailable, Homes: make(map[string]string)}
+	r := &Report{Since: since, Until: now, Users: w.userCount, Unavailable: w.unavailable, Homes: make(map[string]string)}
 	if len(w.views) > 0 {
 		last := w.views[len(w.views)-1]
 		r.Epoch, r.Members = last.Epoch, last.Members
@@ -246,7 +246,7 @@ func (w *Witness) Report(since time.Time) *Report {
 		}
 	}
 	r.Outages = append(r.Outages, after(w.outages, since, func(o Outage) time.Time { return o.To })...)
-	r.Breaches = after(w.breaches, since, func(b Breach) time.Time { return b.At })
+	r.Violations = after(w.violations, since, func(b Violation) time.Time { return b.At })
 	r.Views = after(w.views, since, func(v View) time.Time { return v.At })
 	return r
 }
@@ -262,7 +262,7 @@ func after[T any](all []T, since time.Time, at func(T) time.Time) []T {
 	return some
 }
 
-func (w *Witness) user(name string) *user {
+func (w *Checker) user(name string) *user {
 	u := w.users[name]
 	if u == nil {
 		u = &user{begun: make(map[string]begun)}
@@ -272,26 +272,26 @@ func (w *Witness) user(name string) *user {
 }
 
 // cell returns the cell for now. Starting a new cell also discards expired events.
-func (w *Witness) cell(now time.Time) *Cell {
+func (w *Checker) cell(now time.Time) *Cell {
 	at := now.Truncate(Tick)
 	if n := len(w.cells); n == 0 || w.cells[n-1].At.Before(at) {
 		w.discardBefore(now.Add(-retention))
-		w.cells = append(w.cells, Cell{At: at, Unheard: w.unavailable})
+		w.cells = append(w.cells, Cell{At: at, Unavailable: w.unavailable})
 	}
 	return &w.cells[len(w.cells)-1]
 }
 
-func (w *Witness) discardBefore(before time.Time) {
+func (w *Checker) discardBefore(before time.Time) {
 	if len(w.cells) == 0 || w.cells[0].At.After(before) {
 		return
 	}
 	w.cells = slices.DeleteFunc(w.cells, func(c Cell) bool { return c.At.Before(before) })
 	w.outages = slices.DeleteFunc(w.outages, func(o Outage) bool { return o.To.Before(before) })
-	w.breaches = slices.DeleteFunc(w.breaches, func(b Breach) bool { return b.At.Before(before) })
+	w.violations = slices.DeleteFunc(w.violations, func(b Violation) bool { return b.At.Before(before) })
 }
 
-func (w *Witness) breach(now time.Time, kind Kind, c ledger.Claim, format string, args ...any) {
-	if len(w.breaches) < maxBreaches {
-		w.breaches = append(w.breaches, Breach{At: now, Kind: kind, User: c.User, Member: c.Member, Text: fmt.Sprintf(format, args...)})
+func (w *Checker) violation(now time.Time, kind Kind, c ledger.Claim, format string, args ...any) {
+	if len(w.violations) < maxViolations {
+		w.violations = append(w.violations, Violation{At: now, Kind: kind, User: c.User, Member: c.Member, Text: fmt.Sprintf(format, args...)})
 	}
 }

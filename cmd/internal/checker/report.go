@@ -1,4 +1,4 @@
-package witness
+package checker
 
 import (
 	"slices"
@@ -10,26 +10,26 @@ const Tick = 250 * time.Millisecond
 
 // A Report describes what a client observed between Since and Until.
 type Report struct {
-	Since    time.Time         `json:"since"`
-	Until    time.Time         `json:"until"`
-	Users    int               `json:"users"`   // number of users under load
-	Unheard  int               `json:"unheard"` // number of users that are unavailable at Until
-	Epoch    uint64            `json:"epoch"`   // epoch of the view at Until
-	Members  []string          `json:"members"` // members of that view
-	Homes    map[string]string `json:"homes"`   // maps each user to the member that last replied for it
-	Cells    []Cell            `json:"cells"`   // in time order; empty cells are omitted
-	Outages  []Outage          `json:"outages"`
-	Breaches []Breach          `json:"breaches"`
-	Views    []View            `json:"views"`
+	Since       time.Time         `json:"since"`
+	Until       time.Time         `json:"until"`
+	Users       int               `json:"users"`   // number of users under load
+	Unavailable int               `json:"unheard"` // number of users that are unavailable at Until
+	Epoch       uint64            `json:"epoch"`   // epoch of the view at Until
+	Members     []string          `json:"members"` // members of that view
+	Homes       map[string]string `json:"homes"`   // maps each user to the member that last replied for it
+	Cells       []Cell            `json:"cells"`   // in time order; empty cells are omitted
+	Outages     []Outage          `json:"outages"`
+	Violations  []Violation       `json:"breaches"`
+	Views       []View            `json:"views"`
 }
 
 // A Cell holds the events of one [Tick].
 type Cell struct {
-	At      time.Time       `json:"at"`                // start of the tick
-	Answers map[string]int  `json:"answers,omitempty"` // number of replies per member
-	Begun   map[string]Wave `json:"begun,omitempty"`   // new activations per member
-	Counts  Counts          `json:"counts,omitzero"`
-	Unheard int             `json:"unheard,omitempty"` // peak number of unavailable users
+	At          time.Time       `json:"at"`                // start of the tick
+	Answers     map[string]int  `json:"answers,omitempty"` // number of replies per member
+	Begun       map[string]Wave `json:"begun,omitempty"`   // new activations per member
+	Counts      Counts          `json:"counts,omitzero"`
+	Unavailable int             `json:"unheard,omitempty"` // peak number of unavailable users
 }
 
 // A Wave is a number of new activations, with the start times of the first and the last.
@@ -95,8 +95,8 @@ const (
 	Forgotten Kind = "lost visit"
 )
 
-// A Breach is one violation of a guarantee.
-type Breach struct {
+// A Violation is one occasion on which a guarantee did not hold.
+type Violation struct {
 	At     time.Time `json:"at"`
 	Kind   Kind      `json:"kind"`
 	User   string    `json:"user"`
@@ -125,8 +125,8 @@ func (r *Report) Shift(d time.Duration) {
 	for i := range r.Outages {
 		move(&r.Outages[i].From, &r.Outages[i].To)
 	}
-	for i := range r.Breaches {
-		move(&r.Breaches[i].At)
+	for i := range r.Violations {
+		move(&r.Violations[i].At)
 	}
 	for i := range r.Views {
 		move(&r.Views[i].At)
@@ -146,7 +146,7 @@ func (r *Report) Total() Counts {
 // each affected user once.
 func (r *Report) Broken(kind Kind) int {
 	n, users := 0, map[string]bool{}
-	for _, b := range r.Breaches {
+	for _, b := range r.Violations {
 		if b.Kind == kind {
 			n++
 			users[b.User] = true
@@ -167,15 +167,15 @@ func (r *Report) On() map[string]int {
 	return n
 }
 
-// Silence summarizes outages by the number of affected users and the outages' durations.
-type Silence struct {
+// OutageSummary summarizes outages by the number of affected users and the outages' durations.
+type OutageSummary struct {
 	Users   int
 	Longest time.Duration
 	Median  time.Duration
 }
 
-// Silence summarizes the report's outages. It returns the zero value if there are none.
-func (r *Report) Silence() Silence {
+// OutageSummary summarizes the report's outages. It returns the zero value if there are none.
+func (r *Report) OutageSummary() OutageSummary {
 	users := map[string]bool{}
 	var each []time.Duration
 	for _, o := range r.Outages {
@@ -183,10 +183,10 @@ func (r *Report) Silence() Silence {
 		each = append(each, r.end(o).Sub(o.From))
 	}
 	if len(each) == 0 {
-		return Silence{}
+		return OutageSummary{}
 	}
 	slices.Sort(each)
-	return Silence{Users: len(users), Longest: each[len(each)-1], Median: each[len(each)/2]}
+	return OutageSummary{Users: len(users), Longest: each[len(each)-1], Median: each[len(each)/2]}
 }
 
 // end returns the time at which o ended, or Until if o is ongoing.
