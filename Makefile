@@ -57,12 +57,15 @@ lab-down: $(WORKSHOP) ### Stop the lab and remove its containers
 
 SLIDES ?= 127.0.0.1:3999
 
-.PHONY: slides
+.PHONY: slides slides-pdf
 slides: ### Serve the slides with speaker notes
-	@$(GO) build -C slides -o $(ABS_BIN)/ golang.org/x/tools/cmd/present
-	@echo 'Open http://$(SLIDES)/chapter4.slide'
-	@$(BIN)/present -http=$(SLIDES) -content=slides -notes -play=false || \
+	@$(GO) build -C slides -o $(ABS_BIN)/ ./cmd/slides
+	@echo 'Open http://$(SLIDES)/'
+	@$(BIN)/slides -http=$(SLIDES) || \
 		{ echo 'If the address is in use, run: make slides SLIDES=127.0.0.1:4000'; exit 1; }
+slides-pdf: ## Export the slides to .bin/slides-pdf (needs Chromium)
+	@$(GO) build -C slides -o $(ABS_BIN)/ ./cmd/slides
+	@$(BIN)/slides -pdf=$(BIN)/slides-pdf
 
 .PHONY: test
 test: ### Run the tests that need only Go (exercises excluded)

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// agendas checks the tables of the file that have the columns at, minutes and
-// what: each row begins when the one before ends, all last as long as the
-// heading says, and slides and exercises as long as they do themselves.
-func agendas(file string, decks []*Deck, exercises map[string]int) ([]Fault, error) {
+// checkAgendas checks each table in file that has the columns Start, Minutes and Activity.
+// Every row must start when the previous one ends, the total must match the table's heading,
+// and slides and exercises must get the time that their notes and manifests specify.
+func checkAgendas(file string, decks []*Deck, exercises map[string]int) ([]Problem, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
@@ -30,72 +30,72 @@ func agendas(file string, decks []*Deck, exercises map[string]int) ([]Fault, err
 	}
 	a.end()
 	if a.tables == 0 {
-		a.fault(1, "there is no agenda")
+		a.report(1, "no agendas found")
 	}
-	return a.faults, nil
+	return a.problems, nil
 }
 
-// agenda is the table that is being read.
+// An agenda holds the state of checkAgendas as it reads a file.
 type agenda struct {
 	file      string
 	decks     []*Deck
-	exercises map[string]int // minutes by number
+	exercises map[string]int // minutes, by exercise number
 
 	heading string
-	at      int // its line
+	at      int // line number of the heading
 	line    int
-	begun   bool
-	minutes int // so far
+	inTable bool
+	minutes int // total of the rows read so far
 
-	tables int
-	faults []Fault
+	tables   int
+	problems []Problem
 }
 
-func (a *agenda) fault(line int, format string, args ...any) {
-	a.faults = append(a.faults, Fault{a.file, line, fmt.Sprintf(format, args...)})
+func (a *agenda) report(line int, format string, args ...any) {
+	a.problems = append(a.problems, Problem{a.file, line, fmt.Sprintf(format, args...)})
 }
 
-// end checks the sum of the table that has ended, if there was one.
+// end checks the total of the current table, if there is one.
 func (a *agenda) end() {
-	if a.begun {
+	if a.inTable {
 		a.tables++
 		match := regexp.MustCompile(`(\d+) minutes`).FindStringSubmatch(a.heading)
 		if match == nil || match[1] != strconv.Itoa(a.minutes) {
-			a.fault(a.at, "the rows last %d minutes, and the heading says %q", a.minutes, a.heading)
+			a.report(a.at, "the rows add up to %d minutes, but the heading is %q", a.minutes, a.heading)
 		}
 	}
-	a.begun, a.minutes = false, 0
+	a.inTable, a.minutes = false, 0
 }
 
-// row checks a row, if it is one of an agenda.
-func (a *agenda) row(at, minutes, what string) {
-	if at == "at" && minutes == "minutes" {
-		a.begun = true
+// row checks one table row. It ignores tables that are not agendas.
+func (a *agenda) row(at, minutes, activity string) {
+	if at == "Start" && minutes == "Minutes" {
+		a.inTable = true
 		return
 	}
 	n, err := strconv.Atoi(minutes)
-	if !a.begun || err != nil {
+	if !a.inTable || err != nil {
 		return
 	}
 	if want := fmt.Sprintf("%d:%02d", a.minutes/60, a.minutes%60); at != want {
-		a.fault(a.line, "this begins at %s, not at %s", want, at)
+		a.report(a.line, "the row should start at %s, not %s", want, at)
 	}
 	a.minutes += n
-	if needs, known := a.needs(what); known && needs != n {
-		a.fault(a.line, "%s: that takes %d minutes, not %d", what, needs, n)
+	if want, known := a.duration(activity); known && want != n {
+		a.report(a.line, "%s should take %d minutes, not %d", activity, want, n)
 	}
 }
 
-// needs is how long something takes, if that is known.
-func (a *agenda) needs(what string) (minutes int, known bool) {
-	if id, ok := strings.CutPrefix(what, "exercise "); ok {
+// duration returns the length of an activity that is an exercise or a range of slides.
+func (a *agenda) duration(activity string) (minutes int, known bool) {
+	if id, ok := strings.CutPrefix(activity, "Exercise "); ok {
 		minutes, known = a.exercises[id]
 		if !known {
-			a.fault(a.line, "there is no exercise %s", id)
+			a.report(a.line, "unknown exercise %s", id)
 		}
 		return minutes, known
 	}
-	names, ok := strings.CutPrefix(what, "slides *")
+	names, ok := strings.CutPrefix(activity, "Slides *")
 	if !ok {
 		return 0, false
 	}
@@ -109,17 +109,17 @@ func (a *agenda) needs(what string) (minutes int, known bool) {
 			continue
 		}
 		for _, s := range d.Slides[from : to+1] {
-			if s.Exercise() == "" {
+			if s.Heading().Kind != "Exercise" {
 				minutes += s.Minutes
 			}
 		}
 		return minutes, true
 	}
-	a.fault(a.line, "no deck has slides %q to %q", first, last)
+	a.report(a.line, "no deck has slides %q to %q", first, last)
 	return 0, false
 }
 
-// slide is where the slide with that title is, or -1.
+// slide returns the index of the slide with the given title, or -1 if there is none.
 func (d *Deck) slide(title string) int {
 	return slices.IndexFunc(d.Slides, func(s Slide) bool { return s.Title == title })
 }

@@ -1,70 +1,72 @@
-// Package slides checks the decks beside it: the excerpts of code are found and
-// short, every slide has notes that begin with its minutes, and the agendas of
-// INSTRUCTOR.md add up.
+// Package slides renders the workshop's slide decks and checks them.
 //
-// It starts no goroutine. A [Fault] is for whoever writes slides; an error says
-// that a file could not be read at all, or where present could not. Read deck.go,
-// then agenda.go. The package's test is its only user.
+// The decks are written in the Markdown format of [present]. [Read] parses a deck and
+// checks its speaker notes and code excerpts, and [Handler] serves the decks with the
+// workshop's theme. The package's tests also check the agendas in INSTRUCTOR.md. See
+// README.md for the conventions that a deck must follow.
 package slides
 
 import (
 	"bytes"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/tools/present"
 )
 
-const (
-	maxLines   = 18 // of code in an excerpt
-	maxColumns = 97 // of a line, with tabs of four: more is cut off
-)
-
-// tested is where code is that some test runs; what else lies in a chapter is the
-// learner's.
-var tested = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/programs)/`)
-
-// Fault is what is wrong in a line of a file.
-type Fault struct {
+// A Problem is a mistake at a line of a deck or an agenda.
+type Problem struct {
 	File string
 	Line int
 	Text string
 }
 
-func (f Fault) String() string { return fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Text) }
+// String returns the problem in the form "file:line: text".
+func (p Problem) String() string { return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text) }
 
-// Deck is a presentation.
+// A Deck is the presentation for one chapter.
 type Deck struct {
-	File   string
-	Slides []Slide
-	faults []Fault
+	File     string
+	Title    string
+	Subtitle string
+	Slides   []Slide
+	Problems []Problem
 }
 
-// Slide is one slide of a Deck.
+// A Slide is one slide of a [Deck].
 type Slide struct {
 	Title   string
-	Line    int // of its title
-	Minutes int // 0 if the notes do not say
+	Line    int // line number of the title
+	Minutes int // 0 if the notes don't give a duration
+	Notes   []string
+	Elems   []present.Elem
 }
 
-// Exercise returns the number of the exercise that the slide is for, as in 4.1,
-// or "".
-func (s Slide) Exercise() string {
-	rest, ok := strings.CutPrefix(s.Title, "Exercise ")
-	id, _, named := strings.Cut(rest, ": ")
-	if !ok || !named {
-		return ""
+var (
+	exerciseTitle = regexp.MustCompile(`^(Exercise|Debrief) (\d+\.\d+): (.+)`)
+	notesMinutes  = regexp.MustCompile(`^([1-9]\d*) min\. \S`)
+)
+
+// A Heading is a slide's title, split into its parts.
+type Heading struct {
+	Kind     string // "Exercise", "Debrief", or empty for any other slide
+	Exercise string // exercise number, such as "4.1"
+	Text     string
+}
+
+// Heading splits a title such as "Exercise 4.1: Kinds".
+func (s Slide) Heading() Heading {
+	if m := exerciseTitle.FindStringSubmatch(s.Title); m != nil {
+		return Heading{Kind: m[1], Exercise: m[2], Text: m[3]}
 	}
-	return id
+	return Heading{Text: s.Title}
 }
 
-// Read reads a deck and the code that it shows. Where present gives up, as on a
-// marker that is lost, the error has file and line.
+// Read parses a deck and loads its code excerpts. It returns an error if the deck can't be
+// parsed or an excerpt can't be found. Other mistakes are reported in [Deck.Problems].
 func Read(file string) (*Deck, error) {
 	source, err := os.ReadFile(file)
 	if err != nil {
@@ -74,10 +76,10 @@ func Read(file string) (*Deck, error) {
 	if err != nil {
 		return nil, fmt.Errorf("slides: %w", err)
 	}
-	d := &Deck{File: file}
-	titles := d.typed(string(source))
+	d := &Deck{File: file, Title: doc.Title, Subtitle: doc.Subtitle}
+	titles := d.scan(string(source))
 	if len(titles) != len(doc.Sections) {
-		return nil, fmt.Errorf("slides: %s has %d titles, and present sees %d slides", file, len(titles), len(doc.Sections))
+		return nil, fmt.Errorf("slides: %s has %d titles, but present found %d slides", file, len(titles), len(doc.Sections))
 	}
 	for i, section := range doc.Sections {
 		d.add(section, titles[i])
@@ -85,71 +87,46 @@ func Read(file string) (*Deck, error) {
 	return d, nil
 }
 
-func (d *Deck) fault(line int, format string, args ...any) {
-	d.faults = append(d.faults, Fault{d.File, line, fmt.Sprintf(format, args...)})
+func (d *Deck) report(line int, format string, args ...any) {
+	d.Problems = append(d.Problems, Problem{d.File, line, fmt.Sprintf(format, args...)})
 }
 
-// typed looks at what was typed in, and returns the lines of the titles. Code
-// must not be: it would be nobody's, and rot.
-func (d *Deck) typed(source string) (titles []int) {
-	inside := false
+// scan returns the line numbers of the slide titles. It also reports inline code blocks,
+// which are never compiled and would go out of date.
+func (d *Deck) scan(source string) (titles []int) {
+	fenced := false
 	for i, line := range strings.Split(source, "\n") {
-		fence, isFence := strings.CutPrefix(line, "```")
 		switch {
-		case isFence:
-			if inside = !inside; inside && fence != "text" {
-				d.fault(i+1, "a block of %q was typed in: show code with .code, and drawings as text", fence)
+		case strings.HasPrefix(line, "```"):
+			if fenced = !fenced; fenced {
+				d.report(i+1, "fenced code block; use .code for code and .image for diagrams")
 			}
-		case inside && utf8.RuneCountInString(line) > maxColumns:
-			d.fault(i+1, "a line of a drawing has %d columns; %d fit", utf8.RuneCountInString(line), maxColumns)
-		case inside:
+		case fenced:
 		case strings.HasPrefix(line, "## "):
 			titles = append(titles, i+1)
 		case strings.HasPrefix(line, "\t"), strings.HasPrefix(line, "    "):
-			d.fault(i+1, "an indented block was typed in: show code with .code, and drawings as text")
+			d.report(i+1, "indented code block; use .code for code and .image for diagrams")
 		}
 	}
 	return titles
 }
 
-// add adds a slide that present has read.
+// add checks a parsed slide and appends it to d.
 func (d *Deck) add(section present.Section, line int) {
-	s := Slide{Title: section.Title, Line: line}
-	minutes := regexp.MustCompile(`^([1-9]\d*) min\. \S`)
-	if len(section.Notes) == 0 {
-		d.fault(line, "%q has no notes for the speaker", s.Title)
-	} else if match := minutes.FindStringSubmatch(section.Notes[0]); match == nil {
-		d.fault(line, `the notes of %q do not begin with minutes, as in ": 3 min. Ask…"`, s.Title)
+	s := Slide{Title: section.Title, Line: line, Notes: section.Notes, Elems: section.Elem}
+	if len(s.Notes) == 0 {
+		d.report(line, "%q has no speaker notes", s.Title)
+	} else if m := notesMinutes.FindStringSubmatch(s.Notes[0]); m == nil {
+		d.report(line, `the notes of %q must begin with a duration, as in ": 3 min. Ask…"`, s.Title)
 	} else {
-		s.Minutes, _ = strconv.Atoi(match[1])
+		s.Minutes, _ = strconv.Atoi(m[1])
 	}
-	for _, e := range section.Elem {
+	for _, e := range s.Elems {
 		if code, ok := e.(present.Code); ok {
-			d.code(s, code)
+			if err := checkExcerpt(code); err != nil {
+				d.report(line, "%v", err)
+			}
 		}
 	}
 	d.Slides = append(d.Slides, s)
-}
-
-// code checks one excerpt.
-func (d *Deck) code(s Slide, code present.Code) {
-	lines := strings.Split(strings.TrimSuffix(string(code.Raw), "\n"), "\n")
-	if len(lines) > maxLines {
-		d.fault(s.Line, "%d lines of %s are too many to read; %d at most", len(lines), code.FileName, maxLines)
-	}
-	for _, line := range lines {
-		if n := utf8.RuneCountInString(strings.ReplaceAll(line, "\t", "    ")); n > maxColumns {
-			d.fault(s.Line, "a line of %s has %d columns; %d fit: %s", code.FileName, n, maxColumns, strings.TrimSpace(line))
-		}
-		if strings.Contains(line, "//workshop:") {
-			d.fault(s.Line, "an excerpt of %s shows %s", code.FileName, strings.TrimSpace(line))
-		}
-	}
-	if strings.HasPrefix(code.Cmd, ".play") {
-		d.fault(s.Line, ".play runs what no test has run; use .code")
-	}
-	name := filepath.ToSlash(strings.Fields(code.Cmd)[1])
-	if !tested.MatchString(name) {
-		d.fault(s.Line, "code comes from ../solutions, ../pkg or a chapter's programs, not from %s", name)
-	}
 }

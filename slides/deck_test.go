@@ -1,25 +1,29 @@
 package slides
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/tools/present"
 )
 
-// chapter is what the manifest says of one.
+// A chapter is the part of a chapter's manifest that the tests need.
 type chapter struct {
 	ID, Dir, Title string
-	Exercises      []struct {
-		ID, Title string
-		Minutes   int
-	}
+	Exercises      []exercise
+}
+
+type exercise struct {
+	ID, Title string
+	Minutes   int
 }
 
 func chapters(t testing.TB) []chapter {
@@ -37,7 +41,7 @@ func chapters(t testing.TB) []chapter {
 	return all
 }
 
-// read decodes a file of the chapters.
+// read decodes a JSON file in the chapters directory.
 func read(t testing.TB, name string, to any) {
 	t.Helper()
 	data, err := os.ReadFile("../chapters/" + name)
@@ -50,7 +54,7 @@ func read(t testing.TB, name string, to any) {
 }
 
 func TestDecks(t *testing.T) {
-	notes, err := os.ReadFile("INSTRUCTOR.md")
+	guide, err := os.ReadFile("INSTRUCTOR.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,74 +63,80 @@ func TestDecks(t *testing.T) {
 	for _, c := range chapters(t) {
 		d, err := Read(c.Dir + ".slide")
 		if err != nil {
-			t.Error(err)
-			continue
+			t.Fatal(err)
 		}
 		decks = append(decks, d)
-		for _, f := range d.faults {
-			t.Error(f)
+		for _, p := range d.Problems {
+			t.Error(p)
 		}
-		shown := map[string]Slide{}
 		for _, s := range d.Slides {
-			shown[s.Exercise()] = s
 			if other, taken := titles[s.Title]; taken {
-				t.Errorf("%s:%d: %s has a slide %q, too, and agendas name slides by their titles", d.File, s.Line, other, s.Title)
+				t.Errorf("%s:%d: %s also has a slide %q; titles must be unique because agendas refer to them", d.File, s.Line, other, s.Title)
 			}
 			titles[s.Title] = d.File
 		}
 		for _, e := range c.Exercises {
 			minutes[e.ID] = e.Minutes
-			s, ok := shown[e.ID]
-			if !ok {
-				t.Errorf("%s has no slide whose title begins with \"Exercise %s: \"", d.File, e.ID)
-			} else if s.Minutes != e.Minutes {
-				t.Errorf("%s:%d: %q takes %d minutes; the manifest says %d", d.File, s.Line, s.Title, s.Minutes, e.Minutes)
-			}
-			if heading := fmt.Sprintf("\n### %s %s\n", e.ID, e.Title); !strings.Contains(string(notes), heading) {
-				t.Errorf("INSTRUCTOR.md has no heading %q with what people believe", strings.TrimSpace(heading))
+			checkExercise(t, d, e)
+			if entry := fmt.Sprintf("\n- **%s %s.**", e.ID, e.Title); !strings.Contains(string(guide), entry) {
+				t.Errorf("INSTRUCTOR.md has no exercise note that begins with %q", strings.TrimSpace(entry))
 			}
 		}
 	}
-	faults, err := agendas("INSTRUCTOR.md", decks, minutes)
+	problems, err := checkAgendas("INSTRUCTOR.md", decks, minutes)
 	if err != nil {
 		t.Error(err)
 	}
-	for _, f := range faults {
-		t.Error(f)
+	for _, p := range problems {
+		t.Error(p)
 	}
 }
 
-// TestServed has present itself show each deck.
-func TestServed(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "present.exe")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "golang.org/x/tools/cmd/present").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+// checkExercise checks that d has an exercise slide for e, followed by a debrief.
+func checkExercise(t *testing.T, d *Deck, e exercise) {
+	t.Helper()
+	title := fmt.Sprintf("Exercise %s: %s", e.ID, e.Title)
+	i := d.slide(title)
+	if i < 0 {
+		t.Errorf("%s has no slide %q", d.File, title)
+		return
 	}
-	cmd := exec.CommandContext(t.Context(), program, "-http=127.0.0.1:0", "-notes", "-play=false")
-	output, err := cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
+	s := d.Slides[i]
+	if s.Minutes != e.Minutes {
+		t.Errorf("%s:%d: %q takes %d minutes, but the manifest has %d", d.File, s.Line, title, s.Minutes, e.Minutes)
 	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
+	if !slices.ContainsFunc(s.Elems, func(e present.Elem) bool { return e.TemplateName() == "image" }) {
+		t.Errorf("%s:%d: %q has no figure", d.File, s.Line, title)
 	}
-	t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has ended it
-	address := ""
-	for lines := bufio.NewScanner(output); address == "" && lines.Scan(); {
-		_, address, _ = strings.Cut(lines.Text(), "visit ")
+	if i+1 == len(d.Slides) || !strings.HasPrefix(d.Slides[i+1].Title, "Debrief "+e.ID+": ") {
+		t.Errorf("%s:%d: %q is not followed by its debrief", d.File, s.Line, title)
 	}
-	go func() { _, _ = io.Copy(io.Discard, output) }() // ends with the process
+}
+
+func TestHandler(t *testing.T) {
+	server := httptest.NewServer(Handler("."))
+	defer server.Close()
+	index := get(t, server.URL, http.StatusOK)
 	for _, c := range chapters(t) {
-		page := get(t, address+"/"+c.Dir+".slide")
-		for _, want := range []string{"<title>" + c.Title, `<div class="code`, "min. "} {
+		if !strings.Contains(index, `href="`+c.Dir+`.slide"`) {
+			t.Errorf("the index has no link to %s", c.Dir)
+		}
+		page := get(t, server.URL+"/"+c.Dir+".slide", http.StatusOK)
+		for _, want := range []string{"<title>" + c.Title, `<figure class="code`, `class="line hl"`, "<svg", "min. "} {
 			if !strings.Contains(page, want) {
-				t.Errorf("present does not show %q in %s", want, c.Dir)
+				t.Errorf("%s does not contain %q", c.Dir, want)
 			}
 		}
+		if strings.Contains(page, "//workshop:") {
+			t.Errorf("%s shows a //workshop: marker", c.Dir)
+		}
+	}
+	for _, path := range []string{"/chapter9.slide", "/go.mod", "/..%2Fslides%2Fchapter1.slide"} {
+		get(t, server.URL+path, http.StatusNotFound)
 	}
 }
 
-func get(t testing.TB, url string) string {
+func get(t testing.TB, url string, status int) string {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
@@ -138,39 +148,39 @@ func get(t testing.TB, url string) string {
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("%s answers %s, %v\n%s", url, response.Status, err, body)
+	if err != nil || response.StatusCode != status {
+		t.Fatalf("GET %s = %s, %v; want %d\n%s", url, response.Status, err, status, body)
 	}
 	return string(body)
 }
 
-// In the rows ' stands for a backquote.
-func TestDeckFaults(t *testing.T) {
+func TestRead_Problems(t *testing.T) {
 	const good = "# Deck\n\n## Slide\n\ntext\n\n: 3 min. Say it.\n"
 	rows := []struct{ name, deck, want string }{
-		{"a slide", good, ""},
-		{"a drawing", good + "\n'''text\n    a -> b\n'''\n", ""},
-		{"a wide drawing", good + "\n'''text\n" + strings.Repeat("─", 98) + "\n'''\n", "deck.slide:10: a line of a drawing has 98 columns"},
-		{"code of the library", good + "\n.code ../pkg/good.go /^func a/,/^}/\n", ""},
-		{"a lost marker", good + "\n.code ../pkg/good.go /^func gone/,/^}/\n", "deck.slide:9: no match for ^func gone"},
-		{"a moved file", good + "\n.code ../pkg/gone.go /^func a/,/^}/\n", "deck.slide:9: open "},
-		{"no notes", "# Deck\n\n## Slide\n\ntext\n", `deck.slide:3: "Slide" has no notes`},
-		{"no minutes", "# Deck\n\n## Slide\n\ntext\n\n: Say it.\n", `deck.slide:3: the notes of "Slide" do not begin with minutes`},
-		{"code that was typed in", good + "\n'''go\nx := 1\n'''\n", `deck.slide:9: a block of "go" was typed in`},
-		{"code that was indented", good + "\n\tx := 1\n", "deck.slide:9: an indented block was typed in"},
-		{"code from elsewhere", good + "\n.code ../other/good.go /^func a/,/^}/\n", "deck.slide:3: code comes from ../solutions, ../pkg or"},
-		{"a long excerpt", good + "\n.code ../pkg/long.go\n", "deck.slide:3: 19 lines of long.go"},
-		{"a wide excerpt", good + "\n.code ../pkg/wide.go\n", "deck.slide:3: a line of wide.go has 104 columns"},
-		{"the marks of a stub", good + "\n.code ../pkg/marked.go\n", "deck.slide:3: an excerpt of marked.go shows //workshop:solution"},
-		{"a program to run", good + "\n.play ../pkg/good.go /^func a/,/^}/\n", "deck.slide:3: .play runs what no test has run"},
+		{"valid slide", good, ""},
+		{"whole declaration", good + "\n.code ../pkg/good.go /^func a/,/^}/\n", ""},
+		{"marked region", good + "\n.code ../pkg/marked.go /workshop:solution/,/workshop:end/\n", ""},
+		{"partial declaration", good + "\n.code ../pkg/good.go /^func a/\n", "deck.slide:3: the excerpt of good.go is neither"},
+		{"partial region", good + "\n.code ../pkg/marked.go /workshop:solution/,/x/\n", "deck.slide:3: the excerpt of marked.go is neither"},
+		{"no match", good + "\n.code ../pkg/good.go /^func gone/,/^}/\n", "deck.slide:9: no match for ^func gone"},
+		{"missing file", good + "\n.code ../pkg/gone.go /^func a/,/^}/\n", "deck.slide:9: open "},
+		{"missing emphasis", good + "\n.code ../pkg/good.go /^func a/,/^}/ HLgone\n", `has no "gone" to emphasize`},
+		{"no notes", "# Deck\n\n## Slide\n\ntext\n", `deck.slide:3: "Slide" has no speaker notes`},
+		{"no minutes", "# Deck\n\n## Slide\n\ntext\n\n: Say it.\n", `deck.slide:3: the notes of "Slide" must begin with a duration`},
+		{"fenced code", good + "\n```go\nx := 1\n```\n", "deck.slide:9: fenced code block"},
+		{"indented code", good + "\n\tx := 1\n", "deck.slide:9: indented code block"},
+		{"untested code", good + "\n.code ../other/good.go /^func a/,/^}/\n", "deck.slide:3: code must come from ../solutions, ../pkg or"},
+		{"long excerpt", good + "\n.code ../pkg/long.go\n", "deck.slide:3: the excerpt of long.go takes 18 lines"},
+		{"wide excerpt", good + "\n.code ../pkg/wide.go\n", "deck.slide:3: the excerpt of wide.go takes 18 lines"},
+		{"runnable code", good + "\n.play ../pkg/good.go /^func a/,/^}/\n", "deck.slide:3: .play is not supported"},
 	}
 	root := t.TempDir()
 	for name, text := range map[string]string{
 		"pkg/good.go":   "package p\n\nfunc a() {\n}\n",
 		"other/good.go": "package p\n\nfunc a() {\n}\n",
-		"pkg/long.go":   strings.Repeat("// a line\n", 19),
-		"pkg/wide.go":   "\t" + strings.Repeat("x", 100) + "\n",
-		"pkg/marked.go": "\t//workshop:solution\n",
+		"pkg/long.go":   strings.Repeat("var _ int\n", 18),
+		"pkg/wide.go":   strings.Repeat("var "+strings.Repeat("x", 100)+" int\n", 9),
+		"pkg/marked.go": "\t//workshop:solution\n\tx++\n\t//workshop:end\n",
 		"slides/x":      "",
 	} {
 		write(t, filepath.Join(root, filepath.FromSlash(name)), text)
@@ -178,13 +188,13 @@ func TestDeckFaults(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			file := filepath.Join(root, "slides", "deck.slide")
-			write(t, file, strings.ReplaceAll(row.deck, "'", "`"))
+			write(t, file, row.deck)
 			d, err := Read(file)
 			var got []string
 			if err != nil {
 				got = append(got, strings.TrimPrefix(err.Error(), "slides: "))
 			} else {
-				for _, f := range d.faults {
+				for _, f := range d.Problems {
 					got = append(got, f.String())
 				}
 			}
@@ -193,32 +203,32 @@ func TestDeckFaults(t *testing.T) {
 	}
 }
 
-func TestAgendaFaults(t *testing.T) {
-	d := &Deck{Slides: []Slide{{"A", 1, 3}, {"Exercise 4.1: Kinds", 2, 20}, {"B", 3, 4}}}
-	const head = "### 30 minutes\n\n| at | minutes | what |\n|---|---|---|\n"
+func TestCheckAgendas(t *testing.T) {
+	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
+	const head = "### 30 minutes\n\n| Start | Minutes | Activity |\n|---|---|---|\n"
 	rows := []struct{ name, text, want string }{
-		{"it adds up", head + "| 0:00 | 3 | slides *A* |\n| 0:03 | 20 | exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
-		{"a range of slides", head + "| 0:00 | 7 | slides *A* to *B* |\n| 0:07 | 23 | lunch |\n", ""},
+		{"valid agenda", head + "| 0:00 | 3 | Slides *A* |\n| 0:03 | 20 | Exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
+		{"range of slides", head + "| 0:00 | 7 | Slides *A* to *B* |\n| 0:07 | 23 | lunch |\n", ""},
 		{"other tables", head + "| 0:00 | 30 | lunch |\n\n# Other\n\n| cut | gains | say |\n|---|---|---|\n| a | 5 | b |\n", ""},
-		{"a wrong sum", head + "| 0:00 | 31 | lunch |\n", "x.md:1: the rows last 31 minutes"},
-		{"a wrong beginning", head + "| 0:00 | 10 | lunch |\n| 0:11 | 20 | break |\n", "x.md:6: this begins at 0:10, not at 0:11"},
-		{"slides that take longer", head + "| 0:00 | 30 | slides *A* |\n", "x.md:5: slides *A*: that takes 3 minutes, not 30"},
-		{"a slide that is not there", head + "| 0:00 | 30 | slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
-		{"slides from back to front", head + "| 0:00 | 30 | slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
-		{"an exercise that takes longer", head + "| 0:00 | 30 | exercise 4.1 |\n", "x.md:5: exercise 4.1: that takes 20 minutes, not 30"},
-		{"an exercise that is not there", head + "| 0:00 | 30 | exercise 9.9 |\n", "x.md:5: there is no exercise 9.9"},
-		{"no agenda", "# Title\n", "x.md:1: there is no agenda"},
+		{"wrong total", head + "| 0:00 | 31 | lunch |\n", "x.md:1: the rows add up to 31 minutes"},
+		{"wrong start", head + "| 0:00 | 10 | lunch |\n| 0:11 | 20 | break |\n", "x.md:6: the row should start at 0:10, not 0:11"},
+		{"wrong time for slides", head + "| 0:00 | 30 | Slides *A* |\n", "x.md:5: Slides *A* should take 3 minutes, not 30"},
+		{"unknown slide", head + "| 0:00 | 30 | Slides *C* |\n", `x.md:5: no deck has slides "C" to "C"`},
+		{"reversed range", head + "| 0:00 | 30 | Slides *B* to *A* |\n", `x.md:5: no deck has slides "B" to "A"`},
+		{"wrong time for exercise", head + "| 0:00 | 30 | Exercise 4.1 |\n", "x.md:5: Exercise 4.1 should take 20 minutes, not 30"},
+		{"unknown exercise", head + "| 0:00 | 30 | Exercise 9.9 |\n", "x.md:5: unknown exercise 9.9"},
+		{"no agenda", "# Title\n", "x.md:1: no agendas found"},
 	}
 	t.Chdir(t.TempDir())
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			write(t, "x.md", row.text)
-			faults, err := agendas("x.md", []*Deck{d}, map[string]int{"4.1": 20})
+			problems, err := checkAgendas("x.md", []*Deck{d}, map[string]int{"4.1": 20})
 			if err != nil {
 				t.Fatal(err)
 			}
 			var got []string
-			for _, f := range faults {
+			for _, f := range problems {
 				got = append(got, f.String())
 			}
 			expect(t, got, row.want)
@@ -236,13 +246,13 @@ func write(t testing.TB, file, text string) {
 	}
 }
 
-// expect wants no fault, or only one, at the place and with the text of want.
+// expect checks that got is a single problem containing want, or is empty if want is empty.
 func expect(t testing.TB, got []string, want string) {
 	t.Helper()
 	if want == "" && len(got) == 0 {
 		return
 	}
 	if len(got) != 1 || want == "" || !strings.Contains(got[0], want) {
-		t.Errorf("faults = %q, want one with %q", got, want)
+		t.Errorf("problems = %q, want one containing %q", got, want)
 	}
 }

@@ -6,7 +6,17 @@ tool golang.org/x/tools/cmd/present
 
 require golang.org/x/tools v0.52.0
 
+require github.com/dlclark/regexp2/v2 v2.2.1 // indirect
+
 require (
-	github.com/yuin/goldmark v1.4.13 // indirect
+	github.com/alecthomas/chroma/v2 v2.27.0
+	github.com/chromedp/cdproto v0.159.0 // indirect
+	github.com/chromedp/chromedp v0.23.0 // indirect
+	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
+	github.com/protocluster/workshop/tools/browser v0.0.0
+	github.com/yuin/goldmark v1.8.8 // indirect
+	golang.org/x/image v0.49.0
 	golang.org/x/net v0.61.0 // indirect
 )
+
+replace github.com/protocluster/workshop/tools/browser => ../tools/browser

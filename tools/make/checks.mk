@@ -54,7 +54,7 @@ TIMES ?= 300
 CHAPTERS ?=
 MUTATED = $(foreach c,$(CHAPTERS),$(shell sed -n 's/^ *"id": "\($(c)\.[0-9]*\)".*/\1/p' chapters/chapter$(c)/exercises.json))
 
-.PHONY: test-solutions verify-workshop verify-mutants slides-test
+.PHONY: test-solutions verify-workshop verify-mutants slides-test slides-browser-test
 test-solutions: $(WORKSHOP) ## Test the reference solutions with EACH seeds
 	$(WORKSHOP) verify -solutions -seeds=$(EACH) -turn=$(TURN) $(RACE)
 verify-workshop: $(WORKSHOP) ## Check that each exercise rejects its stub and the incorrect solutions
@@ -64,6 +64,8 @@ verify-mutants: $(WORKSHOP) ## Check that the exercise tests catch 90% of the so
 # The results are not cached, because go test does not track files outside the module.
 slides-test: ## Check the slides' code excerpts and the agendas' times
 	$(GO) test -C slides -count=1 ./...
+slides-browser-test: ## Render every slide in Chromium and check its layout
+	$(GO) test -C slides -count=1 -tags=integration -run='^TestBrowser$$' .
 
 # The nested modules that contain code, and the build tags that their checks need.
 MODULES := tools/protogen tools/api tools/browser slides benchmarks exercises_test/lab

@@ -1,0 +1,116 @@
+//go:build integration
+
+package slides
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/protocluster/workshop/tools/browser"
+)
+
+// layoutProblems shows each slide in turn and returns a list of everything that is cut off,
+// too small, or missing.
+const layoutProblems = `(async () => {
+	await Promise.all([...document.fonts].map((font) => font.load()));
+	const problems = [];
+	const outside = (inner, outer) => {
+		const a = inner.getBoundingClientRect(), b = outer.getBoundingClientRect();
+		return a.left < b.left - 1 || a.top < b.top - 1 || a.right > b.right + 1 || a.bottom > b.bottom + 1;
+	};
+	slides.forEach((slide, i) => {
+		show(i);
+		const report = (text) => problems.push("slide " + (i + 1) + ": " + text);
+		const box = slide.getBoundingClientRect();
+		if (Math.round(box.width) !== innerWidth || Math.round(box.height) !== innerHeight) report("does not fill the screen");
+		const frames = [...slide.querySelectorAll("iframe")].map((frame) => frame.contentDocument);
+		for (const e of [slide, ...slide.querySelectorAll("h2, .content, li, pre"), ...frames.map((f) => f.body)]) {
+			if (e.scrollWidth > e.clientWidth + 1 || e.scrollHeight > e.clientHeight + 2) report(e.localName + " overflows");
+		}
+		for (const pre of slide.querySelectorAll("pre")) {
+			if (outside(pre, pre.parentElement)) report("code overflows");
+			const size = parseFloat(getComputedStyle(pre).fontSize);
+			if (size < 19) report("code is only " + size + "px");
+		}
+		for (const svg of slide.querySelectorAll("svg")) {
+			if (svg.clientHeight < 300) report("figure is too small");
+			for (const text of svg.querySelectorAll("text")) {
+				const shape = text.parentElement.querySelector(":scope > rect");
+				if (outside(text, shape)) report("label overflows: " + text.textContent);
+			}
+		}
+		for (const image of slide.querySelectorAll("img")) {
+			if (!image.naturalWidth) report("missing image " + image.src);
+		}
+	});
+	for (const resource of performance.getEntriesByType("resource")) {
+		if (resource.responseStatus !== 200) problems.push("failed to load " + resource.name);
+		if (!resource.name.startsWith(location.origin)) problems.push("needs the network: " + resource.name);
+	}
+	return problems;
+})()`
+
+func TestBrowser(t *testing.T) {
+	server := httptest.NewServer(Handler("."))
+	defer server.Close()
+	for _, screen := range []browser.Screen{{Width: 1280, Height: 720}, {Width: 1920, Height: 1080}} {
+		t.Run(fmt.Sprintf("%dx%d", screen.Width, screen.Height), func(t *testing.T) {
+			tab, closeTab, err := browser.Open(t.Context(), screen)
+			must(t, err)
+			defer closeTab()
+			for _, c := range chapters(t) {
+				must(t, tab.Load(server.URL+"/"+c.Dir+".slide"))
+				for _, problem := range evaluate[[]string](t, tab, layoutProblems) {
+					t.Errorf("%s: %s", c.Dir, problem)
+				}
+			}
+			checkSpeakerNotes(t, tab, server.URL)
+			checkHashingFigure(t, tab, server.URL)
+			for _, message := range tab.Console() {
+				t.Errorf("console: %s", message)
+			}
+		})
+	}
+}
+
+func checkSpeakerNotes(t *testing.T, tab *browser.Tab, url string) {
+	t.Helper()
+	must(t, tab.Load(url+"/chapter1.slide?notes#2"))
+	must(t, tab.Keys(" "))
+	d, err := Read("chapter1.slide")
+	must(t, err)
+	want := fmt.Sprintf("#3 %d min.", d.Slides[1].Minutes) // Slide 1 is the cover.
+	if got := evaluate[string](t, tab, `location.hash + " " + notes.innerText.match(/\d+ min\./)`); got != want {
+		t.Errorf("after pressing the space bar, the notes show %q, want %q", got, want)
+	}
+}
+
+// checkHashingFigure checks that the figure demonstrates what the slide claims.
+func checkHashingFigure(t *testing.T, tab *browser.Tab, url string) {
+	t.Helper()
+	must(t, tab.Load(url+"/figures/hashing.html"))
+	for _, button := range []string{"#add", "#members button"} {
+		must(t, tab.Click(button))
+		rendezvous := evaluate[int](t, tab, `document.querySelectorAll("#rendezvous .moved").length`)
+		modulo := evaluate[int](t, tab, `document.querySelectorAll("#modulo .moved").length`)
+		if rendezvous == 0 || modulo < 2*rendezvous {
+			t.Errorf("clicking %s moved %d identities with rendezvous hashing and %d with modulo hashing; want at least twice as many with modulo",
+				button, rendezvous, modulo)
+		}
+	}
+}
+
+func evaluate[T any](t *testing.T, tab *browser.Tab, expression string) T {
+	t.Helper()
+	v, err := browser.Value[T](tab, expression)
+	must(t, err)
+	return v
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

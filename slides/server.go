@@ -1,0 +1,97 @@
+package slides
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/image/font/gofont/gobold"
+	"golang.org/x/image/font/gofont/gomono"
+	"golang.org/x/image/font/gofont/goregular"
+	"golang.org/x/tools/present"
+)
+
+// Handler returns a handler that serves the decks in dir at /NAME.slide, and a list of
+// them at /. It rereads the files for every request, so edits appear on reload.
+func Handler(dir string) http.Handler {
+	mux := http.NewServeMux()
+	files := http.FileServer(http.Dir(dir))
+	mux.Handle("GET /theme/", files)
+	mux.Handle("GET /figures/", files)
+	for name, font := range map[string][]byte{"regular": goregular.TTF, "bold": gobold.TTF, "mono": gomono.TTF} {
+		mux.HandleFunc("GET /fonts/"+name+".ttf", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(font) })
+	}
+	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
+		decks, err := ReadAll(dir)
+		if err == nil {
+			err = render(w, dir, "index", decks)
+		}
+		writeError(w, err)
+	})
+	mux.HandleFunc("GET /{deck}", func(w http.ResponseWriter, r *http.Request) {
+		name := r.PathValue("deck")
+		if filepath.Ext(name) != ".slide" || filepath.Base(name) != name {
+			http.NotFound(w, r)
+			return
+		}
+		deck, err := Read(filepath.Join(dir, name))
+		if err == nil {
+			err = render(w, dir, "deck", deck)
+		}
+		writeError(w, err)
+	})
+	return mux
+}
+
+// ReadAll reads every deck in dir, in order of file name.
+func ReadAll(dir string) ([]*Deck, error) {
+	names, _ := fs.Glob(os.DirFS(dir), "*.slide") // The pattern is valid.
+	if len(names) == 0 {
+		return nil, fmt.Errorf("slides: no .slide files in %s", dir)
+	}
+	decks := make([]*Deck, len(names))
+	for i, name := range names {
+		var err error
+		if decks[i], err = Read(filepath.Join(dir, name)); err != nil {
+			return nil, err
+		}
+	}
+	return decks, nil
+}
+
+// writeError responds with err, unless it is nil.
+func writeError(w http.ResponseWriter, err error) {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		http.Error(w, err.Error(), http.StatusNotFound)
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	}
+}
+
+// render executes the named template of the theme. It writes nothing if that fails.
+func render[T *Deck | []*Deck](w http.ResponseWriter, dir, name string, data T) error {
+	t, err := template.New("").Funcs(template.FuncMap{
+		"base":    filepath.Base,
+		"excerpt": newExcerpt,
+		// Figures are inlined so that they can use the theme's fonts.
+		"figure": func(image present.Image) (template.HTML, error) {
+			svg, err := fs.ReadFile(os.DirFS(dir), image.URL)
+			return template.HTML(svg), err //nolint:gosec // Figures are part of the repository.
+		},
+	}).ParseFiles(filepath.Join(dir, "theme", "deck.html"))
+	if err != nil {
+		return fmt.Errorf("slides: %w", err)
+	}
+	var page bytes.Buffer
+	if err := t.ExecuteTemplate(&page, name, data); err != nil {
+		return fmt.Errorf("slides: %w", err)
+	}
+	_, _ = page.WriteTo(w) // A failed write means that the browser has disconnected.
+	return nil
+}
