@@ -88,3 +88,67 @@ groups:
           description: >-
             Replace the certificate files; the member reloads them automatically. A member with an
             expired certificate cannot join the cluster.
+
+      - alert: ProtoclusterStateStoreOut
+        expr: protocluster_state_outage_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} in {{ $labels.job }} has been unable to use the state store for {{ $value | humanizeDuration }}."
+          description: Actors cannot load or save state, and reminders and outbox messages are delayed.
+
+      - alert: ProtoclusterStateStoreErrors
+        expr: rate(protocluster_state_errors_total[2m]) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: State store calls from {{ $labels.instance }} in {{ $labels.job }} keep failing.
+          description: See its log for the cause, and check the database.
+
+      - alert: ProtoclusterSavesSlow
+        expr: >-
+          histogram_quantile(0.99,
+            sum by (job, le) (rate(protocluster_state_save_duration_seconds_bucket[2m]))) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 1% of saves in {{ $labels.job }} take over a second.
+          description: Check the database's load, locks and disk.
+
+      - alert: ProtoclusterQueueWaitHigh
+        expr: protocluster_queue_wait_seconds > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Messages on {{ $labels.instance }} in {{ $labels.job }} are queued for up to {{ $value | humanizeDuration }}.
+          description: An actor cannot keep up. Find it with "member admin hot".
+
+      - alert: ProtoclusterOverloaded
+        expr: rate(protocluster_messages_shed_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} in {{ $labels.job }} is rejecting messages because of overload."
+          description: Find the busiest identities with "member admin hot".
+
+      - alert: ProtoclusterRemindersLate
+        expr: max by (job) (protocluster_reminder_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Reminders in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
+          description: List them with "member admin reminders", and check the log for failed deliveries.
+
+      - alert: ProtoclusterOutboxLate
+        expr: max by (job) (protocluster_outbox_age_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Outbox messages in {{ $labels.job }} are up to {{ $value | humanizeDuration }} late.
+          description: Their receivers are failing or overloaded, or no member hosts their kind.
+
+      - alert: ProtoclusterOutboxParked
+        expr: max by (job) (protocluster_outbox_parked_messages) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Outbox messages in {{ $labels.job }} are parked.
+          description: List them with "member admin parked", fix the cause, and then retry or drop them.

@@ -65,3 +65,47 @@ tests:
               summary: m1 in bank has been unable to reach the view store for 45s.
               description: >-
                 Members cannot join, leave or be replaced. After 68 to 73 seconds, strict kinds pause until the store recovers.
+
+  - name: a brief database outage and a burst of load
+    interval: 15s
+    input_series:
+      - {series: 'protocluster_state_outage_seconds{job="bank", instance="m1"}', values: 0x20 12 0x60}
+      - {series: 'protocluster_state_errors_total{job="bank", instance="m1"}', values: 0x20 40x60}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="0.524288"}', values: 0+1000x80}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="2.097152"}', values: 0+1001x80}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+1001x80}
+      - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 0x20 3x4 0x60}
+      - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0x20 500x60}
+      - {series: 'protocluster_reminder_lag_seconds{job="bank", instance="m1"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_outbox_age_seconds{job="bank", instance="m1"}', values: 0x20 90x4 0x60}
+      - {series: 'protocluster_outbox_parked_messages{job="bank", instance="m1"}', values: 0x80}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
+  - name: a lasting database outage and overload
+    interval: 15s
+    input_series:
+      - {series: 'protocluster_state_outage_seconds{job="bank", instance="m1"}', values: 0+15x80}
+      - {series: 'protocluster_state_errors_total{job="bank", instance="m1"}', values: 0+15x80}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="0.524288"}', values: 0+10x80}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="2.097152"}', values: 0+100x80}
+      - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+100x80}
+      - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 3x80}
+      - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0+10x80}
+      - {series: 'protocluster_reminder_lag_seconds{job="bank", instance="m1"}', values: 90x80}
+      - {series: 'protocluster_outbox_age_seconds{job="bank", instance="m1"}', values: 90x80}
+      - {series: 'protocluster_outbox_parked_messages{job="bank", instance="m1"}', values: 1x80}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="ProtoclusterStateStoreOut"}', value: 1}
+          - {labels: '{alertname="ProtoclusterStateStoreErrors"}', value: 1}
+          - {labels: '{alertname="ProtoclusterSavesSlow"}', value: 1}
+          - {labels: '{alertname="ProtoclusterQueueWaitHigh"}', value: 1}
+          - {labels: '{alertname="ProtoclusterOverloaded"}', value: 1}
+          - {labels: '{alertname="ProtoclusterRemindersLate"}', value: 1}
+          - {labels: '{alertname="ProtoclusterOutboxLate"}', value: 1}
+          - {labels: '{alertname="ProtoclusterOutboxParked"}', value: 1}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // collector exports the metrics of one node.
@@ -17,6 +18,7 @@ type collector struct {
 	descs   []*prometheus.Desc // parallel to metrics
 	latency *prometheus.Desc
 	kinds   *prometheus.Desc // latency by kind
+	saves   *prometheus.Desc
 
 	lost, deadLetters atomic.Uint64 // counted since NewCollector
 }
@@ -39,6 +41,7 @@ func NewCollector(node *cluster.Cluster) prometheus.Collector {
 	c.latency = describe("request_duration_seconds", "Latency of requests made by this node, including failed ones. "+
 		"The sum is estimated from the buckets.")
 	c.kinds = describe("kind_request_duration_seconds", "Latency of requests made by this node, by target kind.", "kind")
+	c.saves = describe("state_save_duration_seconds", "Latency of saves to the state store, including retries.")
 	node.System().Events().Subscribe(c.onEvent)
 	return c
 }
@@ -61,12 +64,13 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 	}
 	to <- c.latency
 	to <- c.kinds
+	to <- c.saves
 }
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
 	now := &scrapeState{node: c.node, stats: c.node.Stats(), kinds: c.node.KindStats(), view: c.node.View(),
-		lost: c.lost.Load(), deadLetters: c.deadLetters.Load()}
+		measured: inspect.Of(c.node), lost: c.lost.Load(), deadLetters: c.deadLetters.Load()}
 	for i, m := range c.metrics {
 		kind := prometheus.GaugeValue
 		if m.counter {
@@ -81,6 +85,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 		}
 	}
 	to <- histogram(c.latency, now.stats.Latency)
+	to <- histogram(c.saves, now.measured.Saves.Counts())
 	for kind, stats := range now.kinds {
 		to <- histogram(c.kinds, stats.Latency, kind)
 	}

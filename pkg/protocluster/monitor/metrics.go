@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // A metric defines one metric family. Names must never change, because users' alert rules
@@ -21,6 +22,7 @@ type scrapeState struct {
 	node              *cluster.Cluster
 	stats             cluster.Stats
 	kinds             map[string]cluster.KindStats
+	measured          *inspect.Node
 	view              *cluster.View
 	lost, deadLetters uint64
 }
@@ -31,7 +33,7 @@ func one[N uint64 | float64](value N) map[string]float64 {
 }
 
 func metrics() []metric {
-	return slices.Concat(memberMetrics(), messageMetrics(), leaseMetrics(), viewStoreMetrics())
+	return slices.Concat(memberMetrics(), messageMetrics(), leaseMetrics(), viewStoreMetrics(), backlogMetrics())
 }
 
 func memberMetrics() []metric {
@@ -166,5 +168,26 @@ func viewStoreMetrics() []metric {
 				}
 				return one(now.stats.StoreAge.Seconds())
 			}},
+	}
+}
+
+// backlogMetrics covers the state store and the work that can fall behind.
+func backlogMetrics() []metric {
+	seconds := func(nanoseconds int64) map[string]float64 { return one(time.Duration(nanoseconds).Seconds()) }
+	return []metric{
+		{name: "state_errors_total", help: "Failed calls to the state store.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Store.Errors()) }},
+		{name: "state_outage_seconds", help: "How long all calls to the state store have been failing, or 0 if they succeed.",
+			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Store.Outage().Seconds()) }},
+		{name: "queue_wait_seconds", help: "Longest estimated wait in a virtual actor's mailbox in the last 30 to 60 seconds.",
+			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.QueueWait.Value()) }},
+		{name: "messages_shed_total", help: "Requests and one-way messages that this node rejected because of overload.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Shed.Load()) }},
+		{name: "reminder_lag_seconds", help: "Longest time by which a reminder was overdue in the last 30 to 60 seconds.",
+			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.ReminderLag.Value()) }},
+		{name: "outbox_age_seconds", help: "Longest time for which a due outbox message had waited in the last 30 to 60 seconds.",
+			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.OutboxAge.Value()) }},
+		{name: "outbox_parked_messages", help: "Largest number of parked messages that an outbox sweep found in the last 30 to 60 seconds.",
+			values: func(now *scrapeState) map[string]float64 { return one(float64(now.measured.Parked.Value())) }},
 	}
 }

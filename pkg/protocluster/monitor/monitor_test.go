@@ -32,6 +32,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/monitor"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -285,4 +286,23 @@ func TestHandler_CmdlineOmitsArguments(t *testing.T) {
 	defer node.Close()
 	_, body := get(t, monitor.Handler(node, monitor.Config{Profiles: true}), "/debug/pprof/cmdline")
 	assert.Equal(t, os.Args[0], body) // go test passes several flags
+}
+
+func TestMetrics_ExportBacklog(t *testing.T) {
+	node := cluster.New(actor.NewSystem(), nil)
+	defer node.Close()
+	measured := inspect.Of(node)
+	measured.Store.Observe(io.EOF)
+	measured.Store.Observe(nil)
+	measured.Saves.Add(time.Millisecond)
+	measured.Saves.Add(time.Second)
+	measured.QueueWait.Observe(int64(3 * time.Second))
+	measured.Shed.Add(4)
+	measured.ReminderLag.Observe(int64(5 * time.Second))
+	measured.OutboxAge.Observe(int64(6 * time.Second))
+	measured.Parked.Observe(7)
+	assert.Subset(t, scrape(t, monitor.Handler(node, monitor.Config{})), map[string]float64{
+		"state_outage_seconds": 0, "state_errors_total": 1, "state_save_duration_seconds": 2, "queue_wait_seconds": 3,
+		"messages_shed_total": 4, "reminder_lag_seconds": 5, "outbox_age_seconds": 6, "outbox_parked_messages": 7,
+	})
 }
