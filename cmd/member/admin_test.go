@@ -77,6 +77,9 @@ func TestAdmin_InvalidArguments(t *testing.T) {
 		{"-at 127.0.0.1:1 members m1", `unexpected argument "m1" after members`},
 		{"-at 127.0.0.1:1 members -dry-run", "-dry-run applies only to drain"},
 		{"-at 127.0.0.1:1 -tls-ca /nowhere members", "add -tls-cert"},
+		{"-at 127.0.0.1:1 retry", "retry requires the ID of a parked message"},
+		{"-at 127.0.0.1:1 drop 7 -dry-run", "-dry-run applies only to drain"},
+		{"-at 127.0.0.1:1 hot -limit -1", "invalid value"},
 		{"-at", "needs an argument"},
 	}
 	for _, row := range rows {
@@ -111,7 +114,9 @@ func TestAdmin_DrainNeedsMemberCertificate(t *testing.T) {
 	run := func(args ...string) error { return runAdmin(t.Context(), args, env, io.Discard) }
 	require.Eventually(t, func() bool { return probeMember(t.Context(), t, at[0], ca.flags()...) == nil }, time.Minute, 50*time.Millisecond)
 	require.NoError(t, run("drain", "-dry-run", "m1"))
-	require.ErrorContains(t, run("drain", "m1"), "certificate")
+	for _, command := range []string{"drain m1", "retry 7", "drop 7", "hot", "parked", "reminders"} {
+		require.ErrorContains(t, run(strings.Fields(command)...), "requires a member's certificate", command)
+	}
 	require.NoError(t, probeMember(t.Context(), t, at[0], ca.flags()...), "the member must still be ready")
 }
 

@@ -29,7 +29,7 @@ func (c *dashboardConfig) flags(flags *flag.FlagSet) {
 		"name")
 	flags.BoolVar(&c.reports, "dashboard-reports", true, "respond to member admin and to other nodes' dashboards; "+
 		"always on with -dashboard")
-	flags.BoolVar(&c.names, "dashboard-names", false, "let dashboards list the identities on this member by name")
+	flags.BoolVar(&c.names, "dashboard-names", false, "let dashboards and admin commands list identities by name")
 	flags.StringVar(&c.token, "dashboard-token", "", "`token` that protects the dashboard and member admin, required "+
 		"for a non-loopback -dashboard; prefer setting it in the environment, where other users cannot see it")
 }

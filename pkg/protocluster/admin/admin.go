@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"time"
 	"unicode"
@@ -49,6 +50,11 @@ const usage = `%[1]s inspects and controls a running cluster.
   %[1]s drain -dry-run MEMBER  show what would move if a member left
   %[1]s drain MEMBER           make a member leave, and wait until it has
   %[1]s failures               show the members' recent warnings
+  %[1]s hot                    list the busiest identities
+  %[1]s reminders              list the reminders that are due next
+  %[1]s parked                 list the parked outbox messages
+  %[1]s retry ID               deliver a parked message again
+  %[1]s drop ID                delete a parked message without delivering it
 
 `
 
@@ -83,7 +89,7 @@ func Run(ctx context.Context, c Config, args []string, out io.Writer) error {
 	}
 	reply, err := dashboardpb.NewReporterClient(conn).Ask(ctx, &q.AskRequest)
 	if err != nil {
-		return c.explain(err, q.GetDo())
+		return c.explain(err, q.drains())
 	}
 	text := reply.GetText()
 	if q.json {
@@ -135,6 +141,7 @@ func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
 	flags.BoolVar(&q.json, "json", false, "print the result as JSON")
 	flags.DurationVar(&q.timeout, "timeout", 0, "maximum `time` to wait for the result (default 15s, or 1m for drain)")
 	dry := flags.Bool("dry-run", false, "with drain, show what would move without draining the member")
+	limit := flags.Uint("limit", 0, "with hot, reminders and parked, the maximum `number` of rows (default 20, at most 1000)")
 	var words []string
 	for {
 		if err := flags.Parse(args); err != nil {
@@ -149,31 +156,47 @@ func (c Config) parse(args []string, out io.Writer) (*invocation, error) {
 		flags.Usage()
 		return nil, flag.ErrHelp
 	}
-	q.Question, words = words[0], words[1:]
-	about := map[string]string{"where": "KIND/IDENTITY, such as user/123", "drain": "a member's name, address or ID"}[q.GetQuestion()]
-	switch {
-	case len(words) == 1 && about != "":
-		q.About = words[0]
-	case about != "":
-		return nil, fmt.Errorf("admin: %s requires %s", q.GetQuestion(), about)
-	case len(words) > 0:
-		return nil, fmt.Errorf("admin: unexpected argument %q after %s; see %s -help", strings.Join(words, " "), q.GetQuestion(), command)
-	case q.GetQuestion() != "members" && q.GetQuestion() != "failures":
-		return nil, fmt.Errorf("admin: unknown command %q; see %s -help",
-			q.GetQuestion(), command)
+	if err := q.setCommand(command, words, *dry); err != nil {
+		return nil, err
 	}
-	if *dry && q.GetQuestion() != "drain" {
-		return nil, errors.New("admin: -dry-run applies only to drain")
-	}
-	q.Do = q.GetQuestion() == "drain" && !*dry
+	q.Limit = uint32(min(*limit, math.MaxUint32))
 	if q.timeout <= 0 {
 		q.timeout = q.defaultTimeout()
 	}
 	return q, nil
 }
 
+// setCommand validates the command and its argument, and stores them in q.
+func (q *invocation) setCommand(program string, words []string, dryRun bool) error {
+	name, args := words[0], words[1:]
+	var argument string
+	switch name {
+	case "members", "failures", "hot", "reminders", "parked":
+	case "where":
+		argument = "KIND/IDENTITY, such as user/123"
+	case "drain":
+		argument, q.Do = "a member's name, address or ID", !dryRun
+	case "retry", "drop":
+		argument, q.Do = "the ID of a parked message", true
+	default:
+		return fmt.Errorf("admin: unknown command %q; see %s -help", name, program)
+	}
+	switch {
+	case dryRun && name != "drain":
+		return errors.New("admin: -dry-run applies only to drain")
+	case argument == "" && len(args) > 0:
+		return fmt.Errorf("admin: unexpected argument %q after %s; see %s -help", strings.Join(args, " "), name, program)
+	case argument != "" && len(args) != 1:
+		return fmt.Errorf("admin: %s requires %s", name, argument)
+	}
+	q.Question, q.About = name, strings.Join(args, "")
+	return nil
+}
+
+func (q *invocation) drains() bool { return q.GetQuestion() == "drain" && q.GetDo() }
+
 func (q *invocation) defaultTimeout() time.Duration {
-	if q.GetDo() {
+	if q.drains() {
 		return drainTimeout
 	}
 	return queryTimeout

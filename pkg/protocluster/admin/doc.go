@@ -1,5 +1,6 @@
-// Package admin implements a command line for operating a cluster. It lists the members,
-// locates an identity, shows recent warnings, and drains a member.
+// Package admin implements a command line for operating a cluster. It lists members, warnings,
+// reminders and the busiest identities, locates an identity, drains a member, and manages parked
+// outbox messages.
 //
 // Call [Run] from your own program to add these commands to it:
 //
@@ -13,10 +14,12 @@
 //
 // # Access control
 //
-// Anyone who can reach the node's port can run the read-only commands. With TLS that
-// requires a client certificate, and with dashboard.ReporterConfig.Token it also requires
-// the token.
+// Anyone who can reach the node's port can run members, where, failures and a dry run of drain.
+// With TLS that requires a client certificate, and with dashboard.ReporterConfig.Token it also
+// requires the token.
 //
-// Draining a member requires the token, if one is set. Otherwise it requires a member's
-// certificate or, without TLS, a connection from the member's own machine.
+// The commands drain, retry and drop require the token, if one is set. Otherwise they require a
+// member's certificate or, without TLS, a connection from the member's own machine. The commands
+// that list identities (hot, reminders and parked) require the same, unless
+// dashboard.ReporterConfig.Names is set.
 package admin

@@ -61,6 +61,12 @@ func compareStats(l *polledNode, before, s pollResult, emit func(weight, format 
 	case !out && was.GetStoreOut() > 0:
 		emit(good, "can reach the view store again")
 	}
+	switch out, wasOut := is.GetStateOut() >= int64(outageThreshold), was.GetStateOut() >= int64(outageThreshold); {
+	case out && !wasOut:
+		emit(bad, "is getting errors from the state store")
+	case !out && wasOut:
+		emit(good, "is no longer getting errors from the state store")
+	}
 }
 
 // compareNames sorts m2 before m10.

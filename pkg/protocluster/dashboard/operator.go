@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -26,28 +27,46 @@ func (s service) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*das
 	if err := s.r.authenticate(ctx); err != nil {
 		return nil, err
 	}
-	now, end := s.r.survey(ctx)
-	defer end()
-	var a result
-	var err error
-	switch request.GetQuestion() {
-	case "members":
-		a = s.r.listMembers(now)
-	case "where":
-		a, err = s.r.where(ctx, now, request.GetAbout())
-	case "drain":
-		a, err = s.r.drain(ctx, now, request.GetAbout(), request.GetDo())
-	case "failures":
-		a = now.failures(ctx)
-	default:
-		err = status.Errorf(codes.Unimplemented, "this member runs version %s, which has no command %q",
-			version(), request.GetQuestion())
-	}
+	a, err := s.r.run(ctx, request)
 	if err != nil {
 		return nil, err
 	}
 	text, err := json.Marshal(a)
 	return &dashboardpb.AskReply{Text: a.String(), Json: text}, err
+}
+
+// run runs one admin command.
+func (r *Reporter) run(ctx context.Context, request *dashboardpb.AskRequest) (result, error) {
+	command, arg, limit := request.GetQuestion(), request.GetAbout(), rowLimit(request.GetLimit())
+	switch command {
+	case "reminders":
+		return r.reminders(ctx, limit)
+	case "parked":
+		return r.parked(ctx, limit)
+	case "retry", "drop":
+		return r.unpark(ctx, arg, command == "drop")
+	}
+	now, end := r.survey(ctx)
+	defer end()
+	switch command {
+	case "members":
+		return r.listMembers(now), nil
+	case "where":
+		return r.where(ctx, now, arg)
+	case "drain":
+		return r.drain(ctx, now, arg, request.GetDo())
+	case "failures":
+		return now.failures(ctx), nil
+	case "hot":
+		return r.hot(ctx, now, limit)
+	}
+	return nil, status.Errorf(codes.Unimplemented, "this member runs version %s, which has no command %q", version(), command)
+}
+
+// rowLimit applies the default and the maximum to a requested number of rows.
+func rowLimit(requested uint32) int {
+	const defaultRows, maxRows = 20, 1000
+	return int(min(cmp.Or(requested, defaultRows), maxRows))
 }
 
 // where locates an identity and explains why it is there.
@@ -174,6 +193,14 @@ func (r *Reporter) authorizeChange(ctx context.Context) error {
 		}
 	}
 	return status.Errorf(codes.PermissionDenied, "this command requires a member's certificate or a token: %v", why)
+}
+
+// authorizeNames returns an error unless the caller may list identities by name.
+func (r *Reporter) authorizeNames(ctx context.Context) error {
+	if r.config.Names {
+		return nil
+	}
+	return r.authorizeChange(ctx)
 }
 
 // Heirs implements dashboardpb.ReporterServer.

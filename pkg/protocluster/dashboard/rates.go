@@ -20,7 +20,9 @@ type point struct {
 	Median   float64 `json:"median"`   // median latency in milliseconds
 	Slow     float64 `json:"slow"`     // 99th percentile latency in milliseconds
 
-	ended uint64 // completed requests; covers more than a second if a member had been unresponsive
+	ended       uint64        // completed requests; covers more than a second if a member had been unresponsive
+	shed        uint64        // messages rejected because of overload
+	saveLatency time.Duration // 99th percentile
 }
 
 // counters is a snapshot of a node's counters.
@@ -29,14 +31,16 @@ type counters struct {
 	at                         time.Time
 	requests                   uint64
 	failures, unknown, handled uint64
-	latency                    tally.Counts
+	shed                       uint64
+	latency, saves             tally.Counts
 }
 
 func count(s pollResult) counters {
 	r := s.reply
 	c := counters{system: r.GetSystem(), at: s.answered, failures: r.GetFailures(), unknown: r.GetUnknown(), handled: r.GetHandled()}
 	copy(c.latency[:], r.GetLatency())
-	c.requests = c.latency.Total()
+	copy(c.saves[:], r.GetSaves())
+	c.requests, c.shed = c.latency.Total(), r.GetShed()
 	return c
 }
 
@@ -49,7 +53,8 @@ func (c counters) since(before counters) counters {
 	c.failures -= min(c.failures, before.failures)
 	c.unknown -= min(c.unknown, before.unknown)
 	c.handled -= min(c.handled, before.handled)
-	c.latency = c.latency.Since(before.latency)
+	c.shed -= min(c.shed, before.shed)
+	c.latency, c.saves = c.latency.Since(before.latency), c.saves.Since(before.saves)
 	return c
 }
 
@@ -69,7 +74,7 @@ func (r *rates) add(now time.Time, all map[string]pollResult) {
 	}
 	first := r.at.IsZero()
 	var p point
-	var latency tally.Counts
+	var latency, saves tally.Counts
 	next, each := make(map[string]counters, len(all)), make(map[string]float64, len(all))
 	for address, s := range all {
 		if s.reply == nil {
@@ -92,13 +97,15 @@ func (r *rates) add(now time.Time, all map[string]pollResult) {
 		p.Unknown += d.unknown
 		each[address] = float64(d.handled) / seconds
 		p.Handled += each[address]
-		latency = latency.And(d.latency)
+		p.shed += d.shed
+		latency, saves = latency.And(d.latency), saves.And(d.saves)
 	}
 	r.at, r.before, r.each = now, next, each
 	if first {
 		return
 	}
 	p.At, p.Median, p.Slow = now.UnixMilli(), milliseconds(latency.Quantile(0.5)), milliseconds(latency.Quantile(0.99))
+	p.saveLatency = saves.Quantile(0.99)
 	kept := r.points[max(0, len(r.points)+1-maxPoints):]
 	r.points = append(slices.Clip(kept), p)
 }

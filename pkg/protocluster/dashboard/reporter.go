@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -37,8 +38,9 @@ type ReporterConfig struct {
 	// it is empty, the reporter responds to anyone who can reach the node's port. Such
 	// callers can already send messages to the node's actors.
 	Token string
-	// Names includes the names of sampled identities in reports, which otherwise contain
-	// only hashes. Searching for a known identity works either way.
+	// Names includes the names of sampled identities in reports, which otherwise contain only hashes.
+	// It also lets any authenticated caller run the admin commands that list identities. Searching
+	// for a known identity works either way.
 	Names bool
 }
 
@@ -153,6 +155,7 @@ func (r *Reporter) report(node *cluster.Cluster, request *dashboardpb.ReportRequ
 	if why := node.Ready(); why != nil {
 		reply.Unready = clip(why.Error(), maxReasonBytes)
 	}
+	reportBacklog(inspect.Of(node), reply)
 	reply.Version, reply.Age = version(), int64(time.Since(r.began))
 	for kind, n := range totals.Kinds {
 		reply.Kinds[kind] = uint64(n)

@@ -66,8 +66,8 @@ func (r *Reporter) listMembers(now *snapshot) result {
 func (r *memberList) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s.\n\n", r.Verdict.Text)
-	table := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "NAME\tADDRESS\tSTATUS\tIDENTITIES\tLOAD\tLEASE\tUPTIME\tVERSION")
+	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
+	fmt.Fprintln(w, "NAME\tADDRESS\tSTATUS\tIDENTITIES\tLOAD\tLEASE\tUPTIME\tVERSION")
 	var notes []string
 	for _, m := range r.Members {
 		lease, state := "-", m.Status
@@ -75,7 +75,7 @@ func (r *memberList) String() string {
 			lease = fmt.Sprintf("%.1f s", *m.Lease)
 		}
 		if !m.Answers {
-			fmt.Fprintf(table, "%s\t%s\t%s, not responding\t?\t?\t?\t?\t?\n", m.Name, m.Address, state)
+			fmt.Fprintf(w, "%s\t%s\t%s, not responding\t?\t?\t?\t?\t?\n", m.Name, m.Address, state)
 			notes = append(notes, fmt.Sprintf("%s is not responding: %s", m.Name, m.Why))
 			continue
 		}
@@ -83,10 +83,10 @@ func (r *memberList) String() string {
 			state += ", not ready"
 			notes = append(notes, fmt.Sprintf("%s is not ready: %s", m.Name, m.Why))
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%.1f\t%s\t%s\t%s\n",
+		fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%.1f\t%s\t%s\t%s\n",
 			m.Name, m.Address, state, m.Identities, m.Pressure, lease, span(m.Age), cmp.Or(m.Version, "?"))
 	}
-	_ = table.Flush() // writing to a strings.Builder cannot fail
+	_ = w.Flush() // writing to a strings.Builder cannot fail
 	fmt.Fprintf(&text, "\n%s in cluster %q, epoch %d.\n", number(len(r.Members), "member", "members"), r.Cluster, r.Epoch)
 	for _, note := range notes {
 		fmt.Fprintln(&text, note)
@@ -94,9 +94,34 @@ func (r *memberList) String() string {
 	return text.String()
 }
 
-// oneLine escapes the newlines in s, so that an identity cannot forge a line of
+// oneLine escapes the line and column separators in s, so that an identity cannot forge
 // output. Package admin escapes the other control characters.
-func oneLine(s string) string { return strings.ReplaceAll(s, "\n", `\n`) }
+func oneLine(s string) string {
+	return strings.NewReplacer("\n", `\n`, "\t", `\t`, "\v", `\v`, "\f", `\f`).Replace(s)
+}
+
+// field prepares untrusted text for a result: it limits the length and ensures valid UTF-8.
+func field(s string) string { return clip(s, maxQueryBytes) }
+
+// table formats rows in columns under a tab-separated header. If there are no rows, it
+// returns the empty message instead.
+func table[T any](empty, header string, rows []T, cells func(T) []string) string {
+	if len(rows) == 0 {
+		return empty + "\n"
+	}
+	var text strings.Builder
+	w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
+	fmt.Fprintln(w, header)
+	for _, row := range rows {
+		line := cells(row)
+		for i, cell := range line {
+			line[i] = oneLine(cell)
+		}
+		fmt.Fprintln(w, strings.Join(line, "\t"))
+	}
+	_ = w.Flush() // writing to a strings.Builder cannot fail
+	return text.String()
+}
 
 // number formats n with thousands separators, followed by the singular or plural noun.
 func number[N int | uint64](n N, one, many string) string {

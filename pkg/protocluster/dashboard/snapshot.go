@@ -64,7 +64,10 @@ type memberInfo struct {
 	Evictions  uint64            `json:"evictions"`
 	Violations uint64            `json:"violations"`
 	StoreOut   int64             `json:"storeOut"` // milliseconds for which the view store has been unreachable
+	StateOut   int64             `json:"stateOut"` // milliseconds for which state store calls have been failing
 	Sample     uint64            `json:"sample"`   // changes whenever its dots do
+
+	backlog backlog
 }
 
 // encode sets s.state.
@@ -147,6 +150,8 @@ func newMemberInfo(address string, in cluster.Member, s pollResult, now time.Tim
 	}
 	m.Lapses, m.Evictions, m.Violations = r.GetLapses(), r.GetEvictions(), r.GetViolations()
 	m.StoreOut = time.Duration(r.GetStoreOut()).Milliseconds()
+	m.backlog = newBacklog(r)
+	m.StateOut = m.backlog.stateOut.Milliseconds()
 	m.Unready, m.Version, m.Age = r.GetUnready(), r.GetVersion(), time.Duration(r.GetAge())
 	return m
 }

@@ -30,6 +30,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 		idle, out           time.Duration
 		up                  int
 		why, away           []string
+		stuck               backlog
 	)
 	for _, m := range members {
 		switch {
@@ -42,6 +43,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 			away = append(away, m.Name+" is "+m.Status)
 		}
 		identities += m.Identities
+		stuck = stuck.max(m.backlog)
 		out = max(out, time.Duration(m.StoreOut)*time.Millisecond)
 		switch {
 		case m.Idle == 0:
@@ -53,7 +55,7 @@ func judge(members []memberInfo, twice int, last point) verdict {
 		waiting += m.unavailable()
 		idle = max(idle, m.Idle)
 	}
-	failing := last.failing()
+	problem := stuck.problem(last)
 	where := number(identities, "identity", "identities") + " on " + number(up, "member", "members")
 	switch {
 	case twice > 0:
@@ -65,11 +67,10 @@ func judge(members []memberInfo, twice int, last point) verdict {
 	case up == 0:
 		return verdict{bad, "No member is up"}
 	case out >= outageThreshold:
-		return verdict{bad, fmt.Sprintf("View store unreachable for %s: members cannot join or be replaced, and strict "+
-			"kinds pause after 68 s",
-			roughly(out))}
-	case failing >= failureThreshold:
-		return verdict{bad, fmt.Sprintf("%.0f%% of requests are failing", failing)}
+		return verdict{bad, "View store unreachable for " + roughly(out) +
+			": members cannot join or be replaced, and strict kinds pause after 68 s"}
+	case problem != "":
+		return verdict{bad, problem}
 	case len(away) > 0:
 		return verdict{plain, where + "; " + joinFew(away)}
 	}

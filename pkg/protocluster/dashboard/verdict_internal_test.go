@@ -36,6 +36,9 @@ func TestJudge(t *testing.T) {
 	lapsed := func(m *memberInfo) { m.Idle = 3200 * time.Millisecond }
 	out := func(m *memberInfo) { m.Status = "out" }
 	away := func(m *memberInfo) { m.StoreOut = 35_000 }
+	stuck := func(b backlog) []memberInfo {
+		return []memberInfo{member("m1", func(m *memberInfo) { m.backlog = b }), member("m2", nil)}
+	}
 	rows := []struct {
 		name    string
 		members []memberInfo
@@ -52,6 +55,16 @@ func TestJudge(t *testing.T) {
 		{"view store outage", []memberInfo{member("m1", away)}, 0, point{},
 			verdict{bad, "View store unreachable for 35 s: members cannot join or be replaced, and strict kinds pause after 68 s"}},
 		{"requests fail", []memberInfo{member("m1", nil)}, 0, point{ended: 200, Failures: 20}, verdict{bad, "10% of requests are failing"}},
+		{"state store outage", stuck(backlog{stateOut: 12 * time.Second}), 0, point{ended: 200, Failures: 200},
+			verdict{bad, "State store failing for 12 s: actors cannot load or save their state"}},
+		{"shedding", stuck(backlog{}), 0, point{ended: 200, Failures: 90, shed: 90}, verdict{bad, "Overloaded: 90 messages rejected in the last second"}},
+		{"slow saves", stuck(backlog{}), 0, point{saveLatency: 2 * time.Second}, verdict{bad, "Saving state is slow: the 99th percentile is 2.0 s"}},
+		{"parked", stuck(backlog{parked: 1}), 0, point{}, verdict{bad, "Outbox messages are parked; list them with the admin command parked"}},
+		{"late outbox", stuck(backlog{outboxAge: 40 * time.Second}), 0, point{}, verdict{bad, "Outbox messages were up to 40 s late in the last minute"}},
+		{"late reminders", stuck(backlog{reminderLag: 40 * time.Second}), 0, point{}, verdict{bad, "Reminders were up to 40 s late in the last minute"}},
+		{"queue wait", stuck(backlog{queueWait: 2 * time.Second}), 0, point{}, verdict{bad, "Messages were queued for up to 2.0 s in the last minute"}},
+		{"brief delays", stuck(backlog{stateOut: time.Second, queueWait: time.Millisecond, reminderLag: time.Second, outboxAge: time.Second}), 0, point{},
+			verdict{good, "Healthy: 1,400 identities on 2 members"}},
 		{"duplicate", []memberInfo{member("m1", silent)}, 1, point{}, verdict{worst, "1 identity is active on two members at once"}},
 		{"no members", nil, 0, point{}, verdict{bad, "No member is up"}},
 	}

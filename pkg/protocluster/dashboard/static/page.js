@@ -84,8 +84,13 @@ function showCard(m) {
   c.epoch.title = m.epoch;
   showLease(c, m);
   set(c.rate, m.answers ? whole(m.rate) + " msg/s" : "");
-  set(c.note, m.storeOut > 0 && m.answers ? "view store unreachable for " + seconds(m.storeOut) : "");
+  set(c.note, m.answers ? storeNote(m) : "");
   return c;
+}
+
+function storeNote(m) {
+  if (m.storeOut > 0) return "view store unreachable for " + seconds(m.storeOut);
+  return m.stateOut > 0 ? "state store failing for " + seconds(m.stateOut) : "";
 }
 
 let longest = 1000; // longest lease seen, in milliseconds; the scale of the lease bar

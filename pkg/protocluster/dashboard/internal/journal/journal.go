@@ -13,6 +13,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/tally"
 )
 
@@ -44,22 +46,24 @@ func New(limit int) *Journal {
 		sample: sample{limit: limit, of: make(map[*entry]struct{})}}
 }
 
-// Watch is receiver middleware that records a virtual actor in the journal.
+// Watch is receiver middleware that records a virtual actor in the journal. It ignores lifecycle
+// messages and the library's own timer ticks.
 func (j *Journal) Watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 	var e *entry
+	var library bool // the actor belongs to the library
 	return func(ctx actor.Context) {
 		switch ctx.Message().(type) {
 		case *actor.Started:
-			e = j.begin(ctx)
+			e, library = j.begin(ctx), grains.IsPrivate(ctx.Actor())
 		case *actor.Stopping:
 			if e != nil {
 				e.stopping.Store(true)
 			}
 		case *actor.Stopped:
 			defer j.end(e, ctx)
-		case *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout:
+		case *actor.Restarting, *actor.Terminated, *actor.ReceiveTimeout, *statepb.Look:
 		default:
-			if e != nil {
+			if tick := library && ctx.Sender() == nil; e != nil && !tick {
 				j.handle(e, ctx, next)
 				return
 			}

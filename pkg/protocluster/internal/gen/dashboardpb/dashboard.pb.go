@@ -160,9 +160,16 @@ type ReportReply struct {
 	StoreAge      int64                  `protobuf:"varint,33,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // nanoseconds since the view was confirmed; negative if never
 	StoreOut      int64                  `protobuf:"varint,34,opt,name=store_out,json=storeOut,proto3" json:"store_out,omitempty"` // nanoseconds for which the view store has been unreachable
 	Sample        *Sample                `protobuf:"bytes,40,opt,name=sample,proto3" json:"sample,omitempty"`
-	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"` // why the member is not ready; empty if it is
-	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"` // version of the member's program
-	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`        // uptime in nanoseconds
+	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"`                             // why the member is not ready; empty if it is
+	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"`                             // version of the member's program
+	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`                                    // uptime in nanoseconds
+	StateOut      int64                  `protobuf:"varint,60,opt,name=state_out,json=stateOut,proto3" json:"state_out,omitempty"`          // nanoseconds for which calls to the state store have been failing
+	Saves         []uint64               `protobuf:"varint,61,rep,packed,name=saves,proto3" json:"saves,omitempty"`                         // histogram of save latency
+	Shed          uint64                 `protobuf:"varint,62,opt,name=shed,proto3" json:"shed,omitempty"`                                  // messages rejected because of overload since startup
+	QueueWait     int64                  `protobuf:"varint,63,opt,name=queue_wait,json=queueWait,proto3" json:"queue_wait,omitempty"`       // nanoseconds; this and the following are recent maxima
+	ReminderLag   int64                  `protobuf:"varint,64,opt,name=reminder_lag,json=reminderLag,proto3" json:"reminder_lag,omitempty"` // nanoseconds
+	OutboxAge     int64                  `protobuf:"varint,65,opt,name=outbox_age,json=outboxAge,proto3" json:"outbox_age,omitempty"`       // nanoseconds
+	Parked        uint64                 `protobuf:"varint,66,opt,name=parked,proto3" json:"parked,omitempty"`                              // outbox messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -375,6 +382,55 @@ func (x *ReportReply) GetVersion() string {
 func (x *ReportReply) GetAge() int64 {
 	if x != nil {
 		return x.Age
+	}
+	return 0
+}
+
+func (x *ReportReply) GetStateOut() int64 {
+	if x != nil {
+		return x.StateOut
+	}
+	return 0
+}
+
+func (x *ReportReply) GetSaves() []uint64 {
+	if x != nil {
+		return x.Saves
+	}
+	return nil
+}
+
+func (x *ReportReply) GetShed() uint64 {
+	if x != nil {
+		return x.Shed
+	}
+	return 0
+}
+
+func (x *ReportReply) GetQueueWait() int64 {
+	if x != nil {
+		return x.QueueWait
+	}
+	return 0
+}
+
+func (x *ReportReply) GetReminderLag() int64 {
+	if x != nil {
+		return x.ReminderLag
+	}
+	return 0
+}
+
+func (x *ReportReply) GetOutboxAge() int64 {
+	if x != nil {
+		return x.OutboxAge
+	}
+	return 0
+}
+
+func (x *ReportReply) GetParked() uint64 {
+	if x != nil {
+		return x.Parked
 	}
 	return 0
 }
@@ -751,7 +807,8 @@ type AskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
 	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"` // apply the change; false for a dry run or a query
+	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"`       // apply the change; false for a dry run or a query
+	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of rows to list; 0 for the default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -805,6 +862,13 @@ func (x *AskRequest) GetDo() bool {
 		return x.Do
 	}
 	return false
+}
+
+func (x *AskRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
 }
 
 // AskReply holds the result as text and as JSON.
@@ -1153,6 +1217,155 @@ func (*LeaveReply) Descriptor() ([]byte, []int) {
 	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
+type HottestRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HottestRequest) Reset() {
+	*x = HottestRequest{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HottestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HottestRequest) ProtoMessage() {}
+
+func (x *HottestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
+func (*HottestRequest) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *HottestRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// HottestReply lists identities, busiest first.
+type HottestReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Identities    []*Heat                `protobuf:"bytes,1,rep,name=identities,proto3" json:"identities,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HottestReply) Reset() {
+	*x = HottestReply{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HottestReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HottestReply) ProtoMessage() {}
+
+func (x *HottestReply) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
+func (*HottestReply) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *HottestReply) GetIdentities() []*Heat {
+	if x != nil {
+		return x.Identities
+	}
+	return nil
+}
+
+type Heat struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"` // kind/identity
+	Rate          float64                `protobuf:"fixed64,2,opt,name=rate,proto3" json:"rate,omitempty"`       // messages handled per second
+	Queued        uint64                 `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`    // messages in the mailbox
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Heat) Reset() {
+	*x = Heat{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Heat) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Heat) ProtoMessage() {}
+
+func (x *Heat) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Heat.ProtoReflect.Descriptor instead.
+func (*Heat) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Heat) GetIdentity() string {
+	if x != nil {
+		return x.Identity
+	}
+	return ""
+}
+
+func (x *Heat) GetRate() float64 {
+	if x != nil {
+		return x.Rate
+	}
+	return 0
+}
+
+func (x *Heat) GetQueued() uint64 {
+	if x != nil {
+		return x.Queued
+	}
+	return 0
+}
+
 var File_dashboardpb_dashboard_proto protoreflect.FileDescriptor
 
 const file_dashboardpb_dashboard_proto_rawDesc = "" +
@@ -1161,7 +1374,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\rReportRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x14\n" +
-	"\x05level\x18\x03 \x01(\rR\x05level\"\xb1\x06\n" +
+	"\x05level\x18\x03 \x01(\rR\x05level\"\xf1\a\n" +
 	"\vReportReply\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1191,7 +1404,16 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x06sample\x18( \x01(\v2\x1e.protocluster.dashboard.SampleR\x06sample\x12\x18\n" +
 	"\aunready\x182 \x01(\tR\aunready\x12\x18\n" +
 	"\aversion\x183 \x01(\tR\aversion\x12\x10\n" +
-	"\x03age\x184 \x01(\x03R\x03age\x1a8\n" +
+	"\x03age\x184 \x01(\x03R\x03age\x12\x1b\n" +
+	"\tstate_out\x18< \x01(\x03R\bstateOut\x12\x14\n" +
+	"\x05saves\x18= \x03(\x04R\x05saves\x12\x12\n" +
+	"\x04shed\x18> \x01(\x04R\x04shed\x12\x1d\n" +
+	"\n" +
+	"queue_wait\x18? \x01(\x03R\tqueueWait\x12!\n" +
+	"\freminder_lag\x18@ \x01(\x03R\vreminderLag\x12\x1d\n" +
+	"\n" +
+	"outbox_age\x18A \x01(\x03R\toutboxAge\x12\x16\n" +
+	"\x06parked\x18B \x01(\x04R\x06parked\x1a8\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1225,12 +1447,13 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x12\n" +
 	"\x04took\x18\x03 \x01(\x03R\x04took\x12\x14\n" +
 	"\x05asked\x18\x04 \x01(\bR\x05asked\x12\x1a\n" +
-	"\bpanicked\x18\x05 \x01(\bR\bpanicked\"N\n" +
+	"\bpanicked\x18\x05 \x01(\bR\bpanicked\"d\n" +
 	"\n" +
 	"AskRequest\x12\x1a\n" +
 	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x14\n" +
 	"\x05about\x18\x02 \x01(\tR\x05about\x12\x0e\n" +
-	"\x02do\x18\x03 \x01(\bR\x02do\"2\n" +
+	"\x02do\x18\x03 \x01(\bR\x02do\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\rR\x05limit\"2\n" +
 	"\bAskReply\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04json\x18\x02 \x01(\fR\x04json\"\x0e\n" +
@@ -1251,18 +1474,29 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x04text\x18\x03 \x01(\tR\x04text\"\x0e\n" +
 	"\fLeaveRequest\"\f\n" +
 	"\n" +
-	"LeaveReply*,\n" +
+	"LeaveReply\"&\n" +
+	"\x0eHottestRequest\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\"L\n" +
+	"\fHottestReply\x12<\n" +
+	"\n" +
+	"identities\x18\x01 \x03(\v2\x1c.protocluster.dashboard.HeatR\n" +
+	"identities\"N\n" +
+	"\x04Heat\x12\x1a\n" +
+	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x12\n" +
+	"\x04rate\x18\x02 \x01(\x01R\x04rate\x12\x16\n" +
+	"\x06queued\x18\x03 \x01(\x04R\x06queued*,\n" +
 	"\x03End\x12\v\n" +
 	"\aSTOPPED\x10\x00\x12\v\n" +
 	"\aDROPPED\x10\x01\x12\v\n" +
-	"\aDRAINED\x10\x022\xff\x03\n" +
+	"\aDRAINED\x10\x022\xd8\x04\n" +
 	"\bReporter\x12T\n" +
 	"\x06Report\x12%.protocluster.dashboard.ReportRequest\x1a#.protocluster.dashboard.ReportReply\x12N\n" +
 	"\x04Find\x12#.protocluster.dashboard.FindRequest\x1a!.protocluster.dashboard.FindReply\x12K\n" +
 	"\x03Ask\x12\".protocluster.dashboard.AskRequest\x1a .protocluster.dashboard.AskReply\x12Q\n" +
 	"\x05Heirs\x12$.protocluster.dashboard.HeirsRequest\x1a\".protocluster.dashboard.HeirsReply\x12Z\n" +
 	"\bTroubles\x12'.protocluster.dashboard.TroublesRequest\x1a%.protocluster.dashboard.TroublesReply\x12Q\n" +
-	"\x05Leave\x12$.protocluster.dashboard.LeaveRequest\x1a\".protocluster.dashboard.LeaveReplyBLZJgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpbb\x06proto3"
+	"\x05Leave\x12$.protocluster.dashboard.LeaveRequest\x1a\".protocluster.dashboard.LeaveReply\x12W\n" +
+	"\aHottest\x12&.protocluster.dashboard.HottestRequest\x1a$.protocluster.dashboard.HottestReplyBLZJgithub.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpbb\x06proto3"
 
 var (
 	file_dashboardpb_dashboard_proto_rawDescOnce sync.Once
@@ -1277,7 +1511,7 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
@@ -1296,34 +1530,40 @@ var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(*Trouble)(nil),         // 14: protocluster.dashboard.Trouble
 	(*LeaveRequest)(nil),    // 15: protocluster.dashboard.LeaveRequest
 	(*LeaveReply)(nil),      // 16: protocluster.dashboard.LeaveReply
-	nil,                     // 17: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 18: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*HottestRequest)(nil),  // 17: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 18: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 19: protocluster.dashboard.Heat
+	nil,                     // 20: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 21: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	17, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	20, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
 	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
 	6,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
 	0,  // 3: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
 	7,  // 4: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	18, // 5: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	21, // 5: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
 	14, // 6: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	1,  // 7: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 8: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	8,  // 9: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	10, // 10: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	12, // 11: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	15, // 12: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	2,  // 13: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 14: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	9,  // 15: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	11, // 16: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	13, // 17: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	16, // 18: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	13, // [13:19] is the sub-list for method output_type
-	7,  // [7:13] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	19, // 7: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 8: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	4,  // 9: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	8,  // 10: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	10, // 11: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	12, // 12: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	15, // 13: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	17, // 14: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 15: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	5,  // 16: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	9,  // 17: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	11, // 18: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	13, // 19: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	16, // 20: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	18, // 21: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	15, // [15:22] is the sub-list for method output_type
+	8,  // [8:15] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -1337,7 +1577,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   18,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

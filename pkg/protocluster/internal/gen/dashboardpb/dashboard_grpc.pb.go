@@ -28,6 +28,7 @@ const (
 	Reporter_Heirs_FullMethodName    = "/protocluster.dashboard.Reporter/Heirs"
 	Reporter_Troubles_FullMethodName = "/protocluster.dashboard.Reporter/Troubles"
 	Reporter_Leave_FullMethodName    = "/protocluster.dashboard.Reporter/Leave"
+	Reporter_Hottest_FullMethodName  = "/protocluster.dashboard.Reporter/Hottest"
 )
 
 // ReporterClient is the client API for Reporter service.
@@ -46,6 +47,8 @@ type ReporterClient interface {
 	Troubles(ctx context.Context, in *TroublesRequest, opts ...grpc.CallOption) (*TroublesReply, error)
 	// Leave tells a member to leave, and returns without waiting.
 	Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveReply, error)
+	// Hottest measures a member's activations for a second and returns the busiest.
+	Hottest(ctx context.Context, in *HottestRequest, opts ...grpc.CallOption) (*HottestReply, error)
 }
 
 type reporterClient struct {
@@ -116,6 +119,16 @@ func (c *reporterClient) Leave(ctx context.Context, in *LeaveRequest, opts ...gr
 	return out, nil
 }
 
+func (c *reporterClient) Hottest(ctx context.Context, in *HottestRequest, opts ...grpc.CallOption) (*HottestReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HottestReply)
+	err := c.cc.Invoke(ctx, Reporter_Hottest_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ReporterServer is the server API for Reporter service.
 // All implementations must embed UnimplementedReporterServer
 // for forward compatibility.
@@ -132,6 +145,8 @@ type ReporterServer interface {
 	Troubles(context.Context, *TroublesRequest) (*TroublesReply, error)
 	// Leave tells a member to leave, and returns without waiting.
 	Leave(context.Context, *LeaveRequest) (*LeaveReply, error)
+	// Hottest measures a member's activations for a second and returns the busiest.
+	Hottest(context.Context, *HottestRequest) (*HottestReply, error)
 	mustEmbedUnimplementedReporterServer()
 }
 
@@ -159,6 +174,9 @@ func (UnimplementedReporterServer) Troubles(context.Context, *TroublesRequest) (
 }
 func (UnimplementedReporterServer) Leave(context.Context, *LeaveRequest) (*LeaveReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Leave not implemented")
+}
+func (UnimplementedReporterServer) Hottest(context.Context, *HottestRequest) (*HottestReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Hottest not implemented")
 }
 func (UnimplementedReporterServer) mustEmbedUnimplementedReporterServer() {}
 func (UnimplementedReporterServer) testEmbeddedByValue()                  {}
@@ -289,6 +307,24 @@ func _Reporter_Leave_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Reporter_Hottest_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HottestRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ReporterServer).Hottest(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Reporter_Hottest_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ReporterServer).Hottest(ctx, req.(*HottestRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Reporter_ServiceDesc is the grpc.ServiceDesc for Reporter service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -319,6 +355,10 @@ var Reporter_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Leave",
 			Handler:    _Reporter_Leave_Handler,
+		},
+		{
+			MethodName: "Hottest",
+			Handler:    _Reporter_Hottest_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

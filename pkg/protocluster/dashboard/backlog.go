@@ -1,0 +1,70 @@
+package dashboard
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+const (
+	// slowThreshold is the save latency or queue wait at which the verdict reports it.
+	slowThreshold = time.Second
+	// lateThreshold is the same for reminders and outbox messages.
+	lateThreshold = 30 * time.Second
+)
+
+// backlog describes the work that is stuck or late on a member. Apart from stateOut, its
+// fields are the largest values seen in the last minute or so.
+type backlog struct {
+	stateOut                          time.Duration // how long calls to the state store have been failing
+	queueWait, reminderLag, outboxAge time.Duration
+	parked                            uint64
+}
+
+// reportBacklog adds a node's measurements to its report.
+func reportBacklog(n *inspect.Node, reply *dashboardpb.ReportReply) {
+	reply.StateOut, reply.Saves = int64(n.Store.Outage()), counts(n.Saves.Counts())
+	reply.QueueWait, reply.Shed = n.QueueWait.Value(), n.Shed.Load()
+	reply.ReminderLag, reply.OutboxAge, reply.Parked = n.ReminderLag.Value(), n.OutboxAge.Value(), uint64(n.Parked.Value())
+}
+
+func newBacklog(r *dashboardpb.ReportReply) backlog {
+	return backlog{
+		stateOut: time.Duration(r.GetStateOut()), queueWait: time.Duration(r.GetQueueWait()),
+		reminderLag: time.Duration(r.GetReminderLag()), outboxAge: time.Duration(r.GetOutboxAge()), parked: r.GetParked(),
+	}
+}
+
+// max returns the larger value of each field.
+func (b backlog) max(o backlog) backlog {
+	return backlog{
+		stateOut: max(b.stateOut, o.stateOut), queueWait: max(b.queueWait, o.queueWait),
+		reminderLag: max(b.reminderLag, o.reminderLag), outboxAge: max(b.outboxAge, o.outboxAge), parked: max(b.parked, o.parked),
+	}
+}
+
+// problem describes the most serious problem in b and the latest point, or returns "".
+// Causes come before their symptoms.
+func (b backlog) problem(last point) string {
+	switch {
+	case b.stateOut >= outageThreshold:
+		return "State store failing for " + roughly(b.stateOut) + ": actors cannot load or save their state"
+	case last.shed > 0:
+		return "Overloaded: " + number(last.shed, "message", "messages") + " rejected in the last second"
+	case last.failing() >= failureThreshold:
+		return fmt.Sprintf("%.0f%% of requests are failing", last.failing())
+	case last.saveLatency >= slowThreshold:
+		return "Saving state is slow: the 99th percentile is " + roughly(last.saveLatency)
+	case b.parked > 0:
+		return "Outbox messages are parked; list them with the admin command parked"
+	case b.outboxAge >= lateThreshold:
+		return "Outbox messages were up to " + roughly(b.outboxAge) + " late in the last minute"
+	case b.reminderLag >= lateThreshold:
+		return "Reminders were up to " + roughly(b.reminderLag) + " late in the last minute"
+	case b.queueWait >= slowThreshold:
+		return "Messages were queued for up to " + roughly(b.queueWait) + " in the last minute"
+	}
+	return ""
+}

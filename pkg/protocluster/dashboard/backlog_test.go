@@ -1,0 +1,182 @@
+package dashboard_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func withOperatorToken(c *fixtureConfig) { c.reporter.Token, c.page.Token = password, password }
+
+func TestPage_IgnoresSchedulerTicks(t *testing.T) {
+	open(t, 1, func(g *fixture) {
+		testkit.Advance(20 * time.Second)
+		l := g.observe()
+		require.Positive(t, l.state.Identities, "the schedulers must be active")
+		for _, p := range l.points {
+			assert.Zero(t, p.Handled)
+		}
+	}, func(c *fixtureConfig) { c.kind = state.Reminders(memory.New()) })
+}
+
+func TestPage_ShowsSheddingAndSlowSaves(t *testing.T) {
+	open(t, 2, func(g *fixture) {
+		measured := inspect.Of(g.Node(1).Cluster)
+		for want, observe := range map[string]func(){
+			"Overloaded: ":         func() { measured.Shed.Add(1) },
+			"Saving state is slow": func() { measured.Saves.Add(3 * time.Second) },
+		} {
+			for range 12 {
+				observe()
+				testkit.Advance(250 * time.Millisecond)
+			}
+			assert.Contains(t, get(g.page, "/").Body.String(), want)
+			testkit.Advance(3 * time.Second)
+			assert.Contains(t, get(g.page, "/").Body.String(), "Healthy: ")
+		}
+	})
+}
+
+func TestAsk_Hot(t *testing.T) {
+	open(t, 3, func(g *fixture) {
+		at := g.visit(30)
+		backlogs := func(context.Context, int) []inspect.Heat {
+			return []inspect.Heat{{Kind: "user", Identity: "stuck\t\n", Queued: 7}}
+		}
+		inspect.Of(g.Node(2).Cluster).Hottest.Store(&backlogs)
+		var load sync.WaitGroup
+		load.Go(func() {
+			for range 20 {
+				for _, n := range []int{1, 1, 1, 2, 2, 3} {
+					g.ask(user(n), secret)
+				}
+				<-time.After(100 * time.Millisecond)
+			}
+		})
+		var hot struct {
+			Identities []struct {
+				Identity, Member  string
+				MessagesPerSecond float64
+			}
+		}
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot", Limit: 3}, &hot)
+		load.Wait()
+		require.NoError(t, err)
+		require.Len(t, hot.Identities, 3, "%s", text)
+		assert.Regexp(t, `(?m)^user/stuck\\t\\n +m3 +0 +7$`, text)
+		for i, rate := range []float64{30, 20} {
+			row := hot.Identities[i+1]
+			assert.Equal(t, user(i+1).String(), row.Identity)
+			assert.Equal(t, at[user(i+1)], g.observe().member(t, row.Member).Address)
+			assert.InDelta(t, rate, row.MessagesPerSecond, 3)
+		}
+
+		g.Pause(2)
+		text, err = g.command(0, &dashboardpb.AskRequest{Question: "hot"}, &hot)
+		require.NoError(t, err)
+		assert.Contains(t, text, "No identity is busy.\nCould not measure "+testkit.NodeAddress(2))
+		g.Resume(2)
+	})
+}
+
+// database is an inspect.Database with fixed contents.
+type database struct {
+	reminders []inspect.Reminder
+	parked    []inspect.Message
+	retried   []string
+	err       error
+}
+
+func (d *database) Reminders(context.Context, int) ([]inspect.Reminder, error) {
+	return d.reminders, d.err
+}
+
+func (d *database) Parked(context.Context, int) ([]inspect.Message, error) { return d.parked, d.err }
+
+func (d *database) Retry(ctx context.Context, id string) (bool, error) {
+	found, err := d.Drop(ctx, id)
+	if found {
+		d.retried = append(d.retried, id)
+	}
+	return found, err
+}
+
+func (d *database) Drop(_ context.Context, id string) (bool, error) {
+	before := len(d.parked)
+	d.parked = slices.DeleteFunc(d.parked, func(m inspect.Message) bool { return m.ID == id })
+	return len(d.parked) < before, d.err
+}
+
+func TestAsk_RemindersAndParkedMessages(t *testing.T) {
+	open(t, 1, func(g *fixture) {
+		expect := func(command, arg, want string) {
+			t.Helper()
+			text, err := g.command(0, &dashboardpb.AskRequest{Question: command, About: arg}, new(struct{}))
+			if err != nil {
+				text = err.Error()
+			}
+			assert.Regexp(t, want, text, "%s %s", command, arg)
+		}
+		expect("parked", "", "does not deliver reminders or outbox messages")
+
+		now := time.Now()
+		a := &database{
+			reminders: []inspect.Reminder{{Actor: "user/1", Name: "renew", Due: now.Add(50 * time.Hour), Every: time.Hour}},
+			parked:    []inspect.Message{{ID: "a1", From: "user/1", To: "user/2", Type: "Credit", Posted: now, Attempts: 10, Error: "no\nfunds"}},
+		}
+		b := &database{
+			reminders: []inspect.Reminder{{Actor: "user/2", Name: "expire", Due: now.Add(-20 * time.Second)}},
+			parked:    []inspect.Message{{ID: "b1", Posted: now.Add(-time.Hour)}},
+		}
+		inspect.Of(g.Node(0).Cluster).AddDatabase("a", a)
+		inspect.Of(g.Node(0).Cluster).AddDatabase("b", b)
+		expect("reminders", "", `\nuser/2 +expire +20 s ago +-\nuser/1 +renew +in 2 d \d h +every 1 h 0 min\n$`)
+		expect("parked", "", `\nb1 .*\na1 +user/1 +user/2 +Credit +0.0 s +10 +no\\nfunds\n$`)
+		expect("retry", "b1", "Message b1 will be retried")
+		expect("drop", "a1", "Dropped message a1")
+		assert.Equal(t, []string{"b1"}, append(a.retried, b.retried...))
+		expect("drop", "a1", `no parked message has ID "a1"`)
+		expect("parked", "", "No messages are parked")
+		b.err = errors.New("connection refused")
+		expect("reminders", "", "state store error: connection refused")
+		expect("retry", "b1", "state store error: connection refused")
+	}, withOperatorToken)
+}
+
+// Without credentials, a remote caller cannot change the outbox, and can list identities
+// only if the members allow names.
+func TestAsk_AuthorizesListsAndChanges(t *testing.T) {
+	for names, list := range map[bool]codes.Code{true: codes.OK, false: codes.PermissionDenied} {
+		open(t, 1, func(g *fixture) {
+			db := &database{parked: []inspect.Message{{ID: "1"}}}
+			inspect.Of(g.Node(0).Cluster).AddDatabase("db", db)
+			for command, want := range map[string]codes.Code{
+				"hot": list, "parked": list, "reminders": list, "retry": codes.PermissionDenied, "drop": codes.PermissionDenied,
+			} {
+				_, err := g.command(0, &dashboardpb.AskRequest{Question: command, About: "1"}, new(struct{}))
+				assert.Equal(t, want, status.Code(err), "%s with Names: %t", command, names)
+			}
+			assert.Len(t, db.parked, 1)
+
+			conn, err := g.client.Remote().Dial(testkit.NodeAddress(0))
+			require.NoError(t, err)
+			defer conn.Close()
+			_, err = dashboardpb.NewReporterClient(conn).Hottest(g.t.Context(), new(dashboardpb.HottestRequest))
+			assert.Equal(t, list, status.Code(err), "Hottest with Names: %t", names)
+		}, func(c *fixtureConfig) { c.reporter.Names = names })
+	}
+}
