@@ -2,14 +2,14 @@ package membership
 
 import "time"
 
-// alarm wakes a process as soon as the machine wakes: what it counts goes on while the
-// machine sleeps, and Go's timers do not. Without one a membership has to look again and
-// again whether the machine has slept, which is a quarter of what an idle node costs.
+// alarm is a timer that keeps counting while the machine is suspended, which Go's timers
+// do not, so it fires as soon as the machine resumes. Without an alarm, a Membership must
+// poll for suspension, which accounts for a quarter of an idle node's CPU time.
 type alarm interface {
-	// set has it ring once, that much later, instead of when it was set to before;
-	// false if it does not work.
+	// set schedules the alarm to fire once after d, replacing any earlier setting. It
+	// reports whether it succeeded.
 	set(d time.Duration) bool
-	// wait returns when it rings, or false when it was closed.
+	// wait blocks until the alarm fires. It returns false if the alarm was closed.
 	wait() bool
 	close()
 }

@@ -7,11 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// timerfd is an alarm of the kernel's, which Go waits for as for a connection. See
-// timerfd_create(2).
+// timerfd is a kernel timer that Go's network poller waits on. See timerfd_create(2).
 type timerfd struct{ file *os.File }
 
-// newAlarm returns nil where the kernel has none for this process.
+// newAlarm returns nil if the kernel cannot create a timer for this process.
 func newAlarm() alarm {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_BOOTTIME, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
@@ -31,7 +30,7 @@ func (a timerfd) set(d time.Duration) bool {
 }
 
 func (a timerfd) wait() bool {
-	var rings [8]byte // how many times it rang
+	var rings [8]byte // the expiration count
 	_, err := a.file.Read(rings[:])
 	return err == nil
 }

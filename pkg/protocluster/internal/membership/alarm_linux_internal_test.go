@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// It rings when the time has come, not when it was set to before, and its end ends a
-// wait. That it counts what the machine sleeps is the kernel's promise.
+// The alarm fires at its latest setting, and closing it unblocks wait. Counting suspended
+// time is the kernel's job and is not tested.
 func TestAlarm(t *testing.T) {
 	a := newAlarm()
 	if a == nil {
-		t.Skip("the kernel has no alarm for this process")
+		t.Skip("timerfd is not available")
 	}
 	rings := make(chan bool)
 	go func() {
@@ -22,7 +22,7 @@ func TestAlarm(t *testing.T) {
 	began := time.Now()
 	for _, after := range []time.Duration{time.Millisecond, time.Hour, 30 * time.Millisecond} {
 		if !a.set(after) {
-			t.Fatalf("it cannot be set to %v", after)
+			t.Fatalf("set(%v) failed", after)
 		}
 		if after == time.Millisecond {
 			<-rings
@@ -30,13 +30,13 @@ func TestAlarm(t *testing.T) {
 		}
 	}
 	if <-rings; time.Since(began) < 30*time.Millisecond {
-		t.Errorf("it rang after %v, want 30ms", time.Since(began))
+		t.Errorf("alarm fired after %v, want 30ms", time.Since(began))
 	}
 	a.close()
 	if _, more := <-rings; more {
-		t.Error("it rings after its end")
+		t.Error("alarm fired after close")
 	}
 	if a.set(time.Hour) {
-		t.Error("it can be set after its end")
+		t.Error("set succeeded after close")
 	}
 }

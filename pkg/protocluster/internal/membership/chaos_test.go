@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// chaos is a cluster of which anything may fail at any time.
+// chaos is a cluster that is subjected to random faults.
 type chaos struct {
 	*world
 	*rand.Rand
@@ -19,8 +19,8 @@ type chaos struct {
 	clocks map[string]*sleeper
 }
 
-// Whatever happens, nothing is served twice; and when it is over, all is well
-// again, without anybody's help.
+// No identity is served twice under random faults, and the cluster recovers by itself
+// when they stop.
 func TestChaos(t *testing.T) {
 	seeds := 5
 	if testing.Short() {
@@ -54,7 +54,7 @@ func (c *chaos) begin(name string) {
 
 func (c *chaos) any() string { return c.names[c.IntN(len(c.names))] }
 
-// strike has something happen.
+// strike injects one random fault or heals the existing ones.
 func (c *chaos) strike() {
 	x, y := c.any(), c.any()
 	switch c.IntN(14) {
@@ -89,7 +89,7 @@ func (c *chaos) strike() {
 	}
 }
 
-// recover ends all faults and waits until the members are together.
+// recover heals all faults and waits for the members to converge.
 func (c *chaos) recover() {
 	c.HealAll()
 	c.store.Heal()
@@ -103,8 +103,8 @@ func (c *chaos) recover() {
 	for _, n := range c.world.nodes {
 		evictions, violations = evictions+n.Stats().Evictions, violations+n.Stats().Violations
 	}
-	c.Logf("well again after %v; %d processes, %d evictions, %d views", took, len(c.world.nodes), evictions, alive[0].Stats().Views)
+	c.Logf("recovered after %v; %d processes, %d removals, %d views", took, len(c.world.nodes), evictions, alive[0].Stats().Views)
 	if violations > 0 {
-		c.Errorf("%d invariants did not hold", violations)
+		c.Errorf("%d invariant violations", violations)
 	}
 }

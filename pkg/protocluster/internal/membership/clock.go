@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// Clock is the time that a Membership goes by. Its methods are called concurrently.
+// Clock is a Membership's source of time. Its methods are called concurrently.
 type Clock interface {
-	// Now is the reading of a monotonic clock, from any instant on. It need
-	// not go on while the machine sleeps.
+	// Now returns a monotonic time with an arbitrary origin. It need not advance while
+	// the machine is suspended.
 	Now() time.Duration
-	// Asleep is for how long the clock of Now has stood still so far because
-	// the machine slept, from any value on. A reading may be too low, never
-	// too high. It is constant where that cannot be known.
+	// Asleep returns the total time that Now has missed because the machine was
+	// suspended, plus an arbitrary constant. It may underestimate but must never
+	// overestimate. It is constant on systems that cannot detect suspension.
 	Asleep() time.Duration
 }
 
-// machine is the machine's own Clock.
+// machine is the system Clock.
 type machine struct {
 	start time.Time
 	sleep glimpse
@@ -32,19 +32,20 @@ func (c *machine) Asleep() time.Duration {
 	return c.sleep.asleep(at, time.Duration(now.UnixNano())-at, asleep)
 }
 
-// glimpse remembers for how long the machine has slept. To ask the system takes far longer
-// than to read the time, and a sleep moves the time of day away from the clock that stands
-// still. But people may set the time of day, so it is believed for no longer than a glance.
+// glimpse caches the total suspended time, because querying it is much slower than
+// reading the clock. A suspension changes the offset between the wall clock and the
+// monotonic clock, which invalidates the cache. Setting the wall clock could mask that
+// change, so entries also expire after glance.
 type glimpse struct{ last atomic.Pointer[glimpsed] }
 
 type glimpsed struct{ at, ahead, asleep time.Duration }
 
-// asleep is what look returns, or has returned a moment ago if nobody has slept since. At is
-// the time by the clock that stands still, and ahead how far the time of day is ahead of that.
+// asleep returns the result of look, or the cached result if it is still valid. at is the
+// monotonic time, and ahead is the wall clock's offset from it.
 func (g *glimpse) asleep(at, ahead time.Duration, look func() time.Duration) time.Duration {
 	last := g.last.Load()
 	if last == nil || at-last.at >= glance || (ahead-last.ahead).Abs() >= glance {
-		last = &glimpsed{at, ahead, look()} // looked at last: what was slept before counts
+		last = &glimpsed{at, ahead, look()} // call look last, so that it includes any suspension up to now
 		g.last.Store(last)
 	}
 	return last.asleep

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Who asks often is answered from memory, unless the machine may have slept since.
+// Frequent calls hit the cache unless the machine may have been suspended.
 func TestGlimpse(t *testing.T) {
-	const day = 24 * time.Hour // by which the time of day is ahead
+	const day = 24 * time.Hour // the wall clock's offset
 	var g glimpse
 	slept, looks := time.Duration(0), 0
 	look := func() time.Duration {
@@ -19,16 +19,16 @@ func TestGlimpse(t *testing.T) {
 		at, ahead, slept time.Duration
 		looks            int
 	}{
-		{"the first", 0, day, 0, 1},
+		{"first call", 0, day, 0, 1},
 		{"a moment later", glance / 2, day + time.Microsecond, 0, 1},
-		{"after a sleep", glance / 2, day + time.Hour, time.Hour, 2},
+		{"after a suspension", glance / 2, day + time.Hour, time.Hour, 2},
 		{"a moment after that", glance, day + time.Hour, time.Hour, 2},
-		{"after a sleep, with the time of day set back by as long", glance + glance/2, day + time.Hour, 2 * time.Hour, 3},
-		{"with the time of day set back", glance + glance/2, 0, 2 * time.Hour, 4},
+		{"after a suspension masked by setting the wall clock back", glance + glance/2, day + time.Hour, 2 * time.Hour, 3},
+		{"after setting the wall clock back", glance + glance/2, 0, 2 * time.Hour, 4},
 	} {
 		slept = step.slept
 		if got := g.asleep(step.at, step.ahead, look); got != step.slept || looks != step.looks {
-			t.Errorf("%s: asleep %v after %d looks, want %v after %d", step.what, got, looks, step.slept, step.looks)
+			t.Errorf("%s: asleep = %v after %d queries, want %v after %d", step.what, got, looks, step.slept, step.looks)
 		}
 	}
 }

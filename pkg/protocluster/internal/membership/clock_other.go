@@ -4,5 +4,6 @@ package membership
 
 import "time"
 
-// asleep cannot be known here: the wall clock is no proof, as it may be set.
+// asleep returns 0, because this system cannot detect suspension. A jump in the wall
+// clock proves nothing, since the clock can be set.
 func asleep() time.Duration { return 0 }

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// asleep compares the clock that goes on while the machine sleeps with the one
-// by which Go measures time, which does not. The latter is read last, so that
-// what happens between the two readings does not look like a sleep.
+// asleep returns the difference between the clock that counts suspended time and Go's
+// monotonic clock, which does not. It reads the monotonic clock last, so that a delay
+// between the two readings is not mistaken for a suspension.
 func asleep() time.Duration {
 	var going, standing unix.Timespec
 	if unix.ClockGettime(goesOn, &going) != nil || unix.ClockGettime(standsStill, &standing) != nil {

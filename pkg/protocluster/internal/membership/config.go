@@ -12,54 +12,55 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Config says whose membership it is, and what the membership works with.
+// Config describes a node and the dependencies of its Membership.
 type Config struct {
-	// Name is the cluster's; nodes of other names are not listened to.
+	// Name is the cluster's name. Messages from other clusters are rejected.
 	Name string
-	// Self is the node as it becomes a member. If it has to join again, its
-	// id is this one with .2, .3 and so on behind it.
+	// Self is the node's member record. Each time the node rejoins, it appends .2, .3 and
+	// so on to this ID.
 	Self sealedview.Member
-	// Mode is that of a cluster which this node begins; "" means Council.
+	// Mode applies if this node creates the cluster. The default is Council.
 	Mode sealedview.Mode
-	// Params are the same at all nodes; the zero value means Defaults.
+	// Params must be the same on all nodes. The zero value means Defaults.
 	Params sealedview.Params
 	Store  Store
-	// Conflict is the error, as for errors.Is, of a Store.Write that did
-	// nothing because the record has changed.
+	// Conflict is the error, matched with errors.Is, that Store.Write returns when its
+	// compare-and-swap fails.
 	Conflict error
-	// Clash is told, unless it is nil, when the node is no member and one of
-	// the members is read to host one of its kinds strictly that it does not
-	// host so itself, or the other way round: they do not let it in. At least
-	// one of the members has spoken to the node, so they have not all ended.
-	// It is called again with each read, and must not block.
+	// Clash, if non-nil, is called when the node cannot join because it and a member
+	// disagree on whether a kind is strict. It is called only after a member has
+	// contacted the node, which shows that the members have not all exited. It is called
+	// on every read of the store and must not block.
 	Clash func(kind string, with *sealedview.Member)
 	Host  Host
-	// Service takes in what other nodes send. Its gRPC server serves already,
-	// and one Membership at a time uses it.
+	// Service receives messages from other nodes. Its gRPC server must already be
+	// serving, and only one Membership may use it at a time.
 	Service *Service
-	// Dial returns a connection of its own to the node at an address, without
-	// waiting for it.
+	// Dial returns a new, unshared connection to address without waiting for it to be
+	// established.
 	Dial func(address string) (*grpc.ClientConn, error)
-	// Explain says why a call over such a connection failed; nil means in gRPC's words.
+	// Explain describes why a call on such a connection failed. The default uses the gRPC
+	// status message.
 	Explain func(err error) string
-	// Verify reports, as an error, that the caller whose call ctx belongs to
-	// has not proved that it is the node at an address. Where nobody proves
-	// anything it returns nil. Who was dialled has to prove it over the
-	// connection that Dial returns.
+	// Verify returns an error unless the caller of the RPC identified by ctx has
+	// authenticated as the node at address. It returns nil if authentication is disabled.
+	// Connections returned by Dial must authenticate the remote node themselves.
 	Verify func(ctx context.Context, address string) error
-	// Clock is the time; nil means the machine's.
+	// Clock defaults to the system clock.
 	Clock Clock
-	// Alarm has the machine's own tell when it wakes, where there is one. It is real,
-	// also in a bubble of testing/synctest, which it would keep from going on.
+	// Alarm enables a kernel timer, where available, that fires when the machine resumes.
+	// Leave it off under testing/synctest, where waiting on a real timer would stop the
+	// fake clock.
 	Alarm bool
-	// Processes are those of the machine that the node is on; nil means the
-	// operating system's.
+	// Processes inspects the local machine's processes. The default asks the operating
+	// system.
 	Processes Processes
-	// Logger is told what an operator has to know; nil means nobody is.
+	// Logger receives messages for operators. If nil, they are discarded.
 	Logger *slog.Logger
 }
 
-// complete is c with its defaults filled in, or all that is wrong with it.
+// complete returns c with defaults filled in, and an error that lists every invalid
+// setting.
 func (c Config) complete() (Config, error) {
 	if c.Mode == "" {
 		c.Mode = sealedview.Council
@@ -85,10 +86,10 @@ func (c Config) complete() (Config, error) {
 		faults = append(faults, fmt.Errorf("membership: %w", err))
 	}
 	if c.Mode != sealedview.Council && c.Mode != sealedview.Store {
-		faults = append(faults, fmt.Errorf("membership: there is no mode %q", c.Mode))
+		faults = append(faults, fmt.Errorf("membership: unknown mode %q", c.Mode))
 	}
 	if c.Store == nil || c.Conflict == nil || c.Host == nil || c.Service == nil || c.Dial == nil || c.Verify == nil {
-		faults = append(faults, errors.New("membership: a store, its conflict, a host, a service, dial and verify are needed"))
+		faults = append(faults, errors.New("membership: Store, Conflict, Host, Service, Dial and Verify are required"))
 	}
 	return c, errors.Join(faults...)
 }

@@ -1,82 +1,84 @@
-// Package membership drives package sealedview on a node. sealedview.Node decides, as a
-// state machine without I/O; a Membership gives it time, the view store and the other
-// members, and tells the node's Host what comes of it. docs/protocol.md says why
-// this keeps an identity from being active twice.
+// Package membership runs the sealed-view protocol on a node. [sealedview.Node] is a
+// state machine without I/O. A [Membership] connects it to a clock, the view store and
+// the other members, and reports the results to the node's [Host]. See docs/protocol.md
+// for why the protocol prevents duplicate activations.
 //
-// # Promises
+// # Guarantees
 //
-// Serves is true only while the node holds a lease, by the clock, at the instant
-// of the call; it costs a reading of the clock and waits for nothing. An
-// activation is registered by Claim under the same lock under which views are
-// installed, so that the host finds it when it is told of the next view. Lease
-// traffic waits for nobody: not for the host, not for the store, not for a node
-// that does not read. Host calls come in order, one at a time, late if one takes
-// long. An evicted node joins again by itself, under a new ID.
+// [Membership.Serves] returns true only if the node holds a lease at the time of the
+// call. It reads the clock and never blocks. [Membership.Claim] registers an activation
+// under the lock that is also held to install views, so the host sees the activation when
+// it is notified of the next view. Lease traffic never waits for the host, the store or a
+// slow peer. Host methods are called one at a time and in order, so a slow call delays
+// the following ones. A node that is removed from the view rejoins automatically under a
+// new ID.
 //
-// A machine that sleeps stops the clock by which Go measures time. On Linux and
-// macOS a Membership notices that when it does anything at all, and within a fifth of
-// Params.Renew after the machine woke; on Linux, with Config.Alarm, at once, or within a
-// Params.Renew if it slept for less than that. A Claim looks first; Serves looks once in a
-// millisecond, and up to then may be true although the lease has ended.
+// Go's monotonic clock stops while the machine is suspended. On Linux and macOS, a
+// Membership checks for suspension on every step, and at least every fifth of
+// Params.Renew. On Linux with Config.Alarm, it notices immediately, or within
+// Params.Renew if the suspension was shorter than that. Claim always checks first. Serves
+// checks once per millisecond, so it can return true for up to a millisecond after the
+// machine resumes, even though the lease has expired.
 //
-// Not promised: that a message to another node arrives. Whatever matters is
-// repeated by sealedview.
+// Message delivery is not guaranteed. Package sealedview retransmits whatever it needs.
 //
 // # Lease traffic
 //
-// A node that has something for another opens a gRPC stream, on a connection that
-// carries nothing else, to the Service on the other's port. What the other has for
-// it goes back over the same stream as long as that is alive: something has come
-// over it within two and a half Params.Renew, and what goes back is read. Else it
-// goes over a connection of the other's own, as a Knock always does: it asks whether
-// its node can dial. If both have dialled, both use the connection of the lower
-// address. So there is one for each two nodes that talk, when the other has been
-// idle for half a minute and ended, and a renewal is two frames: the Renew, and the
-// Grant back.
+// To send to a peer, a node opens a gRPC stream to the peer's [Service] on a dedicated
+// connection. The peer uses the same stream for its own messages while the stream is
+// healthy, meaning that a frame has arrived within 2.5 times Params.Renew and writes are
+// not blocked. Otherwise the peer dials its own connection. A Knock always uses the
+// sender's own connection, because it tests whether dialing works. If both nodes have
+// dialed, both use the connection from the lower address, and the other one closes after
+// 30 seconds of idleness. In the steady state, each communicating pair has one
+// connection, and a renewal takes two frames: a Renew and a Grant.
 //
-// A frame says for which member it is, because after a restart another one can be
-// at the same address. Hello, first each way, says of which; it is believed of a
-// caller if Config.Verify does, and of who was dialled if it gives the address that
-// was. What goes back says how many frames have arrived, if need be as a receipt and
-// nothing else; if that does not come for two and a half Params.Renew the connection
-// is given up and dialled again, unless this process is short of time. A Grant needs
-// no receipt: the next Renew carries it. Nor does a Renew that wants no Grant. What waits for one node is bounded in
-// number and in age, and takes whichever way there is. Only addresses that the view
-// store has named are dialled, or told anything. What a node does wrong ends its
-// stream, either way, and is counted in Stats.Rejected; a caller gets a status that
-// says why.
+// Each frame names its recipient, because a restart can put a different member at the
+// same address. The first frame in each direction is a Hello that identifies the sender.
+// A caller's Hello is checked with Config.Verify, and a callee's Hello must name the
+// address that was dialed.
+//
+// Frames from the callee acknowledge the number of frames received, and an empty frame is
+// sent if there is nothing to piggyback on. If no acknowledgment arrives within 2.5 times
+// Params.Renew, the caller reconnects, unless its own process is starved of CPU. A Grant
+// needs no separate acknowledgment, because the next Renew carries one. Neither does a
+// Renew that asks for no Grant.
+//
+// Each peer's send queue is bounded in length and age, and drains over whichever
+// connection is available. A node dials and sends only to addresses that it has seen in
+// the view store. A protocol violation in either direction closes the stream and is
+// counted in Stats.Rejected, and a caller receives the reason as a gRPC status.
 //
 // # Goroutines
 //
-// Run starts four that last as long as it does: one keeps the time, one calls the
-// host, one watches the store, one announces the node in it; and with Config.Alarm one
-// more, which waits for that. Each read and write
-// of the store is one more while it lasts, and each look for processes that have
-// ended; so is each connection to a node that was dialled lately, with a reader while it is
-// connected, and the reader of each stream that another node opened, with a writer
-// while something goes back that is no answer. Run returns when all of them have ended.
+// Run starts four long-lived goroutines, which drive the timers, call the host, watch the
+// store and publish the join request. Config.Alarm adds a fifth. Every store read, store
+// write and process check runs in its own goroutine. Each recently dialed peer has one
+// goroutine, plus a reader while it is connected. Each incoming stream has a reader, plus
+// a writer while it sends anything other than a reply. Run waits for all of them before
+// it returns.
 //
 // # Errors
 //
-// New reports all that is wrong with a Config. Run fails if it is called twice,
-// or the Service is in use. A store that does not answer, or a node that cannot
-// be reached, is no error: it is logged when it begins and when it ends, and
-// counted in Stats.
+// New reports every invalid setting in a Config. Run fails if it is called twice or if
+// the Service is in use. An unavailable store or an unreachable node is not an error.
+// Such outages are logged when they begin and end, and are counted in Stats.
 //
-// # Reading
+// # Reading the code
 //
-// membership.go is what a node's cluster calls, host.go and store.go what it provides.
-// step.go is the heart: an event goes in, the end of the lease is published, what came of
-// it is done. run.go has the beginning, the time and the end. Then come
+// membership.go has the API that the cluster calls, and host.go and store.go have the
+// interfaces that it provides. step.go is the core: it feeds an event to the state
+// machine, publishes the lease expiry and performs the effects. run.go handles startup,
+// timers and shutdown. The remaining files fall into three groups:
 //
-//   - for the host: hostcalls.go and hostlease.go are what it is told, logged.go is what its
-//     operator is, rejoins.go is how an evicted node comes back, and ids.go under which ID;
-//   - for the store: storage.go, watch.go, and process.go, which says whose process has ended;
-//     parent.go is how parents of processes say so;
-//   - for lease traffic: peers.go says which way a message takes, peer.go and progress.go are
-//     a connection of this node's own, service.go and returnpath.go one of the other's,
-//     inbound.go takes in what comes over either, and frame.go is in between. The service is
-//     named in seat.proto as members of older versions call it.
+//   - Host: hostcalls.go and hostlease.go notify the host, logged.go logs for operators,
+//     rejoins.go implements the rejoin backoff, and ids.go generates IDs.
+//   - Store: storage.go and watch.go access the store, process.go detects exited
+//     processes, and parent.go accepts exit reports from parent processes.
+//   - Lease traffic: peers.go routes messages, peer.go and progress.go manage outgoing
+//     connections, service.go and returnpath.go manage incoming ones, inbound.go handles
+//     received frames, and frame.go encodes and decodes them. The service is called Seat
+//     in seat.proto for compatibility with older members.
 //
-// The tests begin with helper_test.go.
+// To read the tests, start with helper_test.go.
 package membership

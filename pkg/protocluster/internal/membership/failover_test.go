@@ -10,27 +10,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// How long it takes until somebody else serves what a dead member did: a lease
-// and a little, as the protocol's arithmetic says.
+// Failover takes slightly longer than one lease, as the protocol's timing predicts.
 func TestFailover(t *testing.T) {
 	rows := []struct {
 		name string
 		die  func(w *world, n *node)
 	}{
-		{"killed, so that connections are reset", func(_ *world, n *node) { n.kill() }},
-		{"its machine crashed, in silence", func(w *world, n *node) {
+		{"killed with connection resets", func(_ *world, n *node) { n.kill() }},
+		{"silent machine crash", func(w *world, n *node) {
 			w.Crash(n.name)
 			w.store.Crash(n.name)
 			n.dead = true
 		}},
-		{"cut off from everybody", func(w *world, n *node) {
+		{"isolated", func(w *world, n *node) {
 			w.Isolate(n.name)
 			w.store.Stall(n.name)
 		}},
 	}
 	for i, row := range rows {
 		for victim, name := range []string{"a", "b", "c"} {
-			if testing.Short() && victim != i { // each dies, and each way
+			if testing.Short() && victim != i { // still covers every victim and every failure
 				continue
 			}
 			t.Run(row.name+", "+name, func(t *testing.T) {
@@ -39,13 +38,13 @@ func TestFailover(t *testing.T) {
 					row.die(w, nodes[victim])
 					rest := append(nodes[:victim:victim], nodes[victim+1:]...)
 					if took := w.together(3*time.Second, rest...); took > 1500*time.Millisecond {
-						t.Errorf("failover took %v, want 1.5s at most", took)
+						t.Errorf("failover took %v, want at most 1.5s", took)
 					} else {
 						t.Logf("failover took %v", took)
 					}
 					for _, n := range rest {
 						if events := n.host.happened(); counts(events, "lapsed") > 0 {
-							t.Errorf("%s, who is well, was told %q", n.name, events)
+							t.Errorf("healthy member %s got host events %q", n.name, events)
 						}
 					}
 				})
@@ -54,7 +53,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// Who was gone for long comes back by itself, as another member.
+// After a long partition, a member rejoins automatically under a new ID.
 func TestFailover_ComesBack(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -63,48 +62,48 @@ func TestFailover_ComesBack(t *testing.T) {
 		w.store.Stall("b")
 		w.pass(5 * time.Second)
 		if events := b.host.happened(); len(events) != 1 || events[0] != "lapsed" {
-			t.Errorf("alone, the host was told %q, want lapsed", events)
+			t.Errorf("isolated member got host events %q, want lapsed", events)
 		}
 		if b.Serves() || !b.Until().Before(time.Now()) {
-			t.Errorf("alone, it serves until %v", b.Until())
+			t.Errorf("isolated member serves until %v", b.Until())
 		}
 		w.HealAll()
 		w.store.Heal("b")
 		took := w.together(5*time.Second, nodes...)
-		t.Logf("a member that was cut off for 5s is back %v after that", took)
+		t.Logf("rejoined %v after a 5s partition", took)
 		self, _ := b.View()
 		if !strings.HasSuffix(self, ".2") {
-			t.Errorf("it came back as %s", self)
+			t.Errorf("rejoined as %s, want suffix .2", self)
 		}
 		events := b.host.happened()
 		if len(events) < 3 || !strings.HasPrefix(events[0], "evicted b1 ") || !strings.HasPrefix(events[1], "installed b1.2 ") || events[2] != "regained" {
-			t.Errorf("the host was told %q, want evicted, installed, regained", events)
+			t.Errorf("host events = %q, want evicted, installed, regained", events)
 		}
 		if s := b.Stats(); s.Evictions != 1 || s.Lapses != 1 || s.Self != "b1.2" {
-			t.Errorf("%+v, want one eviction and one lapse", s)
+			t.Errorf("stats = %+v, want one removal and one lapse", s)
 		}
 	})
 }
 
-// What it was is part of how it announces itself, for others may wait to hear that
-// it is not that any more.
+// A join request names the node's previous incarnation, which other members may be
+// waiting to remove.
 func TestFailover_SaysWhatItWas(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.three()
 		w.Isolate("b")
 		var joiners [][]byte
-		w.until(5*time.Second, "b announces itself", func() bool {
+		w.until(5*time.Second, "b requests to join", func() bool {
 			joiners = w.store.Record("shop").Joiners
 			return len(joiners) > 0
 		})
 		var m sealedview.Member
 		if err := json.Unmarshal(joiners[0], &m); err != nil || m.ID != "b1.2" || m.Was.ID != "b1" || m.Was.View.Epoch == 0 {
-			t.Errorf("it announces %s, %v", joiners, err)
+			t.Errorf("join requests = %s, %v", joiners, err)
 		}
 	})
 }
 
-// A pause that is shorter than a lease costs nobody anything.
+// A pause shorter than a lease has no effect.
 func TestFailover_ShortPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -114,13 +113,13 @@ func TestFailover_ShortPause(t *testing.T) {
 		w.pass(3 * time.Second)
 		for _, n := range nodes {
 			if events := n.host.happened(); len(events) > 0 {
-				t.Errorf("%s was told %q, want nothing", n.name, events)
+				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
 	})
 }
 
-// A long one is like a crash to the others, and then a start.
+// To the other members, a long pause looks like a crash followed by a restart.
 func TestFailover_LongPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -134,7 +133,8 @@ func TestFailover_LongPause(t *testing.T) {
 	})
 }
 
-// Whatever is cut, nothing is served twice, and all is well soon after.
+// No partition causes an identity to be served twice, and the cluster recovers soon after
+// it heals.
 func TestFailover_Cuts(t *testing.T) {
 	rows := []struct {
 		name string
@@ -142,18 +142,18 @@ func TestFailover_Cuts(t *testing.T) {
 	}{
 		{"one way", func(w *world) { w.Cut(testkit.Route{From: "a", To: "b"}) }},
 		{"the other way", func(w *world) { w.Cut(testkit.Route{From: "b", To: "a"}) }},
-		{"two of three from each other", func(w *world) { w.Partition("a", "b") }},
-		{"into a ring", func(w *world) {
+		{"partial partition", func(w *world) { w.Partition("a", "b") }},
+		{"ring", func(w *world) {
 			w.Cut(testkit.Route{From: "a", To: "b"}, testkit.Route{From: "b", To: "c"}, testkit.Route{From: "c", To: "a"})
 		}},
-		{"all from each other", func(w *world) {
+		{"full partition", func(w *world) {
 			w.Partition("a", "b")
 			w.Partition("b", "c")
 			w.Partition("a", "c")
 		}},
-		{"one from the store", func(w *world) { w.store.Stall("b") }},
-		{"a slow store", func(w *world) { w.store.Delay(900 * time.Millisecond) }},
-		{"writes whose outcome is unknown", func(w *world) {
+		{"one member loses the store", func(w *world) { w.store.Stall("b") }},
+		{"slow store", func(w *world) { w.store.Delay(900 * time.Millisecond) }},
+		{"writes with unknown outcome", func(w *world) {
 			w.store.LoseNext(3)
 			w.Isolate("c")
 		}},
@@ -167,10 +167,10 @@ func TestFailover_Cuts(t *testing.T) {
 				w.HealAll()
 				w.store.Heal()
 				took := w.together(8*time.Second, nodes...)
-				t.Logf("well again after %v", took)
+				t.Logf("recovered after %v", took)
 				for _, n := range nodes {
 					if s := n.Stats(); s.Violations > 0 {
-						t.Errorf("%s counts %d violations", n.name, s.Violations)
+						t.Errorf("%s counted %d violations", n.name, s.Violations)
 					}
 				}
 			})
@@ -178,7 +178,7 @@ func TestFailover_Cuts(t *testing.T) {
 	}
 }
 
-// Connections that are reset all the time cost messages, not leases.
+// Frequent connection resets lose messages but not leases.
 func TestFailover_Resets(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -189,14 +189,14 @@ func TestFailover_Resets(t *testing.T) {
 		}
 		for _, n := range nodes {
 			if events := n.host.happened(); len(events) > 0 {
-				t.Errorf("%s was told %q, want nothing", n.name, events)
+				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
 	})
 }
 
-// A process that starts again at the address of one that was killed is another
-// member from the start, also while both are in one view.
+// A process restarted at the same address is a distinct member, even while both
+// incarnations are in the view.
 func TestFailover_RestartAtTheSameAddress(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -209,7 +209,7 @@ func TestFailover_RestartAtTheSameAddress(t *testing.T) {
 		})
 		w.together(4*time.Second, nodes[0], again, nodes[2])
 		if n := again.Stats().Rejected["misdirected"]; n == 0 {
-			t.Error("nothing that was for the member before has arrived: does the test test anything?")
+			t.Error("no message for the previous incarnation arrived, so the test is ineffective")
 		}
 	})
 }

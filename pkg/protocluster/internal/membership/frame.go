@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	version  = 3       // of the protocol in seat.proto
-	maxFrame = 1 << 20 // bytes of a frame; a view of a thousand members takes a fifth of it
-	maxName  = 512     // bytes of an id and an address, and of a seal
-	maxEpoch = 1 << 62 // as in a record
+	version  = 3       // version of the protocol in seat.proto
+	maxFrame = 1 << 20 // in bytes; a view of 1,000 members needs a fifth of this
+	maxName  = 512     // in bytes, for an ID plus an address, or for a seal
+	maxEpoch = 1 << 62 // the same limit as for a stored view
 )
 
-// What a frame may say of times at most, so that sums of them do not overflow.
+// Limits on the durations in a frame, so that their sums cannot overflow.
 const (
 	maxAge       = 100 * 365 * 24 * time.Hour
 	maxRemaining = time.Hour
 )
 
-// encode is a message as it is sent.
+// encode converts a message to its wire form.
 func encode(m sealedview.Message) (*seatpb.Frame, error) {
 	switch m := m.(type) {
 	case sealedview.Renew:
@@ -49,7 +49,7 @@ func encode(m sealedview.Message) (*seatpb.Frame, error) {
 	case sealedview.Answer:
 		return &seatpb.Frame{Content: &seatpb.Frame_Answer{Answer: &seatpb.Knock{}}}, nil
 	}
-	return nil, fmt.Errorf("membership: no frame for a %T", m)
+	return nil, fmt.Errorf("membership: cannot encode message of type %T", m)
 }
 
 func encodeRenew(r sealedview.Renew) *seatpb.Renew {
@@ -69,15 +69,16 @@ func encodePush(v *sealedview.View) (*seatpb.Frame, error) {
 	}
 	f := &seatpb.Frame{Content: &seatpb.Frame_Push{Push: &seatpb.Push{Record: record}}}
 	if size := proto.Size(f); size > maxFrame {
-		return nil, fmt.Errorf("membership: a view of %d members takes %d bytes; members read it from the store", len(v.Members), size)
+		return nil, fmt.Errorf("membership: view of %d members is too large to send (%d bytes); members will read it "+
+			"from the store", len(v.Members), size)
 	}
 	return f, nil
 }
 
 func stamp(s sealedview.Stamp) *seatpb.Stamp { return &seatpb.Stamp{Epoch: s.Epoch, Seal: s.Seal} }
 
-// decode is the message that a frame carries, which is not Hello. A view is read by
-// parse, and only if its sender is believed; it is nil otherwise.
+// decode returns the message in f, which must not be a Hello. A pushed view is parsed
+// only if the sender is trusted, and is nil otherwise.
 func decode(f *seatpb.Frame, believed bool, parse func([]byte) (*sealedview.View, error)) (sealedview.Message, error) {
 	switch c := f.GetContent().(type) {
 	case *seatpb.Frame_Renew:
@@ -106,7 +107,7 @@ func decode(f *seatpb.Frame, believed bool, parse func([]byte) (*sealedview.View
 	case *seatpb.Frame_Answer:
 		return sealedview.Answer{}, nil
 	}
-	return nil, errors.New("it carries nothing that is known here")
+	return nil, errors.New("unknown message type")
 }
 
 func decodeRenew(r *seatpb.Renew) (sealedview.Message, error) {
@@ -118,7 +119,7 @@ func decodeGrant(g *seatpb.Grant) (sealedview.Message, error) {
 	view, err := readStamp(g.GetView())
 	age := time.Duration(g.GetStoreAge())
 	if age < -1 || age > maxAge {
-		err = errors.Join(err, fmt.Errorf("evidence of %v ago", age))
+		err = errors.Join(err, fmt.Errorf("invalid view confirmation age %v", age))
 	}
 	return sealedview.Grant{
 		View: view, Seq: g.GetSeq(), Granted: g.GetGranted(), Sealed: g.GetSealed(), StoreAge: age, Leased: g.GetLeased(),
@@ -129,40 +130,40 @@ func decodeExcluded(e *seatpb.Excluded) (sealedview.Message, error) {
 	view, err := readStamp(e.GetView())
 	left := time.Duration(e.GetRemaining())
 	if left < 0 || left > maxRemaining {
-		err = errors.Join(err, fmt.Errorf("a promise for another %v", left))
+		err = errors.Join(err, fmt.Errorf("invalid remaining grant time %v", left))
 	}
 	err = errors.Join(err, checkTarget(e.GetTarget()))
 	return sealedview.Excluded{View: view, Target: e.GetTarget(), Excluded: e.GetExcluded(), Remaining: left}, err
 }
 
-// readStamp reads the name of a view that somebody has installed.
+// readStamp validates and converts a view stamp.
 func readStamp(s *seatpb.Stamp) (sealedview.Stamp, error) {
 	switch {
 	case s.GetEpoch() == 0 || s.GetEpoch() > maxEpoch:
-		return sealedview.Stamp{}, fmt.Errorf("the epoch %d", s.GetEpoch())
+		return sealedview.Stamp{}, fmt.Errorf("invalid epoch %d", s.GetEpoch())
 	case s.GetSeal() == "" || len(s.GetSeal()) > maxName:
-		return sealedview.Stamp{}, fmt.Errorf("a seal of %d bytes", len(s.GetSeal()))
+		return sealedview.Stamp{}, fmt.Errorf("seal is too long (%d bytes)", len(s.GetSeal()))
 	}
 	return sealedview.Stamp{Epoch: s.GetEpoch(), Seal: s.GetSeal()}, nil
 }
 
 func checkTarget(id string) error {
 	if id == "" || len(id) > maxName {
-		return fmt.Errorf("a target of %d bytes", len(id))
+		return fmt.Errorf("invalid target length %d", len(id))
 	}
 	return nil
 }
 
-// checkSender says what is wrong with what a node says of itself.
+// checkSender validates the ID and address that a node claims.
 func checkSender(id, address string) error {
 	host, port, err := net.SplitHostPort(address)
 	switch {
 	case id == "" || id == sealedview.StoreGrantor:
-		return fmt.Errorf("%q is no id of a member", id)
+		return fmt.Errorf("invalid member ID %q", id)
 	case len(id)+len(address) > maxName:
-		return fmt.Errorf("an id and an address of %d bytes; %d are the most", len(id)+len(address), maxName)
+		return fmt.Errorf("ID and address are %d bytes long; the limit is %d", len(id)+len(address), maxName)
 	case err != nil || host == "" || port == "" || port == "0":
-		return fmt.Errorf("the address %.100q is not host:port", address)
+		return fmt.Errorf("address %.100q is not host:port", address)
 	}
 	return nil
 }

@@ -46,11 +46,11 @@ func TestFrame_CarriesEachMessage(t *testing.T) {
 		}
 		got, err := decode(f, true, sealedview.Parse)
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%#v became %#v, %v", want, got, err)
+			t.Errorf("round trip of %#v = %#v, %v", want, got, err)
 		}
 	}
 	if _, err := encode(nil); err == nil {
-		t.Error("there is a frame for no message")
+		t.Error("encode(nil) succeeded")
 	}
 }
 
@@ -58,21 +58,21 @@ func TestFrame_RefusesViewsThatAreTooLarge(t *testing.T) {
 	v := sampleView()
 	v.Members[0].Kinds = []string{strings.Repeat("x", maxFrame)}
 	if _, err := encode(sealedview.Push{View: v}); err == nil || !strings.Contains(err.Error(), "read it from the store") {
-		t.Errorf("encode of a view of a megabyte: %v", err)
+		t.Errorf("encoding a 1 MiB view: %v", err)
 	}
 	if _, err := encode(sealedview.Push{View: new(sealedview.View)}); err == nil {
-		t.Error("a view without anything is encoded")
+		t.Error("encoding an empty view succeeded")
 	}
 }
 
-// Views of strangers are not even read.
+// Views from untrusted senders are not parsed.
 func TestFrame_ReadsViewsOfTheBelievedOnly(t *testing.T) {
 	garbage := &seatpb.Frame{Content: &seatpb.Frame_Push{Push: &seatpb.Push{Record: []byte("{")}}}
 	if _, err := decode(garbage, true, sealedview.Parse); err == nil {
-		t.Error("garbage is a view")
+		t.Error("decoding a corrupt view succeeded")
 	}
 	if got, err := decode(garbage, false, sealedview.Parse); err != nil || got != (sealedview.Push{}) {
-		t.Errorf("a stranger's view became %#v, %v, want none", got, err)
+		t.Errorf("decoding an untrusted view = %#v, %v, want an empty Push", got, err)
 	}
 }
 
@@ -100,18 +100,18 @@ func FuzzFrame(f *testing.F) {
 		again, err := encode(m)
 		if err != nil {
 			if p, ok := m.(sealedview.Push); ok && len(p.View.Members) > 0 {
-				return // it takes more as we write it
+				return // re-encoding can exceed the size limit
 			}
-			t.Fatalf("%#v cannot be sent on: %v", m, err)
+			t.Fatalf("re-encoding %#v: %v", m, err)
 		}
 		got, err := decode(again, true, sealedview.Parse)
 		if p, ok := got.(sealedview.Push); ok && err == nil {
 			record, err := p.View.Encode()
 			if sent := again.GetPush().GetRecord(); err != nil || string(record) != string(sent) {
-				t.Errorf("the view %s became %s, %v", sent, record, err)
+				t.Errorf("round trip of view %s = %s, %v", sent, record, err)
 			}
 		} else if err != nil || got != m {
-			t.Errorf("%#v became %#v, %v", m, got, err)
+			t.Errorf("round trip of %#v = %#v, %v", m, got, err)
 		}
 	})
 }

@@ -25,21 +25,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// identities are what the hosts of a test hold.
+// identities is the number of identities that the test hosts activate.
 const identities = 16
 
-// world is a cluster in a bubble: a network whose links take a millisecond, a
-// store whose answers take four, and a referee who looks on.
+// world is a cluster in a synctest bubble, with 1 ms of network latency, 4 ms of store
+// latency and an invariant checker.
 type world struct {
 	testing.TB
 	*testkit.Network
 	store *testkit.ViewStore
-	nodes []*node // all there were
+	nodes []*node // every node ever started
 	wire  wire
 	logs  logs
 }
 
-// node is one process.
+// node simulates one process.
 type node struct {
 	*membership.Membership
 	w       *world
@@ -49,12 +49,12 @@ type node struct {
 	system  *actor.System
 	service *membership.Service
 	cancel  context.CancelFunc
-	done    chan error                          // takes what Run returned
-	answers atomic.Pointer[func(*seatpb.Frame)] // changes what it sends back; nil: nothing does
-	dead    bool                                // killed
+	done    chan error                          // receives the result of Run
+	answers atomic.Pointer[func(*seatpb.Frame)] // if set, modifies frames sent on incoming streams
+	dead    bool                                // set by kill
 }
 
-// inWorld runs a test in a bubble. When it is over, all nodes end.
+// inWorld runs f in a synctest bubble and then stops all nodes.
 func inWorld(t *testing.T, f func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 	})
 }
 
-// start starts a node on a host of that name.
+// start starts a node on the named host.
 func (w *world) start(name string, adapt ...func(*membership.Config)) *node {
 	w.Helper()
 	n := w.prepare(name, adapt...)
@@ -83,7 +83,7 @@ func (w *world) start(name string, adapt ...func(*membership.Config)) *node {
 	return n
 }
 
-// prepare makes a node whose membership is not taken yet.
+// prepare creates a node without running its Membership.
 func (w *world) prepare(name string, adapt ...func(*membership.Config)) *node {
 	w.Helper()
 	n := &node{w: w, name: name, service: membership.NewService(), done: make(chan error, 1)}
@@ -119,20 +119,20 @@ func (n *node) run() {
 	go func() { n.done <- n.Run(ctx) }()
 }
 
-// stop ends a node, and its process.
+// stop shuts a node down gracefully.
 func (n *node) stop() {
 	n.w.Helper()
 	if n.cancel != nil {
 		n.cancel()
 		if err := <-n.done; err != nil {
-			n.w.Errorf("Run of %s = %v", n.name, err)
+			n.w.Errorf("%s: Run = %v", n.name, err)
 		}
 		n.cancel = nil
 	}
 	n.end()
 }
 
-// end ends what is left of a process.
+// end stops the node's transport and actor system.
 func (n *node) end() {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -142,20 +142,19 @@ func (n *node) end() {
 	}
 }
 
-// kill ends the process of a node without a word: whatever still runs of it
-// reaches nothing any more.
+// kill simulates a crash. The node's goroutines keep running but cannot reach anything.
 func (n *node) kill() {
 	n.w.Kill(n.name)
 	n.w.store.Crash(n.name)
 	n.dead = true
 }
 
-// wire counts what goes over the streams of all nodes.
+// wire counts the traffic of all nodes.
 type wire struct {
-	streams, frames, renewals atomic.Int64 // streams that are open, and frames of both ways
+	streams, frames, renewals atomic.Int64 // open streams; frames and renewals in both directions
 }
 
-// tap has the wire count what a node's service sees.
+// tap wraps a node's service to count its traffic.
 type tap struct {
 	*membership.Service
 	node *node
@@ -195,11 +194,11 @@ func (w *wire) count(f *seatpb.Frame) {
 	}
 }
 
-// adapter is a cluster.Store as a membership uses it.
+// adapter wraps a cluster.Store to inject faults.
 type adapter struct {
 	cluster.Store
-	forbidden *atomic.Bool  // to announce anything; nil: it is not
-	late      time.Duration // each write happens, even if nobody waits for it any more
+	forbidden *atomic.Bool  // if true, Announce fails
+	late      time.Duration // delays writes, which then apply even if canceled
 }
 
 func (a adapter) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
@@ -217,7 +216,7 @@ func (a adapter) Announce(ctx context.Context, id string, data []byte) error {
 	return a.Store.Announce(ctx, id, data)
 }
 
-// user is what a view store asks its node for.
+// user is the minimal cluster.Node needed to open a view store.
 type user struct {
 	cluster.Node
 	name string
@@ -225,15 +224,15 @@ type user struct {
 
 func (u user) ClusterName() string { return u.name }
 
-// host holds the identities that its membership may claim, and lets go of what a view
-// assigns to others.
+// host claims every identity it can, and releases those that a view assigns to other
+// members.
 type host struct {
 	node *node
 
 	mu     sync.Mutex
 	events []string
-	held   map[int]uint64 // epochs in which identities were claimed
-	slow   bool           // it does not let go
+	held   map[int]uint64 // the epoch in which each identity was claimed
+	slow   bool           // if true, the host never releases identities
 	view   *sealedview.View
 }
 
@@ -276,7 +275,7 @@ func (h *host) note(format string, args ...any) {
 	h.events = append(h.events, fmt.Sprintf(format, args...))
 }
 
-// happened is what the host was told since it was asked last.
+// happened returns and clears the recorded host events.
 func (h *host) happened() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -285,7 +284,7 @@ func (h *host) happened() []string {
 	return events
 }
 
-// claim has the host activate all that it may.
+// claim tries to activate every identity.
 func (h *host) claim() {
 	for k := range identities {
 		h.mu.Lock()
@@ -305,7 +304,7 @@ func (h *host) claim() {
 	}
 }
 
-// dispatches are the identities whose messages the host may handle now.
+// dispatches returns the identities that the host may serve now.
 func (h *host) dispatches() []int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -318,8 +317,8 @@ func (h *host) dispatches() []int {
 	return held
 }
 
-// owner is the active member that a view assigns an identity to. The referee asks
-// it thousands of times in a second of the bubble, so it formats nothing.
+// owner returns the active member to which v assigns an identity. It avoids fmt because
+// the checker calls it thousands of times per simulated second.
 func owner(v *sealedview.View, identity int) (owner string) {
 	best := uint64(0)
 	digits := strconv.Itoa(identity)
@@ -336,8 +335,8 @@ func owner(v *sealedview.View, identity int) (owner string) {
 	return owner
 }
 
-// pass lets time pass. All along, hosts claim what they may, and no identity is
-// ever served twice.
+// pass advances time by d. Meanwhile, hosts claim what they can, and the test fails if an
+// identity is served twice.
 func (w *world) pass(d time.Duration) {
 	w.Helper()
 	const step = 10 * time.Millisecond
@@ -367,33 +366,33 @@ func (w *world) referee() (served int) {
 	return len(by)
 }
 
-// until lets time pass until is says so, and returns how long that took.
+// until advances time until the condition holds and returns the elapsed time.
 func (w *world) until(within time.Duration, what string, is func() bool) time.Duration {
 	w.Helper()
 	begin := time.Now()
 	for !is() {
 		if time.Since(begin) > within {
-			w.Fatalf("not within %v: %s\n%s\n%s", within, what, w.describe(), w.logs.String())
+			w.Fatalf("timed out after %v waiting for: %s\n%s\n%s", within, what, w.describe(), w.logs.String())
 		}
 		w.pass(10 * time.Millisecond)
 	}
 	return time.Since(begin)
 }
 
-// closes waits until a channel is closed.
+// closes waits for c to be closed.
 func (w *world) closes(c <-chan struct{}) {
 	w.Helper()
 	select {
 	case <-c:
 	case <-time.After(time.Second):
-		w.Fatalf("the channel is not closed\n%s", w.describe())
+		w.Fatalf("channel was not closed\n%s", w.describe())
 	}
 }
 
-// together waits until exactly these nodes are in one view and serve everything.
+// together waits until exactly these nodes share a view and serve every identity.
 func (w *world) together(within time.Duration, nodes ...*node) time.Duration {
 	w.Helper()
-	return w.until(within, "all in one view, serving", func() bool {
+	return w.until(within, "all nodes serve in the same view", func() bool {
 		_, view := nodes[0].View()
 		if view == nil || len(view.Members) != len(nodes) {
 			return false
@@ -408,7 +407,7 @@ func (w *world) together(within time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// three starts three nodes and waits until they are together.
+// three starts three nodes and waits for them to converge.
 func (w *world) three() []*node {
 	w.Helper()
 	nodes := []*node{w.start("a"), w.start("b"), w.start("c")}
@@ -429,7 +428,7 @@ func (w *world) describe() string {
 	return b.String()
 }
 
-// ids are the members of a view, oldest first; those who leave in brackets.
+// ids lists the members of v, oldest first, with leaving members in parentheses.
 func ids(v *sealedview.View) string {
 	if v == nil {
 		return "none"
@@ -444,7 +443,7 @@ func ids(v *sealedview.View) string {
 	return strings.Join(names, " ")
 }
 
-// counts are how often texts happened, whatever else did.
+// counts returns the number of events that have the prefix.
 func counts(events []string, prefix string) (n int) {
 	for _, e := range events {
 		if strings.HasPrefix(e, prefix) {
@@ -454,7 +453,7 @@ func counts(events []string, prefix string) (n int) {
 	return n
 }
 
-// logs keeps what was logged.
+// logs captures log output.
 type logs struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -472,7 +471,7 @@ func (l *logs) String() string {
 	return l.text.String()
 }
 
-// lines are those with that text in it.
+// lines returns the log lines that contain text.
 func (l *logs) lines(text string) []string {
 	return slices.DeleteFunc(strings.Split(l.String(), "\n"), func(line string) bool { return !strings.Contains(line, text) })
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// call is one of the host that is due.
+// call is a pending call to the host.
 type call struct {
 	what what
 	self string
@@ -23,7 +23,7 @@ const (
 	regained
 )
 
-// tell has the host called, with the lock held.
+// tell queues a call to the host. m.mu must be held.
 func (m *Membership) tell(c call) {
 	if c.what == lapsed {
 		m.stats.Lapses++
@@ -31,7 +31,7 @@ func (m *Membership) tell(c call) {
 	m.calls = append(m.calls, c)
 }
 
-// attend calls the host, until ctx ends.
+// attend delivers queued calls to the host until ctx is done.
 func (m *Membership) attend(ctx context.Context) {
 	for {
 		for _, c := range m.takeCalls() {
@@ -72,7 +72,7 @@ func (m *Membership) call(ctx context.Context, c call) {
 	}
 }
 
-// knows takes note that the host knows of a view, so that it may claim under it.
+// knows records that the host has seen view, which allows claims under it.
 func (m *Membership) knows(view *sealedview.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -80,8 +80,8 @@ func (m *Membership) knows(view *sealedview.View) {
 	m.signal()
 }
 
-// again goes on after the host has dropped all it had, under a new id, or ends if
-// the node was to leave anyway.
+// again runs after the host has discarded its activations. It rejoins under a new ID, or
+// finishes leaving if Leave was called.
 func (m *Membership) again() {
 	m.mu.Lock()
 	if m.leaving {

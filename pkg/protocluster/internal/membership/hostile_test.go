@@ -21,10 +21,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// raw is a frame as it is on the wire.
+// raw is an encoded frame.
 type raw []byte
 
-// rawCodec sends raw frames as they are.
+// rawCodec sends raw frames unchanged.
 type rawCodec struct{}
 
 func (rawCodec) Name() string { return "proto" }
@@ -33,7 +33,7 @@ func (rawCodec) Marshal(v any) ([]byte, error) { return *v.(*raw), nil }
 
 func (rawCodec) Unmarshal([]byte, any) error { return nil }
 
-// intruder speaks to nodes by hand.
+// intruder sends handcrafted frames to a node.
 type intruder struct {
 	w    *world
 	conn *grpc.ClientConn
@@ -59,7 +59,7 @@ func (i *intruder) open() seatpb.Seat_TellClient {
 	return st
 }
 
-// say sends frames over a stream of its own and returns how it ends.
+// say sends frames on a new stream and returns the error that ends it.
 func (i *intruder) say(frames ...*seatpb.Frame) error {
 	i.w.Helper()
 	st := i.open()
@@ -71,7 +71,7 @@ func (i *intruder) say(frames ...*seatpb.Frame) error {
 	return ending(st)
 }
 
-// ending is how a stream ends.
+// ending drains a stream and returns its final error.
 func ending(st seatpb.Seat_TellClient) error {
 	for {
 		if _, err := st.Recv(); err != nil {
@@ -105,7 +105,7 @@ func push(record string) *seatpb.Frame {
 	return &seatpb.Frame{To: "a0", Content: &seatpb.Frame_Push{Push: &seatpb.Push{Record: []byte(record)}}}
 }
 
-// What a stranger sends costs it its stream and the node nothing.
+// Invalid input closes the sender's stream and does not affect the node.
 func TestHostile(t *testing.T) {
 	long := strings.Repeat("x", 600)
 	asB := hello(func(h *seatpb.Hello) { h.Member, h.Address = "b1", "b:4000" })
@@ -113,7 +113,7 @@ func TestHostile(t *testing.T) {
 		name   string
 		frames []*seatpb.Frame
 		code   codes.Code
-		reason string // under which it is counted
+		reason string // key in Stats.Rejected
 	}{
 		{"no greeting", []*seatpb.Frame{renew(nil)}, codes.InvalidArgument, "no greeting"},
 		{"nothing", []*seatpb.Frame{{}}, codes.InvalidArgument, "no greeting"},
@@ -132,14 +132,14 @@ func TestHostile(t *testing.T) {
 		{"no view", []*seatpb.Frame{hello(nil), renew(func(r *seatpb.Renew) { r.View = nil })}, codes.InvalidArgument, "malformed"},
 		{"an epoch out of bounds", []*seatpb.Frame{hello(nil), renew(func(r *seatpb.Renew) { r.View.Epoch = math.MaxUint64 })}, codes.InvalidArgument, "malformed"},
 		{"a long seal", []*seatpb.Frame{hello(nil), renew(func(r *seatpb.Renew) { r.View.Seal = long })}, codes.InvalidArgument, "malformed"},
-		{"a promise for ever", []*seatpb.Frame{hello(nil), excluded(math.MaxInt64)}, codes.InvalidArgument, "malformed"},
-		{"a promise that ended", []*seatpb.Frame{hello(nil), excluded(-1)}, codes.InvalidArgument, "malformed"},
-		{"a member's garbled view", []*seatpb.Frame{asB, push("{")}, codes.InvalidArgument, "malformed"},
-		{"a frame of more than a megabyte", []*seatpb.Frame{hello(nil), push(strings.Repeat("x", 1<<20))}, codes.ResourceExhausted, "oversized"},
-		{"a frame of more than all messages may have", []*seatpb.Frame{hello(nil), push(strings.Repeat("x", 5<<20))}, codes.ResourceExhausted, "oversized"},
-		{"no word at all", nil, codes.DeadlineExceeded, "silent"},
-		{"no word after the greeting", []*seatpb.Frame{hello(nil)}, codes.DeadlineExceeded, "silent"},
-		{"a stranger's view", []*seatpb.Frame{hello(nil), push("{")}, codes.DeadlineExceeded, "silent"},
+		{"unbounded remaining time", []*seatpb.Frame{hello(nil), excluded(math.MaxInt64)}, codes.InvalidArgument, "malformed"},
+		{"negative remaining time", []*seatpb.Frame{hello(nil), excluded(-1)}, codes.InvalidArgument, "malformed"},
+		{"corrupt view from a member", []*seatpb.Frame{asB, push("{")}, codes.InvalidArgument, "malformed"},
+		{"frame over 1 MiB", []*seatpb.Frame{hello(nil), push(strings.Repeat("x", 1<<20))}, codes.ResourceExhausted, "oversized"},
+		{"frame over the gRPC limit", []*seatpb.Frame{hello(nil), push(strings.Repeat("x", 5<<20))}, codes.ResourceExhausted, "oversized"},
+		{"silence", nil, codes.DeadlineExceeded, "silent"},
+		{"silence after Hello", []*seatpb.Frame{hello(nil)}, codes.DeadlineExceeded, "silent"},
+		{"view from a non-member", []*seatpb.Frame{hello(nil), push("{")}, codes.DeadlineExceeded, "silent"},
 		{"for another member", []*seatpb.Frame{hello(nil), {To: "b1", Content: renew(nil).Content}}, codes.DeadlineExceeded, "misdirected"},
 	}
 	for _, row := range rows {
@@ -149,29 +149,29 @@ func TestHostile(t *testing.T) {
 				w.together(5*time.Second, a, b)
 				i := w.intrude("a:4000")
 				defer func() { _ = i.conn.Close() }()
-				if row.frames != nil && row.frames[0] == asB { // whose stream from b goes on
+				if row.frames != nil && row.frames[0] == asB { // otherwise b's real stream would replace this one
 					b.kill()
 				}
 				err := i.say(row.frames...)
 				if status.Code(err) != row.code {
-					t.Errorf("the stream ended with %v, want %v", err, row.code)
+					t.Errorf("stream ended with %v, want %v", err, row.code)
 				}
 				if got := a.Stats().Rejected[row.reason]; got != 1 {
-					t.Errorf("counted %v, want one %q", a.Stats().Rejected, row.reason)
+					t.Errorf("Rejected = %v, want one %q", a.Stats().Rejected, row.reason)
 				}
 				if !a.Serves() {
-					t.Error("the node does not serve any more")
+					t.Error("node stopped serving")
 				}
 			})
 		})
 	}
 }
 
-// Bytes that are no frame end one stream.
+// Undecodable bytes close only the stream that carried them.
 func TestHostile_RawBytes(t *testing.T) {
 	flood := protowire.AppendBytes(protowire.AppendTag(nil, 2, protowire.BytesType), nil)
 	rows := map[string][]byte{
-		"cut off":      {0x12, 0x7f},
+		"truncated":    {0x12, 0x7f},
 		"not UTF-8":    protowire.AppendString(protowire.AppendTag(nil, 11, protowire.BytesType), "\xff"),
 		"wrong type":   protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), 1),
 		"unknown":      protowire.AppendString(protowire.AppendTag(nil, 99, protowire.BytesType), strings.Repeat("x", 1<<19)),
@@ -194,38 +194,38 @@ func TestHostile_RawBytes(t *testing.T) {
 				}
 				err = st.RecvMsg(new(raw))
 				if code := status.Code(err); code != codes.InvalidArgument && code != codes.Internal {
-					t.Errorf("the stream ended with %v", err)
+					t.Errorf("stream ended with unexpected error %v", err)
 				}
 				w.pass(time.Second)
 				if !a.Serves() {
-					t.Error("the node does not serve any more")
+					t.Error("node stopped serving")
 				}
 			})
 		})
 	}
 }
 
-// A node that is not sure who calls asks its network.
+// A caller is rejected if Config.Verify fails.
 func TestHostile_Unverified(t *testing.T) {
 	inWorld(t, func(w *world) {
 		asked := ""
 		a := w.start("a", func(c *membership.Config) {
 			c.Verify = func(_ context.Context, address string) error {
 				asked = address
-				return errors.New("its certificate is for somebody else")
+				return errors.New("certificate is for another host")
 			}
 		})
 		w.together(5*time.Second, a)
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		err := i.say(hello(nil))
-		if status.Code(err) != codes.PermissionDenied || !strings.Contains(err.Error(), "somebody else") || asked != "intruder:1" {
-			t.Errorf("the stream ended with %v, after %q was asked for", err, asked)
+		if status.Code(err) != codes.PermissionDenied || !strings.Contains(err.Error(), "another host") || asked != "intruder:1" {
+			t.Errorf("stream ended with %v after verifying %q", err, asked)
 		}
 	})
 }
 
-// Whoever says so himself is not dialled.
+// An address is never dialed just because a caller claims it.
 func TestHostile_NobodyIsDialledOnHisOwnWord(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
@@ -244,19 +244,19 @@ func TestHostile_NobodyIsDialledOnHisOwnWord(t *testing.T) {
 		w.pass(time.Second)
 		for want := uint64(1); want <= 3; want++ {
 			if f, err := st.Recv(); err != nil || f.GetArrived() != want || f.Content != nil {
-				t.Errorf("what came back is %v, %v, want a receipt for %d frames", f, err, want)
+				t.Errorf("Recv = %v, %v, want an acknowledgment of %d frames", f, err, want)
 			}
 		}
 		if n := w.Dials(testkit.Route{From: "a", To: "victim"}); n != 0 {
-			t.Errorf("the victim was dialled %d times", n)
+			t.Errorf("victim was dialed %d times", n)
 		}
 		if s := a.Stats(); s.Received != 2 || s.Dropped == 0 {
-			t.Errorf("%+v, want two messages, and the answers dropped", s)
+			t.Errorf("stats = %+v, want two messages received and the replies dropped", s)
 		}
 	})
 }
 
-// A node has one stream to another at a time: the newest.
+// A new stream from a node replaces its previous one.
 func TestHostile_Superseded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
@@ -275,25 +275,25 @@ func TestHostile_Superseded(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := ending(first); status.Code(err) != codes.Aborted {
-			t.Errorf("the first stream ended with %v", err)
+			t.Errorf("first stream ended with %v, want Aborted", err)
 		}
 		if err := second.CloseSend(); err != nil {
 			t.Fatal(err)
 		}
 		if err := ending(second); !errors.Is(err, io.EOF) {
-			t.Errorf("the second stream ended with %v", err)
+			t.Errorf("second stream ended with %v, want EOF", err)
 		}
 	})
 }
 
-// Until a membership is taken, and afterwards, nobody is listened to.
+// The service rejects streams before and after Run.
 func TestHostile_NoMembership(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.prepare("a")
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		if err := i.say(hello(nil)); status.Code(err) != codes.Unavailable {
-			t.Errorf("the stream ended with %v", err)
+			t.Errorf("stream ended with unexpected error %v", err)
 		}
 		w.nodes[0].run()
 		w.together(5*time.Second, w.nodes[0])
@@ -303,7 +303,7 @@ func TestHostile_NoMembership(t *testing.T) {
 		}
 		w.nodes[0].cancel()
 		if err := ending(st); status.Code(err) != codes.Unavailable {
-			t.Errorf("the stream ended with %v", err)
+			t.Errorf("stream ended with unexpected error %v", err)
 		}
 	})
 }

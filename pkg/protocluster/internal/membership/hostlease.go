@@ -2,15 +2,14 @@ package membership
 
 import "time"
 
-// hostLease tells a host when its lease begins and ends.
+// hostLease decides when to notify the host that its lease has begun or expired.
 type hostLease struct {
-	leased bool          // as far as the host knows
-	fresh  bool          // there was no lease in this view yet
-	grace  time.Duration // until then that does not count as the end of the lease before
+	leased bool          // the state last reported to the host
+	fresh  bool          // no lease has been granted in this view yet
+	grace  time.Duration // while fresh, a missing lease is not reported before this time
 }
 
-// renewed takes note of a new view. The lease before it would have held until
-// then.
+// renewed records a new view. until is when the previous lease would have expired.
 func (e *hostLease) renewed(until time.Duration) {
 	if !e.fresh {
 		e.grace = until
@@ -18,18 +17,18 @@ func (e *hostLease) renewed(until time.Duration) {
 	e.fresh = true
 }
 
-// slept takes note that the machine has slept: whatever lease there was has ended.
+// slept records a suspension, which invalidates any lease.
 func (e *hostLease) slept(now time.Duration) { e.grace = min(e.grace, now) }
 
-// pass compares what the host knows with the lease, which ends at until, tells it,
-// and reports whether there was anything to tell. Gap says that the lease which
-// the host knows of had ended before this one was there.
+// pass notifies the host if its state differs from the lease, which expires at until, and
+// reports whether it did so. gap is true if the previous lease expired before the current
+// one began.
 func (e *hostLease) pass(now, until time.Duration, gap bool, tell func(call)) bool {
 	switch serves := now < until; {
 	case serves && (e.fresh || !e.leased):
 		*e = hostLease{leased: true}
 		tell(call{what: regained})
-	case serves && gap: // who asked in between waits for a word
+	case serves && gap: // callers rejected during the gap are waiting for Regained
 		tell(call{what: lapsed})
 		tell(call{what: regained})
 	case !serves && e.leased && (!e.fresh || now >= e.grace):
@@ -41,8 +40,8 @@ func (e *hostLease) pass(now, until time.Duration, gap bool, tell func(call)) bo
 	return true
 }
 
-// next is when the host may have to be told that a lease which ends at until has
-// ended.
+// next returns when the host may need to be notified of a lapse, given a lease that
+// expires at until.
 func (e *hostLease) next(until time.Duration) time.Duration {
 	switch {
 	case !e.leased:

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// What a host is told of its lease. A new view begins without one.
+// Checks the lease notifications. Every new view starts without a lease.
 func TestEdge(t *testing.T) {
 	type step struct {
-		at, until time.Duration // now, and when the lease ends
-		view      bool          // a view was installed before
+		at, until time.Duration // the current time and the lease expiry
+		view      bool          // install a view before this step
 		slept     bool
 		want      []what
 	}
@@ -19,34 +19,34 @@ func TestEdge(t *testing.T) {
 		name  string
 		steps []step
 	}{
-		{"the first lease", []step{{at: 1 * ms, until: never, view: true}, {at: 2 * ms, until: 100 * ms, want: []what{regained}}, {at: 50 * ms, until: 150 * ms}}},
-		{"it ends, and is back", []step{
+		{"first lease", []step{{at: 1 * ms, until: never, view: true}, {at: 2 * ms, until: 100 * ms, want: []what{regained}}, {at: 50 * ms, until: 150 * ms}}},
+		{"lapse and recovery", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 100 * ms, until: 100 * ms, want: []what{lapsed}}, {at: 110 * ms, until: 100 * ms}, {at: 120 * ms, until: 200 * ms, want: []what{regained}},
 		}},
-		{"a view in between", []step{
+		{"view change without a lapse", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 50 * ms, until: never, view: true}, {at: 60 * ms, until: 150 * ms, want: []what{regained}},
 		}},
-		{"a view that gets no lease in time", []step{
+		{"no lease in time after a view change", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 50 * ms, until: never, view: true}, {at: 60 * ms, until: never, view: true}, {at: 99 * ms, until: never},
 			{at: 100 * ms, until: never, want: []what{lapsed}}, {at: 120 * ms, until: 300 * ms, want: []what{regained}},
 		}},
-		{"a view after the end", []step{
+		{"view change after a lapse", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 100 * ms, until: 100 * ms, want: []what{lapsed}}, {at: 110 * ms, until: never, view: true}, {at: 300 * ms, until: never},
 			{at: 310 * ms, until: 400 * ms, want: []what{regained}},
 		}},
-		{"it ends, and is back before anybody looks", []step{
+		{"lapse and recovery between steps", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 100 * ms, until: 200 * ms, want: []what{lapsed, regained}}, {at: 150 * ms, until: 250 * ms},
 		}},
-		{"a view after an end that nobody saw", []step{
+		{"view change after an unnoticed lapse", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 110 * ms, until: never, view: true, want: []what{lapsed}}, {at: 120 * ms, until: 200 * ms, want: []what{regained}},
 		}},
-		{"a sleep ends it at once", []step{
+		{"suspension ends the grace period", []step{
 			{at: 1 * ms, until: 100 * ms, view: true, want: []what{regained}},
 			{at: 50 * ms, until: never, view: true}, {at: 60 * ms, until: never, slept: true, want: []what{lapsed}},
 		}},
@@ -57,7 +57,7 @@ func TestEdge(t *testing.T) {
 			until := time.Duration(never)
 			for _, s := range row.steps {
 				if next := e.next(until); next < s.at && len(s.want) == 0 {
-					t.Errorf("before %v it is to be asked at %v", s.at, next)
+					t.Errorf("step at %v: next = %v, which is too early", s.at, next)
 				}
 				if s.slept {
 					e.slept(s.at)
@@ -70,7 +70,7 @@ func TestEdge(t *testing.T) {
 				until = s.until
 				e.pass(s.at, until, gap, func(c call) { got = append(got, c.what) })
 				if !slices.Equal(got, s.want) {
-					t.Errorf("at %v the host is told %v, want %v", s.at, got, s.want)
+					t.Errorf("at %v: host calls = %v, want %v", s.at, got, s.want)
 				}
 			}
 		})

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// nthID is the ID of a node in its nth membership: one that was voted out joins as another
-// member.
+// nthID returns the ID of a node's nth incarnation. A removed node always rejoins under a
+// new ID.
 func nthID(first string, n int) string {
 	if n == 1 {
 		return first
@@ -14,7 +14,8 @@ func nthID(first string, n int) string {
 	return first + "." + strconv.Itoa(n)
 }
 
-// FirstID is the ID under which the node joined first that is, or was, a member under id.
+// FirstID returns the ID of the first incarnation of the node that has, or had, the given
+// ID.
 func FirstID(id string) string {
 	first, _, _ := strings.Cut(id, ".")
 	return first

@@ -15,5 +15,5 @@ func TestIDs(t *testing.T) {
 		seen[nth] = true
 	}
 	assert.Len(t, seen, 12)
-	assert.Contains(t, seen, id, "the first is the node's own")
+	assert.Contains(t, seen, id, "the first incarnation must use the node's own ID")
 }

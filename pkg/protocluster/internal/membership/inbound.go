@@ -11,33 +11,34 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// listener is a Membership as its streams see it. Its methods are called concurrently,
-// and do not block.
+// listener is the part of Membership that streams use. Its methods are called
+// concurrently and do not block.
 type listener interface {
-	// greets checks who says that it is a member of this cluster: ctx is of its
-	// call, or else it was dialled at an address, and has proved to be there.
+	// greets validates a Hello. For an incoming stream, ctx identifies the RPC. For an
+	// outgoing stream, dialed is the address, which the connection has already
+	// authenticated.
 	greets(ctx context.Context, h *seatpb.Hello, dialled string) error
-	// hears takes in a message for the member to, and says what is wrong with
-	// it.
+	// hears handles a message addressed to the member to. It returns an error if the
+	// message is invalid.
 	hears(from *sealedview.Member, to string, f *seatpb.Frame) error
-	// buries takes in that a process has ended, by the secret that only its parent knew,
-	// and returns how many members it was.
+	// buries handles a parent's report that its child has exited, authenticated by the
+	// parent's secret. It returns the number of members that ran in that process.
 	buries(secret string) int
 }
 
-// inbound takes in what another node says over one stream, whoever opened it.
+// inbound handles the frames received on one incoming or outgoing stream.
 type inbound struct {
 	listener
-	service *Service           // which counts
-	dialled string             // address; "" if the other node has dialled
-	from    *sealedview.Member // who speaks; nil before Hello
+	service *Service           // keeps the counters
+	dialled string             // the address dialed, or "" for an incoming stream
+	from    *sealedview.Member // the sender, or nil before Hello
 }
 
-// take takes in a frame. The stream ends after an error.
+// take handles a frame. An error closes the stream.
 func (e *inbound) take(ctx context.Context, f *seatpb.Frame) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = e.service.violation("panic", codes.Internal, "a frame made its handler panic: %v", v)
+			err = e.service.violation("panic", codes.Internal, "panic while handling a frame: %v", v)
 		}
 	}()
 	hello := f.GetHello()
@@ -51,10 +52,10 @@ func (e *inbound) take(ctx context.Context, f *seatpb.Frame) (err error) {
 	return e.hears(e.from, f.GetTo(), f)
 }
 
-// greet takes in who speaks from now on.
+// greet validates a Hello and records the sender of subsequent frames.
 func (e *inbound) greet(ctx context.Context, h *seatpb.Hello) error {
 	if e.from != nil && e.from.Address != h.GetAddress() {
-		return e.service.violation("foreign address", codes.PermissionDenied, "%s cannot become %.100q", e.from.Address, h.GetAddress())
+		return e.service.violation("foreign address", codes.PermissionDenied, "peer changed its address from %s to %.100q", e.from.Address, h.GetAddress())
 	}
 	if err := e.greets(ctx, h, e.dialled); err != nil {
 		return err
@@ -69,13 +70,13 @@ func (m *Membership) greets(ctx context.Context, h *seatpb.Hello, dialled string
 	switch {
 	case h.GetVersion() != version:
 		return service.violation("wrong version", codes.FailedPrecondition,
-			"the other node speaks version %d of the protocol, this node version %d; update the older", h.GetVersion(), version)
+			"peer uses protocol version %d, but this node uses version %d; upgrade the older node", h.GetVersion(), version)
 	case h.GetCluster() != m.config.Name:
 		return service.violation("wrong cluster", codes.FailedPrecondition,
-			"the other node belongs to cluster %.100q, this node to %q", h.GetCluster(), m.config.Name)
+			"peer belongs to cluster %.100q, but this node belongs to %q", h.GetCluster(), m.config.Name)
 	case h.GetAddress() == m.config.Self.Address || h.GetMember() == m.place.Load().self:
 		return service.violation("foreign address", codes.PermissionDenied,
-			"the other node claims to be this node, %s", m.config.Self.Address)
+			"peer claims to be this node (%s)", m.config.Self.Address)
 	}
 	if err := checkSender(h.GetMember(), h.GetAddress()); err != nil {
 		return service.violation("malformed hello", codes.InvalidArgument, "%v", err)
@@ -86,19 +87,19 @@ func (m *Membership) greets(ctx context.Context, h *seatpb.Hello, dialled string
 	return nil
 }
 
-// proves checks that a node is at the address that it gives.
+// proves checks that a peer owns the address it claims.
 func (m *Membership) proves(ctx context.Context, address, dialled string) error {
 	if dialled == "" {
 		return m.config.Verify(ctx, address)
 	}
-	if address != dialled { // where TLS has verified who is there
-		return fmt.Errorf("the node that was dialled at %s says that it is at %.100q", dialled, address)
+	if address != dialled { // TLS has authenticated only the dialed address
+		return fmt.Errorf("node dialed at %s reports its address as %.100q", dialled, address)
 	}
 	return nil
 }
 
-// hears implements listener. A message for another member than this is dropped:
-// it was for whoever was at this address before.
+// hears implements listener. It drops messages addressed to another member, which were
+// meant for an earlier member at this address.
 func (m *Membership) hears(from *sealedview.Member, to string, f *seatpb.Frame) error {
 	if f.GetKnock() != nil && m.peers.aside.Load() {
 		return nil
@@ -107,7 +108,7 @@ func (m *Membership) hears(from *sealedview.Member, to string, f *seatpb.Frame) 
 	believed := view != nil && (view.Has(from.ID) || slices.Contains(view.Previous, from.ID))
 	message, err := decode(f, believed, m.store.parse)
 	if err != nil {
-		return service.violation("malformed", codes.InvalidArgument, "a malformed frame: %v", err)
+		return service.violation("malformed", codes.InvalidArgument, "malformed frame: %v", err)
 	}
 	todo, outcome := m.hear(from, to, message)
 	m.do(todo)
@@ -116,18 +117,18 @@ func (m *Membership) hears(from *sealedview.Member, to string, f *seatpb.Frame) 
 		_ = service.violation("misdirected", codes.OK, "")
 	case foreign:
 		return service.violation("foreign member", codes.PermissionDenied,
-			"member %.100q is at another address than %s", from.ID, from.Address)
+			"member %.100q is not at address %s", from.ID, from.Address)
 	}
 	return nil
 }
 
-// outcome is what became of a message.
+// outcome is the result of handling a message.
 type outcome uint8
 
 const (
 	heard outcome = iota
 	misdirected
-	foreign // its sender is not the member that it says it is
+	foreign // the sender is not the member it claims to be
 )
 
 func (m *Membership) hear(from *sealedview.Member, to string, message sealedview.Message) (followUp, outcome) {

@@ -10,29 +10,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Who leaves hands over without anybody's lease running out first.
+// A graceful leave hands off without waiting for any lease to expire.
 func TestLeave(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		b := nodes[1]
 		b.Leave()
-		took := w.until(time.Second, "the end of Run", func() bool { return len(b.done) == 1 })
+		took := w.until(time.Second, "Run returns", func() bool { return len(b.done) == 1 })
 		if err := <-b.done; err != nil {
 			t.Errorf("Run = %v", err)
 		}
 		b.cancel = nil
 		took += w.together(time.Second, nodes[0], nodes[2])
-		t.Logf("it left within %v", took)
+		t.Logf("left within %v", took)
 		if events := b.host.happened(); counts(events, "installed") != 1 || counts(events, "evicted") != 1 {
-			t.Errorf("its host was told %q", events)
+			t.Errorf("host events = %q, want one installed and one evicted", events)
 		}
 		for _, n := range []*node{nodes[0], nodes[2]} {
 			if events := n.host.happened(); counts(events, "lapsed") > 0 {
-				t.Errorf("%s was told %q", n.name, events)
+				t.Errorf("%s got host events %q, want no lapse", n.name, events)
 			}
 		}
 		if s := b.Stats(); s.Evictions != 0 || s.Serves {
-			t.Errorf("it counts %+v", s)
+			t.Errorf("stats = %+v, want no removals and no lease", s)
 		}
 		if self, v := b.View(); v != nil {
 			t.Errorf("%s is still in %s", self, ids(v))
@@ -40,7 +40,7 @@ func TestLeave(t *testing.T) {
 	})
 }
 
-// When ctx ends nobody waits for the host.
+// When ctx is canceled, the node leaves without waiting for its host.
 func TestLeave_WithoutTheHost(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -49,16 +49,16 @@ func TestLeave_WithoutTheHost(t *testing.T) {
 		begin := time.Now()
 		b.stop()
 		if took := time.Since(begin); took > time.Second {
-			t.Errorf("it took %v", took)
+			t.Errorf("stopping took %v, want at most 1s", took)
 		}
 		if b.Serves() {
-			t.Error("it serves although its host was not asked")
+			t.Error("b still serves after stopping")
 		}
 		w.together(time.Second, nodes[0], nodes[2])
 	})
 }
 
-// A host that does not let go keeps its membership until it does.
+// A leaving node remains a member until its host has drained.
 func TestLeave_WaitsForTheHost(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -68,17 +68,17 @@ func TestLeave_WaitsForTheHost(t *testing.T) {
 		w.pass(10 * time.Second)
 		_, v := b.View()
 		if got := ids(v); len(b.done) > 0 || v == nil || len(v.Members) != 3 {
-			t.Fatalf("it is in %s", got)
+			t.Fatalf("view = %s, want b to remain a member", got)
 		}
 		if !b.Serves() || len(b.host.dispatches()) == 0 {
-			t.Error("what it still holds it does not serve")
+			t.Error("b does not serve its remaining activations")
 		}
 		b.host.mu.Lock()
 		b.host.held = nil
 		b.host.mu.Unlock()
 		b.Released(v.Stamp, "")
 		b.Drained()
-		w.until(time.Second, "the end of Run", func() bool { return len(b.done) == 1 })
+		w.until(time.Second, "Run returns", func() bool { return len(b.done) == 1 })
 		w.together(time.Second, nodes[0], nodes[2])
 	})
 }
@@ -90,12 +90,12 @@ func TestLeave_Bounded(t *testing.T) {
 		begin := time.Now()
 		nodes[0].stop()
 		if took := time.Since(begin); took > 13*time.Second {
-			t.Errorf("without a store it took %v", took)
+			t.Errorf("stopping without a store took %v", took)
 		} else {
-			t.Logf("without a store it took %v", took)
+			t.Logf("stopping without a store took %v", took)
 		}
 		if nodes[0].Serves() {
-			t.Error("it serves after Run")
+			t.Error("node serves after Run returned")
 		}
 	})
 }
@@ -107,49 +107,49 @@ func TestLeave_TheLast(t *testing.T) {
 		a.stop()
 		b := w.start("b")
 		took := w.together(5*time.Second, b)
-		t.Logf("the next begins within %v", took)
+		t.Logf("next node started within %v", took)
 	})
 }
 
-// Who is no member has nothing to leave but its announcement.
+// A node that has not joined only needs to withdraw its join request.
 func TestLeave_BeforeTheMembership(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
 		w.together(5*time.Second, a)
-		w.Partition("a", "b") // nobody can be admitted
+		w.Partition("a", "b") // prevents b from being admitted
 		b := w.start("b")
 		w.pass(5 * time.Second)
 		if len(w.store.Record("shop").Joiners) != 1 {
-			t.Fatalf("%q are announced, want b", w.store.Record("shop").Joiners)
+			t.Fatalf("join requests = %q, want b", w.store.Record("shop").Joiners)
 		}
 		b.Leave()
-		w.until(time.Second, "the end of Run", func() bool { return len(b.done) == 1 })
+		w.until(time.Second, "Run returns", func() bool { return len(b.done) == 1 })
 		if len(w.store.Record("shop").Joiners) != 0 {
-			t.Errorf("%q are still announced", w.store.Record("shop").Joiners)
+			t.Errorf("join requests = %q, want none", w.store.Record("shop").Joiners)
 		}
 		c := w.prepare("c")
 		c.Leave()
 		c.run()
-		w.until(time.Second, "the end of Run", func() bool { return len(c.done) == 1 })
+		w.until(time.Second, "Run returns", func() bool { return len(c.done) == 1 })
 	})
 }
 
-// Who has lost the race to begin a cluster leaves nothing either.
+// A node that lost the race to create the cluster can leave immediately.
 func TestLeave_AfterAWriteThatCameTooLate(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.start("a"), w.start("b")
 		w.Partition("a", "b")
-		w.until(5*time.Second, "one has begun", func() bool { return a.Stats().StoreConflicts+b.Stats().StoreConflicts == 1 })
+		w.until(5*time.Second, "one node loses the race", func() bool { return a.Stats().StoreConflicts+b.Stats().StoreConflicts == 1 })
 		loser := a
 		if b.Stats().StoreConflicts == 1 {
 			loser = b
 		}
 		loser.Leave()
-		w.until(time.Second, "the end of Run", func() bool { return len(loser.done) == 1 })
+		w.until(time.Second, "Run returns", func() bool { return len(loser.done) == 1 })
 	})
 }
 
-// Nor does who was voted out while it wrote a view.
+// A node that was removed while writing a view can leave immediately.
 func TestLeave_AfterAnEvictionDuringAWrite(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a", func(c *membership.Config) {
@@ -160,28 +160,28 @@ func TestLeave_AfterAnEvictionDuringAWrite(t *testing.T) {
 		w.together(20*time.Second, a, b, c)
 		w.pass(3 * time.Second)
 		w.start("d")
-		w.pass(500 * time.Millisecond) // it is being let in
+		w.pass(500 * time.Millisecond) // a is now writing the view that admits d
 		cut := func(how func(a, b string)) {
 			for _, other := range []string{"b", "c", "d"} {
 				how("a", other)
 			}
 		}
 		cut(w.Partition)
-		w.until(2*time.Second, "a view without it", func() bool { _, v := b.View(); return !v.Has("a0") })
+		w.until(2*time.Second, "a view without a", func() bool { _, v := b.View(); return !v.Has("a0") })
 		cut(w.Heal)
-		w.until(time.Second, "the eviction", func() bool { return a.Stats().Evictions == 1 })
+		w.until(time.Second, "a learns of its removal", func() bool { return a.Stats().Evictions == 1 })
 		cut(w.Partition)
 		w.pass(3 * time.Second)
 		if s := a.Stats(); s.StoreConflicts != 1 {
-			t.Fatalf("it has written nothing in vain: %+v", s)
+			t.Fatalf("stats = %+v, want one write conflict", s)
 		}
 		a.Leave()
-		w.until(time.Second, "the end of Run", func() bool { return len(a.done) == 1 })
+		w.until(time.Second, "Run returns", func() bool { return len(a.done) == 1 })
 	})
 }
 
-// Who stops while it writes the first view takes itself out of it again: nobody
-// else could for long.
+// A node that stops while writing the first view removes itself again. Any other node
+// would need a long override to do so.
 func TestLeave_WhileBeginning(t *testing.T) {
 	for _, after := range []time.Duration{0, 100 * time.Millisecond, 300 * time.Millisecond, 500 * time.Millisecond, 700 * time.Millisecond} {
 		inWorld(t, func(w *world) {
@@ -192,7 +192,7 @@ func TestLeave_WhileBeginning(t *testing.T) {
 			a.stop()
 			if data := w.store.Record("shop").Data; data != nil {
 				if v, err := sealedview.Parse(data); err != nil || len(v.Members) > 0 {
-					t.Errorf("stopped after %v it leaves the view %s, %v", after, ids(v), err)
+					t.Errorf("after stopping at %v, view = %s, %v, want no members", after, ids(v), err)
 				}
 			}
 			b := w.start("b")
@@ -206,7 +206,7 @@ func TestRun_Twice(t *testing.T) {
 		a := w.start("a")
 		synctest.Wait()
 		if err := a.Run(w.Context()); err == nil {
-			t.Error("a second Run begins")
+			t.Error("concurrent Run succeeded")
 		}
 		w.together(5*time.Second, a)
 		a.cancel()
@@ -215,12 +215,12 @@ func TestRun_Twice(t *testing.T) {
 		}
 		a.cancel = nil
 		if err := a.Run(w.Context()); err == nil {
-			t.Error("a second Run begins after the first")
+			t.Error("second Run succeeded")
 		}
 	})
 }
 
-// Whatever a membership starts ends with it: the bubble fails if a goroutine is left.
+// Run leaks no goroutines, which synctest would report.
 func TestRun_ThousandCycles(t *testing.T) {
 	cycles := 1000
 	if testing.Short() {
@@ -232,7 +232,7 @@ func TestRun_ThousandCycles(t *testing.T) {
 		for i := range cycles {
 			n := w.start("b")
 			if i%2 == 0 {
-				w.until(5*time.Second, "a membership", n.Serves)
+				w.until(5*time.Second, "the node serves", n.Serves)
 			} else {
 				testkit.Advance(time.Duration(i%200) * time.Millisecond)
 			}

@@ -7,18 +7,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Logged is a Host whose operator is told when the node loses its lease or its
-// membership, and when it is back.
+// Logged is a Host that logs when the node loses or regains its lease or its membership.
 type Logged struct {
 	Host
 
 	Logger *slog.Logger
-	Strict bool // or else nothing of the host's depends on the lease
+	Strict bool // whether the host has strict kinds, which depend on the lease
 
-	view    *sealedview.View // the last; nil before and while the node is no member
+	view    *sealedview.View // the latest view, or nil while the node is not a member
 	epoch   uint64
-	lapsed  time.Time // since when there is no lease; zero: there is one, or will be in a moment
-	evicted bool      // and not a member again
+	lapsed  time.Time // when the lease expired, or zero if no lapse was logged
+	evicted bool      // removed and not yet rejoined
 	leaving bool
 }
 
@@ -28,7 +27,7 @@ func (l *Logged) Installed(self string, view *sealedview.View) {
 	l.epoch, l.leaving = view.Epoch, me != nil && me.State == sealedview.Leaving
 	if l.evicted {
 		l.evicted = false
-		l.Logger.Info("membership: a member again, by another id", "id", self, "epoch", view.Epoch)
+		l.Logger.Info("membership: rejoined the cluster with a new ID", "id", self, "epoch", view.Epoch)
 	}
 	if l.view != nil {
 		l.parted(view)
@@ -37,7 +36,8 @@ func (l *Logged) Installed(self string, view *sealedview.View) {
 	l.Host.Installed(self, view)
 }
 
-// parted tells who is not in view any more that was in the one before, and why.
+// parted logs the members of the previous view that are missing from view, with the
+// reasons.
 func (l *Logged) parted(view *sealedview.View) {
 	for i := range l.view.Members {
 		m := &l.view.Members[i]
@@ -47,13 +47,13 @@ func (l *Logged) parted(view *sealedview.View) {
 		about := []any{"id", m.ID, "address", m.Address, "epoch", view.Epoch}
 		switch why := view.Why[m.ID]; {
 		case why != "":
-			l.Logger.Warn("membership: a member was taken out, because "+why, about...)
+			l.Logger.Warn("membership: member removed because "+why, about...)
 		case m.State == sealedview.Leaving:
-			l.Logger.Info("membership: a member has left", about...)
-		case view.Before == l.view.Stamp: // written by an earlier version
-			l.Logger.Warn("membership: a member was taken out", about...)
-		default: // there were views in between, which this node has not seen
-			l.Logger.Info("membership: a member is gone", about...)
+			l.Logger.Info("membership: member left", about...)
+		case view.Before == l.view.Stamp: // an older version, which records no reasons, wrote the view
+			l.Logger.Warn("membership: member removed", about...)
+		default: // this node missed the intermediate views
+			l.Logger.Info("membership: member left or was removed", about...)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func (l *Logged) Evicted(self string, view *sealedview.View) {
 	l.lapsed, l.view = time.Time{}, nil
 	if !l.leaving {
 		l.evicted = true
-		l.Logger.Warn("membership: the others went on without this member; it drops what it hosts strictly, and joins again",
+		l.Logger.Warn("membership: this member was removed from the cluster; discarding its strict activations and rejoining",
 			"id", self, "epoch", view.Epoch)
 	}
 	l.Host.Evicted(self, view)
@@ -73,7 +73,7 @@ func (l *Logged) Evicted(self string, view *sealedview.View) {
 func (l *Logged) Lapsed() {
 	if l.Strict && !l.leaving {
 		l.lapsed = time.Now()
-		l.Logger.Warn("membership: the lease has ended; messages to strict kinds wait", "epoch", l.epoch)
+		l.Logger.Warn("membership: lease expired; holding messages for strict kinds", "epoch", l.epoch)
 	}
 	l.Host.Lapsed()
 }
@@ -81,7 +81,7 @@ func (l *Logged) Lapsed() {
 // Regained implements Host.
 func (l *Logged) Regained() {
 	if !l.lapsed.IsZero() {
-		l.Logger.Info("membership: there is a lease again", "epoch", l.epoch,
+		l.Logger.Info("membership: lease regained", "epoch", l.epoch,
 			"after", time.Since(l.lapsed).Round(time.Millisecond).String())
 		l.lapsed = time.Time{}
 	}

@@ -12,15 +12,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// viewOf is a view with one member.
+// viewOf returns a view with one member.
 func viewOf(epoch uint64, id string, state sealedview.State) *sealedview.View {
 	return &sealedview.View{Stamp: sealedview.Stamp{Epoch: epoch}, Members: []sealedview.Member{{ID: id, State: state}}}
 }
 
 func TestLogged(t *testing.T) {
 	const (
-		lapsed  = `level=WARN msg="membership: the lease has ended; messages to strict kinds wait" epoch=1` + "\n"
-		evicted = `level=WARN msg="membership: the others went on without this member; it drops what it hosts strictly, and joins again" id=a epoch=2` + "\n"
+		lapsed  = `level=WARN msg="membership: lease expired; holding messages for strict kinds" epoch=1` + "\n"
+		evicted = `level=WARN msg="membership: this member was removed from the cluster; discarding its strict activations and rejoining" id=a epoch=2` + "\n"
 	)
 	up, leaving := sealedview.Active, sealedview.Leaving
 	rows := []struct {
@@ -29,7 +29,7 @@ func TestLogged(t *testing.T) {
 		events func(h membership.Host)
 		want   string
 	}{
-		{"views and their leases", false, func(h membership.Host) {
+		{"view changes", false, func(h membership.Host) {
 			h.Installed("a", viewOf(1, "a", up))
 			h.Regained()
 			h.Installed("a", viewOf(2, "a", up))
@@ -41,7 +41,7 @@ func TestLogged(t *testing.T) {
 			<-time.After(1500 * time.Millisecond)
 			h.Regained()
 			h.Regained()
-		}, lapsed + `level=INFO msg="membership: there is a lease again" epoch=1 after=1.5s` + "\n"},
+		}, lapsed + `level=INFO msg="membership: lease regained" epoch=1 after=1.5s` + "\n"},
 		{"a long pause", false, func(h membership.Host) {
 			h.Installed("a", viewOf(1, "a", up))
 			h.Lapsed()
@@ -49,7 +49,7 @@ func TestLogged(t *testing.T) {
 			h.Installed("a.2", viewOf(3, "a.2", up))
 			h.Regained()
 			h.Installed("a.2", viewOf(4, "a.2", up))
-		}, lapsed + evicted + `level=INFO msg="membership: a member again, by another id" id=a.2 epoch=3` + "\n"},
+		}, lapsed + evicted + `level=INFO msg="membership: rejoined the cluster with a new ID" id=a.2 epoch=3` + "\n"},
 		{"a leave", false, func(h membership.Host) {
 			h.Installed("a", viewOf(1, "a", leaving))
 			h.Lapsed()
@@ -73,14 +73,14 @@ func TestLogged(t *testing.T) {
 					t.Errorf("logged:\n%swant:\n%s", out.String(), row.want)
 				}
 				if !slices.Equal(told, plain) {
-					t.Errorf("the host was told %v, want %v", told, plain)
+					t.Errorf("host calls = %v, want %v", told, plain)
 				}
 			})
 		})
 	}
 }
 
-// timeless is a logger whose lines do not tell when.
+// timeless returns a logger that omits timestamps.
 func timeless(out *bytes.Buffer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {
@@ -90,7 +90,7 @@ func timeless(out *bytes.Buffer) *slog.Logger {
 	}}))
 }
 
-// echo is a Host that lists its calls.
+// echo is a Host that records its calls.
 type echo []string
 
 func (e *echo) Installed(self string, _ *sealedview.View) { *e = append(*e, "installed "+self) }

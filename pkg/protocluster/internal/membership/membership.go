@@ -12,93 +12,92 @@ import (
 )
 
 const (
-	never  = -1 << 61         // the end of a lease that there is not
-	glance = time.Millisecond // for how long Serves goes by its last look at whether the machine has slept
+	never  = -1 << 61         // the expiry time when there is no lease
+	glance = time.Millisecond // how long Serves relies on its last check for suspension
 )
 
-// Membership is a node's place in the views of its cluster: it joins, keeps the lease,
-// and joins again under another id when it was taken out of the view. Make it
-// with New and have Run keep it. Its other methods may be called concurrently,
-// and do not block.
+// Membership joins a cluster, renews the node's lease, and rejoins under a new ID if the
+// node is removed. Create one with New and call Run. The other methods are safe for
+// concurrent use and do not block.
 type Membership struct {
-	leaseEnd // first, for what is read for each message shares a cache line
+	leaseEnd // first, so that the fields read for every message share a cache line
 	signals
 
 	config Config
-	zero   time.Time // when clock showed zero, by the time of day then
+	zero   time.Time // the wall time at which clock read zero
 	tasks  *background.Tasks
 	peers  *peers
 	store  storage
 	place  atomic.Pointer[place]
-	pushed atomic.Pointer[pushed] // the last view that was
+	pushed atomic.Pointer[pushed] // the most recently pushed view
 
-	mu    sync.Mutex // guards all that follows
+	mu    sync.Mutex // guards the fields below
 	phase phase
 	nodeState
 	hostState
 	announced
 	departure
 
-	rejoins rejoins // of the goroutine that calls the host
-	stats   Stats   // its counters
+	rejoins rejoins // owned by the goroutine that calls the host
+	stats   Stats   // counters only
 }
 
-// leaseEnd is what Serves goes by.
+// leaseEnd holds the state that Serves reads.
 type leaseEnd struct {
-	until  atomic.Int64 // when the lease ends, on clock; set before anything comes of a step
-	looked atomic.Int64 // when Serves last saw, on clock, that the machine has not slept since asleep
+	until  atomic.Int64 // lease expiry on clock; published before a step's effects run
+	looked atomic.Int64 // when Serves last found no new suspension, on clock
 	clock  Clock
-	asleep atomic.Int64 // how long the machine has slept, as far as that was taken in
+	asleep atomic.Int64 // total suspended time that has been processed
 }
 
 // signals wake the goroutines of Run.
 type signals struct {
-	turn  chan struct{} // the node wants its turn earlier than it wanted it before
-	told  chan struct{} // there is something to tell the host
-	asked chan struct{} // wish has changed
+	turn  chan struct{} // the next tick is due earlier than scheduled
+	told  chan struct{} // host calls are pending
+	asked chan struct{} // the join request has changed
 }
 
-// nodeState is the protocol's part of it.
+// nodeState holds the protocol state.
 type nodeState struct {
 	node  *sealedview.Node
-	self  sealedview.Member // of node
-	count int               // of the ids used so far
-	met   string            // who spoke to node last before that was a member
-	slept time.Duration     // how long the machine has, since New
-	nap   time.Duration     // until then whoever keeps the time sleeps
+	self  sealedview.Member // the current incarnation
+	count int               // number of IDs used so far
+	met   string            // the last sender heard from before node became a member
+	slept time.Duration     // total suspended time since New
+	nap   time.Duration     // when the timer goroutine will next wake
 }
 
-// hostState is what the host knows, and is to be told.
+// hostState tracks the notifications sent to, and queued for, the host.
 type hostState struct {
-	hostLease hostLease        // of the lease
-	calls     []call           // in their order
-	hostView  *sealedview.View // that the host knows of
-	changed   chan struct{}    // closed when something is worth another look, and replaced
+	hostLease hostLease
+	calls     []call           // pending, in order
+	hostView  *sealedview.View // the latest view that the host has seen
+	changed   chan struct{}    // closed and replaced whenever waiters should recheck
 }
 
-// announced is what the store tells others of a node that wants to join.
+// announced tracks the node's join request in the store.
 type announced struct {
-	wish     *sealedview.Member // what is to be announced; nil is nothing
-	stands   *sealedview.Member // what is
-	doubtful bool               // or may not be
-	writing  int                // writes of the record under way, by node
+	wish     *sealedview.Member // the desired request, or nil for none
+	stands   *sealedview.Member // the request known to be in the store
+	doubtful bool               // the last update has an unknown outcome
+	writing  int                // the current node's view writes in flight
 }
 
-// departure is how far the node is in leaving.
+// departure tracks the progress of leaving.
 type departure struct {
-	leaving bool // for good
-	closing bool // without waiting for the host
+	leaving bool // Leave was called
+	closing bool // do not wait for the host to drain
 	drained bool
-	left    bool // the host knows that
+	left    bool // the host has been notified of the removal
 }
 
-// place is where a node is. It is never modified.
+// place is an immutable snapshot of the node's ID and view.
 type place struct {
 	self string
-	view *sealedview.View // nil if it is no member
+	view *sealedview.View // nil if the node is not a member
 }
 
-// phase is how far Run is.
+// phase is the state of Run.
 type phase uint8
 
 const (
@@ -107,7 +106,8 @@ const (
 	over
 )
 
-// New returns a membership that Run takes, or all that is wrong with config.
+// New returns a Membership that is ready to Run, or an error that lists every invalid
+// setting in config.
 func New(config Config) (*Membership, error) {
 	config, err := config.complete()
 	if err != nil {
@@ -127,7 +127,7 @@ func New(config Config) (*Membership, error) {
 	return m, nil
 }
 
-// renew makes the membership's next node, under an id that was not used before.
+// renew creates the state machine for the next incarnation, which has a new ID.
 func (m *Membership) renew() {
 	m.count++
 	m.met, m.writing = "", 0
@@ -146,9 +146,9 @@ func (m *Membership) renew() {
 	poke(m.asked)
 }
 
-// Serves reports whether the node may dispatch messages at this instant. After
-// the machine slept it may be wrong for a millisecond: to ask how long that was
-// takes several times as long as to read the clock.
+// Serves reports whether the node may dispatch messages now. It can be wrong for up to a
+// millisecond after the machine resumes from suspension, because that check costs several
+// clock readings and is therefore cached.
 func (m *Membership) Serves() bool {
 	now := m.clock.Now()
 	if now >= time.Duration(m.until.Load()) {
@@ -157,9 +157,9 @@ func (m *Membership) Serves() bool {
 	return now-time.Duration(m.looked.Load()) < glance || m.awake(now)
 }
 
-// awake looks whether the machine has slept.
+// awake reports whether there has been no new suspension.
 func (m *Membership) awake(now time.Duration) bool {
-	if m.dozed() { // which ends with the next step
+	if m.dozed() { // the next step processes the suspension
 		poke(m.turn)
 		return false
 	}
@@ -167,7 +167,7 @@ func (m *Membership) awake(now time.Duration) bool {
 	return true
 }
 
-// Until is when the lease ends unless it is renewed; zero if there is none.
+// Until returns the lease's expiry time, or the zero Time if there is no lease.
 func (m *Membership) Until() time.Time {
 	until := time.Duration(m.until.Load())
 	if until == never {
@@ -176,7 +176,7 @@ func (m *Membership) Until() time.Time {
 	return m.zero.Add(until)
 }
 
-// Lease is what is left of the lease unless it is renewed; zero if there is none.
+// Lease returns the time remaining on the lease, or zero if there is none.
 func (m *Membership) Lease() time.Duration {
 	if !m.Serves() {
 		return 0
@@ -184,34 +184,37 @@ func (m *Membership) Lease() time.Duration {
 	return max(time.Until(m.Until()), 0)
 }
 
-// Answer is another member's word on one identity: that it has installed this
-// view, does not hold the identity, and will not activate it under an older view.
+// Answer is another member's confirmation, for one identity, that it has installed View,
+// does not hold the identity, and will not activate it under an older view.
 type Answer struct {
 	View   sealedview.Stamp
 	Member string
 }
 
-// Claimed is what came of a Claim.
+// Claimed is the result of Claim.
 type Claimed struct {
-	sealedview.Stamp          // of the installed view; zero without one
+	sealedview.Stamp          // the installed view, or zero if there is none
 	Serves           bool     // the lease is valid
-	Mine             bool     // and the view assigns the identity to this node
-	Owing            []string // but these have not let go of it yet: ask them, or wait for their barriers
-	// Changed is closed as soon as another Claim may turn out differently;
-	// nil if hold was called.
+	Mine             bool     // the lease is valid and the view assigns the identity to this node
+	Owing            []string // members that may still hold it; ask them or wait for their barriers
+	// Changed is closed when another Claim might have a different result. It is nil if
+	// hold was called.
 	Changed <-chan struct{}
 }
 
 // Held reports whether hold was called.
 func (c Claimed) Held() bool { return c.Mine && len(c.Owing) == 0 }
 
-// Claim calls hold if an identity may be activated here at this instant. owner
-// says whom a view assigns it to. hold registers the activation, so that the
-// host knows of it when it is told of the next view: no view is installed until
-// hold returns, so neither may block or call the membership. epoch is that of the
-// installed view, for fencing tokens. Answers stand in for the barriers of those
-// who gave them, for this identity. Until Host.Installed has returned from a view
-// nothing is claimed under it.
+// Claim calls hold if an identity may be activated on this node now. owner returns the
+// member to which a view assigns the identity. hold registers the activation, and
+// receives the installed view's epoch for use in fencing tokens.
+//
+// No view is installed until hold returns, so the host is sure to see the activation when
+// it is notified of the next view. For the same reason, owner and hold must not block or
+// call the Membership.
+//
+// Each answer substitutes for its sender's barrier, for this identity only. Claims under
+// a view fail until Host.Installed has returned for that view.
 func (m *Membership) Claim(owner func(*sealedview.View) string, hold func(epoch uint64), answers ...Answer) Claimed {
 	c, todo := m.claim(owner, hold, answers)
 	m.do(todo)
@@ -240,23 +243,23 @@ func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch 
 	return c, todo
 }
 
-// View is the installed view and the id that the node has in it; if it is no
-// member, nil and the id that it wants to have. Host.Installed may not have been
-// called yet.
+// View returns the node's ID and the installed view. If the node is not a member, it
+// returns the ID with which the node will join and a nil view. Host.Installed may not
+// have been called for the view yet.
 func (m *Membership) View() (self string, view *sealedview.View) {
 	p := m.place.Load()
 	return p.self, p.view
 }
 
-// Released says that the host holds nothing that view assigns to the member to,
-// or to any other member if to is "", and that it does not activate under an
-// older view. It counts if that view is still the installed one.
+// Released records that the host holds nothing that view assigns to the member to (or to
+// any other member, if to is ""), and that it will not activate anything under an older
+// view. It has no effect unless view is still installed.
 func (m *Membership) Released(view sealedview.Stamp, to string) {
 	m.step(sealedview.Released{View: view, To: to})
 }
 
-// Leave has the node leave: the host is told by a view that shows it leaving, and
-// answers with Drained. Then Run ends.
+// Leave starts a graceful leave. The host receives a view that marks the node as leaving,
+// and must call Drained. Run then returns.
 func (m *Membership) Leave() {
 	m.mu.Lock()
 	m.leaving = true
@@ -269,19 +272,18 @@ func (m *Membership) Leave() {
 	m.step(sealedview.Leave{})
 }
 
-// Drained says that the host, of a node that the view shows leaving, holds
-// nothing any more.
+// Drained records that the host of a leaving node has no activations left.
 func (m *Membership) Drained() { m.step(sealedview.Drained{}) }
 
-// Takeover is how long the node, which is no member, has to wait before it can go on
-// without members that do not answer; 0 if it does not wait for that.
+// Takeover returns how much longer a joining node must wait before it can override
+// unresponsive members, or 0 if it is not waiting for an override.
 func (m *Membership) Takeover() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.node.Takeover(m.clock.Now())
 }
 
-// Stats tell how the membership fares.
+// Stats returns a snapshot of the membership's state and counters.
 func (m *Membership) Stats() Stats {
 	m.mu.Lock()
 	stats := m.stats

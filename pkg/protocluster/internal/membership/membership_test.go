@@ -19,26 +19,26 @@ func TestMembership_ThreeFormOneView(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.start("a"), w.start("b"), w.start("c")
 		took := w.together(3*time.Second, a, b, c)
-		t.Logf("three nodes that start at once serve everything after %v", took)
+		t.Logf("three nodes started together converged after %v", took)
 		w.pass(5 * time.Second)
 		for _, n := range w.nodes {
 			self, v := n.View()
 			events := n.host.happened()
 			last := events[len(events)-2:]
 			if last[0] != "installed "+self+" "+ids(v) || last[1] != "regained" || counts(events, "lapsed")+counts(events, "evicted") > 0 {
-				t.Errorf("the host of %s was told %q", n.name, events)
+				t.Errorf("%s got unexpected host events %q", n.name, events)
 			}
 			s := n.Stats()
 			if s.Self != self || s.Epoch != v.Epoch || s.Members != 3 || !s.Serves || s.Views == 0 || s.Grants == 0 || s.StoreReads == 0 ||
 				s.Violations+s.Evictions+s.Lapses+s.Dropped+s.StoreErrors > 0 || s.StoreAge < 0 || s.StoreAge > 10*time.Second {
-				t.Errorf("%s has %+v", n.name, s)
+				t.Errorf("%s has unexpected stats %+v", n.name, s)
 			}
 			if left := time.Until(n.Until()); left <= 0 || left > time.Second {
-				t.Errorf("the lease of %s ends in %v", n.name, left)
+				t.Errorf("lease of %s expires in %v, want (0, 1s]", n.name, left)
 			}
 		}
 		if joiners := w.store.Record("shop").Joiners; len(joiners) > 0 {
-			t.Errorf("%q are announced still", joiners)
+			t.Errorf("join requests = %q, want none", joiners)
 		}
 	})
 }
@@ -50,7 +50,7 @@ func TestMembership_NineStartAtOnce(t *testing.T) {
 			nodes = append(nodes, w.start(name))
 		}
 		took := w.together(5*time.Second, nodes...)
-		t.Logf("nine nodes that start at once serve everything after %v", took)
+		t.Logf("nine nodes started together converged after %v", took)
 	})
 }
 
@@ -62,7 +62,7 @@ func TestMembership_StoreMode(t *testing.T) {
 		w.store.Stall()
 		w.pass(1100 * time.Millisecond)
 		if a.Serves() || b.Serves() {
-			t.Error("a member serves although the only grantor is gone")
+			t.Error("a member serves although the only voter is down")
 		}
 		w.store.Heal()
 		w.together(5*time.Second, a, b)
@@ -71,19 +71,19 @@ func TestMembership_StoreMode(t *testing.T) {
 
 func TestNew_ReportsAllFaults(t *testing.T) {
 	_, err := membership.New(membership.Config{Self: sealedview.Member{ID: "$store"}, Mode: "king", Params: sealedview.Params{Lease: 1}})
-	for _, text := range []string{"no id of a member", "no mode", "a store, its conflict", "renewed every"} {
+	for _, text := range []string{"invalid member ID", "unknown mode", "Store, Conflict", "renewal interval"} {
 		if err == nil || !strings.Contains(err.Error(), text) {
-			t.Errorf("New = %v, want it to say %q", err, text)
+			t.Errorf("New = %v, want an error containing %q", err, text)
 		}
 	}
 }
 
-// Who owes is named, and its barrier, or its word, makes the claim good.
+// Claim names the previous owner, and succeeds after that member's barrier or answer.
 func TestClaim(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
 		w.together(5*time.Second, a)
-		a.host.slow = true // it lets nothing go
+		a.host.slow = true // a never releases its identities
 		b := w.start("b")
 		w.until(3*time.Second, "b serves", b.Serves)
 		_, v := b.View()
@@ -102,16 +102,16 @@ func TestClaim(t *testing.T) {
 		}
 		c := claim(b)
 		if c.Held() || !c.Serves || !c.Mine || !slices.Equal(c.Owing, []string{"a0"}) || c.Stamp != v.Stamp || c.Changed == nil {
-			t.Errorf("b claims what a holds: %+v", c)
+			t.Errorf("b's claim of an identity that a holds = %+v", c)
 		}
 		if c := claim(a); c.Held() || !c.Serves || c.Mine || len(c.Owing) > 0 {
-			t.Errorf("a claims what is b's: %+v", c)
+			t.Errorf("a's claim of an identity that b owns = %+v", c)
 		}
 		if c := claim(b, membership.Answer{View: v.Before, Member: "a0"}, membership.Answer{View: v.Stamp, Member: "c"}); c.Held() {
-			t.Error("the word of another member, or of another view, counts")
+			t.Error("Claim accepted an answer from another member or view")
 		}
 		if c := claim(b, membership.Answer{View: v.Stamp, Member: "a0"}); !c.Held() || c.Changed != nil {
-			t.Errorf("a has given its word: %+v", c)
+			t.Errorf("Claim with a's answer = %+v, want held", c)
 		}
 		c = claim(b)
 		go func() {
@@ -127,8 +127,7 @@ func TestClaim(t *testing.T) {
 	})
 }
 
-// While a claim is being registered no view is installed, and until its host
-// knows of a view nothing is claimed under it.
+// Nothing can be claimed under a view until the host has seen it.
 func TestClaim_AndViews(t *testing.T) {
 	inWorld(t, func(w *world) {
 		gate := make(chan struct{})
@@ -140,13 +139,13 @@ func TestClaim_AndViews(t *testing.T) {
 		blocked.Store(true)
 		b := w.start("b")
 		w.until(5*time.Second, "a has installed a view of two", func() bool { _, v := a.View(); return v != nil && len(v.Members) == 2 })
-		c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("it is claimed") })
+		c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("hold was called") })
 		if c.Held() || c.Serves || c.Stamp != (sealedview.Stamp{}) {
-			t.Errorf("a claims under a view that its host does not know: %+v", c)
+			t.Errorf("Claim under a view that the host has not seen = %+v", c)
 		}
 		w.pass(2 * time.Second)
 		if !a.Serves() {
-			t.Error("a host that is slow costs its node the lease")
+			t.Error("a slow host caused the lease to expire")
 		}
 		blocked.Store(false)
 		open()
@@ -155,7 +154,7 @@ func TestClaim_AndViews(t *testing.T) {
 	})
 }
 
-// gated is a host that takes its time when it is told of a view.
+// gated is a Host whose Installed method can be blocked.
 type gated struct {
 	membership.Host
 	blocked *atomic.Bool
@@ -169,8 +168,7 @@ func (g *gated) Installed(self string, v *sealedview.View) {
 	g.Host.Installed(self, v)
 }
 
-// sleeper is the clock of a machine that can be sent to sleep. The bubble does not
-// know of that time.
+// sleeper is a Clock that simulates suspension without advancing the bubble's time.
 type sleeper struct {
 	start time.Time
 	slept atomic.Int64
@@ -182,7 +180,7 @@ func (s *sleeper) Asleep() time.Duration { return time.Duration(s.slept.Load()) 
 
 func (s *sleeper) sleep(d time.Duration) { s.slept.Add(int64(d)) }
 
-// What was granted before a sleep does not count after it.
+// A suspension invalidates earlier grants.
 func TestSleep(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
@@ -194,48 +192,48 @@ func TestSleep(t *testing.T) {
 		clock.sleep(40 * time.Millisecond)
 		w.pass(2 * time.Second)
 		if events := b.host.happened(); len(events) > 0 {
-			t.Errorf("after 40ms of sleep the host was told %q", events)
+			t.Errorf("host events after a 40ms suspension = %q, want none", events)
 		}
-		w.Partition("a", "b") // so that it has to do without new grants
+		w.Partition("a", "b") // prevents new grants
 		w.Partition("b", "c")
 		clock.sleep(300 * time.Millisecond)
 		w.pass(51 * time.Millisecond)
 		if b.Serves() {
-			t.Error("it serves after a sleep")
+			t.Error("b serves after a suspension")
 		}
-		if c := b.Claim(func(*sealedview.View) string { return "b2" }, func(uint64) { t.Error("it claims after a sleep") }); c.Serves {
+		if c := b.Claim(func(*sealedview.View) string { return "b2" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Serves {
 			t.Errorf("%+v", c)
 		}
 		w.HealAll()
 		w.until(300*time.Millisecond, "b serves again", b.Serves)
 		if events := b.host.happened(); !slices.Equal(events, []string{"lapsed", "regained"}) {
-			t.Errorf("the host was told %q", events)
+			t.Errorf("host events = %q, want lapsed, regained", events)
 		}
 		if s := b.Stats(); s.Sleeps != 1 || s.Lapses != 1 {
-			t.Errorf("%+v, want one sleep, one lapse", s)
+			t.Errorf("stats = %+v, want one suspension and one lapse", s)
 		}
 	})
 }
 
-// Serves looks by itself, long before the membership has its next turn.
+// Serves detects a suspension without waiting for the next tick.
 func TestSleep_Serves(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
 		a, c := w.start("a"), w.start("c")
 		b := w.start("b", func(c *membership.Config) { c.Clock = clock })
 		w.together(5*time.Second, a, b, c)
-		w.Partition("a", "b") // so that it has to do without new grants
+		w.Partition("a", "b") // prevents new grants
 		w.Partition("b", "c")
 		clock.sleep(300 * time.Millisecond)
 		testkit.Advance(time.Millisecond)
 		for range 3 {
 			if b.Serves() {
-				t.Error("it serves a millisecond after a sleep")
+				t.Error("b serves 1ms after a suspension")
 			}
 		}
 		testkit.Advance(time.Microsecond)
 		if b.Serves() || b.Stats().Sleeps != 1 {
-			t.Errorf("it serves %t, and has taken in %d sleeps, want one", b.Serves(), b.Stats().Sleeps)
+			t.Errorf("Serves = %t, Sleeps = %d, want false, 1", b.Serves(), b.Stats().Sleeps)
 		}
 		b.host.happened()
 		w.HealAll()
@@ -243,7 +241,7 @@ func TestSleep_Serves(t *testing.T) {
 	})
 }
 
-// A claim looks by itself whether the machine has slept.
+// Claim detects a suspension without waiting for the next tick.
 func TestSleep_Claim(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
@@ -251,17 +249,17 @@ func TestSleep_Claim(t *testing.T) {
 		w.together(5*time.Second, a)
 		_, before := a.View()
 		clock.sleep(time.Hour)
-		if c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("it claims after a sleep") }); c.Serves {
+		if c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Serves {
 			t.Errorf("%+v", c)
 		}
 		w.together(5*time.Second, a, w.start("b"))
 		if _, v := a.View(); v.Epoch < before.Epoch+uint64(time.Hour.Milliseconds()) {
-			t.Errorf("after an hour of sleep epoch %d follows %d; they go by the time of day", v.Epoch, before.Epoch)
+			t.Errorf("after a 1h suspension, epoch %d follows %d; want epochs to track the wall clock", v.Epoch, before.Epoch)
 		}
 	})
 }
 
-// What the store answers to a question from before a sleep is no evidence.
+// A store read that started before a suspension does not confirm the view.
 func TestSleep_WhileTheStoreIsAsked(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
@@ -269,24 +267,24 @@ func TestSleep_WhileTheStoreIsAsked(t *testing.T) {
 		w.together(5*time.Second, a)
 		const delay = 200 * time.Millisecond
 		w.store.Delay(delay)
-		for range 10 { // sooner or later while a question is under way
+		for range 10 { // eventually a suspension overlaps a read
 			w.pass(1730 * time.Millisecond)
 			if !a.Serves() || a.Stats().StoreAge < 0 {
-				t.Fatalf("it does not serve, or has no evidence: %+v", a.Stats())
+				t.Fatalf("a has no lease or no view confirmation: %+v", a.Stats())
 			}
 			clock.sleep(time.Hour)
 			testkit.Advance(60 * time.Millisecond)
 			for begin := time.Now(); time.Since(begin) < delay-70*time.Millisecond; testkit.Advance(10 * time.Millisecond) {
 				if s := a.Stats(); s.Serves || s.StoreAge >= 0 {
-					t.Fatalf("an answer from before the sleep counts: %+v", s)
+					t.Fatalf("a read from before the suspension confirmed the view: %+v", s)
 				}
 			}
 		}
 	})
 }
 
-// A node that comes back is dialled once more by each member: a connection that is
-// there says nothing of whether others can still get one.
+// Each member redials a rejoining node, because an existing connection does not prove
+// that new ones can be made.
 func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -301,7 +299,7 @@ func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.store.Stall("a", "c")
-		next := *v // somebody takes b out by hand
+		next := *v // remove b by editing the record
 		next.Before, next.Epoch, next.Seal, next.Nonce = v.Stamp, v.Epoch+1, "hand", "hand"
 		next.Previous = v.Grantors()
 		next.Members = slices.DeleteFunc(slices.Clone(v.Members), func(m sealedview.Member) bool { return m.ID == "b1" })
@@ -314,15 +312,15 @@ func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 		w.store.Heal()
 		w.together(5*time.Second, nodes...)
 		if self, _ := b.View(); self != "b1.2" {
-			t.Errorf("b is %s", self)
+			t.Errorf("b's ID = %s, want b1.2", self)
 		}
 		if now := dials(); now != before+2 {
-			t.Errorf("b was dialled %d times, and %d before", now, before)
+			t.Errorf("dials to b = %d, want %d + 2", now, before)
 		}
 	})
 }
 
-// Connections that nothing goes over end.
+// Idle connections are closed.
 func TestMembership_IdleConnectionsEnd(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -336,15 +334,15 @@ func TestMembership_IdleConnectionsEnd(t *testing.T) {
 	})
 }
 
-// A connection over which nothing arrives is given up soon, and dialled again.
+// A stalled connection is soon closed and redialed.
 func TestMembership_StalledConnections(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.three()
-		before := w.dials("a", "b") // by whichever asks the other
+		before := w.dials("a", "b") // in either direction
 		w.Partition("a", "b")
 		w.pass(2 * time.Second)
 		if now := w.dials("a", "b"); now < before+2 {
-			t.Errorf("%d dials while nothing arrives for 2s, %d before", now, before)
+			t.Errorf("%d dials after a 2s partition, want at least %d + 2", now, before)
 		}
 	})
 }
@@ -358,7 +356,8 @@ func TestMembership_Serves_Free(t *testing.T) {
 	})
 }
 
-// taken is the membership of a node that is alone; benchmarks have it in real time.
+// taken returns the running Membership of a single-node cluster. Benchmarks use it in
+// real time.
 func taken(t testing.TB) *membership.Membership {
 	t.Helper()
 	host := &waiting{served: make(chan struct{})}
@@ -382,7 +381,7 @@ func taken(t testing.TB) *membership.Membership {
 	return s
 }
 
-// waiting is a host that says when its node serves.
+// waiting is a Host that signals when its node first serves.
 type waiting struct {
 	served chan struct{}
 	once   sync.Once
@@ -398,7 +397,7 @@ func BenchmarkServes(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if !s.Serves() {
-			b.Fatal("it does not serve")
+			b.Fatal("Serves = false")
 		}
 	}
 }
@@ -418,7 +417,7 @@ func BenchmarkClaim(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if !s.Claim(func(*sealedview.View) string { return "a" }, func(uint64) {}).Held() {
-			b.Fatal("it does not hold")
+			b.Fatal("Claim failed")
 		}
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 var errConflict = errors.New("conflict")
 
-func noDial(string) (*grpc.ClientConn, error) { return nil, errors.New("there is nobody") }
+func noDial(string) (*grpc.ClientConn, error) { return nil, errors.New("dialing is disabled") }
 
-// memory is a store for one node.
+// memory is an in-memory Store for a single node.
 type memory struct {
 	mu      sync.Mutex
 	data    []byte

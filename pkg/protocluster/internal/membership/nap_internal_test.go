@@ -13,13 +13,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// restless is a clock that moves on with each reading, as a real one does.
+// restless is a Clock that advances on every reading, like a real one.
 type restless struct{ now atomic.Int64 }
 
 func (c *restless) Now() time.Duration    { return time.Duration(c.now.Add(int64(time.Microsecond))) }
 func (c *restless) Asleep() time.Duration { return 0 }
 
-// away is a store that does not answer.
+// away is a Store that never responds.
 type away struct{ Store }
 
 func (away) Read(ctx context.Context) (Record, error) {
@@ -27,13 +27,13 @@ func (away) Read(ctx context.Context) (Record, error) {
 	return Record{}, ctx.Err()
 }
 
-// ringing is an alarm that works.
+// ringing is an alarm whose set method always succeeds.
 type ringing struct{ alarm }
 
 func (ringing) set(time.Duration) bool { return true }
 
-// Whoever keeps the time sleeps until the node's next turn, not longer, so nothing that
-// happens meanwhile has to wake it.
+// The timer goroutine never sleeps past the next tick. Otherwise, every event would have
+// to wake it.
 func TestNapEndsWithTheNextTurn(t *testing.T) {
 	m, err := New(Config{
 		Name: "nap", Self: sealedview.Member{ID: "a", Address: "a:1"}, Store: away{}, Conflict: errors.New("conflict"),
@@ -48,7 +48,7 @@ func TestNapEndsWithTheNextTurn(t *testing.T) {
 	for range 10 {
 		m.tick(ringing{})
 		if m.mu.Lock(); m.nap > m.due() {
-			t.Errorf("sleeps until %v, and the node's turn is at %v", m.nap, m.due())
+			t.Errorf("timer sleeps until %v, but the next tick is at %v", m.nap, m.due())
 		}
 		m.mu.Unlock()
 	}

@@ -2,7 +2,7 @@ package membership
 
 import "context"
 
-// Noting is a Store that tells what came of each call but Wait and Withdraw.
+// Noting is a Store that passes the result of each Read, Write and Announce to Note.
 type Noting struct {
 	Store
 

@@ -24,13 +24,13 @@ func (m *Membership) buries(secret string) int {
 	return len(ended)
 }
 
-// Child is a Host whose process has a parent, which is kept informed of who has to know if
-// the process ends: those who watch over the members.
+// Child is a Host for a process that has a parent process. It keeps the parent informed
+// of the monitors' addresses, which the parent notifies if this process exits.
 type Child struct {
 	Host
 
 	Parent *family.Link
-	Name   string // of the node, which is another one in each process
+	Name   string // identifies the node; unique to each process
 }
 
 // Installed implements Host.

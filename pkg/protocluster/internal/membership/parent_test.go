@@ -16,12 +16,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
-// withParent has a node's process have a parent, whose secret is the node's name.
+// withParent gives a node a parent process whose secret is derived from name.
 func withParent(name string) func(*membership.Config) {
 	return func(c *membership.Config) { c.Self.Parent = family.Digest("secret of " + name) }
 }
 
-// threeWithParents are like three.
+// threeWithParents is like three, but each node has a parent process.
 func (w *world) threeWithParents() []*node {
 	w.Helper()
 	var nodes []*node
@@ -33,8 +33,8 @@ func (w *world) threeWithParents() []*node {
 	return nodes
 }
 
-// tellEnd tells a node that the process has ended whose parent has that secret, and
-// returns how many members it was.
+// tellEnd reports a process exit to a node, as the parent with that secret would. It
+// returns the number of members that ran in the process.
 func (w *world) tellEnd(to *node, secret string) (members int, err error) {
 	w.Helper()
 	i := w.intrude(to.remote.Address())
@@ -60,10 +60,10 @@ func TestParent_TheOthersGoOnAtOnce(t *testing.T) {
 						require.NoError(t, err)
 						known += members
 					}
-					assert.Positive(t, known) // who is told second may have the next view by then
+					assert.Positive(t, known) // the second node may already have the next view
 					w.together(3*time.Second, rest...)
 					took := time.Since(began)
-					t.Logf("%d were told, and failover took %v", told, took)
+					t.Logf("notified %d members; failover took %v", told, took)
 					assert.Less(t, took, 200*time.Millisecond)
 					assert.Zero(t, counts(rest[0].host.happened(), "lapsed"))
 				})
@@ -72,7 +72,7 @@ func TestParent_TheOthersGoOnAtOnce(t *testing.T) {
 	}
 }
 
-// A member that others have voted out is another one since, of the same process.
+// A parent's report also applies to later incarnations in the same process.
 func TestParent_TellsOfWhateverMemberItsChildIs(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.threeWithParents()
@@ -93,10 +93,10 @@ func TestParent_TellsOfWhateverMemberItsChildIs(t *testing.T) {
 	})
 }
 
-// What the view says of a parent is no secret, and removes nobody.
+// Nothing stored in the view can be used to forge an exit report.
 func TestParent_NobodyElseHasAMemberRemoved(t *testing.T) {
 	inWorld(t, func(w *world) {
-		nodes := append(w.threeWithParents(), w.start("d")) // which has no parent
+		nodes := append(w.threeWithParents(), w.start("d")) // d has no parent
 		w.together(10*time.Second, nodes...)
 		_, view := nodes[0].View()
 		for _, secret := range []string{"", "secret of x", family.Digest("secret of b"), view.Members[1].ID, view.Members[1].Process} {
@@ -112,7 +112,7 @@ func TestParent_NobodyElseHasAMemberRemoved(t *testing.T) {
 	})
 }
 
-// Who is left alone knows that nobody else can serve.
+// A lone survivor needs no override wait if the other processes are known to have exited.
 func TestParent_AMinorityNeedNotWaitForTheStore(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.threeWithParents()

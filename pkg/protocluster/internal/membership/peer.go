@@ -18,38 +18,38 @@ import (
 )
 
 const (
-	idleAfter  = 30 * time.Second // a connection ends that has had nothing to carry for so long
+	idleAfter  = 30 * time.Second // idle timeout of a connection
 	minBackoff = 20 * time.Millisecond
 	maxBackoff = 250 * time.Millisecond
-	refusedFor = 5 * time.Second // after a refusal that will be the same next time
+	refusedFor = 5 * time.Second // retry delay after a permanent rejection
 )
 
 var (
-	errIdle    = errors.New("nothing was sent for a while")
-	errStalled = errors.New("no answer; does a firewall drop what goes there, or is that not its address?")
-	errUsed    = errors.New("whether a new node can be dialled takes a new connection")
+	errIdle    = errors.New("connection is idle")
+	errStalled = errors.New("no response; check the address and any firewall in between")
+	errUsed    = errors.New("reconnecting to check that a joining node can be dialed")
 )
 
-// peer is the way to one address. While it runs it connects when there is
-// something to send, and connects again.
+// peer sends messages to one address. While running, it connects on demand and reconnects
+// after failures.
 type peer struct {
 	*peers
 	address string
-	wake    chan struct{} // something waits
-	refused string        // why, the last time
-	used    bool          // the connection has carried something
-	knocked string        // the member that was asked last whether it can be dialled
+	wake    chan struct{} // signals that the queue is not empty
+	refused string        // the reason for the last rejection
+	used    bool          // the current connection has carried a message
+	knocked string        // the recipient of the last Knock
 
-	// guarded by peers.mu
+	// The fields below are guarded by peers.mu.
 	queue      []parcel
 	runs       bool
-	heard      time.Time   // when something arrived last over the connection that there is
-	returnPath *returnPath // the stream that the other has opened; nil: none
+	heard      time.Time   // when a frame last arrived on the outgoing connection
+	returnPath *returnPath // the peer's incoming stream, or nil
 }
 
-// goesBack reports whether what is sent now takes the stream that the other has
-// opened. If both have opened one, both use that of the lower address, and the
-// other falls idle. peers.mu is held.
+// goesBack reports whether messages should use the incoming stream. If both nodes have
+// dialed, both use the stream from the lower address, and the other stream becomes idle.
+// peers.mu must be held.
 func (n *peer) goesBack(now time.Time) bool {
 	if n.returnPath == nil || !n.returnPath.alive(now) {
 		return false
@@ -57,7 +57,8 @@ func (n *peer) goesBack(now time.Time) bool {
 	return n.address < n.peers.address || now.Sub(n.heard) > n.patience
 }
 
-// run ends when there was nothing to send for long, with ctx, or after finish.
+// run sends queued messages until the peer has been idle for idleAfter, ctx is done or
+// finish is called.
 func (n *peer) run(ctx context.Context) {
 	for attempt := 0; n.awaitWork(ctx); attempt++ {
 		heard, err := n.talk(ctx)
@@ -74,7 +75,7 @@ func (n *peer) run(ctx context.Context) {
 	}
 }
 
-// awaitWork waits for something to send; false if it is to end instead.
+// awaitWork waits for a message to send. It returns false if run should return instead.
 func (n *peer) awaitWork(ctx context.Context) bool {
 	idle := time.NewTimer(idleAfter)
 	defer idle.Stop()
@@ -94,7 +95,7 @@ func (n *peer) awaitWork(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// pause waits; false if it is to end instead.
+// pause sleeps for d. It returns false if run should return instead.
 func (n *peer) pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -107,20 +108,20 @@ func (n *peer) pause(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// pauseAfter tells of a failure, and returns how long to wait before the next attempt.
+// pauseAfter reports a failure and returns the backoff before the next attempt.
 func (n *peer) pauseAfter(attempt int, err error) time.Duration {
 	most := backoff.Delay(attempt+1, minBackoff, maxBackoff)
 	switch {
 	case refusal.Lasting(err):
 		most = refusedFor
 		why := status.Convert(err).Message()
-		n.obstacle.Store(&obstacle{n.address, why}) // again, for to be heard has done away with it
+		n.obstacle.Store(&obstacle{n.address, why}) // store it every time, since reached may have cleared it
 		if why != n.refused {
 			n.refused = why
-			n.log.Warn("membership: no lease traffic with a node", "peer", n.address, "cause", why)
+			n.log.Warn("membership: cannot exchange lease messages with a node", "peer", n.address, "cause", why)
 		}
 	default:
-		n.log.Debug("membership: the connection for lease traffic ended", "peer", n.address, "attempt", attempt+1, "cause", err)
+		n.log.Debug("membership: lease connection closed", "peer", n.address, "attempt", attempt+1, "cause", err)
 		if attempt > 1 {
 			why := n.explain(err)
 			n.obstacle.Store(&obstacle{n.address, fmt.Sprintf("membership: this node cannot dial %s: %s", n.address, why)})
@@ -130,14 +131,14 @@ func (n *peer) pauseAfter(attempt int, err error) time.Duration {
 	return backoff.Half(most)
 }
 
-// turnDown tells a node that wants to be let in why it is not: this one cannot dial it.
-// It hears that as the end of the stream which it has opened.
+// turnDown tells a joining node that it is not being admitted because this node cannot
+// dial it. The reason is delivered as the final status of the joining node's stream.
 func (n *peer) turnDown(why string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	knocks := func(p parcel) bool { return p.frame.GetKnock() != nil }
 	if n.returnPath != nil && slices.ContainsFunc(n.queue, knocks) {
-		why = fmt.Sprintf("membership: %s cannot dial this node at %s, and does not let it in: %s", n.peers.address, n.address, why)
+		why = fmt.Sprintf("membership: %s cannot dial this node at %s and will not admit it: %s", n.peers.address, n.address, why)
 		select {
 		case n.returnPath.turnedDown <- why:
 		default:
@@ -145,8 +146,8 @@ func (n *peer) turnDown(why string) {
 	}
 }
 
-// talk connects and sends what waits, until that fails or there is nothing to
-// send any more. It tells whether anything has arrived there.
+// talk connects and sends queued messages until the connection fails or becomes idle. It
+// reports whether the peer acknowledged any frame.
 func (n *peer) talk(ctx context.Context) (heard bool, err error) {
 	conn, err := n.dial(n.address)
 	if err != nil {
@@ -172,8 +173,8 @@ func (n *peer) talk(ctx context.Context) (heard bool, err error) {
 	return p.heard(), context.Cause(ctx)
 }
 
-// write sends what waits. If that fails, whoever reads the stream knows why and
-// ends ctx.
+// write sends queued messages. If a send fails, the reader receives the actual error and
+// cancels ctx.
 func (n *peer) write(ctx context.Context, stream seatpb.Seat_TellClient, p *progress) error {
 	speaker, idle := "", time.NewTimer(idleAfter)
 	defer idle.Stop()
@@ -197,7 +198,7 @@ func (n *peer) write(ctx context.Context, stream seatpb.Seat_TellClient, p *prog
 			return errIdle
 		case <-n.ending:
 			p.closing()
-			_ = stream.CloseSend() // the end of the stream says that all has arrived
+			_ = stream.CloseSend() // the peer closes the stream once it has received everything
 			<-ctx.Done()
 		case <-ctx.Done():
 		}
@@ -205,9 +206,9 @@ func (n *peer) write(ctx context.Context, stream seatpb.Seat_TellClient, p *prog
 	return nil
 }
 
-// next is what goes over the connection next, nil if nothing waits; or it takes
-// another connection, as this one is used: it says nothing of whether a node can be
-// dialled that has not been asked yet.
+// next returns the next frame to send, or nil if there is none. It returns used == true
+// if the next message is a first Knock and the connection is not new, because an existing
+// connection does not prove that the node can be dialed.
 func (n *peer) next(speaker *string) (f *seatpb.Frame, used bool) {
 	now := time.Now()
 	n.mu.Lock()
@@ -223,8 +224,7 @@ func (n *peer) next(speaker *string) (f *seatpb.Frame, used bool) {
 	return f, used && f == nil
 }
 
-// read takes in what comes back until the stream ends or does not deserve to go
-// on.
+// read handles incoming frames until the stream ends or the peer violates the protocol.
 func (n *peer) read(ctx context.Context, stream seatpb.Seat_TellClient, p *progress) error {
 	e := inbound{listener: n.listener, service: n.service, dialled: n.address}
 	for {
@@ -233,9 +233,9 @@ func (n *peer) read(ctx context.Context, stream seatpb.Seat_TellClient, p *progr
 		case err != nil:
 			return err
 		case proto.Size(f) > maxFrame:
-			return n.service.violation("oversized", codes.ResourceExhausted, "a frame is larger than %d bytes", maxFrame)
+			return n.service.violation("oversized", codes.ResourceExhausted, "frame exceeds %d bytes", maxFrame)
 		case !p.receipt(f.GetArrived(), f.Content == nil):
-			return n.service.violation("malformed", codes.InvalidArgument, "a receipt for %d frames", f.GetArrived())
+			return n.service.violation("malformed", codes.InvalidArgument, "invalid acknowledgment of %d frames", f.GetArrived())
 		}
 		n.arrives(time.Now())
 		if f.Content == nil {
@@ -247,7 +247,7 @@ func (n *peer) read(ctx context.Context, stream seatpb.Seat_TellClient, p *progr
 	}
 }
 
-// arrives takes note of when something has arrived.
+// arrives records when a frame last arrived.
 func (n *peer) arrives(at time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

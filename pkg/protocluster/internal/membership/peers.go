@@ -17,62 +17,62 @@ import (
 )
 
 const (
-	patience   = 2.5              // renewals: a connection over which nothing arrives for so long is given up
-	maxQueue   = 128              // messages that wait for one node
-	remembered = 10 * time.Minute // for how long a node may be sent to that the store has named
+	patience   = 2.5              // stall timeout of a connection, in renewal intervals
+	maxQueue   = 128              // maximum messages queued per peer
+	remembered = 10 * time.Minute // how long an address seen in the store remains a valid destination
 )
 
-// peers are the ways to other nodes, one for each address that is sent to or has
-// opened a stream. What goes out takes the stream that the other has opened, if
-// there is one and it works, or else a connection of this node's own, which is
-// made on demand, to addresses that the store has named: nobody is dialled, nor
-// told anything, because he says so himself. Nothing here blocks but finish.
+// peers routes messages to other nodes. It has a peer for each address that this node
+// sends to or that has opened a stream. A message uses the peer's incoming stream if that
+// is healthy, and otherwise an outgoing connection made on demand. Only addresses seen in
+// the store are dialed or sent to; a node's own claim is never enough. No method blocks,
+// except finish.
 type peers struct {
 	listener listener
 	service  *Service
-	name     string // of the cluster
-	address  string // of this node
-	self     string // the ID by which it joined first
+	name     string // the cluster's name
+	address  string // this node's address
+	self     string // the ID of this node's first incarnation
 	dial     func(address string) (*grpc.ClientConn, error)
 	explain  func(err error) string
-	renew    time.Duration // how often a member asks for its lease
-	patience time.Duration // for a connection that makes no progress
-	useful   time.Duration // for how long a message is
+	renew    time.Duration // the lease renewal interval
+	patience time.Duration // how long a connection may make no progress
+	useful   time.Duration // maximum age of a queued message
 	log      *slog.Logger
-	work     sync.WaitGroup           // every peer that runs
-	ending   chan struct{}            // closed once nothing more is to be sent than waits
-	aside    atomic.Bool              // no member is to let this node in
-	obstacle atomic.Pointer[obstacle] // why this node is not let in, as far as it knows
+	work     sync.WaitGroup           // counts running peers
+	ending   chan struct{}            // closed when no more messages will be queued
+	aside    atomic.Bool              // ignore Knocks, so that this node is not admitted
+	obstacle atomic.Pointer[obstacle] // why this node is not being admitted, if known
 
 	mu            sync.Mutex
-	run           func(*peer) // starts one
+	run           func(*peer) // starts a peer's goroutine
 	ended         bool
-	parting       bool                 // what is sent from now on has to arrive before finish returns
-	open          map[string]*peer     // by address
-	rivals        map[string]time.Time // nodes that are said to be at this one's address, and since when
-	known         map[string]time.Time // addresses, and when the store has named them last
+	parting       bool                 // new messages must be delivered before finish returns
+	open          map[string]*peer     // keyed by address
+	rivals        map[string]time.Time // other IDs that advertise this node's address, and when first seen
+	known         map[string]time.Time // when each address was last seen in the store
 	sent, dropped uint64
 }
 
-// obstacle is what keeps this node from talking to the one at an address.
+// obstacle describes why this node cannot communicate with an address.
 type obstacle struct{ address, why string }
 
-// reached takes note that nothing does.
+// reached clears the obstacle for address.
 func (l *peers) reached(address string) {
 	if o := l.obstacle.Load(); o != nil && o.address == address {
 		l.obstacle.CompareAndSwap(o, nil)
 	}
 }
 
-// parcel is a message on its way.
+// parcel is a queued message.
 type parcel struct {
-	from, to string // members' ids
+	from, to string // member IDs
 	frame    *seatpb.Frame
-	at       time.Time // when it was sent; it is not of use for long
-	dial     bool      // it goes over a connection of this node's own
+	at       time.Time // when it was queued
+	dial     bool      // it must use an outgoing connection
 }
 
-// newPeers returns the peers of a membership, which sends nothing before begin.
+// newPeers returns the peers of a Membership. Nothing is sent until begin is called.
 func newPeers(c *Config, l listener) *peers {
 	return &peers{
 		listener: l, service: c.Service, name: c.Name, address: c.Self.Address, self: c.Self.ID,
@@ -82,14 +82,14 @@ func newPeers(c *Config, l listener) *peers {
 	}
 }
 
-// begin has peers run until ctx ends, or finish.
+// begin allows peers to run until ctx is done or finish is called.
 func (l *peers) begin(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.run = func(n *peer) { l.work.Go(func() { n.run(ctx) }) }
 }
 
-// know takes note of whom the store names.
+// know records the addresses of members seen in the store.
 func (l *peers) know(members ...sealedview.Member) {
 	now := time.Now()
 	l.mu.Lock()
@@ -104,8 +104,9 @@ func (l *peers) know(members ...sealedview.Member) {
 	}
 }
 
-// send queues a message to another node. If too many wait, the oldest is dropped.
-// Dial has it show that this node can dial the other.
+// send queues a message, dropping the oldest one if the queue is full. If dial is true,
+// the message uses an outgoing connection, to prove that this node can dial the
+// recipient.
 func (l *peers) send(from string, to *sealedview.Member, frame *seatpb.Frame, dial bool) {
 	now := time.Now()
 	if to.Address == l.address {
@@ -132,18 +133,18 @@ func (l *peers) send(from string, to *sealedview.Member, frame *seatpb.Frame, di
 	}
 }
 
-// lingers is how long a process that has ended at an address may be taken for one that
-// is there, until another that was started at the address says that it is not.
+// lingers is how long a previous process at this address is expected to remain in the
+// view after a restart. An address conflict is logged only if it lasts longer.
 const lingers = 4 * time.Second
 
-// mistake takes note of a node that is said to be at this one's address: whatever is
-// sent there comes back.
+// mistake records that another node advertises this node's address, so that messages to
+// it would loop back.
 func (l *peers) mistake(to *sealedview.Member, now time.Time) {
 	if to.ID == l.self || strings.HasPrefix(to.ID, l.self+".") {
-		return // it is what this node was before
+		return // an earlier incarnation of this node
 	}
-	why := fmt.Sprintf("membership: node %s is said to be at %s, which is this node's own address; if it is on another machine,"+
-		" give each of them an address that the other can dial", to.ID, l.address)
+	why := fmt.Sprintf("membership: node %s advertises %s, which is this node's own address; if it is on another "+
+		"machine, give each node an address that the other can dial", to.ID, l.address)
 	l.obstacle.Store(&obstacle{l.address, why})
 	l.mu.Lock()
 	l.dropped++
@@ -158,12 +159,12 @@ func (l *peers) mistake(to *sealedview.Member, now time.Time) {
 	l.rivals[to.ID] = since
 	l.mu.Unlock()
 	if tell {
-		l.log.Warn("membership: another node is said to be at this one's address; unless it is what was here before a restart,"+
-			" give each an address that the other can dial", "peer", l.address, "id", to.ID)
+		l.log.Warn("membership: another node advertises this node's address; unless it is a previous process on this "+
+			"machine, give each node an address that the other can dial", "peer", l.address, "id", to.ID)
 	}
 }
 
-// to is the peer at an address. l.mu is held.
+// to returns the peer for address, creating it if necessary. l.mu must be held.
 func (l *peers) to(address string) *peer {
 	n := l.open[address]
 	if n == nil {
@@ -173,7 +174,7 @@ func (l *peers) to(address string) *peer {
 	return n
 }
 
-// dialled has n send what waits over its own connection. l.mu is held.
+// dialled makes n send its queue over an outgoing connection. l.mu must be held.
 func (l *peers) dialled(n *peer) {
 	if !n.runs {
 		n.runs = true
@@ -182,7 +183,7 @@ func (l *peers) dialled(n *peer) {
 	poke(n.wake)
 }
 
-// waits reports whether anything that is still of use waits for n.
+// waits reports whether n has unexpired messages queued.
 func (l *peers) waits(n *peer) bool {
 	now := time.Now()
 	l.mu.Lock()
@@ -191,7 +192,7 @@ func (l *peers) waits(n *peer) bool {
 	return len(n.queue) > 0
 }
 
-// age drops what is of no use any more. l.mu is held.
+// age drops n's expired messages. l.mu must be held.
 func (l *peers) age(n *peer, now time.Time) {
 	old := 0
 	for old < len(n.queue) && now.Sub(n.queue[old].at) > l.useful {
@@ -201,8 +202,9 @@ func (l *peers) age(n *peer, now time.Time) {
 	l.dropped += uint64(old)
 }
 
-// take is what of all that fits goes to n next, or nil. The speaker is who has
-// spoken on that stream last: another says who it is first. l.mu is held.
+// take dequeues the first message for n that fits, or returns nil. speaker is the last
+// sender on the stream. If the sender has changed, take returns a Hello first. l.mu must
+// be held.
 func (l *peers) take(n *peer, now time.Time, speaker *string, fits func(*parcel) bool) *seatpb.Frame {
 	l.age(n, now)
 	for i := range n.queue {
@@ -215,7 +217,7 @@ func (l *peers) take(n *peer, now time.Time, speaker *string, fits func(*parcel)
 			hello := &seatpb.Hello{Version: version, Cluster: l.name, Member: p.from, Address: l.address}
 			return &seatpb.Frame{Content: &seatpb.Frame_Hello{Hello: hello}}
 		}
-		f := &seatpb.Frame{To: p.to, Content: p.frame.Content} // which may go to others as well
+		f := &seatpb.Frame{To: p.to, Content: p.frame.Content} // a copy, since p.frame may be shared with other peers
 		n.queue = slices.Delete(n.queue, i, i+1)
 		l.sent++
 		return f
@@ -223,7 +225,7 @@ func (l *peers) take(n *peer, now time.Time, speaker *string, fits func(*parcel)
 	return nil
 }
 
-// retire ends the run of a peer unless something waits for it.
+// retire marks n as stopped and returns true, unless n has messages queued.
 func (l *peers) retire(n *peer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -237,16 +239,15 @@ func (l *peers) retire(n *peer) bool {
 	return true
 }
 
-// part has what is sent from now on arrive before finish returns. Over a stream of
-// the other node that cannot be known.
+// part sends all later messages over outgoing connections, so that finish can wait for
+// their delivery. Delivery over an incoming stream cannot be confirmed.
 func (l *peers) part() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.parting = true
 }
 
-// finish sends what waits, as far as that can be done without waiting for long,
-// and returns when all have ended.
+// finish flushes the queues on a best-effort basis and waits for all peers to stop.
 func (l *peers) finish() {
 	l.mu.Lock()
 	for _, n := range l.open {
@@ -260,7 +261,7 @@ func (l *peers) finish() {
 	l.work.Wait()
 }
 
-// report tells what there is, and was.
+// report fills in the connection statistics.
 func (l *peers) report(s *Stats) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

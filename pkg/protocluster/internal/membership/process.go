@@ -13,20 +13,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Processes tells of the processes of this machine. Nobody has to wait for a member
-// whose process has ended. Its methods are called concurrently.
+// Processes inspects the processes on this machine. A member whose process has exited can
+// be removed without waiting for its lease. The methods are called concurrently.
 type Processes interface {
-	// Process names this process: no other has that name, wherever and
-	// whenever it runs. It is "" if this machine has no such names.
+	// Process returns a name for this process that is unique across machines and over
+	// time, or "" if the system cannot provide one.
 	Process() string
-	// Ended reports whether it is proven that the process of that name has
-	// ended. No proof is that it stands still, is not heard or cannot be seen.
+	// Ended reports whether the named process has provably exited. A process that is
+	// paused, silent or invisible does not count as exited.
 	Ended(process string) bool
 }
 
-// machineProcesses are those of the operating system. A name is a digest of what
-// numbers of processes are good for, which is one run of one machine, or a container
-// of it; then the number, and when the process began, for numbers are used again.
+// machineProcesses implements Processes using the operating system. A name has three
+// parts: a digest of the PID's scope (one boot of a machine or container), the PID, and
+// the process's start time, since PIDs are reused.
 type machineProcesses struct{ realm, self string }
 
 func newMachineProcesses() machineProcesses {
@@ -43,20 +43,21 @@ func (p machineProcesses) Ended(process string) bool {
 	digits, here := strings.CutPrefix(process, p.realm+"/")
 	digits, start, whole := strings.Cut(digits, "/")
 	pid, err := strconv.Atoi(digits)
-	if p.realm == "" || !here || !whole || err != nil || pid <= 0 || process == p.self { // this one runs
+	if p.realm == "" || !here || !whole || err != nil || pid <= 0 || process == p.self { // this process is clearly running
 		return false
 	}
-	return hasEnded(pid, start) && realm() == p.realm // else this process was moved, and the number is another's
+	// if the realm changed, this process was migrated and the PID is meaningless
+	return hasEnded(pid, start) && realm() == p.realm
 }
 
-// digest makes one short word of several.
+// digest returns a short hash of words.
 func digest(words ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(words, "\n")))
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// inquire looks which of some members' processes have ended, tells the node and, if
-// it wants to join, the others.
+// inquire checks which of the members' processes have exited. It reports them to the
+// state machine and adds them to the join request, if there is one.
 func (m *Membership) inquire(o order, members []*sealedview.Member) {
 	var ended []string
 	for _, other := range members {
@@ -78,8 +79,8 @@ func (m *Membership) inquire(o order, members []*sealedview.Member) {
 	m.answer(o, sealedview.Ended{Members: ended})
 }
 
-// sameHost reports whether two addresses are on one host. A machine that was copied
-// while it ran has the name of the other, but not its address.
+// sameHost reports whether two addresses have the same host. This distinguishes a live
+// clone of a machine, which has the same boot ID but a different address.
 func sameHost(a, b string) bool {
 	hostA, _, errA := net.SplitHostPort(a)
 	hostB, _, errB := net.SplitHostPort(b)

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// realm names this run of the machine.
+// realm identifies the current boot of this machine.
 func realm() string {
 	boot, err := unix.Sysctl("kern.bootsessionuuid")
 	if err != nil || boot == "" {
@@ -16,7 +16,7 @@ func realm() string {
 	return digest(boot)
 }
 
-// began is when a process did; "" if that cannot be seen.
+// began returns a process's start time, or "" if it is unavailable.
 func began(pid int) string {
 	p, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
 	if err != nil || int(p.Proc.P_pid) != pid {
@@ -25,8 +25,7 @@ func began(pid int) string {
 	return fmt.Sprintf("%d.%06d", p.Proc.P_starttime.Sec, p.Proc.P_starttime.Usec)
 }
 
-// hasEnded reports whether the process that had the number pid, and began at start, has
-// ended.
+// hasEnded reports whether the process with the given PID and start time has exited.
 func hasEnded(pid int, start string) bool {
 	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
 		return true

@@ -14,36 +14,36 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A process is taken for ended only if nothing of it is left.
+// A process counts as exited only when nothing of it is still running.
 func TestProcesses_Ended(t *testing.T) {
 	machine := newMachineProcesses()
 	self := machine.Process()
 	if self == "" {
-		t.Skip("processes have no names here")
+		t.Skip("process names are not supported on this system")
 	}
 	realm, _, _ := strings.Cut(self, "/")
-	assert.False(t, machine.Ended(self), "this process runs")
+	assert.False(t, machine.Ended(self), "current process")
 
 	child := exec.Command("sleep", "60")
 	require.NoError(t, child.Start())
 	pid := child.Process.Pid
 	name := realm + "/" + strconv.Itoa(pid) + "/" + began(pid)
-	assert.False(t, machine.Ended(name), "it runs")
+	assert.False(t, machine.Ended(name), "running process")
 	require.NoError(t, child.Process.Signal(syscall.SIGSTOP))
-	assert.False(t, machine.Ended(name), "it only stands still")
+	assert.False(t, machine.Ended(name), "stopped process")
 
 	another := realm + "/" + strconv.Itoa(pid) + "/1"
-	assert.True(t, machine.Ended(another), "its number is another's by now")
+	assert.True(t, machine.Ended(another), "reused PID")
 	for _, unknown := range []string{"", "/", "//", realm, realm + "/", realm + "/x/1", realm + "/-1/1", realm + "/0/1", "/1/1"} {
-		assert.False(t, machine.Ended(unknown), "%q is nothing that this machine can tell of", unknown)
+		assert.False(t, machine.Ended(unknown), "invalid name %q", unknown)
 	}
 
 	require.NoError(t, child.Process.Kill())
 	assert.Eventually(t, func() bool { return machine.Ended(name) }, 10*time.Second, time.Millisecond,
-		"it has ended, though this process has not taken note of that")
+		"zombie process")
 	_ = child.Wait()
-	assert.True(t, machine.Ended(name), "and now it has")
-	assert.False(t, machine.Ended("copy"+name), "on another machine it may run")
+	assert.True(t, machine.Ended(name), "reaped process")
+	assert.False(t, machine.Ended("copy"+name), "process on another machine")
 }
 
 func TestSameHost(t *testing.T) {

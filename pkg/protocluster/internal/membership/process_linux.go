@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// realm names this run of the machine, and the namespaces in which processes have
-// their numbers and their times.
+// realm identifies the current boot of this machine, and this process's PID and time
+// namespaces.
 func realm() string {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil || len(boot) < 32 {
@@ -22,33 +22,33 @@ func realm() string {
 		return ""
 	}
 	times, err := os.Readlink("/proc/self/ns/time")
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // Linux before 5.6 has none
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // time namespaces were added in Linux 5.6
 		return ""
 	}
 	if self, ok := statOf("self"); !ok || self.pid != os.Getpid() {
-		return "" // /proc is that of another namespace
+		return "" // /proc belongs to another namespace
 	}
 	return digest(string(boot), pids, times)
 }
 
-// began is when a process did, in the kernel's words; "" if that cannot be seen.
+// began returns a process's start time in the kernel's format, or "" if it is
+// unavailable.
 func began(pid int) string {
 	s, _ := statOf(strconv.Itoa(pid))
 	return s.start
 }
 
-// hasEnded reports whether the process that had the number pid, and began at start, has
-// ended. One that its parent has not taken note of yet has, if none of its threads
-// is left.
+// hasEnded reports whether the process with the given PID and start time has exited. A
+// zombie counts as exited if none of its threads remain.
 func hasEnded(pid int, start string) bool {
-	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) { // which also knows of processes that /proc hides
+	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) { // kill also sees processes that /proc hides
 		return true
 	}
 	s, ok := statOf(strconv.Itoa(pid))
 	return ok && (s.start != start || (s.state == "Z" || s.state == "X") && s.threads <= 1)
 }
 
-// stat is some of what the kernel tells of a process; see proc_pid_stat(5).
+// stat holds selected fields from proc_pid_stat(5).
 type stat struct {
 	pid     int
 	state   string
@@ -62,7 +62,8 @@ func statOf(process string) (stat, bool) {
 		return stat{}, false
 	}
 	number, _, _ := strings.Cut(string(line), " ")
-	fields := strings.Fields(string(line[strings.LastIndexByte(string(line), ')')+1:])) // from the third on; a name may hold anything
+	// fields 3 and up; the command name may contain any character
+	fields := strings.Fields(string(line[strings.LastIndexByte(string(line), ')')+1:]))
 	if len(fields) < 20 {
 		return stat{}, false
 	}

@@ -2,7 +2,7 @@
 
 package membership
 
-// realm cannot be known here, so processes have no names.
+// realm returns "", because process names are not supported on this system.
 func realm() string { return "" }
 
 func began(int) string { return "" }

@@ -9,38 +9,36 @@ import (
 )
 
 const (
-	// tardy is how late a timer of this process shows that the process itself
-	// was held up.
+	// tardy is the timer delay that indicates that this process was paused.
 	tardy = 50 * time.Millisecond
-	// hop is how long a goroutine that is ready to run waits for its turn where
-	// time is short. A frame and its receipt take a dozen of them.
+	// hop is the scheduling delay that indicates CPU starvation. A frame and its
+	// acknowledgment are scheduled about a dozen times.
 	hop = tardy / 10
-	// forgiving is how many times in a row that is a reason to wait on: dialling
-	// anew is the most expensive thing that a process without time can do.
+	// forgiving is how many times in a row such a delay extends the timeout. Redialing is
+	// the most expensive thing a starved process could do.
 	forgiving = 4
-	// unanswered is how many frames need no receipt, if they are not pressing.
-	// Whoever gets them sends one after half as many.
+	// unanswered is how many non-urgent frames may be unacknowledged. The receiver
+	// acknowledges after half that many.
 	unanswered = maxQueue
 )
 
-// pressing reports whether the receipt for a frame is due at once. It is for all
-// but a grant, which is not worth another frame as whoever wants one asks again, and a
-// renewal that needs no answer.
+// pressing reports whether f must be acknowledged immediately. The exceptions are an idle
+// renewal and a grant, which is not worth an extra frame because the member will renew
+// again anyway.
 func pressing(f *seatpb.Frame) bool { return f.GetGrant() == nil && !f.GetRenew().GetIdle() }
 
-// progress watches over a stream: what is sent has to arrive, and a connection
-// to come about, before patience ends. TCP by itself would wait for minutes, and
-// try again less and less often.
+// progress detects a stalled stream. Connections must be established, and frames
+// acknowledged, within a timeout. TCP alone would keep retrying for minutes.
 type progress struct {
 	patience time.Duration
 	giveUp   func()
 
 	mu            sync.Mutex
-	timer         *time.Timer // runs while something is on its way
-	due           time.Time   // of timer
-	forgiven      int         // times in a row that the timer was late, and was given another turn
-	sent, arrived uint64      // frames
-	pressing      uint64      // the last of those sent that a receipt is due for
+	timer         *time.Timer // runs while an acknowledgment is due
+	due           time.Time   // when timer fires
+	forgiven      int         // consecutive timeout extensions
+	sent, arrived uint64      // frame counts
+	pressing      uint64      // number of the last frame that must be acknowledged
 }
 
 func newProgress(patience time.Duration, giveUp func()) *progress {
@@ -57,8 +55,9 @@ func (p *progress) expect() {
 	p.timer.Reset(p.patience)
 }
 
-// late gives up, unless this process was held up: what it waits for may be here.
-// If all who are ready to run get their turn soon, it was not.
+// late handles a timeout. It abandons the stream unless this process was paused or
+// starved, in which case the acknowledgment may be waiting to be read. A slow Gosched
+// indicates starvation.
 func (p *progress) late() {
 	asked := time.Now()
 	runtime.Gosched()
@@ -75,7 +74,7 @@ func (p *progress) late() {
 	}
 }
 
-// sending takes note of a frame that is about to be sent.
+// sending records a frame that is about to be sent.
 func (p *progress) sending(f *seatpb.Frame) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,15 +88,15 @@ func (p *progress) sending(f *seatpb.Frame) {
 	p.pressing = p.sent
 }
 
-// closing takes note that the stream is about to be closed: its end has to come.
+// closing starts the timeout for the peer to close its side of the stream.
 func (p *progress) closing() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.expect()
 }
 
-// receipt takes note that so many frames have arrived; false if that cannot be.
-// What is a receipt and nothing else has to be news.
+// receipt records a cumulative acknowledgment and reports whether it is valid. A
+// standalone acknowledgment must advance the count.
 func (p *progress) receipt(frames uint64, alone bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -116,7 +115,7 @@ func (p *progress) receipt(frames uint64, alone bool) bool {
 	return true
 }
 
-// heard reports whether anything has arrived.
+// heard reports whether any frame has been acknowledged.
 func (p *progress) heard() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

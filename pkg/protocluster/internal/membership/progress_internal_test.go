@@ -8,8 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 )
 
-// A receipt is due for each frame but a grant, and for that as well if many had
-// none.
+// Every frame except a grant must be acknowledged, and so must a long run of grants.
 func TestProgress(t *testing.T) {
 	grant := &seatpb.Frame{Content: &seatpb.Frame_Grant{Grant: &seatpb.Grant{}}}
 	knock := &seatpb.Frame{Content: &seatpb.Frame_Knock{Knock: &seatpb.Knock{}}}
@@ -22,11 +21,11 @@ func TestProgress(t *testing.T) {
 		accepted bool
 	}{
 		{"a knock", knock, 1, 2, false, true},
-		{"a knock that does not arrive", knock, 1, 1, true, true},
+		{"a lost knock", knock, 1, 1, true, true},
 		{"one of two", knock, 2, 2, true, true},
 		{"grants", grant, unanswered, 1, false, true},
 		{"many grants", grant, unanswered + 1, 1, true, true},
-		{"a receipt for what was not sent", knock, 1, 3, false, false},
+		{"acknowledgment of unsent frames", knock, 1, 3, false, false},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -36,19 +35,19 @@ func TestProgress(t *testing.T) {
 				defer p.stop()
 				p.sending(knock)
 				if !p.receipt(1, true) {
-					t.Fatal("the first receipt is not accepted")
+					t.Fatal("first acknowledgment was rejected")
 				}
 				for range row.number {
 					p.sending(row.frames)
 				}
 				if got := p.receipt(row.receipt, false); got != row.accepted {
-					t.Errorf("a receipt for %d of %d frames is accepted: %t", row.receipt, 1+row.number, got)
+					t.Errorf("acknowledgment of %d of %d frames: accepted = %t", row.receipt, 1+row.number, got)
 				}
 				if row.accepted {
 					<-time.After(2 * time.Second)
 					synctest.Wait()
 					if gaveUp != row.givesUp {
-						t.Errorf("it gives up: %t, want %t", gaveUp, row.givesUp)
+						t.Errorf("gave up = %t, want %t", gaveUp, row.givesUp)
 					}
 				}
 			})

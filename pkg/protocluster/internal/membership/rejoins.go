@@ -8,22 +8,22 @@ import (
 )
 
 const (
-	steady      = time.Minute // who was a member for so long begins anew
+	steady      = time.Minute // membership for this long resets the backoff
 	firstReturn = time.Second
 	lastReturn  = 30 * time.Second
-	tooOften    = 3 // evictions in a row
+	tooOften    = 3 // consecutive removals before an error is logged
 )
 
-// rejoins is how a node comes back that was voted out: at once, and if that goes on,
-// less and less often, for each time moves all that it hosts. The goroutine that
-// calls the host has it.
+// rejoins implements the rejoin backoff. A removed node rejoins immediately the first
+// time, and backs off exponentially after that, because every rejoin moves actors. It is
+// owned by the goroutine that calls the host.
 type rejoins struct {
-	row    int       // evictions one after another
-	began  time.Time // with the first of them
-	joined time.Time // since when the node is a member; zero if it is none
+	row    int       // consecutive removals
+	began  time.Time // time of the first of them
+	joined time.Time // when the node joined, or zero if it is not a member
 }
 
-// evicted takes note of an eviction and says how long to wait after it.
+// evicted records a removal and returns the delay before rejoining.
 func (r *rejoins) evicted(now time.Time) time.Duration {
 	if r.row == 0 || !r.joined.IsZero() && now.Sub(r.joined) >= steady {
 		r.row, r.began = 0, now
@@ -35,8 +35,8 @@ func (r *rejoins) evicted(now time.Time) time.Duration {
 	return backoff.Half(backoff.Delay(r.row-1, firstReturn, lastReturn))
 }
 
-// comeBack waits until the node may join again, and tells the operator if it has to
-// too often.
+// comeBack waits for the rejoin backoff, and logs an error if the node is removed too
+// often.
 func (m *Membership) comeBack(ctx context.Context) {
 	now := time.Now()
 	pause := m.rejoins.evicted(now)
@@ -46,8 +46,8 @@ func (m *Membership) comeBack(ctx context.Context) {
 		m.mu.Unlock()
 	}
 	if m.rejoins.row >= tooOften {
-		m.config.Logger.Error("membership: this member is voted out again and again; it is too slow for its lease, or cannot connect:"+
-			" look at its CPU, memory, file descriptors and network", "times", m.rejoins.row,
+		m.config.Logger.Error("membership: this member is being removed repeatedly because it is too slow to renew its "+
+			"lease or cannot connect; check its CPU, memory, file descriptors and network", "times", m.rejoins.row,
 			"within", now.Sub(m.rejoins.began).Round(time.Second).String(), "joins in", pause.Round(time.Millisecond).String())
 	}
 	over := time.NewTimer(pause)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// Who is voted out once is back at once; who is again and again, less and less often.
+// The first rejoin is immediate, and later ones back off.
 func TestReturns(t *testing.T) {
 	var r rejoins
 	now := time.Now()
@@ -19,10 +19,10 @@ func TestReturns(t *testing.T) {
 	assert.Zero(t, out(time.Hour))
 	for i, most := range []time.Duration{1, 2, 4, 8, 16, 30, 30} {
 		pause := out(time.Second)
-		assert.LessOrEqual(t, pause, most*time.Second, "after %d more", i+1)
-		assert.GreaterOrEqual(t, pause, most*time.Second/2, "after %d more", i+1)
+		assert.LessOrEqual(t, pause, most*time.Second, "after %d more removals", i+1)
+		assert.GreaterOrEqual(t, pause, most*time.Second/2, "after %d more removals", i+1)
 	}
 	assert.Equal(t, 8, r.row)
-	assert.Zero(t, out(steady), "after it was well for a while")
+	assert.Zero(t, out(steady), "after a stable period")
 	assert.Equal(t, 1, r.row)
 }

@@ -6,36 +6,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 )
 
-// returnPath is the way to a node over the stream that it has opened itself. One
-// goroutine at a time writes: the one that reads the stream sends what has come
-// of a frame, and the receipt with it; else one is started for that.
+// returnPath sends messages to a node over the stream that the node opened. Only one
+// goroutine writes at a time. The stream's reader sends replies and acknowledgments
+// itself, and a separate goroutine is started for other messages.
 type returnPath struct {
 	*peers
-	send       func(*seatpb.Frame) error // waits for a node that does not read
-	start      func(func())              // in a goroutine of the stream's
-	superseded chan struct{}             // closed when the node has opened another stream
-	turnedDown chan string               // takes why the node is not let in
+	send       func(*seatpb.Frame) error // blocks if the node is not reading
+	start      func(func())              // starts a goroutine owned by the stream
+	superseded chan struct{}             // closed when the node opens another stream
+	turnedDown chan string               // receives the reason why the node is not admitted
 
-	// guarded by peers.mu
-	peer    *peer     // nil before the node has said who it is, and after close
-	closed  bool      // for good
-	heard   time.Time // when something arrived last
-	asks    bool      // the node owes a word: it was sent something pressing since
-	writing bool      // somebody does
-	since   time.Time // when that began to send what it sends
-	arrived uint64    // frames
-	told    uint64    // of those, to the node
-	owes    uint64    // of those, to be told at once
-	speaker string    // of what goes back
+	// The fields below are guarded by peers.mu.
+	peer    *peer // nil before Hello and after close
+	closed  bool
+	heard   time.Time // when a frame last arrived
+	asks    bool      // an urgent frame has been sent since then
+	writing bool      // a goroutine is writing
+	since   time.Time // when the current write began
+	arrived uint64    // frames received
+	told    uint64    // frames acknowledged
+	owes    uint64    // frames that must be acknowledged immediately
+	speaker string    // the sender named in the last Hello sent
 }
 
-// openReturnPath returns the way back over a stream, which is not used before attach.
+// openReturnPath returns the return path of a stream. It carries no messages until attach
+// is called.
 func (l *peers) openReturnPath(send func(*seatpb.Frame) error, start func(func())) *returnPath {
 	return &returnPath{peers: l, send: send, start: start, superseded: make(chan struct{}), turnedDown: make(chan string, 1)}
 }
 
-// attach has what is for the node at address go back over the stream, and no more
-// over one that it had opened before: its connection broke, or its process.
+// attach routes messages for address over this stream. It replaces any earlier stream
+// from that address, whose connection or process must have failed.
 func (b *returnPath) attach(address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -50,7 +51,7 @@ func (b *returnPath) attach(address string) {
 	b.peer.returnPath = b
 }
 
-// close ends the use of the stream. What waits takes the other way.
+// close stops using the stream. Queued messages fall back to an outgoing connection.
 func (b *returnPath) close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -67,8 +68,8 @@ func (b *returnPath) close() {
 	}
 }
 
-// arrives takes note of a frame. It reports whether the caller has to call write
-// once it has taken the frame in; somebody else writes already if not.
+// arrives records a received frame. It reports whether the caller must call write after
+// handling the frame. If not, another goroutine is already writing.
 func (b *returnPath) arrives(f *seatpb.Frame) bool {
 	now := time.Now()
 	b.mu.Lock()
@@ -81,7 +82,8 @@ func (b *returnPath) arrives(f *seatpb.Frame) bool {
 	return b.begin(now)
 }
 
-// begin reports whether the caller is to write. peers.mu is held.
+// begin makes the caller the writer if there is none, and reports whether it did.
+// peers.mu must be held.
 func (b *returnPath) begin(now time.Time) bool {
 	if b.writing {
 		return false
@@ -90,17 +92,17 @@ func (b *returnPath) begin(now time.Time) bool {
 	return true
 }
 
-// wake sees to it that somebody writes. peers.mu is held.
+// wake starts a writer if there is none. peers.mu must be held.
 func (b *returnPath) wake(now time.Time) {
 	if b.begin(now) {
-		b.start(func() { _ = b.write() }) // who reads the stream knows how it ends
+		b.start(func() { _ = b.write() }) // the reader reports any stream error
 	}
 }
 
-// alive reports whether what goes back arrives, as far as that can be known: the
-// node was heard lately, and reads. One that owes no word may be silent for a renewal
-// longer: outside of the council a grantor is asked, and heard, in every other one, and this
-// node may be late itself. peers.mu is held.
+// alive reports whether the stream appears healthy: the node was heard from recently and
+// is reading. A node that owes no reply may be silent for one extra renewal interval,
+// because a non-monitor hears from each voter only on every second renewal, and this node
+// may itself be late. peers.mu must be held.
 func (b *returnPath) alive(now time.Time) bool {
 	silent := now.Sub(b.heard)
 	if !b.asks {
@@ -109,7 +111,7 @@ func (b *returnPath) alive(now time.Time) bool {
 	return silent <= b.patience && (!b.writing || now.Sub(b.since) <= b.patience)
 }
 
-// write sends what waits, and returns once nothing does.
+// write sends frames until none are pending.
 func (b *returnPath) write() error {
 	for f := b.next(); f != nil; f = b.next() {
 		if err := b.send(f); err != nil {
@@ -119,8 +121,8 @@ func (b *returnPath) write() error {
 	return nil
 }
 
-// next is what goes back next: what waits, or else the receipt if one is due. If
-// it is nil the caller writes no more.
+// next returns the next queued message, or a standalone acknowledgment if one is due. If
+// it returns nil, the caller is no longer the writer.
 func (b *returnPath) next() *seatpb.Frame {
 	now := time.Now()
 	b.mu.Lock()

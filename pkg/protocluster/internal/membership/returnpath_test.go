@@ -17,20 +17,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// settle waits until whatever connection is not needed has ended.
+// settle waits for redundant connections to close.
 func (w *world) settle() { testkit.Advance(40 * time.Second) }
 
-// dials are all that there were between two hosts, either way.
+// dials returns the number of dials between two hosts, in both directions.
 func (w *world) dials(a, b string) int {
 	return w.Dials(testkit.Route{From: a, To: b}) + w.Dials(testkit.Route{From: b, To: a})
 }
 
-// What is asked and what is answered take one frame each: the receipts go with
-// them. Who needs no answer gets none.
+// A renewal and its grant take one frame each, with acknowledgments piggybacked. Idle
+// renewals get no reply.
 func TestBack_ARenewalCostsTwoFrames(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var nodes []*node
-		for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} { // the last two are not of the council
+		for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} { // the last two are not monitors
 			nodes = append(nodes, w.start(name))
 		}
 		w.together(5*time.Second, nodes...)
@@ -38,16 +38,16 @@ func TestBack_ARenewalCostsTwoFrames(t *testing.T) {
 		frames, renewals := w.wire.frames.Load(), w.wire.renewals.Load()
 		testkit.Advance(10 * time.Second)
 		frames, renewals = w.wire.frames.Load()-frames, w.wire.renewals.Load()-renewals
-		if renewals < 19*40 || renewals > 21*40 { // 5 members ask 2 others, 2 members 5, 40 times
+		if renewals < 19*40 || renewals > 21*40 { // 40 rounds: 5 members ask 2 voters each, and 2 members contact 5
 			t.Errorf("%d renewals, want about 800", renewals)
 		}
-		if want := 2 - 4./20; float64(frames)/float64(renewals) > 1.01*want { // 2 members need no answer of 2
+		if want := 2 - 4./20; float64(frames)/float64(renewals) > 1.01*want { // 2 members each send 2 idle renewals
 			t.Errorf("a renewal costs %.2f frames, want %.2f", float64(frames)/float64(renewals), want)
 		}
 	})
 }
 
-// Whoever dials first, one connection stays, and it stays the same.
+// Each pair of nodes settles on one long-lived connection.
 func TestBack_OneConnectionForEachPair(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -58,20 +58,20 @@ func TestBack_OneConnectionForEachPair(t *testing.T) {
 		before := w.dials("a", "b") + w.dials("b", "c") + w.dials("a", "c")
 		testkit.Advance(10 * time.Minute)
 		if n := w.dials("a", "b") + w.dials("b", "c") + w.dials("a", "c"); n != before {
-			t.Errorf("%d dials in ten quiet minutes", n-before)
+			t.Errorf("%d dials in ten idle minutes, want 0", n-before)
 		}
 		for _, n := range nodes {
 			if s := n.Stats(); s.Connections != 2 || s.Dropped > 0 || len(s.Rejected) > 0 {
-				t.Errorf("%s has %+v, want two connections, and nothing dropped or rejected", n.name, s)
+				t.Errorf("%s has stats %+v, want two connections and nothing dropped or rejected", n.name, s)
 			}
 			if events := n.host.happened(); len(events) > 0 {
-				t.Errorf("%s was told %q, want nothing", n.name, events)
+				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
 	})
 }
 
-// dialling starts three nodes of which one dials nobody while it cannot.
+// dialling starts three nodes. The named node cannot dial while the returned flag is set.
 func (w *world) dialling(name string) (nodes []*node, cannot *atomic.Bool) {
 	w.Helper()
 	cannot = new(atomic.Bool)
@@ -91,8 +91,7 @@ func (w *world) dialling(name string) (nodes []*node, cannot *atomic.Bool) {
 	return nodes, cannot
 }
 
-// A grantor that can dial nobody any more grants over the streams of those who
-// ask.
+// A voter that cannot dial still grants leases over incoming streams.
 func TestBack_GrantsTakeNoDial(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		t.Run(name, func(t *testing.T) {
@@ -106,7 +105,7 @@ func TestBack_GrantsTakeNoDial(t *testing.T) {
 				w.pass(5 * time.Second)
 				for _, n := range nodes {
 					if events := n.host.happened(); len(events) > 0 {
-						t.Errorf("%s was told %q, want nothing", n.name, events)
+						t.Errorf("%s got host events %q, want none", n.name, events)
 					}
 				}
 			})
@@ -114,8 +113,8 @@ func TestBack_GrantsTakeNoDial(t *testing.T) {
 	}
 }
 
-// A node that cannot be dialled is not let in, though it could be answered: others
-// will have to reach it.
+// A node that cannot be dialed is not admitted, even though replies reach it, because
+// other nodes will need to connect to it.
 func TestBack_JoiningTakesADial(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a", func(c *membership.Config) { c.Dial = noDial })
@@ -123,24 +122,24 @@ func TestBack_JoiningTakesADial(t *testing.T) {
 		w.start("b")
 		w.pass(5 * time.Second)
 		if _, v := a.View(); len(v.Members) != 1 {
-			t.Errorf("the view is %s", ids(v))
+			t.Errorf("view = %s, want only a", ids(v))
 		}
 		if a.Stats().Received == 0 {
-			t.Error("b was not heard: does the test test anything?")
+			t.Error("no message from b arrived, so the test is ineffective")
 		}
 		w.pass(time.Minute)
-		if lines := w.logs.lines("does not let it in"); len(lines) != 1 {
-			t.Errorf("b says %d times why it is not let in, want once: %q", len(lines), lines)
+		if lines := w.logs.lines("will not admit it"); len(lines) != 1 {
+			t.Errorf("b logged its rejection %d times, want once: %q", len(lines), lines)
 		}
 	})
 }
 
-// halting is the clock of a process that gets no time for a while.
+// halting is a Clock that can be stopped briefly, which delays the node's renewals.
 type halting struct {
 	membership.Clock
 
 	start time.Time
-	until atomic.Int64 // since then; it stands still for a quarter of a second before
+	until atomic.Int64 // offset from start; the clock is stopped for the preceding 250 ms
 }
 
 func (c *halting) Now() time.Duration {
@@ -155,8 +154,8 @@ func (c *halting) Asleep() time.Duration { return 0 }
 
 func (c *halting) halt() { c.until.Store(int64(time.Since(c.start) + 250*time.Millisecond)) }
 
-// Outside of the council a node hears each of it in every other renewal. If it asks late
-// once, that is no reason for another connection.
+// A non-monitor hears from each monitor on every second renewal. One late renewal must
+// not cause a redial.
 func TestBack_WhoIsLateDialsNobody(t *testing.T) {
 	inWorld(t, func(w *world) {
 		council, others := []string{"a", "b", "c", "d", "e"}, []string{"f", "g", "h"}
@@ -190,8 +189,8 @@ func TestBack_WhoIsLateDialsNobody(t *testing.T) {
 	})
 }
 
-// What one direction alone swallows is given up by the end that misses answers, and when
-// it is healed one connection is left again.
+// In a one-way partition, the side that misses replies redials. After the partition
+// heals, one connection remains.
 func TestBack_OneWayCut(t *testing.T) {
 	for _, r := range []testkit.Route{{From: "a", To: "b"}, {From: "b", To: "a"}} {
 		t.Run(r.From+" to "+r.To, func(t *testing.T) {
@@ -205,18 +204,18 @@ func TestBack_OneWayCut(t *testing.T) {
 				w.pass(2 * time.Second)
 				for _, n := range nodes {
 					if events := n.host.happened(); len(events) > 0 {
-						t.Errorf("after 300ms %s was told %q, want nothing", n.name, events)
+						t.Errorf("after 300ms, %s got host events %q, want none", n.name, events)
 					}
 				}
 				if w.Dials(r) != forth || w.Dials(r.Back()) != back {
-					t.Error("300ms are worth another dial")
+					t.Error("a 300ms partition caused a redial")
 				}
 				w.Cut(r)
-				// Whoever is not asked any more asks itself, after a renewal and a half, in its next
-				// one. From then on it has patience.
+				// A node that stops receiving renewals sends its own in the first round
+				// after 1.5 intervals. The stall timeout starts then.
 				w.pass(1300 * time.Millisecond)
 				if w.Dials(r) == forth && w.Dials(r.Back()) == back {
-					t.Errorf("after 1300ms there are still %d and %d dials", forth, back)
+					t.Errorf("no redial after 1300ms; dial counts are still %d and %d", forth, back)
 				}
 				w.HealAll()
 				w.together(8*time.Second, nodes...)
@@ -229,7 +228,7 @@ func TestBack_OneWayCut(t *testing.T) {
 	}
 }
 
-// asB speaks for a member that was killed, as another process at its address.
+// asB opens a stream as the killed member b, from b's address.
 func (i *intruder) asB() seatpb.Seat_TellClient {
 	i.w.Helper()
 	st := i.open()
@@ -244,7 +243,7 @@ func (i *intruder) send(st seatpb.Seat_TellClient, f *seatpb.Frame) {
 	}
 }
 
-// granted reads until a grant comes.
+// granted reads from st until a grant arrives.
 func granted(st seatpb.Seat_TellClient) error {
 	for {
 		if f, err := st.Recv(); err != nil || f.GetGrant() != nil {
@@ -253,7 +252,7 @@ func granted(st seatpb.Seat_TellClient) error {
 	}
 }
 
-// What goes back takes the newest stream.
+// Replies use the newest stream.
 func TestBack_Superseded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -267,7 +266,7 @@ func TestBack_Superseded(t *testing.T) {
 		}
 		second := i.asB()
 		if err := ending(first); status.Code(err) != codes.Aborted {
-			t.Errorf("the first stream ended with %v", err)
+			t.Errorf("first stream ended with %v, want Aborted", err)
 		}
 		i.send(second, renew(nil))
 		if err := granted(second); err != nil {
@@ -276,7 +275,7 @@ func TestBack_Superseded(t *testing.T) {
 	})
 }
 
-// Grants need no receipt, until many had none.
+// Grants are acknowledged only in batches.
 func TestBack_Grants(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -285,20 +284,20 @@ func TestBack_Grants(t *testing.T) {
 		defer func() { _ = i.conn.Close() }()
 		st := i.asB()
 		if f, err := st.Recv(); err != nil || f.GetArrived() != 1 {
-			t.Fatalf("what came back is %v, %v, want a receipt for the greeting", f, err)
+			t.Fatalf("Recv = %v, %v, want an acknowledgment of the Hello", f, err)
 		}
 		grant := &seatpb.Grant{View: &seatpb.Stamp{Epoch: 1, Seal: "x"}}
 		for range 100 {
 			i.send(st, &seatpb.Frame{To: "a0", Content: &seatpb.Frame_Grant{Grant: grant}})
 		}
-		for { // what a tells b by itself may carry a receipt as well
+		for { // a's own messages to b may also carry acknowledgments
 			f, err := st.Recv()
 			if err != nil {
 				t.Fatal(err)
 			}
 			if f.Content == nil {
 				if f.GetArrived() < 60 {
-					t.Errorf("a receipt for %d frames goes alone", f.GetArrived())
+					t.Errorf("standalone acknowledgment after only %d frames", f.GetArrived())
 				}
 				break
 			}
@@ -306,8 +305,8 @@ func TestBack_Grants(t *testing.T) {
 	})
 }
 
-// A member that does not read, and sends on, stalls nobody else and piles up
-// nothing.
+// A member that keeps sending without reading neither stalls other members nor causes
+// unbounded buffering.
 func TestBack_NobodyReads(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -330,11 +329,11 @@ func TestBack_NobodyReads(t *testing.T) {
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 32<<20 {
-			t.Errorf("the heap has grown by %d bytes", grown)
+			t.Errorf("heap grew by %d bytes", grown)
 		}
 		for _, n := range []*node{nodes[0], nodes[2]} {
 			if events := n.host.happened(); counts(events, "lapsed") > 0 {
-				t.Errorf("%s, who is well, was told %q", n.name, events)
+				t.Errorf("healthy member %s got host events %q", n.name, events)
 			}
 		}
 		_ = i.conn.Close()
@@ -342,8 +341,7 @@ func TestBack_NobodyReads(t *testing.T) {
 	})
 }
 
-// What a node answers that is not as it should be costs it the stream, and the
-// node that reads it nothing.
+// An invalid reply closes the stream and does not affect the node that received it.
 func TestBack_Malformed(t *testing.T) {
 	long := strings.Repeat("x", 600)
 	greets := func(change func(h *seatpb.Hello)) func(f *seatpb.Frame) {
@@ -363,26 +361,26 @@ func TestBack_Malformed(t *testing.T) {
 	rows := []struct {
 		name   string
 		change func(f *seatpb.Frame)
-		reason string // under which it is counted
-		says   string // in the log
+		reason string // key in Stats.Rejected
+		says   string // expected in the log
 	}{
-		{"another version", greets(func(h *seatpb.Hello) { h.Version = 2 }), "wrong version", "speaks version 2 of the protocol, this node version 3; update the older"},
+		{"another version", greets(func(h *seatpb.Hello) { h.Version = 2 }), "wrong version", "uses protocol version 2, but this node uses version 3; upgrade the older node"},
 		{"another cluster", greets(func(h *seatpb.Hello) { h.Cluster = "other" }), "wrong cluster", "other"},
-		{"another address", greets(func(h *seatpb.Hello) { h.Address = "x:1" }), "foreign address", "dialled at b:4000"},
+		{"another address", greets(func(h *seatpb.Hello) { h.Address = "x:1" }), "foreign address", "dialed at b:4000"},
 		{"the reader's address", greets(func(h *seatpb.Hello) { h.Address = "a:4000" }), "foreign address", "claims to be this node"},
 		{"the reader's id", greets(func(h *seatpb.Hello) { h.Member = "a0" }), "foreign address", "claims to be this node"},
-		{"no id", greets(func(h *seatpb.Hello) { h.Member = "" }), "malformed hello", "no id"},
-		{"another member's id", greets(func(h *seatpb.Hello) { h.Member = "c2" }), "foreign member", "at another address"},
+		{"no id", greets(func(h *seatpb.Hello) { h.Member = "" }), "malformed hello", "invalid member ID"},
+		{"another member's id", greets(func(h *seatpb.Hello) { h.Member = "c2" }), "foreign member", "is not at address"},
 		{"no greeting", func(f *seatpb.Frame) {
 			if f.GetHello() != nil {
 				f.Content = &seatpb.Frame_Knock{Knock: &seatpb.Knock{}}
 			}
 		}, "no greeting", "must be Hello"},
-		{"a long seal", grants(func(f *seatpb.Frame) { f.GetGrant().View.Seal = long }), "malformed", "a seal of"},
-		{"evidence from ever", grants(func(f *seatpb.Frame) { f.GetGrant().StoreAge = math.MaxInt64 }), "malformed", "evidence"},
-		{"more frames than were sent", grants(func(f *seatpb.Frame) { f.Arrived += 1000 }), "malformed", "a receipt for"},
-		{"fewer frames than before", grants(func(f *seatpb.Frame) { f.Arrived = 0 }), "malformed", "a receipt for 0"},
-		{"a receipt without news", grants(func(f *seatpb.Frame) { f.Arrived, f.Content = 0, nil }), "malformed", "a receipt for 0"},
+		{"a long seal", grants(func(f *seatpb.Frame) { f.GetGrant().View.Seal = long }), "malformed", "seal is too long"},
+		{"unbounded confirmation age", grants(func(f *seatpb.Frame) { f.GetGrant().StoreAge = math.MaxInt64 }), "malformed", "confirmation age"},
+		{"more frames than were sent", grants(func(f *seatpb.Frame) { f.Arrived += 1000 }), "malformed", "invalid acknowledgment of"},
+		{"fewer frames than before", grants(func(f *seatpb.Frame) { f.Arrived = 0 }), "malformed", "invalid acknowledgment of 0"},
+		{"redundant acknowledgment", grants(func(f *seatpb.Frame) { f.Arrived, f.Content = 0, nil }), "malformed", "invalid acknowledgment of 0"},
 		{"more than a megabyte", grants(func(f *seatpb.Frame) { f.To = strings.Repeat("x", 1<<20) }), "oversized", ""},
 	}
 	for _, row := range rows {
@@ -393,10 +391,10 @@ func TestBack_Malformed(t *testing.T) {
 				cannot.Store(true)
 				w.Reset("a", "b")
 				b.answers.Store(&row.change)
-				w.Cut(testkit.Route{From: "a", To: "c"}) // or a might not ask b
+				w.Cut(testkit.Route{From: "a", To: "c"}) // forces a to ask b
 				w.until(2*time.Second, row.reason, func() bool { return a.Stats().Rejected[row.reason] > 0 })
-				if lines := w.logs.lines("no lease traffic with a node"); row.says != "" && (len(lines) == 0 || !strings.Contains(lines[0], row.says)) {
-					t.Errorf("the log has %q, want it to say %q", lines, row.says)
+				if lines := w.logs.lines("cannot exchange lease messages with a node"); row.says != "" && (len(lines) == 0 || !strings.Contains(lines[0], row.says)) {
+					t.Errorf("log = %q, want it to contain %q", lines, row.says)
 				}
 				b.answers.Store(nil)
 				w.HealAll()
@@ -406,7 +404,7 @@ func TestBack_Malformed(t *testing.T) {
 	}
 }
 
-// An older node hears why it is refused.
+// A node with an older protocol version is told why it is rejected.
 func TestBack_AnOlderCaller(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
@@ -414,8 +412,8 @@ func TestBack_AnOlderCaller(t *testing.T) {
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		err := i.say(hello(func(h *seatpb.Hello) { h.Version = 2 }))
-		if want := "speaks version 2 of the protocol, this node version 3; update the older"; !strings.Contains(err.Error(), want) {
-			t.Errorf("the stream ended with %v, want it to say %q", err, want)
+		if want := "uses protocol version 2, but this node uses version 3; upgrade the older node"; !strings.Contains(err.Error(), want) {
+			t.Errorf("stream ended with %v, want an error containing %q", err, want)
 		}
 	})
 }

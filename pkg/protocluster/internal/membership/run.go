@@ -9,15 +9,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// farewell is how many leases a node takes to leave at most.
+// farewell limits how long leaving may take after Run's context is done, in lease
+// durations.
 const farewell = 3
 
-// Run joins, and keeps the membership until the node has left the view after Leave,
-// or ctx ends. When ctx ends it leaves the view as well as that can be done in
-// three leases, without waiting for the host: nothing is dispatched from then on.
-// It is called once. Everything that it started has ended when it returns, and
-// the host is not called any more. An error is something that waiting does not
-// mend.
+// Run joins the cluster and maintains the membership until Leave completes or ctx is
+// done. When ctx is done, the node stops dispatching and tries to leave the view for up
+// to three lease durations, without waiting for the host.
+//
+// Run may be called only once. When it returns, all its goroutines have exited and the
+// host receives no more calls. It returns only errors that retrying cannot fix.
 func (m *Membership) Run(ctx context.Context) error {
 	session, err := m.config.Service.open(m.peers)
 	if err != nil {
@@ -38,27 +39,27 @@ func (m *Membership) Run(ctx context.Context) error {
 	m.end()
 	m.peers.finish()
 	stop()
-	_ = m.tasks.Stop(context.WithoutCancel(ctx)) // which waits for all of them
+	_ = m.tasks.Stop(context.WithoutCancel(ctx)) // waits for all tasks
 	m.recant(context.WithoutCancel(ctx))
 	return nil
 }
 
-// begin starts what keeps the membership.
+// begin starts the background tasks.
 func (m *Membership) begin(life context.Context) error {
 	m.mu.Lock()
 	if m.phase != fresh {
 		m.mu.Unlock()
-		return errors.New("membership: Run was called before; make a new Membership for each start")
+		return errors.New("membership: Run called twice; create a new Membership for each start")
 	}
 	m.phase = running
 	m.tasks = background.NewTasks(life)
 	m.peers.begin(life)
 	leaving := m.leaving
 	m.mu.Unlock()
-	m.tasks.Go("keeping the time", m.keepTime)
+	m.tasks.Go("running the timers", m.keepTime)
 	m.tasks.Go("calling the host", m.attend)
 	m.tasks.Go("watching the view store", m.watch)
-	m.tasks.Go("announcing the node", m.announce)
+	m.tasks.Go("publishing the join request", m.announce)
 	if leaving {
 		m.step(sealedview.Leave{})
 	} else {
@@ -67,8 +68,8 @@ func (m *Membership) begin(life context.Context) error {
 	return nil
 }
 
-// awaitLeave returns once the node has left, or is no member and goes no further: true;
-// or when ctx ends: false.
+// awaitLeave waits until the node has left or has stopped trying to join. It returns
+// false if ctx is done first.
 func (m *Membership) awaitLeave(ctx context.Context) bool {
 	for {
 		done, changed := m.gone()
@@ -83,7 +84,7 @@ func (m *Membership) awaitLeave(ctx context.Context) bool {
 	}
 }
 
-// gone reports whether there is nothing more to leave, and what is closed when
+// gone reports whether leaving is complete, and returns a channel that is closed when
 // that may have changed.
 func (m *Membership) gone() (bool, <-chan struct{}) {
 	m.mu.Lock()
@@ -92,7 +93,7 @@ func (m *Membership) gone() (bool, <-chan struct{}) {
 	return m.left || m.leaving && outside, m.changed
 }
 
-// hasten has the node leave without waiting for its host.
+// hasten leaves without waiting for the host.
 func (m *Membership) hasten() {
 	m.mu.Lock()
 	m.closing = true
@@ -100,7 +101,7 @@ func (m *Membership) hasten() {
 	m.Leave()
 }
 
-// end has nothing happen to the node any more.
+// end invalidates the lease and stops processing events.
 func (m *Membership) end() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -111,25 +112,25 @@ func (m *Membership) end() {
 	m.signal()
 }
 
-// recant withdraws what is still announced, as well as that can be done.
+// recant makes a best-effort attempt to withdraw the join request.
 func (m *Membership) recant(ctx context.Context) {
 	m.mu.Lock()
 	stands := m.stands != nil || m.doubtful
 	m.mu.Unlock()
 	if stands {
-		_ = m.put(ctx, nil) // the store forgets it in time
+		_ = m.put(ctx, nil) // the request expires anyway
 	}
 }
 
-// keepTime gives the node its turns, and sees to it that it has one soon after the
-// machine has slept.
+// keepTime drives the state machine's ticks, including one soon after the machine
+// resumes.
 func (m *Membership) keepTime(ctx context.Context) {
 	var alarm alarm
 	if m.config.Alarm {
 		alarm = newAlarm()
 	}
 	if alarm != nil {
-		defer alarm.close() // which ends the wait
+		defer alarm.close() // unblocks wait
 		m.tasks.Go("waiting for the alarm", func(context.Context) {
 			for alarm.wait() {
 				poke(m.turn)
@@ -149,8 +150,8 @@ func (m *Membership) keepTime(ctx context.Context) {
 	}
 }
 
-// tick gives the node its turn if that is due, and returns how long it can do
-// without another. Without an alarm that is not long, for the machine may have slept.
+// tick steps the state machine if a tick is due, and returns how long to sleep. Without
+// an alarm the sleep is short, so that a suspension is noticed quickly.
 func (m *Membership) tick(alarm alarm) time.Duration {
 	m.mu.Lock()
 	var todo followUp

@@ -19,51 +19,51 @@ import (
 )
 
 const (
-	maxStreams = 10_000          // that others have opened
-	greeting   = 5 * time.Second // for the first frame
-	silence    = 2 * idleAfter   // of a node that would have closed its stream
+	maxStreams = 10_000          // limit on incoming streams
+	greeting   = 5 * time.Second // timeout for the first frame
+	silence    = 2 * idleAfter   // read timeout; a live peer closes an idle stream sooner
 )
 
-// Service takes in what other nodes send to a Membership. It is registered with a gRPC
-// server before that serves, and refuses everything while no Membership runs. Its
-// methods may be called concurrently.
+// Service receives messages from other nodes on behalf of a Membership. Register it
+// before the gRPC server starts serving. It rejects all calls while no Membership is
+// running. It is safe for concurrent use.
 type Service struct {
 	seatpb.UnimplementedSeatServer
 
 	mu       sync.Mutex
-	session  *session // of the Membership that runs
+	session  *session // nil unless a Membership is running
 	streams  int
 	rejected map[string]int
 
 	received atomic.Uint64
 }
 
-// session is a Membership's use of a Service.
+// session binds a Service to one Membership.
 type session struct {
 	peers   *peers
 	service *Service
-	over    chan struct{} // closed when the Membership has ended
+	over    chan struct{} // closed when the Membership stops
 	work    sync.WaitGroup
 }
 
-// NewService returns a Service for the gRPC server of one node.
+// NewService returns a Service for one node's gRPC server.
 func NewService() *Service { return &Service{rejected: make(map[string]int)} }
 
-// Desc is what a gRPC server has to register the Service by.
+// Desc returns the descriptor with which to register the Service.
 func (s *Service) Desc() *grpc.ServiceDesc { return &seatpb.Seat_ServiceDesc }
 
-// open has the Membership listen whose peers these are, until close.
+// open starts a session for the Membership that owns l.
 func (s *Service) open(l *peers) (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.session != nil {
-		return nil, errors.New("membership: another Membership uses the service; make a new one for each node")
+		return nil, errors.New("membership: the Service is in use by another Membership; create one for each node")
 	}
 	s.session = &session{peers: l, service: s, over: make(chan struct{})}
 	return s.session, nil
 }
 
-// close ends all streams and returns when nothing of them is left.
+// close closes all streams and waits for their goroutines.
 func (u *session) close() {
 	u.service.mu.Lock()
 	u.service.session = nil
@@ -84,13 +84,13 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 	defer in.quiet.Stop()
 	defer in.returnPath.close()
 	ended := make(chan error, 1)
-	u.work.Go(func() { ended <- in.read() }) // it ends with the stream
+	u.work.Go(func() { ended <- in.read() }) // returns when the stream closes
 	select {
 	case err = <-ended:
 	case <-in.quiet.C:
-		err = s.violation("silent", codes.DeadlineExceeded, "nothing was heard for too long")
+		err = s.violation("silent", codes.DeadlineExceeded, "timed out waiting for a frame")
 	case <-in.returnPath.superseded:
-		err = status.Error(codes.Aborted, "membership: the node has opened another stream")
+		err = status.Error(codes.Aborted, "membership: stream replaced by a newer one from the same node")
 	case why := <-in.returnPath.turnedDown:
 		err = status.Error(codes.FailedPrecondition, why)
 	case <-u.over:
@@ -102,7 +102,7 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 // Ended implements seatpb.SeatServer.
 func (s *Service) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, error) {
 	if len(e.GetSecret()) > family.MaxSecret {
-		return nil, s.violation("malformed", codes.InvalidArgument, "a secret of %d bytes; %d are the most",
+		return nil, s.violation("malformed", codes.InvalidArgument, "secret is %d bytes long; the limit is %d",
 			len(e.GetSecret()), family.MaxSecret)
 	}
 	u, err := s.enter()
@@ -113,16 +113,16 @@ func (s *Service) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, er
 	return &seatpb.Buried{Members: uint32(u.peers.listener.buries(e.GetSecret()))}, nil
 }
 
-// enter begins a stream, or another call.
+// enter registers a stream or unary call with the current session.
 func (s *Service) enter() (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.session == nil:
-		return nil, status.Error(codes.Unavailable, "membership: this node is no member yet, or any more")
+		return nil, status.Error(codes.Unavailable, "membership: this node is not currently a member")
 	case s.streams >= maxStreams:
 		s.rejected["too many streams"]++
-		return nil, status.Errorf(codes.ResourceExhausted, "membership: %d streams are open already", maxStreams)
+		return nil, status.Errorf(codes.ResourceExhausted, "membership: too many open streams (limit %d)", maxStreams)
 	}
 	s.streams++
 	s.session.work.Add(1)
@@ -136,7 +136,7 @@ func (s *Service) leave(u *session) {
 	u.work.Done()
 }
 
-// violation counts what a node did wrong and returns the status that tells it.
+// violation counts a protocol violation and returns the status to send to the peer.
 func (s *Service) violation(reason string, code codes.Code, format string, args ...any) error {
 	s.mu.Lock()
 	s.rejected[reason]++
@@ -144,22 +144,22 @@ func (s *Service) violation(reason string, code codes.Code, format string, args 
 	return status.Errorf(code, "membership: "+format, args...)
 }
 
-// report tells what there was.
+// report adds the counters to a Stats.
 func (s *Service) report(to *Stats) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	to.Received, to.Rejected = s.received.Load(), maps.Clone(s.rejected)
 }
 
-// inStream is one stream that another node has opened.
+// inStream is an incoming stream.
 type inStream struct {
 	inbound
 	stream     seatpb.Seat_TellServer
 	returnPath *returnPath
-	quiet      *time.Timer // ends the stream
+	quiet      *time.Timer // the read timeout
 }
 
-// read takes in frames until the stream ends or does not deserve to go on.
+// read handles frames until the stream ends or the peer violates the protocol.
 func (in *inStream) read() error {
 	for {
 		f, err := in.stream.Recv()
@@ -167,11 +167,11 @@ func (in *inStream) read() error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.ResourceExhausted:
-			return in.service.violation("oversized", codes.ResourceExhausted, "a frame is larger than %d bytes", maxFrame)
+			return in.service.violation("oversized", codes.ResourceExhausted, "frame exceeds %d bytes", maxFrame)
 		case err != nil:
 			return err
 		case proto.Size(f) > maxFrame:
-			return in.service.violation("oversized", codes.ResourceExhausted, "a frame is larger than %d bytes", maxFrame)
+			return in.service.violation("oversized", codes.ResourceExhausted, "frame exceeds %d bytes", maxFrame)
 		}
 		if err := in.hear(f); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (in *inStream) read() error {
 	}
 }
 
-// hear takes in a frame, and sends back what comes of it.
+// hear handles a frame and sends any replies.
 func (in *inStream) hear(f *seatpb.Frame) error {
 	writes, greeted := in.returnPath.arrives(f), in.from != nil
 	if err := in.take(in.stream.Context(), f); err != nil {

@@ -2,38 +2,37 @@ package membership
 
 import "time"
 
-// Stats tell how a membership fares. Counters count from New.
+// Stats is a snapshot of a Membership. Counters are cumulative since New.
 type Stats struct {
-	Self    string // the member id at present, or the one to come
-	Epoch   uint64 // of the installed view; 0 if there is none
-	Members int    // in it
+	Self    string // the current member ID, or the one the node will join with
+	Epoch   uint64 // epoch of the installed view, or 0
+	Members int    // size of the installed view
 	Serves  bool
 
-	Views      uint64 // installed
-	Evictions  uint64 // views that did without this node, which had not left
-	Lapses     uint64 // ends of the lease within a view
-	Violations uint64 // of the protocol's invariants: bugs
-	Sleeps     uint64 // of the machine, each of which voids the lease
-	Grants     uint64 // of leases to others
-	// Barred is until when this node was last kept from joining again, as it had been
-	// voted out more than once in a short time; zero if it never was.
+	Views      uint64 // views installed
+	Evictions  uint64 // involuntary removals of this node
+	Lapses     uint64 // lease expirations
+	Violations uint64 // invariant violations, which indicate bugs
+	Sleeps     uint64 // machine suspensions, each of which invalidates the lease
+	Grants     uint64 // grants sent to other members
+	// Barred is the end of the latest rejoin backoff, which applies after repeated
+	// removals. It is zero if the node has never had to back off.
 	Barred time.Time
 
 	StoreReads     uint64
-	StoreWrites    uint64 // that took effect
-	StoreConflicts uint64 // writes that came too late
-	StoreErrors    uint64 // calls that failed, and those that ran out of time
-	BadJoiners     int    // announcements, in the newest read, that cannot be read
-	// StoreAge is how old the newest evidence is that the store shows the
-	// installed view; negative if there is none. It comes from this node's
-	// own reads and from those of others.
+	StoreWrites    uint64 // successful writes
+	StoreConflicts uint64 // failed compare-and-swaps
+	StoreErrors    uint64 // calls that failed or timed out
+	BadJoiners     int    // invalid join requests in the latest read
+	// StoreAge is the time since this node or another member last confirmed that the
+	// store holds the installed view. It is negative if there is no confirmation.
 	StoreAge time.Duration
-	// StoreOut is since when this node cannot read the store; zero if it can.
+	// StoreOut is when reads of the store began to fail, or zero if they succeed.
 	StoreOut time.Time
 
-	Connections int            // other nodes that there is a stream with, or was one lately
-	Sent        uint64         // messages that were handed to a connection
-	Dropped     uint64         // messages that were too old, too many, or for nobody known
-	Received    uint64         // messages
-	Rejected    map[string]int // what other nodes were refused for, by reason
+	Connections int            // peers with a current or recent stream
+	Sent        uint64         // messages passed to a connection
+	Dropped     uint64         // messages that expired, overflowed a queue or had an unknown recipient
+	Received    uint64         // messages received
+	Rejected    map[string]int // protocol violations by other nodes, by reason
 }

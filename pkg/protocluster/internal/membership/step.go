@@ -8,23 +8,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// followUp are what has come of steps and is to be done without the lock.
+// followUp holds the effects of one or more steps, to be performed after the lock is
+// released.
 type followUp struct {
 	order
 	self    string // the node's id
 	effects []sealedview.Effect
-	leaving bool // for good
-	hurry   bool // the node wants its turn earlier than it did before
-	news    bool // there is something to tell the host
+	leaving bool // Leave was called
+	hurry   bool // the next tick is due earlier than scheduled
+	news    bool // host calls are pending
 }
 
-// order is when a node asked for something.
+// order identifies the incarnation that requested an operation, and the time of the
+// request.
 type order struct {
 	node *sealedview.Node
 	at   time.Duration
 }
 
-// step has something happen to the node.
+// step feeds an event to the state machine and performs the effects.
 func (m *Membership) step(e sealedview.Event) {
 	m.mu.Lock()
 	todo := m.advance(e)
@@ -32,8 +34,8 @@ func (m *Membership) step(e sealedview.Event) {
 	m.do(todo)
 }
 
-// answer has the answer of the store to an order happen to the node that gave it,
-// unless that is not the membership's any more.
+// answer is like step for the result of an operation, but drops the event if the
+// incarnation that requested it has been replaced.
 func (m *Membership) answer(o order, e sealedview.Event) {
 	m.mu.Lock()
 	var todo followUp
@@ -44,8 +46,8 @@ func (m *Membership) answer(o order, e sealedview.Event) {
 	m.do(todo)
 }
 
-// advance has something happen to the node, with the lock held. Whatever comes of
-// it, the end of the lease is known to all before any of that is done.
+// advance feeds an event to the state machine, and publishes the lease expiry before any
+// effect is performed. m.mu must be held.
 func (m *Membership) advance(e sealedview.Event) followUp {
 	todo := followUp{self: m.self.ID, leaving: m.leaving}
 	if m.phase != running {
@@ -53,7 +55,7 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	}
 	now := m.clock.Now()
 	if m.dozed() {
-		m.until.Store(never) // before anybody sees that the sleep is taken in
+		m.until.Store(never) // must be visible before the suspension is marked as processed
 		asleep := m.clock.Asleep()
 		slept := asleep - time.Duration(m.asleep.Swap(int64(asleep)))
 		m.stats.Sleeps++
@@ -68,7 +70,7 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	}
 	until := m.node.Until()
 	before := time.Duration(m.until.Swap(int64(until)))
-	gap := m.clock.Now() >= before // so somebody may have been told no since the last step
+	gap := m.clock.Now() >= before // Serves may have returned false since the last step
 	if m.hostLease.pass(now, until, gap, m.tell) {
 		m.signal()
 	}
@@ -78,10 +80,10 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	return todo
 }
 
-// dozed reports whether the machine has slept since that was last taken in.
+// dozed reports whether there is a suspension that has not been processed.
 func (m *Membership) dozed() bool { return m.clock.Asleep()-time.Duration(m.asleep.Load()) > tardy }
 
-// isLeaving reports whether the view shows that the node is leaving.
+// isLeaving reports whether the view marks this node as leaving.
 func (m *Membership) isLeaving() bool {
 	p := m.place.Load()
 	if p.view == nil {
@@ -91,8 +93,7 @@ func (m *Membership) isLeaving() bool {
 	return ok && self.State == sealedview.Leaving
 }
 
-// due is when the node wants its next turn, or its host has to be told of the end
-// of its lease.
+// due returns the time of the next tick or lapse notification, whichever is earlier.
 func (m *Membership) due() time.Duration {
 	due := m.hostLease.next(time.Duration(m.until.Load()))
 	if !m.node.Evicted() {
@@ -101,7 +102,7 @@ func (m *Membership) due() time.Duration {
 	return due
 }
 
-// feed makes one step, and does what of it needs the lock.
+// feed runs one step and applies the effects that need the lock.
 func (m *Membership) feed(todo *followUp, now time.Duration, e sealedview.Event) {
 	for _, effect := range m.node.Step(now, e) {
 		switch effect := effect.(type) {
@@ -122,7 +123,7 @@ func (m *Membership) feed(todo *followUp, now time.Duration, e sealedview.Event)
 	}
 	if r, ok := e.(sealedview.Received); ok {
 		if _, ok := r.Message.(sealedview.Barrier); ok {
-			m.signal() // something can be claimed, perhaps
+			m.signal() // a claim might now succeed
 		}
 	}
 }
@@ -147,31 +148,31 @@ func (m *Membership) evicted(v *sealedview.View) {
 	m.signal()
 }
 
-// signal says that something is worth another look.
+// signal wakes the goroutines that are waiting for a state change.
 func (m *Membership) signal() {
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
 
-// do carries out what has come of steps, in that order, but for what goes to the
-// host. Nothing of it waits.
+// do performs effects in order, except for host calls, which have their own goroutine. It
+// does not block.
 func (m *Membership) do(todo followUp) {
 	for _, effect := range todo.effects {
 		switch effect := effect.(type) {
 		case sealedview.Send:
 			frame, err := m.frame(effect.Message)
 			if err != nil {
-				m.config.Logger.Error("membership: a message cannot be sent", "member", todo.self, "error", err)
+				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)
 				continue
 			}
-			_, knock := effect.Message.(sealedview.Knock) // which asks whether there is a way of its own
+			_, knock := effect.Message.(sealedview.Knock) // a Knock tests whether this node can dial the recipient
 			m.peers.send(todo.self, effect.To, frame, knock)
 		case sealedview.ReadStore:
 			m.tasks.Go("reading the view store", func(ctx context.Context) { m.store.read(ctx, todo.order) })
 		case sealedview.WriteStore:
 			m.tasks.Go("writing the view store", func(ctx context.Context) { m.store.write(ctx, todo.order, effect) })
 		case sealedview.Inquire:
-			m.tasks.Go("looking for processes that have ended", func(context.Context) { m.inquire(todo.order, effect.Members) })
+			m.tasks.Go("checking for exited processes", func(context.Context) { m.inquire(todo.order, effect.Members) })
 		case sealedview.Installed:
 			m.peers.know(effect.View.Members...)
 		case sealedview.Evicted:
@@ -182,7 +183,7 @@ func (m *Membership) do(todo followUp) {
 		case sealedview.Warn:
 			m.config.Logger.Warn("membership: "+effect.Text, "member", todo.self)
 		case sealedview.Violated:
-			m.config.Logger.Error("membership: an invariant does not hold: "+effect.Text, "member", todo.self)
+			m.config.Logger.Error("membership: invariant violated: "+effect.Text, "member", todo.self)
 		}
 	}
 	if todo.news {
@@ -193,14 +194,14 @@ func (m *Membership) do(todo followUp) {
 	}
 }
 
-// pushed is a view and the frame that carries it.
+// pushed is a view and its encoded frame.
 type pushed struct {
 	view  *sealedview.View
 	frame *seatpb.Frame
 }
 
-// frame is a message as it is sent. A view is encoded once for all it goes to: each
-// of the council may hand it to everybody, and its JSON grows with the members.
+// frame encodes a message. It caches the last view, because each monitor may push the
+// view to every member and its JSON grows with the cluster.
 func (m *Membership) frame(message sealedview.Message) (*seatpb.Frame, error) {
 	p, ok := message.(sealedview.Push)
 	if !ok {

@@ -7,10 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// StepAside has the node leave the view, as after Leave, and stay outside until
-// StepBack: it does not answer members that would let it in. It is for a node that
-// others cannot dial. Its host lets go, says so by Drained, and is installed again under
-// another id.
+// StepAside leaves the view, like Leave, and ignores attempts to admit the node until
+// StepBack is called. It is used when other nodes cannot dial this one. The host releases
+// its activations and calls Drained as usual, and the node later rejoins under a new ID.
 func (m *Membership) StepAside() {
 	m.peers.aside.Store(true)
 	if m.place.Load().view != nil {
@@ -18,11 +17,11 @@ func (m *Membership) StepAside() {
 	}
 }
 
-// StepBack has the node become a member again.
+// StepBack allows the node to rejoin after StepAside.
 func (m *Membership) StepBack() { m.peers.aside.Store(false) }
 
-// Obstacle is why members do not let this node in, or why it does not reach them; nil if
-// nothing is known, and once it is a member.
+// Obstacle returns the reason why this node cannot reach the members or is not being
+// admitted. It returns nil if no reason is known or the node is a member.
 func (m *Membership) Obstacle() error {
 	o := m.peers.obstacle.Load()
 	if o == nil || m.place.Load().view != nil {
@@ -31,6 +30,6 @@ func (m *Membership) Obstacle() error {
 	return errors.New(o.why)
 }
 
-// dials reports whether a frame is to go over a connection of this node's own: a Knock
-// asks whether its receiver can be dialled, and the Answer shows that its sender can.
+// dials reports whether f must use an outgoing connection. A Knock tests that its
+// recipient can be dialed, and an Answer proves that its sender can dial.
 func dials(f *seatpb.Frame) bool { return f.GetKnock() != nil || f.GetAnswer() != nil }

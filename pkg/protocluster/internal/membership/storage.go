@@ -13,44 +13,44 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// storage is a membership's use of its store. Each call has a goroutine of its own, so
-// nothing has to wait for a slow one.
+// storage performs a Membership's store operations. Each runs in its own goroutine, so a
+// slow one blocks nothing else.
 type storage struct {
 	membership *Membership
-	last       *latest.Value[*Record] // that was read; nil before
+	last       *latest.Value[*Record] // the latest record read, or nil
 
 	mu        sync.Mutex
-	data      []byte           // of the record that was parsed last,
-	view      *sealedview.View // and what it says
+	data      []byte           // the last record parsed
+	view      *sealedview.View // the view in data
 	garbled   error
 	reads     outage
 	writes    outage
 	announces outage
-	stats     Stats // its counters
+	stats     Stats // counters only
 }
 
-// outage is a kind of call that fails.
+// outage tracks the health of one kind of store operation.
 type outage struct {
 	what  string
-	since time.Time // zero if it does not
-	once  bool      // it has succeeded
-	slow  bool      // its answers come late
+	since time.Time // when failures began, or zero
+	once  bool      // the operation has succeeded at least once
+	slow  bool      // responses are slow
 }
 
 func (u *storage) init(s *Membership) {
 	u.membership, u.last = s, latest.New[*Record](nil)
-	u.reads.what, u.writes.what, u.announces.what = "read", "written", "told that this node wants to join"
+	u.reads.what, u.writes.what, u.announces.what = "read the view store", "write to the view store", "send a join request to the view store"
 }
 
-// bound is how long a read or a write may take. The protocol has no use for an
-// answer that comes later.
+// bound returns the timeout for reads and writes. The protocol cannot use a later
+// response.
 func (u *storage) bound() time.Duration { return 2 * u.membership.config.Params.Lease }
 
-// late is how long a call may take before the operator is told. Leases are renewed without
-// the store, but it takes part in each change of the view.
+// late returns the latency above which a warning is logged. Lease renewal does not
+// involve the store, but every view change does.
 func (u *storage) late() time.Duration { return u.membership.config.Params.Lease / 2 }
 
-// read carries out an order to read.
+// read performs a ReadStore effect.
 func (u *storage) read(ctx context.Context, o order) {
 	e := sealedview.Read{Sent: o.at}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
@@ -78,8 +78,9 @@ func (u *storage) read(ctx context.Context, o order) {
 	u.last.Store(&r)
 }
 
-// compare tells of a member that keeps a kind otherwise, before the node is one. While none
-// of the members has been heard they may all have been killed: then the node takes their place.
+// compare calls Config.Clash if a member disagrees with this joining node about a kind's
+// consistency. It does nothing until a member has made contact, because the members may
+// all be dead, in which case this node will replace them.
 func (m *Membership) compare(v *sealedview.View) {
 	if m.config.Clash == nil || m.place.Load().view != nil {
 		return
@@ -98,8 +99,8 @@ func (m *Membership) compare(v *sealedview.View) {
 	}
 }
 
-// parse reads a record, unless it is the one that was parsed last: each view comes
-// from the store and from several members.
+// parse parses a record. It caches the last result, because each view arrives from the
+// store and from several members.
 func (u *storage) parse(record []byte) (*sealedview.View, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -110,7 +111,7 @@ func (u *storage) parse(record []byte) (*sealedview.View, error) {
 	return u.view, u.garbled
 }
 
-// joiners reads announcements. Anybody may have written them.
+// joiners parses join requests, which are untrusted input.
 func (u *storage) joiners(announced [][]byte) []sealedview.Member {
 	members := make([]sealedview.Member, 0, len(announced))
 	seen := make(map[string]bool, len(announced))
@@ -129,13 +130,13 @@ func (u *storage) joiners(announced [][]byte) []sealedview.Member {
 	u.stats.BadJoiners = bad
 	u.mu.Unlock()
 	if bad > before {
-		u.membership.config.Logger.Warn("membership: the view store has announcements that cannot be read; somebody else writes there",
+		u.membership.config.Logger.Warn("membership: the view store contains invalid join requests; another program may be writing to it",
 			"count", bad)
 	}
 	return members
 }
 
-// admissible reports whether a view may have that member.
+// admissible reports whether m would be valid in a view.
 func admissible(m sealedview.Member) bool {
 	m.State = sealedview.Active
 	v := sealedview.View{
@@ -144,7 +145,7 @@ func admissible(m sealedview.Member) bool {
 	return v.Check() == nil
 }
 
-// write carries out an order to write.
+// write performs a WriteStore effect.
 func (u *storage) write(ctx context.Context, o order, w sealedview.WriteStore) {
 	e := sealedview.Wrote{Sent: o.at, Nonce: w.View.Nonce}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
@@ -169,11 +170,11 @@ func (u *storage) write(ctx context.Context, o order, w sealedview.WriteStore) {
 	u.membership.answer(o, e)
 }
 
-// answered takes note of what came of a call. The operator is told when calls of
-// a kind begin to fail, and when they succeed again.
+// answered records the result of an operation. It logs when that kind of operation starts
+// failing and when it recovers.
 func (u *storage) answered(kind *outage, err error, count func(*Stats)) {
 	if errors.Is(err, context.Canceled) {
-		return // this node is leaving
+		return // the node is shutting down
 	}
 	now, log := time.Now(), u.membership.config.Logger
 	u.mu.Lock()
@@ -198,14 +199,13 @@ func (u *storage) answered(kind *outage, err error, count func(*Stats)) {
 		if kind == &u.reads {
 			remains = u.membership.remains()
 		}
-		log.Warn("membership: the view store cannot be "+kind.what+remains, "error", err)
+		log.Warn("membership: cannot "+kind.what+remains, "error", err)
 	case err == nil && !out.IsZero():
-		log.Info("membership: the view store can be "+kind.what+again, "after", now.Sub(out).Round(time.Millisecond).String())
+		log.Info("membership: can "+kind.what+again, "after", now.Sub(out).Round(time.Millisecond).String())
 	}
 }
 
-// took tells the operator when answers begin to come late, and when they come early again.
-// In between neither is said again.
+// took logs when an operation becomes slow and when it recovers, with hysteresis.
 func (u *storage) took(kind *outage, err error, d time.Duration) {
 	if err != nil && !errors.Is(err, u.membership.config.Conflict) {
 		return
@@ -217,30 +217,30 @@ func (u *storage) took(kind *outage, err error, d time.Duration) {
 	u.mu.Unlock()
 	switch log := u.membership.config.Logger; {
 	case now && !before:
-		log.Warn("membership: the view store is slow to be "+kind.what+"; members come and go later than they could",
+		log.Warn("membership: slow to "+kind.what+"; joins, leaves and failover will be delayed",
 			"took", d.Round(time.Millisecond).String())
 	case before && !now:
-		log.Info("membership: the view store is no longer slow to be "+kind.what, "took", d.Round(time.Millisecond).String())
+		log.Info("membership: no longer slow to "+kind.what, "took", d.Round(time.Millisecond).String())
 	}
 }
 
-// withdrawn takes note that there is nothing to announce any more, so that nobody is
-// told that it can be done.
+// withdrawn clears any join request outage, so that no recovery is logged for a request
+// that is no longer needed.
 func (u *storage) withdrawn() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.announces.since = time.Time{}
 }
 
-// waited counts a wait that failed. What keeps the node from waiting keeps it from
-// reading as well, or does no harm.
+// waited counts a failed Wait. It logs nothing, because the cause is either harmless or
+// also makes reads fail.
 func (u *storage) waited() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.stats.StoreErrors++
 }
 
-// remains says how long the node can do without the store.
+// remains returns a log suffix that states how long the node can serve without the store.
 func (m *Membership) remains() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -249,10 +249,10 @@ func (m *Membership) remains() string {
 		return ""
 	}
 	left := max(0, at+m.config.Params.Fresh()-m.clock.Now()).Round(time.Millisecond)
-	return fmt.Sprintf("; without it this node serves for another %v, longer if another member reads it", left)
+	return fmt.Sprintf("; this node can serve for another %v, or longer if another member can read the store", left)
 }
 
-// wrote takes note that a write is over.
+// wrote records that a write has finished.
 func (m *Membership) wrote(o order) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -262,7 +262,7 @@ func (m *Membership) wrote(o order) {
 	m.signal()
 }
 
-// report tells what there was.
+// report adds the counters to a Stats.
 func (u *storage) report(to *Stats) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -2,29 +2,28 @@ package membership
 
 import "context"
 
-// Store is one node's use of a view store. It promises what cluster.Store does.
+// Store is one node's handle to a view store. It has the same contract as cluster.Store.
 type Store interface {
-	// Read returns the record and who has announced itself, as they are at
-	// some instant after the call began.
+	// Read returns the record and the join requests as of some time after the call began.
 	Read(ctx context.Context) (Record, error)
-	// Write replaces the record if its version is still that, 0 meaning that
-	// there is none, and returns its new version. It fails with
-	// Config.Conflict if it did nothing for that reason; after another error
-	// it may have happened or may yet happen.
+	// Write replaces the record if its version matches, and returns the new version.
+	// Version 0 means that the record must not exist. On a mismatch, Write changes
+	// nothing and returns Config.Conflict. After any other error, the write may have been
+	// applied or may still be applied.
 	Write(ctx context.Context, data []byte, version uint64) (uint64, error)
-	// Wait returns when there may be something else to read than the Read
-	// that returned since did, and now and then without reason.
+	// Wait blocks until the contents may differ from since. It may also return
+	// spuriously.
 	Wait(ctx context.Context, since Record) error
-	// Announce tells the members that a node wants to join, until Withdraw.
+	// Announce publishes a join request, which remains until Withdraw is called.
 	Announce(ctx context.Context, id string, data []byte) error
-	// Withdraw takes Announce back.
+	// Withdraw removes the join request.
 	Withdraw(ctx context.Context) error
 }
 
-// Record is what a Store holds.
+// Record is the contents of a Store.
 type Record struct {
-	Data     []byte   // nil if there is none
-	Version  uint64   // 0 if there is none; else another with each write
-	Joiners  [][]byte // what was announced, in no order
-	Revision uint64   // for Wait: of the record and the announcements together; it may go back
+	Data     []byte   // nil if there is no record
+	Version  uint64   // 0 if there is no record; changes with every write
+	Joiners  [][]byte // the join requests, in no particular order
+	Revision uint64   // for Wait; covers the record and the join requests, and may decrease
 }

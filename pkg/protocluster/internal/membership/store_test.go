@@ -13,12 +13,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// An outage of the store stops nobody for more than a minute.
+// Members keep serving for over a minute during a store outage.
 func TestStore_Out(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		w.store.Stall()
-		if testing.Short() { // the referee looks on at the end
+		if testing.Short() { // run the checker only at the end
 			testkit.Advance(60 * time.Second)
 			w.pass(5 * time.Second)
 		} else {
@@ -26,32 +26,33 @@ func TestStore_Out(t *testing.T) {
 		}
 		for _, n := range nodes {
 			if events := n.host.happened(); len(events) > 0 {
-				t.Errorf("without a store for 65s %s was told %q, want nothing", n.name, events)
+				t.Errorf("after a 65s outage, %s got host events %q, want none", n.name, events)
 			}
 			if s := n.Stats(); s.StoreAge < 64*time.Second || s.StoreOut.IsZero() && s.StoreErrors > 0 {
-				t.Errorf("%s has evidence of %v ago, the store is out since %v", n.name, s.StoreAge, s.StoreOut)
+				t.Errorf("%s: StoreAge = %v, StoreOut = %v", n.name, s.StoreAge, s.StoreOut)
 			}
 		}
-		w.pass(11 * time.Second) // Params.Store in all, and some more
+		w.pass(11 * time.Second) // just over Params.Store in total
 		for _, n := range nodes {
 			if events := n.host.happened(); len(events) != 1 || events[0] != "lapsed" || n.Serves() {
-				t.Errorf("without a store for 76s %s serves: %t, and was told %q, want lapsed", n.name, n.Serves(), events)
+				t.Errorf("after a 76s outage, %s: Serves = %t, host events = %q, want false and lapsed", n.name, n.Serves(), events)
 			}
 		}
 		w.store.Heal()
 		took := w.together(10*time.Second, nodes...)
-		t.Logf("all serve again %v after the outage", took)
+		t.Logf("recovered %v after the outage", took)
 		for _, n := range nodes {
-			// What was written in vain meanwhile makes another view of the same members.
+			// Writes attempted during the outage produce another view with the same
+			// members.
 			events := n.host.happened()
 			if counts(events, "evicted")+counts(events, "lapsed") > 0 || events[len(events)-1] != "regained" {
-				t.Errorf("%s was told %q, want regained", n.name, events)
+				t.Errorf("%s got host events %q, want regained", n.name, events)
 			}
 			if s := n.Stats(); !s.StoreOut.IsZero() || s.Lapses != 1 || s.Evictions != 0 {
-				t.Errorf("afterwards %s has %+v", n.name, s)
+				t.Errorf("after recovery, %s has unexpected stats %+v", n.name, s)
 			}
 		}
-		for _, text := range []string{"the view store cannot be read", "the view store can be read again"} {
+		for _, text := range []string{"cannot read the view store", "can read the view store again"} {
 			for _, n := range nodes {
 				if lines := w.logs.lines(text); linesWith(lines, "node="+n.name) != 1 {
 					t.Errorf("%s logged %q %d times, want once", n.name, text, linesWith(lines, "node="+n.name))
@@ -61,28 +62,28 @@ func TestStore_Out(t *testing.T) {
 	})
 }
 
-// The operator is told once of a store that answers late, and once when that is over.
+// A slow store is logged once, and so is its recovery.
 func TestStore_Slow(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
-		said := func(text string) int { return len(w.logs.lines("the view store is " + text)) }
+		said := func(text string) int { return len(w.logs.lines(text)) }
 		w.store.Delay(200 * time.Millisecond)
 		testkit.Advance(time.Minute)
-		if n := said(""); n > 0 {
-			t.Errorf("of answers within 0.2 s the log has %d lines, want none", n)
+		if n := said("slow to"); n > 0 {
+			t.Errorf("logged %d lines at 200ms latency, want none", n)
 		}
 		w.store.Delay(700 * time.Millisecond)
-		testkit.Advance(3 * time.Minute) // each node reads by itself now and then
+		testkit.Advance(3 * time.Minute) // every node reads occasionally
 		w.store.Delay(400 * time.Millisecond)
 		testkit.Advance(3 * time.Minute)
-		if n := said("slow to be read"); n != len(nodes) || said("no longer") > 0 {
-			t.Errorf("the log says %d times that the store is slow to be read, and %d times that it is no longer; want %d and 0",
+		if n := said("slow to read"); n != len(nodes) || said("no longer") > 0 {
+			t.Errorf("logged %d slow reads and %d recoveries, want %d and 0",
 				n, said("no longer"), len(nodes))
 		}
 		w.store.Heal()
 		testkit.Advance(3 * time.Minute)
-		if n := said("no longer slow to be read"); n != len(nodes) {
-			t.Errorf("the log says %d times that the store is no longer slow to be read, want %d", n, len(nodes))
+		if n := said("no longer slow to read"); n != len(nodes) {
+			t.Errorf("logged %d recoveries, want %d", n, len(nodes))
 		}
 	})
 }
@@ -96,8 +97,8 @@ func linesWith(lines []string, text string) (n int) {
 	return n
 }
 
-// A cluster that nothing happens to writes nothing, and reads for evidence only: with three
-// members one in five seconds does for all, of two each does at each renewal.
+// An idle cluster never writes, and reads only to confirm the view. Three members share
+// one read every five seconds. Two members each read on every renewal.
 func TestStore_SteadyState(t *testing.T) {
 	minutes := 10
 	if testing.Short() {
@@ -113,7 +114,7 @@ func TestStore_SteadyState(t *testing.T) {
 				w.pass(3 * time.Second)
 			}
 			reads := w.steady(nodes, time.Duration(minutes)*time.Minute)
-			// And one of each whenever its watch ends without news, after three quarters of a minute.
+			// Each member also reads when its watch times out, every 45 seconds.
 			if most := minutes*perMinute + members*(minutes*60/45+1); reads > most || reads < minutes*perMinute/2 {
 				t.Errorf("%d reads by %d members in %d minutes, want about %d", reads, members, minutes, minutes*perMinute)
 			}
@@ -121,8 +122,8 @@ func TestStore_SteadyState(t *testing.T) {
 	}
 }
 
-// steady lets time pass in which nothing may happen to the nodes, and returns how often they
-// have read the store.
+// steady advances time by d, checks that nothing changed, and returns the number of store
+// reads.
 func (w *world) steady(nodes []*node, d time.Duration) (reads int) {
 	w.Helper()
 	var before []membership.Stats
@@ -136,15 +137,15 @@ func (w *world) steady(nodes []*node, d time.Duration) (reads int) {
 	for i, n := range nodes {
 		s := n.Stats()
 		if s.StoreWrites != before[i].StoreWrites || s.StoreConflicts != before[i].StoreConflicts || s.Views != before[i].Views {
-			w.Errorf("%s went from %+v to %+v", n.name, before[i], s)
+			w.Errorf("%s: stats changed from %+v to %+v", n.name, before[i], s)
 		}
 		if events := n.host.happened(); len(events) > 0 {
-			w.Errorf("%s was told %q, want nothing", n.name, events)
+			w.Errorf("%s got host events %q, want none", n.name, events)
 		}
 		reads += int(s.StoreReads - before[i].StoreReads)
 	}
 	if now := w.store.Record("shop").Version; now != version {
-		w.Errorf("the record went from version %d to %d", version, now)
+		w.Errorf("record version changed from %d to %d", version, now)
 	}
 	return reads
 }
@@ -156,7 +157,7 @@ func TestStore_GarbageUnderALease(t *testing.T) {
 		w.pass(time.Second)
 		w.together(5*time.Second, nodes...)
 		if _, err := sealedview.Parse(w.store.Record("shop").Data); err != nil {
-			t.Errorf("the record was not written again: %v", err)
+			t.Errorf("record was not repaired: %v", err)
 		}
 	})
 }
@@ -167,17 +168,17 @@ func TestStore_GarbageAtTheStart(t *testing.T) {
 		a := w.start("a")
 		w.pass(10 * time.Second)
 		if _, v := a.View(); v != nil {
-			t.Errorf("it is a member of %s", ids(v))
+			t.Errorf("node joined view %s, want no view", ids(v))
 		}
 		if n := len(w.logs.lines("cannot join")); n != 1 {
-			t.Errorf("the operator was told %d times, want once", n)
+			t.Errorf("logged %d warnings, want 1", n)
 		}
 		w.store.Overwrite("shop", nil)
 		w.together(5*time.Second, a)
 	})
 }
 
-// Announcements are anybody's word.
+// Invalid join requests are counted and ignored.
 func TestStore_BadAnnouncements(t *testing.T) {
 	inWorld(t, func(w *world) {
 		bad := []string{
@@ -199,15 +200,16 @@ func TestStore_BadAnnouncements(t *testing.T) {
 		a, b := w.start("a"), w.start("b")
 		w.together(10*time.Second, a, b)
 		if s := a.Stats(); s.BadJoiners != len(bad) {
-			t.Errorf("%d bad announcements were counted, want %d", s.BadJoiners, len(bad))
+			t.Errorf("BadJoiners = %d, want %d", s.BadJoiners, len(bad))
 		}
-		if n := len(w.logs.lines("announcements that cannot be read")); n != 2 {
-			t.Errorf("the operator was told %d times, want once by each node", n)
+		if n := len(w.logs.lines("contains invalid join requests")); n != 2 {
+			t.Errorf("logged %d warnings, want one per node", n)
 		}
 	})
 }
 
-// A node that may not announce itself says so, once, and joins as soon as it may.
+// A node that cannot publish its join request logs one warning, and joins as soon as it
+// can.
 func TestStore_AnnouncingForbidden(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
@@ -217,29 +219,29 @@ func TestStore_AnnouncingForbidden(t *testing.T) {
 		b := w.start("b", func(c *membership.Config) { c.Store = adapter{Store: c.Store.(adapter).Store, forbidden: &forbidden} })
 		w.pass(10 * time.Second)
 		if _, v := b.View(); v != nil {
-			t.Errorf("it is a member of %s", ids(v))
+			t.Errorf("node joined view %s, want no view", ids(v))
 		}
-		if n := len(w.logs.lines("cannot be told that this node wants to join")); n != 1 {
-			t.Errorf("the operator was told %d times, want once", n)
+		if n := len(w.logs.lines("cannot send a join request to the view store")); n != 1 {
+			t.Errorf("logged %d warnings, want 1", n)
 		}
 		forbidden.Store(false)
 		w.together(5*time.Second, a, b)
 	})
 }
 
-// Each write may have happened although it failed.
+// A write that returns an error may still have been applied.
 func TestStore_BootstrapWithUnknownOutcome(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.store.LoseNext(2)
 		a, b := w.start("a"), w.start("b")
 		w.together(10*time.Second, a, b)
 		if _, v := a.View(); strings.Contains(ids(v), ".2") {
-			t.Errorf("the view is %s; somebody took it twice", ids(v))
+			t.Errorf("view = %s, want no node to have rejoined", ids(v))
 		}
 	})
 }
 
-// A store that fails each second call is a nuisance and no more.
+// Intermittent store failures do not affect the members.
 func TestStore_Flaky(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
@@ -249,7 +251,7 @@ func TestStore_Flaky(t *testing.T) {
 		}
 		for _, n := range nodes {
 			if events := n.host.happened(); len(events) > 0 {
-				t.Errorf("%s was told %q, want nothing", n.name, events)
+				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
 	})

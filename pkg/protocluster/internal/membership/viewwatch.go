@@ -8,9 +8,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Watch calls seen with each view that a store shows, until ctx ends. It is for
-// nodes that are in no view. A store that does not answer and a record that
-// cannot be read are logged, again only if the reason changes, once a minute at most.
+// Watch calls seen with each new view in the store until ctx is done. It is for nodes
+// that are not members. Store errors and corrupt records are logged when they first
+// occur, and again, at most once a minute, if the error changes.
 func Watch(ctx context.Context, store Store, log *slog.Logger, seen func(*sealedview.View)) {
 	w := viewWatch{store: store, log: log, seen: seen}
 	for ctx.Err() == nil {
@@ -18,7 +18,7 @@ func Watch(ctx context.Context, store Store, log *slog.Logger, seen func(*sealed
 	}
 }
 
-// viewWatch is one Watch.
+// viewWatch is the state of a Watch call.
 type viewWatch struct {
 	store Store
 	log   *slog.Logger
@@ -26,19 +26,18 @@ type viewWatch struct {
 
 	last    sealedview.Stamp
 	trouble string
-	told    time.Time // when that was logged
-	waiting bool      // it is a Wait's: reads succeed
-	worked  bool      // the store has answered before
+	told    time.Time // when trouble was logged
+	waiting bool      // trouble came from Wait, and reads succeed
+	worked  bool      // the store has responded at least once
 }
 
-// watchPause is how long a failing store is left alone, and how long one call to
-// it may take.
+// The retry delay after a store failure, and the timeout for a read.
 const (
 	watchPause = 250 * time.Millisecond
 	watchCall  = 2 * time.Second
 )
 
-// look reads the record and waits until it may be another.
+// look reads the record and waits until it may have changed.
 func (w *viewWatch) look(ctx context.Context) {
 	bounded, cancel := context.WithTimeout(ctx, watchCall)
 	record, err := w.store.Read(bounded)
@@ -72,19 +71,19 @@ func (w *viewWatch) look(ctx context.Context) {
 	}
 }
 
-// tell logs what is wrong when that begins, and when it ends.
+// tell logs the beginning and end of a failure.
 func (w *viewWatch) tell(err error) {
 	switch {
 	case err == nil && w.trouble == "":
 		w.worked = true
 	case err == nil && w.worked:
 		w.trouble = ""
-		w.log.Info("membership: the view store answers again")
+		w.log.Info("membership: the view store is available again")
 	case err == nil:
 		w.trouble, w.worked = "", true
-		w.log.Info("membership: the view store answers now")
+		w.log.Info("membership: the view store is now available")
 	case w.trouble == "" || w.trouble != err.Error() && time.Since(w.told) >= time.Minute:
 		w.trouble, w.told = err.Error(), time.Now()
-		w.log.Warn("membership: the view store cannot be watched; the members known so far stay", "error", err)
+		w.log.Warn("membership: cannot watch the view store; using the last known members", "error", err)
 	}
 }

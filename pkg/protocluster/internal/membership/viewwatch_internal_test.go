@@ -16,13 +16,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// flaky is a store whose reads or waits fail while the test says so.
+// flaky is a Store whose reads and waits fail on demand.
 type flaky struct {
 	Store
 
 	mu           sync.Mutex
 	reads, waits error         // guarded by mu
-	changed      chan struct{} // likewise: closed by fail
+	changed      chan struct{} // guarded by mu; closed by fail
 }
 
 func (f *flaky) fail(reads, waits error) {
@@ -60,43 +60,44 @@ func (f *flaky) Wait(ctx context.Context, _ Record) error {
 	}
 }
 
-// variant is an error with a port in it that is another each time.
+// variant is an error whose text has a different port number each time.
 type variant struct{ port atomic.Int32 }
 
 func (r *variant) Error() string { return fmt.Sprint("refused from port ", r.port.Add(1)) }
 
-// A viewWatch says at once that the store answers, once, and "again" only if it ever did.
+// Watch logs recovery promptly and once, and says "again" only if the store worked
+// before.
 func TestWatch_SaysWhenTheStoreAnswers(t *testing.T) {
 	watching(t, errors.New("no route"), func(store *flaky, told func(want string)) {
-		told("cannot be watched")
+		told("cannot watch")
 		store.fail(nil, nil)
-		told("answers now")
+		told("is now available")
 		<-time.After(time.Minute)
 		store.fail(nil, errors.New("no queries"))
 		<-time.After(time.Minute)
-		told("cannot be watched")
+		told("cannot watch")
 		store.fail(nil, nil)
 		<-time.After(46 * time.Second)
-		told("answers again")
+		told("is available again")
 	})
 }
 
-// An outage begins while the watch waits, and each error has another text.
+// An outage is logged at most once a minute, even if every error has a different text.
 func TestWatch_SaysOnceThatTheStoreIsOut(t *testing.T) {
 	watching(t, nil, func(store *flaky, told func(want string)) {
 		<-time.After(time.Minute)
 		out := new(variant)
 		store.fail(out, out)
 		<-time.After(50 * time.Second)
-		told("cannot be watched")
+		told("cannot watch")
 		<-time.After(time.Minute)
-		told("cannot be watched")
+		told("cannot watch")
 		store.fail(nil, nil)
-		told("answers again")
+		told("is available again")
 	})
 }
 
-// lines are those of a log.
+// lines is a Writer that sends each log line to a channel.
 type lines chan string
 
 func (l lines) Write(line []byte) (int, error) {
@@ -104,8 +105,9 @@ func (l lines) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// watching runs f in a bubble with a Watch of a store whose reads fail at first, unless err
-// is nil. told waits for a second, and checks that the log has one line since it was called last.
+// watching runs f in a bubble while a Watch is running. Reads initially fail with err, if
+// it is non-nil. The told function waits one second and checks that exactly one new line
+// was logged.
 func watching(t *testing.T, err error, f func(store *flaky, told func(want string))) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

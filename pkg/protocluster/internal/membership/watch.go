@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// watch has the node read the store when there may be something new.
+// watch triggers a read whenever the store may have changed.
 func (m *Membership) watch(ctx context.Context) {
 	for {
 		last, another := m.store.last.Load()
@@ -36,7 +36,7 @@ func (m *Membership) watch(ctx context.Context) {
 	}
 }
 
-// announce has the store say that the node wants to join, while it does.
+// announce keeps the join request in the store up to date.
 func (m *Membership) announce(ctx context.Context) {
 	for {
 		wish, due := m.wished()
@@ -62,14 +62,14 @@ func (m *Membership) announce(ctx context.Context) {
 	}
 }
 
-// wished is what is to be announced, and whether that is still to be done.
+// wished returns the desired join request and whether the store needs updating.
 func (m *Membership) wished() (wish *sealedview.Member, due bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.wish, m.wish != m.stands || m.doubtful
 }
 
-// put announces wish, or withdraws what was announced.
+// put publishes a join request, or withdraws the current one if wish is nil.
 func (m *Membership) put(ctx context.Context, wish *sealedview.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*m.config.Params.Lease)
 	defer cancel()

@@ -2,22 +2,22 @@ package sealedview
 
 import "time"
 
-// outgoing is a barrier that a peer has not confirmed yet. The zero value is
-// none.
+// outgoing is a barrier that a peer has not yet acknowledged. The zero value means none.
 type outgoing struct {
 	due, all bool
 	sent     time.Duration
-	pause    time.Duration // until it is sent once more; 0: not sent yet
+	pause    time.Duration // delay before retransmission; 0 if not sent yet
 }
 
-// release notes a barrier to be sent: the host has let go.
+// release queues barriers after the host has released its activations.
 //
-// A barrier to all goes to the council, which hands on whose it has: one from
-// everybody to everybody would take a connection for each pair, at each change of
-// views. Where the store grants the leases a cluster has to do without a council.
+// A barrier addressed to all members is sent only to the monitors, which relay it.
+// Sending it directly would need a connection between every pair of members on every view
+// change. In Store mode it is sent directly, because the cluster must work without its
+// monitors.
 func (n *Node) release(e Released) {
 	if n.view == nil || e.View != n.view.Stamp {
-		return // of a view that is not installed any more
+		return // the view has been superseded
 	}
 	all := e.To == ""
 	if all {
@@ -30,8 +30,7 @@ func (n *Node) release(e Released) {
 	}
 }
 
-// relay has the council hand on to the others, before long, whose barriers it has
-// by then.
+// relay schedules a monitor to forward the barriers it has collected to the non-monitors.
 func (n *Node) relay() {
 	for _, p := range n.others {
 		if n.inCouncil && !p.inCouncil && n.view.Mode != Store {
@@ -40,8 +39,9 @@ func (n *Node) relay() {
 	}
 }
 
-// gather takes note of a barrier to all. Once that makes it all of them, the oldest
-// of the council tells the others at once: true. The next does unless they confirm.
+// gather records a barrier addressed to all members. If that completes the set on a
+// monitor, gather schedules the relay and returns true. The oldest monitor relays
+// immediately, and the others follow in turn unless the recipients have acknowledged.
 func (n *Node) gather(from string, view Stamp) bool {
 	before := n.gate.complete()
 	n.gate.Barrier(from, view, true)
@@ -55,8 +55,8 @@ func (n *Node) gather(from string, view Stamp) bool {
 	return true
 }
 
-// soon is when a barrier is sent once more that is not confirmed. Many at a time
-// may take a while.
+// soon returns the initial retransmission delay for barriers. It is longer in large
+// clusters, where a round of barriers takes more time.
 func (n *Node) soon() time.Duration {
 	if len(n.others) > 4*councilSize {
 		return n.p.Renew
@@ -64,8 +64,8 @@ func (n *Node) soon() time.Duration {
 	return n.p.Renew / 4
 }
 
-// repeatBarriers sends barriers until they are heard: the first time soon again,
-// then less and less often, down to once in a renewal.
+// repeatBarriers retransmits barriers until they are acknowledged, with exponential
+// backoff up to the renewal interval.
 func (n *Node) repeatBarriers() {
 	of := ""
 	for _, p := range n.others {
@@ -81,7 +81,7 @@ func (n *Node) repeatBarriers() {
 	}
 }
 
-// again reports whether a barrier is to be sent now.
+// again reports whether o is due to be sent, and if so schedules its retransmission.
 func (n *Node) again(o *outgoing) bool {
 	if !o.due || n.now-o.sent < o.pause {
 		return false
@@ -100,8 +100,8 @@ func (n *Node) hasBarriers() bool {
 	return false
 }
 
-// released takes in a barrier, or those that the council hands on, and confirms
-// it; the latter once they are all there are.
+// released handles and acknowledges a barrier. A relayed set of barriers is acknowledged
+// only when it is complete.
 func (n *Node) released(p *peer, b Barrier) bool {
 	switch {
 	case b.Of != "":
@@ -118,8 +118,8 @@ func (n *Node) released(p *peer, b Barrier) bool {
 	return false
 }
 
-// handedOn takes in barriers that one of the council hands on. None of the council
-// need do so again once they are all there are.
+// handedOn handles barriers relayed by a monitor. The first complete set is acknowledged
+// to every monitor, so that they all stop relaying.
 func (n *Node) handedOn(p *peer, b Barrier) {
 	before := n.gate.complete()
 	if !n.gate.relayed(b.Of) {
@@ -132,7 +132,7 @@ func (n *Node) handedOn(p *peer, b Barrier) {
 	}
 }
 
-// heard ends a barrier that was confirmed.
+// heard clears o if h acknowledges it.
 func (o *outgoing) heard(view Stamp, h Heard) {
 	if o.due && h.View == view && (h.All || !o.all) {
 		*o = outgoing{}

@@ -2,11 +2,12 @@ package sealedview
 
 import "slices"
 
-// Most messages of an idle cluster are renewals and their answers. So while nothing is
-// amiss a member asks only as many grantors as it takes, the next ones in a ring. Of two
-// grantors that is one, and its renewal and the answer are the sign of life of both.
+// Most of an idle cluster's messages are renewals and grants. In the steady state, a
+// member therefore asks only as many voters as it needs for a quorum, choosing its
+// successors in a ring. Between two voters, only one asks the other, and the renewal and
+// its grant serve as heartbeats for both.
 
-// askCouncil sends the council the renewal of this round.
+// askCouncil sends this round's renewal to the monitors.
 func (n *Node) askCouncil() {
 	n.choose()
 	for _, p := range n.council {
@@ -14,17 +15,18 @@ func (n *Node) askCouncil() {
 		switch {
 		case !n.calm || p.chosen:
 		case !n.inCouncil:
-			ask.Idle, p.heard = true, n.now // it has nothing to say
+			ask.Idle, p.heard = true, n.now // no reply is expected
 		case p.spares && n.now-p.asked <= n.p.Renew+n.p.Renew/2:
-			continue // it hears this node's answers
+			continue // this node's grants serve as its heartbeat
 		}
 		n.do(Send{p.Member, ask})
 	}
 }
 
-// undisturbed reports whether the node has a lease, all whom it chose have granted it in the
-// last round, and they have told of the store lately: else somebody who is not asked may be
-// the only one that reaches it.
+// undisturbed reports whether the node is in the steady state: it has a lease, every
+// chosen voter granted the last renewal, and the view was confirmed recently. Without a
+// recent confirmation, a voter that is not being asked might be the only one that can
+// reach the store.
 func (n *Node) undisturbed() bool {
 	last := n.sent[n.seq%uint64(len(n.sent))]
 	missing := func(p *peer) bool { return p.chosen && n.lease.granted(p.ID) < last.at }
@@ -32,9 +34,10 @@ func (n *Node) undisturbed() bool {
 		n.now-n.lease.evidence <= n.p.refresh(councilSize) && !slices.ContainsFunc(n.council, missing)
 }
 
-// choose picks the grantors that the node asks while nothing is amiss: those behind it.
-// Outside of the council these are others in each round, so that it notices before long if
-// one cannot be reached. Of a council of four the youngest grants nothing, and asks all.
+// choose picks the voters to ask in the steady state, which are the node's successors in
+// the ring. A non-monitor rotates its choice every round, so that it soon notices an
+// unreachable voter. With four monitors, the youngest is not a voter and asks all three
+// voters.
 func (n *Node) choose() {
 	for _, p := range n.council {
 		p.chosen = false

@@ -8,7 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// asks are the renewals of one round, each as "who>whom", with "~" if that needs no answer.
+// asks returns one round of renewals as "from>to", or "from~>to" for those that need no
+// reply.
 func (s *stage) asks() string {
 	s.Helper()
 	var asks []string
@@ -39,14 +40,14 @@ func TestCalm_AsksNoMoreThanItTakes(t *testing.T) {
 			s.enter(strings.Fields(members)...)
 			s.advance(s.params.Lease)
 			if got := s.asks(); got != want {
-				t.Errorf("in a round they ask\n%s, want\n%s", got, want)
+				t.Errorf("renewals in one round:\n%s, want\n%s", got, want)
 			}
 		})
 	}
 }
 
-// Who is not of the council asks three of five, and each of them at least in every third
-// round.
+// A non-monitor asks three of the five voters per round, and each voter at least every
+// third round.
 func TestCalm_OutsideOfTheCouncil(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f")
@@ -62,17 +63,17 @@ func TestCalm_OutsideOfTheCouncil(t *testing.T) {
 		}
 		for _, id := range []string{"a", "b", "c", "d", "e"} {
 			if round-last[id] > 2 {
-				t.Errorf("in round %d %s was asked last in round %d", round, id, last[id])
+				t.Errorf("round %d: %s was last asked in round %d", round, id, last[id])
 			}
 		}
 		if asked != 3 {
-			t.Errorf("in round %d %d are asked, want 3", round, asked)
+			t.Errorf("round %d: asked %d voters, want 3", round, asked)
 		}
 	}
 }
 
-// As soon as one answer is missing all are asked, and those who are not asked any more ask
-// themselves.
+// A member that misses a grant asks every voter, and a member that stops receiving
+// renewals sends its own.
 func TestCalm_EndsWithAnAnswer(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -80,7 +81,7 @@ func TestCalm_EndsWithAnAnswer(t *testing.T) {
 	s.cut([]string{"a"}, "b")
 	s.advance(2 * s.params.Renew)
 	if got, want := s.asks(), "a>b a>c b>a b>c c>a"; got != want {
-		t.Errorf("while a and b do not hear each other they ask\n%s, want\n%s", got, want)
+		t.Errorf("renewals while a and b are partitioned:\n%s, want\n%s", got, want)
 	}
 	for range 20 {
 		if s.advance(s.params.Renew); !s.onOneView("a", "b", "c") {
@@ -90,11 +91,11 @@ func TestCalm_EndsWithAnAnswer(t *testing.T) {
 	s.heal([]string{"a"}, "b")
 	s.advance(2 * s.params.Renew)
 	if got, want := s.asks(), "a>b b>c c>a"; got != want {
-		t.Errorf("when they do again they ask\n%s, want\n%s", got, want)
+		t.Errorf("renewals after healing:\n%s, want\n%s", got, want)
 	}
 }
 
-// Those of an older release do not take an answer for a renewal: they are asked as before.
+// Older members do not treat a grant as a heartbeat, so they still receive every renewal.
 func TestCalm_OldMembersAreAsked(t *testing.T) {
 	s := newStage(t)
 	s.altered = func(m sealedview.Message) sealedview.Message {
@@ -107,25 +108,27 @@ func TestCalm_OldMembersAreAsked(t *testing.T) {
 	s.enter("a", "b", "c")
 	s.advance(s.params.Lease)
 	if got, want := s.asks(), "a>b a>c b>a b>c c>a c>b"; got != want {
-		t.Errorf("they ask\n%s, want\n%s", got, want)
+		t.Errorf("renewals:\n%s, want\n%s", got, want)
 	}
 	s.advance(20 * s.params.Lease)
 	if s.wantMembers("a, b, c"); !s.onOneView("a", "b", "c") {
-		t.Error("they do not all serve")
+		t.Error("not all members serve")
 	}
 }
 
-// Whoever alone reaches the store reads it for all, also if nobody needs its grant.
+// If only one member can reach the store, it confirms the view for all, even if no member
+// needs its grant.
 func TestCalm_WhoAloneReachesTheStoreIsAsked(t *testing.T) {
 	for _, members := range []string{"a b c", "a b c d", "a b c d e"} {
 		for one := range strings.FieldsSeq(members) {
-			s := newStage(t, func(p *sealedview.Params) { p.Store += p.Renew / 2 }) // so that evidence does not end with a renewal
+			// so that the confirmation does not expire exactly at a renewal
+			s := newStage(t, func(p *sealedview.Params) { p.Store += p.Renew / 2 })
 			s.enter(strings.Fields(members)...)
 			others := slices.DeleteFunc(strings.Fields(members), func(id string) bool { return id == one })
 			s.cut(others, "store")
 			for end := s.now + 2*s.params.Store; s.now < end; {
 				if s.advance(s.params.Renew / 10); !s.onOneView(strings.Fields(members)...) {
-					t.Errorf("of %s, with %s alone at the store, not all serve at %v", members, one, s.now)
+					t.Errorf("members %s, only %s reaches the store: not all serve at %v", members, one, s.now)
 					break
 				}
 			}

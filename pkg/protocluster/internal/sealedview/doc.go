@@ -1,50 +1,52 @@
-// Package sealedview says who the members of a cluster are, which of them may
-// serve, and when one may take over what another held, such that at any instant
-// at most one process can dispatch messages to an activation of an identity.
+// Package sealedview implements the membership and lease protocol. It decides which nodes
+// are members, which members may serve, and when one member may take over from another,
+// so that at most one process can dispatch messages to an identity at any time.
 //
-// A [Node] is one member's part in that: a state machine without I/O, clocks or
-// goroutines. Its driver passes events to [Node.Step] with the reading of a
-// monotonic clock, carries out the effects, and asks [Node.Serves] before each
-// message and [Node.MayActivate] before each activation.
+// A [Node] is one member's state machine. It has no I/O, clocks or goroutines. Its driver
+// passes each event to [Node.Step] with a monotonic clock reading, and performs the
+// returned effects. The driver calls [Node.Serves] before each message and
+// [Node.MayActivate] before each activation.
 //
-// # Promises
+// # Guarantees
 //
-//   - If Serves is true at a node, no other node may activate what this one
-//     holds; it ends in time by itself, whatever the node hears or does not.
-//   - MayActivate is true at one node at most, after all who may have held the
-//     identity have let go or lost their lease for good.
-//   - A node goes by views whose epochs only grow, and by none but what was
-//     written into the store.
-//   - Whatever happens, a cluster of which a majority of the grantors is left,
-//     with a store that answers, serves everything again within seconds; after
-//     the loss of a majority, after Params.Store and some seconds, or at once
-//     if the host can prove that those who are lost have ended.
+//   - While Serves is true on a node, no other node may activate an identity that it
+//     holds. Serves becomes false in time even if the node receives no further events.
+//   - For a given identity, MayActivate is true on at most one node, and only after every
+//     possible previous holder has released the identity or permanently lost its lease.
+//   - A node installs only views that were written to the store, in increasing epoch
+//     order.
+//   - If a majority of the voters survives and the store is available, the cluster serves
+//     every identity again within seconds. After losing a majority, it recovers a few
+//     seconds after Params.Store has elapsed, or promptly if the host can prove that the
+//     lost processes have exited.
 //
-// They hold if messages are lost, delayed, repeated and reordered, processes
-// crash, pause and sleep (if the driver tells: Slept), clocks show any time at a
-// rate within Params.Drift, and the store is linearizable or, as after the
-// restore of a backup, loses writes while all members reach it. They are not
-// kept if the store votes, alone or as one of three, and loses what it was
-// written within the last three leases; nor if nobody reaches the store while
-// its record is deleted and somebody begins another cluster in it. A process
-// that starts again has to be another member.
+// These guarantees hold when messages are lost, delayed, duplicated or reordered, and
+// when processes crash, pause or are suspended (which the driver must report with
+// [Slept]). Clocks may have any offset, but their rates must be within Params.Drift. A
+// restarted process must use a new member ID.
 //
-// Nothing blocks, and nothing returns errors but [Parse], [View.Encode] and the
-// checks: what the operator should know is a [Warn], and a bug of this package or
-// its host is a [Violated].
+// The store must be linearizable. It may lose writes, as when a backup is restored,
+// provided that all members can reach it. The guarantees do not hold if the store is a
+// voter, alone or as one of three, and loses writes from the last three lease durations.
+// They also do not hold if the record is deleted and a new cluster is created while no
+// member can reach the store.
 //
-// docs/protocol.md is the protocol: its words, its rules with the functions that
-// keep them, its times, and how sure all of that is.
+// Nothing in the package blocks. Only [Parse], [View.Encode] and the Check methods return
+// errors. Conditions that an operator should see are reported as [Warn] effects, and bugs
+// in this package or its host as [Violated] effects.
+//
+// docs/protocol.md defines the terms, maps each rule to the code that enforces it,
+// derives the timing and describes the verification.
 //
 // # Reading order
 //
-// view.go, event.go and message.go are the words. lease.go, grantor.go,
-// removal.go and gate.go are the rules, each a small machine of its own; node.go
-// puts them together, with renew.go, calm.go, peer.go, watch.go, join.go,
-// leave.go, barrier.go and store.go as the parts of a node's day. Last come override.go,
-// ended.go and restore.go, for bad days. protection.go names each rule that a test can
-// switch off.
+// Start with the types in view.go, event.go and message.go. The core rules are small
+// state machines in lease.go, voter.go, removal.go and gate.go, which node.go combines.
+// Normal operation is in renew.go, steady.go, peer.go, monitor.go, join.go, leave.go,
+// barrier.go and store.go. Recovery from severe failures is in override.go, ended.go and
+// restore.go. protection.go lists the rules that tests can disable.
 //
-// Package model is the protocol as a finite machine, explore searches all of it;
-// sim runs this package's machines against simulated networks, clocks and stores.
+// Package model is a finite model of the protocol, which the explore command checks
+// exhaustively. Package sim runs this package's state machines against simulated
+// networks, clocks and stores.
 package sealedview

@@ -5,17 +5,16 @@ import (
 	"time"
 )
 
-// ended is what a node knows of members whose processes have ended, which
-// somebody has proven. Such a member serves nobody, grants nothing, and never
-// will: so nobody has to wait for it.
+// ended tracks the members whose processes have provably exited. Such a member can never
+// serve or grant again, so there is no need to wait for it.
 type ended struct {
 	ids   map[string]bool
-	news  time.Duration // when one was added last
-	asked time.Duration // when the host was asked last
+	news  time.Duration // when an ID was last added
+	asked time.Duration // when the host was last asked
 }
 
-// takeIn takes note of members that have ended, of those that mean something to
-// this node.
+// takeIn records exited members, ignoring IDs that are irrelevant to the installed and
+// stored views.
 func (n *Node) takeIn(ids []string) {
 	matters := func(v *View, id string) bool { return v != nil && v.concerns(id) }
 	for _, id := range ids {
@@ -25,13 +24,12 @@ func (n *Node) takeIn(ids []string) {
 	}
 }
 
-// concerns reports whether id is a member, or has a vote on whether the view is
-// sealed.
+// concerns reports whether id is a member of v or counts toward sealing it.
 func (v *View) concerns(id string) bool { return v.Has(id) || slices.Contains(v.Previous, id) }
 
-// haveMoved counts grantors of the view before that have ended among those who have
-// left it. Whether that was for this view only the store can tell: it would have
-// shown another, or those who go by that would have put it back.
+// haveMoved counts exited voters of the previous view toward sealing the installed view.
+// Such a voter might have moved to a fork instead, so the store must be settled first: by
+// then it would show the fork, or the fork's members would have restored it.
 func (n *Node) haveMoved() {
 	if n.lease.Sealed() || len(n.ended.ids) == 0 || !n.undisputed() || !n.settled(n.now) {
 		return
@@ -43,16 +41,16 @@ func (n *Node) haveMoved() {
 	}
 }
 
-// undisputed reports whether the store shows the installed view and has lost none,
-// as far as this node knows.
+// undisputed reports whether the store holds the installed view and is not known to have
+// lost any writes.
 func (n *Node) undisputed() bool {
 	v := n.record.view
 	return v != nil && v.Stamp == n.view.Stamp && !n.record.torn && n.lease.doubt == maxTime
 }
 
-// inquire asks the host about members that may have ended: all of the record's, if
-// this node is none, or else those that are not heard. Outside of the council nobody talks
-// to each other, and needs to know who has ended only if the council has.
+// inquire asks the host whether members have exited. A joining node asks about every
+// member of the stored view, and a member asks about silent peers. Non-monitors do not
+// exchange messages with each other, so they ask only when a monitor is silent.
 func (n *Node) inquire() {
 	if n.now-n.ended.asked < n.p.Renew {
 		return
@@ -86,21 +84,21 @@ func (n *Node) inquire() {
 	}
 }
 
-// bury takes those out of the view who have ended. As after a leave that takes no
-// wait for a lease, and nobody has to be heard about it.
+// bury removes exited members from the view. Like a graceful leave, this needs neither
+// exclusion by the voters nor a wait for leases to expire.
 func (n *Node) bury() {
 	if len(n.ended.ids) == 0 || !n.leasing || !n.inCouncil && !n.takesOver() || n.now-n.ended.news < n.turn() || !n.mayWrite() {
 		return
 	}
 	if gone := n.dead(); len(gone) > 0 {
-		n.change(n.withJoiners(n.view.without(gone...)), whyEach(gone, "its process has ended"))
+		n.change(n.withJoiners(n.view.without(gone...)), whyEach(gone, "its process exited"))
 	}
 }
 
-// dead are the members of the installed view that have ended.
+// dead returns the members of the installed view that have exited.
 func (n *Node) dead() []string {
 	if len(n.ended.ids) == 0 {
-		return nil // in nearly every case
+		return nil // the common case
 	}
 	var gone []string
 	for _, p := range n.others {
@@ -111,10 +109,10 @@ func (n *Node) dead() []string {
 	return gone
 }
 
-// unopposed reports whether an override need not wait for evidence to grow old:
-// whoever is left out has ended; and a majority of the voters has, so that nobody
-// gets a lease in the view any more, and the view before it is over. The store has
-// to be watched for a while first, in which others would put back what it lost.
+// unopposed reports whether an override can skip waiting for view confirmations to
+// expire. Every member that would be dropped must have exited, and so must a majority of
+// the voters, so that no lease can be granted in this view. The view must be sealed, and
+// the store must be settled, which gives other members time to restore any lost writes.
 func (n *Node) unopposed() bool {
 	v := n.record.view
 	if v == nil || len(n.ended.ids) == 0 || !n.settled(n.now) {
@@ -133,7 +131,7 @@ func (n *Node) unopposed() bool {
 	return (!left || !n.p.keeps(allEnded)) && voting < Quorum(len(v.Grantors()))
 }
 
-// whyEach gives all of these the same reason.
+// whyEach maps every ID to the same removal reason.
 func whyEach(ids []string, reason string) map[string]string {
 	why := make(map[string]string, len(ids))
 	for _, id := range ids {

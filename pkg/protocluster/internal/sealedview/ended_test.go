@@ -9,8 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// killed are the nodes whose processes have ended, as everybody can find out who is
-// asked for it.
+// killed crashes nodes in such a way that any node can prove that they have exited.
 func (s *stage) killed(ids ...string) {
 	s.crash(ids...)
 	if s.dead == nil {
@@ -32,7 +31,7 @@ func TestEnded_ANodeTakesOverAtOnceFromThoseWhoHave(t *testing.T) {
 		s.killed(members...)
 		s.announce("x")
 		took := s.until("x serves", func() bool { return s.serves("x") })
-		assert.Less(t, took, 1500*time.Millisecond, "after %v have ended", members)
+		assert.Less(t, took, 1500*time.Millisecond, "exited members: %v", members)
 		s.wantMembers("x")
 	}
 }
@@ -41,14 +40,14 @@ func TestEnded_ANodeWaitsForWhomItCannotProveToHave(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.killed("a", "c")
-	s.crash("b") // for all that is known it is frozen
+	s.crash("b") // b might only be paused
 	s.announce("x")
 	took := s.until("x serves", func() bool { return s.serves("x") })
-	assert.Greater(t, took, s.params.Store, "which is how long b may have had evidence")
+	assert.Greater(t, took, s.params.Store, "b's view confirmation could have been valid for this long")
 }
 
-// Two of three are killed and start again, one a little later than the other, or
-// after the third has lost its lease.
+// Two of three members are killed and restarted, in quick succession or after the third
+// has lost its lease.
 func TestEnded_AMinorityGoesOnAtOnce(t *testing.T) {
 	for _, pause := range []time.Duration{0, 100 * time.Millisecond, 3 * time.Second} {
 		s := newStage(t)
@@ -61,7 +60,7 @@ func TestEnded_AMinorityGoesOnAtOnce(t *testing.T) {
 		s.advance(100 * time.Millisecond)
 		s.killed("b")
 		s.announce("y")
-		took := s.until("all are on one view", func() bool { return s.onOneView("c", "x", "y") && s.members() == "c, x, y" })
+		took := s.until("all nodes serve in the same view", func() bool { return s.onOneView("c", "x", "y") && s.members() == "c, x, y" })
 		assert.Less(t, took, 1500*time.Millisecond, "after a pause of %v", pause)
 	}
 }
@@ -70,28 +69,27 @@ func TestEnded_IsTakenOutWithoutAWait(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.killed("b")
-	took := s.until("b is out", func() bool { return s.members() == "a, c" })
+	took := s.until("b is removed", func() bool { return s.members() == "a, c" })
 	assert.Less(t, took, 600*time.Millisecond)
-	assert.Equal(t, map[string]string{"b": "its process has ended"}, s.view.Why)
+	assert.Equal(t, map[string]string{"b": "its process exited"}, s.view.Why)
 	s.until("the others serve", func() bool { return s.onOneView("a", "c") })
 }
 
-// Members outside of the council do not hear each other. They ask for who of them has
-// ended only once they have to do without the council.
+// Non-monitors do not hear from each other, so they check for exited processes only when
+// a monitor is silent.
 func TestEnded_IsAskedOnlyAboutWhoIsMissed(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f", "g", "h")
 	s.advance(time.Minute)
 	before := s.inquiries
 	s.advance(time.Minute)
-	assert.Equal(t, before, s.inquiries, "while all are there")
+	assert.Equal(t, before, s.inquiries, "inquiries while all members are healthy")
 	s.killed("a", "b", "c", "d", "e", "g", "h")
-	took := s.until("f goes on alone", func() bool { return s.members() == "f" && s.serves("f") })
+	took := s.until("f serves alone", func() bool { return s.members() == "f" && s.serves("f") })
 	assert.Less(t, took, 4*time.Second)
 }
 
-// Who is ended before it has waited long enough, and started again, goes on where it
-// was.
+// A node that restarts during an override resumes the wait instead of starting over.
 func TestOverride_CountsWhatOthersHaveWaited(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -111,20 +109,20 @@ func TestOverride_CountsWhatOthersHaveWaited(t *testing.T) {
 	assert.Less(t, waited, 2*s.params.Store)
 }
 
-// What was waited for an intent that was taken back is worth nothing for the next.
+// Time spent waiting for a canceled override does not count toward the next one.
 func TestOverride_CountsForOneIntentOnly(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.cut([]string{"a", "b", "c"}, "store", "x")
 	s.announce("x")
-	s.until("x has waited for long", func() bool { return s.view.Stood > 30*time.Second })
+	s.until("x has waited for 30s", func() bool { return s.view.Stood > 30*time.Second })
 	s.heal([]string{"a", "b", "c"}, "store", "x")
-	s.until("it is taken back", func() bool { return s.view.Override == "" })
+	s.until("the override is canceled", func() bool { return s.view.Override == "" })
 	assert.Zero(t, s.view.Stood)
 }
 
-// A store that came back from a backup may show an intent as it was right before it
-// was taken back. Those who serve get the time to take it back again.
+// A restored backup may contain an override that was later canceled. Serving members get
+// time to cancel it again.
 func TestOverride_AnIntentFromABackupIsTakenBack(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -135,11 +133,11 @@ func TestOverride_AnIntentFromABackupIsTakenBack(t *testing.T) {
 	s.announce("x")
 	s.advance(time.Minute)
 	assert.False(t, s.view.Forced)
-	s.until("all are on one view", func() bool { return s.onOneView("a", "b", "c", "x") })
+	s.until("all nodes serve in the same view", func() bool { return s.onOneView("a", "b", "c", "x") })
 }
 
-// A member of the first release drops from the record what it does not know. Then
-// nothing is proven, and it takes its time.
+// A member of the first release drops unknown fields from the record. Without process
+// names, no exit can be proven, and recovery takes the full wait.
 func TestEnded_NothingIsProvenWithoutTheNamesOfProcesses(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.dated = map[string]bool{"a": true}
@@ -150,7 +148,8 @@ func TestEnded_NothingIsProvenWithoutTheNamesOfProcesses(t *testing.T) {
 	assert.Greater(t, took, s.params.Store)
 }
 
-// tellEnd has the parents of processes that have ended tell the others.
+// tellEnd kills nodes and reports their exits to all nodes, as their parent processes
+// would.
 func (s *stage) tellEnd(ids ...string) {
 	s.Helper()
 	s.killed(ids...)
@@ -159,7 +158,8 @@ func (s *stage) tellEnd(ids ...string) {
 	}
 }
 
-// Whoever is told does not wait for a lease, nor until it misses those who have ended.
+// Members that are notified of an exit wait for neither failure detection nor lease
+// expiry.
 func TestEnded_TheOthersGoOnAtOnceWhenTheyAreTold(t *testing.T) {
 	for _, row := range []struct {
 		members, ended, left []string
@@ -180,7 +180,7 @@ func TestEnded_TheOthersGoOnAtOnceWhenTheyAreTold(t *testing.T) {
 			s.tellEnd(row.ended...)
 			took := s.until("the others serve", func() bool { return s.onOneView(row.left...) })
 			t.Logf("%v of %v: %v", row.ended, row.members, took)
-			assert.LessOrEqual(t, took, 50*time.Millisecond, "%v of %v have ended", row.ended, row.members)
+			assert.LessOrEqual(t, took, 50*time.Millisecond, "exited %v, members %v", row.ended, row.members)
 		}
 	}
 }

@@ -2,61 +2,58 @@ package sealedview
 
 import "time"
 
-// What happens to a node.
+// Events are the inputs to a Node.
 type (
-	// Tick is the passing of time; it is due at Node.Next.
+	// Tick reports the passage of time. The next one is due at Node.Next.
 	Tick struct{}
-	// Slept says that the clock stood still for a while, as a monotonic clock
-	// does while the machine sleeps. What was granted before is void.
+	// Slept reports that the clock was stopped, as a monotonic clock is while the machine
+	// is suspended. It invalidates all earlier grants.
 	Slept struct {
-		For time.Duration // so much more than the clock shows has passed, about
+		For time.Duration // approximately how much time the clock missed
 	}
-	// Received is a message from another node. From is known to be its
-	// sender, and has an address.
+	// Received delivers a message from another node. From must be the authenticated
+	// sender and must have an address.
 	Received struct {
 		From    *Member
 		Message Message
 	}
-	// Read is the outcome of a ReadStore. There has to be one for each, in
-	// the end.
+	// Read is the result of a ReadStore. Every ReadStore must eventually produce one.
 	Read struct {
 		Sent    time.Duration // when the read began
-		View    *View         // nil if there is no record, or none that can be read
-		Garbled error         // why it cannot be read; what Parse returned
-		Version uint64        // of the record; 0 if there is none
-		Joiners []Member      // that have announced themselves
-		Err     error         // the store did not answer
+		View    *View         // nil if the record is missing or corrupt
+		Garbled error         // the error from Parse, if the record is corrupt
+		Version uint64        // the record's version, or 0 if there is no record
+		Joiners []Member      // nodes that have requested to join
+		Err     error         // non-nil if the read failed
 	}
-	// Seen is what a watch of the store came upon; it may be old. It leads to
-	// a ReadStore if it is news.
+	// Seen is a possibly stale notification from a watch on the store. It triggers a
+	// ReadStore if it contains anything new.
 	Seen struct {
 		View    *View
 		Joiners []Member
 	}
-	// Wrote is the outcome of a WriteStore. There has to be one for each, in
-	// the end.
+	// Wrote is the result of a WriteStore. Every WriteStore must eventually produce one.
 	Wrote struct {
 		Sent    time.Duration // when the write began
 		Nonce   string
 		Applied bool
-		Version uint64 // of the record, if applied
-		Err     error  // whether it was applied is not known
+		Version uint64 // the record's new version, if Applied
+		Err     error  // non-nil if the outcome is unknown
 	}
-	// Released says that the host holds nothing that View assigns to the
-	// member To, or to any other member if To is "", and that it will not
-	// activate under an older view.
+	// Released reports that the host holds nothing that View assigns to the member To (or
+	// to any other member, if To is ""), and that it will not activate anything under an
+	// older view.
 	Released struct {
 		View Stamp
 		To   string
 	}
-	// Ended says that the processes of these members have ended, which is
-	// proven: a process that is frozen, cut off or not to be found has not.
+	// Ended reports that these members' processes have provably exited. A process that is
+	// paused, partitioned or invisible must not be reported.
 	Ended struct{ Members []string }
-	// Leave has the node leave: its host is told by an Installed view that
-	// shows it leaving, and answers with Drained.
+	// Leave starts a graceful leave. The host will receive an Installed view that marks
+	// the node as leaving, and must respond with Drained.
 	Leave struct{}
-	// Drained says that the host of a node that is leaving holds nothing any
-	// more.
+	// Drained reports that the host of a leaving node has no activations left.
 	Drained struct{}
 )
 
@@ -74,49 +71,48 @@ func (Ended) event()    {}
 func (Leave) event()    {}
 func (Drained) event()  {}
 
-// What a node wants done. The driver carries out the effects of a Step in their order,
-// and sees to it that some things happen before others:
+// Effects are the outputs of a Node. The driver must perform the effects of a Step in
+// order, subject to these constraints:
 //
-//	effect      before it is carried out                  and after it
-//	any         nothing is dispatched past Node.Until,    -
-//	            as it is after the Step
-//	Send        -                                         - (it may be late, or lost)
-//	ReadStore   the clock is read, for Read.Sent          one Read
-//	WriteStore  the clock is read, for Wrote.Sent         one Wrote
-//	Inquire     -                                         Ended, if that of any is proven
-//	Installed   the host knows all that was activated     Released, once nothing is left that
-//	            in the view before                        the view gives to others; Drained, once
-//	                                                      nothing at all is, if the node is leaving
-//	Evicted     nothing is dispatched any more            all activations are dropped, and only
-//	                                                      then the process joins as another member
+//	Effect      Before                                After
+//	any         the new Node.Until limits dispatch    -
+//	Send        -                                     - (it may be delayed or lost)
+//	ReadStore   read the clock for Read.Sent          deliver one Read
+//	WriteStore  read the clock for Wrote.Sent         deliver one Wrote
+//	Inquire     -                                     deliver Ended for any proven exits
+//	Installed   the host knows every activation       deliver Released once the host holds nothing
+//	            made under the previous view          that the view assigns elsewhere; if leaving,
+//	                                                  deliver Drained once it holds nothing at all
+//	Evicted     stop dispatching                      discard all activations, and only then
+//	                                                  rejoin under a new ID
 type (
-	// Send sends a message to another node, past every queue.
+	// Send sends a message to another node, bypassing application queues.
 	Send struct {
 		To      *Member
 		Message Message
 	}
-	// ReadStore reads the record and the announcements, linearizably.
+	// ReadStore performs a linearizable read of the record and the join requests.
 	ReadStore struct{}
-	// WriteStore replaces the record if it still has that version; version 0
-	// creates it.
+	// WriteStore replaces the record by compare-and-swap on Version. Version 0 creates
+	// the record.
 	WriteStore struct {
 		View    *View
 		Version uint64
 	}
-	// Inquire asks which of these members' processes have ended. Only an
-	// Ended answers it, if that can be proven of any.
+	// Inquire asks which of these members' processes have exited. The driver responds
+	// with Ended only if it can prove an exit.
 	Inquire struct{ Members []*Member }
-	// Installed says that the node goes by another view. Placement changes
-	// with it; the host answers with Released.
+	// Installed reports a new view, and therefore a new placement. The host must respond
+	// with Released.
 	Installed struct{ View *View }
-	// Evicted says that the node is not a member any more, for good: its
-	// activations are to be dropped without a trace. View is the one that
-	// shows it. Effects may follow, but nothing comes of further events.
+	// Evicted reports that View has permanently removed the node. The host must discard
+	// its activations without saving them. More effects may follow in the same step, but
+	// later events are ignored.
 	Evicted struct{ View *View }
-	// Warn tells the operator.
+	// Warn is a message for the operator.
 	Warn struct{ Text string }
-	// Violated says that an invariant of the protocol does not hold: a bug,
-	// or a host that broke its word. The node did not act on it.
+	// Violated reports a broken protocol invariant, caused by a bug in this package or in
+	// the host. The node did not act on the offending input.
 	Violated struct{ Text string }
 )
 

@@ -2,9 +2,9 @@ package sealedview
 
 import "time"
 
-// Evidence is the newest instant at which the store is known to have shown the
-// installed view; false if it is not known to have done so at all. Params.Fresh
-// later the node stops serving. It decides nothing; pages for operators show it.
+// Evidence returns the time of the latest view confirmation, that is, when the store was
+// last known to hold the installed view. known is false if there is none. The node stops
+// serving Params.Fresh after that time. The result is informational only.
 func (n *Node) Evidence() (at time.Duration, known bool) {
 	if n.view == nil || n.lease.evidence == never {
 		return 0, false

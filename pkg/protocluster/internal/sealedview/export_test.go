@@ -2,7 +2,7 @@ package sealedview
 
 import "time"
 
-// Protections are the rules that a test can switch off, by name.
+// Protections returns functions that each disable one safety rule, keyed by name.
 func Protections() map[string]func(*Params) {
 	off := func(rule protection) func(*Params) { return func(p *Params) { p.without |= rule } }
 	return map[string]func(*Params){
@@ -28,30 +28,29 @@ func Protections() map[string]func(*Params) {
 	}
 }
 
-// The rules by themselves, for the test that leads them and the model along the
-// same events.
+// The following declarations expose individual rules for comparison with the model.
 
-// NewLease returns the lease of a view that was just installed.
+// NewLease returns the lease for a newly installed view.
 func NewLease(v *View) *Lease {
 	l := newLease(v)
 	return &l
 }
 
-// NewGate returns a gate that knows of no view.
+// NewGate returns a Gate with no view installed.
 func NewGate(self string, p *Params) *Gate { return newGate(self, p) }
 
-// Install has the gate go by a view.
+// Install installs a view in the gate.
 func (g *Gate) Install(v *View) { g.install(v) }
 
-// Next returns the view after v.
+// Next returns the successor of v.
 func (v *View) Next(members []Member, nonce string) *View { return v.next(members, nonce, 0) }
 
-// Follows reports whether a node that has installed u may go on to v.
+// Follows reports whether a node that has installed u may install v.
 func (v *View) Follows(u *View) bool { return v.follows(u) }
 
-// Due is when a member may be taken out of v, by what grantors have answered at
-// now and since when the view is sealed; by the store, if stored is not negative,
-// as the time since when that excludes the member.
+// Due returns when target may be removed from v, given the voters' answers at now and the
+// time at which v was sealed. If stored is not negative, it is the time since which the
+// store has excluded target.
 func Due(p *Params, v *View, target string, now time.Duration, answers map[string]Excluded, stored, sealed time.Duration) time.Duration {
 	r := newRemoval(v, target, now)
 	for from, a := range answers {

@@ -5,26 +5,27 @@ import (
 	"slices"
 )
 
-// maxHistory bounds the views that a Gate remembers; beyond it, it goes by the
-// barriers of all members.
+// maxHistory limits the number of views that a Gate remembers. Beyond it, the Gate
+// requires barriers from all members.
 const maxHistory = 64
 
-// Gate decides which identities a member may activate in the view it has
-// installed: those whose earlier owners have let go.
+// Gate decides which identities a member may activate in its installed view: those that
+// all previous owners have released.
 //
-// A member tells another by a barrier: "I have installed this view, hold
-// nothing that it assigns to you, and never again activate under an older one";
-// or to all: "nothing that it assigns to others". Once every member of a view
-// has said the latter, the views before do not matter any more.
+// A member announces a release with a barrier, which means "I have installed this view, I
+// hold nothing that it assigns to you, and I will never activate under an older view." A
+// barrier addressed to all members covers everything that the view assigns to other
+// members. Once every member has sent one, the view is complete and earlier views can be
+// forgotten.
 type Gate struct {
 	self     string
-	history  []*View // each made of the one before; the last is installed
-	whole    bool    // no view before the first of them matters
+	history  []*View // consecutive views; the last is installed
+	whole    bool    // views before history[0] are irrelevant
 	barriers map[string]barrier
 	rules    *Params
 }
 
-// barrier is the newest that a member has sent.
+// barrier is the latest barrier from a member.
 type barrier struct {
 	view Stamp
 	all  bool
@@ -34,8 +35,8 @@ func newGate(self string, rules *Params) *Gate {
 	return &Gate{self: self, barriers: make(map[string]barrier), rules: rules}
 }
 
-// install adds the view that is now installed. A node that does not know the
-// view before has no history: the views in between may have had any owner.
+// install appends the newly installed view. If the node missed the preceding view, the
+// history is discarded, because any member could have owned an identity in between.
 func (g *Gate) install(v *View) {
 	last := len(g.history) - 1
 	switch {
@@ -53,7 +54,7 @@ func (g *Gate) install(v *View) {
 	g.prune()
 }
 
-// Barrier takes note of a barrier, which may be of a view not installed yet.
+// Barrier records a barrier, which may be for a view that is not installed yet.
 func (g *Gate) Barrier(from string, view Stamp, all bool) {
 	b := g.barriers[from]
 	switch {
@@ -68,8 +69,8 @@ func (g *Gate) Barrier(from string, view Stamp, all bool) {
 	}
 }
 
-// prune forgets the views before the installed one once all members have let go
-// of what it assigns to others.
+// prune forgets earlier views once every other member has released what the installed
+// view assigns elsewhere.
 func (g *Gate) prune() {
 	last := len(g.history) - 1
 	if last < 0 || last == 0 && g.whole {
@@ -84,18 +85,19 @@ func (g *Gate) prune() {
 	g.history, g.whole = []*View{v}, true
 }
 
-// free reports whether a member has let go of what v assigns to any other.
+// free reports whether member has released everything that v assigns to other members.
 func (g *Gate) free(member string, v *View) bool { return g.barriers[member] == barrier{v.Stamp, true} }
 
-// complete reports whether all members of the installed view, this one too, have
-// let go of what it assigns to others.
+// complete reports whether every member, including this one, has released what the
+// installed view assigns elsewhere.
 func (g *Gate) complete() bool {
 	v := g.history[len(g.history)-1]
 	return !slices.ContainsFunc(v.Members, func(m Member) bool { return !g.free(m.ID, v) })
 }
 
-// gathered are those who have, as bits: member i of the view is bit i%8 of byte
-// i/8. A barrier stays true whoever tells of it, and however late.
+// gathered returns a bitmap of the members that have done so. Member i of the view is bit
+// i%8 of byte i/8. A barrier remains true forever, so any member can relay it at any
+// time.
 func (g *Gate) gathered() string {
 	v := g.history[len(g.history)-1]
 	of := make([]byte, (len(v.Members)+7)/8)
@@ -107,8 +109,8 @@ func (g *Gate) gathered() string {
 	return string(of)
 }
 
-// relayed takes note of what another member of the installed view has gathered,
-// and reports whether that is all.
+// relayed records the barriers in another member's bitmap for the installed view, and
+// reports whether the bitmap covers every member.
 func (g *Gate) relayed(of string) (all bool) {
 	v := g.history[len(g.history)-1]
 	all = true
@@ -116,7 +118,7 @@ func (g *Gate) relayed(of string) (all bool) {
 		switch id := v.Members[i].ID; {
 		case i/8 >= len(of) || of[i/8]>>(i%8)&1 == 0:
 			all = false
-		case id != g.self && g.barriers[id].view.Epoch <= v.Epoch: // of itself it knows better
+		case id != g.self && g.barriers[id].view.Epoch <= v.Epoch: // never accept a relayed barrier for this node itself
 			g.barriers[id] = barrier{v.Stamp, true}
 		}
 	}
@@ -124,8 +126,8 @@ func (g *Gate) relayed(of string) (all bool) {
 	return all
 }
 
-// Open reports whether an identity may be activated here. owner says whom a
-// view assigns it to.
+// Open reports whether an identity may be activated here. owner returns the member to
+// which a view assigns the identity.
 func (g *Gate) Open(owner func(*View) string) bool {
 	if !g.mine(owner) {
 		return false
@@ -136,9 +138,9 @@ func (g *Gate) Open(owner func(*View) string) bool {
 	return true
 }
 
-// Owing names the members whose barrier has to come before an identity may be
-// activated here, each once, and says whether the installed view assigns it to
-// this member at all. Mine and nobody owing is Open.
+// Owing returns the distinct members whose barriers are still needed before an identity
+// may be activated here, and whether the installed view assigns the identity to this
+// member. Open is equivalent to mine && len(members) == 0.
 func (g *Gate) Owing(owner func(*View) string) (members []string, mine bool) {
 	if !g.mine(owner) {
 		return nil, false
@@ -157,8 +159,8 @@ func (g *Gate) mine(owner func(*View) string) bool {
 	return last >= 0 && owner(g.history[last]) == g.self
 }
 
-// closedBy are the members that may hold an identity which the installed view
-// assigns to this one; some come more than once.
+// closedBy yields the members that may still hold an identity that the installed view
+// assigns to this member. It may yield duplicates.
 func (g *Gate) closedBy(owner func(*View) string) iter.Seq[string] {
 	last := len(g.history) - 1
 	now, past := g.history[last], g.history[:last]
@@ -169,7 +171,7 @@ func (g *Gate) closedBy(owner func(*View) string) iter.Seq[string] {
 		if !g.rules.keeps(barriers) {
 			return
 		}
-		if !g.whole && g.rules.keeps(allBarriers) { // anybody may have been its owner
+		if !g.whole && g.rules.keeps(allBarriers) { // any member may have owned it
 			for i := range now.Members {
 				if id := now.Members[i].ID; !g.released(id, now) && !yield(id) {
 					return
@@ -185,8 +187,8 @@ func (g *Gate) closedBy(owner func(*View) string) iter.Seq[string] {
 	}
 }
 
-// released reports whether a member has let go of what now assigns to this one.
-// A barrier of another view is about what that assigns.
+// released reports whether member has released what the view now assigns to this member.
+// Barriers for other views do not count, because their assignments differ.
 func (g *Gate) released(member string, now *View) bool {
 	return member == g.self || g.barriers[member].view == now.Stamp
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// viewFor returns a view of epoch e with the named members, made of before.
+// viewFor returns a successor of before with epoch e and the named members.
 func viewFor(e uint64, before Stamp, members ...string) *View {
 	v := &View{Cluster: "c", Stamp: Stamp{e, "s" + string(rune('0'+e))}, Mode: Council, Before: before}
 	v.Nonce = v.Seal
@@ -15,7 +15,7 @@ func viewFor(e uint64, before Stamp, members ...string) *View {
 	return v
 }
 
-// owners returns a placement: whom each epoch assigns the identity to.
+// owners returns a placement function that looks up the owner by epoch.
 func owners(byEpoch map[uint64]string) func(*View) string {
 	return func(v *View) string { return byEpoch[v.Epoch] }
 }
@@ -37,7 +37,7 @@ func checkOwing(t testing.TB, g *Gate, owner func(*View) string, want []string, 
 		t.Errorf("Owing = %v, %t, want %v, %t", members, mine, want, wantMine)
 	}
 	if open := g.Open(owner); open != (wantMine && len(want) == 0) {
-		t.Errorf("Open = %t although Owing = %v, %t", open, members, mine)
+		t.Errorf("Open = %t, inconsistent with Owing = %v, %t", open, members, mine)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestGate_DoesNotWaitForWhoIsGone(t *testing.T) {
 	checkOwing(t, g, owners(map[uint64]string{1: "a", 2: "b"}), nil, true)
 }
 
-// A newcomer knows none of the views before its own.
+// A new member has no history of earlier views.
 func TestGate_WithoutHistoryWaitsForAllMembers(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	owner := owners(map[uint64]string{7: "c"})
@@ -85,8 +85,8 @@ func TestGate_WithoutHistoryWaitsForAllMembers(t *testing.T) {
 	checkOwing(t, g, owner, nil, true)
 }
 
-// What the council hands on is as good as the barriers themselves, in the view that
-// it is about; of itself a member knows better.
+// Relayed barriers are equivalent to direct ones for the same view, except for the
+// member's own barrier.
 func TestGate_TakesWhatIsHandedOn(t *testing.T) {
 	one := viewFor(6, Stamp{5, "s5"}, "a", "b", "c")
 	two := viewFor(7, one.Stamp, "a", "b", "c")
@@ -96,26 +96,26 @@ func TestGate_TakesWhatIsHandedOn(t *testing.T) {
 	council.Barrier("b", one.Stamp, true)
 	council.Barrier("c", two.Stamp, true)
 	if g.relayed(council.gathered()) || council.complete() {
-		t.Error("all are said to have let go, and b has not")
+		t.Error("barriers are complete without b's")
 	}
 	checkOwing(t, g, owner, []string{"b"}, true)
 	if g.free("c", two) {
-		t.Error("c takes another's word for its own barrier")
+		t.Error("c accepted a relayed barrier for itself")
 	}
 	council.Barrier("b", two.Stamp, true)
 	if !council.complete() || !g.relayed(council.gathered()) {
-		t.Error("all have let go, and it is not known")
+		t.Error("barriers are incomplete although every member sent one")
 	}
 	checkOwing(t, g, owner, nil, true)
 }
 
-// Bits of members that there are not, and bytes that are missing, are no barriers.
+// Extra bits and missing bytes in a bitmap do not count as barriers.
 func TestGate_TakesNoMoreThanIsHandedOn(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	for _, of := range []string{"", "\xf8", "\x00\xff"} {
 		g := openGate(t, "c", v)
 		if g.relayed(of) {
-			t.Errorf("relayed(%q) says that it is all", of)
+			t.Errorf("relayed(%q) = true, want false", of)
 		}
 		checkOwing(t, g, owners(map[uint64]string{7: "c"}), []string{"a", "b"}, true)
 	}

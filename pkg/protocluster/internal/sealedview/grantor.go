@@ -2,17 +2,17 @@ package sealedview
 
 import "time"
 
-// Grantor is a voter of leases. It promises a member that for Params.Lease it
-// will not help to remove it. Nothing of it is durable: a process that starts
-// again is another grantor. The zero value has installed no view.
+// Grantor is a voter. By granting a lease, it promises not to help remove the member for
+// Params.Lease. Its state is not durable, so a restarted process must be a different
+// voter. The zero value has no view installed.
 type Grantor struct {
 	view     Stamp
-	excluded map[string]bool          // in the view: gets no grant any more
-	until    map[string]time.Duration // promises, over all views; they never shrink
+	excluded map[string]bool          // members that get no more grants in this view
+	until    map[string]time.Duration // grant expiry by member, across views; never decreases
 }
 
-// Install moves the grantor to a newer view. Exclusions end with their view,
-// promises do not.
+// Install moves the voter to a newer view. Exclusions are cleared, but outstanding grants
+// remain.
 func (g *Grantor) Install(p *Params, view Stamp) {
 	if view.Epoch <= g.view.Epoch {
 		return
@@ -23,8 +23,8 @@ func (g *Grantor) Install(p *Params, view Stamp) {
 	}
 }
 
-// Grant promises member its lease, in the installed view only, unless it is
-// excluded.
+// Grant grants member a lease and reports whether it did. It fails if view is not the
+// installed view or member is excluded.
 func (g *Grantor) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
 	switch {
 	case g.view.Epoch == 0,
@@ -39,8 +39,8 @@ func (g *Grantor) Grant(p *Params, now time.Duration, view Stamp, member string)
 	return true
 }
 
-// Exclude ends the grants to member in the view, if that is installed. There is
-// no way back but another view: whoever asked may rely on it at any time.
+// Exclude stops grants to member, if view is the installed view. Only a new view can undo
+// an exclusion, because the requester may rely on it at any later time.
 func (g *Grantor) Exclude(view Stamp, member string) {
 	if view != g.view {
 		return
@@ -54,12 +54,12 @@ func (g *Grantor) Exclude(view Stamp, member string) {
 // Excludes reports whether member is excluded in the installed view.
 func (g *Grantor) Excludes(member string) bool { return g.excluded[member] }
 
-// Remaining is for how long the promises made to member still hold.
+// Remaining returns the time until the grants to member expire.
 func (g *Grantor) Remaining(now time.Duration, member string) time.Duration {
 	return max(0, g.until[member]-now)
 }
 
-// Forget drops promises that have run out.
+// Forget drops expired grants.
 func (g *Grantor) Forget(now time.Duration) {
 	for member, until := range g.until {
 		if until <= now {

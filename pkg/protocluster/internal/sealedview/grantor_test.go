@@ -7,10 +7,10 @@ func TestGrantor_GrantsInItsViewOnly(t *testing.T) {
 	var g Grantor
 	one, two := Stamp{1, "a"}, Stamp{2, "b"}
 	if g.Grant(&p, 0, one, "m") {
-		t.Errorf("it grants before it has installed a view")
+		t.Errorf("Grant succeeded with no view installed")
 	}
 	g.Install(&p, two)
-	g.Install(&p, one) // late
+	g.Install(&p, one) // stale
 	for _, row := range []struct {
 		view Stamp
 		want bool
@@ -32,11 +32,11 @@ func TestGrantor_KeepsPromisesOverViews(t *testing.T) {
 		t.Errorf("Remaining = %v, want 500ms", got)
 	}
 	if g.Grant(&p, second/4, Stamp{2, "b"}, "m"); g.Remaining(second, "m") != second/2 {
-		t.Errorf("a promise shrank to %v", g.Remaining(second, "m"))
+		t.Errorf("Remaining decreased to %v", g.Remaining(second, "m"))
 	}
 	g.Forget(2 * second)
 	if len(g.until) != 0 || g.Remaining(second, "m") != 0 {
-		t.Errorf("promises that have run out are kept: %v", g.until)
+		t.Errorf("expired grants were kept: %v", g.until)
 	}
 }
 
@@ -46,14 +46,14 @@ func TestGrantor_ExcludesUntilTheNextView(t *testing.T) {
 	g.Install(&p, Stamp{1, "a"})
 	g.Exclude(Stamp{2, "b"}, "m")
 	if g.Excludes("m") || !g.Grant(&p, 0, Stamp{1, "a"}, "m") {
-		t.Errorf("an exclusion in a view that is not installed counts")
+		t.Errorf("an exclusion for another view took effect")
 	}
 	g.Exclude(Stamp{1, "a"}, "m")
 	if !g.Excludes("m") || g.Grant(&p, second, Stamp{1, "a"}, "m") || g.Remaining(0, "m") != second {
-		t.Errorf("excluded %t; what remains of the promise is %v, want 1s", g.Excludes("m"), g.Remaining(0, "m"))
+		t.Errorf("Excludes = %t, Remaining = %v, want true, 1s and no new grant", g.Excludes("m"), g.Remaining(0, "m"))
 	}
 	g.Install(&p, Stamp{2, "b"})
 	if g.Excludes("m") || !g.Grant(&p, second, Stamp{2, "b"}, "m") {
-		t.Errorf("the exclusion has outlived its view")
+		t.Errorf("exclusion survived a view change")
 	}
 }

@@ -6,17 +6,16 @@ import (
 	"time"
 )
 
-// joiner is a node that has announced itself.
+// joiner is a node that has requested to join.
 type joiner struct {
 	Member
 	since    time.Duration
 	knocked  time.Duration
 	answered time.Duration // when it last answered a Knock
-	clashes  bool          // with a member, which is for it to notice: it stays outside
+	clashes  bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
 }
 
-// ask has a node that is no member look at the store, and make itself known to
-// the members.
+// ask makes a joining node read the store and knock on the monitors.
 func (n *Node) ask() {
 	if n.now < n.renewAt {
 		return
@@ -32,9 +31,9 @@ func (n *Node) ask() {
 	}
 }
 
-// knocked answers a Knock. A member looks into the store for who it is. One that
-// has drained, and has no lease, is as good as gone: if nobody else answers, a
-// joiner may go on.
+// knocked answers a Knock. A monitor reads the store if it does not recognize the sender.
+// A drained member without a lease does not answer, so that it cannot stop a joiner from
+// overriding an otherwise dead cluster.
 func (n *Node) knocked(from *Member) bool {
 	if n.leave == drained && !n.leasing {
 		return false
@@ -49,7 +48,7 @@ func (n *Node) knocked(from *Member) bool {
 	return false
 }
 
-// welcome takes in who has announced itself.
+// welcome updates the set of joiners from the join requests in the store.
 func (n *Node) welcome(announced []Member) {
 	if !n.inCouncil {
 		clear(n.joiners)
@@ -59,7 +58,7 @@ func (n *Node) welcome(announced []Member) {
 	for _, m := range announced {
 		present[m.ID] = true
 		if w := m.Was; n.view.Before.Epoch >= w.View.Epoch {
-			n.hasMoved(w.ID) // not in favour of a fork
+			n.hasMoved(w.ID) // the check above rules out a move to a fork
 		}
 		if n.joiners[m.ID] == nil && !n.view.Has(m.ID) {
 			n.joiners[m.ID] = &joiner{Member: m, since: n.now, knocked: never, answered: never, clashes: clashes(&m, n.view.Members)}
@@ -68,8 +67,8 @@ func (n *Node) welcome(announced []Member) {
 	maps.DeleteFunc(n.joiners, func(id string, _ *joiner) bool { return !present[id] })
 }
 
-// admit adds the joiners that can be reached both ways, several at once, unless
-// somebody is about to be removed: that takes them along. The oldest member goes
+// admit adds a batch of joiners that are reachable in both directions. It defers to a
+// pending removal, which admits them in the same view change. The oldest monitor acts
 // first.
 func (n *Node) admit() {
 	if !n.inCouncil || len(n.joiners) == 0 || n.leave == drained && !n.leasing {
@@ -91,7 +90,7 @@ func (n *Node) admit() {
 
 func (n *Node) reaches(j *joiner) bool { return n.now-j.answered < 2*n.p.Renew }
 
-// fits reports whether a joiner may be added to so many members.
+// fits reports whether j may be added to a view with that many members.
 func (n *Node) fits(j *joiner, members int) bool {
 	return n.reaches(j) && !j.clashes && members < maxMembers
 }
@@ -100,8 +99,8 @@ func clashes(m *Member, members []Member) bool {
 	return slices.ContainsFunc(members, func(o Member) bool { _, clash := m.Clash(&o); return clash })
 }
 
-// withJoiners returns members and the joiners that can be reached, the youngest
-// last: no more than a record may have, and none that clash.
+// withJoiners returns members followed by the reachable joiners, up to maxMembers. It
+// skips joiners that disagree about a kind's consistency.
 func (n *Node) withJoiners(members []Member) []Member {
 	members = slices.Clone(members)
 	old := len(members)
@@ -115,7 +114,7 @@ func (n *Node) withJoiners(members []Member) []Member {
 	return members
 }
 
-// news reports whether a watch of the store came upon something new.
+// news reports whether a watch notification contains anything new.
 func (n *Node) news(e Seen) bool {
 	if n.view == nil || e.View == nil || e.View.Nonce != n.view.Nonce {
 		return true

@@ -13,7 +13,7 @@ func TestJoin_OneAfterAnother(t *testing.T) {
 	s.enter("a", "b", "c", "d")
 	s.wantMembers("a, b, c, d")
 	if !s.onOneView("a", "b", "c", "d") || len(s.told()) > 0 {
-		t.Errorf("they are not on one view, or were told %q", s.told())
+		t.Errorf("members do not share a view, or there were warnings: %q", s.told())
 	}
 }
 
@@ -24,16 +24,16 @@ func TestJoin_SeveralAtOnceInOneView(t *testing.T) {
 	for _, id := range []string{"d", "e", "f"} {
 		s.announce(id)
 	}
-	took := s.until("they have joined", func() bool { return s.onOneView("a", "b", "c", "d", "e", "f") })
+	took := s.until("all have joined", func() bool { return s.onOneView("a", "b", "c", "d", "e", "f") })
 	if s.view.Before != before.Stamp {
-		t.Errorf("it took several views: %+v was made of %+v", s.view, s.view.Before)
+		t.Errorf("needed several view changes: %+v succeeds %+v", s.view, s.view.Before)
 	}
 	if most := 2 * s.params.Renew; took > most {
-		t.Errorf("it took %v, want at most %v", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 }
 
-// The identity is a's before b joins, and b's from then on.
+// The identity belongs to a before b joins, and to b afterward.
 func TestJoin_TakesOverWhatIsReleased(t *testing.T) {
 	s := newStage(t)
 	s.owner = s.first("b", "a")
@@ -43,7 +43,7 @@ func TestJoin_TakesOverWhatIsReleased(t *testing.T) {
 	s.enter("b")
 	s.advance(10 * time.Second)
 	if owing, mine := s.player("b").Owing(s.now, s.owner); !mine || len(owing) != 1 || owing[0] != "a" || s.may("b") {
-		t.Errorf("while a holds the identity b owns it %t, is owed it by %v, and may activate it %t", mine, owing, s.may("b"))
+		t.Errorf("while a holds the identity, b has mine = %t, owing = %v, MayActivate = %t", mine, owing, s.may("b"))
 	}
 	a := s.player("a")
 	a.clings = false
@@ -51,7 +51,7 @@ func TestJoin_TakesOverWhatIsReleased(t *testing.T) {
 	s.until("b may activate the identity", func() bool { return s.may("b") })
 }
 
-// Who can speak and not hear would only be in the way.
+// A node with one-way connectivity is not admitted.
 func TestJoin_TakesAConnectionBothWays(t *testing.T) {
 	for _, link := range [][2]string{{"a", "d"}, {"d", "a"}} {
 		s := newStage(t)
@@ -78,14 +78,14 @@ func TestJoin_AfterEverybodyIsGone(t *testing.T) {
 	gone := s.view
 	s.crash("a", "b", "c")
 	s.announce("d")
-	took := s.until("d goes on", func() bool { return s.members() == "d" && s.serves("d") })
+	took := s.until("d serves alone", func() bool { return s.members() == "d" && s.serves("d") })
 	if took < s.params.Store || s.view.Before != gone.Stamp {
-		t.Errorf("after %v d goes on from %+v, want from %+v after %v at least", took, s.view.Before, gone.Stamp, s.params.Store)
+		t.Errorf("after %v, d's view succeeds %+v; want %+v after at least %v", took, s.view.Before, gone.Stamp, s.params.Store)
 	}
 }
 
-// A process that was evicted says so when it comes again: its word may be the one
-// that is missing to seal the view that it is not in.
+// A rejoining node reports its previous incarnation, whose vote may be needed to seal the
+// view that removed it.
 func TestJoin_CountsWhoseTimeIsOver(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -94,25 +94,25 @@ func TestJoin_CountsWhoseTimeIsOver(t *testing.T) {
 		s.applied = nil
 		s.crash(author)
 	}
-	s.until("a, which is no more, has removed c", func() bool { return s.members() == "a, b" })
-	// What c says as it goes is lost: b alone has left the view before.
+	s.until("a has removed c and crashed", func() bool { return s.members() == "a, b" })
+	// c's final messages are lost, so only b is known to have left the previous view.
 	s.event(s.player("c"), sealedview.Tick{})
 	s.until("c is evicted", func() bool { return s.player("c").evicted })
 	s.advance(time.Second)
 	if s.serves("b") {
-		t.Fatalf("b serves in a view that only one of three grantors knows")
+		t.Fatalf("b serves in a view that only one of three voters has installed")
 	}
 	past := s.player("c").Past()
 	s.was = past
 	s.announce("c2")
-	s.until("c2 has taken b out of its plight", func() bool { return s.onOneView("b", "c2") })
+	s.until("b and c2 serve", func() bool { return s.onOneView("b", "c2") })
 	if past.ID != "c" || s.view.Forced || s.now > s.params.Store {
-		t.Errorf("forced %t at %v by %+v", s.view.Forced, s.now, past)
+		t.Errorf("Forced = %t at %v with past %+v; want recovery without an override", s.view.Forced, s.now, past)
 	}
 }
 
-// Members that would keep a kind in different ways stay apart, without a view
-// that nobody needs.
+// A node that disagrees about a kind's consistency is not admitted and causes no view
+// change.
 func TestJoin_TakesAllToKeepAKindAlike(t *testing.T) {
 	s := newStage(t)
 	strict := sealedview.Member{State: sealedview.Active, Kinds: []string{"user", "cart"}, Strict: []string{"user"}}
@@ -128,12 +128,11 @@ func TestJoin_TakesAllToKeepAKindAlike(t *testing.T) {
 	before := s.view
 	s.advance(10 * time.Second)
 	if s.wantMembers("a, b, c, e"); s.view != before {
-		t.Errorf("there is another view: %+v", s.view)
+		t.Errorf("unexpected view change: %+v", s.view)
 	}
 }
 
-// Those outside the council need not reach each other: it hands barriers on. Any
-// one of it will do.
+// Non-monitors need not reach each other, because any monitor can relay their barriers.
 func TestJoin_TakesBarriersFromTheCouncil(t *testing.T) {
 	for _, silent := range [][]string{nil, {"a"}, {"a", "b"}, {"b", "c"}} {
 		s := newStage(t)
@@ -141,18 +140,18 @@ func TestJoin_TakesBarriersFromTheCouncil(t *testing.T) {
 		s.enter("a", "b", "c", "d", "e", "f", "g")
 		s.activate("f")
 		s.cut([]string{"f", "g", "h"}, "f", "g", "h")
-		for _, id := range silent { // to h, but not to f and g
+		for _, id := range silent { // they can still reach f and g
 			s.cuts[[2]string{id, "h"}] = true
 		}
 		s.enter("h")
 		if !s.may("h") {
 			owing, _ := s.player("h").Owing(s.now, s.owner)
-			t.Errorf("with %v silent h may not activate the identity, which is owed by %v", silent, owing)
+			t.Errorf("with %v silent, h cannot activate the identity; waiting for %v", silent, owing)
 		}
 	}
 }
 
-// While one has not let go, the council hands on the barriers of the others.
+// While one barrier is missing, the monitors relay the others.
 func TestJoin_TakesTheBarriersThatThereAre(t *testing.T) {
 	s := newStage(t)
 	s.owner = s.first("h", "g")
@@ -162,6 +161,6 @@ func TestJoin_TakesTheBarriersThatThereAre(t *testing.T) {
 	s.cut([]string{"h"}, "f", "g")
 	s.enter("h")
 	if owing, mine := s.player("h").Owing(s.now, s.owner); !mine || !slices.Equal(owing, []string{"g"}) {
-		t.Errorf("h owns the identity %t, and is owed it by %v, want by g alone", mine, owing)
+		t.Errorf("h has mine = %t, owing = %v, want true, [g]", mine, owing)
 	}
 }

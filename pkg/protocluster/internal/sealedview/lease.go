@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// Lease is a member's right to serve in one view: fresh grants of a majority of
-// the view's grantors, fresh evidence that the store still shows the view, and
-// that the view is sealed: so many grantors of the view before have left it that
-// nobody else can get a lease there, nor in another view made of it.
+// Lease is a member's right to serve in one view. It requires unexpired grants from a
+// majority of the view's voters, a recent confirmation that the store still holds the
+// view, and a sealed view. A view is sealed when so many voters have left its predecessor
+// that no lease can be granted there, or in any other successor of it.
 type Lease struct {
 	voters   []string
-	sent     []time.Duration // by voter: when the newest granted request was sent
-	evidence time.Duration   // the store showed the view, with no override, at this instant or later
-	sealed   time.Duration   // since then it is known that the view is sealed, or maxTime
-	floor    time.Duration   // evidence older than this does not count, unless somebody vouches for it
-	vouched  time.Duration   // another member had a lease at this instant or later
-	doubt    time.Duration   // the store showed something else at an instant after this, or maxTime
+	sent     []time.Duration // per voter, when its latest granted request was sent
+	evidence time.Duration   // the store held the view, without an override, at or after this time
+	sealed   time.Duration   // when the view became known to be sealed, or maxTime
+	floor    time.Duration   // older confirmations do not count unless another member vouches for them
+	vouched  time.Duration   // another member had a lease at or after this time
+	doubt    time.Duration   // the store held something else after this time, or maxTime
 }
 
-// newLease returns the lease of a view that was just installed: not valid yet.
-// Grants do not outlive their view.
+// newLease returns the lease for a newly installed view. It is not valid yet, because
+// grants do not carry over between views.
 func newLease(v *View) Lease {
 	l := Lease{voters: v.Grantors(), evidence: never, floor: never, vouched: never, sealed: maxTime, doubt: maxTime}
 	l.sent = make([]time.Duration, len(l.voters))
@@ -30,14 +30,14 @@ func newLease(v *View) Lease {
 	return l
 }
 
-// Grant takes note of a grant to a request that was sent at sent.
+// Grant records a voter's grant of a request that was sent at the given time.
 func (l *Lease) Grant(voter string, sent time.Duration) {
 	if i := slices.Index(l.voters, voter); i >= 0 {
 		l.sent[i] = max(l.sent[i], sent)
 	}
 }
 
-// granted is when what the voter has granted last was asked for.
+// granted returns when the request that voter last granted was sent.
 func (l *Lease) granted(voter string) time.Duration {
 	if i := slices.Index(l.voters, voter); i >= 0 {
 		return l.sent[i]
@@ -45,33 +45,33 @@ func (l *Lease) granted(voter string) time.Duration {
 	return never
 }
 
-// Evidence takes note that the store showed the view at an instant.
+// Evidence records that the store held the view at the given time.
 func (l *Lease) Evidence(at time.Duration) { l.evidence = max(l.evidence, at) }
 
-// Renounce has evidence count only if it is younger than an instant. A member
-// that was without a lease for long may have slept while the store lost the view
-// and others began without it.
+// Renounce invalidates view confirmations older than before. A member that has lacked a
+// lease for a while may have been paused while the store lost the view and a new cluster
+// started without it.
 func (l *Lease) Renounce(before time.Duration) { l.floor = max(l.floor, before) }
 
-// Vouch takes note that another member had a lease in the view when it answered
-// what was asked at an instant: up to then nobody had begun without it, and its
-// evidence is as good for this member as for itself. So whoever was away while the
-// store is out of reach need not wait for it.
+// Vouch records that another member had a lease in this view when it answered a request
+// sent at the given time. No other cluster can have started before then, so that member's
+// view confirmation is valid here too. This lets a member recover from a pause during a
+// store outage.
 func (l *Lease) Vouch(at time.Duration) { l.vouched = max(l.vouched, at) }
 
-// Seal takes note that the view is sealed.
+// Seal records that the view is sealed.
 func (l *Lease) Seal(now time.Duration) { l.sealed = min(l.sealed, now) }
 
 // Sealed reports whether the view is known to be sealed.
 func (l *Lease) Sealed() bool { return l.sealed != maxTime }
 
-// Doubt takes note that the store, when asked at sent, did not show the view. If
-// it has lost the view, others may begin without it after Params.Settle. Only
-// the view itself dispels that, seen again or written back.
+// Doubt records that a read sent at the given time did not return the view. If the store
+// has lost the view, another cluster may start serving after Params.Settle. Only reading
+// the view again or restoring it clears the doubt.
 func (l *Lease) Doubt(sent time.Duration) { l.doubt = min(l.doubt, sent) }
 
-// Voted is the instant at which the grants end: the q-th newest is the one that
-// completes the majority.
+// Voted returns when the grants stop forming a quorum. For a quorum of q, that is when
+// the qth newest grant expires.
 func (l *Lease) Voted(p *Params) time.Duration {
 	q := Quorum(len(l.voters))
 	if !p.keeps(majority) && q > 1 {
@@ -86,7 +86,7 @@ func (l *Lease) Voted(p *Params) time.Duration {
 	return times[n-q] + p.Term()
 }
 
-// Until is the instant at which the lease ends unless it is renewed.
+// Until returns when the lease expires unless it is renewed.
 func (l *Lease) Until(p *Params) time.Duration {
 	until := l.Voted(p)
 	if !l.Sealed() && p.keeps(sealing) {

@@ -8,7 +8,7 @@ import (
 
 const second = time.Second
 
-// sealedLease returns a sealed lease of voters, with evidence as of now.
+// sealedLease returns a lease with the given voters, sealed and confirmed at now.
 func sealedLease(now time.Duration, voters ...string) Lease {
 	l := newLease(viewFor(3, Stamp{2, "s2"}, voters...))
 	l.Seal(now)
@@ -26,17 +26,17 @@ func TestLease_CountsFromTheGrantThatCompletesAMajority(t *testing.T) {
 	}{
 		{"a", 50 * time.Millisecond, never},
 		{"b", 10 * time.Millisecond, never},
-		{"x", 40 * time.Millisecond, never}, // is no voter
-		{"a", 60 * time.Millisecond, never}, // votes once
+		{"x", 40 * time.Millisecond, never}, // not a voter
+		{"a", 60 * time.Millisecond, never}, // counts only once
 		{"c", 20 * time.Millisecond, 10*time.Millisecond + p.Term()},
 		{"d", 30 * time.Millisecond, 20*time.Millisecond + p.Term()},
-		{"d", 5 * time.Millisecond, 20*time.Millisecond + p.Term()}, // late
+		{"d", 5 * time.Millisecond, 20*time.Millisecond + p.Term()}, // stale
 		{"e", 90 * time.Millisecond, 30*time.Millisecond + p.Term()},
 	} {
 		l.Grant(row.voter, row.sent)
 		got := l.Until(&p)
 		if row.want == never && got > 0 || row.want != never && got != row.want {
-			t.Errorf("after %d grants, the last of %s, Until = %v, want %v", i+1, row.voter, got, row.want)
+			t.Errorf("after %d grants, the last from %s: Until = %v, want %v", i+1, row.voter, got, row.want)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestLease_TakesASealedView(t *testing.T) {
 	l.Grant("a", 0)
 	l.Evidence(0)
 	if got := l.Until(&p); got != never {
-		t.Errorf("Until = %v in a view that is not sealed", got)
+		t.Errorf("Until = %v in an unsealed view, want never", got)
 	}
 	l.Seal(second)
 	l.Seal(2 * second)
@@ -61,16 +61,16 @@ func TestLease_EndsWithItsEvidence(t *testing.T) {
 	l := sealedLease(0, "a")
 	l.Grant("a", 100*second)
 	if got := l.Until(&p); got != p.Fresh() {
-		t.Errorf("with evidence of instant 0 Until = %v, want %v", got, p.Fresh())
+		t.Errorf("confirmed at 0: Until = %v, want %v", got, p.Fresh())
 	}
 	l.Evidence(90 * second)
-	l.Evidence(80 * second) // late
+	l.Evidence(80 * second) // stale
 	if got := l.Until(&p); got != 100*second+p.Term() {
-		t.Errorf("with newer evidence Until = %v, want %v", got, 100*second+p.Term())
+		t.Errorf("after a newer confirmation: Until = %v, want %v", got, 100*second+p.Term())
 	}
 	l.Renounce(95 * second)
 	if got := l.Until(&p); got != never {
-		t.Errorf("with evidence that was renounced Until = %v", got)
+		t.Errorf("after Renounce: Until = %v, want never", got)
 	}
 }
 
@@ -81,11 +81,11 @@ func TestLease_DoubtLeavesItATerm(t *testing.T) {
 	l.Doubt(9 * second)
 	l.Doubt(9500 * time.Millisecond)
 	if got := l.Until(&p); got != 9*second+p.Term() {
-		t.Errorf("Until = %v, want %v: the time of a lease after the first doubt", got, 9*second+p.Term())
+		t.Errorf("Until = %v, want %v (one Term after the first doubt)", got, 9*second+p.Term())
 	}
 }
 
-// clock runs at a rate that is off by a fraction.
+// clock is a clock with an offset and a rate error.
 type clock struct {
 	offset time.Duration
 	off    float64
@@ -95,10 +95,10 @@ func (c clock) at(instant time.Duration) time.Duration {
 	return c.offset + instant + time.Duration(float64(instant)*c.off)
 }
 
-// T1: whatever the times of requests and answers are and the rates of clocks
-// within rho, a lease has ended before anybody may rely on that the promises for
-// it have run out: the grantor itself, or who asked it what remains and waits.
-// Delays are in parts of a lease, rates in parts of rho.
+// For any message delays and any clock rates within rho, a lease expires before its
+// grants are considered expired, either by the voter or by a member that asks the voter
+// for the remaining time and waits. Delays are fractions of a lease, and rates are
+// fractions of rho.
 func FuzzLeaseClock(f *testing.F) {
 	f.Add(uint32(0), uint16(1), uint16(1), uint16(1), int8(0), int8(0), int8(0), uint16(1000), uint8(10))
 	f.Add(uint32(5000), uint16(0), uint16(32768), uint16(0), int8(-127), int8(127), int8(127), uint16(1000), uint8(10))
@@ -122,14 +122,15 @@ func FuzzLeaseClock(f *testing.F) {
 		promises.Install(&p, Stamp{1, "s1"})
 		granted := asked + part(toGrantor)
 		if !promises.Grant(&p, g.at(granted), Stamp{1, "s1"}, "m") {
-			t.Fatal("no grant")
+			t.Fatal("Grant failed")
 		}
 		excluded := granted + part(toQuestion)
 		left := promises.Remaining(g.at(excluded), "m")
 		if left == 0 && m.at(excluded) < end {
-			t.Errorf("the grantor's promise is over, the lease lasts for another %v of %v", end-m.at(excluded), p.Lease)
+			t.Errorf("the voter's grant has expired, but the lease has %v of %v left", end-m.at(excluded), p.Lease)
 		}
-		// The remover hears of it, and waits; it is over no earlier than this.
+		// The remover receives the answer and waits. Compute the earliest time at which
+		// that wait can end.
 		answered := excluded + part(toAnswer)
 		due := r.at(answered) + p.Outlast(left)
 		over := answered + time.Duration(float64(p.Outlast(left))/(1+r.off))
@@ -137,7 +138,7 @@ func FuzzLeaseClock(f *testing.F) {
 			over--
 		}
 		if m.at(over) < end {
-			t.Errorf("the removal is due, the lease lasts for another %v of %v", end-m.at(over), p.Lease)
+			t.Errorf("the removal is due, but the lease has %v of %v left", end-m.at(over), p.Lease)
 		}
 	})
 }
@@ -146,12 +147,12 @@ func ExampleLease() {
 	p := Defaults()
 	v := &View{Stamp: Stamp{1, "a-1"}, Mode: Council, Members: []Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
 	l := newLease(v)
-	l.Seal(0) // there is no view before the first
+	l.Seal(0) // the first view has no predecessor
 	l.Evidence(0)
 	l.Grant("a", 100*time.Millisecond)
 	fmt.Println(l.Until(&p) > 0)
 	l.Grant("c", 150*time.Millisecond)
-	fmt.Println(l.Until(&p).Round(time.Millisecond)) // 100ms, and T1's 960ms
+	fmt.Println(l.Until(&p).Round(time.Millisecond)) // 100ms plus a Term of 960ms
 	// Output:
 	// false
 	// 1.06s

@@ -2,7 +2,7 @@ package sealedview
 
 import "slices"
 
-// leaving is how far a node is with its own leave.
+// leaving is a node's progress in leaving.
 type leaving uint8
 
 const (
@@ -11,21 +11,21 @@ const (
 	drained
 )
 
-// drained takes in that the host holds nothing any more. It may only say so of a
-// view that shows it leaving: before, it could activate again.
+// drained handles a Drained event. The event is valid only once the view marks the node
+// as leaving, since until then the host could activate again.
 func (n *Node) drained() {
 	if n.view == nil || n.leave != wantsToLeave {
 		return
 	}
 	if self, _ := n.view.Member(n.config.Self.ID); self.State != Leaving {
-		n.do(Violated{"drained while still active in the view"})
+		n.do(Violated{"host reported Drained while the node is still active in the view"})
 		return
 	}
 	n.leave = drained
 }
 
-// depart takes this node out of placement, and out of the view once it holds
-// nothing. That takes no wait: nobody can hold its place then.
+// depart first marks this node as leaving, and then removes it from the view once it has
+// drained. No wait is needed, because a drained node holds nothing.
 func (n *Node) depart() {
 	if n.leave == staying || n.removes() || !n.mayWrite() || !n.leased() {
 		return

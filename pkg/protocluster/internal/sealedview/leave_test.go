@@ -16,11 +16,11 @@ func TestLeave_GivesThePlaceAwayFirst(t *testing.T) {
 	s.until("a is leaving", func() bool { return s.members() == "a leaving, b, c" })
 	s.advance(time.Second)
 	if s.may("b") {
-		t.Errorf("b may activate the identity while a still holds it")
+		t.Errorf("b may activate the identity although a still holds it")
 	}
 	s.player("a").clings = false
 	s.host(s.player("a"), s.view)
-	s.until("a is gone", func() bool { return s.members() == "b, c" && s.player("a").evicted })
+	s.until("a has left", func() bool { return s.members() == "b, c" && s.player("a").evicted })
 	s.until("b may activate the identity", func() bool { return s.may("b") })
 }
 
@@ -28,20 +28,20 @@ func TestLeave_TheLastOneLeavesNobody(t *testing.T) {
 	s := newStage(t)
 	s.enter("a")
 	s.event(s.player("a"), sealedview.Leave{})
-	took := s.until("a is gone", func() bool { return s.player("a").evicted })
+	took := s.until("a has left", func() bool { return s.player("a").evicted })
 	s.wantMembers("")
 	if took > s.params.Lease {
-		t.Errorf("the only member has left after %v", took)
+		t.Errorf("the only member took %v to leave", took)
 	}
 	s.enter("b")
 	s.wantMembers("b")
 	if s.view.Before.Epoch == 0 {
-		t.Errorf("b has begun another cluster: %+v", s.view)
+		t.Errorf("b created a new cluster: %+v", s.view)
 	}
 }
 
-// Who is left alone goes on at once: as long as the lease of the view before would last,
-// nobody can have gone on without it.
+// The last remaining member serves immediately, because no other cluster can have started
+// while its previous lease was still valid.
 func TestLeave_AllButOne(t *testing.T) {
 	for _, last := range []string{"a", "b", "c"} {
 		s := newStage(t)
@@ -51,14 +51,14 @@ func TestLeave_AllButOne(t *testing.T) {
 				s.event(s.player(id), sealedview.Leave{})
 			}
 		}
-		s.until("one is left", func() bool { return s.members() == last })
-		if took := s.until("it serves", func() bool { return s.onOneView(last) }); took > s.params.Renew {
-			t.Errorf("%s, which is left alone, serves after %v", last, took)
+		s.until("one member remains", func() bool { return s.members() == last })
+		if took := s.until("the remaining member serves", func() bool { return s.onOneView(last) }); took > s.params.Renew {
+			t.Errorf("remaining member %s took %v to serve", last, took)
 		}
 	}
 }
 
-// The view between may be over before who is left alone has a lease in it.
+// The intermediate view may be replaced before the remaining member gets a lease in it.
 func TestLeave_OneRightAfterAnother(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -67,20 +67,20 @@ func TestLeave_OneRightAfterAnother(t *testing.T) {
 	s.sent = func(_ string, e sealedview.Send) { toA = e.To.ID == "a" }
 	s.altered = func(m sealedview.Message) sealedview.Message {
 		if g, ok := m.(sealedview.Grant); ok && toA {
-			return sealedview.Grant{View: g.View} // what is granted comes too late
+			return sealedview.Grant{View: g.View} // simulate grants that arrive too late
 		}
 		return m
 	}
 	s.event(s.player("b"), sealedview.Leave{})
 	s.event(s.player("c"), sealedview.Leave{})
-	s.until("a is left", func() bool { return s.members() == "a" })
-	if took := s.until("it serves", func() bool { return s.onOneView("a") }); took > s.params.Renew {
-		t.Errorf("who is left alone serves after %v", took)
+	s.until("only a remains", func() bool { return s.members() == "a" })
+	if took := s.until("the remaining member serves", func() bool { return s.onOneView("a") }); took > s.params.Renew {
+		t.Errorf("remaining member took %v to serve", took)
 	}
 }
 
-// A member that has drained and cannot get out of the view, for the others are
-// gone, does not pass for somebody who keeps the cluster up.
+// A drained member that cannot leave because the others are dead does not make the
+// cluster look alive to a joiner.
 func TestLeave_DoesNotKeepAJoinerOut(t *testing.T) {
 	s := newStage(t, func(p *sealedview.Params) { p.Store = 2 * time.Second })
 	s.enter("a", "b", "c")
@@ -90,27 +90,26 @@ func TestLeave_DoesNotKeepAJoinerOut(t *testing.T) {
 	s.applied = nil
 	s.enter("d")
 	s.wantMembers("d")
-	s.until("b knows that it has left", func() bool { return s.player("b").evicted })
+	s.until("b learns that it has left", func() bool { return s.player("b").evicted })
 }
 
-// All that are left want to leave, and without those who are gone none of them
-// would leave a view behind in which somebody can grant leases. So they have to
-// take those out first, drained as they are.
+// All surviving members are leaving, and any departure would produce a view without a
+// live quorum. Although they have drained, they must remove the dead members first.
 func TestLeave_TakesOutTheDeadFirst(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f")
 	s.applied = func(string) {
 		if s.members() == "a leaving, b leaving, c leaving, d, e, f" {
 			s.crash("d", "e", "f")
-			s.cut([]string{"store"}, "a", "b", "c") // until it is known
+			s.cut([]string{"store"}, "a", "b", "c") // until the crashes are detected
 		}
 	}
 	for _, id := range []string{"a", "b", "c"} {
-		s.player(id).clings = true // nobody is drained before all are asked
+		s.player(id).clings = true // no member drains until all are marked as leaving
 		s.player(id).holds = true
 		s.event(s.player(id), sealedview.Leave{})
 	}
-	s.until("all have been asked", func() bool { return s.player("d").down })
+	s.until("all are marked as leaving", func() bool { return s.player("d").down })
 	s.advance(s.params.Suspect)
 	for _, id := range []string{"a", "b", "c"} {
 		s.player(id).clings = false
@@ -119,6 +118,6 @@ func TestLeave_TakesOutTheDeadFirst(t *testing.T) {
 	s.heal([]string{"store"}, "a", "b", "c")
 	took := s.until("all have left", func() bool { return s.members() == "" && s.player("c").evicted })
 	if most := 5 * time.Second; took > most {
-		t.Errorf("it takes %v, want at most %v", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 }

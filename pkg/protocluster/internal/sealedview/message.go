@@ -2,57 +2,58 @@ package sealedview
 
 import "time"
 
-// What the nodes of a cluster tell each other. All of it may be lost, delayed,
-// repeated or reordered.
+// Messages between nodes. Any of them may be lost, delayed, duplicated or reordered.
 type (
-	// Renew asks a grantor for the sender's lease. The council gets it
-	// whether it grants or not: it is also the sign of life.
+	// Renew asks a voter to renew the sender's lease. It is also the heartbeat, so
+	// monitors receive it even if they are not voters.
 	Renew struct {
-		View   Stamp // installed by the sender
+		View   Stamp // the sender's installed view
 		Seq    uint64
-		Serves bool // the sender has a lease at present
-		Idle   bool // it needs no answer this time
-		Spares bool // it takes a Grant of a member that has a lease for a Renew of that
+		Serves bool // the sender currently has a lease
+		Idle   bool // no reply is needed
+		Spares bool // the sender accepts a Grant from a leased member as that member's heartbeat
 	}
-	// Grant answers a Renew.
+	// Grant is the reply to a Renew.
 	Grant struct {
-		View     Stamp // installed by the grantor
+		View     Stamp // the voter's installed view
 		Seq      uint64
 		Granted  bool
-		Sealed   bool          // View is
-		StoreAge time.Duration // of the grantor's evidence that the store shows View; negative: none
-		Leased   bool          // the grantor has a lease, and knows of nothing that the store lost
+		Sealed   bool          // View is known to be sealed
+		StoreAge time.Duration // age of the voter's confirmation of View; negative if it has none
+		Leased   bool          // the voter has a lease and knows of no lost writes
 	}
-	// Exclude asks a grantor to stop granting to Target in View.
+	// Exclude asks a voter to stop granting leases to Target in View.
 	Exclude struct {
 		View   Stamp
 		Target string
 	}
-	// Excluded answers an Exclude.
+	// Excluded is the reply to an Exclude.
 	Excluded struct {
-		View      Stamp // installed by the grantor
+		View      Stamp // the voter's installed view
 		Target    string
 		Excluded  bool
-		Remaining time.Duration // until its promises to Target have run out
+		Remaining time.Duration // time until the voter's grants to Target expire
 	}
-	// Push hands on a view that the sender has installed, or has left for,
-	// if it is no member of it.
+	// Push forwards a view that the sender has installed, or that has removed the sender.
 	Push struct{ View *View }
-	// Barrier is what Gate says it is. It is repeated until Heard.
+	// Barrier carries a barrier, as described on Gate. It is retransmitted until a Heard
+	// arrives.
 	Barrier struct {
 		View Stamp
 		All  bool
-		Of   string // the members whose barriers the council hands on, as Gate.gathered has them; "": the sender's own
+		Of   string // if relayed, the bitmap from Gate.gathered; "" for the sender's own barrier
 	}
-	// Heard answers a Barrier; one with Of if that is all members.
+	// Heard acknowledges a Barrier. A relayed Barrier is acknowledged only if it covers
+	// every member.
 	Heard struct {
 		View Stamp
 		All  bool
 	}
-	// Knock asks whether the connection works both ways: a member asks a
-	// joiner, and a joiner makes itself known by it.
+	// Knock is a connectivity probe. A monitor uses it to check that a joiner is
+	// reachable in both directions, and a joiner uses it to attract the monitors'
+	// attention.
 	Knock struct{}
-	// Answer answers a Knock.
+	// Answer is the reply to a Knock.
 	Answer struct{}
 )
 

@@ -7,20 +7,19 @@ import (
 	"time"
 )
 
-// Config says which node a Node is.
+// Config configures a Node.
 type Config struct {
 	Self    Member
-	Mode    Mode          // of a cluster that this node begins
-	Cluster string        // the id of such a cluster
-	Params  Params        // the same at all nodes
-	Started uint64        // unix milliseconds at instant 0 of the node's clock; may be wrong
-	Stagger time.Duration // between those who could all change the view
+	Mode    Mode          // used if this node creates the cluster
+	Cluster string        // the cluster ID to use in that case
+	Params  Params        // must be the same on all nodes
+	Started uint64        // Unix milliseconds when the node's clock read 0; may be inaccurate
+	Stagger time.Duration // delay between monitors that could make the same view change
 }
 
-// Node is one member's part in the protocol: a state machine without I/O,
-// clocks or goroutines. Whoever drives it passes the reading of one monotonic
-// clock with each event, carries out the effects in order, and calls Step with a
-// Tick at Next. It is not safe for concurrent use.
+// Node is one member's protocol state machine. It has no I/O, clocks or goroutines. The
+// driver must timestamp every event with the same monotonic clock, perform the effects in
+// order, and deliver a Tick at Next. A Node is not safe for concurrent use.
 type Node struct {
 	config  Config
 	p       *Params
@@ -39,62 +38,62 @@ type Node struct {
 	claim   claim
 }
 
-// stepState is what a Step begins with and comes to.
+// stepState holds the timing and output of the current Step.
 type stepState struct {
 	now    time.Duration
 	wake   time.Duration // when the next Tick is due
-	doubt  time.Duration // until when the node takes its own lateness for that of others
+	doubt  time.Duration // the node was late, and suspects no peer until this time
 	out    []Effect
-	warned string // what was told last, so as not to repeat it
+	warned string // the last warning, to suppress repeats
 }
 
-// viewState is the view that the node goes by, with the rules that hold in it.
+// viewState holds the installed view and the state tied to it.
 type viewState struct {
-	view    *View         // installed; nil before the node is a member
-	made    time.Duration // when the view was learned of: it is at least as old
+	view    *View         // nil until the node is a member
+	made    time.Duration // when the view was installed; it was written no later than this
 	grantor Grantor
 	gate    *Gate
-	moved   []string // of the view's Previous: has told of having installed the view
+	moved   []string // previous voters known to have left the previous view
 }
 
-// leaseState is the node's own lease, and how it is renewed.
+// leaseState holds the node's own lease and its renewal state.
 type leaseState struct {
 	lease     Lease
 	seq       uint64
-	sent      [8]renewal // the recent Renews, by seq
+	sent      [8]renewal // recent renewals, indexed by seq
 	renewAt   time.Duration
-	leasing   bool          // had a lease when last looked
-	gained    time.Duration // when that began
-	served    time.Duration // when it was last so, or the view was installed
-	calm      bool          // nothing was amiss at the last renewal
-	inherited time.Duration // until then the last lease would have lasted that it had in a view before
+	leasing   bool          // the node had a lease at the last check
+	gained    time.Duration // when leasing became true
+	served    time.Duration // when leasing was last true, or the view was installed
+	calm      bool          // the last renewal was in the steady state
+	inherited time.Duration // when the last lease from an earlier view would have expired
 }
 
-// peerState is the members of the installed view, and this one among them.
+// peerState describes the members of the installed view and this node's role.
 type peerState struct {
 	peers   map[string]*peer // the other members
-	others  []*peer          // in the order of the view
-	council []*peer          // of them
-	rank    int              // among the members by age
+	others  []*peer          // the same peers, in view order
+	council []*peer          // the peers that are monitors
+	rank    int              // this node's index in the view
 	inCouncil,
 	isGrantor bool
 }
 
-// removalState is who is being taken out of the view.
+// removalState tracks the removals in progress.
 type removalState struct {
 	removals []*removal
-	asked    time.Duration            // when the grantors were asked about them last
-	heardOf  time.Duration            // when somebody else asked about another's last
-	excluded map[string]time.Duration // by the store, in this view: since when that is known
+	asked    time.Duration            // when this node last sent Exclude requests
+	heardOf  time.Duration            // when this node last received one
+	excluded map[string]time.Duration // members that the store excludes in this view, and when that was first seen
 }
 
-// renewal is a Renew that was sent.
+// renewal records a sent Renew.
 type renewal struct {
 	seq uint64
 	at  time.Duration
 }
 
-// NewNode returns a node that does not belong to any view yet.
+// NewNode returns a Node that has not joined a cluster yet.
 func NewNode(config Config) *Node {
 	n := &Node{
 		config:  config,
@@ -110,15 +109,15 @@ func NewNode(config Config) *Node {
 	return n
 }
 
-// View is the installed view, or nil.
+// View returns the installed view, or nil.
 func (n *Node) View() *View { return n.view }
 
-// Evicted reports whether the node's part is over. Its process may take another
-// as a new member.
+// Evicted reports whether the node has been removed or has left. The process may rejoin
+// with a new Node and a new ID.
 func (n *Node) Evicted() bool { return n.evicted }
 
-// Past is what the process takes along if it becomes another member: the Was of
-// that. It is zero unless the node was evicted.
+// Past returns the value of Member.Was for the process's next incarnation. It is zero
+// unless the node has been removed.
 func (n *Node) Past() Past {
 	if !n.evicted || n.view == nil {
 		return Past{}
@@ -129,7 +128,7 @@ func (n *Node) Past() Past {
 // Serves reports whether the node may dispatch messages at now.
 func (n *Node) Serves(now time.Duration) bool { return now < n.Until() }
 
-// Until is the instant at which Serves ends unless the lease is renewed.
+// Until returns when Serves will become false unless the lease is renewed.
 func (n *Node) Until() time.Duration {
 	if n.leave == drained {
 		return never
@@ -137,8 +136,8 @@ func (n *Node) Until() time.Duration {
 	return n.leasedUntil()
 }
 
-// leasedUntil is the end of the node's lease. A node that has drained does not
-// serve, but its lease lets it change the view.
+// leasedUntil returns when the lease expires. A drained node does not serve, but still
+// needs its lease to change the view.
 func (n *Node) leasedUntil() time.Duration {
 	switch {
 	case n.evicted || n.view == nil:
@@ -151,23 +150,23 @@ func (n *Node) leasedUntil() time.Duration {
 
 func (n *Node) leased() bool { return n.now < n.leasedUntil() }
 
-// MayActivate reports whether an identity may be activated here at now. owner
-// says whom a view assigns it to. The host has to activate it before the next
-// Step, or to ask again.
+// MayActivate reports whether an identity may be activated here at now. owner returns the
+// member to which a view assigns the identity. The result is valid only until the next
+// Step.
 func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
 	return n.Serves(now) && n.gate.Open(owner)
 }
 
-// Owing tells what an identity waits for: mine says that the installed view
-// assigns it to this node and that the node has a lease at now, and members are
-// those whose barrier is missing. Mine and no members is MayActivate.
+// Owing reports what an activation is waiting for. mine is true if the node has a lease
+// at now and the installed view assigns the identity to it. members lists the missing
+// barriers. MayActivate is equivalent to mine && len(members) == 0.
 //
-// A host that does not want to wait for the barriers may ask these members for
-// the one identity. Who answers "I have installed exactly this view, the one of
-// your Stamp; I do not hold the identity, and will not activate it under an older
-// view" is as good as its barrier for it, as long as that view is installed here.
-// Once all have answered so, the host may activate the identity: in the same turn
-// in which Owing still says mine, for the same view, and names nobody else.
+// Instead of waiting for barriers, the host may ask these members about the one identity.
+// A member's answer substitutes for its barrier if it states that the member has
+// installed exactly this view, does not hold the identity, and will not activate it under
+// an older view. The answer is valid while that view remains installed here. With answers
+// from all of them, the host must call Owing again. If it returns mine for the same view
+// and no additional members, the host may activate the identity before the next Step.
 func (n *Node) Owing(now time.Duration, owner func(*View) string) (members []string, mine bool) {
 	if !n.Serves(now) {
 		return nil, false
@@ -175,14 +174,13 @@ func (n *Node) Owing(now time.Duration, owner func(*View) string) (members []str
 	return n.gate.Owing(owner)
 }
 
-// Promise tells of this node as a grantor: until when it has promised member its
-// lease, and whether it excludes it in the installed view. It decides nothing;
-// simulators and pages for operators show it.
+// Promise returns when this voter's grants to member expire, and whether it excludes
+// member in the installed view. The result is informational only.
 func (n *Node) Promise(member string) (until time.Duration, excluded bool) {
 	return n.grantor.until[member], n.grantor.excluded[member]
 }
 
-// Next is the instant at which a Tick is due.
+// Next returns when the next Tick is due.
 func (n *Node) Next() time.Duration {
 	if n.wake == maxTime {
 		return n.now
@@ -190,19 +188,19 @@ func (n *Node) Next() time.Duration {
 	return n.wake
 }
 
-// tardy is how late a Tick makes a node doubt itself.
+// tardy is how late a Tick must be for the node to conclude that it was paused.
 const tardy = 50 * time.Millisecond
 
-// Step takes an event and returns what is to be done about it. The returned
-// slice is valid until the next call.
+// Step handles an event and returns the effects to perform. The returned slice is valid
+// until the next call.
 func (n *Node) Step(now time.Duration, e Event) []Effect {
 	n.now, n.out = max(now, n.now), n.out[:0]
 	if n.evicted {
 		return nil
 	}
 	if n.now-n.wake > tardy {
-		// What has not been heard may be waiting to be (Lifeguard;
-		// Dadgar, Phillips, Currey, DSN-W 2018).
+		// This node is late, so missing heartbeats may be waiting in its own queues. See
+		// Lifeguard (Dadgar, Phillips and Currey, DSN-W 2018).
 		n.doubt = n.now + n.p.doubt()
 	}
 	if n.take(e) || n.now >= n.wake || n.wake == maxTime {
@@ -212,8 +210,7 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 	return n.out
 }
 
-// take takes in an event and reports whether there may be something to do at
-// once.
+// take handles an event and reports whether it may have made other work due.
 func (n *Node) take(e Event) bool {
 	switch e := e.(type) {
 	case Received:
@@ -238,7 +235,7 @@ func (n *Node) take(e Event) bool {
 	return true
 }
 
-// attend does what is due.
+// attend performs all work that is due.
 func (n *Node) attend() {
 	if n.evicted {
 		return
@@ -261,7 +258,7 @@ func (n *Node) attend() {
 	n.wake = max(n.next(), n.now+time.Millisecond)
 }
 
-// next is when there will be something to do.
+// next returns when work will next be due.
 func (n *Node) next() time.Duration {
 	next := n.renewAt
 	switch {
@@ -281,7 +278,7 @@ func (n *Node) next() time.Duration {
 
 func (n *Node) do(e Effect) { n.out = append(n.out, e) }
 
-// warn tells the operator, once as long as nothing else is told.
+// warn emits a warning unless it repeats the previous one.
 func (n *Node) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); text != n.warned {
 		n.warned = text
@@ -289,10 +286,10 @@ func (n *Node) warn(format string, args ...any) {
 	}
 }
 
-// install goes by a newer view.
+// install installs a newer view.
 func (n *Node) install(v *View) {
 	if n.view != nil && v.Epoch <= n.view.Epoch {
-		n.do(Violated{fmt.Sprintf("epoch %d would follow %d", v.Epoch, n.view.Epoch)})
+		n.do(Violated{fmt.Sprintf("attempted to install epoch %d after epoch %d", v.Epoch, n.view.Epoch)})
 		return
 	}
 	if !v.Has(n.config.Self.ID) {
@@ -300,7 +297,7 @@ func (n *Node) install(v *View) {
 		return
 	}
 	if n.inherited = max(n.inherited, n.leasedUntil()); n.leased() {
-		n.record.torn = false // with a lease, this is the view that others follow
+		n.record.torn = false // the node had a lease, so the other members follow this view too
 	}
 	n.view, n.made = v, n.now
 	n.grantor.Install(n.p, v.Stamp)
@@ -317,9 +314,8 @@ func (n *Node) install(v *View) {
 	n.do(Installed{v})
 }
 
-// evict ends the node's part. It tells the council, which may need to know that
-// one more has left the view before; unless it has left that for another view,
-// and counts there.
+// evict ends this incarnation. It notifies v's monitors, which may need its vote to seal
+// v. It does not if v is a fork, because its vote then belongs to the other branch.
 func (n *Node) evict(v *View) {
 	n.evicted = true
 	n.do(Evicted{v})
@@ -331,20 +327,20 @@ func (n *Node) evict(v *View) {
 	}
 }
 
-// seal starts to find out whether the view is sealed: whether a majority of the
-// grantors of the view before have installed it. They grant nothing in the view
-// before any more, and refuse any other made of it.
+// seal starts counting the previous view's voters that have installed this view. A
+// majority seals it, because those voters no longer grant leases in the previous view and
+// reject any other successor of it.
 func (n *Node) seal() {
 	n.moved = n.moved[:0]
 	if len(n.view.Previous) == 0 {
 		n.lease.Seal(n.now)
 	}
 	n.hasMoved(n.config.Self.ID)
-	n.hasMoved(StoreGrantor) // it shows the view
+	n.hasMoved(StoreGrantor) // the store already holds the view
 }
 
-// hasMoved takes note of a node that has installed the view, or will never install
-// any other made of the one before.
+// hasMoved records that a node has installed this view, or will never install another
+// successor of the previous view.
 func (n *Node) hasMoved(id string) {
 	if n.lease.Sealed() || !slices.Contains(n.view.Previous, id) || slices.Contains(n.moved, id) {
 		return
@@ -354,10 +350,10 @@ func (n *Node) hasMoved(id string) {
 	}
 }
 
-// look takes note of whether the node has a lease.
+// look updates the state that depends on whether the node has a lease.
 func (n *Node) look() {
 	if n.now >= n.made+n.p.Outlast(n.p.Store) {
-		n.lease.Seal(n.now) // nobody has fresh evidence of the view before
+		n.lease.Seal(n.now) // every confirmation of the previous view has expired
 	}
 	n.haveMoved()
 	leasing := n.leased()
@@ -374,8 +370,8 @@ func (n *Node) look() {
 	n.leasing = leasing
 }
 
-// slept makes void what was granted before the clock stood still, and sets right
-// what the node takes for the time of day.
+// slept invalidates the grants received before a suspension and corrects the node's
+// estimate of the wall clock.
 func (n *Node) slept(d time.Duration) {
 	n.config.Started += uint64(max(0, d.Milliseconds()))
 	n.doubt = n.now + n.p.doubt()
@@ -390,8 +386,8 @@ func (n *Node) slept(d time.Duration) {
 	n.renewAt, n.inherited = n.now, never
 }
 
-// millis is the wall clock as far as this node knows it. It is bounded, because
-// a clock far in the future would use up the epochs.
+// millis returns the estimated wall clock time in Unix milliseconds. It is capped so that
+// a clock set far in the future cannot exhaust the epochs.
 func (n *Node) millis() uint64 {
 	return min(n.config.Started, 1<<50) + uint64(n.now.Milliseconds())
 }

@@ -2,27 +2,27 @@ package sealedview
 
 import "time"
 
-// claim is what a node knows and does about an override: the way out when a
-// majority of the grantors is gone at once, so that no removal can go on, or all
-// members are. The intent stands in the store until nobody can have fresh
-// evidence of any view any more; then whoever is left goes on. Who has a lease
-// takes the intent back.
+// claim is a node's override state. An override recovers from losing a majority of the
+// voters at once, which makes normal removal impossible, or from losing every member. A
+// survivor writes an intent to the store, waits until every view confirmation must have
+// expired, and then forces a new view. A member that still has a quorum cancels the
+// intent.
 type claim struct {
-	intent   string        // that stands; "" if none does
-	standing time.Duration // since then, or longer, as this node and those before it have seen
-	met      time.Duration // since then as this node has seen
-	hoped    time.Duration // when this member was hopeful last
-	hoping   time.Duration // since when it is
-	since    time.Duration // a joiner has had no sign of a member since then
-	nonce    string        // of the record it saw then
-	attempts int           // intents in vain, for pauses that grow
-	told     time.Duration // when progress was told last
-	own      string        // the intent that this node declared last
-	fought   string        // the cluster whose record was overwritten
+	intent   string        // the pending intent, or ""
+	standing time.Duration // pending at least since this time, including time that other nodes observed
+	met      time.Duration // when this node first saw the intent
+	hoped    time.Duration // when hopeful was last true
+	hoping   time.Duration // when hopeful last became true
+	since    time.Duration // for a joiner, the last sign of a live member
+	nonce    string        // the nonce of the last record seen
+	attempts int           // intents declared without success, for backoff
+	told     time.Duration // when progress was last reported
+	own      string        // the last intent that this node declared
+	fought   string        // the ID of another cluster whose record this node overwrote
 }
 
-// observe takes note of an intent, or that none stands. One that was taken back
-// and stands again is another.
+// observe records the pending intent, if any. An intent that is canceled and declared
+// again counts as a new one.
 func (n *Node) observe(v *View) {
 	c := &n.claim
 	if v.Override != "" && v.Override != c.intent && (n.p.keeps(sameIntent) || c.standing == 0) {
@@ -37,7 +37,7 @@ func (n *Node) observe(v *View) {
 	}
 }
 
-// override declares, takes back or carries out an override, whichever is due.
+// override declares, cancels or executes an override, as appropriate.
 func (n *Node) override() {
 	switch {
 	case n.view != nil && n.hopeful() && n.claim.intent == "":
@@ -45,9 +45,9 @@ func (n *Node) override() {
 	case n.evicted || n.busy() || n.record.stale || n.leave == drained || n.now-n.record.contact > n.p.Lease:
 	case n.unopposed():
 		if v := n.record.view; n.view == nil {
-			n.warn("the processes of the %d members of epoch %d have ended; going on without them", len(v.Members), v.Epoch)
+			n.warn("the processes of all %d members of epoch %d have exited; taking over", len(v.Members), v.Epoch)
 		}
-		n.force("its process has ended")
+		n.force("its process exited")
 	case n.claim.intent == "":
 		n.declare()
 	case n.hopeful():
@@ -57,15 +57,15 @@ func (n *Node) override() {
 	}
 }
 
-// hopeful reports whether there is a way without an override: the store shows the
-// installed view, that is sealed, and a majority of its grantors is there. Those who go
-// by an older view do not count: they may be unable to follow. Who is hopeful takes back
-// what others declare; that is always safe.
+// hopeful reports whether the cluster can recover without an override: the store holds
+// the installed view, the view is sealed, and a majority of its voters is responsive.
+// Voters on an older view do not count, because they may be unable to follow. A hopeful
+// member cancels other nodes' intents, which is always safe.
 func (n *Node) hopeful() bool {
 	return n.view != nil && n.undisputed() && n.lease.Sealed() && n.most(func(p *peer) bool { return !p.behind })
 }
 
-// declare writes the intent, if there has been no hope for long.
+// declare writes an intent once normal recovery has been impossible for long enough.
 func (n *Node) declare() {
 	patience := n.p.patience() << min(n.claim.attempts, 4)
 	v := n.record.view
@@ -73,15 +73,15 @@ func (n *Node) declare() {
 		if v == nil || n.now-n.claim.since < patience {
 			return
 		}
-		n.warn("no member of the view of epoch %d answers; taking its place in %v unless one does", v.Epoch, n.p.Stale().Round(time.Second))
+		n.warn("no member of epoch %d is responding; taking over in %v unless one responds", v.Epoch, n.p.Stale().Round(time.Second))
 	} else {
 		if n.leased() || n.now-max(n.served, n.claim.hoped) < patience+n.turn() || n.record.garbled {
 			return
 		}
 		if v == nil || v.Epoch < n.view.Epoch {
-			v = n.view // the store has lost it: it comes back with the intent
+			v = n.view // the store lost the view, so restore it along with the intent
 		}
-		n.warn("no majority of the grantors %v of epoch %d for %v; going on without it in %v",
+		n.warn("no quorum of voters %v in epoch %d for %v; overriding in %v",
 			v.Grantors(), v.Epoch, (n.now - n.served).Round(time.Second), n.p.Stale().Round(time.Second))
 	}
 	n.claim.attempts++
@@ -90,8 +90,7 @@ func (n *Node) declare() {
 	n.write(v.amended(nonce, func(v *View) { v.Override, v.Stood = nonce, 0 }))
 }
 
-// carryOut goes on without those who are gone, once the intent has stood for
-// long enough.
+// carryOut executes the override once the intent has been pending for long enough.
 func (n *Node) carryOut() {
 	v := n.record.view
 	if v == nil || v.Override == "" || v.Override != n.claim.intent {
@@ -102,13 +101,13 @@ func (n *Node) carryOut() {
 		n.keepCount()
 		return
 	}
-	n.force("most of those who vote were gone")
+	n.force("a majority of the voters was lost")
 }
 
-// left is how long the intent has yet to stand. What others have seen of that
-// counts, but for the last of it: a store that came back from a backup may show an
-// intent that was taken back long ago, and those who did so need the time to do it
-// again. A node that is no member carries out another's a little later.
+// left returns how much longer the intent must remain pending. Time observed by other
+// nodes counts, but this node must observe the final part itself. A restored backup may
+// contain an intent that was canceled long ago, and the members need time to cancel it
+// again. A joiner waits slightly longer for another node's intent than for its own.
 func (n *Node) left() time.Duration {
 	wait := n.p.Stale()
 	if !n.p.keeps(overrideWait) {
@@ -123,8 +122,8 @@ func (n *Node) left() time.Duration {
 	return end - n.now
 }
 
-// keepCount writes down now and then for how long the intent has stood, so that
-// whoever comes after this process need not wait for that again.
+// keepCount periodically stores how long the intent has been pending, so that a restarted
+// process can resume the wait.
 func (n *Node) keepCount() {
 	v := n.record.view
 	if stood := n.now - n.claim.standing; stood-v.Stood >= n.p.patience() {
@@ -132,8 +131,8 @@ func (n *Node) keepCount() {
 	}
 }
 
-// Takeover is how long this node, which is no member yet, has to wait before it can
-// go on without the members that are gone; 0 if it does not wait for that.
+// Takeover returns how much longer this joining node must wait before it can override
+// unresponsive members, or 0 if it is not waiting for an override.
 func (n *Node) Takeover(now time.Duration) time.Duration {
 	if n.view != nil || n.evicted || n.claim.intent == "" {
 		return 0
@@ -141,7 +140,7 @@ func (n *Node) Takeover(now time.Duration) time.Duration {
 	return max(n.left()-(now-n.now), 1)
 }
 
-// force makes a view of those who are left, for that reason.
+// force writes a view of the survivors, and records reason for the members that it drops.
 func (n *Node) force(reason string) {
 	v := n.record.view
 	next := v.next(n.survivors(v), n.nonce(), n.millis())
@@ -159,7 +158,7 @@ func (n *Node) force(reason string) {
 	n.write(next)
 }
 
-// survivors are the members that this node hears, itself, and who can join.
+// survivors returns this node, the responsive members and the admissible joiners.
 func (n *Node) survivors(v *View) []Member {
 	if n.view == nil {
 		return []Member{n.config.Self}
@@ -174,10 +173,10 @@ func (n *Node) survivors(v *View) []Member {
 	return n.withJoiners(v.without(gone...))
 }
 
-// progress tells now and then how long an override has to wait.
+// progress periodically reports the remaining override wait.
 func (n *Node) progress(left time.Duration) {
 	if n.now-n.claim.told >= 10*time.Second {
 		n.claim.told = n.now
-		n.warn("an override of epoch %d stands; going on in %v", n.record.view.Epoch, left.Round(time.Second))
+		n.warn("an override of epoch %d is pending; taking over in %v", n.record.view.Epoch, left.Round(time.Second))
 	}
 }

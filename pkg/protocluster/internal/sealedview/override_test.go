@@ -14,12 +14,12 @@ func TestOverride_GoesOnWithoutAMajority(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.crash("a", "b")
-	took := s.until("c goes on alone", func() bool { return s.members() == "c" && s.serves("c") })
+	took := s.until("c serves alone", func() bool { return s.members() == "c" && s.serves("c") })
 	if took < s.params.Store {
-		t.Errorf("an override after %v, in which others may still have had evidence", took)
+		t.Errorf("override after %v, when other members' view confirmations could still be valid", took)
 	}
 	if !s.view.Forced {
-		t.Errorf("the view was not made by an override: %+v", s.view)
+		t.Errorf("view is not forced: %+v", s.view)
 	}
 }
 
@@ -31,27 +31,27 @@ func TestOverride_TakenBackByWhoHasAMajority(t *testing.T) {
 	s.until("c declares an override", func() bool { return s.view.Override != "" })
 	s.advance(time.Second)
 	s.heal([]string{"a", "b"}, "store")
-	s.until("it is taken back", func() bool { return s.view.Override == "" })
+	s.until("the override is canceled", func() bool { return s.view.Override == "" })
 	s.until("c is removed", func() bool { return s.members() == "a, b" })
 	if s.view.Forced || !s.onOneView("a", "b") {
-		t.Errorf("forced %t, a and b serve %t", s.view.Forced, s.onOneView("a", "b"))
+		t.Errorf("Forced = %t, a and b serve = %t, want false, true", s.view.Forced, s.onOneView("a", "b"))
 	}
 }
 
-// Nobody has fresh evidence under an intent, so who cannot reach the store stops
-// in time.
+// A pending intent prevents view confirmations, so members that cannot reach the store
+// stop before the override.
 func TestOverride_WhoIsOverriddenHasStopped(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.cut([]string{"c"}, "a", "b")
 	s.cut([]string{"a", "b"}, "store")
-	s.until("c goes on alone", func() bool { return s.members() == "c" })
+	s.until("c serves alone", func() bool { return s.members() == "c" })
 	if s.serves("a") || s.serves("b") {
-		t.Errorf("a serves %t, b serves %t after the override", s.serves("a"), s.serves("b"))
+		t.Errorf("after the override, a serves = %t, b serves = %t, want neither", s.serves("a"), s.serves("b"))
 	}
 }
 
-// An intent that the store has lost with the record has to be declared anew.
+// If the record is deleted, the intent must be declared again and the wait restarts.
 func TestOverride_GoesOnAfterTheRecordIsDeleted(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
@@ -59,15 +59,15 @@ func TestOverride_GoesOnAfterTheRecordIsDeleted(t *testing.T) {
 	s.until("a declares an override", func() bool { return s.view.Override != "" })
 	deleted := s.now
 	s.put(nil)
-	s.until("a goes on alone", func() bool { return s.members() == "a" && s.serves("a") })
+	s.until("a serves alone", func() bool { return s.members() == "a" && s.serves("a") })
 	if waited := s.now - deleted; waited < s.params.Store {
-		t.Errorf("an override %v after the record with the first intent was deleted", waited)
+		t.Errorf("override only %v after the first intent was deleted", waited)
 	}
 }
 
-// Of two views made of the same one, which the store has shown one after the other, the
-// council goes by the one that is lost. Whoever goes by the other hears all of them, but
-// they cannot follow: so it lets them go on with an override.
+// The store holds two forks in turn, and the monitors install the one that is then lost.
+// A member on the other fork hears from all of them, but they cannot follow it, so it
+// must not cancel their override.
 func TestOverride_NobodyHopesForThoseWhoCannotFollow(t *testing.T) {
 	s := newStage(t)
 	council := []string{"a", "b", "c", "d", "e"}
@@ -84,7 +84,7 @@ func TestOverride_NobodyHopesForThoseWhoCannotFollow(t *testing.T) {
 	s.cut([]string{"f"}, "store")
 	s.put(lost)
 	s.tell()
-	s.until("the council goes by one", func() bool { return s.onOneView(council...) })
+	s.until("the monitors install one fork", func() bool { return s.onOneView(council...) })
 	s.cut(council, "store")
 	for _, id := range council {
 		s.cut([]string{id}, council...)
@@ -93,13 +93,13 @@ func TestOverride_NobodyHopesForThoseWhoCannotFollow(t *testing.T) {
 	s.heal([]string{"f"}, "store")
 	s.put(kept)
 	s.tell()
-	s.until("f goes by the other", func() bool { return s.player("f").View().Stamp == kept.Stamp })
+	s.until("f installs the other fork", func() bool { return s.player("f").View().Stamp == kept.Stamp })
 	s.advance(s.params.Outlast(s.params.Store))
 	for _, id := range council {
 		s.heal([]string{id}, append(council, "store", "f")...)
 	}
-	took := s.until("all are on one view", func() bool { return s.onOneView(append(council, "f")...) })
+	took := s.until("all nodes serve in the same view", func() bool { return s.onOneView(append(council, "f")...) })
 	if most := s.params.Stale() + 20*s.params.Lease; took > most {
-		t.Errorf("it takes %v, want %v at most", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 }

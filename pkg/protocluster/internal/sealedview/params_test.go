@@ -14,7 +14,7 @@ func TestParams_Defaults(t *testing.T) {
 		t.Error(err)
 	}
 	if got := p.Term().Round(time.Millisecond); got != 960*time.Millisecond {
-		t.Errorf("Term = %v, want 960ms: T1 for a lease of 1s", got)
+		t.Errorf("Term = %v, want 960ms for a 1s lease", got)
 	}
 	if p.Outlast(time.Second) < time.Second*101/99 || p.Stale() <= p.Fresh() {
 		t.Errorf("Outlast(1s) = %v, Stale = %v, Fresh = %v", p.Outlast(time.Second), p.Stale(), p.Fresh())
@@ -23,9 +23,9 @@ func TestParams_Defaults(t *testing.T) {
 
 func TestParams_CheckNamesAllFaults(t *testing.T) {
 	err := sealedview.Params{Drift: 1, Margin: -1, Suspect: time.Hour, Lease: time.Second}.Check()
-	for _, want := range []string{"drift of 1", "negative", "at least 1ms", "suspected after 1h", "settled after 0s", "two leases (2s)"} {
+	for _, want := range []string{"drift 1", "negative", "at least 1ms", "suspicion timeout 1h", "settle time 0s", "two leases (2s)"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Check = %v, want it to say %q", err, want)
+			t.Errorf("Check = %v, want an error containing %q", err, want)
 		}
 	}
 }

@@ -2,23 +2,23 @@ package sealedview
 
 import "time"
 
-// peer is what a node knows of another member of its view.
+// peer is a node's state for another member of its view.
 type peer struct {
 	*Member
-	heard   time.Duration // the last sign of life
-	fit     time.Duration // the last that came with a lease
+	heard   time.Duration // when its last message arrived
+	fit     time.Duration // when it last reported having a lease
 	barrier outgoing
-	relay   outgoing // of the barriers of others
+	relay   outgoing // other members' barriers to relay to it
 
-	chosen    bool          // as a grantor, to be asked in this round
-	spares    bool          // it takes an answer for a renewal
-	asked     time.Duration // when it asked last for an answer
-	pushed    time.Duration // when the installed view was last handed on to it
-	behind    bool          // it went by an older view when it was heard last
+	chosen    bool          // it is a voter to ask in this round
+	spares    bool          // it accepts a Grant as a heartbeat
+	asked     time.Duration // when it last requested a grant
+	pushed    time.Duration // when the installed view was last pushed to it
+	behind    bool          // its last message named an older view
 	inCouncil bool
 }
 
-// meet gets to know the members of a view that is being installed.
+// meet rebuilds the peer state for a view that is being installed.
 func (n *Node) meet(v *View) {
 	known := n.peers
 	n.peers = make(map[string]*peer, len(v.Members))
@@ -50,7 +50,7 @@ func (n *Node) meet(v *View) {
 	}
 }
 
-// silent is for how long nothing was heard of a peer; for ever if it has ended.
+// silent returns the time since p's last message, or maxTime if p has exited.
 func (n *Node) silent(p *peer) time.Duration {
 	if n.ended.ids[p.ID] {
 		return maxTime
@@ -58,8 +58,7 @@ func (n *Node) silent(p *peer) time.Duration {
 	return n.now - p.heard
 }
 
-// unfit is for how long a peer has said that it has no lease while this node
-// had one.
+// unfit returns how long p has lacked a lease while this node has had one.
 func (n *Node) unfit(p *peer) time.Duration {
 	if !n.leasing {
 		return 0
@@ -67,17 +66,18 @@ func (n *Node) unfit(p *peer) time.Duration {
 	return n.now - max(p.fit, n.gained)
 }
 
-// overdue is for how long a peer is to be accused. One that is heard and yet
-// gets no lease cannot hear, or is stuck in a view that the store lost; or it is
-// new, and has to read the store for a while.
+// overdue returns how long p has been suspect, or a negative duration if it is not. A
+// responsive peer that cannot get a lease is also suspect, since it either cannot receive
+// or is stuck in a view that the store lost. The grace period allows a new member to wait
+// for the store to settle.
 func (n *Node) overdue(p *peer) time.Duration {
 	grace := n.p.Outlast(n.p.Settle) + 2*n.p.Renew + n.p.Suspect
 	return max(n.silent(p)-n.p.Suspect, n.unfit(p)-grace)
 }
 
-// accuses reports whether a peer should be taken out of the view. A node that
-// was late itself, or that hears no majority, accuses nobody. Where the store
-// alone votes, who hears no majority of the council leaves it time to go first.
+// accuses reports whether this node thinks that p should be removed. A node that was
+// itself late, or that cannot hear a majority of the voters, accuses no one. In Store
+// mode, a node that cannot hear a majority of the monitors gives them time to act first.
 func (n *Node) accuses(p *peer) bool {
 	late := n.overdue(p)
 	if late < 0 || n.now < n.doubt || !n.hearsMajority() {
@@ -86,8 +86,8 @@ func (n *Node) accuses(p *peer) bool {
 	return n.view.Mode != Store || n.hearsCouncil() || late >= n.p.patience()
 }
 
-// hearsCouncil reports whether a majority of the council was heard lately. Of two
-// members, one is enough.
+// hearsCouncil reports whether a majority of the monitors is responsive. With two
+// monitors, one is enough.
 func (n *Node) hearsCouncil() bool {
 	size, heard := len(n.council), 0
 	if n.inCouncil {
@@ -101,10 +101,10 @@ func (n *Node) hearsCouncil() bool {
 	return size <= 2 || heard >= Quorum(size)
 }
 
-// hearsMajority reports whether a majority of the grantors was heard lately.
+// hearsMajority reports whether a majority of the voters is responsive.
 func (n *Node) hearsMajority() bool { return n.most(func(*peer) bool { return true }) }
 
-// most reports whether a majority of the grantors was heard lately, and is as it should be.
+// most reports whether a majority of the voters is responsive and satisfies fit.
 func (n *Node) most(fit func(*peer) bool) bool {
 	heard := 0
 	for _, id := range n.lease.voters {
@@ -119,8 +119,7 @@ func (n *Node) most(fit func(*peer) bool) bool {
 	return heard >= Quorum(len(n.lease.voters))
 }
 
-// turn is how long this node lets those before it act: the older members that
-// it hears.
+// turn returns how long this node defers to the responsive older members before it acts.
 func (n *Node) turn() time.Duration {
 	rank := 0
 	self := n.view.index(n.config.Self.ID)
@@ -132,13 +131,13 @@ func (n *Node) turn() time.Duration {
 	return time.Duration(rank) * n.config.Stagger
 }
 
-// receive takes in a message and reports whether there may be something to do
-// at once. Only members of the installed view have a say.
+// receive handles a message and reports whether it may have made other work due. Only
+// members of the installed view can affect leases and removals.
 func (n *Node) receive(from *Member, m Message) bool {
 	if _, ok := m.(Knock); ok {
 		return n.knocked(from)
 	}
-	if n.view == nil { // somebody knows of this node: it may be a member by now
+	if n.view == nil { // the sender knows this node, which may therefore have been admitted
 		n.record.wanted, n.claim.since = true, n.now
 		return false
 	}
@@ -155,7 +154,7 @@ func (n *Node) receive(from *Member, m Message) bool {
 	p := n.peers[from.ID]
 	if p == nil {
 		if r, ok := m.(Renew); ok && r.View.Epoch < n.view.Epoch {
-			n.pushTo(from) // it has not heard yet that it is gone
+			n.pushTo(from) // the sender has not learned of its removal yet
 		} else {
 			n.record.wanted = true
 		}
@@ -165,14 +164,14 @@ func (n *Node) receive(from *Member, m Message) bool {
 	return n.hear(p, m)
 }
 
-// hear takes in what a member says.
+// hear handles a message from a member.
 func (n *Node) hear(p *peer, m Message) bool {
 	switch m := m.(type) {
 	case Renew:
 		if m.Serves {
 			p.fit = n.now
 		} else if n.now-n.lease.evidence > n.p.Renew {
-			n.record.wanted = true // it may need newer evidence, and not get it itself
+			n.record.wanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
 		n.know(p, m.View)
 		if p.spares = m.Spares; !m.Idle {
@@ -207,8 +206,8 @@ func (n *Node) hear(p *peer, m Message) bool {
 	return false
 }
 
-// know takes note of the view that a member has installed, and sees to it that
-// the one who is behind catches up. A newer view is only believed when seen.
+// know records p's installed view and brings whichever side is behind up to date. A newer
+// view is installed only after it has been read or pushed.
 func (n *Node) know(p *peer, view Stamp) {
 	switch {
 	case view == n.view.Stamp:
@@ -217,15 +216,15 @@ func (n *Node) know(p *peer, view Stamp) {
 		n.record.wanted = true
 	default:
 		p.behind = true
-		if n.now-p.pushed >= n.p.Renew/2 { // it may be under way
+		if n.now-p.pushed >= n.p.Renew/2 { // an earlier push may be in flight
 			p.pushed = n.now
 			n.pushTo(p.Member)
 		}
 	}
 }
 
-// caughtUp takes note that a member goes by the installed view. If it could not grant this
-// node its lease before, it is asked again at once.
+// caughtUp records that p has installed the current view. If p was behind and this node
+// has no lease, it renews immediately.
 func (n *Node) caughtUp(p *peer) {
 	n.hasMoved(p.ID)
 	if p.behind && !n.leasing {
@@ -234,17 +233,17 @@ func (n *Node) caughtUp(p *peer) {
 	p.behind = false
 }
 
-// pushTo hands the installed view on.
+// pushTo sends the installed view to m.
 func (n *Node) pushTo(m *Member) { n.do(Send{m, Push{n.view}}) }
 
-// pushed takes in a view from a member, who has installed it.
+// pushed handles a Push.
 func (n *Node) pushed(from *Member, v *View) {
 	switch {
 	case v != nil && v.Stamp == n.view.Stamp:
 		if p := n.peers[from.ID]; p != nil {
 			n.caughtUp(p)
 		}
-		n.hasMoved(from.ID) // or has left, which is as good
+		n.hasMoved(from.ID) // a removed voter also counts toward sealing
 	case v == nil || !n.view.Has(from.ID) || v.Cluster != n.view.Cluster || v.Check() != nil:
 		n.record.wanted = true
 	case n.follows(v):

@@ -1,30 +1,30 @@
 package sealedview
 
-// protection is a set of the protocol's rules. Tests switch rules off, one at a
-// time, to see that the simulator notices; nothing else can.
+// protection is a set of safety rules. Tests disable them one at a time to check that the
+// simulator detects the resulting violations. Production code cannot disable them.
 type protection uint32
 
 const (
-	leaseWait     protection = 1 << iota // R1: promises have run out before a member is removed
-	exclusion                            // R1: a grantor grants nothing to whom it has excluded
-	sameView                             // grants are for one view
-	majority                             // of the grantors
-	leaseCheck                           // to serve takes a lease
-	barriers                             // to activate takes barriers
-	allBarriers                          // of all earlier owners, not of the last one alone
-	oldLeases                            // R2, R3: leases of the views before have run out
-	sealing                              // a lease takes a sealed view
+	leaseWait     protection = 1 << iota // R1: grants must expire before a member is removed
+	exclusion                            // R1: a voter grants nothing to a member that it has excluded
+	sameView                             // a grant is valid in only one view
+	majority                             // a lease needs a majority of the voters
+	leaseCheck                           // serving requires a lease
+	barriers                             // activation requires barriers
+	allBarriers                          // barriers are needed from all earlier owners, not just the last
+	oldLeases                            // R2, R3: leases from earlier views must have expired
+	sealing                              // a lease requires a sealed view
 	overrideWait                         // an override waits for T_store
-	freshness                            // to serve takes fresh evidence of the store
-	overrideHides                        // a record with an override is no evidence
-	noForks                              // a view that does not descend from the installed one is refused
-	settling                             // the store's word counts after a while
-	fromSending                          // a lease counts from when it was asked for
-	keptPromises                         // promises outlive their view
-	leasedRestore                        // only a member with a lease writes its view back
-	sameIntent                           // an override that was taken back does not count
-	allEnded                             // an override goes at once only if all who are left out have ended
+	freshness                            // serving requires a recent view confirmation
+	overrideHides                        // a record with a pending override does not confirm the view
+	noForks                              // a view must descend from the installed one
+	settling                             // the store is trusted only after Params.Settle
+	fromSending                          // a lease is measured from when it was requested
+	keptPromises                         // a voter honors its grants across view changes
+	leasedRestore                        // only a member with a lease may restore its view
+	sameIntent                           // a canceled override does not count toward the next
+	allEnded                             // an override skips its wait only if all dropped members have exited
 )
 
-// keeps reports whether a rule is in force.
+// keeps reports whether a rule is enabled.
 func (p *Params) keeps(rule protection) bool { return p.without&rule == 0 }

@@ -9,9 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/sim"
 )
 
-// Each rule that is switched off is missed by the simulator: in some seed, of few,
-// a promise is broken. Where it takes many seeds, those from first on are known to
-// have one; the rest is there for the day on which a seed does something else.
+// Disabling any rule makes the simulator find a violation within 100 seeds. Where
+// violations are rare, first is near a seed that is known to fail. The remaining seeds
+// are a margin in case a change to the simulator alters what each seed does.
 func TestProtections_AreMissed(t *testing.T) {
 	rows := []struct {
 		rule    string
@@ -33,18 +33,17 @@ func TestProtections_AreMissed(t *testing.T) {
 		{rule: "override hides", profile: sim.Majority, first: 63},
 		{rule: "settling", profile: sim.Backup, first: 6},
 		{rule: "from sending", profile: sim.Faults, first: 1},
-		// A lease of this view ends with the promises made in it, one of an
-		// older view when this one has been sealed for the time of a lease:
-		// so that promises outlive their view is a second line of defence.
-		// The referee asks for it by itself.
+		// Honoring grants across views is a second line of defense: R1 already covers
+		// leases in this view, and R3 covers older ones. The checker therefore tests this
+		// rule directly.
 		{rule: "kept promises", profile: sim.Faults, first: 1},
-		// What a member without a lease writes back can never be sealed, if
-		// others have gone on; but they and it go on overwriting each other.
+		// A view restored without a lease can never be sealed if the others have moved
+		// on, so safety holds. However, the two sides keep overwriting each other.
 		{rule: "leased restore", mode: sim.Liveness, profile: sim.Backup, first: 120},
 		{rule: "same intent", profile: sim.Majority, first: 1},
 		{rule: "all ended", profile: sim.Majority, first: 1},
-		// "no forks" takes more than a store that goes back, and a member
-		// that missed all: TestFork_OnlyOneOfTwoViewsIsSealed leads there.
+		// Violating "no forks" needs a more specific scenario than the simulator finds.
+		// See TestFork_OnlyOneOfTwoViewsIsSealed.
 	}
 	rules := sealedview.Protections()
 	tested := []string{"no forks"}
@@ -62,10 +61,10 @@ func TestProtections_AreMissed(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("without it %d seeds from %d on keep the promises", c.Seed-row.first, row.first)
+			t.Errorf("no violation in %d seeds starting at %d with the rule disabled", c.Seed-row.first, row.first)
 		})
 	}
 	if missing := slices.DeleteFunc(slices.Sorted(maps.Keys(rules)), func(rule string) bool { return slices.Contains(tested, rule) }); len(missing) > 0 {
-		t.Errorf("nothing shows what the rules %q are for", missing)
+		t.Errorf("rules %q are not tested", missing)
 	}
 }

@@ -8,26 +8,24 @@ import (
 )
 
 const (
-	// maxEpoch keeps a record written by hand from ending the sequence of
-	// epochs.
+	// maxEpoch prevents a hand-edited record from exhausting the epochs.
 	maxEpoch = 1 << 62
-	// maxMembers is more than fit into a value of Consul, half a megabyte.
-	// Nodes keep something for each member, and send to each.
+	// maxMembers is more than fit in a Consul value (512 KiB). The limit is needed
+	// because a node keeps state for every member and sends to each.
 	maxMembers = 4096
-	// maxRecord, in bytes, is as much for each of them as Consul has room for,
-	// and as much again.
+	// maxRecord is the maximum record size in bytes, twice Consul's limit.
 	maxRecord = 1 << 20
 )
 
-// Parse reads a record and checks all that the protocol relies on, so that a
-// record written by hand is refused whole.
+// Parse decodes a record and validates everything that the protocol relies on. An invalid
+// record is rejected as a whole.
 func Parse(data []byte) (*View, error) {
 	if len(data) > maxRecord {
-		return nil, fmt.Errorf("sealedview: the view's record has %d bytes; there are %d at most", len(data), maxRecord)
+		return nil, fmt.Errorf("sealedview: view record is %d bytes long; the limit is %d", len(data), maxRecord)
 	}
 	v := new(View)
 	if err := json.Unmarshal(data, v); err != nil {
-		return nil, fmt.Errorf("sealedview: the view's record is not JSON: %w", err)
+		return nil, fmt.Errorf("sealedview: view record is not valid JSON: %w", err)
 	}
 	if err := v.Check(); err != nil {
 		return nil, err
@@ -35,7 +33,7 @@ func Parse(data []byte) (*View, error) {
 	return v, nil
 }
 
-// Encode is the record as it is stored.
+// Encode validates v and returns its stored form.
 func (v *View) Encode() ([]byte, error) {
 	if err := v.Check(); err != nil {
 		return nil, err
@@ -43,33 +41,33 @@ func (v *View) Encode() ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// Check says all that is wrong with a record.
+// Check returns an error that lists every problem with v.
 func (v *View) Check() error {
 	var faults []error
 	fault := func(wrong bool, format string, args ...any) {
 		if wrong {
-			faults = append(faults, fmt.Errorf("sealedview: the view's record "+format, args...))
+			faults = append(faults, fmt.Errorf("sealedview: view record "+format, args...))
 		}
 	}
 	fault(v.Cluster == "" || v.Nonce == "" || v.Seal == "" || v.Epoch == 0, "lacks its cluster, nonce, seal or epoch")
-	fault(v.Epoch > maxEpoch, "has the epoch %d; there is none above %d", v.Epoch, uint64(maxEpoch))
-	fault(v.Before.Epoch >= max(v.Epoch, 1), "has the epoch %d before its own, %d", v.Before.Epoch, v.Epoch)
-	fault((v.Before.Epoch == 0) != (v.Before.Seal == ""), "names half of the view before")
-	fault(v.Stood < 0, "has an override that has stood for %v", v.Stood)
+	fault(v.Epoch > maxEpoch, "has epoch %d; the limit is %d", v.Epoch, uint64(maxEpoch))
+	fault(v.Before.Epoch >= max(v.Epoch, 1), "has previous epoch %d, which is not less than its epoch %d", v.Before.Epoch, v.Epoch)
+	fault((v.Before.Epoch == 0) != (v.Before.Seal == ""), "has an incomplete stamp for the previous view")
+	fault(v.Stood < 0, "has a negative override age %v", v.Stood)
 	fault(v.Mode != Council && v.Mode != Store, "has an unknown mode %q", v.Mode)
-	fault(len(v.Previous) > councilSize, "names %d grantors of the view before; there are at most %d", len(v.Previous), councilSize)
+	fault(len(v.Previous) > councilSize, "lists %d previous voters; the limit is %d", len(v.Previous), councilSize)
 	fault(len(v.Excluded) > len(v.Members), "excludes %d of %d members", len(v.Excluded), len(v.Members))
-	fault(len(v.Members) > maxMembers, "has %d members; there are at most %d", len(v.Members), maxMembers)
+	fault(len(v.Members) > maxMembers, "has %d members; the limit is %d", len(v.Members), maxMembers)
 	if len(v.Members) > maxMembers {
-		return errors.Join(faults...) // what is wrong with each would be too much to tell
+		return errors.Join(faults...) // skip per-member errors, which could be very many
 	}
 	seen := make(map[string]bool, len(v.Members))
 	for i := range v.Members {
 		m := &v.Members[i]
-		fault(m.ID == "" || m.ID == StoreGrantor || m.Address == "", "has a member without id or address")
+		fault(m.ID == "" || m.ID == StoreGrantor || m.Address == "", "has a member without a valid ID or address")
 		fault(seen[m.ID], "has member %q twice", m.ID)
-		fault(m.State != Active && m.State != Leaving, "has member %q in the unknown state %q", m.ID, m.State)
-		fault(m.Weight < 0 || math.IsNaN(m.Weight) || math.IsInf(m.Weight, 0), "has member %q with the weight %v", m.ID, m.Weight)
+		fault(m.State != Active && m.State != Leaving, "has member %q in unknown state %q", m.ID, m.State)
+		fault(m.Weight < 0 || math.IsNaN(m.Weight) || math.IsInf(m.Weight, 0), "has member %q with invalid weight %v", m.ID, m.Weight)
 		seen[m.ID] = true
 	}
 	return errors.Join(faults...)

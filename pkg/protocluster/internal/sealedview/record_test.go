@@ -21,7 +21,7 @@ func exampleView() *sealedview.View {
 	}
 }
 
-// A record as the first release wrote it is read, and written again as it was.
+// A record from the first release round-trips unchanged.
 func TestParse_ReadsTheFirstRelease(t *testing.T) {
 	const record = `{"cluster":"ABC","epoch":1700000000000,"seal":"a-7","nonce":"a-8","revision":12,"mode":"council","members":[` +
 		`{"id":"a","address":"10.0.0.1:4040","kinds":["cart","user"],"strict":["cart"],"weight":2,"state":"up"},` +
@@ -32,7 +32,7 @@ func TestParse_ReadsTheFirstRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	if data, err := v.Encode(); err != nil || string(data) != record {
-		t.Errorf("it is written as\n%s, %v; want\n%s", data, err, record)
+		t.Errorf("Encode =\n%s, %v; want\n%s", data, err, record)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestParse_ReadsWhatEncodeWrites(t *testing.T) {
 		t.Errorf("Parse(%s) = %+v, %v, want %+v", data, got, err, want)
 	}
 	if len(data) > 200*len(want.Members)+400 {
-		t.Errorf("%d bytes for two members: a thousand would not fit into a value of Consul", len(data))
+		t.Errorf("two members take %d bytes, so 1,000 would not fit in a Consul value", len(data))
 	}
 }
 
@@ -58,15 +58,15 @@ func TestParse_RefusesARecordWhole(t *testing.T) {
 	}{
 		{"lacks its cluster", func(v *sealedview.View) { v.Cluster = "" }},
 		{"lacks its cluster, nonce, seal or epoch", func(v *sealedview.View) { v.Epoch, v.Before = 0, sealedview.Stamp{} }},
-		{"none above", func(v *sealedview.View) { v.Epoch = 1<<64 - 1 }},
-		{"before its own", func(v *sealedview.View) { v.Before.Epoch = v.Epoch }},
-		{"half of the view before", func(v *sealedview.View) { v.Before.Seal = "" }},
+		{"the limit is 4611686018427387904", func(v *sealedview.View) { v.Epoch = 1<<64 - 1 }},
+		{"not less than its epoch", func(v *sealedview.View) { v.Before.Epoch = v.Epoch }},
+		{"incomplete stamp", func(v *sealedview.View) { v.Before.Seal = "" }},
 		{"unknown mode", func(v *sealedview.View) { v.Mode = "anarchy" }},
-		{"at most 5", func(v *sealedview.View) { v.Previous = make([]string, 6) }},
-		{"without id or address", func(v *sealedview.View) { v.Members[0].Address = "" }},
-		{"without id or address", func(v *sealedview.View) { v.Members[0].ID = sealedview.StoreGrantor }},
+		{"the limit is 5", func(v *sealedview.View) { v.Previous = make([]string, 6) }},
+		{"without a valid ID or address", func(v *sealedview.View) { v.Members[0].Address = "" }},
+		{"without a valid ID or address", func(v *sealedview.View) { v.Members[0].ID = sealedview.StoreGrantor }},
 		{`"a" twice`, func(v *sealedview.View) { v.Members[1].ID = "a" }},
-		{"5000 members; there are at most 4096", func(v *sealedview.View) { v.Members = make([]sealedview.Member, 5000) }},
+		{"5000 members; the limit is 4096", func(v *sealedview.View) { v.Members = make([]sealedview.Member, 5000) }},
 		{"excludes 3 of 2 members", func(v *sealedview.View) { v.Excluded = []string{"a", "b", "c"} }},
 		{"unknown state", func(v *sealedview.View) { v.Members[1].State = "" }},
 		{"weight -1", func(v *sealedview.View) { v.Members[1].Weight = -1 }},
@@ -76,19 +76,19 @@ func TestParse_RefusesARecordWhole(t *testing.T) {
 			v := exampleView()
 			row.change(v)
 			if _, err := v.Encode(); err == nil || !strings.Contains(err.Error(), row.want) {
-				t.Errorf("Encode: %v, want it to say %q", err, row.want)
+				t.Errorf("Encode: %v, want an error containing %q", err, row.want)
 			}
 			data, err := json.Marshal(v)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got, err := sealedview.Parse(data); err == nil || !strings.Contains(err.Error(), row.want) {
-				t.Errorf("Parse = %+v, %v, want an error that says %q", got, err, row.want)
+				t.Errorf("Parse = %+v, %v, want an error containing %q", got, err, row.want)
 			}
 		})
 	}
-	if _, err := sealedview.Parse(make([]byte, 2<<20)); err == nil || !strings.Contains(err.Error(), "1048576 at most") {
-		t.Errorf("Parse of two megabytes: %v, want it to say how many bytes there are at most", err)
+	if _, err := sealedview.Parse(make([]byte, 2<<20)); err == nil || !strings.Contains(err.Error(), "the limit is 1048576") {
+		t.Errorf("Parse of 2 MiB: %v, want an error that states the limit", err)
 	}
 	for _, text := range []string{"", "null", "[]", `{"members": 3}`, "{", `{"epoch": -1}`, `{"epoch": 1e99}`} {
 		if v, err := sealedview.Parse([]byte(text)); err == nil {
@@ -97,9 +97,8 @@ func TestParse_RefusesARecordWhole(t *testing.T) {
 	}
 }
 
-// A record is read from a store that others may write to: whatever it is, Parse
-// returns, and what it accepts is a view that it reads again as the same, and that
-// a node can go by.
+// Records are untrusted input. Parse must never panic, and any view that it accepts must
+// round-trip and be safe to install.
 func FuzzViewRecordJSON(f *testing.F) {
 	data, err := exampleView().Encode()
 	if err != nil {
@@ -113,29 +112,29 @@ func FuzzViewRecordJSON(f *testing.F) {
 		v, err := sealedview.Parse(data)
 		if err != nil {
 			if v != nil {
-				t.Errorf("Parse returns a view and %v", err)
+				t.Errorf("Parse returned both a view and error %v", err)
 			}
 			return
 		}
 		again, err := v.Encode()
 		if err != nil {
-			t.Fatalf("Encode of what was parsed: %v", err)
+			t.Fatalf("Encode of a parsed view: %v", err)
 		}
 		w, err := sealedview.Parse(again)
 		if err != nil {
 			t.Fatalf("Parse(%s): %v", again, err)
 		}
 		if third, _ := w.Encode(); string(third) != string(again) {
-			t.Errorf("a record changes as it is read again: %s, %s", again, third)
+			t.Errorf("round trip changed the record: %s, %s", again, third)
 		}
 		if n := len(v.Grantors()); n > 5 || v.Mode == sealedview.Council && len(v.Members) > 0 && n%2 == 0 {
-			t.Errorf("%d grantors of %d members", n, len(v.Members))
+			t.Errorf("%d voters for %d members", n, len(v.Members))
 		}
 		goBy(t, v)
 	})
 }
 
-// goBy has a node that is no member, and each of the first members, read a record.
+// goBy feeds a record to a non-member and to each of its first three members.
 func goBy(t testing.TB, v *sealedview.View) {
 	t.Helper()
 	selves := []sealedview.Member{{ID: "nobody else", Address: "x:1"}}
@@ -150,7 +149,7 @@ func goBy(t testing.TB, v *sealedview.View) {
 		}
 		n.Step(2e9, sealedview.Tick{})
 		if view := n.View(); view != nil && view.Stamp != v.Stamp && !view.Has(self.ID) {
-			t.Errorf("%q goes by %+v", self.ID, view)
+			t.Errorf("%q installed unexpected view %+v", self.ID, view)
 		}
 	}
 }

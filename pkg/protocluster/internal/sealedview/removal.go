@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// removal is one member's attempt to take another out of the view: it may write
-// the next view once nobody can still hold the target's place.
+// removal is one member's attempt to remove another. It may write the next view once the
+// target can no longer hold a lease.
 type removal struct {
 	target   string
 	view     Stamp
 	voters   []string
-	over     map[string]time.Duration // by voter: when its promise to the target, which it has excluded, has run out
-	shown    bool                     // the store has shown the view since the target was accused
-	seconded bool                     // another member accuses the target as well
+	over     map[string]time.Duration // for each voter that excludes the target, when its grants expire
+	shown    bool                     // the store has confirmed the view since the target was accused
+	seconded bool                     // another member also accuses the target
 	since    time.Duration
 }
 
@@ -21,8 +21,7 @@ func newRemoval(v *View, target string, now time.Duration) *removal {
 	return &removal{target: target, view: v.Stamp, voters: v.Grantors(), over: make(map[string]time.Duration), since: now}
 }
 
-// answer takes note of what a grantor said when it was asked to exclude the
-// target. What the target grants itself is its own affair.
+// answer records a voter's reply to an Exclude. The target's own reply is ignored.
 func (r *removal) answer(p *Params, now time.Duration, from string, a Excluded) {
 	if from == r.target || a.View != r.view || !a.Excluded {
 		return
@@ -33,8 +32,8 @@ func (r *removal) answer(p *Params, now time.Duration, from string, a Excluded) 
 	}
 }
 
-// stored takes note of since when the store, as a grantor, is known to exclude
-// the target, if it does. Reads before then may have granted it a lease.
+// stored records whether the store, as a voter, excludes the target, and since when.
+// Earlier reads may have granted the target a lease.
 func (r *removal) stored(p *Params, since time.Duration, excluded bool) {
 	if !excluded {
 		delete(r.over, StoreGrantor)
@@ -43,8 +42,8 @@ func (r *removal) stored(p *Params, since time.Duration, excluded bool) {
 	r.answer(p, since, StoreGrantor, Excluded{View: r.view, Excluded: true, Remaining: p.Lease})
 }
 
-// times are when the promises of those voters that exclude the target have run
-// out, the first one first.
+// times returns the grant expiry times of the voters that exclude the target, in
+// increasing order.
 func (r *removal) times() []time.Duration {
 	times := make([]time.Duration, 0, len(r.voters))
 	for _, v := range r.voters {
@@ -56,14 +55,14 @@ func (r *removal) times() []time.Duration {
 	return times
 }
 
-// settled reports whether a majority of voters excludes the target: it cannot
-// get a lease in this view any more.
+// settled reports whether a majority of the voters excludes the target, which then cannot
+// renew its lease in this view.
 func (r *removal) settled() bool { return len(r.times()) >= Quorum(len(r.voters)) }
 
-// due is when the target may be taken out, if nobody takes anything back, or
-// maxTime if that cannot be told yet. Its leases of this view have run out when
-// the promises of a majority have (R1); those of views before, when this one has
-// been sealed for the time of a lease (R2 and R3).
+// due returns when the target may be removed, assuming that the exclusions stand, or
+// maxTime if that is not known yet. The target's lease in this view has expired once the
+// grants of a majority have (R1). Its leases in earlier views have expired once this view
+// has been sealed for one lease duration (R2 and R3).
 func (r *removal) due(p *Params, sealed time.Duration) time.Duration {
 	times := r.times()
 	q := Quorum(len(r.voters))

@@ -14,7 +14,7 @@ func TestRemoval_WaitsForAMajorityAndItsPromises(t *testing.T) {
 	wrongView, refused := answer(0), answer(0)
 	wrongView.View = Stamp{3, "x"}
 	refused.Excluded = false
-	long := -time.Hour // the view has been sealed for so long
+	long := -time.Hour // the view was sealed long ago
 
 	r := newRemoval(v, "e", 0)
 	r.answer(&p, 0, "a", answer(100*time.Millisecond))
@@ -22,18 +22,18 @@ func TestRemoval_WaitsForAMajorityAndItsPromises(t *testing.T) {
 	r.answer(&p, 0, "c", wrongView)
 	r.answer(&p, 0, "d", refused)
 	r.answer(&p, 0, "e", answer(0)) // the target itself
-	r.answer(&p, 0, "x", answer(0)) // nobody
+	r.answer(&p, 0, "x", answer(0)) // not a voter
 	if r.settled() || r.due(&p, long) != maxTime {
-		t.Errorf("with two of five settled = %t, due at %v", r.settled(), r.due(&p, long))
+		t.Errorf("two of five: settled = %t, due = %v", r.settled(), r.due(&p, long))
 	}
 	r.answer(&p, 0, "c", answer(700*time.Millisecond))
 	if want := p.Outlast(700 * time.Millisecond); !r.settled() || r.due(&p, long) != want {
-		t.Errorf("with three of five settled = %t, due at %v, want %v", r.settled(), r.due(&p, long), want)
+		t.Errorf("three of five: settled = %t, due = %v, want %v", r.settled(), r.due(&p, long), want)
 	}
-	r.answer(&p, 0, "c", answer(800*time.Millisecond)) // an older answer
+	r.answer(&p, 0, "c", answer(800*time.Millisecond)) // a stale reply
 	r.answer(&p, 50*time.Millisecond, "d", answer(200*time.Millisecond))
 	if want := p.Outlast(300 * time.Millisecond); r.due(&p, long) != want {
-		t.Errorf("with four of five due at %v, want %v", r.due(&p, long), want)
+		t.Errorf("four of five: due = %v, want %v", r.due(&p, long), want)
 	}
 }
 
@@ -44,13 +44,13 @@ func TestRemoval_WaitsUntilTheViewWasSealedForALease(t *testing.T) {
 	r := newRemoval(v, "b", 0)
 	r.stored(&p, 0, true)
 	if got := r.due(&p, maxTime); got != maxTime {
-		t.Errorf("in a view that is not known to be sealed it is due at %v", got)
+		t.Errorf("unsealed view: due = %v, want maxTime", got)
 	}
 	if got, want := r.due(&p, second), second+p.Outlast(p.Lease); got != want {
-		t.Errorf("due at %v, want %v", got, want)
+		t.Errorf("due = %v, want %v", got, want)
 	}
 	r.stored(&p, 0, false)
 	if r.settled() {
-		t.Errorf("settled by an exclusion that the store does not have any more")
+		t.Errorf("settled although the store no longer excludes the target")
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// renew asks the grantors for the lease again. The council is asked whether it
-// grants or not: it watches over the members by this.
+// renew starts a renewal round if one is due. Monitors that are not voters also receive
+// the renewal, as a heartbeat.
 func (n *Node) renew() {
 	if n.now < n.renewAt {
 		return
@@ -25,24 +25,25 @@ func (n *Node) renew() {
 	}
 }
 
-// mayGrantItself is true but for a member that is alone and has lost its lease: it first
-// has to see that the store still shows its view. While the lease would last that it had in
-// the view before, nobody can have gone on without it, and to be shown the view once will do.
+// mayGrantItself returns true except on a sole voter that has lost its lease, which must
+// first confirm that the store still holds its view. The store must normally be settled,
+// but one confirmation is enough while the lease from the previous view would still be
+// valid, because no other cluster can have started in that time.
 func (n *Node) mayGrantItself() bool {
 	unbroken := n.now < n.inherited || n.settled(n.now)
 	return len(n.lease.voters) > 1 || n.leased() || unbroken && n.lease.evidence > n.now-n.p.Term()
 }
 
-// needsStore reports whether this renewal takes a read of the store: where it
-// votes or one of two members may have to notice alone that it went back, where
-// there is no lease, and now and then for fresh evidence. The oldest member that
-// reaches the store reads it for all.
+// needsStore reports whether this renewal must read the store. It must if the store is a
+// voter, if there are at most two members (since one may have to detect a rollback
+// alone), if the node has no lease, or if the view confirmation is getting old. In the
+// last case, the oldest member that can reach the store reads it for everyone.
 func (n *Node) needsStore() bool {
 	return len(n.view.Members) <= 2 || n.now-n.served > n.p.Renew || n.now-n.lease.evidence > n.p.refresh(n.rank) ||
 		slices.Contains(n.lease.voters, StoreGrantor)
 }
 
-// grant answers a member that asks for its lease.
+// grant returns the reply to a member's renewal.
 func (n *Node) grant(member string, r Renew) Grant {
 	g := Grant{View: n.view.Stamp, Seq: r.Seq, Sealed: n.lease.Sealed(), StoreAge: -1}
 	g.Leased = n.leased() && n.lease.doubt == maxTime && !n.record.torn
@@ -55,7 +56,7 @@ func (n *Node) grant(member string, r Renew) Grant {
 	return g
 }
 
-// granted takes in a grant. It counts from when it was asked for.
+// granted handles a Grant. The grant is measured from when the request was sent.
 func (n *Node) granted(from string, g Grant) {
 	r := n.sent[g.Seq%uint64(len(n.sent))]
 	if r.seq != g.Seq || g.Seq == 0 || g.View != n.view.Stamp && n.p.keeps(sameView) {
@@ -78,8 +79,8 @@ func (n *Node) granted(from string, g Grant) {
 	}
 }
 
-// exclude answers a member that wants to take another out. The second accuser
-// is this node: it agrees if it accuses the target as well.
+// exclude returns the reply to an Exclude. This node acts as the second accuser, so it
+// agrees only if it also suspects the target.
 func (n *Node) exclude(m Exclude) Excluded {
 	a := Excluded{View: n.view.Stamp, Target: m.Target}
 	if m.View == n.view.Stamp {
@@ -93,7 +94,7 @@ func (n *Node) exclude(m Exclude) Excluded {
 	return a
 }
 
-// nextSuspicion is when the next peer may have to be accused.
+// nextSuspicion returns the next time at which a peer could become suspect.
 func (n *Node) nextSuspicion() time.Duration {
 	next := maxTime
 	for _, p := range n.others {

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// The watch of the store can be faster than the answer to the write. Then a member asks
-// for its lease in a view that the others do not go by yet.
+// A watch notification can arrive before the writer's own response. A member then
+// requests a lease in a view that the voters have not installed yet.
 func TestRenew_AsksAgainWhoeverWasBehind(t *testing.T) {
 	for _, members := range []int{3, 4, 5} {
 		all := []string{"a", "b", "c", "d", "e"}[:members]
@@ -25,13 +25,13 @@ func TestRenew_AsksAgainWhoeverWasBehind(t *testing.T) {
 			s.tellEnd(last)
 			took := s.until("all serve", func() bool { return s.onOneView(all[:members-1]...) })
 			t.Logf("%d members, %s first: %v", members, first, took)
-			assert.LessOrEqual(t, took, 50*time.Millisecond, "of %d members %s has seen the view first", members, first)
+			assert.LessOrEqual(t, took, 50*time.Millisecond, "%d members, %s saw the view first", members, first)
 		}
 	}
 }
 
-// Who writes a view may hear of it from others before the store has answered. That is no
-// sign of a store that has lost it.
+// A writer may learn of its own view from a peer before the store responds. It must not
+// conclude that the store lost the view.
 func TestRenew_WhoHearsOfItsOwnViewFirst(t *testing.T) {
 	for _, members := range []int{2, 3, 4, 5} {
 		all := []string{"a", "b", "c", "d", "e"}[:members]
@@ -44,6 +44,6 @@ func TestRenew_WhoHearsOfItsOwnViewFirst(t *testing.T) {
 		s.announce("f")
 		took := s.until("all serve", func() bool { return s.onOneView(append(all, "f")...) })
 		t.Logf("%d members: %v", members, took)
-		assert.Less(t, took, 500*time.Millisecond, "of %d members one has heard of its view before the store has answered", members)
+		assert.Less(t, took, 500*time.Millisecond, "%d members, writer learned of its view from a peer", members)
 	}
 }

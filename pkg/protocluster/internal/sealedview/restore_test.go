@@ -27,16 +27,17 @@ func TestRestore_MembersWriteTheirViewBack(t *testing.T) {
 			row.lose(s, &older)
 			s.tell()
 			if !s.onOneView("a", "b", "c", "d") || s.members() != "a, b, c, d" || s.view.Before != lost.Stamp {
-				t.Errorf("the store has %+v, want one made of %+v", s.view, lost.Stamp)
+				t.Errorf("stored view = %+v, want a successor of %+v", s.view, lost.Stamp)
 			}
 			if !s.player("a").holds || !s.serves("a") {
-				t.Errorf("a holds the identity %t, serves %t; want both", s.player("a").holds, s.serves("a"))
+				t.Errorf("a holds the identity = %t, serves = %t, want both", s.player("a").holds, s.serves("a"))
 			}
 		})
 	}
 }
 
-// A member without a lease does not know whether others went on without it.
+// A member without a lease cannot know whether the others have moved on, so it must not
+// restore its view.
 func TestRestore_TakesALease(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -46,16 +47,15 @@ func TestRestore_TakesALease(t *testing.T) {
 	s.tell()
 	s.advance(time.Second)
 	if s.view != nil {
-		t.Errorf("a has written %+v, without a lease", s.view)
+		t.Errorf("a wrote %+v without a lease", s.view)
 	}
-	if told := s.told(); len(told) == 0 || !strings.Contains(told[len(told)-1], "does not serve") {
-		t.Errorf("told %q, want that it does not serve", told)
+	if told := s.told(); len(told) == 0 || !strings.Contains(told[len(told)-1], "cannot serve") {
+		t.Errorf("warnings = %q, want the last to say that a cannot serve", told)
 	}
 }
 
-// A member that alone has seen a view which the store lost cannot go by what the
-// others make of the view before, for its epoch may be lower. It has to notice
-// that they go on.
+// The store loses a view that only one member saw. That member cannot install the others'
+// fork, whose epoch may be lower, but it must notice that they have moved on.
 func TestRestore_WhoIsLeftInALostViewComesBackAsAnother(t *testing.T) {
 	s := newStage(t)
 	s.ahead = map[string]time.Duration{"c": time.Hour}
@@ -72,11 +72,11 @@ func TestRestore_WhoIsLeftInALostViewComesBackAsAnother(t *testing.T) {
 	s.crash("d")
 	s.until("a and b have removed c", func() bool { return s.members() == "a, b" })
 	if s.view.Epoch >= s.player("c").View().Epoch {
-		t.Fatalf("their epoch %d is not below that of c, %d", s.view.Epoch, s.player("c").View().Epoch)
+		t.Fatalf("the fork's epoch %d is not below c's epoch %d", s.view.Epoch, s.player("c").View().Epoch)
 	}
 	s.heal([]string{"c"}, "a", "b")
 	took := s.until("c is evicted", func() bool { return s.player("c").evicted })
 	if most := 3 * s.params.Settle; took > most {
-		t.Errorf("it takes %v, want at most %v", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 }

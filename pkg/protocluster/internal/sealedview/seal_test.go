@@ -7,13 +7,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// forked leads a store that goes back into two views made of the same one, and
-// reports whether q, which is in the first of them only, and y, which has got its
-// place in the second, could both dispatch to the identity.
+// forked rolls the store back to produce two successors of one view. It reports whether
+// q, which is only in the first fork, and y, which replaces q in the second, could both
+// serve the identity.
 //
-// It takes a member, p, that may remove both z and q, and another, a, that still
-// hears q and removes z alone. Just after a has done that, p removes both, from
-// the store's older record, with what is left of its lease.
+// Member p is ready to remove both z and q, while member a still hears from q and removes
+// only z. Right after that, the store is rolled back, and p uses the rest of its lease to
+// remove both.
 func forked(t testing.TB, adjust func(*sealedview.Params)) bool {
 	t.Helper()
 	s := newStage(t, adjust, func(p *sealedview.Params) { p.Suspect = 600 * time.Millisecond })
@@ -24,7 +24,7 @@ func forked(t testing.TB, adjust func(*sealedview.Params)) bool {
 
 	s.crash("z")
 	s.cut([]string{"q"}, "p", "y", "g")
-	s.advance(900 * time.Millisecond) // all have accused whom they do not hear, and nobody may remove anyone yet
+	s.advance(900 * time.Millisecond) // accusations are complete, but no removal is due yet
 	s.cut([]string{"p"}, "store")
 	s.applied = func(string) {
 		s.applied = nil
@@ -41,7 +41,7 @@ func forked(t testing.TB, adjust func(*sealedview.Params)) bool {
 		s.applied = nil
 		s.heal([]string{"p"}, "a", "y", "g")
 		if author != "p" || s.members() != "p, a, y, g" {
-			t.Errorf("%s makes a view of %s, want p to remove q and z", author, s.members())
+			t.Errorf("%s wrote a view of %s, want p to remove q and z", author, s.members())
 		}
 	}
 	s.until("p has removed q and z", func() bool { return s.applied == nil })
@@ -52,25 +52,25 @@ func forked(t testing.TB, adjust func(*sealedview.Params)) bool {
 		s.advance(step)
 	}
 	s.heal([]string{"q"}, "p", "a", "y", "g", "store")
-	s.until("the others go on, on one view", func() bool { return s.onOneView("p", "a", "y", "g") })
+	s.until("the others serve in the same view", func() bool { return s.onOneView("p", "a", "y", "g") })
 	s.advance(time.Second)
 	if s.serves("q") && s.player("q").holds && s.may("y") {
-		t.Errorf("q and y serve the identity; members %s", s.members())
+		t.Errorf("both q and y serve the identity; members: %s", s.members())
 	}
 	return false
 }
 
 func TestFork_OnlyOneOfTwoViewsIsSealed(t *testing.T) {
 	if forked(t, func(*sealedview.Params) {}) {
-		t.Errorf("two members can dispatch to the identity")
+		t.Errorf("two members can serve the identity")
 	}
 	if !forked(t, sealedview.Protections()["no forks"]) {
-		t.Errorf("it does not take the rule against forks to keep two members from dispatching to the identity")
+		t.Errorf("no violation with the fork rule disabled, so the test is ineffective")
 	}
 }
 
-// unsealed has the author of a view not hear that it has made it, and reports
-// whether it and a member of views after that could both dispatch to the identity.
+// unsealed hides a successful write from its author, and reports whether the author and a
+// member of a later view could both serve the identity.
 func unsealed(t testing.TB, adjust func(*sealedview.Params)) bool {
 	t.Helper()
 	s := newStage(t, adjust)
@@ -94,15 +94,15 @@ func unsealed(t testing.TB, adjust func(*sealedview.Params)) bool {
 
 func TestSeal_NobodyServesBeforeTheViewBeforeIsLeft(t *testing.T) {
 	if unsealed(t, func(*sealedview.Params) {}) {
-		t.Errorf("two members can dispatch to the identity")
+		t.Errorf("two members can serve the identity")
 	}
 	if !unsealed(t, sealedview.Protections()["sealing"]) {
-		t.Errorf("it does not take seals to keep two members from dispatching to the identity")
+		t.Errorf("no violation with sealing disabled, so the test is ineffective")
 	}
 }
 
-// unsettled has somebody begin a cluster in a store that has lost one, and reports
-// whether it could serve at once.
+// unsettled creates a new cluster in a store that has lost its record, and reports
+// whether both clusters could serve the identity.
 func unsettled(t testing.TB, adjust func(*sealedview.Params)) bool {
 	t.Helper()
 	s := newStage(t, adjust)
@@ -118,16 +118,16 @@ func unsettled(t testing.TB, adjust func(*sealedview.Params)) bool {
 	s.tell()
 	s.wantMembers("a, b, c")
 	if !s.onOneView("a", "b", "c") || !s.player("a").holds {
-		t.Errorf("they do not go on: a serves %t and holds %t", s.serves("a"), s.player("a").holds)
+		t.Errorf("original cluster did not recover: a serves = %t, holds = %t", s.serves("a"), s.player("a").holds)
 	}
 	return false
 }
 
 func TestSettle_LeavesTimeToWriteBackWhatWasLost(t *testing.T) {
 	if unsettled(t, func(*sealedview.Params) {}) {
-		t.Errorf("two members can dispatch to the identity")
+		t.Errorf("two members can serve the identity")
 	}
 	if !unsettled(t, sealedview.Protections()["settling"]) {
-		t.Errorf("it does not take time to settle to keep two members from dispatching to the identity")
+		t.Errorf("no violation with settling disabled, so the test is ineffective")
 	}
 }

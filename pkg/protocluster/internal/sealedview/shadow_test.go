@@ -11,28 +11,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// shadow has the model follow a stage: whatever the nodes there do, grant,
-// exclude, install, write, activate, has to be a step that the model allows, and
-// who serves has to have a lease there. The stage steps from tick to tick of the
-// model; what it sends arrives at once or never.
+// shadow checks that a stage refines the model. Every grant, exclusion, installation,
+// write and activation on the stage must be a step that the model allows, and every
+// serving node must have a lease in the model. One step of the stage is one tick of the
+// model, and messages arrive immediately or never.
 //
-// For example, node a of the stage, which is node 0 of the model, sends b a Grant. To the
-// model that is the step {Kind: Renew, Node: 1, Peer: 0}: node 1 has its lease from node 0.
-// If a has promised before to grant b nothing more, the model does not allow that step, and
-// the play fails with a fault that names it.
+// For example, suppose that node a (node 0 in the model) sends b a Grant. That maps to
+// the step {Kind: Renew, Node: 1, Peer: 0}, in which node 1 renews its lease with node 0.
+// If a has already excluded b, the model does not allow the step, and the run fails with
+// a message that names it.
 type shadow struct {
 	stage  *stage
 	m      *model.Model
 	s      model.State
-	number map[string]uint8         // of a node in the model, by age
-	epoch  map[sealedview.Stamp]int // in the model
-	self   map[string]time.Duration // the newest promise of a node to itself
+	number map[string]uint8         // each node's number in the model, by age
+	epoch  map[sealedview.Stamp]int // each view's epoch in the model
+	self   map[string]time.Duration // expiry of each node's latest grant to itself
 	taken  map[model.Kind]int
 	fault  string
-	over   bool // something was done that the model does not have, or it is full
+	over   bool // the run has gone beyond what the model can represent
 }
 
-// leaseTicks and storeTicks are L and T_store, in steps of a stage.
+// leaseTicks and storeTicks are L and T_store in stage steps.
 const leaseTicks, storeTicks = 5, 12
 
 func shadowParams(p *sealedview.Params) {
@@ -41,8 +41,8 @@ func shadowParams(p *sealedview.Params) {
 	p.Renew, p.Suspect = step, 3*step
 }
 
-// newShadow returns the shadow of a stage on which all members have just renewed
-// their leases, and nobody holds the identity.
+// newShadow attaches a shadow to a stage on which every member has just renewed its lease
+// and no member holds the identity.
 func newShadow(t testing.TB, s *stage, ranking string) *shadow {
 	t.Helper()
 	config := model.Config{
@@ -90,7 +90,7 @@ func (w *shadow) fail(format string, args ...any) {
 	}
 }
 
-// take has the model take a step.
+// take applies a step to the model.
 func (w *shadow) take(step model.Step) {
 	if w.over || w.fault != "" {
 		return
@@ -111,16 +111,16 @@ func (w *shadow) tick() {
 	w.compare()
 }
 
-// compare checks that who serves has a lease in the model.
+// compare checks that every serving node has a lease in the model.
 func (w *shadow) compare() {
 	for id, i := range w.number {
 		if !w.over && w.stage.serves(id) && !w.m.Lease(&w.s, int(i)) {
-			w.fail("%s serves; in the model it has no lease", id)
+			w.fail("%s serves but has no lease in the model", id)
 		}
 	}
 }
 
-// stepped follows what a node has done.
+// stepped mirrors one step of a node.
 func (w *shadow) stepped(p *player, e sealedview.Event, effects []sealedview.Effect) {
 	i, ok := w.number[p.self.ID]
 	if !ok {
@@ -139,7 +139,7 @@ func (w *shadow) stepped(p *player, e sealedview.Event, effects []sealedview.Eff
 		}
 	}
 	w.grantedItself(p, i)
-	votes := w.m.Grantors(w.s.View(w.s.Installed(int(i)))).Has(int(i)) // or it only agrees with who does
+	votes := w.m.Grantors(w.s.View(w.s.Installed(int(i)))).Has(int(i)) // a non-voter's exclusion only seconds an accusation
 	for id, r := range w.number {
 		if _, excluded := p.Promise(id); excluded && votes && !w.s.Excluded(int(i), int(r)) {
 			w.take(model.Step{Kind: model.Exclude, Node: r, Peer: i})
@@ -157,16 +157,16 @@ func (w *shadow) installed(i uint8, v *sealedview.View) {
 	}
 }
 
-// granted follows a grant of c to i. One that i asked for in an older view is of
-// no use to it.
+// granted mirrors a grant from c to i. It ignores a grant for a different view, which i
+// cannot use.
 func (w *shadow) granted(i, c uint8) {
 	if w.s.Installed(int(i)) == w.s.Installed(int(c)) {
 		w.take(model.Step{Kind: model.Renew, Node: i, Peer: c})
 	}
 }
 
-// grantedItself follows a grant of a node to itself, of which there is no message.
-// In a view that it has just installed it may be the second of this instant.
+// grantedItself mirrors a node's grant to itself, which sends no message. After a view
+// change, there can be two such grants at the same instant.
 func (w *shadow) grantedItself(p *player, i uint8) {
 	renew := model.Step{Kind: model.Renew, Node: i, Peer: i}
 	until, _ := p.Promise(p.self.ID)
@@ -176,7 +176,7 @@ func (w *shadow) grantedItself(p *player, i uint8) {
 	}
 }
 
-// read follows what a node has read, which may be the store's grant.
+// read mirrors a store operation, which may count as the store's grant.
 func (w *shadow) read(p *player, i uint8, e sealedview.Event) {
 	shown := false
 	switch e := e.(type) {
@@ -190,7 +190,7 @@ func (w *shadow) read(p *player, i uint8, e sealedview.Event) {
 	}
 }
 
-// wrote follows a write.
+// wrote mirrors a write.
 func (w *shadow) wrote(before, after *sealedview.View) {
 	if w.over {
 		return
@@ -210,7 +210,7 @@ func (w *shadow) wrote(before, after *sealedview.View) {
 		old, ok := before.Member(m.ID)
 		if !ok {
 			w.number[m.ID] = uint8(len(w.number))
-			w.over = w.over || w.number[m.ID] != m.ID[0]-'a' // its rank is that of another
+			w.over = w.over || w.number[m.ID] != m.ID[0]-'a' // its number in the model does not match its rank
 			change.Join |= 1 << w.number[m.ID]
 		} else if m.State != old.State {
 			change.Leave |= 1 << w.number[m.ID]
@@ -221,19 +221,19 @@ func (w *shadow) wrote(before, after *sealedview.View) {
 		change = model.Step{Kind: model.Force, Join: survivors}
 	}
 	if w.over || w.s.Epoch() == model.MaxViews || change == (model.Step{Kind: model.Change}) {
-		w.over = true // too many, or another view of the same members
+		w.over = true // too many views, or a view with unchanged members
 		return
 	}
 	w.take(change)
 	w.epoch[after.Stamp] = w.s.Epoch()
 	for _, m := range after.Members {
 		if w.stage.dead[m.ID] {
-			w.ended(m.ID) // before it was one
+			w.ended(m.ID) // it exited before it was admitted
 		}
 	}
 }
 
-// ended follows the end of a process; one that was no member means nothing.
+// ended mirrors a process exit. Non-members are ignored.
 func (w *shadow) ended(id string) {
 	if i, ok := w.number[id]; ok {
 		if end := (model.Step{Kind: model.End, Node: i}); !w.over && w.m.Enabled(&w.s, end) {
@@ -256,7 +256,7 @@ func (w *shadow) amended(before, after *sealedview.View) {
 	}
 }
 
-// play has a stage with a shadow go through random trouble.
+// play runs a shadowed stage under random faults.
 func play(t testing.TB, seed uint64, mode sealedview.Mode, adjust ...func(*sealedview.Params)) *shadow {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 3))
@@ -285,7 +285,7 @@ func play(t testing.TB, seed uint64, mode sealedview.Mode, adjust ...func(*seale
 	return w
 }
 
-// trouble has something happen, now and then.
+// trouble occasionally injects a random event.
 func (s *stage) trouble(rng *rand.Rand, all []string) {
 	s.Helper()
 	if rng.IntN(6) > 0 {
@@ -333,7 +333,7 @@ func TestShadow_NodesTakeTheStepsOfTheModel(t *testing.T) {
 		for seed := range plays {
 			w := play(t, seed, mode)
 			if w.fault != "" {
-				t.Fatalf("play %d, %s leases: %s", seed, mode, w.fault)
+				t.Fatalf("seed %d, mode %s: %s", seed, mode, w.fault)
 			}
 			for kind, n := range w.taken {
 				taken[kind] += n
@@ -342,14 +342,14 @@ func TestShadow_NodesTakeTheStepsOfTheModel(t *testing.T) {
 	}
 	t.Logf("steps by kind: %v", taken)
 	for kind := model.Tick; kind <= model.Force && !testing.Short(); kind++ {
-		if taken[kind] == 0 && kind != model.Cancel { // that one is rare
-			t.Errorf("no step like %v", model.Step{Kind: kind})
+		if taken[kind] == 0 && kind != model.Cancel { // Cancel is too rare to require
+			t.Errorf("no step of kind %v was exercised", model.Step{Kind: kind})
 		}
 	}
 }
 
-// The shadow is worth what it notices: rules that are switched off, if that makes a
-// difference in so small a world. Twins notice the others.
+// The shadow detects disabled rules that matter in a cluster this small. The twin tests
+// cover the other rules.
 func TestShadow_MissesRules(t *testing.T) {
 	rules := sealedview.Protections()
 	for _, rule := range []string{
@@ -360,12 +360,12 @@ func TestShadow_MissesRules(t *testing.T) {
 			for seed := range uint64(150) {
 				for _, mode := range []sealedview.Mode{sealedview.Council, sealedview.Store} {
 					if w := play(t, seed, mode, rules[rule]); w.fault != "" {
-						t.Logf("play %d, %s leases: %s", seed, mode, w.fault)
+						t.Logf("seed %d, mode %s: %s", seed, mode, w.fault)
 						return
 					}
 				}
 			}
-			t.Errorf("without the rule nodes take no other steps")
+			t.Errorf("the shadow did not detect the disabled rule")
 		})
 	}
 }

@@ -7,14 +7,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// alone is a cluster of one member whose leases the store grants. Its test
-// answers for the store.
+// alone is a single-member cluster in Store mode. The test plays the part of the store.
 type alone struct {
 	testing.TB
 	*sealedview.Node
 	now    time.Duration
 	view   *sealedview.View
-	asked  bool // the store, and it has not answered yet
+	asked  bool // a store operation is pending
 	answer func() sealedview.Event
 }
 
@@ -33,7 +32,7 @@ func newAlone(t testing.TB) *alone {
 		}
 		a.now += 10 * time.Millisecond
 	}
-	t.Fatal("it never serves")
+	t.Fatal("node never started serving")
 	return nil
 }
 
@@ -56,7 +55,7 @@ func (a *alone) event(e sealedview.Event) {
 	}
 }
 
-// reply has the store answer all that it was asked.
+// reply completes all pending store operations.
 func (a *alone) reply() {
 	for a.asked {
 		a.asked = false
@@ -64,7 +63,7 @@ func (a *alone) reply() {
 	}
 }
 
-// ask lets time pass until the store is asked again.
+// ask advances time until the next store operation.
 func (a *alone) ask() {
 	for !a.asked {
 		a.now += 10 * time.Millisecond
@@ -76,7 +75,7 @@ func TestSlept_EndsTheLease(t *testing.T) {
 	a := newAlone(t)
 	a.event(sealedview.Slept{})
 	if a.Serves(a.now) {
-		t.Errorf("it serves on a lease from before it slept")
+		t.Errorf("node serves on a lease from before the suspension")
 	}
 	a.reply()
 	for range 2000 / 10 {
@@ -85,12 +84,12 @@ func TestSlept_EndsTheLease(t *testing.T) {
 		a.reply()
 	}
 	if !a.Serves(a.now) {
-		t.Errorf("it does not serve 2s after it woke")
+		t.Errorf("node does not serve 2s after resuming")
 	}
 }
 
-// What the store is asked before the machine sleeps it may have answered then,
-// too: nobody knows how long ago that is.
+// A store operation that began before a suspension may have completed before it too, so
+// the age of its result is unknown.
 func TestSlept_VoidsWhatTheStoreWasAsked(t *testing.T) {
 	a := newAlone(t)
 	a.ask()
@@ -99,17 +98,17 @@ func TestSlept_VoidsWhatTheStoreWasAsked(t *testing.T) {
 	a.asked = false
 	a.event(old)
 	if _, ok := old.(sealedview.Read); !ok || a.Serves(a.now) {
-		t.Errorf("it serves by %+v, which may be of any age", old)
+		t.Errorf("node serves based on %+v, whose age is unknown", old)
 	}
 	began := a.now
 	a.ask()
 	if a.now-began > 20*time.Millisecond {
-		t.Errorf("the store is asked again after %v, want at once", a.now-began)
+		t.Errorf("store was reread after %v, want immediately", a.now-began)
 	}
 }
 
-// A view of another cluster, made after the record was deleted, has tokens above
-// those before if clocks are right: so they must not be behind by a sleep.
+// If the record is deleted, a new cluster's fencing tokens exceed the old ones only if
+// epochs track the wall clock. Epochs must therefore account for suspended time.
 func TestSlept_SetsTheTimeOfDayRight(t *testing.T) {
 	s := newStage(t)
 	s.enter("a")
@@ -117,6 +116,6 @@ func TestSlept_SetsTheTimeOfDayRight(t *testing.T) {
 	s.event(s.player("a"), sealedview.Slept{For: time.Hour})
 	s.enter("b")
 	if s.view.Epoch < before+uint64(time.Hour.Milliseconds()) {
-		t.Errorf("after an hour of sleep epoch %d follows %d", s.view.Epoch, before)
+		t.Errorf("after a 1h suspension, epoch %d follows %d", s.view.Epoch, before)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// stage is a cluster that a test leads by the hand: messages and the store take
-// no time, clocks are right, and nothing goes wrong but what the test says.
+// stage is a scripted cluster. Messages and store operations are instantaneous, clocks
+// are accurate, and the only faults are those that the test injects.
 type stage struct {
 	testing.TB
 	params sealedview.Params
@@ -20,37 +20,37 @@ type stage struct {
 	now    time.Duration
 	cast   []*player
 	mail   []letter
-	cuts   map[[2]string]bool           // from, to; "store" is one of them
-	ahead  map[string]time.Duration     // by which wall clocks are
-	was    sealedview.Past              // of who is announced next
-	kinds  map[string]sealedview.Member // what they host: Kinds and Strict
-	dead   map[string]bool              // whose end can be proven
-	dated  map[string]bool              // who is of the first release, which does not know all of a record
+	cuts   map[[2]string]bool           // keyed by from and to; either may be "store"
+	ahead  map[string]time.Duration     // wall clock offsets
+	was    sealedview.Past              // Member.Was for the next node to start
+	kinds  map[string]sealedview.Member // each node's Kinds and Strict
+	dead   map[string]bool              // nodes whose exit can be proven
+	dated  map[string]bool              // nodes of the first release, which drop newer record fields
 
 	stagger time.Duration
-	shadow  *shadow // or nil
+	shadow  *shadow // may be nil
 
-	view    *sealedview.View // in the store
+	view    *sealedview.View // the stored view
 	garbled error
 	version uint64
 	joiners []sealedview.Member
-	reads   map[string]int      // that were answered, by player; or nil
-	applied func(author string) // is called after a write, before anybody knows of it
+	reads   map[string]int      // successful reads per node, if non-nil
+	applied func(author string) // called after a write, before any node learns of it
 
-	sent    func(from string, e sealedview.Send)        // is called before a message is sent; or nil
-	altered func(sealedview.Message) sealedview.Message // what arrives of it; nil: all
+	sent    func(from string, e sealedview.Send)        // if non-nil, called before a message is sent
+	altered func(sealedview.Message) sealedview.Message // if non-nil, rewrites each message
 
-	owner     func(*sealedview.View) string // of the one identity
-	inquiries int                           // about processes, so far
+	owner     func(*sealedview.View) string // places the single test identity
+	inquiries int                           // number of Inquire effects so far
 }
 
-// player is a node with its host.
+// player is a node and its host.
 type player struct {
 	*sealedview.Node
 	self    sealedview.Member
 	down    bool
-	holds   bool // the identity
-	clings  bool // to it, whatever the view says
+	holds   bool // the host holds the identity
+	clings  bool // the host never releases the identity
 	told    []string
 	evicted bool
 }
@@ -72,7 +72,7 @@ func newStage(t testing.TB, adjust ...func(*sealedview.Params)) *stage {
 	return s
 }
 
-// first is a placement by rank.
+// first returns a placement that picks the first active member in ranking.
 func (s *stage) first(ranking ...string) func(*sealedview.View) string {
 	return func(v *sealedview.View) string {
 		for _, id := range ranking {
@@ -84,7 +84,7 @@ func (s *stage) first(ranking ...string) func(*sealedview.View) string {
 	}
 }
 
-// enter starts nodes, one after another, so that they are of that age.
+// enter adds members one at a time, so that the view lists them in that order.
 func (s *stage) enter(ids ...string) {
 	s.Helper()
 	for _, id := range ids {
@@ -115,7 +115,7 @@ func (s *stage) player(id string) *player {
 	s.Helper()
 	i := slices.IndexFunc(s.cast, func(p *player) bool { return p.self.ID == id })
 	if i < 0 {
-		s.Fatalf("%s is not on stage", id)
+		s.Fatalf("unknown node %s", id)
 	}
 	return s.cast[i]
 }
@@ -133,12 +133,12 @@ func (s *stage) may(id string) bool {
 	return !p.down && p.MayActivate(s.now, s.owner)
 }
 
-// activate has a node activate the identity.
+// activate activates the identity on a node.
 func (s *stage) activate(id string) {
 	s.Helper()
 	if !s.may(id) {
 		owing, mine := s.player(id).Owing(s.now, s.owner)
-		s.Fatalf("at %v %s may not activate the identity: mine %t, owed by %v", s.now, id, mine, owing)
+		s.Fatalf("at %v, %s cannot activate the identity: mine = %t, owing = %v", s.now, id, mine, owing)
 	}
 	s.player(id).holds = true
 	if s.shadow != nil {
@@ -146,7 +146,7 @@ func (s *stage) activate(id string) {
 	}
 }
 
-// members are those of the store's record.
+// members lists the members of the stored view.
 func (s *stage) members() string {
 	if s.view == nil {
 		return ""
@@ -164,18 +164,18 @@ func (s *stage) members() string {
 func (s *stage) wantMembers(want string) {
 	s.Helper()
 	if got := s.members(); got != want {
-		s.Errorf("at %v the members are %s, want %s", s.now, got, want)
+		s.Errorf("at %v, members = %s, want %s", s.now, got, want)
 	}
 }
 
-// crash ends a node without a word.
+// crash stops nodes silently.
 func (s *stage) crash(ids ...string) {
 	for _, id := range ids {
 		s.player(id).down = true
 	}
 }
 
-// cut parts nodes from others, both ways; others may have the store among them.
+// cut partitions two groups in both directions. Either group may include "store".
 func (s *stage) cut(some []string, from ...string) { s.link(true, some, from) }
 
 func (s *stage) heal(some []string, from ...string) { s.link(false, some, from) }
@@ -188,7 +188,7 @@ func (s *stage) link(cut bool, some, from []string) {
 	}
 }
 
-// advance lets time pass.
+// advance advances time by d.
 func (s *stage) advance(d time.Duration) {
 	for end := s.now + d; s.now < end; {
 		s.now += step
@@ -203,20 +203,20 @@ func (s *stage) advance(d time.Duration) {
 	}
 }
 
-// until lets time pass until something is so.
+// until advances time until the condition holds and returns the elapsed time.
 func (s *stage) until(what string, so func() bool) time.Duration {
 	s.Helper()
 	start := s.now
 	for !so() {
 		if s.now-start > 5*time.Minute {
-			s.Fatalf("%v have passed, and not: %s; members %s; told %q", s.now-start, what, s.members(), s.told())
+			s.Fatalf("timed out after %v waiting for: %s; members: %s; warnings: %q", s.now-start, what, s.members(), s.told())
 		}
 		s.advance(step)
 	}
 	return s.now - start
 }
 
-// told is the last that the nodes have told.
+// told returns up to ten of the nodes' warnings.
 func (s *stage) told() []string {
 	var told []string
 	for _, p := range s.cast {
@@ -227,7 +227,8 @@ func (s *stage) told() []string {
 	return told[max(0, len(told)-10):]
 }
 
-// event gives a node an event, does what it asks for and delivers all messages.
+// event delivers an event to a node, performs the effects and delivers all resulting
+// messages.
 func (s *stage) event(p *player, e sealedview.Event) {
 	s.Helper()
 	s.take(p, e)
@@ -278,7 +279,7 @@ func (s *stage) take(p *player, e sealedview.Event) {
 	}
 }
 
-// host lets go of what a view assigns to another.
+// host releases the identity if v assigns it to another member.
 func (s *stage) host(p *player, v *sealedview.View) {
 	s.Helper()
 	if p.holds && s.owner(v) != p.self.ID {
@@ -296,7 +297,7 @@ func (s *stage) host(p *player, v *sealedview.View) {
 	}
 }
 
-// inquired has a node know of those members that have ended.
+// inquired tells a node which of the members have exited.
 func (s *stage) inquired(p *player, members []*sealedview.Member) {
 	s.Helper()
 	s.inquiries++
@@ -311,7 +312,7 @@ func (s *stage) inquired(p *player, members []*sealedview.Member) {
 	}
 }
 
-var errCut = errors.New("cut from the store")
+var errCut = errors.New("store is unreachable")
 
 func (s *stage) read(p *player) sealedview.Event {
 	if s.cuts[[2]string{p.self.ID, "store"}] {
@@ -332,7 +333,7 @@ func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 	cut := [2]string{p.self.ID, "store"}
 	if !s.cuts[cut] && w.Version == s.version {
 		if err := w.View.Check(); err != nil {
-			s.Errorf("%s writes a bad record: %v", p.self.ID, err)
+			s.Errorf("%s wrote an invalid record: %v", p.self.ID, err)
 		}
 		if s.shadow != nil {
 			s.shadow.wrote(s.view, w.View)
@@ -350,7 +351,7 @@ func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 	return result
 }
 
-// known is a view as far as its author knows the fields that it has.
+// known returns v without the fields that its author's release does not support.
 func (s *stage) known(author string, v *sealedview.View) *sealedview.View {
 	if !s.dated[author] {
 		return v
@@ -363,13 +364,13 @@ func (s *stage) known(author string, v *sealedview.View) *sealedview.View {
 	return &w
 }
 
-// put replaces the record; nobody is told.
+// put replaces the record without notifying any node.
 func (s *stage) put(v *sealedview.View) {
 	s.version++
 	s.view, s.garbled = v, nil
 }
 
-// tell has all that reach the store see it.
+// tell sends a watch notification to every node that can reach the store.
 func (s *stage) tell() {
 	s.Helper()
 	for _, p := range s.cast {
@@ -379,7 +380,7 @@ func (s *stage) tell() {
 	}
 }
 
-// onOneView reports whether all of these go by the store's record, and serve.
+// onOneView reports whether all these nodes have installed the stored view and serve.
 func (s *stage) onOneView(ids ...string) bool {
 	for _, id := range ids {
 		p := s.player(id)

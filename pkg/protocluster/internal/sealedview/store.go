@@ -7,38 +7,39 @@ import (
 	"time"
 )
 
-// record is what is known of the store. One operation is under way at a time.
+// record is the node's knowledge of the store. At most one operation is in flight at a
+// time.
 type record struct {
-	view    *View  // shown last; nil if there was none
-	garbled bool   // there was something else
-	read    bool   // once at least
-	version uint64 // of it
-	stale   bool   // a write has shown that it is something else by now, or may be
-	wanted  bool   // to be read as soon as possible
+	view    *View  // the view last seen in the store, or nil
+	garbled bool   // the record was corrupt
+	read    bool   // at least one read has succeeded
+	version uint64 // the version last seen
+	stale   bool   // a failed write suggests that the record has changed
+	wanted  bool   // a read is needed as soon as possible
 	reading bool
-	pending *View         // being written
-	dated   bool          // what is under way began before the clock stood still
-	mine    string        // the seal of the view written last
-	retry   time.Duration // not before
-	since   time.Duration // reads have had no long gap since then, and shown nothing that does not follow
-	torn    bool          // what began then was not a gap: the store has lost something
-	lostTo  Stamp         // and went to that view
-	contact time.Duration // when the last of them was sent
+	pending *View         // the write in flight
+	dated   bool          // the operation in flight began before a suspension
+	mine    string        // the seal of the last view that this node wrote
+	retry   time.Duration // earliest time for the next read
+	since   time.Duration // start of the current run of reads without a long gap or a rollback
+	torn    bool          // the store has lost a write and has not been repaired yet
+	lostTo  Stamp         // the view that the store held after that loss
+	contact time.Duration // when the last successful operation was sent
 	nonces  uint64
 }
 
-// consult reads the store if there is a reason to.
+// consult reads the store if a read is needed.
 func (n *Node) consult() {
 	if n.record.wanted && !n.busy() && n.now >= n.record.retry && !n.evicted {
 		n.record.wanted, n.record.reading, n.record.dated = false, true, false
-		n.record.retry = n.now + n.p.Renew/25 // whatever happens, a store is not asked all the time
+		n.record.retry = n.now + n.p.Renew/25 // rate-limit reads
 		n.do(ReadStore{})
 	}
 }
 
 func (n *Node) busy() bool { return n.record.reading || n.record.pending != nil }
 
-// read takes in what the store showed.
+// read handles the result of a read.
 func (n *Node) read(e Read) {
 	n.record.reading = false
 	if e.Err != nil {
@@ -50,7 +51,7 @@ func (n *Node) read(e Read) {
 	}
 	n.inContact(e.Sent)
 	if n.view != nil && e.Sent < n.made && (e.View == nil || !e.View.follows(n.view)) {
-		n.record.wanted = true // sent before the view was known: it may have been too early
+		n.record.wanted = true // the read may predate the installed view
 		return
 	}
 	if n.record.read && !n.continues(e) {
@@ -62,7 +63,7 @@ func (n *Node) read(e Read) {
 		n.lease.Doubt(e.Sent)
 	}
 	if e.View == nil {
-		n.claim.intent = "" // it is gone with the record
+		n.claim.intent = "" // the intent was lost with the record
 		n.lost(e.Garbled)
 	} else {
 		n.shown(e.Sent, e.View)
@@ -75,25 +76,25 @@ func (n *Node) read(e Read) {
 	}
 }
 
-// continues reports whether the store can show this after what it showed last
-// without having lost anything.
+// continues reports whether e is consistent with the previous read, assuming that the
+// store has lost no writes.
 func (n *Node) continues(e Read) bool {
 	before := n.record.view
 	switch {
 	case n.record.garbled || e.Garbled != nil:
 		return n.record.garbled && e.Garbled != nil
 	case before != nil && e.View != nil:
-		// Once the store has lost the installed view, only another loss
-		// brings it back.
+		// If the installed view reappears after being lost, the store has been rolled
+		// back again.
 		back := n.view != nil && n.lease.doubt != maxTime && before.Stamp != n.view.Stamp && e.View.Stamp == n.view.Stamp
 		return e.View.succeeds(before) && !back
 	case before != nil:
 		return false
 	}
-	return e.View == nil || e.View.Before.Epoch == 0 && n.view == nil // somebody has begun a cluster
+	return e.View == nil || e.View.Before.Epoch == 0 && n.view == nil // another node has created a cluster
 }
 
-// wrote takes in what became of a write.
+// wrote handles the result of a write.
 func (n *Node) wrote(e Wrote) {
 	v := n.record.pending
 	if v == nil || e.Nonce != v.Nonce {
@@ -111,20 +112,20 @@ func (n *Node) wrote(e Wrote) {
 		return
 	}
 	n.inContact(e.Sent)
-	amends := v.Nonce != v.Seal // or else it is a new view, which others may have told of before the store answered
+	amends := v.Nonce != v.Seal // otherwise v is a new view, which a peer may have pushed before the store responded
 	if b := n.record.view; amends && n.view != nil && v.Stamp == n.view.Stamp && (b == nil || b.Stamp != v.Stamp) {
-		n.tear(e.Sent, v) // it was lost, and is back with an intent
+		n.tear(e.Sent, v) // the view was lost, and this write restored it with an intent
 	}
 	n.record.view, n.record.version, n.record.garbled = v, e.Version, false
 	if n.view != nil && v.Epoch < n.view.Epoch {
-		n.record.wanted = true // there is a newer view by now
+		n.record.wanted = true // a newer view has been installed since
 		return
 	}
 	n.shown(e.Sent, v)
 }
 
-// outdated reports whether an answer of the store is of no use, for nobody knows
-// how long ago it was asked for; the store is read instead.
+// outdated reports whether a store response must be discarded because a suspension made
+// its age unknown. If so, it schedules a new read.
 func (n *Node) outdated() bool {
 	if n.record.dated {
 		n.record.wanted, n.record.stale = true, true
@@ -132,7 +133,7 @@ func (n *Node) outdated() bool {
 	return n.record.dated
 }
 
-// inContact takes note of an answer of the store to a request sent at sent.
+// inContact records a response to a store request that was sent at the given time.
 func (n *Node) inContact(sent time.Duration) {
 	if sent-n.record.contact > n.p.Term() {
 		n.record.since = sent
@@ -140,7 +141,7 @@ func (n *Node) inContact(sent time.Duration) {
 	n.record.contact = max(n.record.contact, sent)
 }
 
-// tear takes note that the store has lost something, and shows v instead.
+// tear records that the store has lost a write and now holds v.
 func (n *Node) tear(sent time.Duration, v *View) {
 	n.record.since, n.record.torn, n.record.lostTo = sent, true, Stamp{}
 	if v != nil {
@@ -148,28 +149,28 @@ func (n *Node) tear(sent time.Duration, v *View) {
 	}
 }
 
-// mends reports whether a view that the store shows does away with a tear: others
-// had the time to write back what was lost, and nobody did. It takes a view made
-// since, as its epoch has to be above those that were lost.
+// mends reports whether the stored view v repairs a rollback. Other members must have had
+// time to restore the lost view. In addition, v must have been written since the
+// rollback, so that its epoch exceeds the lost ones.
 func (n *Node) mends(now time.Duration, v Stamp) bool {
 	return n.settled(now) && v != n.record.lostTo
 }
 
-// settled reports whether the store was watched for long enough, without a
-// break, to rely on what it shows.
+// settled reports whether the node has observed the store continuously for long enough to
+// rely on it.
 func (n *Node) settled(now time.Duration) bool {
 	r := &n.record
 	return now-r.contact < n.p.Term() && r.contact-r.since >= n.p.Outlast(n.p.Settle) || !n.p.keeps(settling)
 }
 
-// shown takes in a record of the store, which was there at an instant after sent.
+// shown handles a view that the store held at some time after sent.
 func (n *Node) shown(sent time.Duration, v *View) {
 	n.observe(v)
 	switch {
 	case n.view == nil:
 		n.enter(sent, v)
 	case v.Cluster != n.view.Cluster:
-		n.lost(fmt.Errorf("it is the record of another cluster, %s", v.Cluster))
+		n.lost(fmt.Errorf("the record belongs to another cluster (%s)", v.Cluster))
 	case v.Stamp == n.view.Stamp:
 		n.confirm(sent, v)
 	case n.follows(v):
@@ -179,20 +180,20 @@ func (n *Node) shown(sent time.Duration, v *View) {
 	}
 }
 
-// enter looks for this node in the store's view.
+// enter handles a stored view on a node that is not yet a member.
 func (n *Node) enter(sent time.Duration, v *View) {
 	switch {
 	case v.Has(n.config.Self.ID):
 		n.adopt(sent, v)
 	case slices.Contains(v.Previous, n.config.Self.ID):
-		n.evict(v) // it was a member, and never knew: a vote that the view waits for
-	case len(v.Members) == 0 && !n.busy(): // all have left
+		n.evict(v) // it was admitted and removed unnoticed, and its vote may be needed to seal v
+	case len(v.Members) == 0 && !n.busy(): // every member has left
 		n.write(v.next([]Member{n.config.Self}, n.nonce(), n.millis()))
 	}
 }
 
-// adopt installs a view that the store shows. Whoever wrote it tells the others,
-// those who are gone as well.
+// adopt installs a stored view. The view's author pushes it to all its members and to the
+// members that it removed.
 func (n *Node) adopt(sent time.Duration, v *View) {
 	before := n.view
 	n.install(v)
@@ -215,16 +216,16 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 	}
 }
 
-// confirm takes a record of the installed view as what it is: evidence, and the
-// store's own grant.
+// confirm handles a stored record of the installed view. The record confirms the view and
+// serves as the store's grant.
 func (n *Node) confirm(sent time.Duration, v *View) {
-	n.view = v // what the store excludes, or an override, is news
+	n.view = v // the exclusions or the override may have changed
 	n.excludes(v.Excluded)
 	if v.Override != "" && n.p.keeps(overrideHides) {
-		return // under an override nobody is confirmed
+		return // a pending override prevents confirmation
 	}
 	if n.record.torn && !n.mends(sent, v.Stamp) {
-		return // others may go by what the store has lost
+		return // other members may be using a view that the store lost
 	}
 	n.record.torn, n.lease.doubt = false, maxTime
 	n.lease.Evidence(sent)
@@ -233,7 +234,7 @@ func (n *Node) confirm(sent time.Duration, v *View) {
 	}
 }
 
-// excludes takes note of whom the store excludes.
+// excludes records the members that the store excludes.
 func (n *Node) excludes(ids []string) {
 	maps.DeleteFunc(n.excluded, func(id string, _ time.Duration) bool { return !slices.Contains(ids, id) })
 	for _, id := range ids {
@@ -247,7 +248,7 @@ func (n *Node) excludes(ids []string) {
 	}
 }
 
-// write replaces the record.
+// write starts a compare-and-swap of the record, unless another operation is in flight.
 func (n *Node) write(v *View) {
 	if n.busy() {
 		return
@@ -259,8 +260,9 @@ func (n *Node) write(v *View) {
 	n.do(WriteStore{v, n.record.version})
 }
 
-// mayWrite reports whether the store is free and shows the installed view, with
-// no override. It is asked before a write: if need be the store is read.
+// mayWrite reports whether no store operation is in flight and the store holds the
+// installed view without an override. It schedules a read if the cached record is out of
+// date.
 func (n *Node) mayWrite() bool {
 	r := &n.record
 	if r.stale || r.view == nil || r.view.Nonce != n.view.Nonce {
@@ -270,7 +272,7 @@ func (n *Node) mayWrite() bool {
 	return !n.busy() && n.view.Override == ""
 }
 
-// nonce names a write.
+// nonce returns a unique name for a write.
 func (n *Node) nonce() string {
 	n.record.nonces++
 	return fmt.Sprintf("%s-%d", n.config.Self.ID, n.record.nonces)

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// twinConfigs are what twins go by.
+// twinConfigs returns the model configurations for the twin tests.
 func twinConfigs() []model.Config {
 	return []model.Config{
 		{Nodes: 3, Changes: 6, Leaving: true},
@@ -20,7 +20,7 @@ func twinConfigs() []model.Config {
 	}
 }
 
-// steps are all that can be tried, by kind.
+// steps returns every candidate step, grouped by kind.
 func steps() [][]model.Step {
 	byKind := make([][]model.Step, model.Force+1)
 	add := func(s model.Step) { byKind[s.Kind] = append(byKind[s.Kind], s) }
@@ -48,8 +48,7 @@ func steps() [][]model.Step {
 	return byKind
 }
 
-// walk takes random steps: those that are enabled, and now and then any, which may
-// be refused.
+// walk takes random steps. Most are enabled, but some are arbitrary and may be rejected.
 func (w *twin) walk(rng *rand.Rand, all [][]model.Step, length int) (served, removed int) {
 	for range length {
 		step := choose(w, all, rng)
@@ -85,15 +84,15 @@ func TestTwin_WalksWithTheModel(t *testing.T) {
 				}
 				served, removed, refused = served+s, removed+r, refused+w.refused
 			}
-			t.Logf("in %d states somebody serves, %d are taken out, %d steps are refused", served, removed, refused)
+			t.Logf("%d serving states, %d removals, %d rejected steps", served, removed, refused)
 			if served == 0 || refused == 0 || removed == 0 {
-				t.Errorf("in %d states somebody serves, %d are taken out, %d steps are refused: too little happens", served, removed, refused)
+				t.Errorf("%d serving states, %d removals, %d rejected steps; want some of each", served, removed, refused)
 			}
 		})
 	}
 }
 
-// The comparison is worth what it notices: rules that are switched off.
+// The comparison detects disabled rules.
 func TestTwin_MissesRules(t *testing.T) {
 	all, rules := steps(), sealedview.Protections()
 	for _, rule := range []string{
@@ -110,7 +109,7 @@ func TestTwin_MissesRules(t *testing.T) {
 					}
 				}
 			}
-			t.Errorf("without the rule they go the same ways")
+			t.Errorf("the twin did not detect the disabled rule")
 		})
 	}
 }
@@ -129,7 +128,7 @@ func choose(w *twin, all [][]model.Step, rng *rand.Rand) model.Step {
 		kind := all[rng.IntN(len(all))]
 		return kind[rng.IntN(len(kind))]
 	}
-	// A change is rare beside what leases and removals take.
+	// View changes are rare compared with the steps of renewal and exclusion.
 	weights := [model.Force + 1]int{
 		model.Tick: 3, model.Renew: 12, model.Install: 6, model.Release: 3, model.Activate: 3, model.Exclude: 6,
 		model.Change: 1, model.Intend: 1, model.Cancel: 1, model.Force: 1,
@@ -150,7 +149,7 @@ func choose(w *twin, all [][]model.Step, rng *rand.Rand) model.Step {
 	return kind[rng.IntN(len(kind))]
 }
 
-// FuzzViewTransition has the input choose the steps.
+// FuzzViewTransition lets the fuzzer choose the steps.
 func FuzzViewTransition(f *testing.F) {
 	f.Add(uint8(0), []byte{0, 1, 2, 3, 4, 5, 6, 7, 8, 9})
 	f.Add(uint8(1), []byte{50, 60, 70, 80, 90, 100, 110, 0, 0, 0, 120, 130})

@@ -10,36 +10,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// twin is what package model has a state for, kept by the rules that are shipped:
-// a Grantor, a Lease and a Gate for each node. It goes where a model goes, and is
-// compared with it after each step.
+// twin mirrors a model state using the production rules: a Grantor, a Lease and a Gate
+// for each node. It takes the same steps as the model, and the two are compared after
+// each step.
 //
-// The shipped rules are a little stricter: a lease takes a sealed view, where the
-// model only has changes of the view take one that is closed; a removal takes a
-// view that was sealed for a lease, where the model looks at what was promised in
-// older views; nobody's own word counts in its removal; and a gate knows what
-// its node has seen, where the model knows all views and the best of barriers.
+// The production rules are slightly stricter in four ways. A lease requires a sealed
+// view, whereas the model requires a closed view only for view changes. A removal
+// requires the view to have been sealed for one lease, whereas the model inspects the
+// grants of older views. A member's own vote does not count toward its removal. Finally,
+// a gate knows only what its node has seen, whereas the model knows every view and
+// barrier.
 type twin struct {
 	m     *model.Model
 	s     model.State
-	fault string // the first difference
+	fault string // the first mismatch
 
 	params  sealedview.Params
 	now     time.Duration
 	views   []*sealedview.View // by epoch
-	shown   []time.Duration    // by epoch: when the store showed it last, without an override
-	sealed  []time.Duration    // by epoch: since when it is, or far
-	made    time.Duration      // the newest
+	shown   []time.Duration    // by epoch: when the store last held the view without an override
+	sealed  []time.Duration    // by epoch: when the view was sealed, or far
+	made    time.Duration      // when the newest view was written
 	stored  map[int]time.Duration
 	nodes   [model.Nodes]twinNode
-	refused int // steps that neither takes
+	refused int // steps that both sides rejected
 }
 
 type twinNode struct {
 	grantor sealedview.Grantor
 	lease   *sealedview.Lease
 	gate    *sealedview.Gate
-	at      int // epoch
+	at      int // the installed epoch
 }
 
 const (
@@ -88,7 +89,7 @@ func newTwin(t testing.TB, config model.Config, adjust ...func(*sealedview.Param
 	return w
 }
 
-// membersOf are those of a model's view; of two, the lower number is older.
+// membersOf converts the members of a model view. Lower numbers are older.
 func membersOf(v model.View) []sealedview.Member {
 	var members []sealedview.Member
 	for i := range model.Nodes {
@@ -114,7 +115,7 @@ func (w *twin) owner(v *sealedview.View) string {
 	return ""
 }
 
-// fail notes a difference.
+// fail records a mismatch.
 func (w *twin) fail(format string, args ...any) {
 	if w.fault == "" {
 		w.fault = fmt.Sprintf(format, args...)
@@ -128,7 +129,7 @@ func (w *twin) install(i, epoch int) {
 	n.gate.Install(v)
 }
 
-// serves reports whether node i has a lease by the shipped rules.
+// serves reports whether node i has a lease under the production rules.
 func (w *twin) serves(i int) bool {
 	n := &w.nodes[i]
 	return n.at > 0 && w.views[n.at].Has(nodeName(i)) && w.now < n.lease.Until(&w.params)
@@ -136,8 +137,8 @@ func (w *twin) serves(i int) bool {
 
 func (w *twin) mayActivate(i int) bool { return w.serves(i) && w.nodes[i].gate.Open(w.owner) }
 
-// mayRemove reports whether who asks all grantors now may take r out, a moment
-// later: waits are rounded up.
+// mayRemove reports whether a member that asked every voter now could remove r. It allows
+// a microsecond of slack, because waits are rounded up.
 func (w *twin) mayRemove(r int) bool {
 	v, e := w.newest()
 	answers := make(map[string]sealedview.Excluded)
@@ -158,8 +159,8 @@ func (w *twin) mayRemove(r int) bool {
 
 func (w *twin) newest() (*sealedview.View, int) { return w.views[len(w.views)-1], len(w.views) - 1 }
 
-// isSealed reports whether a majority of the grantors of the view before have
-// left it, or its time is over.
+// isSealed reports whether a majority of the previous view's voters has left that view,
+// or its confirmations have expired.
 func (w *twin) isSealed(epoch int) bool {
 	previous, moved := w.views[epoch].Previous, 0
 	for _, id := range previous {
@@ -176,8 +177,8 @@ func (w *twin) isSealed(epoch int) bool {
 	return len(previous) == 0 || moved >= sealedview.Quorum(len(previous)) || over
 }
 
-// look brings what nodes know up to what they could know at best: the store's
-// evidence, whether their view is sealed, and all barriers.
+// look gives each node the best information that it could have: the latest view
+// confirmation, whether its view is sealed, and all barriers.
 func (w *twin) look() {
 	_, e := w.newest()
 	if !w.s.Overridden() {
@@ -205,7 +206,7 @@ func (w *twin) look() {
 	}
 }
 
-// take has the model and the rules take a step, or both refuse it.
+// take applies a step to both the model and the rules, or checks that both reject it.
 func (w *twin) take(step model.Step) {
 	before, enabled := w.s, w.m.Enabled(&w.s, step)
 	i, c := int(step.Node), int(step.Peer)
@@ -214,7 +215,7 @@ func (w *twin) take(step model.Step) {
 		granted := v.Has(nodeName(i)) && slices.Contains(v.Grantors(), nodeName(c)) &&
 			w.nodes[c].grantor.Grant(&w.params, w.now, v.Stamp, nodeName(i))
 		if granted != enabled {
-			w.fail("%v: granted %t, by the model %t", step, granted, enabled)
+			w.fail("%v: granted = %t, model says %t", step, granted, enabled)
 		}
 	}
 	if !enabled {
@@ -227,7 +228,7 @@ func (w *twin) take(step model.Step) {
 	w.compare(step)
 }
 
-// follow has the rules take a step that the model has taken.
+// follow applies to the rules a step that the model has taken.
 func (w *twin) follow(step model.Step, before *model.State) {
 	i, c := int(step.Node), int(step.Peer)
 	switch step.Kind {
@@ -258,36 +259,36 @@ func (w *twin) follow(step model.Step, before *model.State) {
 	}
 }
 
-// compare checks that the rules allow what the model allows, but for what they
-// are stricter in.
+// compare checks that the rules and the model agree, except where the rules are known to
+// be stricter.
 func (w *twin) compare(step model.Step) {
 	v, e := w.newest()
 	if got, want := v.Grantors(), w.m.Grantors(w.s.Newest()); len(got) != want.Len() || slices.ContainsFunc(got, func(id string) bool {
 		return !slices.ContainsFunc([]int{0, 1, 2, 3, model.Store}, func(i int) bool { return id == nodeName(i) && want.Has(i) })
 	}) {
-		w.fail("after %v the grantors of %v are %v, by the model %05b", step, v.Members, got, want)
+		w.fail("after %v: voters of %v = %v, model says %05b", step, v.Members, got, want)
 	}
 	for i := range model.Nodes {
 		at := w.nodes[i].at
 		lease := w.m.Lease(&w.s, i)
 		if got, want := w.serves(i), lease && w.sealed[at] != far; got != want {
-			w.fail("after %v node %d serves %t; by the model %t, in view %d sealed at %v", step, i, got, lease, at, w.sealed[at])
+			w.fail("after %v: node %d serves = %t, model says %t (view %d, sealed at %v)", step, i, got, lease, at, w.sealed[at])
 		}
 		if may := w.mayActivate(i); may && !w.m.MayActivate(&w.s, i) && !w.s.Active().Has(i) {
-			w.fail("after %v node %d may activate, by the model it may not", step, i)
+			w.fail("after %v: node %d may activate, but the model forbids it", step, i)
 		} else if !may && w.serves(i) && w.owner(w.views[at]) == nodeName(i) && w.everybodyAt(i, at) {
-			w.fail("after %v node %d may not activate, though all have given a barrier for view %d", step, i, at)
+			w.fail("after %v: node %d may not activate, although it has every barrier for view %d", step, i, at)
 		}
 		if may, want := w.mayRemove(i), w.excluded(i, e) && w.now-w.sealed[e] >= w.params.Lease; may != want && w.stored[i] == 0 {
-			w.fail("after %v node %d may be removed %t, want %t", step, i, may, want)
+			w.fail("after %v: node %d removable = %t, want %t", step, i, may, want)
 		} else if may && !w.m.MayRemove(&w.s, i) {
-			w.fail("after %v node %d may be removed, by the model it may not", step, i)
+			w.fail("after %v: node %d may be removed, but the model forbids it", step, i)
 		}
 	}
 }
 
-// everybodyAt reports whether all other members of a view go by it and hold
-// nothing that it assigns to others.
+// everybodyAt reports whether every other member has installed the view and released what
+// it assigns elsewhere.
 func (w *twin) everybodyAt(i, epoch int) bool {
 	for k := range w.nodes {
 		if k != i && w.views[epoch].Has(nodeName(k)) && (w.nodes[k].at != epoch || !w.s.Barrier(k, epoch)) {
@@ -297,8 +298,8 @@ func (w *twin) everybodyAt(i, epoch int) bool {
 	return true
 }
 
-// excluded reports whether a majority of the grantors, r not among them, exclude
-// r, and owe it nothing.
+// excluded reports whether a majority of the voters, not counting r, excludes r and has
+// no outstanding grant to it.
 func (w *twin) excluded(r, epoch int) bool {
 	grantors, n := w.m.Grantors(w.s.Newest()), 0
 	for c := range model.Nodes {

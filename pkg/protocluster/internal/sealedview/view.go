@@ -5,50 +5,51 @@ import (
 	"time"
 )
 
-// StoreGrantor is the name under which the store itself is a grantor: a
-// consistent read that shows a view is its grant to whoever read it.
+// StoreGrantor is the ID of the store when it acts as a voter. A consistent read that
+// returns a view counts as the store's grant to the reader.
 const StoreGrantor = "$store"
 
-// councilSize bounds the members that grant leases.
+// councilSize is the maximum number of monitors, and therefore of voters.
 const councilSize = 5
 
-// Mode says who grants leases.
+// Mode selects who grants leases.
 type Mode string
 
-// The modes.
+// The lease modes.
 const (
-	// Council: the oldest members; with two members the store is the third
-	// voter.
+	// Council mode uses the oldest members as voters. In a cluster of two, the store is
+	// the third voter.
 	Council Mode = "council"
-	// Store: the store alone. It has to be up for anybody to serve.
+	// Store mode uses the store as the only voter, so members serve only while it is
+	// available.
 	Store Mode = "store"
 )
 
-// State is where a member stands in its own view.
+// State is a member's status in a view.
 type State string
 
-// The states.
+// The member states.
 const (
 	Active  State = "up"
-	Leaving State = "leaving" // owns nothing any more, still a member
+	Leaving State = "leaving" // still a member, but owns no identities
 )
 
-// Member is one member of a view. It is never modified.
+// Member is an immutable member record.
 type Member struct {
-	ID      string   `json:"id"` // new at each start
+	ID      string   `json:"id"` // unique to each incarnation
 	Address string   `json:"address"`
 	Kinds   []string `json:"kinds,omitempty"`
-	Strict  []string `json:"strict,omitempty"` // of Kinds: kept to one activation
+	Strict  []string `json:"strict,omitempty"` // the subset of Kinds with the single-activation guarantee
 	Weight  float64  `json:"weight,omitempty"` // 0 means 1
 	State   State    `json:"state"`
-	Process string   `json:"process,omitempty"` // names its process to others on its machine; "" if nobody can tell that it has ended
-	Parent  string   `json:"parent,omitempty"`  // digest of the secret by which its parent proves that it has ended; "" if it has none
-	Was     Past     `json:"was,omitzero"`      // of one that wants to join
-	Ended   []string `json:"ended,omitempty"`   // of one that wants to join: members whose processes it has found to have ended
+	Process string   `json:"process,omitempty"` // identifies the process on its machine; "" if its exit cannot be proven
+	Parent  string   `json:"parent,omitempty"`  // digest of the parent process's secret; "" if there is no parent
+	Was     Past     `json:"was,omitzero"`      // in a join request: the previous incarnation
+	Ended   []string `json:"ended,omitempty"`   // in a join request: members known to have exited
 }
 
-// Clash returns a kind that two members host and only one of them strictly: then
-// it is kept by neither. There may be none.
+// Clash returns a kind that both members host but only one hosts as strict, if there is
+// one. Such a kind would have no single-activation guarantee.
 func (m *Member) Clash(o *Member) (kind string, clash bool) {
 	i := slices.IndexFunc(m.Kinds, func(kind string) bool {
 		return slices.Contains(o.Kinds, kind) && slices.Contains(m.Strict, kind) != slices.Contains(o.Strict, kind)
@@ -59,41 +60,41 @@ func (m *Member) Clash(o *Member) (kind string, clash bool) {
 	return m.Kinds[i], true
 }
 
-// Past is what a process was as another member, before it was evicted. That
-// member's part is over for good; which may be all that others wait to hear.
+// Past identifies a process's previous incarnation. That member is permanently gone,
+// which may be the last vote needed to seal a view.
 type Past struct {
 	ID   string `json:"id"`
-	View Stamp  `json:"view"` // that it went by
+	View Stamp  `json:"view"` // its last installed view
 }
 
-// Stamp names a view. Epochs tell which of two is newer; two views can have the
-// same epoch if the store went back to an older record, but never the same seal.
+// Stamp identifies a view. Epochs order views. After a store rollback, two views can have
+// the same epoch, but they never have the same seal.
 type Stamp struct {
 	Epoch uint64 `json:"epoch"`
-	Seal  string `json:"seal"` // the nonce of the write that made the view
+	Seal  string `json:"seal"` // the nonce of the write that created the view
 }
 
-// View is the record in the store: who the members are in one epoch, and what
-// the protocol has to know of the epoch before. It is never modified.
+// View is the record in the store. It lists the members in one epoch, along with what the
+// protocol needs to know about the previous epoch. A View is immutable.
 type View struct {
-	Cluster string `json:"cluster"` // the cluster's id, made at bootstrap
+	Cluster string `json:"cluster"` // a unique ID, generated when the cluster is created
 	Stamp
-	Nonce    string   `json:"nonce"`    // of the last write: tells its author that it happened
-	Revision uint64   `json:"revision"` // counts the writes
+	Nonce    string   `json:"nonce"`    // identifies the last write, so that its author can tell that it succeeded
+	Revision uint64   `json:"revision"` // counts writes
 	Mode     Mode     `json:"mode"`
 	Members  []Member `json:"members"`            // oldest first
-	Before   Stamp    `json:"before,omitzero"`    // the view before; zero for the first
-	Previous []string `json:"previous,omitempty"` // the grantors of the view before, unless that can serve nobody
-	Excluded []string `json:"excluded,omitempty"` // get no grant from the store any more
-	Override string   `json:"override,omitempty"` // the nonce of the intent that stands, if one does
-	Forced   bool     `json:"forced,omitempty"`   // made by an override: all views before are void
+	Before   Stamp    `json:"before,omitzero"`    // the previous view; zero for the first
+	Previous []string `json:"previous,omitempty"` // the previous view's voters; empty if no lease in that view can be valid
+	Excluded []string `json:"excluded,omitempty"` // members to which the store no longer grants leases
+	Override string   `json:"override,omitempty"` // the nonce of the pending override intent, if any
+	Forced   bool     `json:"forced,omitempty"`   // created by an override, which invalidates all earlier views
 
-	// These are missing from what members of earlier versions write, which is safe.
-	Stood time.Duration     `json:"stood,omitempty"` // for so long at least Override had stood when this was written
-	Why   map[string]string `json:"why,omitempty"`   // the members of the view before that were taken out; who left is not among them
+	// Older versions omit the following fields, which is safe.
+	Stood time.Duration     `json:"stood,omitempty"` // a lower bound on how long Override had been pending at this write
+	Why   map[string]string `json:"why,omitempty"`   // why each member was removed; graceful leaves are not listed
 }
 
-// Member returns the member with that id.
+// Member returns the member with the given ID.
 func (v *View) Member(id string) (*Member, bool) {
 	i := v.index(id)
 	if i < 0 {
@@ -114,8 +115,8 @@ func (v *View) index(id string) int {
 	return -1
 }
 
-// Council are the oldest members: they watch over the others and change the
-// view.
+// Council returns the IDs of the monitors: the oldest members, which run failure
+// detection and change the view.
 func (v *View) Council() []string {
 	ids := make([]string, 0, councilSize+1)
 	for i := range v.Members[:min(len(v.Members), councilSize)] {
@@ -124,8 +125,8 @@ func (v *View) Council() []string {
 	return ids
 }
 
-// Grantors are the voters of the view's leases: its oldest members, an odd
-// number of them.
+// Grantors returns the IDs of the voters, which grant leases. They are the oldest
+// members, and their number is always odd.
 func (v *View) Grantors() []string {
 	if v.Mode == Store {
 		return []string{StoreGrantor}
@@ -140,18 +141,17 @@ func (v *View) Grantors() []string {
 	return ids
 }
 
-// Quorum is how many of n voters are a majority.
+// Quorum returns the size of a majority of n voters.
 func Quorum(n int) int { return n/2 + 1 }
 
-// follows reports whether a node that has installed u may go on to v. A view
-// that was not made of u or of a later one is a fork: the store has lost u. That
-// a grantor refuses it keeps two forks from both being sealed.
+// follows reports whether a node that has installed u may install v. If v's predecessor
+// is older than u, then the store lost u and v is a fork. Voters reject forks, so at most
+// one of two forks can be sealed.
 func (v *View) follows(u *View) bool {
 	return v.Epoch > u.Epoch && (v.Forced || v.Before.Epoch >= u.Epoch)
 }
 
-// succeeds reports whether a store that has shown u can show v without having
-// lost anything.
+// succeeds reports whether the store can go from u to v without having lost a write.
 func (v *View) succeeds(u *View) bool {
 	if v.Stamp != u.Stamp {
 		return v.Cluster == u.Cluster && v.follows(u)
@@ -159,9 +159,9 @@ func (v *View) succeeds(u *View) bool {
 	return v.Nonce == u.Nonce || v.Revision > u.Revision
 }
 
-// next returns the view after v, with members and by the write named nonce. The
-// epoch is at least unixMillis, so that fencing tokens go on growing after the
-// store was restored from a backup.
+// next returns the successor of v with the given members and nonce. Its epoch is at least
+// unixMillis, so that fencing tokens keep increasing after the store is restored from a
+// backup.
 func (v *View) next(members []Member, nonce string, unixMillis uint64) *View {
 	return &View{
 		Cluster: v.Cluster, Stamp: Stamp{max(v.Epoch+1, unixMillis), nonce}, Nonce: nonce, Revision: v.Revision + 1, Mode: v.Mode,
@@ -169,7 +169,7 @@ func (v *View) next(members []Member, nonce string, unixMillis uint64) *View {
 	}
 }
 
-// amended returns v in the same epoch, by another write.
+// amended returns a modified copy of v with the same stamp and a new nonce.
 func (v *View) amended(nonce string, change func(*View)) *View {
 	w := *v
 	w.Nonce, w.Revision = nonce, v.Revision+1
@@ -177,12 +177,12 @@ func (v *View) amended(nonce string, change func(*View)) *View {
 	return &w
 }
 
-// without returns the members of v but those that are listed.
+// without returns the members of v except those listed.
 func (v *View) without(ids ...string) []Member {
 	return slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return slices.Contains(ids, m.ID) })
 }
 
-// Before and after every instant.
+// Sentinel times that are earlier and later than any real time.
 const (
 	never   = time.Duration(-1 << 61)
 	maxTime = time.Duration(1 << 61)

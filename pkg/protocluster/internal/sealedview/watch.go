@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// maxRemovals bounds how many members are being removed at once.
+// maxRemovals limits the number of concurrent removals.
 const maxRemovals = 64
 
-// watchOver starts the removal of members that are to be accused. The oldest of
-// the council goes first, the next if nothing comes of that. Where the store
-// votes this need not wait for the lease, as the store's promise takes longer.
+// watchOver starts removing suspect members. The oldest monitor acts first, and the next
+// one acts if nothing happens. If the store is a voter, the node need not wait for its
+// own lease, because the store's grant to the target takes longer to expire anyway.
 func (n *Node) watchOver() {
 	if !n.leasing && !slices.Contains(n.lease.voters, StoreGrantor) {
 		return
@@ -35,15 +35,15 @@ func (n *Node) watchOver() {
 	}
 }
 
-// barred reports whether a member gets no lease in this view any more, though it may
-// be heard again by now: the store excludes it, and nobody else votes.
+// barred reports whether a member can no longer get a lease in this view, even if it is
+// responsive again, because the store is the only voter and excludes it.
 func (n *Node) barred(id string) bool {
 	_, excluded := n.excluded[id]
 	return excluded && n.view.Mode == Store
 }
 
-// watched are the peers that this node watches over: all, as one of the council,
-// or else the council, if it takes over.
+// watched returns the peers that this node monitors. A monitor watches all of them.
+// Another member watches the monitors if it is taking over from them.
 func (n *Node) watched() []*peer {
 	switch {
 	case n.inCouncil:
@@ -54,17 +54,17 @@ func (n *Node) watched() []*peer {
 	return nil
 }
 
-// takesOver reports whether the council is gone and the others can do without:
-// where the store grants the leases.
+// takesOver reports whether this non-monitor must act because every monitor is
+// unresponsive. That is possible only in Store mode.
 func (n *Node) takesOver() bool {
 	alive := func(p *peer) bool { return n.silent(p) < n.p.Suspect+n.p.Lease }
 	return n.view.Mode == Store && !n.inCouncil && !slices.ContainsFunc(n.council, alive)
 }
 
-// removes reports whether somebody is about to be removed, by this node or by
-// another. What can wait for that does: it would have to begin again in the next
-// view. It waits for what is certain to end, and else no longer than a removal takes
-// that begins with a new view, whose members have yet to miss each other.
+// removes reports whether any node is about to remove a member. Less urgent view changes
+// wait, because a new view would restart the removal. They wait indefinitely for a
+// removal that is certain to complete, and otherwise only as long as a full removal takes
+// in a new view, including failure detection.
 func (n *Node) removes() bool {
 	under := len(n.removals) > 0 || len(n.view.Excluded) > 0 || n.now-n.heardOf < n.p.Renew
 	certain := func(r *removal) bool { return r.due(n.p, n.lease.sealed) != maxTime && n.seconded(r) }
@@ -76,12 +76,12 @@ func (n *Node) removing(id string) bool {
 	return slices.ContainsFunc(n.removals, func(r *removal) bool { return r.target == id })
 }
 
-// remove asks the grantors to exclude the targets of the removals under way, and
-// writes the next view as soon as that is allowed.
+// remove asks the voters to exclude the targets of pending removals, and writes the next
+// view as soon as that is safe.
 func (n *Node) remove() {
 	n.removals = slices.DeleteFunc(n.removals, func(r *removal) bool {
-		// It is back, and can have a lease. Those who have excluded it
-		// do so until the next view.
+		// Drop the removal if the target has recovered and can still get a lease.
+		// Existing exclusions last until the next view.
 		return !n.accuses(n.peers[r.target]) && !r.settled()
 	})
 	if len(n.removals) == 0 {
@@ -104,9 +104,9 @@ func (n *Node) remove() {
 	}
 }
 
-// consultBefore has the store asked before anybody is to exclude the target.
-// Without the store it cannot be taken out; and there is no way back for whoever
-// is excluded but another view, which takes the store as well.
+// consultBefore confirms the view with the store before any voter is asked to exclude the
+// target. If the store is down, the target cannot be removed, and the exclusion could not
+// be undone either, since that also takes a new view.
 func (n *Node) consultBefore(r *removal) {
 	s := &n.record
 	switch {
@@ -118,8 +118,8 @@ func (n *Node) consultBefore(r *removal) {
 	}
 }
 
-// askToExclude asks the council, which grants the leases or, where the store
-// does, has to find a second accuser.
+// askToExclude sends Exclude requests to the monitors. They act as voters or, if the
+// store votes, as second accusers.
 func (n *Node) askToExclude() {
 	for _, p := range n.council {
 		for _, r := range n.removals {
@@ -131,7 +131,7 @@ func (n *Node) askToExclude() {
 	n.askStore()
 }
 
-// askStore has the store exclude the targets, if it votes.
+// askStore writes the targets' exclusions to the store, if the store is a voter.
 func (n *Node) askStore() {
 	excluded := n.view.Excluded
 	if !slices.Contains(n.lease.voters, StoreGrantor) || slices.Contains(excluded, n.config.Self.ID) || !n.mayWrite() {
@@ -147,8 +147,8 @@ func (n *Node) askStore() {
 	}
 }
 
-// excludeMyself has this node as a grantor exclude the target, last of the
-// majority that it takes: alone it would only weaken the target's lease.
+// excludeMyself adds this voter's own exclusion, but only if it completes a majority.
+// Otherwise it would merely make the target's lease more fragile.
 func (n *Node) excludeMyself(r *removal) {
 	self := n.config.Self.ID
 	a := Excluded{View: n.view.Stamp, Target: r.target, Remaining: n.grantor.Remaining(n.now, r.target)}
@@ -159,16 +159,17 @@ func (n *Node) excludeMyself(r *removal) {
 	r.answer(n.p, n.now, self, a)
 }
 
-// seconded reports whether somebody else accuses the target, or did so before the store
-// excluded it, or there is nobody else.
+// seconded reports whether the accusation has enough support: another member agrees, the
+// store has already barred the target, or no other monitor is responsive.
 func (n *Node) seconded(r *removal) bool {
 	return r.seconded || n.barred(r.target) || !slices.ContainsFunc(n.council, func(p *peer) bool {
 		return p.ID != r.target && n.silent(p) < n.p.Suspect
 	})
 }
 
-// removable are the targets that may be taken out of the view now, none if it is
-// better to wait for more of them: the next change has to wait for a lease.
+// removable returns the targets that may be removed now. It returns none if more targets
+// will be ready soon, because a second view change would have to wait for another lease
+// duration.
 func (n *Node) removable() []string {
 	var ready []string
 	first, wait := maxTime, slices.ContainsFunc(n.watched(), n.falters)
@@ -189,15 +190,14 @@ func (n *Node) removable() []string {
 	return ready
 }
 
-// falters reports whether a peer has missed so many renewals that it may be next
-// to be accused.
+// falters reports whether p has missed enough renewals that it may soon be accused.
 func (n *Node) falters(p *peer) bool {
 	return n.silent(p) >= 2*n.p.Renew+n.p.Renew/2 && !n.removing(p.ID)
 }
 
-// unlock makes a new view of the same members if this node, or the council as a
-// whole, cannot get a lease although everybody is there: some may have excluded
-// others in vain, and only another view ends that. It takes nobody's place.
+// unlock writes a new view with the same members if leases cannot be obtained although a
+// majority is responsive. Abandoned removals can leave exclusions behind, and only a new
+// view clears them. This is safe because no member is replaced.
 func (n *Node) unlock() {
 	if !n.hopeful() {
 		n.claim.hoping = n.now
@@ -211,9 +211,9 @@ func (n *Node) unlock() {
 	}
 }
 
-// grantable is since when the store can have granted a lease, where that may take
-// the store: it has to be watched for a while first, and before that nobody is
-// locked out.
+// grantable returns the earliest time at which the store could have granted a lease, in
+// clusters that may need its grant. Until the store has settled, lacking a lease does not
+// mean being locked out.
 func (n *Node) grantable() time.Duration {
 	if n.view.Mode == Store || len(n.view.Members) <= 2 {
 		return n.record.since + n.p.Outlast(n.p.Settle)
@@ -221,15 +221,15 @@ func (n *Node) grantable() time.Duration {
 	return never
 }
 
-// mayMend reports whether all that keeps the store from being believed again is a
-// view above those that it has lost.
+// mayMend reports whether a new view, with an epoch above the lost ones, is all that is
+// needed to trust the store again.
 func (n *Node) mayMend() bool {
 	return n.record.torn && n.record.lostTo == n.view.Stamp && n.lease.Sealed() && n.hearsMajority() &&
 		n.settled(n.now-n.turn())
 }
 
-// change writes the next view, if that has a future, and says why members were
-// taken out.
+// change writes the next view, with the reasons for any removals, provided that the view
+// is viable.
 func (n *Node) change(members []Member, why map[string]string) {
 	next := n.view.next(members, n.nonce(), n.millis())
 	if next.Why = why; n.viable(next) {
@@ -237,19 +237,19 @@ func (n *Node) change(members []Member, why map[string]string) {
 	}
 }
 
-// whyAccused says of each target what it was accused of.
+// whyAccused returns the removal reason for each target.
 func (n *Node) whyAccused(targets []string) map[string]string {
 	why := make(map[string]string, len(targets))
 	for _, id := range targets {
-		if why[id] = "nothing was heard of it"; n.silent(n.peers[id]) < n.p.Suspect {
-			why[id] = "it was heard, but could not get a lease"
+		if why[id] = "it stopped responding"; n.silent(n.peers[id]) < n.p.Suspect {
+			why[id] = "it was responding but could not get a lease"
 		}
 	}
 	return why
 }
 
-// viable reports whether most of a view's grantors can be heard, as somebody has
-// to grant leases in it.
+// viable reports whether a majority of v's voters is responsive, so that leases can be
+// granted in v.
 func (n *Node) viable(v *View) bool {
 	grantors, heard := v.Grantors(), 0
 	for _, id := range grantors {

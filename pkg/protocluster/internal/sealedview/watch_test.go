@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// The failover of the design's arithmetic: a crash, then exclusion, the end of
-// all promises, one write.
+// Failover takes the expected time: failure detection, exclusion, grant expiry and one
+// write.
 func TestWatch_TakesOutWhoHasCrashed(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -18,15 +18,15 @@ func TestWatch_TakesOutWhoHasCrashed(t *testing.T) {
 	took := s.until("b may activate the identity", func() bool { return s.may("b") })
 	s.wantMembers("b, c")
 	if most := 1250 * time.Millisecond; took > most {
-		t.Errorf("it takes %v, want at most %v", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 	if least := s.params.Lease - s.params.Renew; took < least {
-		t.Errorf("it takes %v, although a may have had a lease for %v", took, least)
+		t.Errorf("took only %v, although a's lease could have lasted %v", took, least)
 	}
 }
 
-// Several that crash soon after each other go in one view, as the next change would
-// have to wait for a lease.
+// Members that crash at nearly the same time are removed in one view change, because a
+// second change would have to wait for another lease.
 func TestWatch_TakesOutSeveralAtOnce(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e")
@@ -34,9 +34,9 @@ func TestWatch_TakesOutSeveralAtOnce(t *testing.T) {
 	s.crash("b")
 	s.advance(350 * time.Millisecond)
 	s.crash("d")
-	s.until("both are gone", func() bool { return s.members() == "a, c, e" })
+	s.until("both are removed", func() bool { return s.members() == "a, c, e" })
 	if s.view.Before != before.Stamp {
-		t.Errorf("it took several views: %+v was made of %+v", s.view, s.view.Before)
+		t.Errorf("needed several view changes: %+v succeeds %+v", s.view, s.view.Before)
 	}
 }
 
@@ -49,31 +49,32 @@ func TestWatch_TakesTwoAccusers(t *testing.T) {
 		s.cut([]string{"a"}, "c")
 		s.advance(30 * time.Second)
 		if s.view.Stamp != before || !s.onOneView("a", "b", "c") {
-			t.Errorf("%s leases: because a and c are cut from each other the view is %s, all serve %t",
+			t.Errorf("mode %s, a and c partitioned: members = %s, all serve = %t, want no change",
 				mode, s.members(), s.onOneView("a", "b", "c"))
 		}
 	}
 }
 
-// A node that was late itself takes nobody else for dead.
+// A node that was itself paused does not accuse other members.
 func TestWatch_DoubtsItselfFirst(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	late := s.player("a")
 	late.down = true
-	s.advance(930 * time.Millisecond) // it has heard nobody for longer than Suspect
+	s.advance(930 * time.Millisecond) // longer than Suspect
 	if !late.Serves(s.now) {
-		t.Fatal("a has no lease any more, and would not act anyway")
+		t.Fatal("a's lease has expired, so the test is ineffective")
 	}
 	for _, e := range []sealedview.Event{
 		sealedview.Tick{},
-		sealedview.Received{From: &s.player("b").self, Message: sealedview.Renew{View: s.view.Stamp}}, // the first of what has waited
+		// the first queued message
+		sealedview.Received{From: &s.player("b").self, Message: sealedview.Renew{View: s.view.Stamp}},
 		sealedview.Tick{},
 	} {
 		for _, effect := range late.Step(s.now, e) {
 			if send, ok := effect.(sealedview.Send); ok {
 				if x, ok := send.Message.(sealedview.Exclude); ok {
-					t.Errorf("a accuses %s just after it was late", x.Target)
+					t.Errorf("a accused %s right after its own pause", x.Target)
 				}
 			}
 		}
@@ -81,7 +82,7 @@ func TestWatch_DoubtsItselfFirst(t *testing.T) {
 	}
 }
 
-// Who is cut off stops in time, before the others go on.
+// A partitioned member stops serving before another member takes over.
 func TestWatch_WhoIsCutOffHasStopped(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -95,13 +96,13 @@ func TestWatch_WhoIsCutOffHasStopped(t *testing.T) {
 		return s.may("b")
 	})
 	if s.serves("a") || stopped == 0 {
-		t.Errorf("a serves %t", s.serves("a"))
+		t.Errorf("a serves = %t when b takes over, want it to have stopped earlier", s.serves("a"))
 	}
 	s.heal([]string{"a"}, "b", "c", "store")
-	s.until("a learns that it is out", func() bool { return s.player("a").evicted && !s.player("a").holds })
+	s.until("a learns of its removal", func() bool { return s.player("a").evicted && !s.player("a").holds })
 }
 
-// A pause shorter than it takes to be taken out loses nothing.
+// An absence shorter than the removal time has no effect.
 func TestWatch_AShortAbsenceIsForgiven(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -112,12 +113,12 @@ func TestWatch_AShortAbsenceIsForgiven(t *testing.T) {
 	s.heal([]string{"a"}, "b", "c")
 	s.until("a serves", func() bool { return s.serves("a") })
 	if s.view != before || !s.player("a").holds {
-		t.Errorf("members %s, a holds the identity %t; want the view as it was", s.members(), s.player("a").holds)
+		t.Errorf("members = %s, a holds the identity = %t; want no change", s.members(), s.player("a").holds)
 	}
 }
 
-// Without the store nobody can be taken out, so nobody is shut out either: who was
-// away meanwhile, for however long, goes on when it is back, with what it holds.
+// During a store outage no member can be removed, so none is excluded either. A member
+// that returns after any absence resumes with its activations.
 func TestWatch_WithoutTheStoreAbsencesAreForgiven(t *testing.T) {
 	for _, away := range []time.Duration{950 * time.Millisecond, 2 * time.Second, 5 * time.Second, 20 * time.Second} {
 		s := newStage(t)
@@ -132,18 +133,18 @@ func TestWatch_WithoutTheStoreAbsencesAreForgiven(t *testing.T) {
 		s.heal([]string{"a"}, "b", "c", "d", "e")
 		back := s.until("a serves again", func() bool { return s.serves("a") })
 		if most := s.params.Renew + step; back > most {
-			t.Errorf("away for %v a serves after another %v, want %v at most", away, back, most)
+			t.Errorf("after an absence of %v, a took %v to serve, want at most %v", away, back, most)
 		}
 		s.advance(3 * time.Second)
 		s.heal(all, "store")
 		s.advance(5 * time.Second)
 		if s.view != before || !s.onOneView(all...) || !s.player("a").holds {
-			t.Errorf("away for %v: members %s, a holds the identity %t; want the view as it was", away, s.members(), s.player("a").holds)
+			t.Errorf("after an absence of %v: members = %s, a holds the identity = %t; want no change", away, s.members(), s.player("a").holds)
 		}
 	}
 }
 
-// Who dies without the store is taken out when that is back.
+// A member that crashes during a store outage is removed when the store recovers.
 func TestWatch_WithoutTheStoreTheDeadWait(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
@@ -152,17 +153,17 @@ func TestWatch_WithoutTheStoreTheDeadWait(t *testing.T) {
 	s.advance(10 * time.Second)
 	s.wantMembers("a, b, c")
 	s.heal([]string{"b", "c"}, "store")
-	if took := s.until("a is out", func() bool { return s.members() == "b, c" }); took > time.Second {
-		t.Errorf("it takes %v after the store is back", took)
+	if took := s.until("a is removed", func() bool { return s.members() == "b, c" }); took > time.Second {
+		t.Errorf("removal took %v after the store recovered, want at most 1s", took)
 	}
 }
 
-// One member's evidence does for all: the oldest reads, another if that cannot.
+// One member confirms the view for all: the oldest that can reach the store.
 func TestStore_OneReadsForAll(t *testing.T) {
 	s := newStage(t)
 	all := []string{"a", "b", "c", "d", "e", "f", "g"}
 	s.enter(all...)
-	s.advance(s.params.Store) // what is left of joining
+	s.advance(s.params.Store) // let the reads caused by joining finish
 	for _, row := range []struct{ cut, reader string }{{"", "a"}, {"a", "b"}, {"b", "c"}} {
 		if row.cut != "" {
 			s.cut([]string{row.cut}, "store")
@@ -170,23 +171,23 @@ func TestStore_OneReadsForAll(t *testing.T) {
 		}
 		s.reads = make(map[string]int)
 		s.advance(10 * s.params.Store)
-		// The time between two reads is a fifteenth of Store, and up to a
-		// renewal more.
+		// The interval between reads is a fifteenth of Store, plus up to one renewal
+		// interval.
 		if got := s.reads[row.reader]; got < 100 || got > 150 {
-			t.Errorf("without %q the one whose turn it is, %s, has read %d times", row.cut, row.reader, got)
+			t.Errorf("with %q cut off, %s read %d times, want 100 to 150", row.cut, row.reader, got)
 		}
 		for _, id := range all {
 			if id > row.reader && s.reads[id] > 0 {
-				t.Errorf("without %q %s has read %d times, though %s reads for all", row.cut, id, s.reads[id], row.reader)
+				t.Errorf("with %q cut off, %s read %d times, want only %s to read", row.cut, id, s.reads[id], row.reader)
 			}
 		}
 		if !s.onOneView(all...) {
-			t.Errorf("without %q not all serve", row.cut)
+			t.Errorf("with %q cut off, not all members serve", row.cut)
 		}
 	}
 }
 
-// Of two members the store is the third voter.
+// In a cluster of two, the store is the third voter.
 func TestWatch_OneOfTwo(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b")
@@ -194,7 +195,7 @@ func TestWatch_OneOfTwo(t *testing.T) {
 	s.crash("a")
 	took := s.until("b may activate the identity", func() bool { return s.may("b") })
 	if s.wantMembers("b"); took > 3*time.Second {
-		t.Errorf("it takes %v, want at most 3s", took)
+		t.Errorf("took %v, want at most 3s", took)
 	}
 }
 
@@ -206,20 +207,19 @@ func TestStoreMode(t *testing.T) {
 	s.crash("a")
 	took := s.until("b may activate the identity", func() bool { return s.may("b") })
 	if s.wantMembers("b, c"); took > 3*time.Second {
-		t.Errorf("it takes %v, want at most 3s", took)
+		t.Errorf("took %v, want at most 3s", took)
 	}
 	s.cut([]string{"store"}, "b", "c")
 	s.advance(s.params.Lease)
 	if s.serves("b") || s.serves("c") {
-		t.Errorf("b serves %t, c serves %t without the store", s.serves("b"), s.serves("c"))
+		t.Errorf("without the store, b serves = %t, c serves = %t, want neither", s.serves("b"), s.serves("c"))
 	}
 	s.heal([]string{"store"}, "b", "c")
 	s.until("both serve again", func() bool { return s.onOneView("b", "c") })
 }
 
-// Who has yet to watch the store for a while before that grants it anything is not
-// locked out, and makes no other view because of it: what others are about to do
-// would have to begin again in that.
+// A member that is waiting for the store to settle is not locked out. It must not write a
+// new view, which would restart other members' pending changes.
 func TestStoreMode_WhoIsBackWaitsForItsLease(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
@@ -233,7 +233,7 @@ func TestStoreMode_WhoIsBackWaitsForItsLease(t *testing.T) {
 	s.heal([]string{"a"}, "store")
 	took := s.until("a serves again", func() bool { return s.serves("a") })
 	if most := s.params.Outlast(s.params.Settle) + 2*s.params.Renew; took > most || s.view != before {
-		t.Errorf("it takes %v, in epoch %d after %d; want %v at most, and no other view", took, s.view.Epoch, before.Epoch, most)
+		t.Errorf("took %v and ended in epoch %d after %d; want at most %v and no view change", took, s.view.Epoch, before.Epoch, most)
 	}
 }
 
@@ -242,24 +242,24 @@ func TestCouncil_BearsAnOutageOfTheStore(t *testing.T) {
 	s.enter("a", "b", "c")
 	all := []string{"a", "b", "c"}
 	s.cut(all, "store")
-	s.advance(s.params.Store - 6*time.Second) // their evidence may be as old as that
+	s.advance(s.params.Store - 6*time.Second) // the last confirmation may already be 6s old
 	for _, id := range all {
 		if !s.serves(id) {
-			t.Errorf("%s has stopped %v after the store", id, s.params.Store-6*time.Second)
+			t.Errorf("%s stopped serving %v into the outage", id, s.params.Store-6*time.Second)
 		}
 	}
-	s.heal([]string{"b"}, "store") // one that reaches it keeps all fresh
+	s.heal([]string{"b"}, "store") // one member can confirm the view for all
 	s.advance(10 * s.params.Store)
 	for _, id := range all {
 		if !s.serves(id) {
-			t.Errorf("%s has stopped, though b reaches the store", id)
+			t.Errorf("%s stopped serving although b can reach the store", id)
 		}
 	}
 	s.cut([]string{"b"}, "store")
 	s.advance(s.params.Store)
 	for _, id := range all {
 		if s.serves(id) {
-			t.Errorf("%s serves %v after the store has gone", id, s.params.Store)
+			t.Errorf("%s still serves %v into the outage", id, s.params.Store)
 		}
 	}
 	s.heal(all, "store")
@@ -267,8 +267,8 @@ func TestCouncil_BearsAnOutageOfTheStore(t *testing.T) {
 	s.wantMembers("a, b, c")
 }
 
-// Where the store grants the leases, the last one left goes on even if the others
-// had it excluded before they were gone, and none of them was ever of the council.
+// In Store mode, the last survivor recovers even if it is not a monitor and the others
+// excluded it before they crashed.
 func TestStoreMode_TheLastOneIsExcluded(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
@@ -282,14 +282,14 @@ func TestStoreMode_TheLastOneIsExcluded(t *testing.T) {
 		}
 	}
 	s.until("g is excluded", func() bool { return s.applied == nil })
-	took := s.until("g goes on alone", func() bool { return s.members() == "g" && s.serves("g") })
+	took := s.until("g serves alone", func() bool { return s.members() == "g" && s.serves("g") })
 	if s.view.Forced || took > 15*time.Second {
-		t.Errorf("it took %v, by an override %t", took, s.view.Forced)
+		t.Errorf("took %v, Forced = %t; want at most 15s without an override", took, s.view.Forced)
 	}
 }
 
-// Whoever is heard again while the store is being told to exclude it gets no lease in that
-// view any more, and is taken out at once.
+// A member that reappears just as the store excludes it cannot get a lease in that view,
+// so it is removed promptly.
 func TestStoreMode_WhoIsBackTooLateIsTakenOut(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
@@ -306,8 +306,8 @@ func TestStoreMode_WhoIsBackTooLateIsTakenOut(t *testing.T) {
 		}
 	}
 	s.until("b is excluded", func() bool { return s.applied == nil })
-	took := s.until("a goes on alone", func() bool { return s.members() == "a" && s.serves("a") })
+	took := s.until("a serves alone", func() bool { return s.members() == "a" && s.serves("a") })
 	if most := s.params.Outlast(s.params.Lease) + s.params.Renew; took > most {
-		t.Errorf("it takes %v, want %v at most", took, most)
+		t.Errorf("took %v, want at most %v", took, most)
 	}
 }
