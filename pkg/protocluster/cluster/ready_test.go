@@ -78,7 +78,7 @@ func TestReady_AfterRepeatedRemovals(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if lines := out.lines("level=ERROR", "voted out again and again", "times=3"); len(lines) != 1 {
+		if lines := out.lines("level=ERROR", "being removed repeatedly", "times=3"); len(lines) != 1 {
 			t.Errorf("errors after 3 removals = %q, want one about repeated removals", out.lines("level=ERROR"))
 		}
 	}, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(out.logger()))

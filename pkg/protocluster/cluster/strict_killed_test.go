@@ -266,7 +266,7 @@ func TestKilled_OthersLogTheRemoval(t *testing.T) {
 		}
 		f.kill(2)
 		f.network.Crash("10.0.0.3")
-		told(`level=WARN msg="membership: a member was taken out, because nothing was heard of it"`, 2)
+		told(`level=WARN msg="membership: member removed because it stopped responding"`, 2)
 		f.network.Restart("10.0.0.3")
 		f.startAll(2)
 		f.kill(2)
@@ -274,10 +274,10 @@ func TestKilled_OthersLogTheRemoval(t *testing.T) {
 		f.startAll(2)
 		after := f.running[2]
 		f.running[2] = before
-		told(`level=WARN msg="membership: a member was taken out, because its process has ended"`, 2)
+		told(`level=WARN msg="membership: member removed because its process exited"`, 2)
 		f.running[2] = after
 		require.NoError(f, after.Shutdown(true))
-		told(`level=INFO msg="membership: a member has left"`, 2)
+		told(`level=INFO msg="membership: member left"`, 2)
 		assert.NotContains(f, f.log.String(), "again")
 	})
 }

@@ -2,5 +2,5 @@ package parent
 
 import "syscall"
 
-// attributes are none: the child sees by itself that its parent has ended.
+// attributes returns nil. On macOS, the child detects its parent's exit by itself.
 func attributes() *syscall.SysProcAttr { return nil }

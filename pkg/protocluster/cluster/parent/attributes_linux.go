@@ -2,5 +2,5 @@ package parent
 
 import "syscall"
 
-// attributes have Linux end the child with its parent.
+// attributes makes Linux kill the child when its parent exits.
 func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

@@ -1,32 +1,30 @@
-// Package parent has a member replaced at once when its process ends, by whatever: a
-// panic, os.Exit, kill -9, or want of memory. Without it the others cannot tell a process
-// that has ended from one that is silent, and wait for a second until its lease has run
-// out.
+// Package parent speeds up failover when a member's process exits for any reason, such as
+// a panic, os.Exit, kill -9 or running out of memory. Without it, the other members
+// cannot tell a dead process from an unresponsive one, and must wait about a second for
+// its lease to expire.
 //
-// A program has it with one line at the beginning of its main:
+// To use it, call [Run] at the start of main:
 //
 //	parent.Run(nil)
 //
-// If the members have certificates, the parent needs one as well, or none of them hears it:
+// If the members use TLS, the parent needs a certificate too, or they will reject its
+// report:
 //
-//	parent.Run(&parent.Config{TLS: secure}) // as in remote.WithTLS
+//	parent.Run(&parent.Config{TLS: secure}) // as passed to remote.WithTLS
 //
-// The process that was started is then a small one, the parent, which starts the program
-// once more as its child. That is the member. When the child has ended, and nothing of it
-// can act any more, the parent tells the other members, and ends with the same status.
-// Whether the program is started again is for its supervisor to say, as without a parent.
+// Run turns the original process into a small parent process, which starts the same
+// program again as its child. The child is the member. When the child has fully exited,
+// the parent notifies the other members and exits with the same status. It does not
+// restart the child. That remains the job of your process supervisor.
 //
-// What the child has sent before its end may arrive after it, as after any crash. A store
-// that must not take it refuses by the fencing token.
+// As after any crash, writes that the child sent before it exited can arrive later.
+// External stores must use the fencing token to reject them.
 //
-// The others believe the parent alone: it shows them a secret, of which the view has the
-// digest. If none of them can be told, they wait for the lease. So do they if the parent
-// is killed; its child then ends as well.
+// The parent authenticates its report with a secret whose digest is stored in the view.
+// If it cannot reach any member, or is itself killed, the members wait for the lease as
+// usual. Killing the parent also kills the child.
 //
-// The cluster needs a view store: a provider such as consul, etcd or kubernetes. On Linux
-// and macOS a program can have a parent. Elsewhere Run returns at once, and the program
-// runs as without.
-//
-// parent.go is the parent, tell.go what it tells the others, and signals.go what it hands
-// on to its child. Package internal/family connects the two processes.
+// The cluster must use a provider with a view store, such as consul, etcd or kubernetes.
+// Parent processes are supported on Linux and macOS. On other systems, Run returns
+// immediately and the program runs without one.
 package parent

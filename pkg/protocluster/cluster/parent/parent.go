@@ -14,39 +14,43 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/family"
 )
 
-// linkFile is the number that the link has in the child, after the standard files.
+// linkFile is the link's file descriptor in the child, the first after the standard
+// streams.
 const linkFile = 3
 
-// Run returns in the child. The process that was started never returns from it: it is the
-// parent, and exits with the status of its child, or 128 and the number of the signal that
-// ended that. If no child can be started, Run logs why and returns, and the program runs as
-// without a parent.
+// Run starts the program again as a child process, and returns only in the child. The
+// original process becomes the parent. It exits with the child's status, or with 128 plus
+// the signal number if a signal killed the child. If the child cannot be started, Run
+// logs the reason and returns, and the program runs without a parent.
 //
-// The parent hands SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 on to the child,
-// which gets twice what somebody sends to both. A terminal does that with Ctrl-C and Ctrl-\,
-// so in its foreground the parent hands on neither SIGINT nor SIGQUIT. It cannot tell who
-// has sent them: to end the program there by hand, send SIGTERM.
+// The parent forwards SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 to the child,
+// so the child receives a signal twice if it is sent to both processes. Because a
+// terminal does that for Ctrl-C and Ctrl-\, a parent in the terminal's foreground does
+// not forward SIGINT or SIGQUIT, whatever their source. To stop such a program with kill,
+// send SIGTERM.
 //
-// Call it once, at the beginning of main: what was done before happens in both processes.
-// A nil config means the defaults.
+// Call Run once, at the start of main. Any code before it runs in both processes. A nil
+// config selects the defaults.
 func Run(config *Config) {
 	if link := family.Adopt(); link != nil {
 		go func() {
 			link.Await()
-			_ = unix.Kill(os.Getpid(), unix.SIGKILL) // as Linux does by itself
+			_ = unix.Kill(os.Getpid(), unix.SIGKILL) // Linux does this automatically, but macOS does not
 		}()
 		return
 	}
 	config = config.complete()
 	status, err := watchOver(config)
 	if err != nil {
-		config.Logger.Warn("parent: this program runs without a parent; if it ends, others wait for its lease", "error", err)
+		config.Logger.Warn("parent: running without a parent process; if this process exits, the other members will "+
+			"wait for its lease to expire", "error", err)
 		return
 	}
-	os.Exit(status) //nolint:forbidigo // the program is the child, which has ended
+	os.Exit(status) //nolint:forbidigo // the parent must not go on to run the program
 }
 
-// watchOver starts the child, and returns its status once it has ended and others know.
+// watchOver starts the child, waits for it to exit, notifies the other members and
+// returns the child's status.
 func watchOver(config *Config) (status int, err error) {
 	child, err := family.NewChild()
 	if err != nil {
@@ -56,7 +60,7 @@ func watchOver(config *Config) (status int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	runtime.LockOSThread() // Linux ends the child with the thread that has started it
+	runtime.LockOSThread() // Linux kills the child when the thread that started it exits
 	defer runtime.UnlockOSThread()
 	signals := catch()
 	defer signals.release()
@@ -85,8 +89,8 @@ func watchOver(config *Config) (status int, err error) {
 	return status, nil
 }
 
-// await returns when a process has ended: when none of its threads is left. It takes note
-// of others that end as well, for the first process of a container gets the children of all.
+// await waits until every thread of the process has exited. It also reaps other
+// processes, because PID 1 in a container inherits all orphans.
 func await(pid int) (syscall.WaitStatus, error) {
 	for {
 		var status syscall.WaitStatus

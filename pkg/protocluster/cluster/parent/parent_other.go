@@ -2,5 +2,5 @@
 
 package parent
 
-// Run returns at once: on this system a program has no parent.
+// Run returns immediately, because parent processes are not supported on this system.
 func Run(*Config) {}

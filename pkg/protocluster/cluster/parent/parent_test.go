@@ -28,16 +28,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 )
 
-// The environment variables that make this program one with a parent: what its child
-// does, and the address of who has to know of its end.
+// These environment variables make the test binary run under a parent. They select the
+// child's action and the address to notify.
 const (
 	actVariable   = "PARENT_TEST_ACT"
 	otherVariable = "PARENT_TEST_OTHER"
-	tlsVariable   = "PARENT_TEST_TLS" // the folder of a certificate; "" without TLS
-	ageVariable   = "PARENT_TEST_AGE" // how many processes were started for this one
+	tlsVariable   = "PARENT_TEST_TLS" // the certificate directory, or "" for no TLS
+	ageVariable   = "PARENT_TEST_AGE" // the number of ancestor test processes
 )
 
-// oldest bounds that, so that a fault does not start processes without end.
+// oldest limits the ancestry depth, so that a bug cannot start processes forever.
 const oldest = 6
 
 func TestMain(m *testing.M) {
@@ -62,7 +62,7 @@ func TestMain(m *testing.M) {
 	os.Exit(0)
 }
 
-// perform is what a child does after it has said who it is.
+// perform runs the child's action.
 func perform(act string, link *family.Link) {
 	up := func() { fmt.Println(os.Getpid(), link.Digest()) }
 	switch act {
@@ -71,13 +71,13 @@ func perform(act string, link *family.Link) {
 		os.Exit(7)
 	case "panic":
 		up()
-		panic("as the test wants")
+		panic("test panic")
 	case "leave":
 		link.Tell("one", nil)
 		link.Tell("two", nil)
 		up()
 	case "leave children":
-		heir := exec.Command("sleep", "60") // with the link, as a program has it that does not know of it
+		heir := exec.Command("sleep", "60") // inherits the link without being aware of it
 		heir.ExtraFiles = []*os.File{os.NewFile(3, "link")}
 		if err := heir.Start(); err != nil {
 			panic(err)
@@ -103,11 +103,11 @@ func perform(act string, link *family.Link) {
 	}
 }
 
-// other is a member that hears of the end of processes.
+// other is a fake member that receives exit reports.
 type other struct {
 	seatpb.UnimplementedSeatServer
 	address string
-	ended   chan string // gets digests
+	ended   chan string // receives the digest of each reported secret
 }
 
 func (o *other) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, error) {
@@ -122,7 +122,7 @@ func listen(t *testing.T) *other {
 	return o
 }
 
-// serve serves a member, and returns its address.
+// serve starts a gRPC server for member and returns its address.
 func serve(t *testing.T, member seatpb.SeatServer, options ...grpc.ServerOption) string {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -134,13 +134,13 @@ func serve(t *testing.T, member seatpb.SeatServer, options ...grpc.ServerOption)
 	return listener.Addr().String()
 }
 
-// program is a parent with its child.
+// program is a running parent and its child.
 type program struct {
 	cmd    *exec.Cmd
 	lines  *bufio.Scanner
 	child  int
 	digest string
-	rest   []string // of what the child has said first
+	rest   []string // the remaining words of the child's first line
 }
 
 func start(t *testing.T, o *other, act string) *program {
@@ -166,7 +166,7 @@ func startWith(t *testing.T, cmd *exec.Cmd, o *other, act string) *program {
 	return p
 }
 
-// status is that of the parent.
+// status waits for the parent and returns its exit status.
 func (p *program) status(t *testing.T) int {
 	t.Helper()
 	err := p.cmd.Wait()
@@ -180,13 +180,13 @@ func (p *program) status(t *testing.T) int {
 func TestRun_TellsHowTheChildHasEnded(t *testing.T) {
 	for _, row := range []struct {
 		act    string
-		signal syscall.Signal // that the child gets
+		signal syscall.Signal // sent to the child
 		status int
 	}{
 		{"exit", 0, 7},
 		{"panic", 0, 2},
 		{"wait", syscall.SIGKILL, 128 + 9},
-		{"wait", syscall.SIGABRT, 2}, // as Go's runtime has it
+		{"wait", syscall.SIGABRT, 2}, // the Go runtime exits with status 2
 	} {
 		t.Run(fmt.Sprint(row.act, " ", row.signal), func(t *testing.T) {
 			o := listen(t)
@@ -197,24 +197,24 @@ func TestRun_TellsHowTheChildHasEnded(t *testing.T) {
 			assert.Equal(t, p.digest, <-o.ended)
 			assert.Equal(t, row.status, p.status(t))
 			assert.ErrorIs(t, syscall.Kill(p.child, 0), syscall.ESRCH)
-			assert.Empty(t, o.ended, "it was told once")
+			assert.Empty(t, o.ended, "exit was reported more than once")
 		})
 	}
 }
 
-// Who reads the log may stand still: the parent tells the others and ends.
+// The parent notifies the members and exits even if its log output is blocked.
 func TestRun_NobodyReadsTheLog(t *testing.T) {
 	unread, log, err := os.Pipe()
 	require.NoError(t, err)
 	defer unread.Close()
 	defer log.Close()
-	fd := int(log.Fd()) //nolint:gosec // it is small
+	fd := int(log.Fd()) //nolint:gosec // descriptors fit in an int
 	require.NoError(t, syscall.SetNonblock(fd, true))
 	for _, size := range []int{4096, 1} {
 		for err = nil; err == nil; {
 			_, err = syscall.Write(fd, make([]byte, size))
 		}
-		require.ErrorIs(t, err, syscall.EAGAIN, "it is full")
+		require.ErrorIs(t, err, syscall.EAGAIN, "pipe should be full")
 	}
 	require.NoError(t, syscall.SetNonblock(fd, false))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -226,7 +226,7 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 	assert.Equal(t, 7, p.status(t))
 }
 
-// With TLS a member answers nobody who shows no certificate.
+// A member that uses TLS rejects a parent without a certificate.
 func TestRun_TellsWithTheClustersCertificate(t *testing.T) {
 	folder := t.TempDir()
 	issue(t, folder)
@@ -243,7 +243,7 @@ func TestRun_TellsWithTheClustersCertificate(t *testing.T) {
 	assert.Equal(t, 7, p.status(t))
 }
 
-// A member of an older version does not know what it is told.
+// An older member does not implement the exit report, which must not affect the parent.
 func TestRun_ToldToAnOlderVersionItIsAsWithout(t *testing.T) {
 	old := &other{address: serve(t, seatpb.UnimplementedSeatServer{})}
 	assert.Equal(t, 7, start(t, old, "exit").status(t))
@@ -255,14 +255,14 @@ func TestRun_TellsNothingOfWhoHasLeft(t *testing.T) {
 	assert.Empty(t, o.ended)
 }
 
-// A process that stands still has not ended.
+// A stopped process is not reported as exited.
 func TestRun_TellsNothingOfWhoStandsStill(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "wait")
 	require.NoError(t, syscall.Kill(p.child, syscall.SIGSTOP))
 	select {
 	case <-o.ended:
-		t.Error("it was told to have ended")
+		t.Error("stopped process was reported as exited")
 	case <-time.After(300 * time.Millisecond):
 	}
 	require.NoError(t, syscall.Kill(p.child, syscall.SIGKILL))
@@ -281,17 +281,17 @@ func TestRun_HandsSignalsOn(t *testing.T) {
 	assert.Zero(t, p.status(t))
 }
 
-// Without its parent the child ends, and nobody is told.
+// Killing the parent kills the child, and no exit is reported.
 func TestRun_TheChildEndsWithItsParent(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "wait")
 	require.NoError(t, p.cmd.Process.Kill())
-	assert.False(t, p.lines.Scan(), "the child has its standard output until it ends")
+	assert.False(t, p.lines.Scan(), "standard output should close when the child exits")
 	assert.Equal(t, -1, p.status(t))
 	assert.Empty(t, o.ended)
 }
 
-// What the child has started may go on, and hold what it has inherited.
+// The child's own children may outlive it and keep inherited descriptors open.
 func TestRun_DoesNotWaitForTheChildrenOfTheChild(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "leave children")
@@ -302,11 +302,11 @@ func TestRun_DoesNotWaitForTheChildrenOfTheChild(t *testing.T) {
 	assert.Zero(t, p.status(t))
 }
 
-// A child may start a program that has a parent as well.
+// A child may start another program that also uses a parent.
 func TestRun_InAProgramThatAChildHasStarted(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "start another")
-	assert.Equal(t, p.digest, <-o.ended, "the one that was started has ended first")
+	assert.Equal(t, p.digest, <-o.ended, "the nested program should exit first")
 	assert.NotEqual(t, p.digest, <-o.ended)
 	assert.Equal(t, 8, p.status(t))
 }

@@ -11,10 +11,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// signals are those that the parent hands on to its child.
+// signals receives the signals that the parent forwards to its child.
 type signals chan os.Signal
 
-// catch begins to keep signals for the child. One that was ignored stays so, in both.
+// catch starts buffering signals for the child. Ignored signals stay ignored in both
+// processes.
 func catch() signals {
 	caught := make(signals, 16)
 	for _, s := range []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2} {
@@ -25,24 +26,24 @@ func catch() signals {
 	return caught
 }
 
-// release ends that.
+// release stops catching signals.
 func (c signals) release() {
 	signal.Stop(c)
 	close(c)
 }
 
-// forward hands them on until release.
+// forward forwards signals to child until release is called.
 func (c signals) forward(child *os.Process) {
 	for s := range c {
 		if !fromTerminal(s) {
-			_ = child.Signal(s) // it may have ended
+			_ = child.Signal(s) // the child may have exited
 		}
 	}
 }
 
-// fromTerminal reports whether a signal is one that a terminal sends to all processes that
-// it is for, and this is one of them: then the child has it already. Go does not say who
-// has sent a signal, so one that was sent by hand, to the parent alone, counts as such too.
+// fromTerminal reports whether s is a keyboard signal and this process is in a terminal's
+// foreground group, in which case the child has received it too. Go does not expose a
+// signal's sender, so a signal sent only to the parent is treated the same way.
 func fromTerminal(s os.Signal) bool {
 	return slices.Contains([]os.Signal{syscall.SIGINT, syscall.SIGQUIT}, s) &&
 		slices.ContainsFunc([]int{0, 1, 2}, func(file int) bool {

@@ -18,35 +18,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/logs"
 )
 
-// Config says how a parent talks to the members. Zero fields mean the defaults.
+// Config configures a parent process. Zero fields select the defaults.
 type Config struct {
-	// TLS is what the member itself has in remote.WithTLS; nil if it has none.
+	// TLS is the configuration that the member passes to remote.WithTLS, or nil if the
+	// cluster does not use TLS.
 	TLS *tls.Config
-	// Logger is told how the child has ended, and who knows; nil means slog.Default.
+	// Logger records how the child exited and how many members were notified. The default
+	// is [slog.Default].
 	Logger *slog.Logger
 }
 
-// patience bounds how long the others may take to hear of the end. After that it is of no
-// use to them: the lease has ended.
+// patience is the timeout for notifying the members. A later report is useless, because
+// the lease will have expired.
 const patience = time.Second
 
-// complete is c with its defaults filled in.
+// complete returns a copy of c with defaults filled in.
 func (c *Config) complete() *Config {
 	d := Config{}
 	if c != nil {
 		d = *c
 	}
-	d.Logger = logs.Patient(cmp.Or(d.Logger, slog.Default())) // the parent ends though nobody reads
+	d.Logger = logs.Patient(cmp.Or(d.Logger, slog.Default())) // a blocked log must not stop the parent from exiting
 	return &d
 }
 
-// tell tells all who have to know that the child has ended, at once.
+// tell concurrently notifies the monitors that the child has exited.
 func (c *Config) tell(child *family.Child, pid int, reason string) {
 	others := child.Others()
 	if len(others) == 0 {
-		return // it had left, or never joined
+		return // the child left the cluster or never joined
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience) //nolint:forbidigo // whoever had one has ended
+	ctx, cancel := context.WithTimeout(context.Background(), patience) //nolint:forbidigo // Run has no context to inherit
 	defer cancel()
 	var telling sync.WaitGroup
 	var known atomic.Int64
@@ -66,10 +68,11 @@ func (c *Config) tell(child *family.Child, pid int, reason string) {
 	if err := failure.Load(); err != nil {
 		about = append(about, "error", *err)
 	}
-	c.Logger.Warn("parent: the member's process has ended", about...)
+	c.Logger.Warn("parent: member process exited", about...)
 }
 
-// tellOne tells the member at address, and returns how many members of its view that ends.
+// tellOne notifies the member at address, and returns how many members of its view ran in
+// the child.
 func (c *Config) tellOne(ctx context.Context, address, secret string) (members uint32, err error) {
 	secure := insecure.NewCredentials()
 	if c.TLS != nil {

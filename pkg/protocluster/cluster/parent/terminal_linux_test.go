@@ -14,11 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A terminal sends Ctrl-C to both processes. The child gets it once.
+// A terminal sends Ctrl-C to both processes, but the child must receive it only once.
 func TestRun_CtrlCReachesTheChildOnce(t *testing.T) {
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("there are no terminals here: %v", err)
+		t.Skipf("pseudo-terminals are not available: %v", err)
 	}
 	defer keyboard.Close()
 	require.NoError(t, unix.IoctlSetPointerInt(int(keyboard.Fd()), unix.TIOCSPTLCK, 0))
@@ -41,7 +41,7 @@ func TestRun_CtrlCReachesTheChildOnce(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, lines.Scan())
 	assert.Equal(t, "interrupt", lines.Text())
-	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM)) // which the parent hands on after all before
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM)) // forwarded after any earlier signal
 	var rest []string
 	for lines.Scan() {
 		rest = append(rest, lines.Text())

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// issue writes a certificate for 127.0.0.1, which is its own authority, and its key.
+// issue writes a self-signed certificate for 127.0.0.1 and its key.
 func issue(t *testing.T, folder string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -38,7 +38,8 @@ func issue(t *testing.T, folder string) {
 	}
 }
 
-// certificate is what a member with that certificate has as its TLS; nil without a folder.
+// certificate returns a member's TLS configuration from the files in folder, or nil if
+// folder is "".
 func certificate(folder string) (*tls.Config, error) {
 	if folder == "" {
 		return nil, nil

@@ -1,7 +1,7 @@
-// Package daemon runs servers for tests, each in a process of its own that ends with its
-// test, and that can be killed, halted and started again.
+// Package daemon runs servers for tests. Each server has its own process, which can be
+// killed, paused and restarted, and is killed when the test ends.
 //
-// The package starts no goroutine.
+// The package starts no goroutines.
 package daemon
 
 import (
@@ -16,20 +16,20 @@ import (
 	"time"
 )
 
-// readiness bounds how long a server may take to be ready.
+// readiness is how long a server may take to become ready.
 const readiness = time.Minute
 
-// Daemon is one server. Its methods are for the test's goroutine.
+// Daemon is a server process. Its methods must be called from the test's goroutine.
 type Daemon struct {
 	t    testing.TB
-	ctx  context.Context //nolint:containedctx // the test's, which outlives no call
+	ctx  context.Context //nolint:containedctx // a Daemon lives only as long as its test
 	log  string
 	args []string
-	cmd  *exec.Cmd // nil while it does not run
+	cmd  *exec.Cmd // nil unless running
 }
 
-// New returns a server that args start, the first of which is the program. Nothing of
-// the environment reaches it. What it prints is added to the file log.
+// New returns a Daemon for the command in args. The process inherits only PATH from the
+// environment, and its output is appended to the file log.
 func New(t testing.TB, log string, args ...string) *Daemon {
 	t.Helper()
 	d := &Daemon{t: t, ctx: t.Context(), log: log, args: args}
@@ -54,8 +54,8 @@ func (d *Daemon) Start() {
 	}
 }
 
-// Await returns when ready says so. The test fails, with the end of the log, if that
-// takes a minute.
+// Await polls ready until it returns true. After a minute, it fails the test and prints
+// the end of the log.
 func (d *Daemon) Await(ready func(ctx context.Context) bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.ctx, readiness)
@@ -67,27 +67,27 @@ func (d *Daemon) Await(ready func(ctx context.Context) bool) {
 		case <-tick.C:
 		case <-ctx.Done():
 			text, _ := os.ReadFile(d.log)
-			d.t.Fatalf("%s is not ready after %v; the end of %s:\n%s",
+			d.t.Fatalf("%s is not ready after %v; last output in %s:\n%s",
 				filepath.Base(d.args[0]), readiness, d.log, text[max(0, len(text)-2000):])
 		}
 	}
 }
 
-// Runs reports whether the process was started and not killed since.
+// Runs reports whether the process has been started and not killed.
 func (d *Daemon) Runs() bool { return d.cmd != nil }
 
-// Kill ends the process without warning, and returns when it has ended.
+// Kill kills the process and waits for it to exit.
 func (d *Daemon) Kill() {
 	if d.cmd != nil {
 		_ = d.cmd.Process.Kill()
-		_ = d.cmd.Wait() // it was killed
+		_ = d.cmd.Wait() // always reports the kill
 		d.cmd = nil
 	}
 }
 
-// Find returns a program: what its variable names, such as ETCD_BIN, or else that in the
-// PATH, or else .bin/<name> at the top of this repository, which make <name> puts there. If
-// there is none the test is skipped, or fails if CI is "true".
+// Find returns the path of a program. It tries the program's environment variable (such
+// as ETCD_BIN), then PATH, and then .bin/<name> at the repository root, which make <name>
+// installs. If the program is missing, Find skips the test, or fails it if CI is "true".
 func Find(t testing.TB, name string) string {
 	t.Helper()
 	variable := strings.ToUpper(strings.ReplaceAll(name, "-", "_")) + "_BIN"
@@ -103,7 +103,7 @@ func Find(t testing.TB, name string) string {
 		if os.Getenv("CI") == "true" {
 			skip = t.Fatalf
 		}
-		skip("there is no %s: run make %s, or set %s: %v", name, name, variable, err)
+		skip("%s not found; run make %s or set %s: %v", name, name, variable, err)
 	}
 	return path
 }
@@ -117,8 +117,8 @@ func made(name string) (string, error) {
 			return path, err
 		}
 		if dir == filepath.Dir(dir) {
-			return "", errors.New("there is no go.mod above the working directory")
+			return "", errors.New("no go.mod in the working directory or its parents")
 		}
 	}
-	return "", fmt.Errorf("the working directory: %w", err)
+	return "", fmt.Errorf("get working directory: %w", err)
 }

@@ -2,10 +2,10 @@
 
 package daemon
 
-// Halt skips the test: no process can be made to stand still here.
+// Halt skips the test, because this system cannot pause processes.
 func (d *Daemon) Halt() {
 	d.t.Helper()
-	d.t.Skip("no process can be made to stand still on this system")
+	d.t.Skip("pausing processes is not supported on this system")
 }
 
 // Resume undoes Halt.

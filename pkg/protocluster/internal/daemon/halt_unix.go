@@ -8,8 +8,9 @@ import (
 	"syscall"
 )
 
-// Halt stops the process until Resume, and returns when all of it stands still: until
-// then a thread that runs may answer a request. Halt and Resume take turns.
+// Halt pauses the process until Resume is called. It waits for every thread to stop,
+// since a running thread could still answer a request. Calls to Halt and Resume must
+// alternate.
 func (d *Daemon) Halt() {
 	d.t.Helper()
 	d.signal(syscall.SIGSTOP)
@@ -19,7 +20,7 @@ func (d *Daemon) Halt() {
 		_, err = syscall.Wait4(d.cmd.Process.Pid, &status, syscall.WUNTRACED, nil)
 	}
 	if err != nil || !status.Stopped() {
-		d.t.Fatalf("%s does not stand still: wait status %#x, %v", d.args[0], status, err)
+		d.t.Fatalf("%s did not stop: wait status %#x, %v", d.args[0], status, err)
 	}
 }
 

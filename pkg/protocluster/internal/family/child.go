@@ -6,27 +6,28 @@ import (
 	"os"
 )
 
-// Child is what a parent knows of its child, and shares with it.
+// Child is the parent's handle to its child process.
 type Child struct {
 	secret string
 	mine   *os.File            // the parent's end of the link
-	theirs *os.File            // the child's
-	others map[string][]string // by node
+	theirs *os.File            // the child's end
+	others map[string][]string // addresses to notify, by node
 }
 
-// Entry is what the child's environment needs if Link is to be its file of that number.
+// Entry returns the environment entry that tells the child to find its link at the given
+// file descriptor.
 func (c *Child) Entry(file int) string {
 	return offered + "=" + value(os.Getpid(), file, Digest(c.secret))
 }
 
-// Link is the child's end of the link.
+// Link returns the child's end of the link.
 func (c *Child) Link() *os.File { return c.theirs }
 
-// Secret proves who is the parent.
+// Secret returns the secret that authenticates the parent.
 func (c *Child) Secret() string { return c.secret }
 
-// Follow takes in what the child tells, until Ended. It passes over what is no news, such
-// as a line that was cut short.
+// Follow reads the child's updates until Ended is called. It skips invalid or truncated
+// lines.
 func (c *Child) Follow() {
 	for lines := bufio.NewReader(c.mine); ; {
 		line, err := lines.ReadBytes('\n')
@@ -42,8 +43,8 @@ func (c *Child) Follow() {
 	}
 }
 
-// Others are the addresses of those who have to know of the end, each once. It is called
-// after Follow has returned.
+// Others returns the distinct addresses to notify of the child's exit. Call it only after
+// Follow has returned.
 func (c *Child) Others() []string {
 	var others []string
 	seen := make(map[string]bool)

@@ -1,14 +1,14 @@
-// Package family is what a process and the parent that waits for its end know of each
-// other. The parent has a secret, of which the process gets the digest alone: whoever
-// shows the secret is the parent. The process tells its parent who the others are, so
-// that these hear of its end.
+// Package family connects a member's process to the parent process that waits for it to
+// exit. The parent holds a secret and gives the child only its digest, so presenting the
+// secret proves that a report comes from the parent. The child keeps the parent informed
+// of the addresses to notify.
 //
-// A [Link] is the process's end of a connection between the two, and a [Child] the
-// parent's. A process takes its link over by [Adopt]; from then on [Find] finds it, by an
-// environment variable that has the number of the process, so that none of its own
-// children takes the link for theirs.
+// A [Link] is the child's end of the connection, and a [Child] is the parent's end. The
+// child claims its link with [Adopt]. After that, [Find] locates it through an
+// environment variable. The variable contains the child's PID, so the child's own
+// children do not mistake the link for theirs.
 //
-// Nothing here starts a goroutine, and nothing blocks for longer than a tenth of a second
-// but Link.Await and Child.Follow. On Linux and macOS a process can have such a parent;
-// elsewhere NewChild returns an error, and Adopt and Find return nil.
+// The package starts no goroutines. Only [Link.Await] and [Child.Follow] block for more
+// than 100 ms. On systems other than Linux and macOS, NewChild returns an error, and
+// Adopt and Find return nil.
 package family

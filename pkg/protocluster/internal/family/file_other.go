@@ -6,7 +6,7 @@ import "errors"
 
 func open(int, string) *Link { return nil }
 
-// NewChild returns an error: no program can have a child that it tells of here.
+// NewChild returns an error, because parent processes are not supported on this system.
 func NewChild() (*Child, error) { return nil, errors.ErrUnsupported }
 
 // Ended is never called.

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// open returns a use of its own of the link that is the file of that number; nil if that
-// is no link. Programs that the process starts do not inherit either.
+// open duplicates the link at the given file descriptor, or returns nil if the descriptor
+// is not a socket. Both descriptors are set to close on exec.
 func open(file int, digest string) *Link {
 	if _, err := unix.GetsockoptInt(file, unix.SOL_SOCKET, unix.SO_TYPE); err != nil {
 		return nil
@@ -22,7 +22,7 @@ func open(file int, digest string) *Link {
 	return &Link{os.NewFile(uintptr(own), "parent"), digest}
 }
 
-// NewChild returns a child that is to be started.
+// NewChild creates the link and the secret for a child that has yet to be started.
 func NewChild() (*Child, error) {
 	ends, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 	if err != nil {
@@ -40,8 +40,8 @@ func NewChild() (*Child, error) {
 	}, nil
 }
 
-// Ended has Follow return once it has read all that the child has told, also if programs
-// that this has started still hold its end of the link.
+// Ended makes Follow return once it has read everything that the child wrote, even if the
+// child's own children still hold the link open.
 func (c *Child) Ended() {
 	if conn, err := c.theirs.SyscallConn(); err == nil {
 		_ = conn.Control(func(fd uintptr) { _ = unix.Shutdown(int(fd), unix.SHUT_WR) })

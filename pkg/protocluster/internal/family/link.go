@@ -10,33 +10,35 @@ import (
 	"time"
 )
 
-// The environment variables by which a process knows of its link have three words: the number
-// of a process, that of the file, and the digest of the parent's secret.
+// These environment variables describe a link. Each holds three fields: a PID, a file
+// descriptor and the digest of the parent's secret.
 const (
-	offered = "PROTOCLUSTER_PARENT" // with the parent's number; until Adopt
-	adopted = "PROTOCLUSTER_LINK"   // with the process's own; from then on
+	offered = "PROTOCLUSTER_PARENT" // holds the parent's PID; set until Adopt
+	adopted = "PROTOCLUSTER_LINK"   // holds the child's PID; set by Adopt
 )
 
-// patience bounds for how long a parent that stands still holds up a process.
+// patience limits how long an unresponsive parent can block its child.
 const patience = 100 * time.Millisecond
 
-// Link is the way of a process to its parent. A nil *Link is that of a process without.
+// Link is a process's connection to its parent. A nil *Link means that there is no
+// parent.
 type Link struct {
 	file   *os.File
 	digest string
 }
 
-// news is what a process tells its parent, a line of JSON.
+// news is an update from the child, sent as one line of JSON.
 type news struct {
-	Node   string   `json:"node"`             // of the process, which may have several
-	Others []string `json:"others,omitempty"` // addresses
+	Node   string   `json:"node"`             // a process may run several nodes
+	Others []string `json:"others,omitempty"` // addresses to notify
 }
 
-// Adopt returns the link of a process that was started by a parent; nil if this one was
-// not. It is for the beginning of a program, before it starts others.
+// Adopt claims and returns the link to this process's parent, or returns nil if there is
+// none. Call it at startup, before starting other processes.
 func Adopt() *Link {
 	file, digest, ok := parse(os.Getenv(offered), os.Getppid())
-	// Programs that this one starts would read it, and not what their own parent says after it.
+	// Unset the variable, or this process's children would inherit it and it would shadow
+	// the entry from their own parent.
 	if os.Unsetenv(offered) != nil || !ok {
 		return nil
 	}
@@ -47,7 +49,7 @@ func Adopt() *Link {
 	return l
 }
 
-// Find returns the link that was adopted, or nil. Whoever calls it closes what it gets.
+// Find returns a new handle to the adopted link, or nil. The caller must close it.
 func Find() *Link {
 	file, digest, ok := parse(os.Getenv(adopted), os.Getpid())
 	if !ok {
@@ -60,7 +62,7 @@ func value(process, file int, digest string) string {
 	return fmt.Sprint(process, " ", file, " ", digest)
 }
 
-// parse reads a value that is about that process.
+// parse parses a variable's value, which must name the given PID.
 func parse(value string, process int) (file int, digest string, ok bool) {
 	words := strings.Fields(value)
 	if len(words) != 3 || words[0] != strconv.Itoa(process) {
@@ -70,7 +72,7 @@ func parse(value string, process int) (file int, digest string, ok bool) {
 	return file, words[2], err == nil
 }
 
-// Digest is that of the parent's secret; "" without a parent.
+// Digest returns the digest of the parent's secret, or "" if there is no parent.
 func (l *Link) Digest() string {
 	if l == nil {
 		return ""
@@ -78,25 +80,24 @@ func (l *Link) Digest() string {
 	return l.digest
 }
 
-// Tell names the addresses of those who have to know when the process ends, as far as
-// one of its nodes is concerned; none if that is no member. It replaces what was told of
-// that node before.
+// Tell sets the addresses that the parent should notify on behalf of node if this process
+// exits, replacing any earlier list. An empty list means that the node is not a member.
 func (l *Link) Tell(node string, others []string) {
 	if l == nil {
 		return
 	}
 	line, err := json.Marshal(news{node, others})
 	if err == nil && l.file.SetWriteDeadline(time.Now().Add(patience)) == nil {
-		// The first line break ends what was cut short before, here or by another link of the
-		// process. If this fails too, the others wait for the lease.
+		// The leading newline terminates any earlier truncated line, from this or another
+		// handle. If the write fails, the members fall back to waiting for the lease.
 		_, _ = fmt.Fprintf(l.file, "\n%s\n", line)
 	}
 }
 
-// Await returns when the parent has ended.
+// Await blocks until the parent exits.
 func (l *Link) Await() { _, _ = io.Copy(io.Discard, l.file) }
 
-// Close ends the use of the link.
+// Close closes this handle to the link.
 func (l *Link) Close() {
 	if l != nil {
 		_ = l.file.Close()

@@ -11,25 +11,25 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// begin has this process be the child of one that has its number, as far as it can tell.
+// begin sets up the environment as if a parent had started this process.
 func begin(t *testing.T) *Child {
 	t.Helper()
 	c, err := NewChild()
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.mine.Close(); _ = c.theirs.Close() })
-	t.Setenv(adopted, "") // as it was before, after the test
+	t.Setenv(adopted, "") // restores the variable after the test
 	t.Setenv(offered, value(os.Getppid(), int(c.theirs.Fd()), Digest(c.secret)))
 	return c
 }
 
 func TestLink_TheParentHearsWhoTheOthersAre(t *testing.T) {
 	c := begin(t)
-	assert.Nil(t, Find(), "it is not adopted yet")
+	assert.Nil(t, Find(), "Find before Adopt")
 	first := Adopt()
 	require.NotNil(t, first)
 	defer first.Close()
-	assert.Nil(t, Adopt(), "it is this process's by now")
-	assert.NotContains(t, strings.Join(os.Environ(), "\n"), offered, "nor is it one for its children")
+	assert.Nil(t, Adopt(), "second Adopt")
+	assert.NotContains(t, strings.Join(os.Environ(), "\n"), offered, "children must not inherit the offer")
 	second := Find()
 	require.NotNil(t, second)
 	assert.Equal(t, Digest(c.Secret()), second.Digest())
@@ -43,7 +43,8 @@ func TestLink_TheParentHearsWhoTheOthersAre(t *testing.T) {
 	assert.ElementsMatch(t, []string{"a:1", "b:1", "c:1"}, c.Others())
 }
 
-// A line that was cut short, as the parent did not read for a moment, is lost alone.
+// A line that is truncated because the parent was slow to read does not affect later
+// lines.
 func TestLink_TheParentHearsWhatComesAfterACutLine(t *testing.T) {
 	c := begin(t)
 	l := Adopt()
@@ -78,7 +79,7 @@ func TestLink_NoneIsFoundWhereThereIsNone(t *testing.T) {
 	assert.Empty(t, none.Digest())
 }
 
-// A parent that stands still does not hold up its child.
+// A parent that stops reading does not block its child.
 func TestLink_DoesNotWaitForAParentThatDoesNotRead(t *testing.T) {
 	begin(t)
 	l := Adopt()

@@ -6,13 +6,13 @@ import (
 	"encoding/base64"
 )
 
-// MaxSecret bounds what anybody shows as a secret, in bytes.
+// MaxSecret is the maximum length of a presented secret, in bytes.
 const MaxSecret = 64
 
-// NewSecret returns a secret for one process.
+// NewSecret returns a new random secret.
 func NewSecret() string { return rand.Text() }
 
-// Digest is what others know of a secret.
+// Digest returns the public digest of a secret.
 func Digest(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return base64.RawURLEncoding.EncodeToString(sum[:])

@@ -55,7 +55,8 @@ func (e *inbound) take(ctx context.Context, f *seatpb.Frame) (err error) {
 // greet validates a Hello and records the sender of subsequent frames.
 func (e *inbound) greet(ctx context.Context, h *seatpb.Hello) error {
 	if e.from != nil && e.from.Address != h.GetAddress() {
-		return e.service.violation("foreign address", codes.PermissionDenied, "peer changed its address from %s to %.100q", e.from.Address, h.GetAddress())
+		return e.service.violation("foreign address", codes.PermissionDenied,
+			"peer changed its address from %s to %.100q", e.from.Address, h.GetAddress())
 	}
 	if err := e.greets(ctx, h, e.dialled); err != nil {
 		return err

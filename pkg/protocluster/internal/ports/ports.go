@@ -1,11 +1,11 @@
-// Package ports reserves ports of this machine for the processes that a test starts.
+// Package ports reserves local ports for the processes that a test starts.
 //
-// Where a process can say which port it was given, it should be told port 0. For
-// those that cannot, a port that was free a moment ago is luck: the system gives it
-// to the next who asks for any, which includes whoever dials. Reserve takes ports
-// that the system gives to nobody, and two tests never take the same.
+// Prefer port 0 for processes that can report the port they were given. For the others,
+// picking a currently free port is racy, because the system may assign it to any listener
+// or outgoing connection. Reserve uses ports outside the ephemeral range, and never gives
+// the same port to two running tests.
 //
-// The package starts no goroutine.
+// The package starts no goroutines.
 package ports
 
 import (
@@ -14,21 +14,21 @@ import (
 	"testing"
 )
 
-// The system gives away ports from 32768 (Linux) or 49152 (others). A block is a
-// port that is listened at as long as the block is taken, and those that follow.
+// Ephemeral ports start at 32768 on Linux and 49152 elsewhere. Ports below that are
+// reserved in blocks. Listening on a block's first port locks the block.
 const (
 	first     = 20000
-	last      = 26000 // what follows is for programs, which ask cmd/internal/ports
+	last      = 26000 // higher ports belong to cmd/internal/ports
 	blockSize = 8
 )
 
-// Reserve returns n ports, up to seven, of 127.0.0.1 at which nothing listens, be
-// it TCP or UDP. They are the caller's until the test ends, over any number of
-// processes that listen at them one after another.
+// Reserve returns n ports on 127.0.0.1 that are free for both TCP and UDP. n must be at
+// most 7. The ports stay reserved until the test ends, so successive processes can reuse
+// them.
 func Reserve(t testing.TB, n int) []int {
 	t.Helper()
 	if n >= blockSize {
-		t.Fatalf("ports: %d ports are more than the %d of a block", n, blockSize-1)
+		t.Fatalf("ports: requested %d ports, but the limit is %d", n, blockSize-1)
 	}
 	for lock := first; lock < last; lock += blockSize {
 		if taken := reserve(t, lock); taken && free(t, lock+1, n) {
@@ -39,11 +39,11 @@ func Reserve(t testing.TB, n int) []int {
 			return ports
 		}
 	}
-	t.Fatalf("ports: every block of ports from %d to %d is taken", first, last)
+	t.Fatalf("ports: no free block between %d and %d", first, last)
 	return nil
 }
 
-// reserve takes a block until the test ends, unless somebody has it.
+// reserve locks a block until the test ends, and reports whether it succeeded.
 func reserve(t testing.TB, lock int) bool {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", at(lock))
@@ -54,8 +54,8 @@ func reserve(t testing.TB, lock int) bool {
 	return true
 }
 
-// free reports whether nothing listens at n ports, which somebody may who knows
-// nothing of blocks.
+// free reports whether n consecutive ports are unused. Other programs do not respect the
+// block locks.
 func free(t testing.TB, port, n int) bool {
 	t.Helper()
 	for p := port; p < port+n; p++ {

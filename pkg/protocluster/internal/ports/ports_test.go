@@ -19,7 +19,7 @@ func TestReserve_NobodyGetsAPortTwice(t *testing.T) {
 func TestFree(t *testing.T) {
 	port := Reserve(t, 2)[0]
 	if !free(t, port, 2) {
-		t.Errorf("port %d is taken, after it was reserved", port)
+		t.Errorf("reserved port %d is not free", port)
 	}
 	for network, listen := range map[string]func() (io.Closer, error){
 		"tcp": func() (io.Closer, error) { return net.Listen("tcp", at(port+1)) },
@@ -30,7 +30,7 @@ func TestFree(t *testing.T) {
 			t.Fatal(err)
 		}
 		if free(t, port, 2) {
-			t.Errorf("port %d is free, at which somebody listens for %s", port+1, network)
+			t.Errorf("port %d is reported free despite a %s listener", port+1, network)
 		}
 		_ = taken.Close()
 	}

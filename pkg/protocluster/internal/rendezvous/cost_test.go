@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// scores are some at the ends and some at random.
+// scores returns boundary values and random samples.
 func scores() []uint64 {
 	all := []uint64{0, 1, 2, 3, math.MaxUint64, math.MaxUint64 - 1, math.MaxUint64 - 2}
 	for i := range 63 {
@@ -23,7 +23,7 @@ func scores() []uint64 {
 
 func TestCost_IsTheLogarithm(t *testing.T) {
 	for _, s := range scores() {
-		want := 64 - math.Log2(float64(s|1)) // float64 rounds s to 53 digits
+		want := 64 - math.Log2(float64(s|1)) // float64 rounds s to 53 bits
 		if got := float64(cost(s)) / (1 << costDigits); math.Abs(got-want) > 1e-9 {
 			t.Errorf("cost(%#x) = %v, want %v", s, got, want)
 		}
@@ -34,7 +34,7 @@ func TestCost_FallsWithTheScore(t *testing.T) {
 	for _, s := range scores() {
 		for _, higher := range []uint64{s + 1, s + 1000, s + s>>40, s + s>>10} {
 			if higher > s && cost(higher) > cost(s) {
-				t.Errorf("cost(%#x) = %#x, want at most %#x, which %#x costs", higher, cost(higher), cost(s), s)
+				t.Errorf("cost(%#x) = %#x, want at most %#x, the cost of %#x", higher, cost(higher), cost(s), s)
 			}
 		}
 	}
@@ -52,11 +52,11 @@ func TestLeastCost_IsNotOverTheCost(t *testing.T) {
 		}
 	}
 	if near == 0 {
-		t.Error("leastCost is near the cost of no high score: it rules out nothing")
+		t.Error("leastCost is never close to cost for high scores, so it prunes nothing")
 	}
 }
 
-// A higher cost of one digit must not let a lower score win among equals.
+// With equal weights, rounding in cost must not let the lower score win.
 func TestBid_OfEqualWeightsTheHigherScoreWins(t *testing.T) {
 	const weight = 3 * weightUnit
 	for _, s := range scores() {
@@ -65,7 +65,7 @@ func TestBid_OfEqualWeightsTheHigherScoreWins(t *testing.T) {
 		}
 		low, high := bid{weight: weight, score: s, cost: cost(s)}, bid{weight: weight, score: s + 1, cost: cost(s + 1)}
 		if !high.beats(&low) || low.beats(&high) || low.beats(&low) {
-			t.Errorf("the bid of score %#x does not win against that of %#x", s+1, s)
+			t.Errorf("score %#x does not beat score %#x", s+1, s)
 		}
 	}
 }

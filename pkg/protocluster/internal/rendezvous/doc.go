@@ -1,15 +1,14 @@
-// Package rendezvous says which of some members owns a key.
+// Package rendezvous assigns keys to members using rendezvous hashing.
 //
-// It promises that every process computes the same owner from the same names,
-// in whatever order it has them and in every release; that a member that joins
-// takes keys and moves none between others; that only the keys of a member that
-// leaves move; and that the members' shares of many keys are within 5 % of their
-// mean, or of what their weights make due. It promises nothing about a few keys, nor against someone who picks keys
-// to burden one member: the hash has no secret.
+// Every process computes the same owner from the same member names, regardless of their
+// order and in every release. When a member joins, keys move only to it. When a member
+// leaves, only its keys move. Given many keys, each member's share is within 5% of the
+// mean, or of its weighted share. There is no such guarantee for a few keys, or against
+// an adversary who chooses keys to overload one member, because the hash is not keyed.
 //
-// It starts no goroutine, never blocks and returns no errors. A [Table] never
-// changes, so it may be used concurrently; asking it allocates nothing.
+// The package starts no goroutines, never blocks and returns no errors. A [Table] is
+// immutable and safe for concurrent use, and lookups do not allocate.
 //
-// Read table.go, then hash.go, then weighted.go. The package's Example shows who owns what, and
-// what moves when a member leaves.
+// Read table.go, then hash.go, then weighted.go. The package example shows which keys
+// move when a member leaves.
 package rendezvous

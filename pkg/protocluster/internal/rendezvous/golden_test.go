@@ -6,14 +6,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/rendezvous"
 )
 
-// The owners that every release must compute. A failure here means that a
-// rolling update would have two owners for one identity: never change a line,
-// only add some.
+// Every release must compute these owners. A failure means that an identity would have
+// two owners during a rolling upgrade. Add rows if you like, but never change one.
 func TestOwner_GoldenVectors(t *testing.T) {
 	rows := []struct {
-		members int // 127.0.0.1:8081 and the ports after it
+		members int // 127.0.0.1:8081 and the following ports
 		kind    string
-		want    string // the owner of the identities 0, 1, 2 …, member 0 as a, 1 as b …
+		want    string // owners of identities 0, 1, 2, ...; "a" is member 0, "b" is member 1
 	}{
 		{3, "user", "acbcaccaabbccaacabbcbcbacbacbaaacccacbabcccaccaababcbaacacacacaa"},
 		{5, "user", "edbeaceadedcceaceedceebaceaddaaadeddcbaeceeacdddbdbdeaadecacdcda"},
@@ -35,11 +34,11 @@ func TestOwner_GoldenVectors(t *testing.T) {
 	}
 }
 
-// As above, of members with weights.
+// Like TestOwner_GoldenVectors, but with weights.
 func TestWeighted_GoldenVectors(t *testing.T) {
 	rows := []struct {
-		weights []float64 // of 127.0.0.1:8081 and the ports after it
-		want    string    // the owner of the identities 0, 1, 2 … of "user"
+		weights []float64 // for 127.0.0.1:8081 and the following ports
+		want    string    // owners of user/0, user/1, ...
 	}{
 		{[]float64{1, 2, 1}, "bbbcaccbabbbbaacbbbcbcbacbabbaabccbacbabbccabbabbbbbbaabacabbcaa"},
 		{[]float64{1, 1, 1, 1, 3}, "edeeaeeededcceaeeedceebeceaeeaeeeeddcbaeeeeacdedbeedeaedecaedcda"},
@@ -53,7 +52,7 @@ func TestWeighted_GoldenVectors(t *testing.T) {
 			got[i] = 'a' + byte(table.Owner(user(i)))
 		}
 		if string(got) != row.want {
-			t.Errorf("owners with the weights %v = %q, want %q", row.weights, got, row.want)
+			t.Errorf("owners with weights %v = %q, want %q", row.weights, got, row.want)
 		}
 	}
 }

@@ -1,8 +1,8 @@
 package rendezvous
 
-// These functions decide where every identity of a running cluster lives.
-// Whatever changes one of their results moves identities while two releases
-// run side by side, so the vectors of golden_test.go may only be added to.
+// These functions determine the placement of every identity. Changing any result would
+// make two releases disagree during a rolling upgrade, so the vectors in golden_test.go
+// must never change.
 
 // FNV-1a, 64 bit; Fowler, Noll & Vo, draft-eastlake-fnv.
 const (
@@ -10,12 +10,12 @@ const (
 	fnvPrime  = 1099511628211
 )
 
-// nameHash is the part of a score that depends on the member only. It is mixed,
-// because FNV leaves names that differ in the last digit close together.
+// nameHash returns the member's contribution to a score. The result is mixed because FNV
+// gives similar hashes to names that differ only in the last digit.
 func nameHash(name string) uint64 { return mix(fnv1a(fnvOffset, name)) }
 
-// keyHash is the part of a score that depends on the key only. The length of
-// the kind comes first, so that ("ab", "c") and ("a", "bc") are two keys.
+// keyHash returns the key's contribution to a score. The kind is length-prefixed, so that
+// ("ab", "c") and ("a", "bc") differ.
 func keyHash(key Key) uint64 {
 	h := uint64(fnvOffset)
 	for n, i := uint64(len(key.Kind)), 0; i < 8; i++ {
@@ -24,7 +24,7 @@ func keyHash(key Key) uint64 {
 	return fnv1a(fnv1a(h, key.Kind), key.Identity)
 }
 
-// score is how much a member wants a key.
+// score ranks a member for a key. The highest score wins.
 func score(name, key uint64) uint64 { return mix(name ^ key) }
 
 func fnv1a(h uint64, s string) uint64 {
@@ -34,9 +34,9 @@ func fnv1a(h uint64, s string) uint64 {
 	return h
 }
 
-// mix is a bijection in which each bit of z flips each bit of the result with a
-// chance of one half: the finaliser of SplitMix64; Steele, Lea & Flood, OOPSLA
-// 2014, with the constants of Stafford's variant 13.
+// mix is a bijection in which each input bit flips each output bit with probability one
+// half. It is the finalizer of SplitMix64 (Steele, Lea & Flood, OOPSLA 2014) with the
+// constants of Stafford's variant 13.
 func mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb

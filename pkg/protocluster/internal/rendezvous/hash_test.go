@@ -16,12 +16,12 @@ func TestFNV_IsTheStandardLibrarys(t *testing.T) {
 }
 
 func TestMix_IsSplitMix64(t *testing.T) {
-	const golden = 0x9e3779b97f4a7c15 // the step of the generator's state
+	const golden = 0x9e3779b97f4a7c15 // the generator's increment
 	state := uint64(0)
 	for i, want := range []uint64{0xe220a8397b1dcdaf, 0x6e789e6aa1b965f4, 0x06c45d188009454f} {
 		state += golden
 		if got := mix(state); got != want {
-			t.Errorf("number %d of the generator with seed 0 = %#x, want %#x", i, got, want)
+			t.Errorf("output %d for seed 0 = %#x, want %#x", i, got, want)
 		}
 	}
 }

@@ -5,28 +5,26 @@ import (
 	"strings"
 )
 
-// Key is what is owned. Two keys are the same only if both parts are. A
-// cluster.Identity converts to it.
+// Key identifies the thing being placed. Two keys are equal only if both fields are. A
+// cluster.Identity is convertible to a Key.
 type Key struct {
 	Kind     string
 	Identity string
 }
 
-// Table answers who owns a key among the members it was made of. The zero
-// Table has no members.
+// Table maps keys to a fixed set of members. The zero Table has no members.
 type Table struct {
 	members  []member // sorted by name
-	weighted bool     // and their weights differ
+	weighted bool     // the weights are not all equal
 }
 
 type member struct {
-	hash   uint64 // of the name
-	index  int    // in the names that NewTable got
-	weight uint64 // if NewWeightedTable made the table
+	hash   uint64 // hash of the name
+	index  int    // index in the names passed to NewTable
+	weight uint64 // set only by NewWeightedTable
 }
 
-// NewTable returns the table of the members with those names. It keeps no
-// reference to names.
+// NewTable returns a table of the named members. It does not retain names.
 func NewTable(names []string) Table {
 	members := make([]member, len(names))
 	for i, name := range names {
@@ -36,10 +34,9 @@ func NewTable(names []string) Table {
 	return Table{members: members}
 }
 
-// Owner returns the index, in the names that the table was made of, of the
-// member that owns key, or -1 if there are no members. The owner is the member
-// whose score for the key is highest, with regard to its weight if they differ;
-// of equals the one whose name sorts first.
+// Owner returns the index of key's owner in the names that the table was built from, or
+// -1 if there are no members. The owner is the member with the highest score, adjusted
+// for weight. Ties go to the name that sorts first.
 //
 // Rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998.
 func (t Table) Owner(key Key) int {

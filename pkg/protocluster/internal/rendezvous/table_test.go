@@ -16,13 +16,13 @@ func Example() {
 	after := rendezvous.NewTable(names[:2]) // the third member leaves
 	for _, identity := range []string{"0", "1", "2", "3"} {
 		key := rendezvous.Key{Kind: "user", Identity: identity}
-		fmt.Println("user/"+identity, "lives on", names[before.Owner(key)], "then on", names[after.Owner(key)])
+		fmt.Println("user/"+identity, "is on", names[before.Owner(key)], "and then on", names[after.Owner(key)])
 	}
 	// Output:
-	// user/0 lives on 127.0.0.1:8081 then on 127.0.0.1:8081
-	// user/1 lives on 127.0.0.1:8083 then on 127.0.0.1:8082
-	// user/2 lives on 127.0.0.1:8082 then on 127.0.0.1:8082
-	// user/3 lives on 127.0.0.1:8083 then on 127.0.0.1:8082
+	// user/0 is on 127.0.0.1:8081 and then on 127.0.0.1:8081
+	// user/1 is on 127.0.0.1:8083 and then on 127.0.0.1:8082
+	// user/2 is on 127.0.0.1:8082 and then on 127.0.0.1:8082
+	// user/3 is on 127.0.0.1:8083 and then on 127.0.0.1:8082
 }
 
 func TestOwner_SharesAreWithinFivePercentOfTheMean(t *testing.T) {
@@ -39,7 +39,7 @@ func TestOwner_SharesAreWithinFivePercentOfTheMean(t *testing.T) {
 	for scheme, key := range schemes {
 		for _, n := range []int{3, 5, 20} {
 			t.Run(fmt.Sprintf("%s/%d", scheme, n), func(t *testing.T) {
-				// With fair dice the standard deviation would be 1 % of the mean.
+				// With a uniform hash, the standard deviation is about 1% of the mean.
 				const mean = 10_000
 				table, counts := rendezvous.NewTable(addresses(n)), make([]int, n)
 				for i := range n * mean {
@@ -66,11 +66,11 @@ func TestOwner_OnlyTheLeaversKeysMove(t *testing.T) {
 			if was == names[leaver] {
 				heirs[is]++
 			} else if was != is {
-				t.Fatalf("Owner(%v) = %s, want %s: it was there before %s left", user(i), is, was, names[leaver])
+				t.Fatalf("Owner(%v) = %s, want %s, as before %s left", user(i), is, was, names[leaver])
 			}
 		}
 		if len(heirs) != len(rest) {
-			t.Errorf("the keys of %s moved to %d members, want to all %d that stayed", names[leaver], len(heirs), len(rest))
+			t.Errorf("keys of %s moved to %d members, want all %d remaining members", names[leaver], len(heirs), len(rest))
 		}
 	}
 }
@@ -84,7 +84,7 @@ func TestOwner_AJoinerOnlyTakes(t *testing.T) {
 		if is == 5 {
 			taken++
 		} else if was != is {
-			t.Fatalf("Owner(%v) = member %d, want %d: it was there before member 5 joined", user(i), is, was)
+			t.Fatalf("Owner(%v) = member %d, want %d, as before member 5 joined", user(i), is, was)
 		}
 	}
 	if want := 10_000 / 6; taken < want*9/10 || taken > want*11/10 {
@@ -113,12 +113,12 @@ func TestOwner_OfNobody(t *testing.T) {
 }
 
 func TestOwner_KeepsBothPartsOfAKeyApart(t *testing.T) {
-	names := addresses(1000) // so that two keys share an owner by chance once in a thousand
+	names := addresses(1000) // two keys then share an owner with probability 0.001
 	table := rendezvous.NewTable(names)
 	a := table.Owner(rendezvous.Key{Kind: "ab", Identity: "c"})
 	for _, key := range []rendezvous.Key{{"a", "bc"}, {"", "abc"}, {"abc", ""}, {"ab\x00c", ""}, {"ab", "\x00c"}} {
 		if got := table.Owner(key); got == a {
-			t.Errorf("Owner(%q) = %d, want another member than for {\"ab\" \"c\"}", key, got)
+			t.Errorf("Owner(%q) = %d, want a different owner from that of {\"ab\" \"c\"}", key, got)
 		}
 	}
 }
@@ -140,8 +140,8 @@ func TestOwner_DoesNotAllocate(t *testing.T) {
 	}
 }
 
-// FuzzRendezvous adds a member to any others: a key stays where it was or moves
-// to the member that was added, whatever the names are.
+// FuzzRendezvous checks that, for any names, adding a member either leaves a key in place
+// or moves it to the new member.
 func FuzzRendezvous(f *testing.F) {
 	f.Add("127.0.0.1:8081", "127.0.0.1:8082", "127.0.0.1:8083", "user", "123")
 	f.Add("", "\x00", "\xff", "", "")
@@ -169,7 +169,7 @@ func BenchmarkOwner(b *testing.B) {
 	}
 }
 
-// addresses are those of n members of a cluster on one machine.
+// addresses returns n local member addresses.
 func addresses(n int) []string {
 	names := make([]string, n)
 	for i := range names {

@@ -5,20 +5,18 @@ import (
 	"math/bits"
 )
 
-// A weight is an integer of units where it decides, and so is all that is
-// computed with it: the logarithms of package math differ in their last digits
-// from one architecture to the next.
+// Weights and all calculations on them use fixed-point integers, because the logarithms
+// in package math differ in their last digits between architectures.
 const (
 	weightUnit = 1 << 32
 	minWeight  = 1e-6
 	maxWeight  = 1e6
 )
 
-// NewWeightedTable is NewTable for members whose shares are in proportion to
-// their weights, of which weights[i] is that of names[i]. 0, or none, means 1;
-// weights below a millionth and above a million count as these. If all are equal
-// the owners are those of NewTable; if the weight of one member changes, keys
-// move only from it or to it.
+// NewWeightedTable is like NewTable, but gives names[i] a share proportional to
+// weights[i]. A zero or missing weight means 1, and weights are clamped to the range from
+// 1e-6 to 1e6. With equal weights, the owners are the same as with NewTable. Changing one
+// member's weight moves keys only to or from that member.
 func NewWeightedTable(names []string, weights []float64) Table {
 	t := NewTable(names)
 	for i := range t.members {
@@ -32,7 +30,8 @@ func NewWeightedTable(names []string, weights []float64) Table {
 	return t
 }
 
-// units is w in units, rounded. Multiplication by a power of two is exact.
+// units converts w to fixed point, rounding to nearest. Multiplying by a power of two is
+// exact.
 func units(w float64) uint64 {
 	if w == 0 || math.IsNaN(w) {
 		w = 1
@@ -40,27 +39,27 @@ func units(w float64) uint64 {
 	return uint64(min(max(w, minWeight), maxWeight)*weightUnit + 0.5)
 }
 
-// bid is what a member offers for a key.
+// bid is a member's weighted score for a key.
 type bid struct {
 	index  int
 	weight uint64
 	score  uint64
-	cost   uint64 // of the score; the higher weight/cost wins
+	cost   uint64 // cost(score); the highest weight/cost wins
 }
 
-// weightedOwner is Owner for members of different weights. With the score as a
-// number u between 0 and 1, −weight/ln u decides; −log₂ u in place of −ln u
-// changes nothing. Of equals the higher score wins, then the name as in Owner.
+// weightedOwner implements Owner for unequal weights. Treating the score as a number u
+// between 0 and 1, the highest −weight/ln u wins. Using log₂ instead of ln gives the same
+// order. Ties go to the higher score, and then to the name that sorts first.
 //
-// Weighted rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998, in
-// the logarithmic form of Schindelhauer & Schomaker, SPAA 2005.
+// Weighted rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998, in the
+// logarithmic form of Schindelhauer & Schomaker, SPAA 2005.
 func (t Table) weightedOwner(key Key) int {
 	best, hash := bid{index: -1}, keyHash(key)
 	for _, m := range t.members {
 		b := bid{index: m.index, weight: m.weight, score: score(m.hash, hash)}
 		b.cost = leastCost(b.score)
 		if best.index >= 0 && !b.beats(&best) {
-			continue // most end here, without a logarithm
+			continue // most members are ruled out without computing a logarithm
 		}
 		b.cost = cost(b.score)
 		if best.index < 0 || b.beats(&best) {
@@ -82,29 +81,29 @@ func (b *bid) beats(c *bid) bool {
 	return b.score > c.score
 }
 
-// costDigits are the binary digits of a cost after the point.
+// costDigits is the number of fractional bits in a cost.
 const costDigits = 32
 
-// cost is −log₂ u with u = score/2⁶⁴, rounded up. A higher score never costs more:
-// each digit comes from the square of what is left, rounded down.
+// cost returns −log₂ u, rounded up, where u = score/2⁶⁴. Each bit comes from squaring the
+// remainder and rounding down, so the cost never increases with the score.
 func cost(score uint64) uint64 {
-	score |= 1 // for 0 has no logarithm
+	score |= 1 // 0 has no logarithm
 	zeros := bits.LeadingZeros64(score)
-	x := score << zeros // a number from 1 up to 2, the point behind its first digit
+	x := score << zeros // a fixed-point number in [1, 2)
 	log := uint64(0)
 	for range costDigits {
 		high, low := bits.Mul64(x, x)
-		small := high>>63 ^ 1 // 0 if x² is 2 or more, and is to be halved; a branch would be mispredicted half the time
+		small := high>>63 ^ 1 // 0 if x² ≥ 2 and must be halved; a branch would be mispredicted half the time
 		log = log<<1 | small ^ 1
 		x = high<<(small&1) | low>>63&small
 	}
 	return uint64(zeros+1)<<costDigits - log
 }
 
-// leastCost is at most cost: −log₂ u ≥ (1−u)·log₂ e, and all but the best scores
-// are told by that.
+// leastCost returns a cheap lower bound on cost, using −log₂ u ≥ (1−u)·log₂ e. The bound
+// rules out all but the best scores.
 func leastCost(score uint64) uint64 {
-	const log2e = 6196328018 // rounded down, with as many digits as a cost
+	const log2e = 6196328018 // rounded down to costDigits fractional bits
 	least, _ := bits.Mul64(-(score | 1), log2e)
 	return least
 }

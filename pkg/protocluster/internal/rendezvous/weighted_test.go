@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/rendezvous"
 )
 
-// Weights that are all equal change nothing, whatever they are.
+// Equal weights of any value give the same owners as no weights.
 func TestWeighted_EqualWeightsHaveTheOwnersOfTable(t *testing.T) {
 	for _, n := range []int{1, 3, 20} {
 		names := addresses(n)
@@ -28,12 +28,12 @@ func TestWeighted_EqualWeightsHaveTheOwnersOfTable(t *testing.T) {
 		t.Errorf("Owner without weights = %d, want %d", got, want)
 	}
 	if got := rendezvous.NewWeightedTable(nil, []float64{1, 2}).Owner(user(1)); got != -1 {
-		t.Errorf("Owner of nobody = %d, want -1", got)
+		t.Errorf("Owner with no members = %d, want -1", got)
 	}
 }
 
-// Among members of equal weight the owner is the same as without weights, also if
-// the weight of another makes a difference.
+// One member's weight does not affect the ranking among the other, equally weighted
+// members.
 func TestWeighted_AnUnequalMemberDecidesNothingAmongTheOthers(t *testing.T) {
 	names := addresses(5)
 	plain := rendezvous.NewTable(names[:4])
@@ -72,7 +72,7 @@ func TestWeighted_SharesAreInProportion(t *testing.T) {
 			}
 			for i, count := range counts {
 				if due := keys * weights[i] / sum; math.Abs(float64(count)-due) > 0.05*due {
-					t.Errorf("the member of weight %v owns %d keys, want %.0f ± 5 %%", weights[i], count, due)
+					t.Errorf("member with weight %v owns %d keys, want %.0f ± 5%%", weights[i], count, due)
 				}
 			}
 		})
@@ -131,8 +131,8 @@ func TestWeighted_DoesNotAllocate(t *testing.T) {
 	}
 }
 
-// FuzzWeighted changes the weight of one of three members: a key stays where it
-// was, or moves from or to that one.
+// FuzzWeighted checks that changing one member's weight moves keys only to or from that
+// member.
 func FuzzWeighted(f *testing.F) {
 	f.Add(1.0, 2.0, 3.0, 2.0, "user", "123")
 	f.Add(0.0, 1e-9, math.Inf(1), -1.0, "", "")

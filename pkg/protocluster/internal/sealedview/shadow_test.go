@@ -96,7 +96,7 @@ func (w *shadow) take(step model.Step) {
 		return
 	}
 	if !w.m.Enabled(&w.s, step) {
-		w.fail("the model does not allow that %v, in view %d of %08b", step, w.s.Epoch(), w.s.Newest())
+		w.fail("the model does not allow the step \"%v\" in view %d of %08b", step, w.s.Epoch(), w.s.Newest())
 		return
 	}
 	w.s = w.m.Apply(w.s, step)

@@ -2,10 +2,10 @@ package main
 
 import "github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 
-// caseOf is a small configuration in which a mutation shows.
+// caseOf returns a small configuration that exposes a mutation.
 func caseOf(mutation model.Mutation) model.Config {
 	c := model.Config{Nodes: 3, Plan: "-0"}
-	joined := model.Config{Nodes: 3, Initial: 2, Plan: "+2", Ranking: "201"} // the joiner takes the identity over
+	joined := model.Config{Nodes: 3, Initial: 2, Plan: "+2", Ranking: "201"} // the joiner takes over the identity
 	left := model.Config{Nodes: 2, Plan: "~0,-0", Leaving: true}
 	overridden := model.Config{Nodes: 2, Plan: "!1", Horizon: 2, Override: true, Cancel: true}
 	switch mutation {
@@ -48,7 +48,7 @@ func caseOf(mutation model.Mutation) model.Config {
 	return c
 }
 
-// caseOfEnded is caseOf for proofs that a process has ended, which are too weak.
+// caseOfEnded implements caseOf for the mutations that weaken the proof of process exit.
 func caseOfEnded(mutation model.Mutation) model.Config {
 	c := model.Config{Nodes: 2, Plan: "-0", Ending: true}
 	if mutation == model.EndedBefore {

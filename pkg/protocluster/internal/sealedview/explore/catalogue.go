@@ -2,16 +2,16 @@ package main
 
 import "github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 
-// entry is a configuration that is explored.
+// entry is a configuration to explore.
 type entry struct {
 	config model.Config
-	short  bool // also by -short
+	short  bool // included in -short
 }
 
-// catalogue is what -all explores: with any number of changes where that is
-// finite and small, with few changes of any kind, and with the changes that are
-// needed to see what each rule is for. Two rankings that differ only in nodes
-// that begin alike are one.
+// catalogue returns the configurations that -all explores. They allow unlimited view
+// changes where the state space is small enough, a few arbitrary changes, or a specific
+// sequence of changes that exercises a rule. Rankings that differ only in symmetric nodes
+// are listed once.
 func catalogue() []entry {
 	var list []entry
 	short := func(c model.Config) { list = append(list, entry{c, true}) }
@@ -21,7 +21,7 @@ func catalogue() []entry {
 		return c
 	}
 
-	// Any number of changes.
+	// Unlimited view changes.
 	short(model.Config{Nodes: 2})
 	short(model.Config{Nodes: 2, Store: model.StoreNever})
 	short(model.Config{Nodes: 2, Variant: model.GrantsOutliveViews})
@@ -32,7 +32,7 @@ func catalogue() []entry {
 	long(model.Config{Nodes: 3, Store: model.StoreOnly, Window: 4, Leaving: true})
 	long(model.Config{Nodes: 3, Window: 2})
 
-	// One or two of any kind.
+	// One or two arbitrary changes.
 	short(model.Config{Nodes: 3, Changes: 1, Lease: 3})
 	short(overridden(model.Config{Nodes: 2, Changes: 2}))
 	short(model.Config{Nodes: 3, Changes: 2})
@@ -47,7 +47,7 @@ func catalogue() []entry {
 
 	list = append(list, endings()...)
 
-	// Joins back to back, swaps, leaves, four nodes.
+	// Consecutive joins, swaps, leaves and four nodes.
 	short(model.Config{Nodes: 4, Initial: 3, Plan: "+3,-0", Ranking: "3012"})
 	short(model.Config{Nodes: 4, Initial: 3, Plan: "-1+3,-0"})
 	short(model.Config{Nodes: 4, Initial: 2, Plan: "+2,-1+3", Ranking: "3201"})
@@ -62,7 +62,7 @@ func catalogue() []entry {
 	return list
 }
 
-// endings has processes that end, and are taken for what they are.
+// endings returns the configurations in which processes provably exit.
 func endings() []entry {
 	return []entry{
 		{model.Config{Nodes: 2, Ending: true}, true},

@@ -1,15 +1,15 @@
-// Command explore tries all that the protocol of sealed views can do, within
-// bounds, and says whether two nodes could ever serve one identity.
+// Command explore is a bounded model checker for the sealed-view protocol. It reports
+// whether two nodes can ever serve the same identity.
 //
 //	explore -all                      every configuration and every mutation
-//	explore -short                    what make test tries
-//	explore -mutation no-r2           how the protocol breaks without rule R2
+//	explore -short                    the subset that make test runs
+//	explore -mutation no-r2           show how the protocol fails without rule R2
 //	explore -nodes 4 -plan +3,-0      one configuration
-//	explore -walk 60 -time 10s        random walks instead
-//	explore -list                     the mutations
+//	explore -walk 60 -time 10s        random walks instead of a search
+//	explore -list                     list the mutations
 //
-// It exits with 1 if a configuration does not hold or a mutation is not found,
-// and with 2 if it was used wrongly.
+// The exit status is 1 if a configuration violates an invariant or a mutation goes
+// undetected, and 2 for a usage error.
 package main
 
 import (
@@ -30,20 +30,20 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt) //nolint:forbidigo // where the program begins
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt) //nolint:forbidigo // main creates the root context
 	defer stop()
-	debug.SetGCPercent(25)                               // most of the memory lives until the end
-	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr)) //nolint:forbidigo // a program says how it went
+	debug.SetGCPercent(25)                               // most of the heap stays live until the end
+	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr)) //nolint:forbidigo // main sets the exit status
 }
 
-// command is what the flags ask for.
+// command holds the parsed flags.
 type command struct {
 	all, short, list bool
 	walk             int
 	time             time.Duration
 	limits           limits
 	config           model.Config
-	bounded          bool // by flags; otherwise a mutation has its own configuration
+	bounded          bool // flags set the configuration; otherwise a mutation uses its own
 	out              io.Writer
 	complaints       *os.File
 }
@@ -79,7 +79,7 @@ func run(ctx context.Context, args []string, out io.Writer, complaints *os.File)
 	return 0
 }
 
-// suite explores the catalogue and breaks all mutations.
+// suite explores the catalog and checks that every mutation is detected.
 func (c *command) suite(ctx context.Context) (bool, error) {
 	var outcomes []outcome
 	for _, e := range catalogue() {
@@ -108,7 +108,7 @@ func (c *command) suite(ctx context.Context) (bool, error) {
 	return hold && found, nil
 }
 
-// one explores the configuration of the flags, or walks in it.
+// one searches or randomly walks the configuration given by the flags.
 func (c *command) one(ctx context.Context) (bool, error) {
 	config := c.config
 	if config.Mutation != model.None && !c.bounded {
@@ -148,7 +148,7 @@ func (c *command) explore(ctx context.Context, config model.Config) (outcome, er
 	return explore(ctx, p, c.limits, progress), nil
 }
 
-// violation writes how a configuration goes wrong.
+// violation prints a counterexample.
 func (c *command) violation(o outcome) {
 	config := o.protocol.Config()
 	if config.Mutation != model.None {

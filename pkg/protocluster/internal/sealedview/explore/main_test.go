@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestExplore is explore -short, or with EXPLORE=all explore -all. As a test it is
-// cached by go: a protocol that has not changed need not be explored again.
+// TestExplore runs explore -short, or explore -all if EXPLORE=all. Running it as a test
+// lets the go command cache the result until the model changes.
 func TestExplore(t *testing.T) {
 	how := "-short"
 	if os.Getenv("EXPLORE") == "all" {
@@ -15,6 +15,6 @@ func TestExplore(t *testing.T) {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(25)) // as main does
 	if run(t.Context(), []string{how}, os.Stdout, os.Stderr) != 0 {
-		t.Errorf("explore %s finds a fault, which it has printed", how)
+		t.Errorf("explore %s failed; see the output above", how)
 	}
 }

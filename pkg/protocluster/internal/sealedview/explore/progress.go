@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/explore/search"
 )
 
-// watch shows a line that changes until stop is called, which returns after the
-// last word: in place on a terminal, every few seconds elsewhere.
+// watch prints a progress line until stop is called. It updates the line in place on a
+// terminal, and otherwise prints it every few seconds. stop waits for the last write.
 func watch(w *os.File, line func(now time.Time) string) (stop func()) {
 	every, begin, end := 5*time.Second, "", "\n"
 	if terminal(w) {
@@ -37,7 +37,7 @@ func watch(w *os.File, line func(now time.Time) string) (stop func()) {
 	}
 }
 
-// pace makes the line of a search.
+// pace returns a function that formats the progress line of a search.
 func pace(what string, p *search.Progress) func(time.Time) string {
 	start := time.Now()
 	last, before := start, int64(0)
@@ -55,7 +55,7 @@ func terminal(f *os.File) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// count is n as people read it.
+// count formats n with a k or M suffix.
 func count(n int64) string {
 	switch {
 	case n >= 10_000_000:

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/explore/search"
 )
 
-// writeConfigurations writes the table of configurations and reports whether all
-// hold.
+// writeConfigurations prints the table of configurations and reports whether all of them
+// passed.
 func writeConfigurations(w io.Writer, outcomes []outcome) bool {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	defer t.Flush()
@@ -28,16 +28,16 @@ func writeConfigurations(w io.Writer, outcomes []outcome) bool {
 		_, _ = fmt.Fprintf(t, "%v\t%d\t%d\t%v\t%s\n", c, o.States, o.Depth, took, text)
 	}
 	elapsed = elapsed.Round(time.Millisecond)
-	_, _ = fmt.Fprintf(t, "together\t%d\t\t%v\tcollision of hashes hid a state: p < %.0e\n", states, elapsed, missed)
+	_, _ = fmt.Fprintf(t, "total\t%d\t\t%v\tprobability that a hash collision hid a state < %.0e\n", states, elapsed, missed)
 	return good
 }
 
-// writeMutations writes the table of mutations and reports whether all were
-// found.
+// writeMutations prints the table of mutations and reports whether all of them were
+// detected.
 func writeMutations(w io.Writer, outcomes []outcome) bool {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	defer t.Flush()
-	_, _ = fmt.Fprintln(t, "mutation\tfound after states\ttrace length\ttime\tin")
+	_, _ = fmt.Fprintln(t, "mutation\tstates searched\ttrace length\ttime\tconfiguration")
 	good := true
 	for _, o := range outcomes {
 		c := o.protocol.Config()

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// limits are what a run may use.
+// limits holds the resources and seed of a run.
 type limits struct {
 	workers int
 	memory  int64
@@ -22,15 +22,14 @@ func (l limits) options(p *search.Progress) search.Options {
 	return search.Options{Workers: l.workers, Memory: l.memory, Seed: l.seed, Progress: p}
 }
 
-// outcome is what exploring a configuration showed.
+// outcome is the result of exploring a configuration.
 type outcome struct {
 	search.Result[model.State]
 	protocol protocol
-	steps    []model.Step // to the state that is wrong
+	steps    []model.Step // the counterexample, if any
 }
 
-// verdict says in a few words whether the configuration holds, and whether that
-// is as it should be.
+// verdict summarizes the outcome and reports whether the configuration passed.
 func (o outcome) verdict() (text string, good bool) {
 	switch {
 	case o.Wrong != "":
@@ -45,8 +44,8 @@ func (o outcome) verdict() (text string, good bool) {
 	return "holds", true
 }
 
-// found reports whether two nodes could dispatch at a time, and the same steps
-// lead there if none is left out and no fact forgotten.
+// found reports whether the search found two nodes serving at once, and the
+// counterexample also holds without state-space reduction.
 func (o outcome) found() bool {
 	if o.Wrong == "" {
 		return false
@@ -55,8 +54,8 @@ func (o outcome) found() bool {
 	return err == nil && o.protocol.Model.Check(&states[len(states)-1]) == model.TwoServe
 }
 
-// explore visits all states of a configuration. If one is wrong it searches
-// again, remembering, for the shortest way there.
+// explore visits every state of a configuration. If it finds a violation, it searches
+// again for the shortest counterexample.
 func explore(ctx context.Context, p protocol, l limits, progress *search.Progress) outcome {
 	o := outcome{protocol: p, Result: search.Exhaust(ctx, p, l.options(progress))}
 	if o.Wrong != "" {
@@ -65,13 +64,13 @@ func explore(ctx context.Context, p protocol, l limits, progress *search.Progres
 	return o
 }
 
-// shortest searches for the shortest way to break a protocol that should break.
+// shortest searches for the shortest counterexample in a mutated protocol.
 func shortest(ctx context.Context, p protocol, l limits, progress *search.Progress) outcome {
 	result, steps := search.Shortest(ctx, p, l.options(progress))
 	return outcome{protocol: p, Result: result, steps: steps}
 }
 
-// wander takes random walks for some time.
+// wander takes random walks for the duration d.
 func wander(ctx context.Context, p protocol, depth int, d time.Duration, l limits, progress *search.Progress) outcome {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
@@ -79,9 +78,8 @@ func wander(ctx context.Context, p protocol, depth int, d time.Duration, l limit
 	return outcome{protocol: p, Result: result, steps: steps}
 }
 
-// breakAll breaks each mutation in its case, as many at a time as there are
-// workers, and returns what came of them in the order of the mutations. tried
-// counts those that are done.
+// breakAll searches for a counterexample to every mutation in parallel, and returns the
+// outcomes in mutation order. It increments tried as each search finishes.
 func breakAll(ctx context.Context, l limits, tried *atomic.Int64) ([]outcome, error) {
 	var protocols []protocol
 	var faults []error

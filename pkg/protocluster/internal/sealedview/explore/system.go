@@ -6,18 +6,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// protocol is a model as a search knows it. It also notes who served, for a model
-// in which nobody ever does would be safe, and how many views there were.
+// protocol adapts a model to search.System. It also records which nodes served, because a
+// model in which no node serves is trivially safe, and how many views were in use.
 type protocol struct {
 	*model.Model
 	seen *seen
 }
 
-// seen is what was seen in any state.
+// seen accumulates observations over all states.
 type seen struct {
 	owners atomic.Uint32 // nodes that owned the identity in a view
-	served atomic.Uint32 // nodes that could dispatch for it
-	epochs atomic.Uint32 // of the newest view; a bit for each
+	served atomic.Uint32 // nodes that could serve it
+	epochs atomic.Uint32 // one bit for each epoch that was the newest
 }
 
 func newProtocol(config model.Config) (protocol, error) {
@@ -29,12 +29,12 @@ func (p protocol) Expander(visit func(model.Step, *model.State)) func(*model.Sta
 	return p.Model.Expander(visit).Expand
 }
 
-// Initial is where a search begins.
+// Initial returns the reduced initial state.
 func (p protocol) Initial() model.State { return p.Start() }
 
 func (p protocol) Hash(s *model.State, seed uint64) uint64 { return s.Hash(seed) }
 
-// Class is the kind of a step, for walks.
+// Class groups steps by kind for random walks.
 func (p protocol) Class(step model.Step) int { return int(step.Kind) }
 
 func (p protocol) Check(s *model.State) string {
@@ -52,20 +52,20 @@ func (p protocol) Check(s *model.State) string {
 	return ""
 }
 
-// note adds bits, which are rarely new.
+// note sets bits in all, avoiding the write in the common case that they are already set.
 func note(all *atomic.Uint32, bits uint32) {
 	if bits&^all.Load() != 0 {
 		all.Or(bits)
 	}
 }
 
-// idle are the nodes that owned the identity but never could dispatch for it.
+// idle returns the nodes that owned the identity but never served it.
 func (p protocol) idle() model.Set {
 	return model.Set(p.seen.owners.Load() &^ p.seen.served.Load())
 }
 
-// unbounded reports whether the window for views was never full and the changes
-// not counted, so that the states are all states there are.
+// unbounded reports whether the search covered any number of view changes, meaning that
+// changes were unlimited and the view window never filled up.
 func (p protocol) unbounded() bool {
 	c := p.Config()
 	return c.Changes == 0 && p.seen.epochs.Load()>>c.Window == 0

@@ -9,22 +9,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// replay takes the steps by the protocol itself, with nothing left out and
-// nothing forgotten, and returns the states, the first of them the initial one.
+// replay applies steps without state-space reduction, and returns the resulting states,
+// starting with the initial one.
 func replay(p protocol, steps []model.Step) ([]model.State, error) {
 	states := []model.State{p.Model.Initial()}
 	for i, step := range steps {
 		s := states[i]
 		if !p.Enabled(&s, step) {
-			return states, fmt.Errorf("explore: step %d, %v, is not enabled when all facts are kept", i+1, step)
+			return states, fmt.Errorf("explore: step %d (%v) is not enabled without state-space reduction", i+1, step)
 		}
 		states = append(states, p.Apply(s, step))
 	}
 	return states, nil
 }
 
-// writeTimeline writes the steps as a numbered list, with a column for what each
-// node knows after it.
+// writeTimeline prints the steps as a numbered list, with a column for each node's state
+// after the step.
 func writeTimeline(w io.Writer, p protocol, steps []model.Step) error {
 	states, err := replay(p, steps)
 	nodes := p.Config().Nodes
@@ -43,7 +43,7 @@ func writeTimeline(w io.Writer, p protocol, steps []model.Step) error {
 		}
 		return strings.TrimRight(strings.Join(fields, "  "), " ")
 	}
-	lines := []string{line("", "what happens", func(i int) string { return fmt.Sprintf("n%d", i) })}
+	lines := []string{line("", "step", func(i int) string { return fmt.Sprintf("n%d", i) })}
 	for i, t := range texts {
 		lines = append(lines, line(fmt.Sprint(i), t, func(n int) string { return cell(p, &states[i], n) }))
 	}
@@ -51,8 +51,8 @@ func writeTimeline(w io.Writer, p protocol, steps []model.Step) error {
 	return errors.Join(err, werr)
 }
 
-// cell is what a node knows: its view, the age of its lease in ticks, and
-// whether it holds an activation or can even dispatch to it.
+// cell describes a node's state: its view, the age of its lease in ticks, and whether it
+// holds or serves the identity.
 func cell(p protocol, s *model.State, i int) string {
 	e := s.Installed(i)
 	if e == 0 {
@@ -73,7 +73,7 @@ func cell(p protocol, s *model.State, i int) string {
 	return text
 }
 
-// describe says what a step did, from before to after.
+// describe describes a step, given the states before and after it.
 func describe(p protocol, step model.Step, before, after *model.State) string {
 	node, peer := int(step.Node), int(step.Peer)
 	text := step.String()
@@ -82,15 +82,15 @@ func describe(p protocol, step model.Step, before, after *model.State) string {
 		e := after.Installed(node)
 		text = fmt.Sprintf("n%d installs view %d", node, e)
 		if !after.View(e).Members().Has(node) {
-			text += ": it is out"
+			text += " and learns of its removal"
 		} else if after.Barrier(node, e) && p.Owner(after.View(e)) != node {
-			text += ", gives its barrier"
+			text += " and sends its barrier"
 		}
 	case model.Release:
-		text += fmt.Sprintf(", gives its barrier for view %d", after.Installed(node))
+		text += fmt.Sprintf(" and sends its barrier for view %d", after.Installed(node))
 	case model.Exclude:
 		if owed := before.Promise(peer, node); owed > 0 {
-			text += fmt.Sprintf(", owes it %d more ticks", owed)
+			text += fmt.Sprintf(" (its grant has %d ticks left)", owed)
 		}
 	case model.Change, model.Force, model.Overwrite:
 		text = fmt.Sprintf("%s: view %d is %s", change(step), after.Epoch(), names(after.Newest().Members()))
@@ -111,7 +111,7 @@ func change(step model.Step) string {
 	return "written"
 }
 
-// names are the names of the nodes in a set.
+// names lists the nodes in a set.
 func names(s model.Set) string {
 	var list []string
 	for i := range model.Nodes {

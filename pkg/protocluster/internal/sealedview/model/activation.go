@@ -1,7 +1,8 @@
 package model
 
-// MayActivate reports whether node i may activate the identity: it owns it in
-// its view, has a lease, and all who may hold it have given their barrier.
+// MayActivate reports whether node i may activate the identity. The node must own the
+// identity in its view, hold a lease, and have barriers from every possible previous
+// holder.
 func (m *Model) MayActivate(s *State, i int) bool {
 	e := int(s.at[i])
 	if e == 0 || e == gone || s.active.Has(i) {
@@ -10,9 +11,9 @@ func (m *Model) MayActivate(s *State, i int) bool {
 	return m.Owner(s.View(e)) == i && m.Lease(s, i) && m.barriersGiven(s, i, e)
 }
 
-// barriersGiven is the activation rule: each member of view e that was the owner
-// in any epoch since the last complete one has given its barrier for e. A
-// barrier is about the view that it names and no other.
+// barriersGiven implements the activation rule. Every member of view e that owned the
+// identity in any epoch since the last complete one must have sent its barrier for e. A
+// barrier applies only to the view that it names.
 func (m *Model) barriersGiven(s *State, i, e int) bool {
 	awaited := m.awaited(s, i, e)
 	for k := range Nodes {
@@ -24,15 +25,15 @@ func (m *Model) barriersGiven(s *State, i, e int) bool {
 	return true
 }
 
-// newerBarrier is the mutation BarrierNewer: k may have told i of a view after e
-// that it holds nothing that this view assigns to i.
+// newerBarrier implements the mutation BarrierNewer. It reports whether k could have sent
+// i a barrier for a view after e.
 func (m *Model) newerBarrier(s *State, k, i, e int) bool {
 	at := int(s.at[k])
 	v := s.View(at)
 	return at > e && at != gone && v.Members().Has(i) && (!s.active.Has(k) || m.Owner(v) != i)
 }
 
-// awaited are the members of view e whose barrier node i needs there.
+// awaited returns the members whose barriers node i needs in view e.
 func (m *Model) awaited(s *State, i, e int) Set {
 	if m.mutation == NoBarrier {
 		return 0
@@ -60,12 +61,11 @@ func (m *Model) awaited(s *State, i, e int) Set {
 	return owners
 }
 
-// complete is the newest epoch that is complete for who goes by view e, or 0:
-// each of its members that still is one has said, of that epoch or of a later
-// one up to e, that it holds nothing that it assigns to another. So whoever holds
-// the identity is its owner in one of these epochs, and those before need not be
-// looked at. What was said of an epoch after e tells nothing: its owner can be
-// one from before, that never heard of e.
+// complete returns the newest epoch that is complete from the perspective of view e, or
+// 0. An epoch is complete when each of its remaining members has sent a barrier to all,
+// for that epoch or a later one up to e. Any holder of the identity must then have owned
+// it in one of those epochs, so earlier ones can be ignored. Barriers for epochs after e
+// prove nothing, because the owner there may be an old holder that never saw e.
 func (m *Model) complete(s *State, e int) int {
 	if m.config.FullHistory {
 		return 0
@@ -89,8 +89,7 @@ func (m *Model) complete(s *State, e int) int {
 	return 0
 }
 
-// completed reports whether member k has given its barrier for an epoch from c
-// to e.
+// completed reports whether member k has sent a barrier for some epoch from c to e.
 func (m *Model) completed(s *State, k, c, e int) bool {
 	said := s.done[k] >> c
 	switch m.mutation {
@@ -106,9 +105,8 @@ func (m *Model) completed(s *State, k, c, e int) bool {
 	return said&(2<<(e-c)-1) != 0
 }
 
-// learn takes note of all barriers that can be given. A barrier that is given
-// stays true, and only ever allows more, so it is taken to be given, and to have
-// reached everybody, as soon as it can be.
+// learn records every barrier that could be sent. A barrier stays true and only enables
+// more steps, so the model assumes that it reaches every node as early as possible.
 func (m *Model) learn(s *State) {
 	for k := range Nodes {
 		e := int(s.at[k])
@@ -125,8 +123,8 @@ func (m *Model) learn(s *State) {
 	}
 }
 
-// mayRelease reports whether node i may drop its activation: its view gives the
-// identity to another.
+// mayRelease reports whether node i may drop its activation, because its view assigns the
+// identity to another node.
 func (m *Model) mayRelease(s *State, i int) bool {
 	e := int(s.at[i])
 	return s.active.Has(i) && e != gone && m.Owner(s.View(e)) != i

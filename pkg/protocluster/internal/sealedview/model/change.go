@@ -1,8 +1,8 @@
 package model
 
-// MayRemove reports whether the newest view may be followed by one without
-// member r, whatever r thinks of it: R1 to R3. R4, the compare-and-swap, is that
-// the change is one step.
+// MayRemove reports whether rules R1 to R3 allow member r to be removed from the newest
+// view without its cooperation. R4, compare-and-swap, is modeled by making each change a
+// single step.
 func (m *Model) MayRemove(s *State, r int) bool {
 	e := int(s.epoch)
 	return m.mayRemoveFrom(s, e, r) && (m.mutation == NoR3 || s.made == settled || int(s.made) >= m.config.Lease)
@@ -12,8 +12,8 @@ func (m *Model) mayRemoveFrom(s *State, e, r int) bool {
 	return s.View(e).Members().Has(r) && m.exclusionHolds(s, e, r) && m.closedTo(s, e, r)
 }
 
-// exclusionHolds is R1: a majority of the view's grantors have excluded r, and
-// what they promised it over all epochs has run out.
+// exclusionHolds implements R1: a majority of the view's voters has excluded r, and their
+// grants to r from all epochs have expired.
 func (m *Model) exclusionHolds(s *State, e, r int) bool {
 	f := &m.facts[s.View(e)]
 	n := 0
@@ -30,9 +30,9 @@ func (m *Model) promiseOver(s *State, c, r int) bool {
 	return left == 0 || s.marks.has(forgotten, c, r) || m.mutation == NoWait || m.mutation == WaitTooShort && left == 1
 }
 
-// closedTo is R2: the view before e can give r no lease any more, and none that
-// it gave lasts. A grantor that moved on is asked once what it still owes; what
-// it promises after that is no business of the view before.
+// closedTo implements R2: the previous view can no longer grant r a lease, and its
+// earlier leases have expired. Only the grants that a voter had outstanding when it left
+// that view matter.
 func (m *Model) closedTo(s *State, e, r int) bool {
 	if m.mutation == NoR2 {
 		return true
@@ -40,14 +40,14 @@ func (m *Model) closedTo(s *State, e, r int) bool {
 	return m.closed(s, e, func(c int) bool { return s.older.at(c, r) == 0 || m.mutation == R2WithoutWait })
 }
 
-// Closed reports whether the view before the newest one can give no lease any
-// more, which every change of the view needs.
+// Closed reports whether the view before the newest one can no longer grant leases. Every
+// view change requires this.
 func (m *Model) Closed(s *State) bool {
 	return m.mutation == JoinUnclosed || m.closed(s, int(s.epoch), func(int) bool { return true })
 }
 
-// closed reports whether a majority of the grantors of the view before e have
-// installed e, those that count; or else the time of all evidence for it is over.
+// closed reports whether a majority of the previous view's voters has installed e and
+// satisfies counts, or all confirmations of the previous view have expired.
 func (m *Model) closed(s *State, e int, counts func(c int) bool) bool {
 	if e == int(s.epoch) {
 		if s.made == settled || s.forced || m.config.Horizon > 0 && int(s.made) >= m.config.Horizon {
@@ -67,9 +67,9 @@ func (m *Model) closed(s *State, e int, counts func(c int) bool) bool {
 	return n >= int(f.quorum)
 }
 
-// MayWithdraw reports whether the newest view may be followed by one without
-// member i because i says that it is done: it goes by a view in which it is
-// leaving, and holds nothing. No lease is waited for.
+// MayWithdraw reports whether member i may be removed from the newest view because it has
+// drained: it has installed a view that marks it as leaving, and holds nothing. There is
+// no wait for its lease.
 func (m *Model) MayWithdraw(s *State, i int) bool {
 	if !s.Newest().Leaving().Has(i) || !m.Closed(s) {
 		return false
@@ -78,8 +78,8 @@ func (m *Model) MayWithdraw(s *State, i int) bool {
 	return knows && (!s.active.Has(i) || m.mutation == LeaveHolding)
 }
 
-// MayJoin reports whether node j may be admitted next. A process that starts
-// again is a new node.
+// MayJoin reports whether node j may be admitted next. A restarted process counts as a
+// new node.
 func (m *Model) MayJoin(s *State, j int) bool {
 	return m.unused(s, j) && m.Closed(s)
 }
@@ -96,7 +96,7 @@ func (m *Model) MayLeave(s *State, i int) bool {
 	return m.config.Leaving && s.Newest().Active().Has(i) && m.Closed(s)
 }
 
-// mayChange reports whether c may be the next change of the view.
+// mayChange reports whether c is a valid next view change.
 func (m *Model) mayChange(s *State, c change) bool {
 	if !m.room(s) || c == (change{}) || c.remove&c.leave != 0 {
 		return false
@@ -110,19 +110,19 @@ func (m *Model) mayChange(s *State, c change) bool {
 	return m.leavesSomebody(s.Newest(), c)
 }
 
-// leavesSomebody is false if a change would take out members by R1 to R3 and
-// leave none. The last one to leave makes an empty view.
+// leavesSomebody reports false if c would empty the view by removing an active member.
+// Only a graceful leave can produce an empty view.
 func (m *Model) leavesSomebody(v View, c change) bool {
 	return after(v, c).Members() != 0 || v.Active() == 0
 }
 
-// room reports whether there may be another view.
+// room reports whether the bounds allow another view.
 func (m *Model) room(s *State) bool {
 	return int(s.epoch) < min(m.config.Window, MaxViews) && (m.endless || int(s.changes) < m.config.Changes)
 }
 
-// mayOverwrite is the mutation BlindWrite: whoever goes by the view before the
-// newest may have decided on c while that was the newest, and writes it now.
+// mayOverwrite implements the mutation BlindWrite. A node decided on c in the previous
+// view and writes it now, without compare-and-swap.
 func (m *Model) mayOverwrite(s *State, c change) bool {
 	e := int(s.epoch) - 1
 	if m.mutation != BlindWrite || e < 1 || !m.room(s) || c.join|c.leave != 0 || c.remove == 0 {
@@ -136,7 +136,7 @@ func (m *Model) mayOverwrite(s *State, c change) bool {
 	return after(s.View(e), c).Members() != 0
 }
 
-// after is the view that follows v.
+// after returns the result of applying c to v.
 func after(v View, c change) View {
 	members := v.Members()&^c.remove | c.join
 	return viewOf(members, (v.Leaving()|c.leave)&members)

@@ -1,7 +1,7 @@
 package model
 
-// changes takes all view changes that are enabled and, if there is a plan,
-// planned; of several members at once up to the batch.
+// changes tries every enabled view change that affects at most Batch members, or only the
+// next planned change if there is a plan.
 func (x *Expander) changes() {
 	m, s := x.m, x.from
 	remove, join, leave := m.removals(s), m.joiners(s), m.leavers(s)
@@ -29,8 +29,8 @@ func (x *Expander) change(c change) {
 	}
 }
 
-// inOrder reports whether the nodes of join are the first of those that could
-// join. Nodes whose number was used before are not in the order of their age.
+// inOrder reports whether join is a prefix of the nodes that could join. It is always
+// true when node numbers are reused, since numbers then do not reflect age.
 func (m *Model) inOrder(could, join Set) bool {
 	if m.config.Plain || m.endless || m.mutation == NamesReused {
 		return true
@@ -38,7 +38,7 @@ func (m *Model) inOrder(could, join Set) bool {
 	return join == 0 || could&firstNodes(join.last()+1) == join
 }
 
-// removals are the members that may be taken out, of themselves or not.
+// removals returns the members that may be removed for any reason.
 func (m *Model) removals(s *State) Set {
 	var set Set
 	for r := range Nodes {
@@ -73,7 +73,7 @@ func (m *Model) leavers(s *State) Set {
 	return s.Newest().Active()
 }
 
-// subsets are all subsets of s, the empty one first.
+// subsets yields all subsets of s, starting with the empty set.
 func subsets(s Set) func(yield func(Set) bool) {
 	return func(yield func(Set) bool) {
 		for sub := Set(0); ; sub = (sub - s) & s {

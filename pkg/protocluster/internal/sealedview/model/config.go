@@ -6,97 +6,95 @@ import (
 	"strings"
 )
 
-// MaxViews is how many views there can be at a time.
+// MaxViews is the maximum number of views in a state.
 const MaxViews = 7
 
-// StoreMode says when the store is a grantor of leases.
+// StoreMode selects when the store is a voter.
 type StoreMode uint8
 
 // The store modes.
 const (
-	StoreThird StoreMode = iota // of two members' leases, as the third voter: council mode
-	StoreOnly                   // of all leases, alone: store mode
-	StoreNever                  // never; two members need each other
+	StoreThird StoreMode = iota // as the third voter in a cluster of two (council mode)
+	StoreOnly                   // as the only voter (store mode)
+	StoreNever                  // never, so two members need each other's grants
 )
 
 func (m StoreMode) String() string {
 	return [...]string{"council", "store", "never"}[m]
 }
 
-// Config bounds a model. The zero value of a field means what its comment says.
+// Config sets the bounds of a model. Each field documents its default.
 type Config struct {
-	// Nodes is how many nodes there are, at most four; 0 means 3.
+	// Nodes is the number of nodes, at most 4. The default is 3.
 	Nodes int
-	// Initial is how many of them are the first view's members, those with
-	// the lowest numbers; 0 means all.
+	// Initial is the number of members in the first view, starting from node 0. The
+	// default is all nodes.
 	Initial int
-	// Changes is how many changes of the view there may be; 0 means any
-	// number, of which Window may be in use at once.
+	// Changes limits the number of view changes. Zero means no limit, although Window
+	// still applies.
 	Changes int
-	// Window is how many views may be in use at a time; 0 means Changes+1,
-	// or 3 if there is any number of changes.
+	// Window limits the number of views in use at a time. The default is Changes+1, or 3
+	// if Changes is zero.
 	Window int
-	// Lease is L in ticks, at most 7; 0 means 2.
+	// Lease is L in ticks, at most 7. The default is 2.
 	Lease int
-	// Horizon is T_store in ticks, at most 12; 0 means that the store is
-	// always reached: no lease depends on its evidence, no view is closed by
-	// time alone and there is no override.
+	// Horizon is T_store in ticks, at most 12. Zero means that the store is always
+	// reachable, so view confirmations never expire, time alone never closes a view, and
+	// overrides are impossible.
 	Horizon int
-	// Store says when the store grants leases; 0 means council mode.
+	// Store selects when the store votes. The default is StoreThird.
 	Store StoreMode
-	// Ranking has the nodes in the order in which they would own the
-	// identity; "" means by number.
+	// Ranking lists the nodes in order of preference as the identity's owner. The default
+	// is numerical order.
 	Ranking string
-	// Plan forces the changes of the view, "" means any. Changes are
-	// separated by commas, what changes together stands together: -0 removes
-	// node 0, +3 admits it, ~0 marks it as leaving, !12 overrides the view so
-	// that 1 and 2 remain.
+	// Plan fixes the sequence of view changes, separated by commas. A change is one or
+	// more of -0 (remove node 0), +3 (admit node 3), ~0 (mark node 0 as leaving) and !12
+	// (override, leaving nodes 1 and 2). An empty plan allows any changes.
 	Plan string
-	// Batch is how many members may be removed, admitted or marked by one
-	// change; 0 means 1. A Plan is not bound by it.
+	// Batch limits the number of members that one change may remove, admit or mark. The
+	// default is 1. It does not apply to a Plan.
 	Batch int
-	// Leaving lets members leave by themselves.
+	// Leaving allows members to leave gracefully.
 	Leaving bool
-	// Ending lets processes end such that others can prove it. Otherwise a
-	// node that is dead is one that takes no steps.
+	// Ending allows processes to exit provably. Otherwise, a dead node is simply one that
+	// takes no steps.
 	Ending bool
-	// Override lets the view be overridden. It needs a Horizon.
+	// Override allows overrides. It requires a Horizon.
 	Override bool
-	// Cancel lets an override be cancelled.
+	// Cancel allows an override to be canceled.
 	Cancel bool
-	// FullHistory has barriers awaited of the owners of all views, not just
-	// of those since the last complete one.
+	// FullHistory requires barriers from the owners in all views, not just those since
+	// the last complete view.
 	FullHistory bool
-	// Variant changes the protocol in a way that is meant to be safe.
+	// Variant modifies the protocol in ways that should be safe.
 	Variant Variant
-	// Mutation breaks the protocol.
+	// Mutation disables one safety rule.
 	Mutation Mutation
-	// Audit has each step checked against the invariants of steps, which
-	// makes a search slower.
+	// Audit also checks the invariants of each step, which slows the search.
 	Audit bool
-	// Plain has an Expander try every step and keep every fact.
+	// Plain disables state-space reduction in the Expander.
 	Plain bool
 }
 
-// Variant is a set of changes to the protocol that should not break it.
+// Variant is a set of protocol modifications that should preserve safety.
 type Variant uint8
 
 // The variants.
 const (
-	// GrantsOutliveViews has a member count grants of the view before in a
-	// new one, if their grantors are voters of both.
+	// GrantsOutliveViews lets a member count grants from the previous view, if they came
+	// from voters of both views.
 	GrantsOutliveViews Variant = 1 << iota
-	// OverrideCloses takes the view before an override for closed at once.
+	// OverrideCloses treats the view before an override as closed immediately.
 	OverrideCloses
-	// LeavingDoNotVote has a view's grantors chosen of the members that stay.
+	// LeavingDoNotVote chooses the voters from the members that are not leaving.
 	LeavingDoNotVote
 )
 
-// change is one change of the view.
+// change is a single view change.
 type change struct{ remove, join, leave, force Set }
 
-// withDefaults returns c with its zero fields filled in and its plan, or every
-// fault of it.
+// withDefaults returns c with defaults filled in, its parsed plan, and an error that
+// lists every invalid setting.
 func (c Config) withDefaults() (Config, []change, error) {
 	var faults []error
 	bound := func(name string, field *int, zero, least, most int) {
@@ -131,7 +129,7 @@ func (c Config) withDefaults() (Config, []change, error) {
 		c.Ranking = "0123"[:min(max(c.Nodes, 1), Nodes)]
 	}
 	if ranking, err := parseNodes(c.Ranking, c.Nodes); err != nil || len(c.Ranking) != c.Nodes || ranking.Len() != c.Nodes {
-		faults = append(faults, fmt.Errorf("model: the ranking %q does not have each of the %d nodes once", c.Ranking, c.Nodes))
+		faults = append(faults, fmt.Errorf("model: ranking %q must list each of the %d nodes exactly once", c.Ranking, c.Nodes))
 	}
 	return c, plan, errors.Join(faults...)
 }
@@ -144,7 +142,7 @@ func parsePlan(plan string, nodes int) ([]change, error) {
 	for entry := range strings.SplitSeq(plan, ",") {
 		c, err := parseChange(entry, nodes)
 		if err != nil {
-			return nil, fmt.Errorf("model: %q in the plan is not a change such as -0+3, ~1 or !12: %w", entry, err)
+			return nil, fmt.Errorf("model: plan entry %q is not a change such as -0+3, ~1 or !12: %w", entry, err)
 		}
 		changes = append(changes, c)
 	}
@@ -162,12 +160,12 @@ func parseChange(entry string, nodes int) (change, error) {
 		}
 		node, err := parseNodes(string(d), nodes)
 		if err != nil || field == nil {
-			return c, errors.Join(err, errors.New("a sign goes before nodes"))
+			return c, errors.Join(err, errors.New("nodes must follow one of -+~!"))
 		}
 		*field |= node
 	}
 	if c == (change{}) || strings.ContainsAny(entry[len(entry)-1:], "-+~!") {
-		return c, errors.New("nodes go after a sign")
+		return c, errors.New("each of -+~! must be followed by nodes")
 	}
 	return c, nil
 }
@@ -183,8 +181,8 @@ func parseNodes(digits string, nodes int) (Set, error) {
 	return s, nil
 }
 
-// String says what differs from the defaults, in the words of the explorer's
-// flags.
+// String describes the settings that differ from the defaults, using the names of the
+// explorer's flags.
 func (c Config) String() string {
 	s := fmt.Sprintf("%d nodes", c.Nodes)
 	add := func(when bool, format string, args ...any) {

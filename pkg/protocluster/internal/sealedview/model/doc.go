@@ -1,26 +1,24 @@
-// Package model is the protocol of sealed views as a finite machine: what up to
-// four nodes and the store know, every step that the protocol allows, and what
-// must never be true. The explorer tries all of it.
+// Package model is a finite model of the sealed-view protocol. It defines the state of up
+// to four nodes and the store, every step that the protocol allows, and the invariants.
+// The explore command checks it exhaustively.
 //
-// A [State] is 56 bytes and comparable. Every exchange of messages is one step
-// that happens at any time or never, for a message that comes late or is lost
-// only takes something away from who waited for it: a lease counts from when it
-// was asked for, a promise from when it was given. Time is discrete and kept as
-// ages, so that a pause may be as long as it likes. A node that is paused, cut
-// off or dead takes no steps. There is one identity; rendezvous hashing is one
-// fixed ranking of the nodes.
+// A [State] is a comparable value of 56 bytes. Each message exchange is one atomic step
+// that may happen at any time or never. This is sound because delay and loss only
+// disadvantage the requester: a member measures a lease from its request, and a voter
+// measures it from the grant. Time is discrete and stored as ages, so pauses can be
+// arbitrarily long. A paused, partitioned or dead node simply takes no steps. There is
+// one identity, and a fixed ranking of the nodes stands in for rendezvous hashing.
 //
-// [Model.Enabled] is the protocol itself and [Model.Apply] what a step does, one
-// by one, so that a test can lead the shipped state machine and the model along
-// the same events. [Expander] is what a search uses: it skips steps and forgets
-// facts that make no difference; expander.go and forget.go say why they do not.
+// [Model.Enabled] defines the protocol, and [Model.Apply] performs one step, so tests can
+// drive the model and the production state machine through the same events. Searches use
+// an [Expander], which reduces the state space by skipping steps and discarding state
+// that cannot matter. expander.go and forget.go justify each reduction.
 //
-// What the model promises to find is bounded: four nodes, seven views at a time.
-// Not in it: drift of clocks and margins (they only decide how long L is), what a
-// reply carries (P2), stores that are not linearizable or restored from a
-// backup, more than one identity at a time, weights and kinds.
+// The model is bounded to four nodes and seven views at a time. It omits clock drift and
+// margins (which only determine L), replies (guarantee P2), stores that are not
+// linearizable or are restored from a backup, multiple identities, weights and kinds.
 //
-// It starts no goroutines. A Model does not change and may be used
-// concurrently, an Expander may not. New reports every fault of a
-// configuration. Read state.go, then lease.go, change.go and activation.go.
+// The package starts no goroutines. A Model is immutable and safe for concurrent use, but
+// an Expander is not. New reports every invalid setting in a configuration. Read
+// state.go, then lease.go, change.go and activation.go.
 package model

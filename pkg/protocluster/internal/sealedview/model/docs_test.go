@@ -8,7 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// Whoever changes the protocol finds there which rule a mutation takes away.
+// The protocol page must map every mutation to the rule that it disables.
 func TestMutations_AreInTheProtocolsPage(t *testing.T) {
 	page, err := os.ReadFile("../../../../../docs/protocol.md")
 	if err != nil {
@@ -16,7 +16,7 @@ func TestMutations_AreInTheProtocolsPage(t *testing.T) {
 	}
 	for m := range model.Mutations() {
 		if !strings.Contains(string(page), "`"+m.String()+"`") {
-			t.Errorf("docs/protocol.md does not say which rule %s takes away", m)
+			t.Errorf("docs/protocol.md does not mention mutation %s", m)
 		}
 	}
 }

@@ -1,12 +1,12 @@
 package model
 
-// mayEnd reports whether the process of node i can end. One that is no member can
-// as well be one that never was.
+// mayEnd reports whether node i's process can exit. The exit of a non-member is
+// equivalent to its never having started.
 func (m *Model) mayEnd(s *State, i int) bool {
 	return m.config.Ending && s.used.Has(i) && !s.ended.Has(i) && s.at[i] != gone
 }
 
-// end has the process of a node end, and everybody know.
+// end makes a node's process exit, provably to all nodes.
 func (m *Model) end(s *State, i int) {
 	s.ended |= setOf(i)
 	if m.mutation != EndedEarly {
@@ -14,7 +14,7 @@ func (m *Model) end(s *State, i int) {
 	}
 }
 
-// stopEarly has those end of whom the mutation EndedEarly told before.
+// stopEarly stops the nodes whose exits the mutation EndedEarly reported prematurely.
 func (m *Model) stopEarly(s *State) {
 	for i := range Nodes {
 		if s.ended.Has(i) && s.at[i] != gone {
@@ -23,8 +23,8 @@ func (m *Model) stopEarly(s *State) {
 	}
 }
 
-// stop has a node take part in nothing any more. What it promised holds until it has
-// run out: as a grantor it has left its view, and all others.
+// stop permanently stops a node. Its grants remain valid until they expire. As a voter,
+// it counts as having left every view.
 func (m *Model) stop(s *State, i int) {
 	s.active &^= setOf(i)
 	s.marks &^= column(i) * counted
@@ -32,8 +32,8 @@ func (m *Model) stop(s *State, i int) {
 	s.at[i] = gone
 }
 
-// begin has other processes take the numbers of some that have ended, which only the
-// mutation EndedBefore allows.
+// begin starts new processes under the numbers of exited ones. Only the mutation
+// EndedBefore allows this.
 func (m *Model) begin(s *State, again Set) {
 	for i := range Nodes {
 		if again.Has(i) {
@@ -42,8 +42,8 @@ func (m *Model) begin(s *State, again Set) {
 	}
 }
 
-// proven are the nodes that are taken for ended. There are two machines, with every
-// second node each.
+// proven returns the nodes that are believed to have exited. Even and odd nodes are on
+// different machines.
 func (m *Model) proven(s *State) Set {
 	switch m.mutation {
 	case EndedFrozen:
@@ -62,15 +62,15 @@ func (m *Model) proven(s *State) Set {
 	return s.ended
 }
 
-// MayBury reports whether the newest view may be followed by one without member i
-// because its process has ended. No lease is waited for.
+// MayBury reports whether member i may be removed from the newest view because its
+// process has exited. There is no wait for its lease.
 func (m *Model) MayBury(s *State, i int) bool {
 	return m.config.Ending && s.Newest().Members().Has(i) && m.proven(s).Has(i) && m.Closed(s)
 }
 
-// unopposed reports whether an override may go at once: whoever is left out has
-// ended; and if members survive, so many voters have ended that nobody can get a
-// lease in their view.
+// unopposed reports whether an override may skip its wait. Every dropped member must have
+// exited. If any member survives, so many voters must have exited that no lease can be
+// granted in its view.
 func (m *Model) unopposed(s *State, survivors Set) bool {
 	v := s.Newest()
 	ended := m.proven(s) & v.Members()

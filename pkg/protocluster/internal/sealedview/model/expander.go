@@ -1,22 +1,21 @@
 package model
 
-// Expander finds what can come of a state. It leaves out steps that only take
-// something away from who takes them: with each such step there is a state that
-// differs in that alone, and whatever can go wrong after the step can go wrong
-// without it. Unless Config.Plain is set, it leaves out
+// Expander generates the successors of a state. It omits steps that only disadvantage the
+// node that takes them, because any violation that is reachable after such a step is also
+// reachable without it. Unless Config.Plain is set, it omits:
 //
-//   - renewals by a member that neither holds the identity nor owns it in its
-//     view. Its lease lets it do nothing, is dropped with the view, and the
-//     promise only delays its removal. (Not if grants outlive views.)
-//   - renewals by a member that cannot reach a majority in its view any more,
-//     for the same reasons. Which grantors still could grant only shrinks.
-//   - exclusions in views that are not the newest, and of members that no change
-//     to come can remove: they let nobody do more.
-//   - admitting an unused node while there is an older one. Nodes are numbered
-//     in the order in which they are admitted; which of them the identity
-//     prefers is the Ranking, and all rankings are explored.
+//   - Renewals by a member that neither holds the identity nor owns it in its view. The
+//     lease enables nothing and ends with the view, and the grant only delays the
+//     member's removal. (This does not apply if grants outlive views.)
+//   - Renewals by a member that can no longer reach a quorum in its view, for the same
+//     reasons. The set of voters that could still grant only shrinks.
+//   - Exclusions in views other than the newest, and exclusions of members that no
+//     remaining change can remove. They enable nothing.
+//   - Admitting an unused node before a lower-numbered one. Nodes are numbered in order
+//     of admission. Ranking determines the identity's preference, and all rankings are
+//     explored.
 //
-// States are passed on as forget leaves them.
+// Each successor is normalized by forget.
 type Expander struct {
 	m     *Model
 	visit func(Step, *State)
@@ -24,13 +23,13 @@ type Expander struct {
 	next  State
 }
 
-// Expander returns one that passes each state that differs from the one it came
-// of to visit, which must not keep it.
+// Expander returns an Expander that calls visit with each successor that differs from its
+// predecessor. visit must not retain the state.
 func (m *Model) Expander(visit func(Step, *State)) *Expander {
 	return &Expander{m: m, visit: visit}
 }
 
-// Expand visits what can come of s, which comes from Start or from an Expander.
+// Expand visits the successors of s, which must come from Start or an Expander.
 func (x *Expander) Expand(s *State) {
 	x.from = s
 	x.try(Step{Kind: Tick})
@@ -47,7 +46,7 @@ func (x *Expander) Expand(s *State) {
 	x.broken()
 }
 
-// try takes a step that is enabled.
+// try applies an enabled step and visits the result.
 func (x *Expander) try(step Step) {
 	x.next = *x.from
 	x.m.apply(&x.next, step)
@@ -62,7 +61,7 @@ func (x *Expander) try(step Step) {
 	}
 }
 
-// node takes the steps of one node.
+// node tries the steps of one node.
 func (x *Expander) node(i int) {
 	m, s := x.m, x.from
 	for e := 1; e <= int(s.epoch); e++ {
@@ -70,7 +69,7 @@ func (x *Expander) node(i int) {
 			x.try(Step{Kind: Install, Node: uint8(i), Behind: s.epoch - uint8(e)})
 		}
 	}
-	if m.mayEnd(s, i) && (m.room(s) && s.Newest().Members().Has(i) || m.config.Plain) { // or else nobody makes use of it
+	if m.mayEnd(s, i) && (m.room(s) && s.Newest().Members().Has(i) || m.config.Plain) { // otherwise the exit enables nothing
 		x.try(Step{Kind: End, Node: uint8(i)})
 	}
 	if s.at[i] == 0 {
@@ -92,17 +91,17 @@ func (x *Expander) node(i int) {
 	}
 }
 
-// worthRenewing reports whether a grant could do node i any good.
+// worthRenewing reports whether a grant could enable anything for node i.
 func (m *Model) worthRenewing(s *State, i int) bool {
 	e := int(s.at[i])
 	matters := s.active.Has(i) || m.Owner(s.View(e)) == i || m.config.Variant&GrantsOutliveViews != 0
 	return matters && m.canLease(s, i, e)
 }
 
-// canLease reports whether node i can have a lease in view e, now or later: a
-// majority of the view's grantors grants to it, or still can. Once it is false
-// it stays so, for nodes' epochs and their exclusions only grow. Most mutations
-// change that, so it is true for all.
+// canLease reports whether node i can have a lease in view e, now or later, because a
+// majority of the voters has granted or can still grant it. Once false, it stays false,
+// since epochs and exclusions only grow. Most mutations break that property, so canLease
+// is always true under a mutation.
 func (m *Model) canLease(s *State, i, e int) bool {
 	if m.mutation != None {
 		return true
@@ -125,7 +124,7 @@ func (m *Model) canLease(s *State, i, e int) bool {
 	return n >= int(f.quorum)
 }
 
-// exclusions has grantors of the newest view exclude members.
+// exclusions tries the exclusions by the voters of the newest view.
 func (x *Expander) exclusions() {
 	m, s := x.m, x.from
 	targets := m.removable(s)
@@ -144,7 +143,7 @@ func (x *Expander) exclusions() {
 	}
 }
 
-// removable are the members that the next change may be meant to remove.
+// removable returns the members that the next change could remove.
 func (m *Model) removable(s *State) Set {
 	members := s.Newest().Members()
 	if m.config.Plain {
@@ -159,8 +158,8 @@ func (m *Model) removable(s *State) Set {
 	return members
 }
 
-// overrides takes the steps of an override. One that is not planned can begin
-// and be overtaken by the change that is.
+// overrides tries the steps of an override. An unplanned override can start and then be
+// superseded by the planned change.
 func (x *Expander) overrides() {
 	m, s := x.m, x.from
 	if !m.config.Override && !m.config.Ending {
@@ -184,7 +183,7 @@ func (x *Expander) overrides() {
 	}
 }
 
-// broken takes the steps that only mutations have.
+// broken tries the steps that exist only under a mutation.
 func (x *Expander) broken() {
 	m, s := x.m, x.from
 	switch m.mutation {

@@ -1,8 +1,8 @@
 package model
 
-// forget drops what can make no difference any more, so that states that differ
-// in that alone are one. Each part says why nothing can ask for what it drops.
-// A grant or an exclusion in the newest view makes nothing less useful.
+// forget normalizes s by discarding state that can no longer matter, so that equivalent
+// states are merged. Each helper explains why no rule can depend on what it discards. A
+// grant or an exclusion in the newest view never makes other state irrelevant.
 func (m *Model) forget(s *State, after Kind) {
 	if after == Renew || after == Exclude && m.mutation == None {
 		return
@@ -15,27 +15,26 @@ func (m *Model) forget(s *State, after Kind) {
 		}
 	}
 	if m.mutation != EndedBefore && m.mutation != EndedEarly {
-		s.ended &= s.Newest().Members() // of others nobody asks
+		s.ended &= s.Newest().Members() // the exits of non-members are irrelevant
 	}
 	m.forgetPromises(s)
 	if after == Tick && s.at == was.at && s.active == was.active && (s.made == settled) == (was.made == settled) {
-		return // nobody has moved, so views and barriers are as useful as before
+		return // no node has moved, so the same views and barriers still matter
 	}
 	m.forgetExclusions(s)
 	if !m.config.Audit {
-		s.token = 0 // only the audit asks
+		s.token = 0 // only the audit uses it
 	}
 	m.forgetBarriers(s)
 	if m.forgetViews(s) {
-		m.forgetBarriers(s) // the first view has another number now
+		m.forgetBarriers(s) // the views have been renumbered
 	}
 	m.reuse(s)
 }
 
-// settle notes that no rule will ask for the view before the newest one again:
-// either there will be no change, or R2 and R3 hold for all. They go on to hold,
-// for time passes, grantors do not go back, and what they owed from before only
-// gets less.
+// settle marks the previous view as irrelevant if no more changes are possible, or if R2
+// and R3 hold for every member. They then hold forever, because time only advances,
+// voters never return to older views, and old grants only expire.
 func (m *Model) settle(s *State) {
 	if m.final(s) {
 		s.made, s.wait, s.forced = settled, 0, false
@@ -48,15 +47,14 @@ func (m *Model) settle(s *State) {
 	}
 }
 
-// final reports whether the view will not change any more.
+// final reports whether no more view changes are possible.
 func (m *Model) final(s *State) bool { return !m.endless && int(s.changes) == m.config.Changes }
 
-// forgetEvicted drops what a node outside the newest view still has. It never
-// gets into another view, so all that matters is whether it can dispatch in one
-// that it was in. If not, its activation and its grants are worth nothing; to
-// drop the activation is a release. If moreover nobody can ask it for a grant, or
-// waits for a barrier that it can still give, and it does not have to leave the
-// view before the newest one so that this is closed, it is gone.
+// forgetEvicted discards the state of a node outside the newest view. The node never
+// joins another view, so all that matters is whether it can still serve in an old one. If
+// it cannot, its activation and grants are dropped, which counts as a release. The node
+// is marked as gone if, in addition, no other node needs its grant or its barrier, and
+// its vote is not needed to close the previous view.
 func (m *Model) forgetEvicted(s *State, i int) {
 	at := int(s.at[i])
 	if at == 0 && !s.used.Has(i) || m.mutation == NamesReused {
@@ -79,7 +77,7 @@ func (m *Model) forgetEvicted(s *State, i int) {
 	s.at[i] = gone
 }
 
-// mayBeAwaited reports whether node i can give a barrier that another needs.
+// mayBeAwaited reports whether node i can still send a barrier that another node needs.
 func (m *Model) mayBeAwaited(s *State, i int) bool {
 	for q := max(int(s.at[i]), 1); q < int(s.epoch); q++ {
 		n := m.Owner(s.View(q))
@@ -90,8 +88,8 @@ func (m *Model) mayBeAwaited(s *State, i int) bool {
 	return false
 }
 
-// reuse has the numbers of nodes that are gone stand for new nodes, once no view
-// that is kept has them. Without a bound on changes, four numbers would not last.
+// reuse frees the number of a gone node once no retained view contains it. With unlimited
+// changes, four numbers would otherwise run out.
 func (m *Model) reuse(s *State) {
 	for i := range m.config.Nodes {
 		if m.endless && s.at[i] == gone && !m.remembered(s, i) {
@@ -102,8 +100,8 @@ func (m *Model) reuse(s *State) {
 	}
 }
 
-// canServe reports whether node i can come to dispatch in view q: it can have a
-// lease there, and holds the identity or can by then have owned it.
+// canServe reports whether node i could ever serve in view q. It must be able to get a
+// lease there, and must hold the identity or be able to own it by then.
 func (m *Model) canServe(s *State, i, q int) bool {
 	if !s.View(q).Members().Has(i) || int(s.at[i]) > q || !m.canLease(s, i, q) {
 		return false
@@ -115,7 +113,7 @@ func (m *Model) canServe(s *State, i, q int) bool {
 	return holds
 }
 
-// mayBeAsked reports whether node i can grant a lease that matters to another.
+// mayBeAsked reports whether node i can still grant a lease that matters to another node.
 func (m *Model) mayBeAsked(s *State, i int) bool {
 	for q := max(int(s.at[i]), 1); q < int(s.epoch); q++ {
 		if !m.Grantors(s.View(q)).Has(i) {
@@ -130,7 +128,7 @@ func (m *Model) mayBeAsked(s *State, i int) bool {
 	return false
 }
 
-// remembered reports whether a view that is kept has node i as a member.
+// remembered reports whether any retained view contains node i.
 func (m *Model) remembered(s *State, i int) bool {
 	for q := 1; q <= int(s.epoch); q++ {
 		if s.View(q).Members().Has(i) {
@@ -140,10 +138,10 @@ func (m *Model) remembered(s *State, i int) bool {
 	return s.past.Has(i)
 }
 
-// forgetPromises drops promises that no lease is made of and no rule asks for.
-// R1 asks grantors of the newest view, or of one to come, about its members; a
-// grantor of the view before that has not left it will be asked by R2 what it
-// owed when it did. R2 asks for older promises until it is settled.
+// forgetPromises discards grants that support no lease and that no rule inspects. R1
+// inspects grants from current and future voters to members of the newest view. R2 will
+// inspect the grants of a previous voter at the moment it leaves the previous view, and
+// inspects older grants until the view is settled.
 func (m *Model) forgetPromises(s *State) {
 	held := s.marks >> 2 & everyPair * 7
 	if m.final(s) {
@@ -171,8 +169,8 @@ func (m *Model) forgetPromises(s *State) {
 	s.until &= held | rows(asked)*7&members
 }
 
-// forgetExclusions drops exclusions of members that have left the view in which
-// the grantor excludes them, or by a grantor that has no say in its view.
+// forgetExclusions discards exclusions of members that have moved past the voter's view,
+// and exclusions by nodes that are not voters in their own view.
 func (m *Model) forgetExclusions(s *State) {
 	if s.marks&(everyPair*excluded) == 0 || m.mutation == EpochsGoBack || m.mutation == CrossEpochGrants {
 		return

@@ -24,10 +24,10 @@ func TestHeavy(t *testing.T) {
 			c.Plain = true
 			want, all := everything(t, newModel(t, c))
 			if at, can, ok := covered(got, want); !ok {
-				t.Errorf("only if nothing is left out, in %+v nodes can %+v", at, can)
+				t.Errorf("the reduction loses behavior: at %+v, nodes can %+v", at, can)
 			}
 			if at, can, ok := covered(want, got); !ok {
-				t.Errorf("only if steps are left out, in %+v nodes can %+v", at, can)
+				t.Errorf("the reduction adds behavior: at %+v, nodes can %+v", at, can)
 			}
 			t.Logf("%d states instead of %d", few, all)
 		})

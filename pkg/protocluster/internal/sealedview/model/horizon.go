@@ -2,11 +2,11 @@ package model
 
 import "math/bits"
 
-// forgetBarriers drops barriers that make no difference. For each view that its
-// owner may still activate the identity in, they are kept of those whom the
-// owner waits for; and of each member the newest one up to there, if it helps to
-// complete a view that is newer than the complete one. The same for views to
-// come, whose owners wait for barriers that have not been given yet.
+// forgetBarriers discards barriers that cannot matter. For each view whose owner may
+// still activate the identity, it keeps the barriers that the owner awaits. It also keeps
+// each member's latest barrier up to that view, if the barrier helps to complete a newer
+// view than the last complete one. The newest view stands in for future views, whose
+// barriers have not been sent yet.
 func (m *Model) forgetBarriers(s *State) {
 	if m.mutation == EpochsGoBack {
 		return
@@ -14,9 +14,9 @@ func (m *Model) forgetBarriers(s *State) {
 	var keep [Nodes]uint8
 	views := m.undecided(s)
 	if m.leastComplete(s, views) > 0 {
-		s.past = 0 // nobody asks for owners before the views that are kept
+		s.past = 0 // owners before the retained views are irrelevant
 	}
-	first := 2 // that view 1 is complete changes nothing if there is nothing before it
+	first := 2 // completing view 1 changes nothing if no view precedes it
 	if s.past != 0 || m.mutation == PruneTooFar {
 		first = 1
 	}
@@ -44,9 +44,9 @@ func (m *Model) forgetBarriers(s *State) {
 	}
 }
 
-// undecided has the bit of each view that its owner may activate the identity
-// in, now or later, and of the newest. An owner that has left a view does not
-// come back to it, and one that holds the identity keeps it until it leaves.
+// undecided returns a bitmap of the newest view and every view whose owner may still
+// activate the identity. An owner never returns to a view that it has left, and keeps the
+// identity until it leaves the view.
 func (m *Model) undecided(s *State) uint8 {
 	views := uint8(1) << s.epoch
 	for e := 1; e <= int(s.epoch); e++ {
@@ -58,8 +58,7 @@ func (m *Model) undecided(s *State) uint8 {
 	return views
 }
 
-// leastComplete is the oldest of the epochs that are complete for the owners of
-// those views.
+// leastComplete returns the oldest of the last complete epochs of the given views.
 func (m *Model) leastComplete(s *State, views uint8) int {
 	least := int(s.epoch)
 	for e := 1; e <= int(s.epoch); e++ {
@@ -70,11 +69,11 @@ func (m *Model) leastComplete(s *State, views uint8) int {
 	return least
 }
 
-// forgetViews drops the views that nobody goes by or can come to, but for who
-// owned the identity in them since the last complete one, and counts epochs from
-// the oldest that is kept. No rule asks for the number of an epoch, only for
-// which comes first; and for the view before another, which is kept while it
-// matters. It reports whether epochs have other numbers now.
+// forgetViews discards the views that no node has installed or can install, keeping only
+// their owners since the last complete view. It then renumbers the epochs from the oldest
+// retained view, and reports whether the numbers changed. This is sound because the rules
+// depend only on the order of epochs and on a view's predecessor, which is retained while
+// it matters.
 func (m *Model) forgetViews(s *State) bool {
 	if m.mutation == EpochsGoBack {
 		return false
@@ -98,11 +97,11 @@ func (m *Model) forgetViews(s *State) bool {
 	return base > 1
 }
 
-// oldest is the epoch of the oldest view that matters: a node goes by it or can
-// install it; or it is the one before the newest and not settled; or a barrier
-// for it is kept that can help to complete a view; or not all undecided views
-// have the same complete one, and it is the oldest of those. complete is the
-// epoch of that one.
+// oldest returns the epoch of the oldest relevant view, and the oldest last complete
+// epoch among the undecided views. A view is relevant if a node has installed it or can
+// install it, if it precedes an unsettled newest view, or if a retained barrier for it
+// can help to complete a view. That complete epoch is also relevant if the undecided
+// views disagree on it.
 func (m *Model) oldest(s *State) (base, complete int) {
 	base = int(s.epoch)
 	if s.made != settled {
@@ -131,8 +130,8 @@ func (m *Model) oldest(s *State) (base, complete int) {
 	return max(base, 1), complete
 }
 
-// next is the epoch of the view that node i goes by, or else of the first that it
-// can go by; 0 if there is none.
+// next returns the epoch that node i has installed, or else the first that it can
+// install, or 0 if there is none.
 func (m *Model) next(s *State, i int) int {
 	if s.at[i] != 0 || !s.used.Has(i) {
 		return int(s.at[i])
@@ -145,7 +144,7 @@ func (m *Model) next(s *State, i int) int {
 	return int(s.epoch)
 }
 
-// renumber counts epochs from d later.
+// renumber subtracts d from every epoch.
 func (s *State) renumber(d int) {
 	s.views = s.views >> (8 * d) &^ 0xff
 	s.since = s.since >> (4 * d) &^ 0xf

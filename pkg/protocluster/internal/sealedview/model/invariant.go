@@ -2,37 +2,37 @@ package model
 
 import "fmt"
 
-// Fault names an invariant that is broken.
+// Fault identifies a violated invariant.
 type Fault uint8
 
-// The invariants. The first two and the last two are of states, the others of
-// steps: those are checked by Apply, and by an Expander if Config.Audit is set.
+// The invariants. Check tests those that apply to states. Apply tests those that apply to
+// steps, and so does an Expander if Config.Audit is set.
 const (
 	NoFault       Fault = iota
-	TwoServe            // at most one node can dispatch for the identity
-	EvictedServes       // nobody outside the newest view can
-	PromiseShrank       // until[m] only shrinks as time passes
-	EpochShrank         // a node's epochs only grow, and so does the store's
+	TwoServe            // at most one node can serve the identity
+	EvictedServes       // no node outside the newest view can serve it
+	PromiseShrank       // a grant's remaining time decreases only as time passes
+	EpochShrank         // the epochs of nodes and the store never decrease
 	ExclusionLost       // an exclusion lasts as long as its view is installed
-	LeaseRemoved        // whom R1 to R3 let go has no lease and gets none
-	TokenShrank         // a later activation has an epoch that is not lower
+	LeaseRemoved        // a member removed under R1 to R3 has no lease and cannot get one
+	TokenShrank         // the epochs of successive activations never decrease
 )
 
-// String is what went wrong.
+// String describes the violation.
 func (f Fault) String() string {
 	return [...]string{
 		"none",
-		"two nodes can dispatch for the identity",
-		"a node outside the newest view can dispatch for the identity",
-		"a promise shrank",
-		"an epoch went back",
+		"two nodes can serve the identity",
+		"a node outside the newest view can serve the identity",
+		"a grant was shortened",
+		"an epoch decreased",
 		"an exclusion was lost",
-		"a member was removed that still has a lease",
+		"a removed member still has a lease",
 		"an activation has a lower epoch than an earlier one",
 	}[f]
 }
 
-// Check returns the invariant that the state breaks, if any.
+// Check returns the invariant that s violates, or NoFault.
 func (m *Model) Check(s *State) Fault {
 	if m.config.Audit && s.fault == NoFault && m.evictedLease(s) {
 		return LeaseRemoved
@@ -52,10 +52,9 @@ func (m *Model) Check(s *State) Fault {
 	return NoFault
 }
 
-// faultOf returns the invariant of steps that the step from s to t breaks, if
-// any. It asks what must follow from the rules, not whether they were followed.
-// A mutation that breaks nothing but these has to break exclusion as well to
-// count as found, so they are not asked then.
+// faultOf returns the step invariant that the transition from s to t violates, if any. It
+// checks the consequences of the rules rather than the rules themselves. It is skipped
+// under a mutation, which counts as detected only if it breaks mutual exclusion.
 func (m *Model) faultOf(s *State, step Step, t *State) Fault {
 	if m.mutation != None {
 		return s.fault
@@ -76,7 +75,7 @@ func (m *Model) faultOf(s *State, step Step, t *State) Fault {
 	return s.fault
 }
 
-// shrank reports whether a digit of after is lower than before's.
+// shrank reports whether any digit of after is less than the same digit of before.
 func shrank(before, after pairs) bool {
 	for shift := 0; shift < 3*grantors*Nodes; shift += 3 {
 		if after>>shift&7 < before>>shift&7 {
@@ -95,9 +94,8 @@ func epochShrank(s, t *State) bool {
 	return false
 }
 
-// removedWithLease reports whether one of removed could still dispatch, now or
-// later, under the view that it goes by. Who leaves by itself may have a lease,
-// but nothing to dispatch to.
+// removedWithLease reports whether a removed member could still serve under its installed
+// view. A member that has drained may keep its lease, because it has nothing to serve.
 func (m *Model) removedWithLease(s *State, removed Set) bool {
 	for r := range Nodes {
 		if removed.Has(r) && m.Lease(s, r) && !m.MayWithdraw(s, r) {
@@ -107,8 +105,8 @@ func (m *Model) removedWithLease(s *State, removed Set) bool {
 	return false
 }
 
-// evictedLease reports whether a node outside the newest view has a lease, other
-// than one that left by itself.
+// evictedLease reports whether a node outside the newest view has a lease, ignoring nodes
+// that left gracefully.
 func (m *Model) evictedLease(s *State) bool {
 	for i := range m.config.Nodes {
 		if !s.Newest().Members().Has(i) && m.Lease(s, i) && !s.View(int(s.at[i])).Leaving().Has(i) {
@@ -118,7 +116,7 @@ func (m *Model) evictedLease(s *State) bool {
 	return false
 }
 
-// Describe names a fault with its nodes.
+// Describe describes a violation and the nodes involved.
 func (m *Model) Describe(s *State, f Fault) string {
 	if f == TwoServe {
 		return fmt.Sprintf("%s: nodes %v", f, m.Serving(s).list())

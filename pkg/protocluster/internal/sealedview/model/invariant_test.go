@@ -2,7 +2,7 @@ package model
 
 import "testing"
 
-// An invariant that nothing can break is none.
+// Each invariant can be violated, so none of the checks is vacuous.
 func TestInvariants_CanBreak(t *testing.T) {
 	m, err := New(Config{Nodes: 3, Audit: true})
 	if err != nil {
@@ -64,7 +64,7 @@ func TestPairs(t *testing.T) {
 	p.set(0, 0, 1)
 	p.set(2, 1, 2)
 	if got := p.tick(); got.at(Store, 3) != 6 || got.at(0, 0) != 0 || got.at(2, 1) != 1 || got.tick().tick().at(2, 1) != 0 {
-		t.Errorf("tick = %o, want each digit one less but no less than none", got)
+		t.Errorf("tick = %o, want each nonzero digit decremented", got)
 	}
 	if got := p.nonzero() & column(1); got.at(2, 1) != 1 || got.with(1, column(1)) != 1 || got.with(1, row(0)) != 0 {
 		t.Errorf("nonzero in column 1 = %o, want one in row 2", got)
@@ -74,7 +74,7 @@ func TestPairs(t *testing.T) {
 	}
 }
 
-// forget is done when it is done: what it leaves it leaves again.
+// Applying forget a second time changes nothing.
 func TestForget_IsIdempotent(t *testing.T) {
 	for _, c := range []Config{
 		{Nodes: 2}, {Nodes: 3, Changes: 2}, {Nodes: 3, Store: StoreOnly, Leaving: true},
@@ -96,7 +96,7 @@ func TestForget_IsIdempotent(t *testing.T) {
 			m.learn(&again)
 			m.forget(&again, Change)
 			if again != *s {
-				t.Errorf("%v: after %v forget makes\n%+v of\n%+v", c, step, again, *s)
+				t.Errorf("%v: after %v, forget produced\n%+v from\n%+v", c, step, again, *s)
 			}
 		})
 		for len(queue) > 0 && len(known) < 50_000 && !t.Failed() {

@@ -1,7 +1,7 @@
 package model
 
-// Lease reports whether node i may dispatch: it has unexpired grants of a
-// majority of its view's voters, and fresh evidence that the store showed it.
+// Lease reports whether node i has a lease: unexpired grants from a majority of its
+// view's voters, and a recent view confirmation.
 func (m *Model) Lease(s *State, i int) bool {
 	e := int(s.at[i])
 	if e == 0 || e == gone {
@@ -18,8 +18,8 @@ func (m *Model) Lease(s *State, i int) bool {
 	return s.marks.with(counted, f.grants<<(3*i)) >= int(f.quorum) && m.fresh(s, e)
 }
 
-// Serving are the nodes that can dispatch messages to the identity. There must
-// never be two.
+// Serving returns the nodes that can dispatch messages to the identity. There must never
+// be more than one.
 func (m *Model) Serving(s *State) Set {
 	serving := s.active
 	for i := range Nodes {
@@ -30,15 +30,15 @@ func (m *Model) Serving(s *State) Set {
 	return serving
 }
 
-// fresh reports whether a member with the view of epoch e can have evidence of
-// it that is younger than the horizon. Nodes hand evidence on with its age, and
-// more of it only ever allows more, so all are taken to have the best there is.
+// fresh reports whether a member can have a confirmation of view e that is younger than
+// the horizon. Confirmations are forwarded with their age and only enable more steps, so
+// the model gives every node the latest one.
 func (m *Model) fresh(s *State, e int) bool {
 	return m.config.Horizon == 0 || s.Evidence(e) < m.config.Horizon || m.mutation == OverrideNoFreshness
 }
 
-// mayRenew reports whether grantor c grants i a lease: it has installed the same
-// view, in which it is a voter, and has not excluded i.
+// mayRenew reports whether c can grant i a lease. c must have installed the same view, be
+// a voter in it, and not have excluded i.
 func (m *Model) mayRenew(s *State, i, c int) bool {
 	e := int(s.at[i])
 	if e == 0 || e == gone {
@@ -55,14 +55,14 @@ func (m *Model) mayRenew(s *State, i, c int) bool {
 	return !s.marks.has(excluded, c, i) || m.mutation == ExclusionIgnored
 }
 
-// renew has c promise i the whole lease, and i count it.
+// renew records a full-length grant from c that counts toward i's lease.
 func (m *Model) renew(s *State, i, c int) {
 	s.until.set(c, i, m.config.Lease)
 	s.marks = s.marks&^(forgotten<<(12*c+3*i)) | counted<<(12*c+3*i)
 }
 
-// mayExclude reports whether grantor c can be asked to exclude r in the view
-// that c has installed. It may be r itself that is asked.
+// mayExclude reports whether voter c can exclude r in c's installed view. c may be r
+// itself.
 func (m *Model) mayExclude(s *State, c, r int) bool {
 	e := s.installed(c)
 	if e == 0 || e == gone {
@@ -72,9 +72,9 @@ func (m *Model) mayExclude(s *State, c, r int) bool {
 	return m.Grantors(v).Has(c) && v.Members().Has(r) && !s.marks.has(excluded, c, r)
 }
 
-// mayInstall reports whether node i can go by the view of epoch e from now on. A
-// joiner does so only with a view that it is in, or one made of a view in which it
-// would have been a grantor and now never will.
+// mayInstall reports whether node i can install view e. A joiner installs only a view
+// that contains it, or the successor of a view in which it was a voter without knowing
+// it.
 func (m *Model) mayInstall(s *State, i, e int) bool {
 	at := int(s.at[i])
 	if at == gone || e < 1 || e > int(s.epoch) || e == at {
@@ -86,9 +86,9 @@ func (m *Model) mayInstall(s *State, i, e int) bool {
 	return e > at || m.mutation == EpochsGoBack && s.views>>(8*e)&0xff != 0
 }
 
-// install has node i go by the view of epoch e. Grants and exclusions end with
-// the view they were made in, promises do not. Who finds that it was evicted
-// drops its activation.
+// install makes node i install view e. Its lease and its exclusions end with the old
+// view, but the grants that it has issued remain. A node that learns of its removal drops
+// its activation.
 func (m *Model) install(s *State, i, e int) {
 	if s.at[i] != 0 && m.config.Variant&GrantsOutliveViews == 0 {
 		s.marks &^= column(i) * counted
@@ -100,7 +100,7 @@ func (m *Model) install(s *State, i, e int) {
 	}
 }
 
-// leaveView has grantor c begin with a view that it did not grant in before.
+// leaveView updates voter c's state when it moves to a new view.
 func (m *Model) leaveView(s *State, c int) {
 	s.marks &^= row(c) * excluded
 	s.older = s.older&^(row(c)*7) | s.until&(row(c)*7)
@@ -110,7 +110,7 @@ func (m *Model) leaveView(s *State, c int) {
 	}
 }
 
-// tick lets time pass.
+// tick advances time by one tick.
 func (m *Model) tick(s *State) {
 	if m.mutation == EndedEarly {
 		m.stopEarly(s)
@@ -134,8 +134,8 @@ func (m *Model) tick(s *State) {
 	}
 }
 
-// LeaseAge is how old the grant is that completes the majority of node i's
-// lease, in ticks; false if it has no lease.
+// LeaseAge returns the age in ticks of the grant that completes node i's quorum. ok is
+// false if the node has no lease.
 func (m *Model) LeaseAge(s *State, i int) (age int, ok bool) {
 	if !m.Lease(s, i) || m.mutation == NoLeaseCheck {
 		return 0, false

@@ -1,26 +1,26 @@
 package model
 
-// Model is the protocol within the bounds of a configuration.
+// Model is the protocol bounded by a Config.
 type Model struct {
 	config   Config
 	mutation Mutation
 	plan     []change
-	endless  bool // the changes of the view are not bounded
+	endless  bool // the number of view changes is unlimited
 	ripe     uint8
 	start    View
-	facts    [256]facts // by View
+	facts    [256]facts // indexed by View
 }
 
-// facts are what follows from a view alone.
+// facts are the precomputed properties of a view.
 type facts struct {
 	grantors Set
 	quorum   int8 // for leases
 	exclude  int8 // for removals
-	owner    int8 // of the identity, or -1
+	owner    int8 // the identity's owner, or -1
 	grants   pairs
 }
 
-// New returns the model, or every fault of config.
+// New returns a model, or an error that lists every invalid setting in config.
 func New(config Config) (*Model, error) {
 	c, plan, err := config.withDefaults()
 	if err != nil {
@@ -36,7 +36,7 @@ func New(config Config) (*Model, error) {
 	return m, nil
 }
 
-// Config is what the model was made of, with its zero fields filled in.
+// Config returns the model's configuration with defaults filled in.
 func (m *Model) Config() Config { return m.config }
 
 func (m *Model) factsOf(v View) facts {
@@ -66,7 +66,7 @@ func (m *Model) factsOf(v View) facts {
 	return f
 }
 
-// voters are the grantors that a view fixes.
+// voters returns the voters of a view.
 func (m *Model) voters(v View) Set {
 	if m.config.Store == StoreOnly {
 		return setOf(Store)
@@ -82,7 +82,7 @@ func (m *Model) voters(v View) Set {
 		}
 		return from
 	}
-	if n%2 == 0 { // the largest odd number of the oldest; four nodes never have five
+	if n%2 == 0 { // use the largest odd number of the oldest members; with four nodes, the cap of five never applies
 		n--
 	}
 	for from.Len() > max(n, 0) {
@@ -91,13 +91,13 @@ func (m *Model) voters(v View) Set {
 	return from
 }
 
-// Grantors are the voters of a view's leases.
+// Grantors returns the voters of v.
 func (m *Model) Grantors(v View) Set { return m.facts[v].grantors }
 
-// Owner is the node that a view places the identity on, or -1.
+// Owner returns the node to which v assigns the identity, or -1.
 func (m *Model) Owner(v View) int { return int(m.facts[v].owner) }
 
-// Start is Initial as an Expander has it.
+// Start returns the initial state, normalized for use with an Expander.
 func (m *Model) Start() State {
 	s := m.Initial()
 	if !m.config.Plain {
@@ -106,8 +106,8 @@ func (m *Model) Start() State {
 	return s
 }
 
-// Initial is a cluster that has just been made: all its members have installed
-// its view and nobody has asked for anything.
+// Initial returns the state of a new cluster, in which every member has installed the
+// first view and no lease has been requested.
 func (m *Model) Initial() State {
 	s := State{epoch: 1, made: settled, used: m.start.Members()}
 	s.setView(1, m.start)

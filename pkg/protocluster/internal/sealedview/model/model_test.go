@@ -20,16 +20,16 @@ func TestNew_ReportsAllFaults(t *testing.T) {
 	_, err := model.New(model.Config{Nodes: 5, Lease: 8, Ranking: "001", Override: true, Plan: "+9"})
 	for _, want := range []string{"Nodes is 5", "Lease is 8", `"001"`, "Override needs a Horizon", `"+9"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("New = %v, want it to name %s", err, want)
+			t.Errorf("New = %v, want an error containing %s", err, want)
 		}
 	}
 	for _, plan := range []string{"-", "0", ",", "-0,", "+1+", "?1", "0-1"} {
 		if _, err := model.New(model.Config{Plan: plan}); err == nil {
-			t.Errorf("plan %q is accepted", plan)
+			t.Errorf("invalid plan %q was accepted", plan)
 		}
 	}
 	if _, err := model.New(model.Config{Nodes: 4, Plan: "-0+3,~1,!12"}); err != nil {
-		t.Errorf("a plan of all changes: %v", err)
+		t.Errorf("plan with every kind of change: %v", err)
 	}
 }
 
@@ -38,7 +38,7 @@ func TestGrantors(t *testing.T) {
 	rows := []struct {
 		name   string
 		config model.Config
-		view   model.View // members in the low digit, leaving in the high one
+		view   model.View // members in the low hex digit, leaving members in the high one
 		want   model.Set
 	}{
 		{"one", model.Config{Nodes: 4}, 0x1, 0b1},
@@ -49,7 +49,7 @@ func TestGrantors(t *testing.T) {
 		{"nobody", model.Config{Nodes: 4}, 0x0, 0},
 		{"store mode", model.Config{Nodes: 4, Store: model.StoreOnly}, 0xf, store},
 		{"a leaving member votes", model.Config{Nodes: 4}, 0x17, 0b0111},
-		{"unless it does not", model.Config{Nodes: 4, Variant: model.LeavingDoNotVote}, 0x17, 0b0110 | store},
+		{"a leaving member does not vote in the variant", model.Config{Nodes: 4, Variant: model.LeavingDoNotVote}, 0x17, 0b0110 | store},
 		{"all are leaving", model.Config{Nodes: 4, Variant: model.LeavingDoNotVote}, 0x77, 0b0111},
 	}
 	for _, row := range rows {
@@ -74,7 +74,7 @@ func TestMutations_HaveNamesAndSayWhatTheyRemove(t *testing.T) {
 	names := map[string]bool{}
 	for m := range model.Mutations() {
 		if m.String() == "" || m.Removes() == "" || names[m.String()] {
-			t.Errorf("mutation %d is called %q and removes %q", m, m, m.Removes())
+			t.Errorf("mutation %d has name %q and description %q; want a unique name and a description", m, m, m.Removes())
 		}
 		names[m.String()] = true
 	}
@@ -91,7 +91,7 @@ func TestConfig_String(t *testing.T) {
 	}
 }
 
-// The speed of a search is that of Expand, mostly.
+// Expand dominates the cost of a search.
 func BenchmarkExpand(b *testing.B) {
 	m := newModel(b, model.Config{Nodes: 3, Changes: 2})
 	var states []model.State

@@ -1,11 +1,11 @@
 package model
 
-// mayIntend reports whether somebody may write an override into the store.
+// mayIntend reports whether an override intent may be written to the store.
 func (m *Model) mayIntend(s *State) bool {
 	return m.config.Override && !s.override && m.room(s)
 }
 
-// intend begins an override. From now on no read is evidence for the view.
+// intend declares an override. Reads no longer confirm the view.
 func (m *Model) intend(s *State) {
 	s.override = true
 	if s.wait == 0 || m.mutation != OverrideTimerKept && m.mutation != OverrideTimerCarried {
@@ -13,10 +13,11 @@ func (m *Model) intend(s *State) {
 	}
 }
 
-// mayCancel reports whether a member that sees the store may end the override.
+// mayCancel reports whether the pending override may be canceled.
 func (m *Model) mayCancel(s *State) bool { return m.config.Cancel && s.override }
 
-// cancel has reads be evidence again. A later override waits anew.
+// cancel cancels the override, so reads confirm the view again. A later override starts a
+// new wait.
 func (m *Model) cancel(s *State) {
 	s.override = false
 	s.setEvidence(int(s.epoch), 0)
@@ -25,9 +26,9 @@ func (m *Model) cancel(s *State) {
 	}
 }
 
-// MayForce reports whether the override may make a view of those who survive,
-// and of nodes that join them or come after them: it has stood for so long that
-// nobody has fresh evidence for the newest view.
+// MayForce reports whether an override may write a view of survivors, which can include
+// new nodes. The intent must have been pending for so long that every confirmation of the
+// newest view has expired, unless the override is unopposed.
 func (m *Model) MayForce(s *State, survivors Set) bool {
 	v := s.Newest().Members()
 	if survivors == 0 || survivors == v || !m.room(s) {

@@ -2,25 +2,24 @@ package model
 
 import "math/bits"
 
-// A pairs holds one octal digit for each pair of a grantor and a member, so
-// that a clock tick counts down twenty promises at once. Digit 4c+i is what
-// grantor c keeps of member i.
+// A pairs holds one octal digit for each (voter, member) pair, so that a tick can
+// decrement all twenty grants at once. Digit 4c+i is voter c's entry for member i.
 type pairs uint64
 
-// everyPair has a one in each digit.
+// everyPair has a 1 in every digit.
 const everyPair pairs = 0o1111_1111_1111_1111_1111
 
-// What else is known of a pair; the bits of a digit of State.marks.
+// The flags in each digit of State.marks.
 const (
-	excluded  pairs = 1 << iota // the grantor gives the member nothing in its installed view
-	forgotten                   // the grantor does not know its promise any more; in mutations only
-	counted                     // the member counts the promise towards its lease
+	excluded  pairs = 1 << iota // the voter excludes the member in its installed view
+	forgotten                   // the voter has forgotten its grant; only under mutations
+	counted                     // the member counts the grant toward its lease
 )
 
-// row has a one in the digits of one grantor.
+// row returns a mask with a 1 in each of voter c's digits.
 func row(c int) pairs { return 0o1111 << (12 * c) }
 
-// column has a one in the digits of one member.
+// column returns a mask with a 1 in each of member i's digits.
 func column(i int) pairs { return 0o0001_0001_0001_0001_0001 << (3 * i) }
 
 func (p pairs) at(c, i int) int { return int(p>>(12*c+3*i)) & 7 }
@@ -30,19 +29,19 @@ func (p *pairs) set(c, i, value int) {
 	*p = *p&^(7<<shift) | pairs(value)<<shift
 }
 
-// has reports whether the pair has a mark.
+// has reports whether the pair (c, i) has the mark.
 func (p pairs) has(mark pairs, c, i int) bool { return p>>(12*c+3*i)&mark != 0 }
 
-// nonzero has a one in each digit that is not zero.
+// nonzero returns a mask with a 1 in each nonzero digit.
 func (p pairs) nonzero() pairs { return (p | p>>1 | p>>2) & everyPair }
 
-// tick takes one off each digit that is not zero.
+// tick decrements each nonzero digit.
 func (p pairs) tick() pairs { return p - p.nonzero() }
 
-// with is how many digits of where have the mark.
+// with counts the digits selected by where that have the mark.
 func (p pairs) with(mark, where pairs) int { return bits.OnesCount64(uint64(p & (where * mark))) }
 
-// rows has a one in the digits of several grantors.
+// rows returns the union of the rows of the voters in s.
 func rows(s Set) pairs {
 	var p pairs
 	for c := range grantors {
@@ -53,7 +52,7 @@ func rows(s Set) pairs {
 	return p
 }
 
-// columns has a one in the digits of several members.
+// columns returns the union of the columns of the members in s.
 func columns(s Set) pairs {
 	var p pairs
 	for i := range Nodes {

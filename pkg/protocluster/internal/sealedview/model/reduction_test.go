@@ -6,7 +6,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// small are configurations in which all steps can be tried and all facts kept.
+// small returns configurations that are small enough to explore without reduction.
 func small() []model.Config {
 	return []model.Config{
 		{Nodes: 2, Changes: 1},
@@ -24,14 +24,14 @@ func small() []model.Config {
 	}
 }
 
-// place is where the members of the newest view are.
+// place abstracts a state to the positions of the newest view's members.
 type place struct {
 	newest model.View
-	behind [model.Nodes]int // how many views; -1 if it has installed none, or is no member
-	holds  model.Set        // of the members
+	behind [model.Nodes]int // in views; -1 for a non-member or a node with no view
+	holds  model.Set        // members that hold the identity
 }
 
-// power is what the nodes can do there.
+// power is the set of actions that are enabled in a state.
 type power struct{ serve, activate, remove model.Set }
 
 func (p power) covers(q power) bool {
@@ -56,8 +56,8 @@ func look(m *model.Model, s *model.State) (place, power) {
 	return at, can
 }
 
-// everything is what can be done in each place of a configuration, and in how
-// many states.
+// everything explores a model, and returns the powers seen at each place and the number
+// of states.
 func everything(t testing.TB, m *model.Model) (seen map[place]map[power]bool, states int) {
 	t.Helper()
 	seen = make(map[place]map[power]bool)
@@ -88,7 +88,8 @@ func everything(t testing.TB, m *model.Model) (seen map[place]map[power]bool, st
 	return seen, len(known)
 }
 
-// covered reports whether all that is in some can is in many too.
+// covered reports whether every power in some is covered by one at the same place in
+// many.
 func covered(many, some map[place]map[power]bool) (missing place, can power, ok bool) {
 	for at, powers := range some {
 		for can := range powers {
@@ -104,31 +105,29 @@ func covered(many, some map[place]map[power]bool) (missing place, can power, ok 
 	return place{}, power{}, true
 }
 
-// What an Expander leaves out and forgets makes no difference: in each place
-// that the members of the newest view can get to, the nodes can do as much with
-// it as without; and no more.
+// State-space reduction preserves behavior: at every reachable place, the same actions
+// are possible with and without it.
 func TestExpander_LosesNothing(t *testing.T) {
 	for _, c := range small() {
 		t.Run(c.String(), func(t *testing.T) {
 			if testing.Short() && c.Leaving && c.Store != model.StoreOnly {
-				t.Skip("it takes as long as all others four times over")
+				t.Skip("too slow for -short")
 			}
 			got, few := everything(t, newModel(t, c))
 			c.Plain = true
 			want, all := everything(t, newModel(t, c))
 			if at, can, ok := covered(got, want); !ok {
-				t.Errorf("only if nothing is left out, in %+v nodes can %+v", at, can)
+				t.Errorf("the reduction loses behavior: at %+v, nodes can %+v", at, can)
 			}
 			if at, can, ok := covered(want, got); !ok {
-				t.Errorf("only if steps are left out, in %+v nodes can %+v", at, can)
+				t.Errorf("the reduction adds behavior: at %+v, nodes can %+v", at, can)
 			}
 			t.Logf("%d states instead of %d", few, all)
 		})
 	}
 }
 
-// With nothing left out and nothing forgotten an Expander takes the steps that
-// are enabled, and they do what Apply does.
+// Without reduction, an Expander takes only enabled steps and agrees with Apply.
 func TestExpander_TakesEnabledSteps(t *testing.T) {
 	for _, c := range small() {
 		c.Plain = true
@@ -140,7 +139,7 @@ func TestExpander_TakesEnabledSteps(t *testing.T) {
 			queue = queue[1:]
 			m.Expander(func(step model.Step, s *model.State) {
 				if !m.Enabled(&from, step) {
-					t.Fatalf("%v: %v is taken but not enabled", c, step)
+					t.Fatalf("%v: step %v was taken but is not enabled", c, step)
 				}
 				if got := m.Apply(from, step); got != *s {
 					t.Fatalf("%v: Apply(%v) = %+v, want %+v", c, step, got, *s)
@@ -154,7 +153,7 @@ func TestExpander_TakesEnabledSteps(t *testing.T) {
 	}
 }
 
-// The audit asks more of each step, and finds nothing.
+// The step invariants hold in every small configuration.
 func TestAudit(t *testing.T) {
 	for _, c := range small() {
 		c.Audit = true

@@ -6,7 +6,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// world is one state that steps are taken in.
+// world applies steps to a single state.
 type world struct {
 	testing.TB
 	*model.Model
@@ -35,7 +35,7 @@ func (w *world) do(steps ...model.Step) {
 func (w *world) refuse(why string, step model.Step) {
 	w.Helper()
 	if w.Enabled(&w.s, step) {
-		w.Errorf("%v is enabled, though %s", step, why)
+		w.Errorf("%v is enabled although %s", step, why)
 	}
 }
 
@@ -54,54 +54,53 @@ func force(left model.Set) model.Step { return model.Step{Kind: model.Force, Joi
 func TestLease_IsAMajorityOfFreshGrants(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3})
 	w.do(renew(0, 0))
-	w.refuse("one of three grants is no majority", activate(0))
+	w.refuse("one grant of three is not a majority", activate(0))
 	w.do(tick(), renew(0, 1), activate(0))
 	if age, ok := w.LeaseAge(&w.s, 0); w.Serving(&w.s) != 1 || !ok || age != 1 {
 		t.Errorf("serving %b, lease age %d %v; want node 0, 1", w.Serving(&w.s), age, ok)
 	}
 	w.do(tick())
 	if w.Serving(&w.s) != 0 || w.s.Active() != 1 {
-		t.Errorf("with an expired grant %b serves and %b holds; want nobody, node 0", w.Serving(&w.s), w.s.Active())
+		t.Errorf("after a grant expired, %b serves and %b holds; want none, node 0", w.Serving(&w.s), w.s.Active())
 	}
 	w.do(renew(0, 2))
 	if w.Serving(&w.s) != 1 {
-		t.Errorf("with a lease again %b serves, want node 0", w.Serving(&w.s))
+		t.Errorf("after renewal, %b serves, want node 0", w.Serving(&w.s))
 	}
 }
 
 func TestRemoval_NeedsAMajorityAndTheEndOfPromises(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3})
 	w.do(renew(0, 1), tick(), exclude(1, 0))
-	w.refuse("it is excluded", renew(0, 1))
-	w.refuse("one grantor is no majority", remove(0))
+	w.refuse("node 0 is excluded", renew(0, 1))
+	w.refuse("one voter is not a majority", remove(0))
 	w.do(exclude(2, 0))
-	w.refuse("node 1 owes it a tick", remove(0))
+	w.refuse("node 1's grant has a tick left", remove(0))
 	w.do(tick(), remove(0))
 	if got := w.s.Newest().Members(); got != 0b110 {
 		t.Errorf("members = %b, want 110", got)
 	}
-	w.refuse("node 1 still goes by view 1, in which it excluded it", renew(0, 1))
+	w.refuse("node 1 is still in view 1, where it excluded node 0", renew(0, 1))
 }
 
 func TestChanges_NeedTheViewBeforeClosed(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 4, Initial: 1, Changes: 4, Leaving: true})
 	w.do(join(1))
 	for _, step := range []model.Step{join(2), leave(0), leave(1)} {
-		w.refuse("node 0 still goes by view 1", step)
+		w.refuse("node 0 is still in view 1", step)
 	}
 	w.do(install(1), exclude(1, 0), exclude(model.Store, 0), tick(), tick())
-	w.refuse("node 0 still goes by view 1", remove(0))
+	w.refuse("node 0 is still in view 1", remove(0))
 	w.do(install(0), join(2), install(2))
-	w.refuse("node 2 is admitted already", join(2))
+	w.refuse("node 2 is already a member", join(2))
 }
 
-// R2 waits for what was promised in the view before, R3 for what may have been
-// in the one before that.
+// R2 waits for grants from the previous view, and R3 for grants from the one before that.
 func TestRemoval_WaitsForOlderPromises(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 4, Initial: 3})
 	w.do(exclude(0, 1), exclude(1, 1), model.Step{Kind: model.Change, Remove: 0b10, Join: 0b1000}, tick(), tick())
 	w.do(renew(0, 0), renew(0, 1), activate(0), install(1), install(2), install(3), exclude(2, 0), exclude(3, 0))
-	w.refuse("node 1 promised it a lease in view 1", remove(0))
+	w.refuse("node 1 granted node 0 a lease in view 1", remove(0))
 	w.do(tick(), tick(), remove(0))
 
 	w = newWorld(t, model.Config{Nodes: 4, Initial: 2, Changes: 4})
@@ -114,9 +113,9 @@ func TestRemoval_WaitsForOlderPromises(t *testing.T) {
 func TestActivation_AwaitsBarriersOfAllEarlierOwners(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3, Initial: 2, Ranking: "201"})
 	w.do(renew(0, 0), renew(0, 1), activate(0), join(2), install(2), install(1), renew(2, 1), renew(2, 2))
-	w.refuse("node 0 has not given its barrier", activate(2))
+	w.refuse("node 0 has not sent its barrier", activate(2))
 	w.do(install(0))
-	w.refuse("node 0 still holds it", activate(2))
+	w.refuse("node 0 still holds the identity", activate(2))
 	w.do(release(0), activate(2))
 }
 
@@ -124,20 +123,20 @@ func TestBarrier_OfANewerViewIsNoBarrier(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 2, Initial: 1, Ranking: "10", Leaving: true})
 	w.do(renew(0, 0), activate(0), join(1), install(0), install(1), renew(1, 0), renew(1, 1), leave(1), install(0))
 	w.do(renew(0, 0), renew(0, model.Store))
-	w.refuse("node 0 gave its barrier for view 3, where it is the owner again", activate(1))
+	w.refuse("node 0's barrier is for view 3, where it is the owner again", activate(1))
 }
 
 func TestLeave_TakesOutWhoHasDrained(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 2, Changes: 4, Leaving: true})
 	w.do(renew(0, 0), renew(0, 1), activate(0), leave(0), install(1))
-	w.refuse("it does not know that it is leaving", remove(0))
+	w.refuse("node 0 does not know that it is leaving", remove(0))
 	w.do(install(0))
-	w.refuse("it holds the identity", remove(0))
+	w.refuse("node 0 holds the identity", remove(0))
 	w.do(renew(1, 1), renew(1, model.Store))
-	w.refuse("the leaver's barrier counts", activate(1))
+	w.refuse("the leaving member's barrier is missing", activate(1))
 	w.do(release(0), activate(1), remove(0), install(1), leave(1), install(1), release(1), remove(1))
 	if got := w.s.Newest(); got != 0 {
-		t.Errorf("after the last has left the view is %x, want nobody", got)
+		t.Errorf("after the last member left, view = %x, want empty", got)
 	}
 }
 
@@ -145,29 +144,29 @@ func TestOverride_WaitsForEvidenceToEnd(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3, Initial: 2, Horizon: 3, Override: true, Cancel: true})
 	intend, cancel := model.Step{Kind: model.Intend}, model.Step{Kind: model.Cancel}
 	w.do(renew(0, 0), renew(0, 1), activate(0), intend, tick(), tick())
-	w.refuse("it stands for two ticks only", force(0b10))
+	w.refuse("the override has been pending for only two ticks", force(0b10))
 	w.do(cancel, intend, tick(), tick())
-	w.refuse("a new override waits anew", force(0b10))
+	w.refuse("a new override restarts the wait", force(0b10))
 	w.do(renew(0, 0), renew(0, 1))
 	if got := w.Serving(&w.s); got != 1 {
 		t.Errorf("serving = %b, want node 0", got)
 	}
 	w.do(tick())
 	if got := w.Serving(&w.s); got != 0 {
-		t.Errorf("without fresh evidence %b serves, want nobody", got)
+		t.Errorf("after the confirmation expired, %b serves, want none", got)
 	}
 	w.do(force(0b110))
 	if got := w.s.Newest().Members(); got != 0b110 {
-		t.Errorf("members = %b, want 110: who survives and who joins", got)
+		t.Errorf("members = %b, want 110 (the survivor and the joiner)", got)
 	}
 }
 
-// A node that knows nothing of a view in between may go from any to any.
+// A node may skip views, but never installs an older one.
 func TestInstall_OnlyForward(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3, Initial: 1})
-	w.refuse("it is no member yet", install(1))
+	w.refuse("node 1 is not a member yet", install(1))
 	w.do(join(1), install(0), join(2))
-	w.refuse("node 2 is not in it", lag(2, 1))
+	w.refuse("node 2 is not in that view", lag(2, 1))
 	w.do(lag(1, 1), install(1))
-	w.refuse("epochs only grow", lag(1, 1))
+	w.refuse("epochs only increase", lag(1, 1))
 }

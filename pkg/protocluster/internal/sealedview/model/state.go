@@ -2,51 +2,51 @@ package model
 
 import "math/bits"
 
-// gone is the installed view of a node that takes part in nothing any more: it
-// is past all views.
+// gone is the installed epoch of a node that has permanently stopped. It is greater than
+// any real epoch.
 const gone = 15
 
-// settled is the age of a view whose predecessor cannot matter any more: R2 and
-// R3 hold for whomever one likes, and will.
+// settled is the age of a view whose predecessor no longer matters, because R2 and R3
+// hold permanently for every member.
 const settled = 15
 
-// State is what the store and the nodes know. It has no pointers and can be
-// compared. Epochs are counted from the oldest view that still matters, so the
-// state of a search can name them lower than the state that Apply makes.
+// State is the combined state of the store and the nodes. It is comparable and contains
+// no pointers. A search renumbers epochs from the oldest relevant view, so its epochs can
+// be lower than those that Apply produces.
 type State struct {
-	until pairs  // what remains of grantors' promises, in ticks
-	older pairs  // what remains of the part that was promised before the grantor installed its view
+	until pairs  // remaining time of each grant, in ticks
+	older pairs  // the same, for grants issued before the voter installed its view
 	marks pairs  // excluded, forgotten, counted
-	views uint64 // the view of epoch e in byte e
-	since uint32 // in digit e, of four bits: how long ago the store showed e and no override
+	views uint64 // byte e is the view of epoch e
+	since uint32 // nibble e is the time since the store held view e without an override
 
-	at   [Nodes]uint8 // the epoch each node has installed; 0 is none yet, or gone
-	done [Nodes]uint8 // bit e: the node said that it holds nothing that view e assigns to another
+	at   [Nodes]uint8 // each node's installed epoch, 0 if none, or gone
+	done [Nodes]uint8 // bit e is set if the node sent a barrier to all for view e
 
-	epoch    uint8 // of the view in the store
-	made     uint8 // how long ago, up to what any rule asks for; or settled
-	changes  uint8 // of the view, so far; if they are bounded
+	epoch    uint8 // epoch of the stored view
+	made     uint8 // age of the stored view, capped at the longest wait; or settled
+	changes  uint8 // view changes so far, if they are limited
 	active   Set   // nodes that hold an activation of the identity
-	used     Set   // nodes that have been admitted at some time
-	ended    Set   // nodes whose processes have ended, as anybody can prove
-	past     Set   // owners of the views that are not kept, since the last complete one
-	wait     uint8 // 0, or one more than how long the override that is waited for is known
-	override bool  // stands in the store
-	forced   bool  // the newest view was made by an override, which closed the one before
+	used     Set   // nodes that have ever been admitted
+	ended    Set   // nodes whose processes have provably exited
+	past     Set   // owners in the discarded views since the last complete one
+	wait     uint8 // age of the override intent plus one, or 0
+	override bool  // an override intent is in the store
+	forced   bool  // an override wrote the newest view and closed the previous one
 	token    uint8 // the highest epoch in which the identity was activated
-	fault    Fault // an invariant of steps that was broken on the way here
+	fault    Fault // a step invariant violated on the path to this state
 }
 
-// Epoch is that of the newest view.
+// Epoch returns the epoch of the newest view.
 func (s *State) Epoch() int { return int(s.epoch) }
 
-// View is the view of an epoch; empty if that is not kept.
+// View returns the view of an epoch, or an empty view if it has been discarded.
 func (s *State) View(epoch int) View { return View(s.views >> (8 * epoch)) }
 
-// Newest is the view in the store.
+// Newest returns the view in the store.
 func (s *State) Newest() View { return s.View(int(s.epoch)) }
 
-// Installed is the epoch whose view node i goes by, or 0.
+// Installed returns the epoch that node i has installed, or 0.
 func (s *State) Installed(i int) int {
 	if s.at[i] == gone {
 		return 0
@@ -54,24 +54,23 @@ func (s *State) Installed(i int) int {
 	return int(s.at[i])
 }
 
-// Active are the nodes that hold an activation, with or without a lease.
+// Active returns the nodes that hold an activation, with or without a lease.
 func (s *State) Active() Set { return s.active }
 
-// Promise is what remains of what grantor c promised member i, in ticks.
+// Promise returns the remaining ticks of voter c's grant to member i.
 func (s *State) Promise(c, i int) int { return s.until.at(c, i) }
 
-// Excluded reports whether grantor c gives i nothing in its installed view.
+// Excluded reports whether voter c excludes i in its installed view.
 func (s *State) Excluded(c, i int) bool { return s.marks.has(excluded, c, i) }
 
-// Barrier reports whether node i said of an epoch that it has installed it and
-// holds nothing that it assigns to another.
+// Barrier reports whether node i has sent a barrier to all for an epoch.
 func (s *State) Barrier(i, epoch int) bool { return s.done[i]>>epoch&1 == 1 }
 
-// Overridden reports whether an override stands in the store.
+// Overridden reports whether an override intent is in the store.
 func (s *State) Overridden() bool { return s.override }
 
-// Evidence is how long ago the store showed an epoch without an override, in
-// ticks, up to the horizon.
+// Evidence returns the number of ticks since the store held an epoch without an override,
+// capped at the horizon.
 func (s *State) Evidence(epoch int) int { return int(s.since>>(4*epoch)) & 15 }
 
 func (s *State) setView(epoch int, v View) {
@@ -82,7 +81,7 @@ func (s *State) setEvidence(epoch, age int) {
 	s.since = s.since&^(15<<(4*epoch)) | uint32(age)<<(4*epoch)
 }
 
-// installed is the epoch of a grantor: the store has always installed the newest.
+// installed returns a voter's epoch. The store is always at the newest.
 func (s *State) installed(c int) int {
 	if c == Store {
 		return int(s.epoch)
@@ -90,8 +89,8 @@ func (s *State) installed(c int) int {
 	return int(s.at[c])
 }
 
-// Hash mixes all of the state and the seed into 64 bits. It multiplies to 128
-// bits and folds the halves, as wyhash does (Wang Yi, 2019).
+// Hash returns a seeded 64-bit hash of the state. Like wyhash (Wang Yi, 2019), it
+// multiplies to 128 bits and folds the halves.
 func (s *State) Hash(seed uint64) uint64 {
 	pack := func(a, b, c, d uint8) uint64 { return uint64(a) | uint64(b)<<8 | uint64(c)<<16 | uint64(d)<<24 }
 	bit := func(b bool) uint8 {

@@ -5,27 +5,27 @@ import (
 	"strings"
 )
 
-// Kind says what a step does.
+// Kind is the type of a step.
 type Kind uint8
 
-// The kinds of steps, and which fields of Step each uses.
+// The kinds of step. Each comment names the Step fields that the kind uses.
 const (
 	Tick      Kind = iota // time passes
-	Renew                 // Node gets a grant of Peer
-	Install               // Node goes by the view that is Behind the newest
+	Renew                 // Node gets a grant from Peer
+	Install               // Node installs the view that is Behind views older than the newest
 	Release               // Node drops its activation
 	Activate              // Node activates the identity
-	Exclude               // Peer, a grantor, excludes Node
-	Change                // Remove, Join, Leave: the next view is written
-	Intend                // an override is written
-	Cancel                // the override is taken back
-	Force                 // the override makes a view of those in Join
-	Overwrite             // Remove: a view is written over the newest (BlindWrite)
-	Restart               // Peer, a grantor, starts again as the same (GrantorRestarts)
-	End                   // the process of Node ends
+	Exclude               // voter Peer excludes Node
+	Change                // the next view is written with Remove, Join and Leave applied
+	Intend                // an override intent is written
+	Cancel                // the override is canceled
+	Force                 // the override writes a view of the nodes in Join
+	Overwrite             // a view without Remove overwrites the newest (BlindWrite)
+	Restart               // voter Peer restarts under the same ID (GrantorRestarts)
+	End                   // Node's process exits
 )
 
-// Step is one thing that can happen. Fields that its kind does not use are zero.
+// Step is one transition of the model. Fields that its kind does not use are zero.
 type Step struct {
 	Kind                Kind
 	Node, Peer          uint8
@@ -33,8 +33,7 @@ type Step struct {
 	Remove, Join, Leave Set
 }
 
-// Enabled reports whether the protocol, or what the mutation has left of it,
-// allows the step.
+// Enabled reports whether the protocol, as modified by any mutation, allows the step.
 func (m *Model) Enabled(s *State, step Step) bool {
 	i, c := int(step.Node), int(step.Peer)
 	if i >= Nodes || c >= grantors {
@@ -71,8 +70,8 @@ func (m *Model) Enabled(s *State, step Step) bool {
 	return false
 }
 
-// Apply returns the state after an enabled step. All facts are kept, so seven
-// views are all that a sequence of steps can make.
+// Apply returns the state after an enabled step. It discards no state, so a sequence of
+// steps can create at most seven views.
 func (m *Model) Apply(s State, step Step) State {
 	t := s
 	m.apply(&t, step)
@@ -117,7 +116,7 @@ func (m *Model) apply(s *State, step Step) {
 	m.learn(s)
 }
 
-// restart has grantor c begin again without what it kept in memory.
+// restart restarts voter c and discards its in-memory state.
 func (m *Model) restart(s *State, c int) {
 	s.marks &^= row(c)*excluded | column(c)*counted
 	s.marks |= s.until.nonzero() & row(c) * forgotten
@@ -127,7 +126,7 @@ func (m *Model) restart(s *State, c int) {
 
 func (t Step) change() change { return change{remove: t.Remove, join: t.Join, leave: t.Leave} }
 
-// String is the step in a few words; the explorer's traces say more.
+// String describes the step briefly. The explorer's traces add more detail.
 func (t Step) String() string {
 	name := func(i uint8) string {
 		if i == Store {
@@ -148,7 +147,7 @@ func (t Step) String() string {
 	case Tick:
 		return "a tick passes"
 	case Renew:
-		return fmt.Sprintf("%s gets a grant of %s", name(t.Node), name(t.Peer))
+		return fmt.Sprintf("%s gets a grant from %s", name(t.Node), name(t.Peer))
 	case Install:
 		if t.Behind > 0 {
 			return fmt.Sprintf("%s installs the view %d before the newest", name(t.Node), t.Behind)
@@ -161,22 +160,22 @@ func (t Step) String() string {
 	case Exclude:
 		return fmt.Sprintf("%s excludes %s", name(t.Peer), name(t.Node))
 	case Intend:
-		return "an override is written"
+		return "an override is declared"
 	case Cancel:
-		return "the override is cancelled"
+		return "the override is canceled"
 	case Force:
-		return "override: " + list(t.Join) + " make a view"
+		return "override: " + list(t.Join) + " form a new view"
 	case Restart:
-		return name(t.Peer) + " restarts under its old id"
+		return name(t.Peer) + " restarts under its old ID"
 	case End:
 		return "the process of " + name(t.Node) + " ends"
 	case Overwrite:
-		return "a view without " + list(t.Remove) + " is written over the newest"
+		return "a view without " + list(t.Remove) + " overwrites the newest"
 	}
 	return t.text(list)
 }
 
-// text is the new view that the step makes.
+// text describes the view change that the step makes.
 func (t Step) text(list func(Set) string) string {
 	var parts []string
 	for _, p := range []struct {

@@ -9,12 +9,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// An ambush waits for the next change of the view, which author has written and
-// does not know of yet.
+// An ambush is a fault that triggers on the next view change, after the write has been
+// applied but before its author learns the result.
 type ambush func(author *process, v *sealedview.View)
 
-// rewind is an ambush after which the store goes back to the view before, and
-// the machines are split, before all have seen the change.
+// rewind sets an ambush that rolls the store back by one view and partitions the machines
+// before all of them have seen the change.
 func rewind(w *world) (string, func()) {
 	if w.rng.IntN(2) == 0 {
 		wave(w)
@@ -26,10 +26,10 @@ func rewind(w *world) (string, func()) {
 			}
 			side := w.rng.Uint32()
 			w.later(w.within(6*w.plan.params.Lease), w.part(func(m int) bool { return side>>m&1 == 1 }))
-			w.rewind(fmt.Sprintf("the machines are split: %09b", side&(1<<maxMachines-1)))
+			w.rewind(fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)))
 		})
 	}
-	return "an ambush is laid: the store will go back", nil
+	return "ambush set: the store will roll back", nil
 }
 
 func (w *world) mayRewind() bool {
@@ -37,18 +37,17 @@ func (w *world) mayRewind() bool {
 	return len(h) >= 2 && w.now < w.plan.trouble && w.mayGoBack(h[len(h)-2])
 }
 
-// rewind takes the store back to the view before, behind the back of those who
-// watch it.
+// rewind rolls the store back by one view without notifying watchers.
 func (w *world) rewind(and string) {
 	s := &w.store
 	w.unwatched = true
 	w.goBack(s.history[len(s.history)-2])
 	w.unwatched = false
-	w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("the store goes back to %s, %s", viewText(s.view), and)})
+	w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("the store rolls back to %s; %s", viewText(s.view), and)})
 }
 
-// silence is an ambush on the author of the change: it is cut from everybody
-// before it hears that it has made one, while others come and go on from there.
+// silence sets an ambush that isolates the author of a view change before it learns the
+// result, while other nodes join and carry on from that view.
 func silence(w *world) (string, func()) {
 	wave(w)
 	w.ambush = func(author *process, _ *sealedview.View) {
@@ -57,15 +56,15 @@ func silence(w *world) (string, func()) {
 		end := w.part(func(i int) bool { return i == m })
 		w.later(w.within(12*lease), endAll([]func(){end, w.cut(m, toStore)}))
 		w.later(w.within(2*lease), func() { wave(w) })
-		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is cut from everybody", 'a'+m)})
+		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is isolated from the other machines and the store", 'a'+m)})
 	}
-	return "an ambush is laid: the next to change the view will be cut off", nil
+	return "ambush set: the next node to change the view will be isolated", nil
 }
 
-// fork is an ambush that has two views made of the same one, each with another
-// joiner. A member does not see that the first has joined; while it still has its
-// lease, the store goes back, and the member admits the second. Then everybody
-// sees that, but the first.
+// fork sets an ambush that creates two successors of one view, each with a different
+// joiner. One member misses the first join. While it still has a lease, the store rolls
+// back and the member admits the second joiner. Every node except the first joiner then
+// sees the second fork.
 func fork(w *world) (string, func()) {
 	p, first := w.anyone(), w.idle()
 	if p == nil || first < 0 || !p.serves(w.now) || !slices.Contains(p.node.View().Council(), p.self.ID) {
@@ -86,18 +85,18 @@ func fork(w *world) (string, func()) {
 			there()
 			w.forked(p, v, second, end)
 		})
-		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("%s is kept from seeing the change", p.self.ID)})
+		w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("%s is prevented from seeing the change", p.self.ID)})
 	}
-	return "an ambush is laid: the view will fork", end
+	return "ambush set: the view will fork", end
 }
 
-// forked is the second part of fork, when v has been installed by all but p: the
-// others read what the store has become a little later.
+// forked is the second phase of fork, after every member but p has installed v. Those
+// members see the rolled-back store slightly later than p.
 func (w *world) forked(p *process, v *sealedview.View, second int, end func()) {
 	if !w.mayRewind() {
 		return
 	}
-	w.rewind(fmt.Sprintf("only %s has not seen that there was another", p.self.ID))
+	w.rewind(fmt.Sprintf("only %s missed the lost view", p.self.ID))
 	var ends []func()
 	for _, q := range w.running {
 		if q != nil && q != p && v.Has(q.self.ID) {
@@ -114,17 +113,18 @@ func (w *world) forked(p *process, v *sealedview.View, second int, end func()) {
 	}
 }
 
-// idle is a machine on which nothing runs, or -1.
+// idle returns a machine with no running process, or -1.
 func (w *world) idle() int { return slices.Index(w.running[:], nil) }
 
-// banish cuts those who are members of v only, and not of u, from everybody.
+// banish isolates the members of v that are not in u.
 func (w *world) banish(v, u *sealedview.View) {
 	var ends []func()
 	for i := range v.Members {
 		if id := v.Members[i].ID; !u.Has(id) {
 			m := w.byID[id].machine
 			ends = append(ends, w.part(func(i int) bool { return i == m }), w.cut(m, toStore))
-			w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is cut from everybody", 'a'+m)})
+			w.note(note{what: noteFault, proc: -1, text: fmt.Sprintf("machine %c is isolated from the other machines "+
+				"and the store", 'a'+m)})
 		}
 	}
 	w.later(w.within(4*w.plan.params.Lease)+time.Millisecond, endAll(ends))

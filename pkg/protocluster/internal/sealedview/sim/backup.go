@@ -7,8 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// rollBack restores the store from a backup, not a very old one most of the
-// time.
+// rollBack restores the store from a backup, usually a recent one.
 func rollBack(w *world) (string, func()) {
 	s := &w.store
 	if len(s.history) < 2 {
@@ -20,7 +19,7 @@ func rollBack(w *world) (string, func()) {
 		return "", nil
 	}
 	w.goBack(r)
-	return fmt.Sprintf("the store goes back to %s", viewText(s.view)), nil
+	return fmt.Sprintf("the store rolls back to %s", viewText(s.view)), nil
 }
 
 func deleteRecord(w *world) (string, func()) {
@@ -31,8 +30,8 @@ func deleteRecord(w *world) (string, func()) {
 	return "the record is deleted", nil
 }
 
-// usurp deletes the record when somebody comes who begins another cluster before
-// anybody has noticed.
+// usurp deletes the record and starts a node, which can create a new cluster before any
+// member notices.
 func usurp(w *world) (string, func()) {
 	m := w.idle()
 	if m < 0 || !w.mayGoBack(record{}) {
@@ -55,21 +54,23 @@ func garble(w *world) (string, func()) {
 	return "the record is garbage", nil
 }
 
-// deleteGarbage is what somebody has to do if nobody can repair the record.
+// deleteGarbage simulates an operator deleting a corrupt record that no member could
+// repair.
 func (w *world) deleteGarbage() {
 	switch {
 	case !w.store.garbled:
 	case !w.reached():
 		w.push(event{at: w.now + 100*time.Millisecond, kind: repair, payload: w.deleteGarbage})
 	default:
-		w.note(note{what: noteFault, proc: -1, text: "the garbage is deleted"})
+		w.note(note{what: noteFault, proc: -1, text: "the corrupt record is deleted"})
 		w.goBack(record{})
 	}
 }
 
-// mayGoBack reports whether the protocol promises to bear that the store goes back
-// to r at this moment. Where the store votes, or a member is alone, or the others
-// have just come, nobody else remembers what was changed within the time of a lease.
+// mayGoBack reports whether the protocol's guarantees cover a rollback to r at this
+// moment. They do not cover losing a recent write when the store is a voter, there is
+// only one member, or the other members have only just joined, because no second node
+// would remember the write.
 func (w *world) mayGoBack(r record) bool {
 	alone := func(v *sealedview.View) bool {
 		return v == nil || len(v.Members) < 3 || v.Mode == sealedview.Store
@@ -77,8 +78,7 @@ func (w *world) mayGoBack(r record) bool {
 	return w.reached() && (w.now-w.store.changed > 3*w.plan.params.Lease || !alone(w.store.view) && !alone(r.view) && w.remembered())
 }
 
-// remembered reports whether somebody else than its author may know of the store's
-// cluster.
+// remembered reports whether more than one running node knows the stored cluster.
 func (w *world) remembered() bool {
 	known := 0
 	for _, p := range w.running {
@@ -89,7 +89,7 @@ func (w *world) remembered() bool {
 	return known > 1
 }
 
-// reached reports whether everybody reaches the store.
+// reached reports whether every running process can reach the store.
 func (w *world) reached() bool {
 	for _, p := range w.running {
 		if p != nil && w.net.cut[p.machine][toStore] > 0 {
@@ -99,7 +99,7 @@ func (w *world) reached() bool {
 	return true
 }
 
-// goBack breaks the store's promise.
+// goBack replaces the record with r, violating linearizability.
 func (w *world) goBack(r record) {
 	s := &w.store
 	s.back = true

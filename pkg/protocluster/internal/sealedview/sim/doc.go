@@ -1,29 +1,32 @@
-// Package sim runs nodes of package sealedview in a simulated world, with a host
-// for each, and with a referee who sees everything.
+// Package sim is a deterministic simulator for package sealedview. It runs nodes and
+// their hosts under random faults, while a checker with a global view verifies the
+// guarantees.
 //
-// A [Config] with its seed is one run: who starts when, how long messages take,
-// which faults there are. The same Config gives the same run, event for event and
-// byte for byte of its trace, on any machine. There is one goroutine, the
-// caller's; runs share nothing, so any number may go on at a time.
+// A [Config] and its seed determine a run: the start times, the latencies and the faults.
+// The same Config produces an identical trace on any machine. A run uses only the
+// caller's goroutine and shares no state, so runs can proceed in parallel.
 //
-// The faults are lost, late, repeated and reordered messages, links cut one way
-// or both, machines that are split, silent or deaf for one kind of message,
-// processes that crash, pause, sleep, come and leave, clocks that are wrong and
-// run at different rates, and a store that stalls, is out of reach, fails before
-// or after a write or writes late. In the profile Backup it also goes back to
-// older records, or loses them. An ambush waits for a change of the view to do
-// several of these at the worst moment.
+// The faults include:
 //
-// In the mode Safety faults go on to the end, and the referee checks at each
-// event that no identity can be dispatched to at two processes, that tokens
-// grow, that promises do not shrink, and that whoever is taken out of a view has
-// lost its lease by the protocol's rules. In the mode Liveness the faults end,
-// and then all members have to be on one view and all identities served within
-// seconds. In the profiles Calm and Rolling there are none, and no member that has
-// had a lease may be without one, nor any identity out of reach, for longer than a
-// change of the view takes.
+//   - Messages that are lost, delayed, duplicated or reordered.
+//   - One-way and two-way link failures, partitions, isolated machines and the loss of
+//     one message type.
+//   - Processes that crash, pause, are suspended, join and leave.
+//   - Clocks with wrong offsets and rates.
+//   - A store that stalls, is unreachable, fails before or after a write, or applies a
+//     write late. In the Backup profile, it also rolls back or loses its record.
+//   - Ambushes, which wait for a view change and then combine several faults at the worst
+//     moment.
 //
-// What it does not have: real time, disks, more than nine machines, kinds and
-// weights. Read plan.go, world.go, process.go and host.go, then referee.go and
-// life.go; nemesis.go, malice.go, ambush.go and backup.go are the faults.
+// In Safety mode, faults continue until the run ends. After each event, the checker
+// verifies that no identity is served by two processes, that fencing tokens increase,
+// that grants are never shortened, and that every removed member has lost its lease as
+// the rules require. In Liveness mode, the faults stop, and the members must converge on
+// one view and serve every identity within seconds. The Calm and Rolling profiles have no
+// faults. In those, no member may be without a lease, and no identity unavailable, for
+// longer than a view change takes.
+//
+// The simulator does not model real time, disks, kinds, weights or more than nine
+// machines. Read plan.go, world.go, process.go and host.go, then checker.go and
+// liveness.go. The faults are in nemesis.go, targeted.go, ambush.go and backup.go.
 package sim

@@ -7,9 +7,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// inquired has the host of a process look which of some members' processes have
-// ended. It can tell of those on its own machine, and only if nothing of them is
-// left; a lie takes another machine's, or one that stands still, for ended.
+// inquired makes a host check which members' processes have exited. An honest host
+// reports only dead processes on its own machine. A lying host also reports remote or
+// paused ones.
 func (w *world) inquired(p *process, members []*sealedview.Member) {
 	var found []string
 	for _, m := range members {
@@ -24,10 +24,10 @@ func (w *world) inquired(p *process, members []*sealedview.Member) {
 	}
 }
 
-// ending is what the parent of a process tells others once that has ended.
+// ending is a parent's report that its child has exited.
 type ending struct{}
 
-// tellEnd has the parent of a process tell those who watch over the members.
+// tellEnd makes p's parent report p's exit to the monitors.
 func (w *world) tellEnd(p *process) {
 	if v := p.node.View(); v != nil {
 		for _, id := range v.Council() {
@@ -38,7 +38,8 @@ func (w *world) tellEnd(p *process) {
 	}
 }
 
-// found tells a node of those that have ended, and, if it wants to join, the store.
+// found reports exited members to a node, and adds them to its join request if it has
+// one.
 func (w *world) found(p *process, ended []string) {
 	p.self.Ended = append(slices.Clip(p.self.Ended), ended...)
 	for i, m := range w.store.joiners {
@@ -51,6 +52,6 @@ func (w *world) found(p *process, ended []string) {
 	w.step(p, sealedview.Ended{Members: ended})
 }
 
-// buried reports whether a view takes a member out because it is said to have
-// ended. If that is not so, what comes of it shows.
-func buried(v *sealedview.View, id string) bool { return v.Why[id] == "its process has ended" }
+// buried reports whether v removed a member because its process was reported to have
+// exited. A false report is caught by the other checks.
+func buried(v *sealedview.View, id string) bool { return v.Why[id] == "its process exited" }

@@ -7,30 +7,30 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// identities is a set of identities, which are small numbers.
+// identities is a bit set of identities, which are small integers.
 type identities uint32
 
 const maxIdentities = 32
 
 // host holds the activations of a process.
 type host struct {
-	held    identities // activated, and not dropped or released yet
-	own     identities // what the installed view assigns to it
+	held    identities // currently active
+	own     identities // assigned to this member by the installed view
 	view    *sealedview.View
 	owners  []string
-	counter uint64                // of tokens
-	epochs  [maxIdentities]uint64 // of tokens: that of the last view which assigned the identity to this member
-	answers map[string]identities // by member: what it has answered for in this view, when it was pulled
-	pulls   identities            // that somebody has answered for
-	told    map[string]bool       // the barriers of this view that were given; "" is the one to all
-	leaving bool                  // the view shows it leaving
-	drained bool                  // it has said so
+	counter uint64                // fencing token counter
+	epochs  [maxIdentities]uint64 // fencing token epochs: the last view that assigned each identity here
+	answers map[string]identities // per member, the identities for which it has answered a pull in this view
+	pulls   identities            // identities with at least one such answer
+	told    map[string]bool       // recipients of barriers in this view; "" means all
+	leaving bool                  // the view marks this member as leaving
+	drained bool                  // Drained has been reported
 }
 
 func (h *host) drop() { h.held, h.own = 0, 0 }
 
-// owners says who owns each identity in a view: rendezvous hashing among those
-// who do not leave.
+// owners returns the owner of each identity in v, by rendezvous hashing over the active
+// members.
 func (w *world) owners(v *sealedview.View) []string {
 	if owners, ok := w.placement[v.Stamp]; ok {
 		return owners
@@ -60,15 +60,15 @@ func score(id string, key uint64) uint64 {
 	return mix(mix(h) ^ key*0x9e3779b97f4a7c15)
 }
 
-// mix is the finaliser of SplitMix64.
+// mix is the finalizer of SplitMix64.
 func mix(z uint64) uint64 {
 	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
 	z = (z ^ z>>27) * 0x94d049bb133111eb
 	return z ^ z>>31
 }
 
-// place has a host let go of what a view that was just installed assigns to
-// others: it takes a while for each of them.
+// place applies a new view's placement. Each identity that moves away is released after a
+// random delay.
 func (w *world) place(p *process, v *sealedview.View) {
 	h := &p.host
 	h.view, h.owners, h.own = v, w.owners(v), 0
@@ -91,7 +91,7 @@ func (w *world) place(p *process, v *sealedview.View) {
 	w.barriers(p)
 }
 
-// released has a host let go of an identity, unless it has got it back meanwhile.
+// released releases an identity, unless a later view has assigned it back.
 func (w *world) released(p *process, k int) {
 	h := &p.host
 	if bit := identities(1) << k; h.held&bit != 0 && h.own&bit == 0 {
@@ -101,7 +101,8 @@ func (w *world) released(p *process, k int) {
 	w.barriers(p)
 }
 
-// barriers tells the node whom the host owes nothing any more.
+// barriers reports Released to the node for each member whose identities the host no
+// longer holds.
 func (w *world) barriers(p *process) {
 	h := &p.host
 	owed := h.held &^ h.own
@@ -130,7 +131,7 @@ func (w *world) barriers(p *process) {
 	}
 }
 
-// owes reports whether one of the identities owed belongs to a member.
+// owes reports whether any identity in owed belongs to member.
 func (h *host) owes(owed identities, member string) bool {
 	for ; owed != 0; owed &= owed - 1 {
 		if h.owners[bits.TrailingZeros32(uint32(owed))] == member {
@@ -140,7 +141,8 @@ func (h *host) owes(owed identities, member string) bool {
 	return false
 }
 
-// activate activates whatever a node may: there are always requests waiting.
+// activate activates every identity that the node allows, as if requests were always
+// waiting.
 func (w *world) activate(p *process, local time.Duration) {
 	h := &p.host
 	wanted := h.own &^ h.held
@@ -158,14 +160,15 @@ func (w *world) activate(p *process, local time.Duration) {
 	}
 }
 
-// dispatch has a process handle a request for an identity that it holds.
+// dispatch handles a request for an identity that p holds.
 func (w *world) dispatch(p *process, k int) {
 	p.host.counter++
 	w.referee.dispatched(w, p, k, token{p.host.epochs[k], p.host.counter})
 }
 
-// requested sends a request for an identity to whoever believes to own it. Some
-// do not wait for barriers.
+// requested sends a request to every process that believes it owns identity k. If the
+// plan enables pulls, an owner that is waiting for barriers asks the previous owners
+// directly.
 func (w *world) requested(k int) {
 	defer w.awaited()
 	for _, p := range w.running {

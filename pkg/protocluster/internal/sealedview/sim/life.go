@@ -7,26 +7,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// life is how a cluster gets well again after the faults have ended.
+// life tracks a cluster's recovery after the faults end.
 type life struct {
-	agreed  time.Duration // when all were on one view, after the end
-	served  time.Duration // when all identities were served
+	agreed  time.Duration // time until all members shared a view
+	served  time.Duration // time until all identities were served
 	over    bool
-	reached []time.Duration // by identity: when somebody served it last
-	lost    bool            // a majority of grantors was, before the others could know
-	queued  bool            // one had to be removed when the faults ended, while another was already
+	reached []time.Duration // when each identity was last served
+	lost    bool            // a majority of the voters was lost before the others could react
+	queued  bool            // when the faults ended, one removal was waiting behind another
 }
 
-// recovery is what may pass until a cluster is well again.
+// recovery is the base time limit for recovery.
 const recovery = 3 * time.Second
 
-// bound is how long a cluster may take to be on one view, and to serve everything
-// again. If a majority is gone for good, or the store has gone back, that is what
-// an override takes.
+// bound returns the time limit for converging on one view and serving every identity. It
+// allows for an override if a majority was lost or the store may have rolled back.
 func (w *world) bound() time.Duration {
 	b := recovery
 	if w.plan.grantors == sealedview.Store {
-		b += w.plan.params.Outlast(w.plan.params.Settle) // whoever was taken out has to watch the store once more
+		b += w.plan.params.Outlast(w.plan.params.Settle) // a removed member must wait for the store to settle again
 	}
 	if w.life.queued {
 		b += w.plan.params.Suspect + w.plan.params.Outlast(w.plan.params.Lease)
@@ -37,7 +36,7 @@ func (w *world) bound() time.Duration {
 	return b
 }
 
-// heal ends all faults. Machines that are down come back or stay down.
+// heal ends all faults. Each stopped machine randomly restarts or stays down.
 func (w *world) heal() {
 	w.note(note{what: noteFault, proc: -1, text: "all faults end"})
 	w.net = network{last: w.net.last}
@@ -56,8 +55,8 @@ func (w *world) heal() {
 	w.push(event{at: w.now, kind: judge})
 }
 
-// lineUp reports whether the store excludes a member, and another has ended. It may
-// take a new view before the second is missed by two of those who are left.
+// lineUp reports whether the store excludes one member while another is dead. The dead
+// member may then not get two accusers until after the next view change.
 func (w *world) lineUp() bool {
 	v := w.store.view
 	return v != nil && len(v.Excluded) > 0 && slices.ContainsFunc(v.Members, func(m sealedview.Member) bool {
@@ -65,10 +64,9 @@ func (w *world) lineUp() bool {
 	})
 }
 
-// lostMajority reports whether a majority of the grantors is gone for good, so
-// that it takes an override: of those of the view that stands, or of those before
-// it who have to leave their view first. Where the store grants, the council has
-// to be heard, or the others wait.
+// lostMajority reports whether recovery needs an override, because a majority is dead
+// among the current view's voters, or among the previous voters of an unsealed view. In
+// Store mode, losing a majority of the monitors also delays recovery.
 func (w *world) lostMajority() bool {
 	v := w.store.view
 	if v == nil {
@@ -87,7 +85,7 @@ func (w *world) lostMajority() bool {
 	return !alive || !w.most(v.Grantors(), nil) || !sealed && !w.most(v.Previous, nil)
 }
 
-// judge looks now and then how far the cluster has got.
+// judge periodically checks the progress of recovery.
 func (w *world) judge() {
 	since := w.now - w.plan.trouble
 	w.life.lost = w.life.lost || w.lostMajority()
@@ -100,9 +98,9 @@ func (w *world) judge() {
 	}
 	switch bound := w.bound(); {
 	case since >= bound && w.life.agreed < 0:
-		w.fail("%v after the end of all faults the members are not on one view", since)
+		w.fail("members have not converged %v after the faults ended", since)
 	case since >= bound && w.life.served < 0:
-		w.fail("%v after the end of all faults nobody serves the identities %v", since, missing)
+		w.fail("%v after the faults ended, identities %v are not served", since, missing)
 	case since < bound:
 		w.push(event{at: w.now + 10*time.Millisecond, kind: judge})
 	default:
@@ -110,7 +108,8 @@ func (w *world) judge() {
 	}
 }
 
-// agree reports whether all members of the record go by it, and nobody else runs.
+// agree reports whether the running processes are exactly the members of the stored view,
+// and all have installed it.
 func (w *world) agree() bool {
 	v := w.store.view
 	if v == nil {
@@ -129,17 +128,17 @@ func (w *world) agree() bool {
 	return true
 }
 
-// serene reports whether nothing ever goes wrong.
+// serene reports whether the profile is free of faults.
 func (w *world) serene() bool { return w.plan.profile == Calm || w.plan.profile == Rolling }
 
-// goesWithout takes note of whether a process has a lease after a step. As long as
-// nothing is amiss, whoever has had one gets another in each view, with the renewals: one
-// or two, and three if one view follows another.
+// goesWithout records whether p has a lease after a step. Without faults, a member must
+// regain its lease in a new view within one or two renewals, or three if views change
+// back to back.
 func (w *world) goesWithout(p *process, leased bool) {
 	switch {
 	case leased:
 		if w.serene() && p.without > 0 && w.now-p.without > w.plan.params.Lease*7/10 {
-			w.fail("%s was without a lease for %v, though nothing is amiss", p.self.ID, w.now-p.without)
+			w.fail("%s had no lease for %v in a run without faults", p.self.ID, w.now-p.without)
 		}
 		p.without = 0
 	case p.leased:
@@ -148,8 +147,8 @@ func (w *world) goesWithout(p *process, leased bool) {
 	p.leased = leased
 }
 
-// awaited checks that no identity has been out of reach for long. As long as nothing is
-// amiss it moves from one member to another within half a second, or a little more.
+// awaited checks that no identity has been unavailable for long. Without faults, a
+// handoff takes about half a second.
 func (w *world) awaited() {
 	if !w.serene() {
 		return
@@ -159,7 +158,7 @@ func (w *world) awaited() {
 		if serving&(1<<k) != 0 {
 			w.life.reached[k] = w.now
 		} else if since > 0 && w.now-since > w.plan.params.Lease*3/2 {
-			w.fail("identity %d has been out of reach for %v, though nothing is amiss", k, w.now-since)
+			w.fail("identity %d was unavailable for %v in a run without faults", k, w.now-since)
 		}
 	}
 }

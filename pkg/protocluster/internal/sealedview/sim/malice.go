@@ -7,37 +7,37 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// The faults of this file are what random faults hardly ever add up to, and the
-// protocol was made for.
+// This file has targeted faults: scenarios that the protocol was designed for, but that
+// random faults rarely produce.
 
-// stale keeps a machine from learning of newer views, while it takes part in all
-// else.
+// stale stops a machine from learning of new views, but leaves its other traffic intact.
 func stale(w *world) (string, func()) {
 	m := w.rng.IntN(maxMachines)
 	store := w.cut(m, toStore)
 	w.net.unseen[m]++
-	return fmt.Sprintf("machine %c is cut from the store, and gets no views", 'a'+m), func() {
+	return fmt.Sprintf("machine %c loses the store and receives no views", 'a'+m), func() {
 		store()
 		w.net.unseen[m]--
 	}
 }
 
-// mute loses all messages of one type that a machine gets, or sends.
+// mute drops all messages of one type that are sent to a machine.
 func mute(w *world) (string, func()) {
 	m, t := w.rng.IntN(maxMachines), w.rng.IntN(messageTypes)
 	w.net.muted[m][t]++
-	return fmt.Sprintf("machine %c gets no messages like %T", 'a'+m, exemplars[t]), func() { w.net.muted[m][t]-- }
+	return fmt.Sprintf("machine %c receives no %T messages", 'a'+m, exemplars[t]), func() { w.net.muted[m][t]-- }
 }
 
 const messageTypes = 7
 
-//nolint:gochecknoglobals // a table
+//nolint:gochecknoglobals // a constant table
 var exemplars = [messageTypes]sealedview.Message{
 	sealedview.Renew{}, sealedview.Grant{}, sealedview.Exclude{}, sealedview.Excluded{},
 	sealedview.Push{}, sealedview.Barrier{}, sealedview.Heard{},
 }
 
-// messageType is the place of a message's type in exemplars, or messageTypes.
+// messageType returns the index of m's type in exemplars, or messageTypes if it is not
+// listed.
 func messageType(m sealedview.Message) int {
 	switch m.(type) {
 	case sealedview.Renew:
@@ -58,15 +58,15 @@ func messageType(m sealedview.Message) int {
 	return messageTypes
 }
 
-// readOnly takes from some machines the right to write to the store.
+// readOnly revokes some machines' write access to the store.
 func readOnly(w *world) (string, func()) {
 	some := w.rng.Uint32()
 	w.store.refused |= some
-	return fmt.Sprintf("the machines %09b may not write to the store", some&(1<<maxMachines-1)), func() { w.store.refused = 0 }
+	return fmt.Sprintf("machines %09b lose write access to the store", some&(1<<maxMachines-1)), func() { w.store.refused = 0 }
 }
 
-// exile cuts some machines from the others, and from the store or from writing
-// to it, for so long that the others can do without them.
+// exile partitions some machines from the others, and takes away their access or write
+// access to the store, for long enough to allow an override.
 func exile(w *world) (string, func()) {
 	some := w.rng.Uint32()
 	end := w.part(func(m int) bool { return some>>m&1 == 1 })
@@ -83,7 +83,7 @@ func exile(w *world) (string, func()) {
 	}
 	p := &w.plan.params
 	w.later(p.Stale()+10*p.Lease+w.within(5*time.Second), endAll(ends))
-	return fmt.Sprintf("the machines %09b are cut from the others, and from the store in part", some&(1<<maxMachines-1)), nil
+	return fmt.Sprintf("machines %09b are partitioned and lose some or all access to the store", some&(1<<maxMachines-1)), nil
 }
 
 func endAll(ends []func()) func() {
@@ -94,7 +94,7 @@ func endAll(ends []func()) func() {
 	}
 }
 
-// later has something happen after d, at the end of all faults at the latest.
+// later schedules a function to run after d, or when the faults end if that is sooner.
 func (w *world) later(d time.Duration, what func()) {
 	w.push(event{at: min(w.now+d, w.plan.trouble), kind: repair, payload: what})
 }

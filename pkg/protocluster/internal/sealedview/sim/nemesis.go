@@ -8,13 +8,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// trouble is one kind of fault: it begins, and returns what ends it, or nil.
+// trouble is a weighted kind of fault. begin starts the fault, and returns a description
+// and a function that ends it, or nil.
 type trouble struct {
 	weight int
 	begin  func(w *world) (what string, end func())
 }
 
-// troubles are what a profile consists of.
+// troubles returns the faults of the run's profile.
 func (w *world) troubles() []trouble {
 	all := []trouble{
 		{6, cutOneWay}, {4, cutBothWays}, {4, isolate}, {3, split}, {3, lossy}, {3, slow}, {2, twice}, {2, mixed},
@@ -35,7 +36,7 @@ func (w *world) troubles() []trouble {
 		trouble{4, storeStalls}, trouble{6, storeCut}, trouble{5, writeFails}, trouble{4, stale}, trouble{2, readOnly})
 }
 
-// torment begins a fault, now and then.
+// torment injects a random fault and schedules the next one.
 func (w *world) torment() {
 	if w.now >= w.plan.trouble {
 		return
@@ -60,12 +61,12 @@ func (w *world) torment() {
 	}
 }
 
-// about is a time of that mean, exponentially distributed.
+// about returns an exponentially distributed duration with the given mean.
 func (w *world) about(mean time.Duration) time.Duration {
 	return min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 10*mean) + 1
 }
 
-// anyone is a process that runs, or nil.
+// anyone returns a random running process, or nil.
 func (w *world) anyone() *process {
 	var some []*process
 	for _, p := range w.running {
@@ -86,26 +87,27 @@ func (w *world) cut(from, to int) func() {
 
 func cutOneWay(w *world) (string, func()) {
 	a, b := w.rng.IntN(maxMachines), w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c does not reach %c", 'a'+a, 'a'+b), w.cut(a, b)
+	return fmt.Sprintf("machine %c cannot reach %c", 'a'+a, 'a'+b), w.cut(a, b)
 }
 
 func cutBothWays(w *world) (string, func()) {
 	a, b := w.rng.IntN(maxMachines), w.rng.IntN(maxMachines)
 	there, back := w.cut(a, b), w.cut(b, a)
-	return fmt.Sprintf("machines %c and %c are cut from each other", 'a'+a, 'a'+b), func() { there(); back() }
+	return fmt.Sprintf("machines %c and %c are partitioned from each other", 'a'+a, 'a'+b), func() { there(); back() }
 }
 
 func isolate(w *world) (string, func()) {
 	m := w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c is cut from the others", 'a'+m), w.part(func(i int) bool { return i == m })
+	return fmt.Sprintf("machine %c is isolated from the other machines", 'a'+m), w.part(func(i int) bool { return i == m })
 }
 
 func split(w *world) (string, func()) {
 	side := w.rng.Uint32()
-	return fmt.Sprintf("the machines are split: %09b", side&(1<<maxMachines-1)), w.part(func(i int) bool { return side>>i&1 == 1 })
+	return fmt.Sprintf("the machines are partitioned: %09b", side&(1<<maxMachines-1)), w.part(func(i int) bool { return side>>i&1 == 1 })
 }
 
-// part cuts those who are on one side from the others.
+// part partitions the machines according to side, and returns a function that heals the
+// partition.
 func (w *world) part(side func(int) bool) func() {
 	var ends []func()
 	for a := range maxMachines {
@@ -124,7 +126,7 @@ func (w *world) part(side func(int) bool) func() {
 
 func lossy(w *world) (string, func()) {
 	w.net.loss = w.rng.Float64() * 0.5
-	return fmt.Sprintf("%.0f %% of the messages are lost", 100*w.net.loss), func() { w.net.loss = 0 }
+	return fmt.Sprintf("%.0f%% of messages are lost", 100*w.net.loss), func() { w.net.loss = 0 }
 }
 
 func slow(w *world) (string, func()) {
@@ -139,7 +141,7 @@ func twice(w *world) (string, func()) {
 
 func mixed(w *world) (string, func()) {
 	w.net.mixed, w.net.delay = true, w.about(50*time.Millisecond)
-	return "messages overtake each other", func() { w.net.mixed, w.net.delay = false, 0 }
+	return "messages are reordered", func() { w.net.mixed, w.net.delay = false, 0 }
 }
 
 func pause(w *world) (string, func()) {
@@ -151,7 +153,7 @@ func pause(w *world) (string, func()) {
 	return fmt.Sprintf("%s is paused until %.6f", p.self.ID, p.paused.Seconds()), nil
 }
 
-// sleep is a pause of the machine: its clock stands still.
+// sleep suspends a machine, which also stops its clock.
 func sleep(w *world) (string, func()) {
 	p := w.anyone()
 	if p == nil || p.paused > w.now {
@@ -159,7 +161,7 @@ func sleep(w *world) (string, func()) {
 	}
 	p.asleep = w.now
 	w.pause(p, w.about(2*w.plan.lasts))
-	return fmt.Sprintf("machine %c sleeps until %.6f", 'a'+p.machine, p.paused.Seconds()), nil
+	return fmt.Sprintf("machine %c is suspended until %.6f", 'a'+p.machine, p.paused.Seconds()), nil
 }
 
 func pauseMost(w *world) (string, func()) {
@@ -205,7 +207,7 @@ func (w *world) crash(p *process) {
 		return
 	}
 	w.stop(p, "crashes")
-	if w.plan.parents && w.rng.IntN(4) > 0 { // or else it has ended as well
+	if w.plan.parents && w.rng.IntN(4) > 0 { // otherwise the parent died too
 		w.tellEnd(p)
 	}
 	if w.rng.IntN(4) > 0 {
@@ -213,8 +215,8 @@ func (w *world) crash(p *process) {
 	}
 }
 
-// spare reports whether the view that stands can do without a process: whether
-// most of its grantors, and of those before them that it still needs, live on.
+// spare reports whether the stored view can lose p and still have live majorities of its
+// monitors, its voters and its previous voters.
 func (w *world) spare(p *process) bool {
 	v := w.store.view
 	if v == nil || !slices.ContainsFunc(v.Members, func(m sealedview.Member) bool {
@@ -272,18 +274,18 @@ func storeCut(w *world) (string, func()) {
 		for m := range maxMachines {
 			ends = append(ends, w.cut(m, toStore))
 		}
-		return "all machines are cut from the store", func() {
+		return "all machines lose the store", func() {
 			for _, end := range ends {
 				end()
 			}
 		}
 	}
 	m := w.rng.IntN(maxMachines)
-	return fmt.Sprintf("machine %c is cut from the store", 'a'+m), w.cut(m, toStore)
+	return fmt.Sprintf("machine %c loses the store", 'a'+m), w.cut(m, toStore)
 }
 
 func writeFails(w *world) (string, func()) {
 	w.store.fails, w.store.late = w.rng.Float64()/2, w.rng.Float64()/2
-	return "writes to the store fail, before or after they happened, or happen late",
+	return "store writes fail before or after being applied, or are applied late",
 		func() { w.store.fails, w.store.late = 0, 0 }
 }

@@ -8,25 +8,25 @@ import (
 
 // network carries messages between machines.
 type network struct {
-	cut    [maxMachines + 1][maxMachines + 1]int   // from, to: how many faults cut that direction; the last is the store
-	last   [maxMachines][maxMachines]time.Duration // when the newest message arrives, where order is kept
-	unseen [maxMachines]int                        // how many faults keep views from a machine
-	muted  [maxMachines][messageTypes + 1]int      // and messages of a type
+	cut    [maxMachines + 1][maxMachines + 1]int   // active faults per (from, to) link; the last index is the store
+	last   [maxMachines][maxMachines]time.Duration // arrival time of each link's last message, to preserve order
+	unseen [maxMachines]int                        // active faults that hide views from each machine
+	muted  [maxMachines][messageTypes + 1]int      // active faults that drop each message type
 	loss   float64
 	twice  float64
-	delay  time.Duration // on top of the base, up to
-	mixed  bool          // messages overtake each other
+	delay  time.Duration // maximum extra latency
+	mixed  bool          // messages may be reordered
 }
 
-// toStore is the store's place in the network.
+// toStore is the store's index in the network.
 const toStore = maxMachines
 
-// send has a message arrive, or not. The sender's connection to itself is never
-// used.
+// send sends a protocol message, subject to the active faults. A node never sends to
+// itself.
 func (w *world) send(p *process, to *sealedview.Member, m sealedview.Message) {
 	q := w.byID[to.ID]
 	if q == nil {
-		w.fail("%s sends to the unknown member %q", p.self.ID, to.ID)
+		w.fail("%s sent a message to unknown member %q", p.self.ID, to.ID)
 		return
 	}
 	if _, push := m.(sealedview.Push); push && w.net.unseen[q.machine] > 0 || w.net.muted[q.machine][messageType(m)] > 0 {
@@ -35,7 +35,7 @@ func (w *world) send(p *process, to *sealedview.Member, m sealedview.Message) {
 	w.carry(p, q, m)
 }
 
-// carry has what one process says to another arrive, once, twice or not.
+// carry delivers a payload from p to q zero, one or two times.
 func (w *world) carry(p, q *process, payload any) {
 	n := &w.net
 	if q.dead || n.cut[p.machine][q.machine] > 0 || n.loss > 0 && w.rng.Float64() < n.loss {

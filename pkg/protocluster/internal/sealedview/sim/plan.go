@@ -8,82 +8,82 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// maxMachines bounds a cluster.
+// maxMachines is the maximum cluster size.
 const maxMachines = 9
 
-// Profile is a kind of trouble.
+// Profile selects a mix of faults.
 type Profile string
 
 // The profiles.
 const (
-	// Faults are those of the network, processes, clocks and the store, as
-	// long as that stays linearizable.
+	// Faults injects network, process, clock and store faults. The store remains
+	// linearizable.
 	Faults Profile = "faults"
-	// Churn is Faults with members that come and go all the time.
+	// Churn is Faults with members constantly joining and leaving.
 	Churn Profile = "churn"
-	// Majority is Faults with crashes of most members at once: overrides.
+	// Majority is Faults with simultaneous crashes of most members, which exercises
+	// overrides.
 	Majority Profile = "majority"
-	// Backup is Faults with a store that is restored from a backup, or whose
-	// record is deleted, or filled with garbage. Everybody reaches it.
+	// Backup is Faults with a store that is restored from a backup, or whose record is
+	// deleted or corrupted. The store remains reachable.
 	Backup Profile = "backup"
-	// Calm has no faults at all.
+	// Calm has no faults.
 	Calm Profile = "calm"
-	// Rolling is Calm with members that leave by themselves, and come again.
+	// Rolling is Calm with graceful leaves and rejoins.
 	Rolling Profile = "rolling"
 )
 
-// Lie is how hosts break their word to the protocol, so that tests see the
-// referee notice.
+// Lie is a way in which hosts violate their contract with the protocol. Tests use lies to
+// verify that the checker detects violations.
 type Lie string
 
 // The lies.
 const (
-	// HeldBarriers are given for what is still held.
+	// HeldBarriers sends barriers for identities that are still held.
 	HeldBarriers Lie = "barriers"
-	// HeldPulls are answers that the identity asked for is not held, while it
-	// is.
+	// HeldPulls answers that an identity is not held when it is.
 	HeldPulls Lie = "pulls"
-	// HiddenSleep is that the node is not told that its clock stood still.
+	// HiddenSleep does not report suspensions to the node.
 	HiddenSleep Lie = "sleep"
-	// FrozenEnded is that a process which stands still is taken for ended.
+	// FrozenEnded reports a paused process as exited.
 	FrozenEnded Lie = "frozen"
-	// ElsewhereEnded is that one of another machine is, as it is not found.
+	// ElsewhereEnded reports a process on another machine as exited.
 	ElsewhereEnded Lie = "elsewhere"
-	// EarlyEnded is that a parent tells of the end of a process before that ends.
+	// EarlyEnded makes a parent report its child's exit too early.
 	EarlyEnded Lie = "early"
 )
 
-// Profiles are those that a seed chooses from.
+// Profiles returns the profiles that a seed can select.
 func Profiles() []Profile { return []Profile{Faults, Churn, Majority, Backup} }
 
-// plan is what a seed stands for.
+// plan holds the parameters derived from a seed.
 type plan struct {
 	profile    Profile
 	grantors   sealedview.Mode
 	params     sealedview.Params
 	stagger    time.Duration
-	machines   int           // at the beginning
-	arrivals   time.Duration // how long that is
+	machines   int           // number started initially
+	arrivals   time.Duration // period over which they start
 	identities int
-	ppm        int // by which clocks are off, at most
+	ppm        int // maximum clock rate error, in parts per million
 	drain      time.Duration
 
 	latency      time.Duration
 	storeLatency time.Duration
-	lateAnswers  time.Duration // of the store to who writes, at most: others may know of it long before
-	every        time.Duration // a fault, on average
-	lasts        time.Duration // a fault, on average
-	trouble      time.Duration // how long there are faults
+	lateAnswers  time.Duration // maximum extra delay of a write's response, during which others may see the write
+	every        time.Duration // mean interval between faults
+	lasts        time.Duration // mean duration of a fault
+	trouble      time.Duration // length of the fault phase
 
 	wrongWallClocks  bool
-	stoppedWallClock bool // epochs grow by one, so that forks have the same
-	pulls            bool // hosts ask for identities ahead of the barriers
-	proofs           bool // processes have names, so that it can be proven that they have ended
-	parents          bool // and others which tell of their end
+	stoppedWallClock bool // epochs increase by one, so forks have equal epochs
+	pulls            bool // hosts ask for individual identities instead of waiting for barriers
+	proofs           bool // processes have names, so their exits can be proven
+	parents          bool // processes have parents that report their exits
 	lie              Lie
 }
 
-// drawn is the plan of a seed.
+// drawn generates a random plan.
 func drawn(rng *rand.Rand, profile Profile, mode Mode) plan {
 	p := plan{profile: profile, params: sealedview.Defaults(), grantors: sealedview.Council}
 	if rng.IntN(5) == 0 {
@@ -126,8 +126,8 @@ func drawn(rng *rand.Rand, profile Profile, mode Mode) plan {
 	return p
 }
 
-// scale draws the times of the protocol: those it was designed with, or shorter
-// leases and hastier suspicions, which no promise depends on.
+// scale sometimes shortens the lease and the suspicion timeout from their defaults.
+// Safety must not depend on either.
 func (p *plan) scale(rng *rand.Rand) {
 	if rng.IntN(2) == 0 {
 		p.params.Lease = between(rng, 200*time.Millisecond, time.Second)
@@ -145,7 +145,7 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)+1))
 }
 
-// String is one line about a plan.
+// String summarizes the plan in one line.
 func (p plan) String() string {
 	return fmt.Sprintf("%s, %d machines, %s leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
 		"a fault every %v for %v, %d identities, pulls %t",

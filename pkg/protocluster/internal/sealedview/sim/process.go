@@ -7,8 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// process is one process of a machine: a node, its clock and its host. A process
-// that starts again is another one.
+// process is a node with its clock and host. A restart creates a new process.
 type process struct {
 	id      int32
 	machine int
@@ -16,20 +15,20 @@ type process struct {
 	node    *sealedview.Node
 	clock   clock
 
-	dead    bool // crashed, or ended after it was evicted or has left
+	dead    bool // crashed, removed or left
 	leaving bool
-	paused  time.Duration // until then
-	asleep  time.Duration // its clock stands still since then; 0 if it does not
-	backlog []event       // what happened meanwhile
-	tickAt  time.Duration // when the next tick is to come
-	until   time.Duration // on its clock: the end of its lease after the last step
-	leased  bool          // it had one then
-	without time.Duration // since when it has none any more; 0: it has one, or had none yet
+	paused  time.Duration // paused until this time
+	asleep  time.Duration // when the machine was suspended, or 0
+	backlog []event       // events that arrived during the pause
+	tickAt  time.Duration // when the next tick is scheduled
+	until   time.Duration // lease expiry after the last step, on the local clock
+	leased  bool          // whether it had a lease after the last step
+	without time.Duration // when it lost its lease; 0 if it has one or never had one
 
 	host host
 }
 
-// clock runs from any instant at a rate that is off by some millionths.
+// clock has an arbitrary offset and a rate error in parts per million.
 type clock struct {
 	offset time.Duration
 	ppm    time.Duration
@@ -39,7 +38,7 @@ func (c clock) local(at time.Duration) time.Duration {
 	return c.offset + at + at*c.ppm/1e6
 }
 
-// real is the first instant at which the clock shows local or more.
+// real returns the first real time at which the clock reads at least local.
 func (c clock) real(local time.Duration) time.Duration {
 	t := time.Duration(float64(local-c.offset) / (1 + float64(c.ppm)/1e6))
 	for c.local(t) >= local {
@@ -51,26 +50,26 @@ func (c clock) real(local time.Duration) time.Duration {
 	return t
 }
 
-// serves reports whether a process, paused or not, can dispatch messages. One
-// that sleeps looks at its clock once more before.
+// serves reports whether p could dispatch a message, even if it is paused. A suspended
+// process cannot, because it checks its clock again when it resumes.
 func (p *process) serves(at time.Duration) bool {
 	return !p.dead && p.asleep == 0 && p.node.Serves(p.clock.local(at))
 }
 
-// wake has the clock of a process go on, and the process know that it stood still.
+// wake restarts a suspended process's clock and reports the suspension to its node.
 func (w *world) wake(p *process) {
 	if p.asleep == 0 {
 		return
 	}
 	slept := p.clock.local(w.now) - p.clock.local(p.asleep)
 	p.clock.offset -= slept
-	p.asleep, p.until = 0, never // if it still has a lease, it has it again
+	p.asleep, p.until = 0, never // a surviving lease counts as regained, so it is rechecked
 	if w.plan.lie != HiddenSleep {
 		w.step(p, sealedview.Slept{For: slept})
 	}
 }
 
-// spawn starts a process on a machine, or has one be another member.
+// spawn starts a new incarnation on a machine.
 func (w *world) spawn(machine int, was sealedview.Past) {
 	w.incarnations[machine]++
 	p := &process{
@@ -105,9 +104,8 @@ func (w *world) spawn(machine int, was sealedview.Past) {
 	w.step(p, sealedview.Tick{})
 }
 
-// wallClock is what a process believes the time to be when its monotonic clock
-// shows zero. It may be hours off, and is the same for all where that is to test
-// what equal epochs do.
+// wallClock returns p's wall clock time when its monotonic clock reads zero. Depending on
+// the plan, it may be hours off, or zero on every machine to produce equal epochs.
 func (w *world) wallClock(p *process) uint64 {
 	switch {
 	case w.plan.stoppedWallClock:
@@ -118,7 +116,7 @@ func (w *world) wallClock(p *process) uint64 {
 	return 1_700_000_000_000 - uint64(p.clock.offset.Milliseconds())
 }
 
-// stop ends a process.
+// stop terminates a process.
 func (w *world) stop(p *process, why string) {
 	w.note(note{what: noteStop, proc: p.id, text: why})
 	p.dead = true
@@ -128,7 +126,7 @@ func (w *world) stop(p *process, why string) {
 	w.store.forget(w, p)
 }
 
-// step gives a node an event and does what it asks for.
+// step delivers an event to a node and performs the effects.
 func (w *world) step(p *process, e sealedview.Event) {
 	local := p.clock.local(w.now)
 	effects := p.node.Step(local, e)
@@ -175,13 +173,13 @@ func (w *world) step(p *process, e sealedview.Event) {
 	}
 }
 
-// realOf is when a node wants its next tick.
+// realOf returns the real time of p's next tick.
 func (w *world) realOf(p *process) time.Duration {
 	return max(w.now+1, p.clock.real(p.node.Next()))
 }
 
-// ticked gives a node its turn if it is due; it may have moved since the tick was
-// ordered.
+// ticked delivers a tick if one is due. The deadline may have moved since the tick was
+// scheduled.
 func (w *world) ticked(p *process) {
 	p.tickAt = -1
 	if at := p.clock.real(p.node.Next()); at > w.now {
@@ -192,8 +190,8 @@ func (w *world) ticked(p *process) {
 	w.step(p, sealedview.Tick{})
 }
 
-// end ends a process that was evicted or has left; the former comes again as
-// another member.
+// end stops a process that has left or been removed, and schedules its restart. A removed
+// process rejoins quickly and reports its previous incarnation.
 func (w *world) end(p *process) {
 	if p.leaving {
 		w.stop(p, "left")

@@ -6,16 +6,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// pull asks a member for one identity that its barrier is awaited for, ahead of
-// the barrier; or answers that it does not hold that identity.
+// pull asks a previous owner to release one identity ahead of its barrier, or answers
+// that the identity is not held.
 type pull struct {
-	view     sealedview.Stamp // installed by who asks
+	view     sealedview.Stamp // the requester's installed view
 	identity int
 	answer   bool
 }
 
-// askFor has a process that may not activate an identity yet ask those whose
-// barrier is missing.
+// askFor sends a pull for identity k to each member whose barrier is missing.
 func (w *world) askFor(p *process, k int) {
 	owing, mine := p.node.Owing(p.clock.local(w.now), w.ownerOf(k))
 	if !mine {
@@ -28,7 +27,7 @@ func (w *world) askFor(p *process, k int) {
 	}
 }
 
-// pulled takes in a pull, or an answer. Neither counts in another view.
+// pulled handles a pull or its answer. Both are ignored unless the views match.
 func (w *world) pulled(p, from *process, m pull) {
 	h, bit := &p.host, identities(1)<<m.identity
 	if h.view == nil || h.view.Stamp != m.view {
@@ -50,8 +49,8 @@ func (w *world) pulled(p, from *process, m pull) {
 	}
 }
 
-// mayActivate reports whether all members that an identity was owed by have given
-// a barrier, or an answer.
+// mayActivate reports whether every previous owner of identity k has sent a barrier or an
+// answer.
 func (w *world) mayActivate(p *process, k int) bool {
 	local, h := p.clock.local(w.now), &p.host
 	if h.pulls&(1<<k) == 0 {

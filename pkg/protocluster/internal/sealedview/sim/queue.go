@@ -2,40 +2,39 @@ package sim
 
 import "time"
 
-// event is something that is going to happen.
+// event is a scheduled occurrence.
 type event struct {
-	at      time.Duration // real time, which no node can see
-	seq     uint64        // no two events share an instant and a place in it
+	at      time.Duration // real time, which nodes cannot observe
+	seq     uint64        // breaks ties between simultaneous events
 	kind    kind
-	proc    int32 // to whom
+	proc    int32 // the recipient
 	from    int32
 	payload any
 }
 
-// kind is what an event is.
+// kind is the type of an event.
 type kind uint8
 
 const (
-	tick     kind = iota // of a process
-	deliver              // a message
-	arrive               // a request at the store
-	apply                // a write that is late
-	respond              // the store's answer at a process
-	watch                // the store's record at a process that watches it
-	letGo                // a process has released identities
-	announce             // a process tells the store that it wants to join
-	find                 // a process sees that others have ended
-	start                // a process
-	resume               // a paused process
-	request              // for some identity
-	fault                // the nemesis' turn
-	repair               // the end of a fault
-	heal                 // the end of all faults
-	judge                // the referee's turn
+	tick     kind = iota // a process's timer fires
+	deliver              // a message arrives
+	arrive               // a request reaches the store
+	apply                // a delayed write is applied
+	respond              // a store response reaches a process
+	watch                // a watch notification reaches a process
+	letGo                // a process releases an identity
+	announce             // a process publishes its join request
+	find                 // a process detects that others have exited
+	start                // a process starts
+	resume               // a paused process resumes
+	request              // a request arrives for a random identity
+	fault                // the nemesis injects a fault
+	repair               // a fault ends
+	heal                 // all faults end
+	judge                // the liveness check runs
 )
 
-// queue holds the events to come, the next one first: a heap with four children
-// to a node.
+// queue is a priority queue of events, implemented as a 4-ary heap.
 type queue struct {
 	events []event
 	seq    uint64

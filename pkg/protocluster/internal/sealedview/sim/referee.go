@@ -8,29 +8,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// referee sees everything, by real time, and stops the run when a promise is
-// broken.
+// referee checks the guarantees using real time and global state. It stops the run at the
+// first violation.
 type referee struct {
-	tokens   []token // by identity: of the last dispatch
+	tokens   []token // each identity's last fencing token
 	served   []time.Duration
-	epochs   map[int32]uint64                   // installed, by process
-	made     map[sealedview.Stamp]time.Duration // when the store got a view
+	epochs   map[int32]uint64                   // each process's installed epoch
+	made     map[sealedview.Stamp]time.Duration // when each view was written
 	views    map[sealedview.Stamp]*sealedview.View
-	excluded map[string]time.Duration // by the store, in the record at present
+	excluded map[string]time.Duration // when the stored record first excluded each member
 	promises map[pair]promise
-	override time.Duration // since when an intent stands, or never
+	override time.Duration // when the pending intent was written, or never
 	fault    string
 }
 
-// token fences what a stale activation writes.
+// token is a fencing token.
 type token struct{ epoch, counter uint64 }
 
-// pair are a grantor and a member, processes by number.
+// pair identifies a voter and a member by process number.
 type pair struct{ grantor, member int32 }
 
-// promise is the newest that a grantor has made a member.
+// promise is a voter's latest grant to a member.
 type promise struct {
-	until time.Duration // on the grantor's clock
+	until time.Duration // on the voter's clock
 	made  time.Duration
 }
 
@@ -55,11 +55,11 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// installed checks that the epochs of a member only grow, and that it keeps what
-// it has promised.
+// installed checks that a member's epochs increase, that it remembers its grants, and
+// that the view came from the store.
 func (r *referee) installed(w *world, p *process, v *sealedview.View) {
 	if v.Epoch <= r.epochs[p.id] {
-		w.fail("%s installs epoch %d after %d", p.self.ID, v.Epoch, r.epochs[p.id])
+		w.fail("%s installed epoch %d after %d", p.self.ID, v.Epoch, r.epochs[p.id])
 	}
 	r.epochs[p.id] = v.Epoch
 	for _, q := range w.running {
@@ -68,12 +68,12 @@ func (r *referee) installed(w *world, p *process, v *sealedview.View) {
 		}
 	}
 	if _, ok := r.made[v.Stamp]; !ok {
-		w.fail("%s installs a view that never was in the store: %s", p.self.ID, viewText(v))
+		w.fail("%s installed a view that was never in the store: %s", p.self.ID, viewText(v))
 	}
 }
 
-// stepped looks whether a node that has just got its lease back, with what it
-// still holds, is one too many.
+// stepped checks that a node that has regained its lease does not duplicate an activation
+// elsewhere.
 func (r *referee) stepped(w *world, p *process, local time.Duration) {
 	until := p.node.Until()
 	had, has := local < p.until, local < until
@@ -92,38 +92,37 @@ func (r *referee) stepped(w *world, p *process, local time.Duration) {
 	}
 }
 
-// activated checks P1: whoever holds an identity and has a lease, paused or not,
-// can dispatch a message to it.
+// activated checks P1. Any other process that holds the identity and has a lease could
+// dispatch to it, even if that process is paused.
 func (r *referee) activated(w *world, p *process, k int) {
 	for _, q := range w.running {
 		if q != nil && q != p && q.host.held&(1<<k) != 0 && q.serves(w.now) {
-			w.fail("identity %d has two activations: at %s in %s and at %s in %s", k,
+			w.fail("identity %d has two activations: on %s in %s and on %s in %s", k,
 				p.self.ID, stampText(p.host.view.Stamp), q.self.ID, stampText(q.host.view.Stamp))
 		}
 	}
 }
 
-// dispatched checks P3: tokens strictly increase per identity.
+// dispatched checks P3: each identity's fencing tokens strictly increase.
 func (r *referee) dispatched(w *world, p *process, k int, t token) {
 	last := r.tokens[k]
 	if w.store.back && (w.plan.wrongWallClocks || w.plan.stoppedWallClock) {
-		last = token{} // the epochs that were lost are known to nobody but the clocks
+		last = token{} // after a rollback, only accurate wall clocks keep epochs increasing
 	}
 	if t.epoch < last.epoch || t.epoch == last.epoch && t.counter <= last.counter {
-		w.fail("identity %d at %s gets token %d.%d after %d.%d", k, p.self.ID, t.epoch, t.counter, last.epoch, last.counter)
+		w.fail("identity %d on %s got token %d.%d after %d.%d", k, p.self.ID, t.epoch, t.counter, last.epoch, last.counter)
 	}
 	r.tokens[k], r.served[k] = t, w.now
 }
 
-// promised takes note of what a grantor has promised a member, which never
-// shrinks.
+// promised records p's grant to member and checks that it has not been shortened.
 func (r *referee) promised(w *world, p, member *process) {
 	key := pair{p.id, member.id}
 	until, _ := p.node.Promise(member.self.ID)
 	last := r.promises[key]
 	switch {
 	case until < last.until && last.until > p.clock.local(w.now):
-		w.fail("%s has forgotten a promise to %s, which would last for %v", p.self.ID, member.self.ID, last.until-p.clock.local(w.now))
+		w.fail("%s forgot its grant to %s, which had %v left", p.self.ID, member.self.ID, last.until-p.clock.local(w.now))
 	case until != last.until:
 		r.promises[key] = promise{until, w.now}
 	}
@@ -137,7 +136,7 @@ func (r *referee) writes(w *world, o *operation) {
 		return
 	}
 	if now != nil && v.Epoch <= now.Epoch && !w.store.back {
-		w.fail("%s writes epoch %d after %d", o.proc.self.ID, v.Epoch, now.Epoch)
+		w.fail("%s wrote epoch %d after %d", o.proc.self.ID, v.Epoch, now.Epoch)
 	}
 	if now != nil && !w.store.back {
 		r.changes(w, now, v)
@@ -147,7 +146,7 @@ func (r *referee) writes(w *world, o *operation) {
 	r.override = never
 }
 
-// amends takes note of what a record of the same view says anew.
+// amends records new exclusions and overrides within the same view.
 func (r *referee) amends(w *world, v *sealedview.View) {
 	for _, id := range v.Excluded {
 		if _, ok := r.excluded[id]; !ok {
@@ -162,8 +161,8 @@ func (r *referee) amends(w *world, v *sealedview.View) {
 	}
 }
 
-// changes checks rules R1 to R4 for each member that a new view takes out, by
-// what its grantors have really promised.
+// changes checks rules R1 to R4 for each member that a new view removes, using the
+// voters' actual state.
 func (r *referee) changes(w *world, now, v *sealedview.View) {
 	if v.Before != now.Stamp {
 		w.fail("R4: %s replaces %s", viewText(v), viewText(now))
@@ -175,17 +174,17 @@ func (r *referee) changes(w *world, now, v *sealedview.View) {
 		case v.Has(m.ID) || buried(v, m.ID):
 		case v.Forced:
 			if r.override == never || w.now-r.override < w.plan.params.Store {
-				w.fail("an override takes out %s after %v", m.ID, w.now-r.override)
+				w.fail("an override removed %s after only %v", m.ID, w.now-r.override)
 			}
 		case m.State == sealedview.Leaving && p.host.drained:
 			if p.host.held != 0 {
-				w.fail("%s has left with identities %b", m.ID, p.host.held)
+				w.fail("%s left while holding identities %b", m.ID, p.host.held)
 			}
 		default:
 			r.removes(w, now, p)
 		}
 		if !v.Has(m.ID) && p.serves(w.now) {
-			w.fail("%s takes out %s, which has a lease", viewText(v), m.ID)
+			w.fail("%s removes %s, which has a lease", viewText(v), m.ID)
 		}
 	}
 }
@@ -200,7 +199,7 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 			continue
 		}
 		g := w.byID[id]
-		// A clock that has stood still shows less than has passed.
+		// A clock that was suspended underestimates the elapsed time.
 		until, excluded := g.node.Promise(target.self.ID)
 		over := until <= g.clock.local(w.now) || w.now-r.promises[pair{g.id, target.id}].made >= w.plan.params.Lease
 		if g != target && excluded && g.node.View().Stamp == v.Stamp && over {
@@ -208,11 +207,11 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 		}
 	}
 	if voted < sealedview.Quorum(len(v.Grantors())) {
-		w.fail("R1: %s is taken out of %s by %d grantors", target.self.ID, viewText(v), voted)
+		w.fail("R1: %s was removed from %s by only %d voters", target.self.ID, viewText(v), voted)
 	}
 	since := w.now - r.made[v.Stamp]
 	if v.Before.Epoch != 0 && since < w.plan.params.Lease {
-		w.fail("R3: %s is taken out of %s after %v", target.self.ID, viewText(v), since)
+		w.fail("R3: %s was removed from %s after only %v", target.self.ID, viewText(v), since)
 	}
 	moved := 0
 	for _, id := range v.Previous {
@@ -221,11 +220,12 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 		}
 	}
 	if len(v.Previous) > 0 && moved < sealedview.Quorum(len(v.Previous)) && since < w.plan.params.Store {
-		w.fail("R2: %s is taken out of %s, but only %d of %v have left the view before", target.self.ID, viewText(v), moved, v.Previous)
+		w.fail("R2: %s was removed from %s, but only "+
+			"%d of %v have left the previous view", target.self.ID, viewText(v), moved, v.Previous)
 	}
 }
 
-// serving are the identities that somebody can dispatch to at present.
+// serving returns the identities that some process can serve now.
 func (r *referee) serving(w *world) identities {
 	var all identities
 	for _, p := range w.running {
@@ -236,7 +236,7 @@ func (r *referee) serving(w *world) identities {
 	return all
 }
 
-// unserved names the identities that nobody serves.
+// unserved returns the identities that no process serves.
 func (r *referee) unserved(w *world) []int {
 	serving := r.serving(w)
 	var missing []int

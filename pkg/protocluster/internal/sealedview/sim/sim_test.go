@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/sim"
 )
 
-// runs makes the runs of the seeds from first on, as many as there are, several
-// at a time, and passes on what came of each.
+// runs simulates consecutive seeds in parallel and calls each with every result, one at a
+// time.
 func runs(config sim.Config, first, seeds uint64, each func(sim.Result)) {
 	var next atomic.Uint64
 	var mu sync.Mutex
@@ -34,8 +34,8 @@ func runs(config sim.Config, first, seeds uint64, each func(sim.Result)) {
 	group.Wait()
 }
 
-// wantFault reports a fault that has one of the texts in it, of the first seeds
-// from first on.
+// wantFault fails the test unless some seed in the range produces a violation that
+// contains one of texts.
 func wantFault(t testing.TB, config sim.Config, first, seeds uint64, texts ...string) {
 	t.Helper()
 	for seed := first; seed < first+seeds; seed++ {
@@ -48,7 +48,7 @@ func wantFault(t testing.TB, config sim.Config, first, seeds uint64, texts ...st
 			}
 		}
 	}
-	t.Errorf("%d seeds from %d on do not show that %q", seeds, first, texts)
+	t.Errorf("none of %d seeds starting at %d produced a violation containing any of %q", seeds, first, texts)
 }
 
 const (
@@ -71,23 +71,23 @@ func TestRun_KeepsThePromises(t *testing.T) {
 				views, steps = views+r.Views, steps+r.Steps
 			})
 			if views < 5*int(seeds) || steps < 1000*int(seeds) {
-				t.Errorf("%d seeds had %d views and %d steps: too little happens", seeds, views, steps)
+				t.Errorf("%d seeds produced only %d views and %d steps", seeds, views, steps)
 			}
 		})
 	}
 }
 
-// Without faults one view follows another only while members join, and nothing
-// is ever not served.
+// Without faults, the view changes only when members join, and every identity stays
+// available.
 func TestRun_CalmIsCalm(t *testing.T) {
 	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Calm}, 1, 20, func(r sim.Result) {
 		if r.Fault != "" || r.Agreed != 0 || r.Served != 0 || r.Views > 10 {
-			t.Errorf("agreed after %v, served after %v, %d views: %s", r.Agreed, r.Served, r.Views, r)
+			t.Errorf("converged after %v, served after %v, %d views: %s", r.Agreed, r.Served, r.Views, r)
 		}
 	})
 }
 
-// Nor does it harm anybody that others leave by themselves.
+// Graceful leaves do not disrupt the other members.
 func TestRun_Rolling(t *testing.T) {
 	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Rolling}, 200, 60, func(r sim.Result) {
 		if r.Fault != "" {
@@ -96,25 +96,27 @@ func TestRun_Rolling(t *testing.T) {
 	})
 }
 
-// The seeds that have shown a bug. Some do something else by now, for the plan of
-// a seed changes with each fault that is added; what they showed has a test of its
-// own beside the code as well.
+// These seeds once exposed bugs. Adding a fault changes what each seed does, so some no
+// longer reproduce the original scenario. Each bug also has its own regression test.
 func TestRun_SeedsThatOnceFailed(t *testing.T) {
 	for _, c := range []sim.Config{
-		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // alone in a lost view of the same epoch
-		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member kept a joiner out
-		{Mode: sim.Liveness, Seed: 466},                            // an intent went with the record
-		{Mode: sim.Liveness, Profile: sim.Faults, Seed: 469},       // the word of an evicted member was lost
-		{Mode: sim.Safety, Profile: sim.Majority, Seed: 100774},    // evidence from before a sleep
-		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 3000259}, // the last one left was excluded by the store
-		{Mode: sim.Liveness, Seed: 186},                            // a member that never knew of it was waited for
-		{Mode: sim.Liveness, Seed: 5895},                           // another view of the same members, because of a slow read
-		{Mode: sim.Liveness, Seed: 2490},                           // the same, of two members
-		{Mode: sim.Liveness, Seed: 1178},                           // a join went ahead of a removal
-		{Mode: sim.Safety, Seed: 23286},                            // tokens of a clock that was behind by a sleep
-		{Mode: sim.Liveness, Seed: 3076},                           // the same, of one that began late
-		{Mode: sim.Liveness, Seed: 631814},                         // a member was heard again just before it was excluded
-		{Mode: sim.Liveness, Seed: 900809},                         // one hoped for all others, who could not follow it
+		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // a member was alone in a lost view with the same epoch
+		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member blocked a joiner
+		{Mode: sim.Liveness, Seed: 466},                            // an intent was lost with the record
+		{Mode: sim.Liveness, Profile: sim.Faults, Seed: 469},       // a removed member's vote was lost
+		{Mode: sim.Safety, Profile: sim.Majority, Seed: 100774},    // a confirmation from before a suspension was used
+		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 3000259}, // the store excluded the last survivor
+		// sealing waited for a member that never learned it had joined
+		{Mode: sim.Liveness, Seed: 186},
+		{Mode: sim.Liveness, Seed: 5895}, // a slow read caused a needless view change
+		{Mode: sim.Liveness, Seed: 2490}, // likewise, with two members
+		{Mode: sim.Liveness, Seed: 1178}, // a join preempted a removal
+		// fencing tokens decreased because a suspension delayed the clock
+		{Mode: sim.Safety, Seed: 23286},
+		{Mode: sim.Liveness, Seed: 3076},   // likewise, on a node that started late
+		{Mode: sim.Liveness, Seed: 631814}, // a member reappeared just before its exclusion
+		// a member canceled the overrides of members that could not follow it
+		{Mode: sim.Liveness, Seed: 900809},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
 			t.Errorf("%s", r)
@@ -132,7 +134,7 @@ func TestRun_SameSeedSameRun(t *testing.T) {
 		c.Trace = &second
 		b := sim.Run(c)
 		if !bytes.Equal(first.Bytes(), second.Bytes()) || first.Len() == 0 {
-			t.Errorf("%s: two traces of a seed differ, of %d and %d bytes", profile, first.Len(), second.Len())
+			t.Errorf("%s: two traces of the same seed differ (%d and %d bytes)", profile, first.Len(), second.Len())
 		}
 		if a.Digest != b.Digest || a.Digest != untraced.Digest || a.Steps != b.Steps {
 			t.Errorf("%s: digests %x and %x, %x without a trace", profile, a.Digest, b.Digest, untraced.Digest)
@@ -144,7 +146,7 @@ func TestRun_SameSeedSameRun(t *testing.T) {
 	}
 }
 
-// The referee is worth what it notices of hosts that break their word.
+// The checker detects hosts that violate their contract.
 func TestRun_ShowsLies(t *testing.T) {
 	for _, lie := range []sim.Lie{sim.HeldBarriers, sim.HeldPulls, sim.HiddenSleep, sim.FrozenEnded, sim.ElsewhereEnded, sim.EarlyEnded} {
 		t.Run(string(lie), func(t *testing.T) {
@@ -153,9 +155,9 @@ func TestRun_ShowsLies(t *testing.T) {
 	}
 }
 
-// Leases last at most L' on a clock that is too slow, and promises at least L on
-// one that is too fast: with L' = L(1-rho)/(1+rho)-m that holds up to a rate of
-// rho, and with the margin, of a fiftieth of L, up to about two of a hundred.
+// A member relies on a grant for L' = L(1-rho)/(1+rho)-m on a slow clock, and a voter
+// honors it for L on a fast clock. That is safe for rate errors up to rho, or up to about
+// 2% given the margin of L/50.
 func TestRun_ClockRates(t *testing.T) {
 	rho := int(sealedview.Defaults().Drift * 1e6)
 	runs(sim.Config{Mode: sim.Safety, Profile: sim.Faults, Rate: rho}, 1, 20, func(r sim.Result) {
@@ -176,15 +178,15 @@ func TestResult_SaysHowToReplay(t *testing.T) {
 		text := r.String()
 		for _, want := range []string{r.Fault, c.Replay(), "-profile faults -rate 100000", r.Plan, r.Tail[0]} {
 			if !strings.Contains(text, want) {
-				t.Errorf("a report lacks %q:\n%s", want, text)
+				t.Errorf("report does not contain %q:\n%s", want, text)
 			}
 		}
 		if r.At <= 0 || r.At > time.Minute {
-			t.Errorf("broken at %v", r.At)
+			t.Errorf("violation at implausible time %v", r.At)
 		}
 		return
 	}
-	t.Errorf("no seed fails")
+	t.Errorf("no seed failed")
 }
 
 func BenchmarkRun(b *testing.B) {

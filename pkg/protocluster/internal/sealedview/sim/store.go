@@ -8,24 +8,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-var errStore = errors.New("the store does not answer")
+var errStore = errors.New("store is unavailable")
 
-// store is the linearizable store, as long as no fault makes it go back.
+// store is the simulated view store. It is linearizable unless a fault rolls it back.
 type store struct {
 	record
-	history []record // each that there was, in their order
+	history []record // every record written, in order
 	writes  uint64
 	joiners []sealedview.Member
 
-	changed time.Duration // when it was written last, or lost something
-	back    bool          // it has lost writes: not linearizable any more
-	stalled time.Duration // until then it answers nothing
-	refused uint32        // the machines that may not write
-	fails   float64       // writes that end in an error, half of them although they happened
-	late    float64       // writes that end in an error and happen later, if they still can
+	changed time.Duration // time of the last write or rollback
+	back    bool          // the store has lost writes
+	stalled time.Duration // the store does not respond until this time
+	refused uint32        // bit set of the machines without write access
+	fails   float64       // probability that a write fails; half of those are still applied
+	late    float64       // probability that a write fails and is attempted again later
 }
 
-// record is what the store holds.
+// record is the contents of the store.
 type record struct {
 	view    *sealedview.View
 	garbled bool
@@ -35,14 +35,14 @@ type record struct {
 // operation is one request to the store.
 type operation struct {
 	proc    *process
-	sent    time.Duration // on the clock of proc
+	sent    time.Duration // on proc's clock
 	write   *sealedview.View
 	version uint64
-	event   sealedview.Event // the answer
-	lost    bool             // the answer is an error already
+	event   sealedview.Event // the response
+	lost    bool             // the caller has already been sent an error
 }
 
-// patience is how long a process waits for the store.
+// patience is the timeout for store operations.
 const patience = time.Second
 
 func (w *world) ask(p *process, o *operation) {
@@ -62,7 +62,7 @@ func (o *operation) answerError() {
 	}
 }
 
-// arrived has the store take an operation.
+// arrived executes an operation at the store.
 func (w *world) arrived(o *operation) {
 	s := &w.store
 	if left := s.stalled - w.now; left > 0 {
@@ -83,7 +83,7 @@ func (w *world) arrived(o *operation) {
 		w.writeFor(o)
 	}
 	if o.lost && o.event == nil {
-		return // nobody waits any more
+		return // the caller is no longer waiting
 	}
 	if w.net.cut[o.proc.machine][toStore] > 0 {
 		o.answerError()
@@ -104,7 +104,7 @@ func (w *world) readFor(o *operation) sealedview.Event {
 	return e
 }
 
-// fallible decides whether a write meets with a fault, and carries that out.
+// fallible randomly injects a fault into a write, and reports whether it did.
 func (w *world) fallible(o *operation) bool {
 	s := &w.store
 	if s.refused>>o.proc.machine&1 == 1 {
@@ -116,10 +116,10 @@ func (w *world) fallible(o *operation) bool {
 	}
 	chance := w.rng.Float64()
 	switch {
-	case chance < s.fails/2: // before it happened
-	case chance < s.fails: // after
+	case chance < s.fails/2: // fail without applying
+	case chance < s.fails: // apply, then fail
 		w.writeFor(o)
-	case chance < s.fails+s.late: // it is on its way
+	case chance < s.fails+s.late: // fail now and apply later
 		later := &operation{proc: o.proc, sent: o.sent, write: o.write, version: o.version, lost: true}
 		w.push(event{at: w.now + w.within(3*time.Second), kind: apply, proc: o.proc.id, payload: later})
 	default:
@@ -129,7 +129,7 @@ func (w *world) fallible(o *operation) bool {
 	return true
 }
 
-// writeFor compares and swaps.
+// writeFor performs a compare-and-swap.
 func (w *world) writeFor(o *operation) {
 	s := &w.store
 	applied := o.version == s.version
@@ -157,7 +157,7 @@ func (s *store) put(r record) {
 	s.history = append(s.history, r)
 }
 
-// changed tells those who watch the store, most of the time.
+// changed notifies the watchers, dropping some notifications.
 func (w *world) changed() {
 	for _, p := range w.running {
 		if p != nil && w.net.cut[p.machine][toStore] == 0 && w.rng.IntN(10) > 0 && !w.unwatched {
@@ -172,8 +172,7 @@ func (w *world) watched(p *process) {
 	}
 }
 
-// announced has a process that is no member say that it wants to be one, until
-// it is.
+// announced publishes p's join request every second until p is a member.
 func (w *world) announced(p *process) {
 	s := &w.store
 	if p.node.View() != nil {
@@ -189,11 +188,11 @@ func (w *world) announced(p *process) {
 	}
 }
 
-// forget ends the announcement of a process, as its session would: a while
-// after the process.
+// forget removes a stopped process's join request half of the time, since a real request
+// can outlive its process.
 func (s *store) forget(w *world, p *process) {
 	if w.rng.IntN(2) == 0 {
-		return // it lingers
+		return // the request lingers
 	}
 	s.joiners = slices.DeleteFunc(s.joiners, func(m sealedview.Member) bool { return m.ID == p.self.ID })
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// note is one line of the trace, not written out yet.
+// note is an unformatted trace entry.
 type note struct {
 	at      time.Duration
 	what    what
@@ -22,7 +22,7 @@ type note struct {
 	message sealedview.Message
 }
 
-// what a note is about.
+// what is the type of a note.
 type what uint8
 
 const (
@@ -42,12 +42,12 @@ const (
 	noteFault
 )
 
-// trace keeps the last notes, and a digest of all.
+// trace keeps the most recent notes and a digest of all of them.
 type trace struct {
 	ring   [512]note
 	count  uint64
 	digest uint64
-	out    io.Writer // gets all of it, if not nil
+	out    io.Writer // receives every note, if non-nil
 }
 
 func (w *world) note(n note) {
@@ -65,7 +65,7 @@ func (w *world) note(n note) {
 	}
 }
 
-// tail returns the last notes but the traffic of leases.
+// tail formats the most recent notes, omitting routine messages.
 func (w *world) tail(most int) []string {
 	var lines []string
 	t := &w.trace
@@ -80,7 +80,7 @@ func (w *world) tail(most int) []string {
 	return lines
 }
 
-// dull are the messages that say the same all the time.
+// dull reports whether n is a routine message.
 func (n *note) dull() bool {
 	switch n.message.(type) {
 	case sealedview.Renew, sealedview.Grant, sealedview.Heard, sealedview.Knock, sealedview.Answer:
@@ -89,7 +89,7 @@ func (n *note) dull() bool {
 	return false
 }
 
-// line is a note for people.
+// line formats a note.
 func (w *world) line(n note) string {
 	who := ""
 	if n.proc >= 0 {
@@ -102,28 +102,28 @@ func (w *world) line(n note) string {
 	case noteStop:
 		text = "ends: " + n.text
 	case noteHear:
-		text = fmt.Sprintf("hears %s: %s", w.procs[n.from].self.ID, describe(n.message))
+		text = fmt.Sprintf("receives from %s: %s", w.procs[n.from].self.ID, describe(n.message))
 	case noteInstall:
 		text = "installs " + viewText(n.view)
 	case noteEvicted:
-		text = "learns that it is no member of " + viewText(n.view)
+		text = "learns of its removal in " + viewText(n.view)
 	case noteWrite:
-		text = "asks the store for " + viewText(n.view)
+		text = "starts writing " + viewText(n.view)
 	case noteApply:
-		text = "is refused " + viewText(n.view)
+		text = "gets a conflict writing " + viewText(n.view)
 		if n.flag {
-			text = "has put " + viewText(n.view) + " in the store"
+			text = "has written " + viewText(n.view) + " to the store"
 		}
 	case noteActivate:
 		text = fmt.Sprintf("activates identity %d", n.number)
 	case noteRelease:
 		text = fmt.Sprintf("releases identity %d", n.number)
 	case notePulled:
-		text = fmt.Sprintf("hears %s: it does not hold identity %d", w.procs[n.from].self.ID, n.number)
+		text = fmt.Sprintf("learns that %s does not hold identity %d", w.procs[n.from].self.ID, n.number)
 	case noteDrained:
 		text = "is drained"
 	case noteLease:
-		text = "has no lease any more"
+		text = "loses its lease"
 		if n.flag {
 			text = "has a lease"
 		}
@@ -155,7 +155,7 @@ func viewText(v *sealedview.View) string {
 		fmt.Fprintf(&b, " after %s", stampText(v.Before))
 	}
 	if len(v.Excluded) > 0 {
-		fmt.Fprintf(&b, " without votes for %v", v.Excluded)
+		fmt.Fprintf(&b, " excluding %v", v.Excluded)
 	}
 	if v.Override != "" {
 		fmt.Fprintf(&b, " with override %s", v.Override)
@@ -177,7 +177,7 @@ func describe(m sealedview.Message) string {
 	case sealedview.Exclude:
 		return fmt.Sprintf("exclude %s in %s", m.Target, stampText(m.View))
 	case sealedview.Excluded:
-		return fmt.Sprintf("excluded %s in %s: %t, promised for %v", m.Target, stampText(m.View), m.Excluded, m.Remaining)
+		return fmt.Sprintf("excluded %s in %s: %t, grant expires in %v", m.Target, stampText(m.View), m.Excluded, m.Remaining)
 	case sealedview.Push:
 		return "push " + viewText(m.View)
 	case sealedview.Barrier:

@@ -10,59 +10,59 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// Mode says what a run has to show.
+// Mode selects the property that a run checks.
 type Mode string
 
-// The modes.
+// The run modes.
 const (
-	// Safety is faults all the time: no promise is ever broken.
+	// Safety injects faults throughout, and checks that no guarantee is violated.
 	Safety Mode = "safety"
-	// Liveness is faults that end: then everything works again, soon.
+	// Liveness stops the faults partway, and checks that the cluster recovers in time.
 	Liveness Mode = "liveness"
 )
 
-// Config says which run it is to be.
+// Config describes a run.
 type Config struct {
 	Seed    uint64
 	Mode    Mode
-	Profile Profile   // "" lets the seed choose
-	Trace   io.Writer // gets every event, if not nil
-	// Grantors says who grants leases; "" lets the seed choose.
+	Profile Profile   // if empty, chosen by the seed
+	Trace   io.Writer // receives every event, if non-nil
+	// Grantors selects the lease mode. If it is empty, the seed chooses.
 	Grantors sealedview.Mode
 
-	// Adjust changes the times of the protocol, for tests.
+	// Adjust modifies the protocol parameters, for tests.
 	Adjust func(*sealedview.Params)
-	// Rate is by how many millionths clocks are off; 0 lets the seed choose,
-	// within what the protocol allows.
+	// Rate is the maximum clock rate error in parts per million. If it is zero, the seed
+	// chooses a value within the protocol's bound.
 	Rate int
-	// Lie has the hosts break their word.
+	// Lie makes the hosts violate their contract.
 	Lie Lie
 }
 
-// Result is what came of a run.
+// Result is the outcome of a run.
 type Result struct {
 	Config Config
 	Plan   string
-	Fault  string   // the promise that was broken; "" if none was
-	Tail   []string // the last events before
+	Fault  string   // the violation, or "" if there was none
+	Tail   []string // the events leading up to it
 	At     time.Duration
 
-	Digest      uint64 // of the trace
+	Digest      uint64 // digest of the trace
 	Steps       int
 	NodeSeconds float64
-	Views       int           // that the store has had
-	Agreed      time.Duration // after the end of the faults, until all were on one view
-	Served      time.Duration // and until all identities were served
+	Views       int           // records written to the store
+	Agreed      time.Duration // time from the end of the faults until all members shared a view
+	Served      time.Duration // time from the end of the faults until all identities were served
 }
 
-// world is a cluster in a box.
+// world is the state of one run.
 type world struct {
 	mode Mode
 	plan plan
 	rng  *rand.Rand
 	now  time.Duration
 	queue
-	procs        []*process // by id
+	procs        []*process // indexed by id
 	byID         map[string]*process
 	running      [maxMachines]*process
 	incarnations [maxMachines]int
@@ -70,22 +70,22 @@ type world struct {
 	net          network
 	store        store
 	faults       []trouble
-	ambush       ambush // or nil
-	unwatched    bool   // a change of the store that no watch tells of
+	ambush       ambush // the pending ambush, or nil
+	unwatched    bool   // suppress watch notifications
 	referee      referee
 	trace        trace
 	steps        int
 	life         life
 }
 
-// Run makes one run. The same Config gives the same run, event by event.
+// Run simulates one run. It is deterministic for a given Config.
 func Run(c Config) Result {
 	w := build(c)
 	r := Result{Config: c, Plan: w.plan.String()}
 	alive, last := 0, time.Duration(0)
 	end := w.plan.trouble
 	if c.Mode == Liveness {
-		end += time.Hour // or until there is nothing to judge any more
+		end += time.Hour // judge ends the run earlier
 	}
 	for len(w.events) > 0 && w.referee.fault == "" && !w.life.over && w.events[0].at <= end {
 		e := w.pop()
@@ -144,7 +144,7 @@ func build(c Config) *world {
 	return w
 }
 
-// within is a time below d.
+// within returns a random duration in [0, d).
 func (w *world) within(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
@@ -162,7 +162,7 @@ func (w *world) alive() int {
 	return n
 }
 
-// happen has an event happen. A paused process finds it when it goes on.
+// happen executes an event. Events for a paused process are queued until it resumes.
 func (w *world) happen(e event) {
 	switch e.kind {
 	case arrive, apply:
@@ -206,7 +206,7 @@ func (w *world) happenTo(p *process, e event) {
 			w.happenTo(p, e)
 		}
 	case e.kind == tick:
-		if e.at == p.tickAt { // or else it was brought forward
+		if e.at == p.tickAt { // otherwise an earlier tick replaced this one
 			w.ticked(p)
 		}
 	case e.kind == deliver:
@@ -226,7 +226,7 @@ func (w *world) happenTo(p *process, e event) {
 	}
 }
 
-// delivered has a process hear what another says.
+// delivered handles a payload that has arrived at p.
 func (w *world) delivered(p, from *process, payload any) {
 	switch m := payload.(type) {
 	case ending:
@@ -243,7 +243,7 @@ func (w *world) delivered(p, from *process, payload any) {
 	}
 }
 
-// Replay is the command that makes the same run and shows all of it.
+// Replay returns a command that repeats the run with a full trace.
 func (c Config) Replay() string {
 	s := fmt.Sprintf("go run ./pkg/protocluster/internal/sealedview/simulate -mode %s -seed %d -trace", c.Mode, c.Seed)
 	if c.Profile != "" {
@@ -258,7 +258,7 @@ func (c Config) Replay() string {
 	return s
 }
 
-// String is a report for people.
+// String formats the result as a report.
 func (r Result) String() string {
 	if r.Fault == "" {
 		return fmt.Sprintf("seed %d %s: holds for %v, %d views (%s)",

@@ -1,6 +1,6 @@
-// Command simulate runs the protocol of package sealedview against a simulated
-// network, store and clocks, one run for each seed. A run that breaks a promise
-// is shown with its last events and the command that replays it.
+// Command simulate runs package sealedview against a simulated network, store and clocks,
+// once per seed. If a run violates a guarantee, it prints the last events and a command
+// that replays the run.
 package main
 
 import (
@@ -20,20 +20,20 @@ import (
 func main() {
 	if err := run(os.Args[1:], os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1) //nolint:forbidigo // a command
+		os.Exit(1) //nolint:forbidigo // main sets the exit status
 	}
 }
 
 func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("simulate", flag.ContinueOnError)
-	mode := flags.String("mode", "safety", "safety (faults all the time) or liveness (faults, then none)")
-	profile := flags.String("profile", "", "faults, churn, majority, backup, calm or rolling; chosen by the seed unless given")
-	grantors := flags.String("grantors", "", "council or store; chosen by the seed unless given")
+	mode := flags.String("mode", "safety", "safety (faults throughout) or liveness (faults, then recovery)")
+	profile := flags.String("profile", "", "faults, churn, majority, backup, calm or rolling (default: chosen by the seed)")
+	grantors := flags.String("grantors", "", "lease mode: council or store (default: chosen by the seed)")
 	seed := flags.Uint64("seed", 1, "the first seed")
-	seeds := flags.Uint64("seeds", 1, "how many seeds, one after another")
-	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "how many runs at a time")
-	rate := flags.Int("rate", 0, "by how many millionths clocks are off; 0 lets the seed choose, within the promise")
-	trace := flags.Bool("trace", false, "show every event")
+	seeds := flags.Uint64("seeds", 1, "number of consecutive seeds")
+	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "number of parallel runs")
+	rate := flags.Int("rate", 0, "maximum clock rate error in parts per million (default: chosen by the seed, within the drift bound)")
+	trace := flags.Bool("trace", false, "print every event")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func run(args []string, out io.Writer) error {
 	return runAll(config, *seed, *seeds, *workers, out)
 }
 
-// runAll runs the seeds and reports what is broken, and how fast it went.
+// runAll runs the seeds and prints any violations and the simulation speed.
 func runAll(config sim.Config, first, seeds uint64, workers int, out io.Writer) error {
 	var next, broken atomic.Uint64
 	var mu sync.Mutex
@@ -71,9 +71,9 @@ func runAll(config sim.Config, first, seeds uint64, workers int, out io.Writer) 
 	}
 	wait.Wait()
 	took := time.Since(begin)
-	fmt.Fprintf(out, "%d seeds, %.0f node-seconds in %v: %.0f a second\n", seeds, nodes, took.Round(time.Millisecond), nodes/took.Seconds())
+	fmt.Fprintf(out, "%d seeds, %.0f node-seconds in %v (%.0f per second)\n", seeds, nodes, took.Round(time.Millisecond), nodes/took.Seconds())
 	if n := broken.Load(); n > 0 {
-		return fmt.Errorf("%d of %d seeds broke a promise", n, seeds)
+		return fmt.Errorf("%d of %d seeds violated a guarantee", n, seeds)
 	}
 	return nil
 }

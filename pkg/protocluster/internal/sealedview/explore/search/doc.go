@@ -1,16 +1,15 @@
-// Package search tries all that a machine can do. It knows nothing of protocols.
+// Package search explores the state space of a transition system. It is independent of
+// any protocol.
 //
-// [Exhaust] visits each state that can be reached once, breadth first, with as
-// many workers as it is given, and says whether one of them is wrong. It knows a
-// state again by a hash of 64 bits (hash compaction; Wolper & Leroy, CAV 1993), so
-// it can take a new state for one that it has seen: over n states with a
-// probability of at most n²/2⁶⁵, which [Collision] computes; another seed is
-// another hash. [Shortest] does the same with one worker, in an order that never
-// varies, and remembers how it came to the first wrong state; no way there is
-// shorter. [Walk] wanders at random.
+// [Exhaust] runs a parallel breadth-first search that visits each reachable state once
+// and reports any violation. It identifies states by a 64-bit hash (hash compaction;
+// Wolper & Leroy, CAV 1993), so a collision can hide a state. Over n states, the
+// probability is at most n²/2⁶⁵, which [Collision] computes. A different seed gives a
+// different hash. [Shortest] is a deterministic, single-threaded search that also returns
+// a shortest path to the first violation. [Walk] takes random walks.
 //
-// Exhaust starts its workers for each depth and waits for them; nothing runs
-// after a call has returned. All calls block until they are done, the context
-// ends or the memory that they were given is full, which [Result] tells apart.
-// Read system.go, then exhaust.go.
+// Exhaust starts workers for each depth and waits for them, so no goroutine outlives a
+// call. Every call blocks until the search finishes, the context is done or the memory
+// limit is reached. [Result] reports whether the search was complete. Read system.go,
+// then exhaust.go.
 package search

@@ -8,10 +8,10 @@ import (
 	"unsafe"
 )
 
-// batch is how many successors a worker gathers before it looks them up.
+// batch is the number of successors that a worker buffers before looking them up.
 const batch = 512
 
-// search is what the workers of Exhaust share.
+// search is the state shared by the workers of Exhaust.
 type search[S comparable, T any] struct {
 	sys     System[S, T]
 	options Options
@@ -28,14 +28,15 @@ type search[S comparable, T any] struct {
 	state S           // guarded by mu
 }
 
-// Exhaust visits all states of sys, unless one is wrong: then those of that
-// depth need not all have been visited.
+// Exhaust visits every reachable state of sys. It stops at the first violation, possibly
+// partway through a depth.
 func Exhaust[S comparable, T any](ctx context.Context, sys System[S, T], options Options) Result[S] {
 	o := options.withDefaults()
-	// Three quarters for the table, the rest for the states of two depths.
+	// Use three quarters of the memory for the hash table, and the rest for two layers of
+	// states.
 	s := &search[S, T]{sys: sys, options: o, visited: newVisited(o.Memory / 4 * 3)}
 	start := time.Now()
-	s.stopped.Store(ctx.Err() != nil) // which AfterFunc says only later
+	s.stopped.Store(ctx.Err() != nil) // AfterFunc would report this only asynchronously
 	stop := context.AfterFunc(ctx, func() { s.stopped.Store(true) })
 	defer stop()
 
@@ -67,7 +68,7 @@ func Exhaust[S comparable, T any](ctx context.Context, sys System[S, T], options
 	return result
 }
 
-// deepen has the workers expand the current layer into the next.
+// deepen expands the current layer into the next, in parallel.
 func (s *search[S, T]) deepen(workers []*worker[S, T]) {
 	n := min(len(workers), len(s.current.chunks))
 	var group sync.WaitGroup
@@ -78,7 +79,7 @@ func (s *search[S, T]) deepen(workers []*worker[S, T]) {
 	group.Wait()
 }
 
-// roomy reports whether another chunk of states would still fit in the memory.
+// roomy reports whether another chunk fits within the memory limit.
 func (s *search[S, T]) roomy() bool {
 	size := int64(unsafe.Sizeof(chunk[S]{}))
 	return s.pool.chunks()*size < s.options.Memory/4
@@ -104,7 +105,7 @@ func newWorker[S comparable, T any](s *search[S, T]) *worker[S, T] {
 	return w
 }
 
-// run takes chunks until there are no more.
+// run expands chunks until none are left.
 func (w *worker[S, T]) run() {
 	for !w.s.stopped.Load() && !w.s.full.Load() {
 		c := w.s.current.take()
@@ -123,7 +124,7 @@ func (w *worker[S, T]) run() {
 	w.hand()
 }
 
-// reach begins with the first state.
+// reach adds the initial state.
 func (w *worker[S, T]) reach(first S) {
 	w.states = append(w.states, first)
 	w.hashes = append(w.hashes, w.s.sys.Hash(&first, w.s.options.Seed))
@@ -131,7 +132,7 @@ func (w *worker[S, T]) reach(first S) {
 	w.hand()
 }
 
-// flush looks up what was gathered and keeps what is new.
+// flush looks up the buffered successors and keeps the new ones.
 func (w *worker[S, T]) flush() {
 	v, p := w.s.visited, w.s.options.Progress
 	if !v.reserve(int64(len(w.hashes) * w.s.options.Workers)) {
@@ -158,7 +159,7 @@ func (w *worker[S, T]) flush() {
 	w.states, w.hashes = w.states[:0], w.hashes[:0]
 }
 
-// keep puts a new state into the next layer.
+// keep checks a new state and adds it to the next layer.
 func (w *worker[S, T]) keep(state *S) {
 	if wrong := w.s.sys.Check(state); wrong != "" {
 		w.s.mu.Lock()

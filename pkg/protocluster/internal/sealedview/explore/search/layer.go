@@ -13,13 +13,13 @@ type chunk[S any] struct {
 	states [chunkSize]S
 }
 
-// layer is the states of one depth.
+// layer holds the states at one depth.
 type layer[S any] struct {
 	chunks []*chunk[S]
 	taken  atomic.Int64
 }
 
-// take returns a chunk that no other worker gets, or nil.
+// take claims and returns the next chunk, or nil if none are left.
 func (l *layer[S]) take() *chunk[S] {
 	i := int(l.taken.Add(1)) - 1
 	if i >= len(l.chunks) {
@@ -38,7 +38,7 @@ func (l *layer[S]) len() int64 {
 	return n
 }
 
-// pool keeps chunks for reuse and counts those that are in use.
+// pool recycles chunks and counts how many have been allocated.
 type pool[S any] struct {
 	mu   sync.Mutex
 	free []*chunk[S] // guarded by mu

@@ -10,10 +10,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/explore/search"
 )
 
-// jugs is the puzzle of measuring with two jugs of 3 and 5 litres. It has 16
-// states; four litres take six steps.
+// jugs is the water jug puzzle with jugs of 3 and 5 liters. It has 16 states, and
+// measuring 4 liters takes six steps.
 type jugs struct {
-	want int  // litres that are wrong; 0 is never
+	want int  // the amount that counts as a violation, or 0 for none
 	same bool // all states have the same hash
 }
 
@@ -48,7 +48,7 @@ func (j jugs) Check(s *litres) string {
 	return ""
 }
 
-// grid has size × size states and one wrong one in the far corner, if any.
+// grid has size × size states, optionally with a violation in the far corner.
 type grid struct {
 	size  int
 	wrong bool
@@ -91,7 +91,7 @@ func TestExhaust_VisitsAllStatesOnce(t *testing.T) {
 		}
 		large := search.Exhaust(t.Context(), grid{size: 400}, search.Options{Workers: workers})
 		if large.States != 400*400 || large.Depth != 2*399 || large.Frontier != 400 || !large.Complete {
-			t.Errorf("grid with %d workers: %+v, want 160000 states to depth 798, 400 of one depth", workers, large)
+			t.Errorf("grid with %d workers: %+v, want 160000 states, depth 798, frontier 400", workers, large)
 		}
 	}
 }
@@ -108,28 +108,28 @@ func TestExhaust_FindsTheWrongState(t *testing.T) {
 func TestExhaust_SaysWhenItIsNotComplete(t *testing.T) {
 	full := search.Exhaust(t.Context(), grid{size: 3000}, search.Options{Workers: 2, Memory: 1 << 20})
 	if full.Complete || full.Wrong != "" || full.States == 0 {
-		t.Errorf("search with 1 MiB: %+v, want an incomplete one", full)
+		t.Errorf("search with 1 MiB: %+v, want incomplete", full)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if got := search.Exhaust(ctx, grid{size: 100}, search.Options{}); got.Complete {
-		t.Errorf("search with a context that has ended: %+v, want an incomplete one", got)
+		t.Errorf("Exhaust with a canceled context: %+v, want incomplete", got)
 	}
 	if got, _ := search.Shortest(ctx, grid{size: 100}, search.Options{}); got.Complete {
-		t.Errorf("Shortest with a context that has ended: %+v, want an incomplete one", got)
+		t.Errorf("Shortest with a canceled context: %+v, want incomplete", got)
 	}
 }
 
-// A hash that is too coarse loses states: what Collision is about.
+// Hash collisions hide states. Collision bounds the probability.
 func TestExhaust_KnowsStatesByTheirHash(t *testing.T) {
 	if got := search.Exhaust(t.Context(), jugs{same: true}, search.Options{}); got.States != 1 {
-		t.Errorf("with one hash for all = %d states, want 1", got.States)
+		t.Errorf("constant hash: %d states, want 1", got.States)
 	}
 	if got := search.Collision(1 << 30); got != 1.0/32 {
 		t.Errorf("Collision(2³⁰) = %v, want 1/32", got)
 	}
 	if got := search.Exhaust(t.Context(), jugs{}, search.Options{Seed: 99}); got.States != 16 {
-		t.Errorf("with another seed = %d states, want 16", got.States)
+		t.Errorf("different seed: %d states, want 16", got.States)
 	}
 }
 
@@ -137,25 +137,25 @@ func TestShortest_ReturnsTheSteps(t *testing.T) {
 	got, steps := search.Shortest(t.Context(), jugs{want: 4}, search.Options{})
 	want := []string{"fill 5", "pour 5", "empty 3", "pour 5", "fill 5", "pour 5"}
 	if got.Wrong != "4 litres" || !slices.Equal(steps, want) || got.Depth != len(want) {
-		t.Errorf("four litres: %q by %q at depth %d, want %q", got.Wrong, steps, got.Depth, want)
+		t.Errorf("four liters: %q via %q at depth %d, want %q", got.Wrong, steps, got.Depth, want)
 	}
 	got, steps = search.Shortest(t.Context(), jugs{}, search.Options{})
 	if !got.Complete || got.States != 16 || len(steps) != 0 {
-		t.Errorf("no wrong state: %+v by %q, want 16 states and no steps", got, steps)
+		t.Errorf("no violation: %+v via %q, want 16 states and no steps", got, steps)
 	}
 	corner, way := search.Shortest(t.Context(), grid{size: 50, wrong: true}, search.Options{})
 	if corner.Wrong != "corner" || len(way) != 98 {
-		t.Errorf("corner of the grid: %q by %d steps, want 98", corner.Wrong, len(way))
+		t.Errorf("grid: %q in %d steps, want the corner in 98", corner.Wrong, len(way))
 	}
 }
 
 func TestShortest_FindsAWrongInitialState(t *testing.T) {
 	got, steps := search.Shortest(t.Context(), grid{size: 1, wrong: true}, search.Options{})
 	if got.Wrong != "corner" || len(steps) != 0 {
-		t.Errorf("grid of one state: %q by %d steps, want the corner by none", got.Wrong, len(steps))
+		t.Errorf("1×1 grid: %q in %d steps, want the corner in 0", got.Wrong, len(steps))
 	}
 	if got := search.Exhaust(t.Context(), grid{size: 1, wrong: true}, search.Options{}); got.Wrong != "corner" {
-		t.Errorf("Exhaust of a grid of one state: %+v, want the corner", got)
+		t.Errorf("Exhaust of a 1×1 grid: %+v, want the corner", got)
 	}
 }
 
@@ -164,7 +164,7 @@ func TestWalk_FindsTheWrongStateAndTheStepsToIt(t *testing.T) {
 	defer cancel()
 	got, steps := search.Walk(ctx, grid{size: 4, wrong: true}, 20, search.Options{Seed: 3})
 	if got.Wrong != "corner" || len(steps) != 6 {
-		t.Errorf("Walk: %+v by %q, want the corner by 6 steps", got, steps)
+		t.Errorf("Walk: %+v via %q, want the corner in 6 steps", got, steps)
 	}
 	again, same := search.Walk(ctx, grid{size: 4, wrong: true}, 20, search.Options{Seed: 3})
 	if again.Transitions != got.Transitions || !slices.Equal(same, steps) {

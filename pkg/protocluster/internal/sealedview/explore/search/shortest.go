@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// link is how a state was reached for the first time.
+// link records how a state was first reached.
 type link[T any] struct {
-	from int32 // the index of the state before; -1 for the first
+	from int32 // index of the predecessor, or -1 for the initial state
 	step T
 }
 
-// Shortest visits the states of sys breadth first, in an order that never
-// varies, until one is wrong, and returns the steps to it: there is no shorter
-// way. Without a wrong state it returns no steps.
+// Shortest runs a deterministic breadth-first search of sys, and returns a shortest path
+// to the first violation. If there is no violation, it returns no steps.
 func Shortest[S comparable, T any](ctx context.Context, sys System[S, T], options Options) (Result[S], []T) {
 	o := options.withDefaults()
 	start := time.Now()
@@ -76,7 +75,7 @@ func Shortest[S comparable, T any](ctx context.Context, sys System[S, T], option
 	return result, steps
 }
 
-// pathTo is the steps that lead to a state, which is not one if it is negative.
+// pathTo returns the steps that lead to a state, or nil if the index is negative.
 func pathTo[T any](links []link[T], state int32) []T {
 	var steps []T
 	for i := state; i > 0; i = links[i].from {

@@ -6,27 +6,27 @@ import (
 	"time"
 )
 
-// System is a machine with states S that takes steps T.
+// System is a transition system with states of type S and steps of type T.
 type System[S comparable, T any] interface {
-	// Initial is the state to start in.
+	// Initial returns the initial state.
 	Initial() S
-	// Expander returns a function that passes each successor of a state,
-	// and the step to it, to visit, which does not keep it. Each worker has
-	// its own.
+	// Expander returns a function that calls visit with each successor of a state and the
+	// step that leads to it. visit does not retain the state. Each worker has its own
+	// expander.
 	Expander(visit func(T, *S)) func(*S)
-	// Hash mixes the whole state with a seed.
+	// Hash returns a seeded hash of the whole state.
 	Hash(s *S, seed uint64) uint64
-	// Check says what is wrong with a state, or "". Workers call it
-	// concurrently, once for each state.
+	// Check describes the invariant that a state violates, or returns "". It is called
+	// concurrently, once per state.
 	Check(s *S) string
 }
 
-// Options bound a search. The zero value means one worker and 1 GiB.
+// Options configures a search. The zero value means one worker and 1 GiB of memory.
 type Options struct {
 	Workers  int
-	Memory   int64 // bytes; a search that needs more ends incomplete
+	Memory   int64 // limit in bytes; a search that reaches it is incomplete
 	Seed     uint64
-	Progress *Progress // if not nil, is kept up to date
+	Progress *Progress // updated during the search, if non-nil
 }
 
 func (o Options) withDefaults() Options {
@@ -40,28 +40,28 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Progress is how far a search is. It may be read while the search goes on.
+// Progress holds counters that may be read while a search is running.
 type Progress struct {
-	States      atomic.Int64 // different ones
+	States      atomic.Int64 // distinct states
 	Transitions atomic.Int64 // steps tried
-	Frontier    atomic.Int64 // states of this depth
+	Frontier    atomic.Int64 // states at the current depth
 	Depth       atomic.Int64
 }
 
-// Result is what a search has found.
+// Result is the outcome of a search.
 type Result[S comparable] struct {
 	States      int64
 	Transitions int64
-	Depth       int   // of the state that is farthest away, or of the wrong one
-	Frontier    int64 // the most states of one depth
+	Depth       int   // the maximum depth, or the depth of the violation
+	Frontier    int64 // size of the largest layer
 	Elapsed     time.Duration
-	Wrong       string // what is wrong with State; "" if nothing was found
+	Wrong       string // the violation in State, or "" if none was found
 	State       S
 	Complete    bool // all states were visited
 }
 
-// Rate is how many new states were found in a second.
+// Rate returns the number of new states found per second.
 func (r Result[S]) Rate() float64 { return float64(r.States) / max(r.Elapsed.Seconds(), 1e-9) }
 
-// Collision bounds the probability that any of n states was taken for another.
+// Collision returns an upper bound on the probability of a hash collision among n states.
 func Collision(n int64) float64 { return math.Ldexp(float64(n)*float64(n), -65) }

@@ -5,29 +5,28 @@ import (
 	"sync/atomic"
 )
 
-// visited is a set of hashes: a table with open addressing that any number of
-// workers add to without locks. Whoever adds holds mu for reading; to grow takes
-// it for writing.
+// visited is a concurrent set of hashes, implemented with open addressing and
+// compare-and-swap. Workers hold mu for reading while they add, and for writing to grow
+// the table.
 type visited struct {
 	mu    sync.RWMutex
-	slots []uint64 // 0 is free
+	slots []uint64 // 0 marks a free slot
 	count atomic.Int64
-	most  int64 // slots
+	most  int64 // maximum number of slots
 }
 
-// newVisited returns a set whose table has at most that many bytes, also while
-// it grows.
+// newVisited returns a set that uses at most memory bytes, even while it grows.
 func newVisited(memory int64) *visited {
 	return &visited{slots: make([]uint64, 1<<12), most: max(memory/8, 1<<12)}
 }
 
-// touch loads the slot of a hash into the cache. A worker touches many before it
-// adds them, so that it waits for memory once and not each time.
+// touch prefetches the slot for h. A worker touches a batch of slots before adding them,
+// so that the cache misses overlap.
 func (v *visited) touch(h uint64) uint64 {
 	return atomic.LoadUint64(&v.slots[h&uint64(len(v.slots)-1)])
 }
 
-// add reports whether h was not in the set.
+// add inserts h and reports whether it was new.
 func (v *visited) add(h uint64) bool {
 	if h == 0 {
 		h = 1
@@ -39,7 +38,7 @@ func (v *visited) add(h uint64) bool {
 		if old == 0 && atomic.CompareAndSwapUint64(slot, 0, h) {
 			return true
 		}
-		if old == 0 { // another worker was faster; with the same hash, perhaps
+		if old == 0 { // another worker took the slot, possibly for the same hash
 			old = atomic.LoadUint64(slot)
 		}
 		if old == h {
@@ -48,8 +47,8 @@ func (v *visited) add(h uint64) bool {
 	}
 }
 
-// reserve makes room for n more and reports whether there was memory for it. No
-// worker may be adding.
+// reserve makes room for n more hashes and reports whether the memory limit allowed it.
+// The caller must not hold mu.
 func (v *visited) reserve(n int64) bool {
 	v.mu.RLock()
 	tight := v.tight(n)
@@ -60,7 +59,7 @@ func (v *visited) reserve(n int64) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for v.tight(n) {
-		if int64(len(v.slots))*3 > v.most { // the old table and one of twice its size
+		if int64(len(v.slots))*3 > v.most { // growing needs the old table plus one twice its size
 			return false
 		}
 		v.grow()
@@ -68,7 +67,7 @@ func (v *visited) reserve(n int64) bool {
 	return true
 }
 
-// tight reports whether n more would fill more than three quarters.
+// tight reports whether n more hashes would make the table more than three-quarters full.
 func (v *visited) tight(n int64) bool {
 	return (v.count.Load()+n)*4 > int64(len(v.slots))*3
 }

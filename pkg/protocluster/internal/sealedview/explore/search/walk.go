@@ -6,17 +6,16 @@ import (
 	"time"
 )
 
-// Classes may be implemented by a System to have Walk first choose among the
-// classes of the steps that are possible, and then among the steps of one, so
-// that rare steps are not drowned.
+// Classes is an optional interface for a System. If it is implemented, Walk first picks a
+// class of enabled steps and then a step within it, so that common steps do not crowd out
+// rare ones.
 type Classes[T any] interface {
 	Class(T) int
 }
 
-// Walk takes random steps, depth of them from the initial state and then again,
-// until the context ends or a state is wrong, and returns the steps to that. It
-// visits states more than once and never knows that it has seen all. The same
-// seed takes the same steps.
+// Walk repeatedly takes up to depth random steps from the initial state, until ctx is
+// done or it finds a violation. It returns the path to the violation. A walk may revisit
+// states and is never complete. It is deterministic for a given seed.
 func Walk[S comparable, T any](ctx context.Context, sys System[S, T], depth int, options Options) (Result[S], []T) {
 	o := options.withDefaults()
 	start := time.Now()
@@ -62,7 +61,7 @@ type walker[S comparable, T any] struct {
 	next   []move[S, T]
 }
 
-// move chooses one of the steps from s, if there are any.
+// move picks a random step from s, if there is one.
 func (w *walker[S, T]) move(s *S) (move[S, T], bool) {
 	w.next = w.next[:0]
 	w.expand(s)
@@ -95,7 +94,7 @@ func (w *walker[S, T]) move(s *S) (move[S, T], bool) {
 	return w.next[0], true
 }
 
-// nth is the nth step of a class.
+// nth returns the nth step in a class.
 func (w *walker[S, T]) nth(classes Classes[T], class, n int) move[S, T] {
 	for _, m := range w.next {
 		if classes.Class(m.step)&63 != class {
