@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: hellopb/hello.proto
 
-// The messages of the chapters' hello actor.
+// Messages for the hello actor used in the workshop chapters.
 
 package hellopb
 

@@ -4,9 +4,9 @@
 // 	protoc        (unknown)
 // source: seatpb/seat.proto
 
-// What the members of a cluster tell each other about their leases and views.
-// All of it may be lost, delayed, repeated or reordered; package sealedview says
-// what it means.
+// The membership service, which carries lease and view messages between members.
+// Any message may be lost, delayed, duplicated or reordered. Package sealedview
+// defines their meaning. The name "seat" is kept for wire compatibility.
 
 package seatpb
 
@@ -71,7 +71,7 @@ func (x *Ending) GetSecret() string {
 
 type Buried struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How many members of the view that process was, as far as the receiver knows.
+	// The number of members of the receiver's view that ran in the process.
 	Members       uint32 `protobuf:"varint,1,opt,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -116,12 +116,12 @@ func (x *Buried) GetMembers() uint32 {
 
 type Frame struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The id of the member that it is for. Another one can be at its address, as
-	// after a restart, and must not take it for its own.
+	// The recipient's member ID. After a restart, a different member can be at the
+	// same address, and must ignore the frame.
 	To string `protobuf:"bytes,11,opt,name=to,proto3" json:"to,omitempty"`
-	// In what goes back, how many frames of the stream have arrived. A frame that
-	// says nothing else is a receipt. A connection that carries frames, and nothing
-	// back that says so, is broken.
+	// From the callee, the number of frames received on this stream. A frame with no
+	// content is a standalone acknowledgment. The caller treats the connection as
+	// broken if its frames are not acknowledged.
 	Arrived uint64 `protobuf:"varint,12,opt,name=arrived,proto3" json:"arrived,omitempty"`
 	// Types that are valid to be assigned to Content:
 	//
@@ -286,7 +286,7 @@ type isFrame_Content interface {
 }
 
 type Frame_Hello struct {
-	Hello *Hello `protobuf:"bytes,1,opt,name=hello,proto3,oneof"` // who speaks from here on; the address stays the same
+	Hello *Hello `protobuf:"bytes,1,opt,name=hello,proto3,oneof"` // identifies the sender of later frames; the address cannot change
 }
 
 type Frame_Renew struct {
@@ -348,9 +348,9 @@ func (*Frame_Answer) isFrame_Content() {}
 type Hello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // its name
-	Member        string                 `protobuf:"bytes,3,opt,name=member,proto3" json:"member,omitempty"`   // the sender's id
-	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"` // where the sender can be dialled
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // the cluster's name
+	Member        string                 `protobuf:"bytes,3,opt,name=member,proto3" json:"member,omitempty"`   // the sender's member ID
+	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"` // the sender's advertised address
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,8 +470,8 @@ type Renew struct {
 	View          *Stamp                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Serves        bool                   `protobuf:"varint,3,opt,name=serves,proto3" json:"serves,omitempty"`
-	Idle          bool                   `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`     // no answer is needed
-	Spares        bool                   `protobuf:"varint,5,opt,name=spares,proto3" json:"spares,omitempty"` // the sender takes a Grant with leased for a Renew of the grantor
+	Idle          bool                   `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`     // no reply is needed
+	Spares        bool                   `protobuf:"varint,5,opt,name=spares,proto3" json:"spares,omitempty"` // the sender accepts a Grant with leased set as a heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -547,8 +547,8 @@ type Grant struct {
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Granted       bool                   `protobuf:"varint,3,opt,name=granted,proto3" json:"granted,omitempty"`
 	Sealed        bool                   `protobuf:"varint,4,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	StoreAge      int64                  `protobuf:"zigzag64,5,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // nanoseconds; negative: no evidence
-	Leased        bool                   `protobuf:"varint,6,opt,name=leased,proto3" json:"leased,omitempty"`                       // the grantor has a lease, and knows of nothing that the store lost
+	StoreAge      int64                  `protobuf:"zigzag64,5,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // age of the view confirmation in nanoseconds; negative if none
+	Leased        bool                   `protobuf:"varint,6,opt,name=leased,proto3" json:"leased,omitempty"`                       // the voter has a lease and knows of no lost store writes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -747,7 +747,7 @@ func (x *Excluded) GetRemaining() int64 {
 
 type Push struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Record        []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"` // a view, as the store holds it
+	Record        []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"` // a view in its stored form
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -793,8 +793,8 @@ type Barrier struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	View  *Stamp                 `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
 	All   bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`
-	// Whose barriers the sender hands on: member i of the view by bit i%8 of byte
-	// i/8. Without it, it is the sender's own.
+	// For a relayed barrier, a bitmap of the members that it covers: member i of
+	// the view is bit i%8 of byte i/8. Empty for the sender's own barrier.
 	Of            []byte `protobuf:"bytes,3,opt,name=of,proto3" json:"of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

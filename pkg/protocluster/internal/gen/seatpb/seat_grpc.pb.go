@@ -4,9 +4,9 @@
 // - protoc             (unknown)
 // source: seatpb/seat.proto
 
-// What the members of a cluster tell each other about their leases and views.
-// All of it may be lost, delayed, repeated or reordered; package sealedview says
-// what it means.
+// The membership service, which carries lease and view messages between members.
+// Any message may be lost, delayed, duplicated or reordered. Package sealedview
+// defines their meaning. The name "seat" is kept for wire compatibility.
 
 package seatpb
 
@@ -31,12 +31,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 type SeatClient interface {
-	// Tell carries messages both ways. The first frame of the node that opens the
-	// stream is Hello, and so is the first of the other that is not a receipt. A
-	// stream that is refused ends with a status that says why.
+	// Tell carries messages in both directions. The caller's first frame must be a
+	// Hello, and so must the callee's first frame that has content. A rejected
+	// stream ends with a status that gives the reason.
 	Tell(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Frame, Frame], error)
-	// Ended says that a process has ended. Its parent says so, which alone knows the
-	// secret that the view has the digest of. Older members do not know this call.
+	// Ended reports that a member's process has exited. The caller is its parent
+	// process, which authenticates with the secret whose digest is in the view.
+	// Older members do not implement this method.
 	Ended(ctx context.Context, in *Ending, opts ...grpc.CallOption) (*Buried, error)
 }
 
@@ -75,12 +76,13 @@ func (c *seatClient) Ended(ctx context.Context, in *Ending, opts ...grpc.CallOpt
 // All implementations must embed UnimplementedSeatServer
 // for forward compatibility.
 type SeatServer interface {
-	// Tell carries messages both ways. The first frame of the node that opens the
-	// stream is Hello, and so is the first of the other that is not a receipt. A
-	// stream that is refused ends with a status that says why.
+	// Tell carries messages in both directions. The caller's first frame must be a
+	// Hello, and so must the callee's first frame that has content. A rejected
+	// stream ends with a status that gives the reason.
 	Tell(grpc.BidiStreamingServer[Frame, Frame]) error
-	// Ended says that a process has ended. Its parent says so, which alone knows the
-	// secret that the view has the digest of. Older members do not know this call.
+	// Ended reports that a member's process has exited. The caller is its parent
+	// process, which authenticates with the secret whose digest is in the view.
+	// Older members do not implement this method.
 	Ended(context.Context, *Ending) (*Buried, error)
 	mustEmbedUnimplementedSeatServer()
 }

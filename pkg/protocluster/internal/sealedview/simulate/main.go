@@ -32,7 +32,7 @@ func run(args []string, out io.Writer) error {
 	seed := flags.Uint64("seed", 1, "the first seed")
 	seeds := flags.Uint64("seeds", 1, "number of consecutive seeds")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "number of parallel runs")
-	rate := flags.Int("rate", 0, "maximum clock rate error in parts per million (default: chosen by the seed, within the drift bound)")
+	rate := flags.Int("rate", 0, "maximum clock rate error in ppm (default: chosen by the seed, within the drift bound)")
 	trace := flags.Bool("trace", false, "print every event")
 	if err := flags.Parse(args); err != nil {
 		return err
