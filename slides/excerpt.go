@@ -19,10 +19,12 @@ import (
 
 // These limits keep code legible from the back of a room.
 const (
-	maxRows     = 17 // after wrapping
-	maxColumns  = 94 // longer lines wrap
-	sideColumns = 68 // an excerpt up to this wide leaves room for text beside it
-	indent      = "   "
+	maxRows      = 17 // after wrapping
+	maxColumns   = 94 // longer lines wrap
+	shortLines   = 8  // an excerpt up to this long has room to wrap sooner, in larger type
+	shortColumns = 68
+	sideColumns  = 60 // a longer excerpt up to this wide leaves room for text beside it
+	indent       = "   "
 )
 
 var (
@@ -49,18 +51,22 @@ func newExcerpt(code present.Code) excerpt {
 	}
 	text := strings.Trim(markerLine.ReplaceAllString(string(code.Raw), ""), "\n")
 	margin := text[:len(text)-len(strings.TrimLeft(text, "\t"))]
+	limit := maxColumns
+	if strings.Count(text, "\n") < shortLines {
+		limit = shortColumns
+	}
 	for line := range strings.Lines(text) {
 		line = strings.ReplaceAll(strings.TrimPrefix(strings.TrimRight(line, "\n"), margin), "\t", indent)
 		width := utf8.RuneCountInString(line)
 		e.lines = append(e.lines, line)
-		e.Rows += 1 + (width-1)/maxColumns
-		e.Columns = max(e.Columns, min(width, maxColumns))
+		e.Rows += 1 + (width-1)/limit
+		e.Columns = max(e.Columns, min(width, limit))
 	}
 	return e
 }
 
 // Narrow reports whether there is room for text beside e.
-func (e excerpt) Narrow() bool { return e.Columns <= sideColumns && e.Rows > maxRows/2 }
+func (e excerpt) Narrow() bool { return e.Columns <= sideColumns && len(e.lines) > shortLines }
 
 // HTML returns e with syntax highlighting.
 func (e excerpt) HTML() (template.HTML, error) {
