@@ -40,7 +40,7 @@ func Run(config *Config) {
 		return
 	}
 	config = config.complete()
-	status, err := watchOver(config)
+	status, err := supervise(config)
 	if err != nil {
 		config.Logger.Warn("parent: running without a parent process; if this process exits, the other members will "+
 			"wait for its lease to expire", "error", err)
@@ -49,9 +49,9 @@ func Run(config *Config) {
 	os.Exit(status) //nolint:forbidigo // the parent must not go on to run the program
 }
 
-// watchOver starts the child, waits for it to exit, notifies the other members and
+// supervise starts the child, waits for it to exit, notifies the other members and
 // returns the child's status.
-func watchOver(config *Config) (status int, err error) {
+func supervise(config *Config) (status int, err error) {
 	child, err := family.NewChild()
 	if err != nil {
 		return 0, err
@@ -85,7 +85,7 @@ func watchOver(config *Config) (status int, err error) {
 	child.Ended()
 	<-followed
 	status = statusOf(ended)
-	config.tell(child, process.Pid, reason(ended))
+	config.notify(child, process.Pid, reason(ended))
 	return status, nil
 }
 

@@ -77,12 +77,12 @@ func perform(act string, link *family.Link) {
 		link.Tell("two", nil)
 		up()
 	case "leave children":
-		heir := exec.Command("sleep", "60") // inherits the link without being aware of it
-		heir.ExtraFiles = []*os.File{os.NewFile(3, "link")}
-		if err := heir.Start(); err != nil {
+		grandchild := exec.Command("sleep", "60") // inherits the link without being aware of it
+		grandchild.ExtraFiles = []*os.File{os.NewFile(3, "link")}
+		if err := grandchild.Start(); err != nil {
 			panic(err)
 		}
-		fmt.Println(os.Getpid(), link.Digest(), heir.Process.Pid)
+		fmt.Println(os.Getpid(), link.Digest(), grandchild.Process.Pid)
 		os.Exit(0)
 	case "start another":
 		next := exec.Command(os.Args[0])
@@ -177,7 +177,7 @@ func (p *program) status(t *testing.T) int {
 	return 0
 }
 
-func TestRun_TellsHowTheChildHasEnded(t *testing.T) {
+func TestRun_ReportsChildExit(t *testing.T) {
 	for _, row := range []struct {
 		act    string
 		signal syscall.Signal // sent to the child
@@ -203,7 +203,7 @@ func TestRun_TellsHowTheChildHasEnded(t *testing.T) {
 }
 
 // The parent notifies the members and exits even if its log output is blocked.
-func TestRun_NobodyReadsTheLog(t *testing.T) {
+func TestRun_BlockedLog(t *testing.T) {
 	unread, log, err := os.Pipe()
 	require.NoError(t, err)
 	defer unread.Close()
@@ -227,7 +227,7 @@ func TestRun_NobodyReadsTheLog(t *testing.T) {
 }
 
 // A member that uses TLS rejects a parent without a certificate.
-func TestRun_TellsWithTheClustersCertificate(t *testing.T) {
+func TestRun_ReportsOverTLS(t *testing.T) {
 	folder := t.TempDir()
 	issue(t, folder)
 	secure, err := certificate(folder)
@@ -244,19 +244,19 @@ func TestRun_TellsWithTheClustersCertificate(t *testing.T) {
 }
 
 // An older member does not implement the exit report, which must not affect the parent.
-func TestRun_ToldToAnOlderVersionItIsAsWithout(t *testing.T) {
+func TestRun_ToleratesOlderMembers(t *testing.T) {
 	old := &other{address: serve(t, seatpb.UnimplementedSeatServer{})}
 	assert.Equal(t, 7, start(t, old, "exit").status(t))
 }
 
-func TestRun_TellsNothingOfWhoHasLeft(t *testing.T) {
+func TestRun_NoReportAfterGracefulLeave(t *testing.T) {
 	o := listen(t)
 	assert.Zero(t, start(t, o, "leave").status(t))
 	assert.Empty(t, o.ended)
 }
 
 // A stopped process is not reported as exited.
-func TestRun_TellsNothingOfWhoStandsStill(t *testing.T) {
+func TestRun_NoReportForStoppedChild(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "wait")
 	require.NoError(t, syscall.Kill(p.child, syscall.SIGSTOP))
@@ -270,7 +270,7 @@ func TestRun_TellsNothingOfWhoStandsStill(t *testing.T) {
 	assert.Equal(t, 137, p.status(t))
 }
 
-func TestRun_HandsSignalsOn(t *testing.T) {
+func TestRun_ForwardsSignals(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "wait")
 	for _, s := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGTERM} {
@@ -282,7 +282,7 @@ func TestRun_HandsSignalsOn(t *testing.T) {
 }
 
 // Killing the parent kills the child, and no exit is reported.
-func TestRun_TheChildEndsWithItsParent(t *testing.T) {
+func TestRun_ChildExitsWithParent(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "wait")
 	require.NoError(t, p.cmd.Process.Kill())
@@ -292,18 +292,18 @@ func TestRun_TheChildEndsWithItsParent(t *testing.T) {
 }
 
 // The child's own children may outlive it and keep inherited descriptors open.
-func TestRun_DoesNotWaitForTheChildrenOfTheChild(t *testing.T) {
+func TestRun_DoesNotWaitForGrandchildren(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "leave children")
-	heir, err := strconv.Atoi(p.rest[0])
+	grandchild, err := strconv.Atoi(p.rest[0])
 	require.NoError(t, err)
-	defer func() { assert.NoError(t, syscall.Kill(heir, syscall.SIGKILL)) }()
+	defer func() { assert.NoError(t, syscall.Kill(grandchild, syscall.SIGKILL)) }()
 	assert.Equal(t, p.digest, <-o.ended)
 	assert.Zero(t, p.status(t))
 }
 
 // A child may start another program that also uses a parent.
-func TestRun_InAProgramThatAChildHasStarted(t *testing.T) {
+func TestRun_Nested(t *testing.T) {
 	o := listen(t)
 	p := start(t, o, "start another")
 	assert.Equal(t, p.digest, <-o.ended, "the nested program should exit first")

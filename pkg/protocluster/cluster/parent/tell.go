@@ -28,9 +28,9 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// patience is the timeout for notifying the members. A later report is useless, because
+// notifyTimeout is the timeout for notifying the members. A later report is useless, because
 // the lease will have expired.
-const patience = time.Second
+const notifyTimeout = time.Second
 
 // complete returns a copy of c with defaults filled in.
 func (c *Config) complete() *Config {
@@ -42,20 +42,20 @@ func (c *Config) complete() *Config {
 	return &d
 }
 
-// tell concurrently notifies the monitors that the child has exited.
-func (c *Config) tell(child *family.Child, pid int, reason string) {
+// notify concurrently notifies the monitors that the child has exited.
+func (c *Config) notify(child *family.Child, pid int, reason string) {
 	others := child.Others()
 	if len(others) == 0 {
 		return // the child left the cluster or never joined
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience) //nolint:forbidigo // Run has no context to inherit
+	ctx, cancel := context.WithTimeout(context.Background(), notifyTimeout) //nolint:forbidigo // Run has no context to inherit
 	defer cancel()
 	var telling sync.WaitGroup
 	var known atomic.Int64
 	var failure atomic.Pointer[error]
 	for _, address := range others {
 		telling.Go(func() {
-			switch members, err := c.tellOne(ctx, address, child.Secret()); {
+			switch members, err := c.notifyOne(ctx, address, child.Secret()); {
 			case err != nil:
 				failure.Store(&err)
 			case members > 0:
@@ -71,9 +71,9 @@ func (c *Config) tell(child *family.Child, pid int, reason string) {
 	c.Logger.Warn("parent: member process exited", about...)
 }
 
-// tellOne notifies the member at address, and returns how many members of its view ran in
+// notifyOne notifies the member at address, and returns how many members of its view ran in
 // the child.
-func (c *Config) tellOne(ctx context.Context, address, secret string) (members uint32, err error) {
+func (c *Config) notifyOne(ctx context.Context, address, secret string) (members uint32, err error) {
 	secure := insecure.NewCredentials()
 	if c.TLS != nil {
 		config := c.TLS.Clone()

@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/daemon"
 )
 
-func TestDaemon_IsKilledAndStartedAgain(t *testing.T) {
+func TestDaemon_KillAndRestart(t *testing.T) {
 	t.Setenv("SECRET", "x")
 	log := filepath.Join(t.TempDir(), "log")
 	d := daemon.New(t, log, "/bin/sh", "-c", `echo "ready $SECRET"; exec sleep 60`)
@@ -33,7 +33,7 @@ func TestDaemon_IsKilledAndStartedAgain(t *testing.T) {
 	}
 }
 
-func TestFind_TakesWhatIsSetFirst(t *testing.T) {
+func TestFind_PrefersEnvironmentVariable(t *testing.T) {
 	t.Setenv("KUBE_APISERVER_BIN", "/x/y")
 	assert.Equal(t, "/x/y", daemon.Find(t, "kube-apiserver"))
 	dir := t.TempDir()

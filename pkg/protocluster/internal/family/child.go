@@ -31,7 +31,7 @@ func (c *Child) Secret() string { return c.secret }
 func (c *Child) Follow() {
 	for lines := bufio.NewReader(c.mine); ; {
 		line, err := lines.ReadBytes('\n')
-		var n news
+		var n update
 		if json.Unmarshal(line, &n) == nil {
 			if c.others[n.Node] = n.Others; len(n.Others) == 0 {
 				delete(c.others, n.Node)

@@ -17,8 +17,8 @@ const (
 	adopted = "PROTOCLUSTER_LINK"   // holds the child's PID; set by Adopt
 )
 
-// patience limits how long an unresponsive parent can block its child.
-const patience = 100 * time.Millisecond
+// writeTimeout limits how long an unresponsive parent can block its child.
+const writeTimeout = 100 * time.Millisecond
 
 // Link is a process's connection to its parent. A nil *Link means that there is no
 // parent.
@@ -27,8 +27,8 @@ type Link struct {
 	digest string
 }
 
-// news is an update from the child, sent as one line of JSON.
-type news struct {
+// update is an update from the child, sent as one line of JSON.
+type update struct {
 	Node   string   `json:"node"`             // a process may run several nodes
 	Others []string `json:"others,omitempty"` // addresses to notify
 }
@@ -86,8 +86,8 @@ func (l *Link) Tell(node string, others []string) {
 	if l == nil {
 		return
 	}
-	line, err := json.Marshal(news{node, others})
-	if err == nil && l.file.SetWriteDeadline(time.Now().Add(patience)) == nil {
+	line, err := json.Marshal(update{node, others})
+	if err == nil && l.file.SetWriteDeadline(time.Now().Add(writeTimeout)) == nil {
 		// The leading newline terminates any earlier truncated line, from this or another
 		// handle. If the write fails, the members fall back to waiting for the lease.
 		_, _ = fmt.Fprintf(l.file, "\n%s\n", line)

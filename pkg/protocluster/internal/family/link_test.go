@@ -22,7 +22,7 @@ func begin(t *testing.T) *Child {
 	return c
 }
 
-func TestLink_TheParentHearsWhoTheOthersAre(t *testing.T) {
+func TestLink_DeliversAddresses(t *testing.T) {
 	c := begin(t)
 	assert.Nil(t, Find(), "Find before Adopt")
 	first := Adopt()
@@ -45,7 +45,7 @@ func TestLink_TheParentHearsWhoTheOthersAre(t *testing.T) {
 
 // A line that is truncated because the parent was slow to read does not affect later
 // lines.
-func TestLink_TheParentHearsWhatComesAfterACutLine(t *testing.T) {
+func TestLink_RecoversFromTruncatedLine(t *testing.T) {
 	c := begin(t)
 	l := Adopt()
 	require.NotNil(t, l)
@@ -64,7 +64,7 @@ func TestLink_TheParentHearsWhatComesAfterACutLine(t *testing.T) {
 	assert.Contains(t, c.Others(), "a:1")
 }
 
-func TestLink_NoneIsFoundWhereThereIsNone(t *testing.T) {
+func TestLink_FindWithoutParent(t *testing.T) {
 	own := os.Getpid()
 	file, err := os.Open(os.DevNull)
 	require.NoError(t, err)

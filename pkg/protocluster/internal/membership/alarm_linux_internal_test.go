@@ -19,18 +19,18 @@ func TestAlarm(t *testing.T) {
 		}
 		close(rings)
 	}()
-	began := time.Now()
+	startTime := time.Now()
 	for _, after := range []time.Duration{time.Millisecond, time.Hour, 30 * time.Millisecond} {
 		if !a.set(after) {
 			t.Fatalf("set(%v) failed", after)
 		}
 		if after == time.Millisecond {
 			<-rings
-			began = time.Now()
+			startTime = time.Now()
 		}
 	}
-	if <-rings; time.Since(began) < 30*time.Millisecond {
-		t.Errorf("alarm fired after %v, want 30ms", time.Since(began))
+	if <-rings; time.Since(startTime) < 30*time.Millisecond {
+		t.Errorf("alarm fired after %v, want 30ms", time.Since(startTime))
 	}
 	a.close()
 	if _, more := <-rings; more {

@@ -98,7 +98,7 @@ func (c *chaos) recover() {
 		c.Resume(name)
 		alive = append(alive, c.nodes[name])
 	}
-	took := c.together(3*time.Minute, alive...)
+	took := c.converge(3*time.Minute, alive...)
 	evictions, violations := uint64(0), uint64(0)
 	for _, n := range c.world.nodes {
 		evictions, violations = evictions+n.Stats().Evictions, violations+n.Stats().Violations

@@ -19,7 +19,7 @@ type Clock interface {
 // machine is the system Clock.
 type machine struct {
 	start time.Time
-	sleep glimpse
+	sleep suspendCache
 }
 
 func newMachine() *machine { return &machine{start: time.Now()} }
@@ -32,20 +32,20 @@ func (c *machine) Asleep() time.Duration {
 	return c.sleep.asleep(at, time.Duration(now.UnixNano())-at, asleep)
 }
 
-// glimpse caches the total suspended time, because querying it is much slower than
+// suspendCache caches the total suspended time, because querying it is much slower than
 // reading the clock. A suspension changes the offset between the wall clock and the
 // monotonic clock, which invalidates the cache. Setting the wall clock could mask that
-// change, so entries also expire after glance.
-type glimpse struct{ last atomic.Pointer[glimpsed] }
+// change, so entries also expire after suspendCheckInterval.
+type suspendCache struct{ last atomic.Pointer[suspendSample] }
 
-type glimpsed struct{ at, ahead, asleep time.Duration }
+type suspendSample struct{ at, ahead, asleep time.Duration }
 
 // asleep returns the result of look, or the cached result if it is still valid. at is the
 // monotonic time, and ahead is the wall clock's offset from it.
-func (g *glimpse) asleep(at, ahead time.Duration, look func() time.Duration) time.Duration {
+func (g *suspendCache) asleep(at, ahead time.Duration, look func() time.Duration) time.Duration {
 	last := g.last.Load()
-	if last == nil || at-last.at >= glance || (ahead-last.ahead).Abs() >= glance {
-		last = &glimpsed{at, ahead, look()} // call look last, so that it includes any suspension up to now
+	if last == nil || at-last.at >= suspendCheckInterval || (ahead-last.ahead).Abs() >= suspendCheckInterval {
+		last = &suspendSample{at, ahead, look()} // call look last, so that it includes any suspension up to now
 		g.last.Store(last)
 	}
 	return last.asleep

@@ -3,6 +3,6 @@ package membership
 import "golang.org/x/sys/unix"
 
 const (
-	goesOn      = unix.CLOCK_MONOTONIC
-	standsStill = unix.CLOCK_UPTIME_RAW
+	clockWithSuspend    = unix.CLOCK_MONOTONIC
+	clockWithoutSuspend = unix.CLOCK_UPTIME_RAW
 )

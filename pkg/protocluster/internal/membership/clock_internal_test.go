@@ -6,9 +6,9 @@ import (
 )
 
 // Frequent calls hit the cache unless the machine may have been suspended.
-func TestGlimpse(t *testing.T) {
+func TestSuspendCache(t *testing.T) {
 	const day = 24 * time.Hour // the wall clock's offset
-	var g glimpse
+	var g suspendCache
 	slept, looks := time.Duration(0), 0
 	look := func() time.Duration {
 		looks++
@@ -20,11 +20,11 @@ func TestGlimpse(t *testing.T) {
 		looks            int
 	}{
 		{"first call", 0, day, 0, 1},
-		{"a moment later", glance / 2, day + time.Microsecond, 0, 1},
-		{"after a suspension", glance / 2, day + time.Hour, time.Hour, 2},
-		{"a moment after that", glance, day + time.Hour, time.Hour, 2},
-		{"after a suspension masked by setting the wall clock back", glance + glance/2, day + time.Hour, 2 * time.Hour, 3},
-		{"after setting the wall clock back", glance + glance/2, 0, 2 * time.Hour, 4},
+		{"a moment later", suspendCheckInterval / 2, day + time.Microsecond, 0, 1},
+		{"after a suspension", suspendCheckInterval / 2, day + time.Hour, time.Hour, 2},
+		{"a moment after that", suspendCheckInterval, day + time.Hour, time.Hour, 2},
+		{"after a suspension masked by setting the wall clock back", suspendCheckInterval + suspendCheckInterval/2, day + time.Hour, 2 * time.Hour, 3},
+		{"after setting the wall clock back", suspendCheckInterval + suspendCheckInterval/2, 0, 2 * time.Hour, 4},
 	} {
 		slept = step.slept
 		if got := g.asleep(step.at, step.ahead, look); got != step.slept || looks != step.looks {

@@ -3,6 +3,6 @@ package membership
 import "golang.org/x/sys/unix"
 
 const (
-	goesOn      = unix.CLOCK_BOOTTIME
-	standsStill = unix.CLOCK_MONOTONIC
+	clockWithSuspend    = unix.CLOCK_BOOTTIME
+	clockWithoutSuspend = unix.CLOCK_MONOTONIC
 )

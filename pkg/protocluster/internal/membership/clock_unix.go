@@ -13,7 +13,7 @@ import (
 // between the two readings is not mistaken for a suspension.
 func asleep() time.Duration {
 	var going, standing unix.Timespec
-	if unix.ClockGettime(goesOn, &going) != nil || unix.ClockGettime(standsStill, &standing) != nil {
+	if unix.ClockGettime(clockWithSuspend, &going) != nil || unix.ClockGettime(clockWithoutSuspend, &standing) != nil {
 		return 0
 	}
 	return time.Duration(going.Nano() - standing.Nano())

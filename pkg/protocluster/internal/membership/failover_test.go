@@ -37,13 +37,13 @@ func TestFailover(t *testing.T) {
 					nodes := w.three()
 					row.die(w, nodes[victim])
 					rest := append(nodes[:victim:victim], nodes[victim+1:]...)
-					if took := w.together(3*time.Second, rest...); took > 1500*time.Millisecond {
+					if took := w.converge(3*time.Second, rest...); took > 1500*time.Millisecond {
 						t.Errorf("failover took %v, want at most 1.5s", took)
 					} else {
 						t.Logf("failover took %v", took)
 					}
 					for _, n := range rest {
-						if events := n.host.happened(); counts(events, "lapsed") > 0 {
+						if events := n.host.takeEvents(); counts(events, "lapsed") > 0 {
 							t.Errorf("healthy member %s got host events %q", n.name, events)
 						}
 					}
@@ -54,14 +54,14 @@ func TestFailover(t *testing.T) {
 }
 
 // After a long partition, a member rejoins automatically under a new ID.
-func TestFailover_ComesBack(t *testing.T) {
+func TestFailover_Rejoins(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		b := nodes[1]
 		w.Isolate("b")
 		w.store.Stall("b")
 		w.pass(5 * time.Second)
-		if events := b.host.happened(); len(events) != 1 || events[0] != "lapsed" {
+		if events := b.host.takeEvents(); len(events) != 1 || events[0] != "lapsed" {
 			t.Errorf("isolated member got host events %q, want lapsed", events)
 		}
 		if b.Serves() || !b.Until().Before(time.Now()) {
@@ -69,13 +69,13 @@ func TestFailover_ComesBack(t *testing.T) {
 		}
 		w.HealAll()
 		w.store.Heal("b")
-		took := w.together(5*time.Second, nodes...)
+		took := w.converge(5*time.Second, nodes...)
 		t.Logf("rejoined %v after a 5s partition", took)
 		self, _ := b.View()
 		if !strings.HasSuffix(self, ".2") {
 			t.Errorf("rejoined as %s, want suffix .2", self)
 		}
-		events := b.host.happened()
+		events := b.host.takeEvents()
 		if len(events) < 3 || !strings.HasPrefix(events[0], "evicted b1 ") || !strings.HasPrefix(events[1], "installed b1.2 ") || events[2] != "regained" {
 			t.Errorf("host events = %q, want evicted, installed, regained", events)
 		}
@@ -87,7 +87,7 @@ func TestFailover_ComesBack(t *testing.T) {
 
 // A join request names the node's previous incarnation, which other members may be
 // waiting to remove.
-func TestFailover_SaysWhatItWas(t *testing.T) {
+func TestFailover_ReportsPreviousIncarnation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.three()
 		w.Isolate("b")
@@ -112,7 +112,7 @@ func TestFailover_ShortPause(t *testing.T) {
 		w.Resume("b")
 		w.pass(3 * time.Second)
 		for _, n := range nodes {
-			if events := n.host.happened(); len(events) > 0 {
+			if events := n.host.takeEvents(); len(events) > 0 {
 				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
@@ -125,17 +125,17 @@ func TestFailover_LongPause(t *testing.T) {
 		nodes := w.three()
 		w.Pause("b")
 		w.store.Stall("b")
-		w.together(2*time.Second, nodes[0], nodes[2])
+		w.converge(2*time.Second, nodes[0], nodes[2])
 		w.pass(10 * time.Second)
 		w.Resume("b")
 		w.store.Heal("b")
-		w.together(3*time.Second, nodes...)
+		w.converge(3*time.Second, nodes...)
 	})
 }
 
 // No partition causes an identity to be served twice, and the cluster recovers soon after
 // it heals.
-func TestFailover_Cuts(t *testing.T) {
+func TestFailover_Partitions(t *testing.T) {
 	rows := []struct {
 		name string
 		cut  func(w *world)
@@ -166,7 +166,7 @@ func TestFailover_Cuts(t *testing.T) {
 				w.pass(7 * time.Second)
 				w.HealAll()
 				w.store.Heal()
-				took := w.together(8*time.Second, nodes...)
+				took := w.converge(8*time.Second, nodes...)
 				t.Logf("recovered after %v", took)
 				for _, n := range nodes {
 					if s := n.Stats(); s.Violations > 0 {
@@ -188,7 +188,7 @@ func TestFailover_Resets(t *testing.T) {
 			w.pass(300 * time.Millisecond)
 		}
 		for _, n := range nodes {
-			if events := n.host.happened(); len(events) > 0 {
+			if events := n.host.takeEvents(); len(events) > 0 {
 				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
@@ -207,7 +207,7 @@ func TestFailover_RestartAtTheSameAddress(t *testing.T) {
 			_, v := nodes[0].View()
 			return v.Has("b1") && v.Has("b3")
 		})
-		w.together(4*time.Second, nodes[0], again, nodes[2])
+		w.converge(4*time.Second, nodes[0], again, nodes[2])
 		if n := again.Stats().Rejected["misdirected"]; n == 0 {
 			t.Error("no message for the previous incarnation arrived, so the test is ineffective")
 		}

@@ -79,7 +79,7 @@ func stamp(s sealedview.Stamp) *seatpb.Stamp { return &seatpb.Stamp{Epoch: s.Epo
 
 // decode returns the message in f, which must not be a Hello. A pushed view is parsed
 // only if the sender is trusted, and is nil otherwise.
-func decode(f *seatpb.Frame, believed bool, parse func([]byte) (*sealedview.View, error)) (sealedview.Message, error) {
+func decode(f *seatpb.Frame, trusted bool, parse func([]byte) (*sealedview.View, error)) (sealedview.Message, error) {
 	switch c := f.GetContent().(type) {
 	case *seatpb.Frame_Renew:
 		return decodeRenew(c.Renew)
@@ -91,7 +91,7 @@ func decode(f *seatpb.Frame, believed bool, parse func([]byte) (*sealedview.View
 	case *seatpb.Frame_Excluded:
 		return decodeExcluded(c.Excluded)
 	case *seatpb.Frame_Push:
-		if !believed {
+		if !trusted {
 			return sealedview.Push{}, nil
 		}
 		v, err := parse(c.Push.GetRecord())
@@ -158,7 +158,7 @@ func checkTarget(id string) error {
 func checkSender(id, address string) error {
 	host, port, err := net.SplitHostPort(address)
 	switch {
-	case id == "" || id == sealedview.StoreGrantor:
+	case id == "" || id == sealedview.StoreVoter:
 		return fmt.Errorf("invalid member ID %q", id)
 	case len(id)+len(address) > maxName:
 		return fmt.Errorf("ID and address are %d bytes long; the limit is %d", len(id)+len(address), maxName)

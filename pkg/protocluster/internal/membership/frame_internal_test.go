@@ -38,7 +38,7 @@ func sampleMessages() []sealedview.Message {
 	}
 }
 
-func TestFrame_CarriesEachMessage(t *testing.T) {
+func TestFrame_RoundTrip(t *testing.T) {
 	for _, want := range sampleMessages() {
 		f, err := encode(want)
 		if err != nil {
@@ -54,7 +54,7 @@ func TestFrame_CarriesEachMessage(t *testing.T) {
 	}
 }
 
-func TestFrame_RefusesViewsThatAreTooLarge(t *testing.T) {
+func TestFrame_RejectsOversizedView(t *testing.T) {
 	v := sampleView()
 	v.Members[0].Kinds = []string{strings.Repeat("x", maxFrame)}
 	if _, err := encode(sealedview.Push{View: v}); err == nil || !strings.Contains(err.Error(), "read it from the store") {
@@ -66,7 +66,7 @@ func TestFrame_RefusesViewsThatAreTooLarge(t *testing.T) {
 }
 
 // Views from untrusted senders are not parsed.
-func TestFrame_ReadsViewsOfTheBelievedOnly(t *testing.T) {
+func TestFrame_ParsesOnlyTrustedViews(t *testing.T) {
 	garbage := &seatpb.Frame{Content: &seatpb.Frame_Push{Push: &seatpb.Push{Record: []byte("{")}}}
 	if _, err := decode(garbage, true, sealedview.Parse); err == nil {
 		t.Error("decoding a corrupt view succeeded")

@@ -275,8 +275,8 @@ func (h *host) note(format string, args ...any) {
 	h.events = append(h.events, fmt.Sprintf(format, args...))
 }
 
-// happened returns and clears the recorded host events.
-func (h *host) happened() []string {
+// takeEvents returns and clears the recorded host events.
+func (h *host) takeEvents() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	events := h.events
@@ -342,11 +342,11 @@ func (w *world) pass(d time.Duration) {
 	const step = 10 * time.Millisecond
 	for ; d > 0; d -= step {
 		testkit.Advance(min(d, step))
-		w.referee()
+		w.checkInvariants()
 	}
 }
 
-func (w *world) referee() (served int) {
+func (w *world) checkInvariants() (served int) {
 	w.Helper()
 	by := map[int]string{}
 	for _, n := range w.nodes {
@@ -389,8 +389,8 @@ func (w *world) closes(c <-chan struct{}) {
 	}
 }
 
-// together waits until exactly these nodes share a view and serve every identity.
-func (w *world) together(within time.Duration, nodes ...*node) time.Duration {
+// converge waits until exactly these nodes share a view and serve every identity.
+func (w *world) converge(within time.Duration, nodes ...*node) time.Duration {
 	w.Helper()
 	return w.until(within, "all nodes serve in the same view", func() bool {
 		_, view := nodes[0].View()
@@ -403,7 +403,7 @@ func (w *world) together(within time.Duration, nodes ...*node) time.Duration {
 				return false
 			}
 		}
-		return w.referee() == identities
+		return w.checkInvariants() == identities
 	})
 }
 
@@ -411,10 +411,10 @@ func (w *world) together(within time.Duration, nodes ...*node) time.Duration {
 func (w *world) three() []*node {
 	w.Helper()
 	nodes := []*node{w.start("a"), w.start("b"), w.start("c")}
-	w.together(10*time.Second, nodes...)
+	w.converge(10*time.Second, nodes...)
 	w.pass(3 * time.Second)
 	for _, n := range nodes {
-		n.host.happened()
+		n.host.takeEvents()
 	}
 	return nodes
 }

@@ -31,8 +31,8 @@ func (m *Membership) tell(c call) {
 	m.calls = append(m.calls, c)
 }
 
-// attend delivers queued calls to the host until ctx is done.
-func (m *Membership) attend(ctx context.Context) {
+// deliverHostCalls delivers queued calls to the host until ctx is done.
+func (m *Membership) deliverHostCalls(ctx context.Context) {
 	for {
 		for _, c := range m.takeCalls() {
 			m.call(ctx, c)
@@ -60,10 +60,10 @@ func (m *Membership) call(ctx context.Context, c call) {
 			m.rejoins.joined = time.Now()
 		}
 		host.Installed(c.self, c.view)
-		m.knows(c.view)
+		m.markHostView(c.view)
 	case evicted:
 		host.Evicted(c.self, c.view)
-		m.comeBack(ctx)
+		m.awaitRejoin(ctx)
 		m.again()
 	case lapsed:
 		host.Lapsed()
@@ -72,8 +72,8 @@ func (m *Membership) call(ctx context.Context, c call) {
 	}
 }
 
-// knows records that the host has seen view, which allows claims under it.
-func (m *Membership) knows(view *sealedview.View) {
+// markHostView records that the host has seen view, which allows claims under it.
+func (m *Membership) markHostView(view *sealedview.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.hostView = view

@@ -7,7 +7,7 @@ import (
 )
 
 // Checks the lease notifications. Every new view starts without a lease.
-func TestEdge(t *testing.T) {
+func TestHostLease(t *testing.T) {
 	type step struct {
 		at, until time.Duration // the current time and the lease expiry
 		view      bool          // install a view before this step

@@ -14,23 +14,23 @@ import (
 // listener is the part of Membership that streams use. Its methods are called
 // concurrently and do not block.
 type listener interface {
-	// greets validates a Hello. For an incoming stream, ctx identifies the RPC. For an
+	// checkHello validates a Hello. For an incoming stream, ctx identifies the RPC. For an
 	// outgoing stream, dialed is the address, which the connection has already
 	// authenticated.
-	greets(ctx context.Context, h *seatpb.Hello, dialled string) error
-	// hears handles a message addressed to the member to. It returns an error if the
+	checkHello(ctx context.Context, h *seatpb.Hello, dialed string) error
+	// handleMessage handles a message addressed to the member to. It returns an error if the
 	// message is invalid.
-	hears(from *sealedview.Member, to string, f *seatpb.Frame) error
-	// buries handles a parent's report that its child has exited, authenticated by the
+	handleMessage(from *sealedview.Member, to string, f *seatpb.Frame) error
+	// handleExit handles a parent's report that its child has exited, authenticated by the
 	// parent's secret. It returns the number of members that ran in that process.
-	buries(secret string) int
+	handleExit(secret string) int
 }
 
 // inbound handles the frames received on one incoming or outgoing stream.
 type inbound struct {
 	listener
 	service *Service           // keeps the counters
-	dialled string             // the address dialed, or "" for an incoming stream
+	dialed  string             // the address dialed, or "" for an incoming stream
 	from    *sealedview.Member // the sender, or nil before Hello
 }
 
@@ -49,7 +49,7 @@ func (e *inbound) take(ctx context.Context, f *seatpb.Frame) (err error) {
 		return e.service.violation("no greeting", codes.InvalidArgument, "the first frame must be Hello")
 	}
 	e.service.received.Add(1)
-	return e.hears(e.from, f.GetTo(), f)
+	return e.handleMessage(e.from, f.GetTo(), f)
 }
 
 // greet validates a Hello and records the sender of subsequent frames.
@@ -58,15 +58,15 @@ func (e *inbound) greet(ctx context.Context, h *seatpb.Hello) error {
 		return e.service.violation("foreign address", codes.PermissionDenied,
 			"peer changed its address from %s to %.100q", e.from.Address, h.GetAddress())
 	}
-	if err := e.greets(ctx, h, e.dialled); err != nil {
+	if err := e.checkHello(ctx, h, e.dialed); err != nil {
 		return err
 	}
 	e.from = &sealedview.Member{ID: h.GetMember(), Address: h.GetAddress()}
 	return nil
 }
 
-// greets implements listener.
-func (m *Membership) greets(ctx context.Context, h *seatpb.Hello, dialled string) error {
+// checkHello implements listener.
+func (m *Membership) checkHello(ctx context.Context, h *seatpb.Hello, dialed string) error {
 	service := m.config.Service
 	switch {
 	case h.GetVersion() != version:
@@ -82,32 +82,32 @@ func (m *Membership) greets(ctx context.Context, h *seatpb.Hello, dialled string
 	if err := checkSender(h.GetMember(), h.GetAddress()); err != nil {
 		return service.violation("malformed hello", codes.InvalidArgument, "%v", err)
 	}
-	if err := m.proves(ctx, h.GetAddress(), dialled); err != nil {
+	if err := m.verifyAddress(ctx, h.GetAddress(), dialed); err != nil {
 		return service.violation("foreign address", codes.PermissionDenied, "%v", err)
 	}
 	return nil
 }
 
-// proves checks that a peer owns the address it claims.
-func (m *Membership) proves(ctx context.Context, address, dialled string) error {
-	if dialled == "" {
+// verifyAddress checks that a peer owns the address it claims.
+func (m *Membership) verifyAddress(ctx context.Context, address, dialed string) error {
+	if dialed == "" {
 		return m.config.Verify(ctx, address)
 	}
-	if address != dialled { // TLS has authenticated only the dialed address
-		return fmt.Errorf("node dialed at %s reports its address as %.100q", dialled, address)
+	if address != dialed { // TLS has authenticated only the dialed address
+		return fmt.Errorf("node dialed at %s reports its address as %.100q", dialed, address)
 	}
 	return nil
 }
 
-// hears implements listener. It drops messages addressed to another member, which were
+// handleMessage implements listener. It drops messages addressed to another member, which were
 // meant for an earlier member at this address.
-func (m *Membership) hears(from *sealedview.Member, to string, f *seatpb.Frame) error {
+func (m *Membership) handleMessage(from *sealedview.Member, to string, f *seatpb.Frame) error {
 	if f.GetKnock() != nil && m.peers.aside.Load() {
 		return nil
 	}
 	service, view := m.config.Service, m.place.Load().view
-	believed := view != nil && (view.Has(from.ID) || slices.Contains(view.Previous, from.ID))
-	message, err := decode(f, believed, m.store.parse)
+	trusted := view != nil && (view.Has(from.ID) || slices.Contains(view.Previous, from.ID))
+	message, err := decode(f, trusted, m.store.parse)
 	if err != nil {
 		return service.violation("malformed", codes.InvalidArgument, "malformed frame: %v", err)
 	}

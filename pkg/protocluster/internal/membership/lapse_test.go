@@ -24,12 +24,12 @@ func (s *starved) Asleep() time.Duration { return 0 }
 // A lease can expire and then be renewed by a delayed grant before the Membership
 // notices. Callers rejected during the gap are waiting for Regained, so the host must
 // still be notified.
-func TestLapse_BetweenTwoTurns(t *testing.T) {
+func TestLapse_BetweenTwoSteps(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &starved{start: time.Now()}
 		a, c := w.start("a"), w.start("c")
 		b := w.start("b", func(c *membership.Config) { c.Clock = clock })
-		w.together(5*time.Second, a, b, c)
+		w.converge(5*time.Second, a, b, c)
 		// increase gradually, or b would be suspected
 		for _, latency := range []time.Duration{175 * time.Millisecond, 350 * time.Millisecond} {
 			w.Shape(testkit.Link{Latency: latency},
@@ -43,7 +43,7 @@ func TestLapse_BetweenTwoTurns(t *testing.T) {
 			}
 			testkit.Advance(time.Millisecond)
 		}
-		if events := b.host.happened(); !b.Serves() || slices.Contains(events, "lapsed") {
+		if events := b.host.takeEvents(); !b.Serves() || slices.Contains(events, "lapsed") {
 			t.Fatalf("b did not serve continuously: %q", events)
 		}
 		clock.missed.Add(int64(tight + time.Millisecond))
@@ -54,7 +54,7 @@ func TestLapse_BetweenTwoTurns(t *testing.T) {
 		if !b.Serves() {
 			t.Fatal("b does not serve after a new grant")
 		}
-		if got, want := b.host.happened(), []string{"lapsed", "regained"}; !slices.Equal(got, want) {
+		if got, want := b.host.takeEvents(), []string{"lapsed", "regained"}; !slices.Equal(got, want) {
 			t.Errorf("host events = %q, want %q", got, want)
 		}
 		if got := b.Stats().Lapses; got != 1 {

@@ -21,13 +21,13 @@ func TestLeave(t *testing.T) {
 			t.Errorf("Run = %v", err)
 		}
 		b.cancel = nil
-		took += w.together(time.Second, nodes[0], nodes[2])
+		took += w.converge(time.Second, nodes[0], nodes[2])
 		t.Logf("left within %v", took)
-		if events := b.host.happened(); counts(events, "installed") != 1 || counts(events, "evicted") != 1 {
+		if events := b.host.takeEvents(); counts(events, "installed") != 1 || counts(events, "evicted") != 1 {
 			t.Errorf("host events = %q, want one installed and one evicted", events)
 		}
 		for _, n := range []*node{nodes[0], nodes[2]} {
-			if events := n.host.happened(); counts(events, "lapsed") > 0 {
+			if events := n.host.takeEvents(); counts(events, "lapsed") > 0 {
 				t.Errorf("%s got host events %q, want no lapse", n.name, events)
 			}
 		}
@@ -54,7 +54,7 @@ func TestLeave_WithoutTheHost(t *testing.T) {
 		if b.Serves() {
 			t.Error("b still serves after stopping")
 		}
-		w.together(time.Second, nodes[0], nodes[2])
+		w.converge(time.Second, nodes[0], nodes[2])
 	})
 }
 
@@ -79,7 +79,7 @@ func TestLeave_WaitsForTheHost(t *testing.T) {
 		b.Released(v.Stamp, "")
 		b.Drained()
 		w.until(time.Second, "Run returns", func() bool { return len(b.done) == 1 })
-		w.together(time.Second, nodes[0], nodes[2])
+		w.converge(time.Second, nodes[0], nodes[2])
 	})
 }
 
@@ -100,22 +100,22 @@ func TestLeave_Bounded(t *testing.T) {
 	})
 }
 
-func TestLeave_TheLast(t *testing.T) {
+func TestLeave_LastMember(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		a.stop()
 		b := w.start("b")
-		took := w.together(5*time.Second, b)
+		took := w.converge(5*time.Second, b)
 		t.Logf("next node started within %v", took)
 	})
 }
 
 // A node that has not joined only needs to withdraw its join request.
-func TestLeave_BeforeTheMembership(t *testing.T) {
+func TestLeave_BeforeJoining(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		w.Partition("a", "b") // prevents b from being admitted
 		b := w.start("b")
 		w.pass(5 * time.Second)
@@ -135,7 +135,7 @@ func TestLeave_BeforeTheMembership(t *testing.T) {
 }
 
 // A node that lost the race to create the cluster can leave immediately.
-func TestLeave_AfterAWriteThatCameTooLate(t *testing.T) {
+func TestLeave_AfterWriteConflict(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b := w.start("a"), w.start("b")
 		w.Partition("a", "b")
@@ -150,14 +150,14 @@ func TestLeave_AfterAWriteThatCameTooLate(t *testing.T) {
 }
 
 // A node that was removed while writing a view can leave immediately.
-func TestLeave_AfterAnEvictionDuringAWrite(t *testing.T) {
+func TestLeave_AfterRemovalDuringWrite(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a", func(c *membership.Config) {
 			c.Store = adapter{Store: c.Store.(adapter).Store, late: 3 * time.Second}
 		})
-		w.together(10*time.Second, a)
+		w.converge(10*time.Second, a)
 		b, c := w.start("b"), w.start("c")
-		w.together(20*time.Second, a, b, c)
+		w.converge(20*time.Second, a, b, c)
 		w.pass(3 * time.Second)
 		w.start("d")
 		w.pass(500 * time.Millisecond) // a is now writing the view that admits d
@@ -182,7 +182,7 @@ func TestLeave_AfterAnEvictionDuringAWrite(t *testing.T) {
 
 // A node that stops while writing the first view removes itself again. Any other node
 // would need a long override to do so.
-func TestLeave_WhileBeginning(t *testing.T) {
+func TestLeave_DuringBootstrap(t *testing.T) {
 	for _, after := range []time.Duration{0, 100 * time.Millisecond, 300 * time.Millisecond, 500 * time.Millisecond, 700 * time.Millisecond} {
 		inWorld(t, func(w *world) {
 			a := w.start("a", func(c *membership.Config) {
@@ -196,7 +196,7 @@ func TestLeave_WhileBeginning(t *testing.T) {
 				}
 			}
 			b := w.start("b")
-			w.together(10*time.Second, b)
+			w.converge(10*time.Second, b)
 		})
 	}
 }
@@ -208,7 +208,7 @@ func TestRun_Twice(t *testing.T) {
 		if err := a.Run(w.Context()); err == nil {
 			t.Error("concurrent Run succeeded")
 		}
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		a.cancel()
 		if err := <-a.done; err != nil {
 			t.Error(err)
@@ -228,7 +228,7 @@ func TestRun_ThousandCycles(t *testing.T) {
 	}
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		for i := range cycles {
 			n := w.start("b")
 			if i%2 == 0 {
@@ -239,6 +239,6 @@ func TestRun_ThousandCycles(t *testing.T) {
 			n.stop()
 			w.nodes = w.nodes[:1]
 		}
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 	})
 }

@@ -30,15 +30,15 @@ func (l *Logged) Installed(self string, view *sealedview.View) {
 		l.Logger.Info("membership: rejoined the cluster with a new ID", "id", self, "epoch", view.Epoch)
 	}
 	if l.view != nil {
-		l.parted(view)
+		l.logDepartures(view)
 	}
 	l.view = view
 	l.Host.Installed(self, view)
 }
 
-// parted logs the members of the previous view that are missing from view, with the
+// logDepartures logs the members of the previous view that are missing from view, with the
 // reasons.
-func (l *Logged) parted(view *sealedview.View) {
+func (l *Logged) logDepartures(view *sealedview.View) {
 	for i := range l.view.Members {
 		m := &l.view.Members[i]
 		if view.Has(m.ID) {

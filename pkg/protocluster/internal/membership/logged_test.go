@@ -68,7 +68,7 @@ func TestLogged(t *testing.T) {
 				var out bytes.Buffer
 				var plain, told echo
 				row.events(&plain)
-				row.events(&membership.Logged{Host: &told, Logger: timeless(&out), Strict: !row.relax})
+				row.events(&membership.Logged{Host: &told, Logger: loggerWithoutTime(&out), Strict: !row.relax})
 				if out.String() != row.want {
 					t.Errorf("logged:\n%swant:\n%s", out.String(), row.want)
 				}
@@ -80,8 +80,8 @@ func TestLogged(t *testing.T) {
 	}
 }
 
-// timeless returns a logger that omits timestamps.
-func timeless(out *bytes.Buffer) *slog.Logger {
+// loggerWithoutTime returns a logger that omits timestamps.
+func loggerWithoutTime(out *bytes.Buffer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {
 			return slog.Attr{}

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	never  = -1 << 61         // the expiry time when there is no lease
-	glance = time.Millisecond // how long Serves relies on its last check for suspension
+	never                = -1 << 61         // the expiry time when there is no lease
+	suspendCheckInterval = time.Millisecond // how long Serves relies on its last check for suspension
 )
 
 // Membership joins a cluster, renews the node's lease, and rejoins under a new ID if the
@@ -59,12 +59,12 @@ type signals struct {
 
 // nodeState holds the protocol state.
 type nodeState struct {
-	node  *sealedview.Node
-	self  sealedview.Member // the current incarnation
-	count int               // number of IDs used so far
-	met   string            // the last sender heard from before node became a member
-	slept time.Duration     // total suspended time since New
-	nap   time.Duration     // when the timer goroutine will next wake
+	node   *sealedview.Node
+	self   sealedview.Member // the current incarnation
+	count  int               // number of IDs used so far
+	met    string            // the last sender heard from before node became a member
+	slept  time.Duration     // total suspended time since New
+	wakeAt time.Duration     // when the timer goroutine will next wake
 }
 
 // hostState tracks the notifications sent to, and queued for, the host.
@@ -77,10 +77,10 @@ type hostState struct {
 
 // announced tracks the node's join request in the store.
 type announced struct {
-	wish     *sealedview.Member // the desired request, or nil for none
-	stands   *sealedview.Member // the request known to be in the store
-	doubtful bool               // the last update has an unknown outcome
-	writing  int                // the current node's view writes in flight
+	joinRequest    *sealedview.Member // the desired request, or nil for none
+	published      *sealedview.Member // the request known to be in the store
+	outcomeUnknown bool               // the last update has an unknown outcome
+	writing        int                // the current node's view writes in flight
 }
 
 // departure tracks the progress of leaving.
@@ -141,9 +141,9 @@ func (m *Membership) renew() {
 		Started: uint64(max(0, m.zero.Add(m.slept).UnixMilli())), Stagger: m.config.Params.Renew / 5,
 	})
 	m.place.Store(&place{self: m.self.ID})
-	wish := m.self
-	m.wish = &wish
-	poke(m.asked)
+	joinRequest := m.self
+	m.joinRequest = &joinRequest
+	notify(m.asked)
 }
 
 // Serves reports whether the node may dispatch messages now. It can be wrong for up to a
@@ -154,13 +154,13 @@ func (m *Membership) Serves() bool {
 	if now >= time.Duration(m.until.Load()) {
 		return false
 	}
-	return now-time.Duration(m.looked.Load()) < glance || m.awake(now)
+	return now-time.Duration(m.looked.Load()) < suspendCheckInterval || m.awake(now)
 }
 
 // awake reports whether there has been no new suspension.
 func (m *Membership) awake(now time.Duration) bool {
-	if m.dozed() { // the next step processes the suspension
-		poke(m.turn)
+	if m.suspendPending() { // the next step processes the suspension
+		notify(m.turn)
 		return false
 	}
 	m.looked.Store(int64(now))
@@ -224,7 +224,7 @@ func (m *Membership) Claim(owner func(*sealedview.View) string, hold func(epoch 
 func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch uint64), answers []Answer) (c Claimed, todo followUp) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.dozed() {
+	if m.suspendPending() {
 		todo = m.advance(sealedview.Tick{})
 	}
 	c.Changed = m.changed
@@ -264,8 +264,8 @@ func (m *Membership) Leave() {
 	m.mu.Lock()
 	m.leaving = true
 	if m.place.Load().view == nil {
-		m.wish = nil
-		poke(m.asked)
+		m.joinRequest = nil
+		notify(m.asked)
 	}
 	m.signal()
 	m.mu.Unlock()
@@ -288,7 +288,7 @@ func (m *Membership) Stats() Stats {
 	m.mu.Lock()
 	stats := m.stats
 	stats.StoreAge = -1
-	if at, known := m.node.Evidence(); known {
+	if at, known := m.node.Confirmation(); known {
 		stats.StoreAge = m.clock.Now() - at
 	}
 	m.mu.Unlock()

@@ -18,12 +18,12 @@ import (
 func TestMembership_ThreeFormOneView(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a, b, c := w.start("a"), w.start("b"), w.start("c")
-		took := w.together(3*time.Second, a, b, c)
+		took := w.converge(3*time.Second, a, b, c)
 		t.Logf("three nodes started together converged after %v", took)
 		w.pass(5 * time.Second)
 		for _, n := range w.nodes {
 			self, v := n.View()
-			events := n.host.happened()
+			events := n.host.takeEvents()
 			last := events[len(events)-2:]
 			if last[0] != "installed "+self+" "+ids(v) || last[1] != "regained" || counts(events, "lapsed")+counts(events, "evicted") > 0 {
 				t.Errorf("%s got unexpected host events %q", n.name, events)
@@ -43,13 +43,13 @@ func TestMembership_ThreeFormOneView(t *testing.T) {
 	})
 }
 
-func TestMembership_NineStartAtOnce(t *testing.T) {
+func TestMembership_NineStartConcurrently(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var nodes []*node
 		for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i"} {
 			nodes = append(nodes, w.start(name))
 		}
-		took := w.together(5*time.Second, nodes...)
+		took := w.converge(5*time.Second, nodes...)
 		t.Logf("nine nodes started together converged after %v", took)
 	})
 }
@@ -58,18 +58,18 @@ func TestMembership_StoreMode(t *testing.T) {
 	inWorld(t, func(w *world) {
 		inStore := func(c *membership.Config) { c.Mode = sealedview.Store }
 		a, b := w.start("a", inStore), w.start("b", inStore)
-		w.together(5*time.Second, a, b)
+		w.converge(5*time.Second, a, b)
 		w.store.Stall()
 		w.pass(1100 * time.Millisecond)
 		if a.Serves() || b.Serves() {
 			t.Error("a member serves although the only voter is down")
 		}
 		w.store.Heal()
-		w.together(5*time.Second, a, b)
+		w.converge(5*time.Second, a, b)
 	})
 }
 
-func TestNew_ReportsAllFaults(t *testing.T) {
+func TestNew_ReportsAllErrors(t *testing.T) {
 	_, err := membership.New(membership.Config{Self: sealedview.Member{ID: "$store"}, Mode: "king", Params: sealedview.Params{Lease: 1}})
 	for _, text := range []string{"invalid member ID", "unknown mode", "Store, Conflict", "renewal interval"} {
 		if err == nil || !strings.Contains(err.Error(), text) {
@@ -82,7 +82,7 @@ func TestNew_ReportsAllFaults(t *testing.T) {
 func TestClaim(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		a.host.slow = true // a never releases its identities
 		b := w.start("b")
 		w.until(3*time.Second, "b serves", b.Serves)
@@ -135,7 +135,7 @@ func TestClaim_AndViews(t *testing.T) {
 		defer open()
 		var blocked atomic.Bool
 		a := w.start("a", func(c *membership.Config) { c.Host = &gated{Host: c.Host, blocked: &blocked, gate: gate} })
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		blocked.Store(true)
 		b := w.start("b")
 		w.until(5*time.Second, "a has installed a view of two", func() bool { _, v := a.View(); return v != nil && len(v.Members) == 2 })
@@ -150,7 +150,7 @@ func TestClaim_AndViews(t *testing.T) {
 		blocked.Store(false)
 		open()
 		w.closes(c.Changed)
-		w.together(time.Second, a, b)
+		w.converge(time.Second, a, b)
 	})
 }
 
@@ -186,12 +186,12 @@ func TestSleep(t *testing.T) {
 		clock := &sleeper{start: time.Now()}
 		a, c := w.start("a"), w.start("c")
 		b := w.start("b", func(c *membership.Config) { c.Clock = clock })
-		w.together(5*time.Second, a, b, c)
-		b.host.happened()
+		w.converge(5*time.Second, a, b, c)
+		b.host.takeEvents()
 		testkit.Advance(45 * time.Millisecond)
 		clock.sleep(40 * time.Millisecond)
 		w.pass(2 * time.Second)
-		if events := b.host.happened(); len(events) > 0 {
+		if events := b.host.takeEvents(); len(events) > 0 {
 			t.Errorf("host events after a 40ms suspension = %q, want none", events)
 		}
 		w.Partition("a", "b") // prevents new grants
@@ -206,7 +206,7 @@ func TestSleep(t *testing.T) {
 		}
 		w.HealAll()
 		w.until(300*time.Millisecond, "b serves again", b.Serves)
-		if events := b.host.happened(); !slices.Equal(events, []string{"lapsed", "regained"}) {
+		if events := b.host.takeEvents(); !slices.Equal(events, []string{"lapsed", "regained"}) {
 			t.Errorf("host events = %q, want lapsed, regained", events)
 		}
 		if s := b.Stats(); s.Sleeps != 1 || s.Lapses != 1 {
@@ -221,7 +221,7 @@ func TestSleep_Serves(t *testing.T) {
 		clock := &sleeper{start: time.Now()}
 		a, c := w.start("a"), w.start("c")
 		b := w.start("b", func(c *membership.Config) { c.Clock = clock })
-		w.together(5*time.Second, a, b, c)
+		w.converge(5*time.Second, a, b, c)
 		w.Partition("a", "b") // prevents new grants
 		w.Partition("b", "c")
 		clock.sleep(300 * time.Millisecond)
@@ -235,7 +235,7 @@ func TestSleep_Serves(t *testing.T) {
 		if b.Serves() || b.Stats().Sleeps != 1 {
 			t.Errorf("Serves = %t, Sleeps = %d, want false, 1", b.Serves(), b.Stats().Sleeps)
 		}
-		b.host.happened()
+		b.host.takeEvents()
 		w.HealAll()
 		w.until(500*time.Millisecond, "b serves again", b.Serves)
 	})
@@ -246,13 +246,13 @@ func TestSleep_Claim(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
 		a := w.start("a", func(c *membership.Config) { c.Clock = clock })
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		_, before := a.View()
 		clock.sleep(time.Hour)
 		if c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Serves {
 			t.Errorf("%+v", c)
 		}
-		w.together(5*time.Second, a, w.start("b"))
+		w.converge(5*time.Second, a, w.start("b"))
 		if _, v := a.View(); v.Epoch < before.Epoch+uint64(time.Hour.Milliseconds()) {
 			t.Errorf("after a 1h suspension, epoch %d follows %d; want epochs to track the wall clock", v.Epoch, before.Epoch)
 		}
@@ -260,11 +260,11 @@ func TestSleep_Claim(t *testing.T) {
 }
 
 // A store read that started before a suspension does not confirm the view.
-func TestSleep_WhileTheStoreIsAsked(t *testing.T) {
+func TestSleep_DuringStoreRead(t *testing.T) {
 	inWorld(t, func(w *world) {
 		clock := &sleeper{start: time.Now()}
 		a := w.start("a", func(c *membership.Config) { c.Clock = clock })
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		const delay = 200 * time.Millisecond
 		w.store.Delay(delay)
 		for range 10 { // eventually a suspension overlaps a read
@@ -285,7 +285,7 @@ func TestSleep_WhileTheStoreIsAsked(t *testing.T) {
 
 // Each member redials a rejoining node, because an existing connection does not prove
 // that new ones can be made.
-func TestMembership_ComesBackOverANewConnection(t *testing.T) {
+func TestMembership_RejoinNeedsNewConnection(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		b := nodes[1]
@@ -301,7 +301,7 @@ func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 		w.store.Stall("a", "c")
 		next := *v // remove b by editing the record
 		next.Before, next.Epoch, next.Seal, next.Nonce = v.Stamp, v.Epoch+1, "hand", "hand"
-		next.Previous = v.Grantors()
+		next.Previous = v.Voters()
 		next.Members = slices.DeleteFunc(slices.Clone(v.Members), func(m sealedview.Member) bool { return m.ID == "b1" })
 		data, err = next.Encode()
 		if err != nil {
@@ -310,7 +310,7 @@ func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 		w.store.Overwrite("shop", data)
 		w.pass(time.Second)
 		w.store.Heal()
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		if self, _ := b.View(); self != "b1.2" {
 			t.Errorf("b's ID = %s, want b1.2", self)
 		}
@@ -321,7 +321,7 @@ func TestMembership_ComesBackOverANewConnection(t *testing.T) {
 }
 
 // Idle connections are closed.
-func TestMembership_IdleConnectionsEnd(t *testing.T) {
+func TestMembership_ClosesIdleConnections(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		nodes[2].stop()
@@ -347,18 +347,18 @@ func TestMembership_StalledConnections(t *testing.T) {
 	})
 }
 
-func TestMembership_Serves_Free(t *testing.T) {
+func TestServes_DoesNotAllocate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := taken(t)
+		s := runningMembership(t)
 		if n := testing.AllocsPerRun(1000, func() { s.Serves() }); n != 0 {
 			t.Errorf("Serves allocates %v times", n)
 		}
 	})
 }
 
-// taken returns the running Membership of a single-node cluster. Benchmarks use it in
+// runningMembership returns the running Membership of a single-node cluster. Benchmarks use it in
 // real time.
-func taken(t testing.TB) *membership.Membership {
+func runningMembership(t testing.TB) *membership.Membership {
 	t.Helper()
 	host := &waiting{served: make(chan struct{})}
 	s, err := membership.New(membership.Config{
@@ -393,7 +393,7 @@ func (*waiting) Lapsed()                            {}
 func (w *waiting) Regained()                        { w.once.Do(func() { close(w.served) }) }
 
 func BenchmarkServes(b *testing.B) {
-	s := taken(b)
+	s := runningMembership(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		if !s.Serves() {
@@ -403,7 +403,7 @@ func BenchmarkServes(b *testing.B) {
 }
 
 func BenchmarkServes_Parallel(b *testing.B) {
-	s := taken(b)
+	s := runningMembership(b)
 	b.ResetTimer()
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
@@ -413,7 +413,7 @@ func BenchmarkServes_Parallel(b *testing.B) {
 }
 
 func BenchmarkClaim(b *testing.B) {
-	s := taken(b)
+	s := runningMembership(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		if !s.Claim(func(*sealedview.View) string { return "a" }, func(uint64) {}).Held() {

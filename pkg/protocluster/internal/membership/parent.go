@@ -5,8 +5,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// buries implements listener.
-func (m *Membership) buries(secret string) int {
+// handleExit implements listener.
+func (m *Membership) handleExit(secret string) int {
 	view := m.place.Load().view
 	if view == nil {
 		return 0
@@ -36,7 +36,7 @@ type Child struct {
 // Installed implements Host.
 func (c Child) Installed(self string, view *sealedview.View) {
 	var others []string
-	for _, id := range view.Council() {
+	for _, id := range view.Monitors() {
 		if m, _ := view.Member(id); id != self {
 			others = append(others, m.Address)
 		}

@@ -28,14 +28,14 @@ func (w *world) threeWithParents() []*node {
 	for _, name := range []string{"a", "b", "c"} {
 		nodes = append(nodes, w.start(name, withParent(name)))
 	}
-	w.together(10*time.Second, nodes...)
+	w.converge(10*time.Second, nodes...)
 	w.pass(3 * time.Second)
 	return nodes
 }
 
-// tellEnd reports a process exit to a node, as the parent with that secret would. It
+// reportExit reports a process exit to a node, as the parent with that secret would. It
 // returns the number of members that ran in the process.
-func (w *world) tellEnd(to *node, secret string) (members int, err error) {
+func (w *world) reportExit(to *node, secret string) (members int, err error) {
 	w.Helper()
 	i := w.intrude(to.remote.Address())
 	defer i.conn.Close()
@@ -45,7 +45,7 @@ func (w *world) tellEnd(to *node, secret string) (members int, err error) {
 	return int(answer.GetMembers()), err
 }
 
-func TestParent_TheOthersGoOnAtOnce(t *testing.T) {
+func TestParent_SpeedsUpFailover(t *testing.T) {
 	for victim, name := range []string{"a", "b", "c"} {
 		for told := 1; told <= 2; told++ {
 			t.Run(name, func(t *testing.T) {
@@ -53,19 +53,19 @@ func TestParent_TheOthersGoOnAtOnce(t *testing.T) {
 					nodes := w.threeWithParents()
 					nodes[victim].kill()
 					rest := append(nodes[:victim:victim], nodes[victim+1:]...)
-					began := time.Now()
+					startTime := time.Now()
 					known := 0
 					for _, n := range rest[2-told:] {
-						members, err := w.tellEnd(n, "secret of "+name)
+						members, err := w.reportExit(n, "secret of "+name)
 						require.NoError(t, err)
 						known += members
 					}
 					assert.Positive(t, known) // the second node may already have the next view
-					w.together(3*time.Second, rest...)
-					took := time.Since(began)
+					w.converge(3*time.Second, rest...)
+					took := time.Since(startTime)
 					t.Logf("notified %d members; failover took %v", told, took)
 					assert.Less(t, took, 200*time.Millisecond)
-					assert.Zero(t, counts(rest[0].host.happened(), "lapsed"))
+					assert.Zero(t, counts(rest[0].host.takeEvents(), "lapsed"))
 				})
 			})
 		}
@@ -73,7 +73,7 @@ func TestParent_TheOthersGoOnAtOnce(t *testing.T) {
 }
 
 // A parent's report also applies to later incarnations in the same process.
-func TestParent_TellsOfWhateverMemberItsChildIs(t *testing.T) {
+func TestParent_CoversLaterIncarnations(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.threeWithParents()
 		w.Isolate("b")
@@ -81,30 +81,30 @@ func TestParent_TellsOfWhateverMemberItsChildIs(t *testing.T) {
 		w.pass(5 * time.Second)
 		w.HealAll()
 		w.store.Heal("b")
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		self, _ := nodes[1].View()
 		require.True(t, strings.HasSuffix(self, ".2"), self)
 		w.pass(3 * time.Second)
 		nodes[1].kill()
-		members, err := w.tellEnd(nodes[0], "secret of b")
+		members, err := w.reportExit(nodes[0], "secret of b")
 		require.NoError(t, err)
 		assert.Equal(t, 1, members)
-		assert.Less(t, w.together(3*time.Second, nodes[0], nodes[2]), 200*time.Millisecond)
+		assert.Less(t, w.converge(3*time.Second, nodes[0], nodes[2]), 200*time.Millisecond)
 	})
 }
 
 // Nothing stored in the view can be used to forge an exit report.
-func TestParent_NobodyElseHasAMemberRemoved(t *testing.T) {
+func TestParent_ReportCannotBeForged(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := append(w.threeWithParents(), w.start("d")) // d has no parent
-		w.together(10*time.Second, nodes...)
+		w.converge(10*time.Second, nodes...)
 		_, view := nodes[0].View()
 		for _, secret := range []string{"", "secret of x", family.Digest("secret of b"), view.Members[1].ID, view.Members[1].Process} {
-			members, err := w.tellEnd(nodes[0], secret)
+			members, err := w.reportExit(nodes[0], secret)
 			require.NoError(t, err)
 			assert.Zero(t, members, "%q", secret)
 		}
-		_, err := w.tellEnd(nodes[0], strings.Repeat("x", family.MaxSecret+1))
+		_, err := w.reportExit(nodes[0], strings.Repeat("x", family.MaxSecret+1))
 		assert.Equal(t, codes.InvalidArgument, status.Code(err))
 		w.pass(3 * time.Second)
 		_, after := nodes[0].View()
@@ -113,16 +113,16 @@ func TestParent_NobodyElseHasAMemberRemoved(t *testing.T) {
 }
 
 // A lone survivor needs no override wait if the other processes are known to have exited.
-func TestParent_AMinorityNeedNotWaitForTheStore(t *testing.T) {
+func TestParent_MinoritySkipsOverrideWait(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.threeWithParents()
 		nodes[0].kill()
 		nodes[1].kill()
 		for _, name := range []string{"a", "b"} {
-			_, err := w.tellEnd(nodes[2], "secret of "+name)
+			_, err := w.reportExit(nodes[2], "secret of "+name)
 			require.NoError(t, err)
 		}
-		took := w.together(10*time.Second, nodes[2])
+		took := w.converge(10*time.Second, nodes[2])
 		t.Logf("failover took %v", took)
 		assert.Less(t, took, 2*time.Second)
 	})

@@ -41,20 +41,20 @@ type peer struct {
 	knocked string        // the recipient of the last Knock
 
 	// The fields below are guarded by peers.mu.
-	queue      []parcel
+	queue      []queuedMessage
 	runs       bool
 	heard      time.Time   // when a frame last arrived on the outgoing connection
 	returnPath *returnPath // the peer's incoming stream, or nil
 }
 
-// goesBack reports whether messages should use the incoming stream. If both nodes have
+// useReturnPath reports whether messages should use the incoming stream. If both nodes have
 // dialed, both use the stream from the lower address, and the other stream becomes idle.
 // peers.mu must be held.
-func (n *peer) goesBack(now time.Time) bool {
+func (n *peer) useReturnPath(now time.Time) bool {
 	if n.returnPath == nil || !n.returnPath.alive(now) {
 		return false
 	}
-	return n.address < n.peers.address || now.Sub(n.heard) > n.patience
+	return n.address < n.peers.address || now.Sub(n.heard) > n.stallTimeout
 }
 
 // run sends queued messages until the peer has been idle for idleAfter, ctx is done or
@@ -125,22 +125,22 @@ func (n *peer) pauseAfter(attempt int, err error) time.Duration {
 		if attempt > 1 {
 			why := n.explain(err)
 			n.obstacle.Store(&obstacle{n.address, fmt.Sprintf("membership: this node cannot dial %s: %s", n.address, why)})
-			n.turnDown(why)
+			n.rejectJoiner(why)
 		}
 	}
 	return backoff.Half(most)
 }
 
-// turnDown tells a joining node that it is not being admitted because this node cannot
+// rejectJoiner tells a joining node that it is not being admitted because this node cannot
 // dial it. The reason is delivered as the final status of the joining node's stream.
-func (n *peer) turnDown(why string) {
+func (n *peer) rejectJoiner(why string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	knocks := func(p parcel) bool { return p.frame.GetKnock() != nil }
+	knocks := func(p queuedMessage) bool { return p.frame.GetKnock() != nil }
 	if n.returnPath != nil && slices.ContainsFunc(n.queue, knocks) {
 		why = fmt.Sprintf("membership: %s cannot dial this node at %s and will not admit it: %s", n.peers.address, n.address, why)
 		select {
-		case n.returnPath.turnedDown <- why:
+		case n.returnPath.rejection <- why:
 		default:
 		}
 	}
@@ -156,7 +156,7 @@ func (n *peer) talk(ctx context.Context) (heard bool, err error) {
 	defer func() { _ = conn.Close() }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	p := newProgress(n.patience, func() { cancel(errStalled) })
+	p := newProgress(n.stallTimeout, func() { cancel(errStalled) })
 	defer p.stop()
 	stream, err := seatpb.NewSeatClient(conn).Tell(ctx)
 	if err != nil {
@@ -176,11 +176,11 @@ func (n *peer) talk(ctx context.Context) (heard bool, err error) {
 // write sends queued messages. If a send fails, the reader receives the actual error and
 // cancels ctx.
 func (n *peer) write(ctx context.Context, stream seatpb.Seat_TellClient, p *progress) error {
-	speaker, idle := "", time.NewTimer(idleAfter)
+	lastSender, idle := "", time.NewTimer(idleAfter)
 	defer idle.Stop()
 	n.used = false
 	for ctx.Err() == nil {
-		f, used := n.next(&speaker)
+		f, used := n.next(&lastSender)
 		if used {
 			return errUsed
 		}
@@ -209,11 +209,11 @@ func (n *peer) write(ctx context.Context, stream seatpb.Seat_TellClient, p *prog
 // next returns the next frame to send, or nil if there is none. It returns used == true
 // if the next message is a first Knock and the connection is not new, because an existing
 // connection does not prove that the node can be dialed.
-func (n *peer) next(speaker *string) (f *seatpb.Frame, used bool) {
+func (n *peer) next(lastSender *string) (f *seatpb.Frame, used bool) {
 	now := time.Now()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f = n.take(n, now, speaker, func(p *parcel) bool {
+	f = n.take(n, now, lastSender, func(p *queuedMessage) bool {
 		used = used || n.used && p.frame.GetKnock() != nil && p.to != n.knocked
 		return !used
 	})
@@ -226,7 +226,7 @@ func (n *peer) next(speaker *string) (f *seatpb.Frame, used bool) {
 
 // read handles incoming frames until the stream ends or the peer violates the protocol.
 func (n *peer) read(ctx context.Context, stream seatpb.Seat_TellClient, p *progress) error {
-	e := inbound{listener: n.listener, service: n.service, dialled: n.address}
+	e := inbound{listener: n.listener, service: n.service, dialed: n.address}
 	for {
 		f, err := stream.Recv()
 		switch {

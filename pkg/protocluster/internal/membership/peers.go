@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	patience   = 2.5              // stall timeout of a connection, in renewal intervals
-	maxQueue   = 128              // maximum messages queued per peer
-	remembered = 10 * time.Minute // how long an address seen in the store remains a valid destination
+	stallRenewals = 2.5              // stall timeout of a connection, in renewal intervals
+	maxQueue      = 128              // maximum messages queued per peer
+	addressTTL    = 10 * time.Minute // how long an address seen in the store remains a valid destination
 )
 
 // peers routes messages to other nodes. It has a peer for each address that this node
@@ -28,28 +28,28 @@ const (
 // the store are dialed or sent to; a node's own claim is never enough. No method blocks,
 // except finish.
 type peers struct {
-	listener listener
-	service  *Service
-	name     string // the cluster's name
-	address  string // this node's address
-	self     string // the ID of this node's first incarnation
-	dial     func(address string) (*grpc.ClientConn, error)
-	explain  func(err error) string
-	renew    time.Duration // the lease renewal interval
-	patience time.Duration // how long a connection may make no progress
-	useful   time.Duration // maximum age of a queued message
-	log      *slog.Logger
-	work     sync.WaitGroup           // counts running peers
-	ending   chan struct{}            // closed when no more messages will be queued
-	aside    atomic.Bool              // ignore Knocks, so that this node is not admitted
-	obstacle atomic.Pointer[obstacle] // why this node is not being admitted, if known
+	listener     listener
+	service      *Service
+	name         string // the cluster's name
+	address      string // this node's address
+	self         string // the ID of this node's first incarnation
+	dial         func(address string) (*grpc.ClientConn, error)
+	explain      func(err error) string
+	renew        time.Duration // the lease renewal interval
+	stallTimeout time.Duration // how long a connection may make no progress
+	messageTTL   time.Duration // maximum age of a queued message
+	log          *slog.Logger
+	work         sync.WaitGroup           // counts running peers
+	ending       chan struct{}            // closed when no more messages will be queued
+	aside        atomic.Bool              // ignore Knocks, so that this node is not admitted
+	obstacle     atomic.Pointer[obstacle] // why this node is not being admitted, if known
 
 	mu            sync.Mutex
 	run           func(*peer) // starts a peer's goroutine
 	ended         bool
 	parting       bool                 // new messages must be delivered before finish returns
 	open          map[string]*peer     // keyed by address
-	rivals        map[string]time.Time // other IDs that advertise this node's address, and when first seen
+	conflicts     map[string]time.Time // other IDs that advertise this node's address, and when first seen
 	known         map[string]time.Time // when each address was last seen in the store
 	sent, dropped uint64
 }
@@ -64,8 +64,8 @@ func (l *peers) reached(address string) {
 	}
 }
 
-// parcel is a queued message.
-type parcel struct {
+// queuedMessage is a queued message.
+type queuedMessage struct {
 	from, to string // member IDs
 	frame    *seatpb.Frame
 	at       time.Time // when it was queued
@@ -77,8 +77,8 @@ func newPeers(c *Config, l listener) *peers {
 	return &peers{
 		listener: l, service: c.Service, name: c.Name, address: c.Self.Address, self: c.Self.ID,
 		dial: c.Dial, explain: c.Explain, log: c.Logger,
-		renew: c.Params.Renew, patience: time.Duration(patience * float64(c.Params.Renew)), useful: c.Params.Lease,
-		ending: make(chan struct{}), open: make(map[string]*peer), known: make(map[string]time.Time), rivals: make(map[string]time.Time),
+		renew: c.Params.Renew, stallTimeout: time.Duration(stallRenewals * float64(c.Params.Renew)), messageTTL: c.Params.Lease,
+		ending: make(chan struct{}), open: make(map[string]*peer), known: make(map[string]time.Time), conflicts: make(map[string]time.Time),
 	}
 }
 
@@ -98,7 +98,7 @@ func (l *peers) know(members ...sealedview.Member) {
 		l.known[members[i].Address] = now
 	}
 	for address, named := range l.known {
-		if now.Sub(named) > remembered {
+		if now.Sub(named) > addressTTL {
 			delete(l.known, address)
 		}
 	}
@@ -110,7 +110,7 @@ func (l *peers) know(members ...sealedview.Member) {
 func (l *peers) send(from string, to *sealedview.Member, frame *seatpb.Frame, dial bool) {
 	now := time.Now()
 	if to.Address == l.address {
-		l.mistake(to, now)
+		l.addressConflict(to, now)
 		return
 	}
 	l.mu.Lock()
@@ -125,21 +125,21 @@ func (l *peers) send(from string, to *sealedview.Member, frame *seatpb.Frame, di
 		l.dropped++
 	}
 	dial = dial || dials(frame) || l.parting
-	n.queue = append(n.queue, parcel{from: from, to: to.ID, frame: frame, at: now, dial: dial})
-	if !dial && n.goesBack(now) {
+	n.queue = append(n.queue, queuedMessage{from: from, to: to.ID, frame: frame, at: now, dial: dial})
+	if !dial && n.useReturnPath(now) {
 		n.returnPath.wake(now)
 	} else {
-		l.dialled(n)
+		l.dialed(n)
 	}
 }
 
-// lingers is how long a previous process at this address is expected to remain in the
+// conflictGrace is how long a previous process at this address is expected to remain in the
 // view after a restart. An address conflict is logged only if it lasts longer.
-const lingers = 4 * time.Second
+const conflictGrace = 4 * time.Second
 
-// mistake records that another node advertises this node's address, so that messages to
+// addressConflict records that another node advertises this node's address, so that messages to
 // it would loop back.
-func (l *peers) mistake(to *sealedview.Member, now time.Time) {
+func (l *peers) addressConflict(to *sealedview.Member, now time.Time) {
 	if to.ID == l.self || strings.HasPrefix(to.ID, l.self+".") {
 		return // an earlier incarnation of this node
 	}
@@ -148,15 +148,15 @@ func (l *peers) mistake(to *sealedview.Member, now time.Time) {
 	l.obstacle.Store(&obstacle{l.address, why})
 	l.mu.Lock()
 	l.dropped++
-	since, known := l.rivals[to.ID]
+	since, known := l.conflicts[to.ID]
 	if !known {
 		since = now
 	}
-	tell := !since.IsZero() && now.Sub(since) >= lingers
+	tell := !since.IsZero() && now.Sub(since) >= conflictGrace
 	if tell {
 		since = time.Time{}
 	}
-	l.rivals[to.ID] = since
+	l.conflicts[to.ID] = since
 	l.mu.Unlock()
 	if tell {
 		l.log.Warn("membership: another node advertises this node's address; unless it is a previous process on this "+
@@ -174,13 +174,13 @@ func (l *peers) to(address string) *peer {
 	return n
 }
 
-// dialled makes n send its queue over an outgoing connection. l.mu must be held.
-func (l *peers) dialled(n *peer) {
+// dialed makes n send its queue over an outgoing connection. l.mu must be held.
+func (l *peers) dialed(n *peer) {
 	if !n.runs {
 		n.runs = true
 		l.run(n)
 	}
-	poke(n.wake)
+	notify(n.wake)
 }
 
 // waits reports whether n has unexpired messages queued.
@@ -195,25 +195,25 @@ func (l *peers) waits(n *peer) bool {
 // age drops n's expired messages. l.mu must be held.
 func (l *peers) age(n *peer, now time.Time) {
 	old := 0
-	for old < len(n.queue) && now.Sub(n.queue[old].at) > l.useful {
+	for old < len(n.queue) && now.Sub(n.queue[old].at) > l.messageTTL {
 		old++
 	}
 	n.queue = slices.Delete(n.queue, 0, old)
 	l.dropped += uint64(old)
 }
 
-// take dequeues the first message for n that fits, or returns nil. speaker is the last
+// take dequeues the first message for n that fits, or returns nil. lastSender is the last
 // sender on the stream. If the sender has changed, take returns a Hello first. l.mu must
 // be held.
-func (l *peers) take(n *peer, now time.Time, speaker *string, fits func(*parcel) bool) *seatpb.Frame {
+func (l *peers) take(n *peer, now time.Time, lastSender *string, fits func(*queuedMessage) bool) *seatpb.Frame {
 	l.age(n, now)
 	for i := range n.queue {
 		p := &n.queue[i]
 		if !fits(p) {
 			continue
 		}
-		if p.from != *speaker {
-			*speaker = p.from
+		if p.from != *lastSender {
+			*lastSender = p.from
 			hello := &seatpb.Hello{Version: version, Cluster: l.name, Member: p.from, Address: l.address}
 			return &seatpb.Frame{Content: &seatpb.Frame_Hello{Hello: hello}}
 		}
@@ -252,7 +252,7 @@ func (l *peers) finish() {
 	l.mu.Lock()
 	for _, n := range l.open {
 		if len(n.queue) > 0 {
-			l.dialled(n)
+			l.dialed(n)
 		}
 	}
 	l.ended = true
@@ -268,7 +268,7 @@ func (l *peers) report(s *Stats) {
 	s.Connections, s.Sent, s.Dropped = len(l.open), l.sent, l.dropped
 }
 
-func poke(wake chan struct{}) {
+func notify(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:

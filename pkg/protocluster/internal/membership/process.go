@@ -27,12 +27,12 @@ type Processes interface {
 // machineProcesses implements Processes using the operating system. A name has three
 // parts: a digest of the PID's scope (one boot of a machine or container), the PID, and
 // the process's start time, since PIDs are reused.
-type machineProcesses struct{ realm, self string }
+type machineProcesses struct{ pidScope, self string }
 
 func newMachineProcesses() machineProcesses {
-	p := machineProcesses{realm: realm()}
-	if began := began(os.Getpid()); p.realm != "" && began != "" {
-		p.self = fmt.Sprintf("%s/%d/%s", p.realm, os.Getpid(), began)
+	p := machineProcesses{pidScope: pidScope()}
+	if start := startTime(os.Getpid()); p.pidScope != "" && start != "" {
+		p.self = fmt.Sprintf("%s/%d/%s", p.pidScope, os.Getpid(), start)
 	}
 	return p
 }
@@ -40,14 +40,14 @@ func newMachineProcesses() machineProcesses {
 func (p machineProcesses) Process() string { return p.self }
 
 func (p machineProcesses) Ended(process string) bool {
-	digits, here := strings.CutPrefix(process, p.realm+"/")
+	digits, here := strings.CutPrefix(process, p.pidScope+"/")
 	digits, start, whole := strings.Cut(digits, "/")
 	pid, err := strconv.Atoi(digits)
-	if p.realm == "" || !here || !whole || err != nil || pid <= 0 || process == p.self { // this process is clearly running
+	if p.pidScope == "" || !here || !whole || err != nil || pid <= 0 || process == p.self { // this process is clearly running
 		return false
 	}
-	// if the realm changed, this process was migrated and the PID is meaningless
-	return hasEnded(pid, start) && realm() == p.realm
+	// if the scope changed, this process was migrated and the PID is meaningless
+	return hasEnded(pid, start) && pidScope() == p.pidScope
 }
 
 // digest returns a short hash of words.
@@ -69,11 +69,11 @@ func (m *Membership) inquire(o order, members []*sealedview.Member) {
 		return
 	}
 	m.mu.Lock()
-	if o.node == m.node && m.wish != nil {
-		wish := *m.wish
-		wish.Ended = append(slices.Clip(wish.Ended), ended...)
-		m.wish = &wish
-		poke(m.asked)
+	if o.node == m.node && m.joinRequest != nil {
+		joinRequest := *m.joinRequest
+		joinRequest.Ended = append(slices.Clip(joinRequest.Ended), ended...)
+		m.joinRequest = &joinRequest
+		notify(m.asked)
 	}
 	m.mu.Unlock()
 	m.answer(o, sealedview.Ended{Members: ended})

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// realm identifies the current boot of this machine.
-func realm() string {
+// pidScope identifies the current boot of this machine.
+func pidScope() string {
 	boot, err := unix.Sysctl("kern.bootsessionuuid")
 	if err != nil || boot == "" {
 		return ""
@@ -16,8 +16,8 @@ func realm() string {
 	return digest(boot)
 }
 
-// began returns a process's start time, or "" if it is unavailable.
-func began(pid int) string {
+// startTime returns a process's start time, or "" if it is unavailable.
+func startTime(pid int) string {
 	p, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
 	if err != nil || int(p.Proc.P_pid) != pid {
 		return ""
@@ -30,6 +30,6 @@ func hasEnded(pid int, start string) bool {
 	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
 		return true
 	}
-	now := began(pid)
+	now := startTime(pid)
 	return now != "" && now != start
 }

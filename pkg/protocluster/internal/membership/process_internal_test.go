@@ -21,20 +21,20 @@ func TestProcesses_Ended(t *testing.T) {
 	if self == "" {
 		t.Skip("process names are not supported on this system")
 	}
-	realm, _, _ := strings.Cut(self, "/")
+	pidScope, _, _ := strings.Cut(self, "/")
 	assert.False(t, machine.Ended(self), "current process")
 
 	child := exec.Command("sleep", "60")
 	require.NoError(t, child.Start())
 	pid := child.Process.Pid
-	name := realm + "/" + strconv.Itoa(pid) + "/" + began(pid)
+	name := pidScope + "/" + strconv.Itoa(pid) + "/" + startTime(pid)
 	assert.False(t, machine.Ended(name), "running process")
 	require.NoError(t, child.Process.Signal(syscall.SIGSTOP))
 	assert.False(t, machine.Ended(name), "stopped process")
 
-	another := realm + "/" + strconv.Itoa(pid) + "/1"
+	another := pidScope + "/" + strconv.Itoa(pid) + "/1"
 	assert.True(t, machine.Ended(another), "reused PID")
-	for _, unknown := range []string{"", "/", "//", realm, realm + "/", realm + "/x/1", realm + "/-1/1", realm + "/0/1", "/1/1"} {
+	for _, unknown := range []string{"", "/", "//", pidScope, pidScope + "/", pidScope + "/x/1", pidScope + "/-1/1", pidScope + "/0/1", "/1/1"} {
 		assert.False(t, machine.Ended(unknown), "invalid name %q", unknown)
 	}
 

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// realm identifies the current boot of this machine, and this process's PID and time
+// pidScope identifies the current boot of this machine, and this process's PID and time
 // namespaces.
-func realm() string {
+func pidScope() string {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil || len(boot) < 32 {
 		return ""
@@ -31,9 +31,9 @@ func realm() string {
 	return digest(string(boot), pids, times)
 }
 
-// began returns a process's start time in the kernel's format, or "" if it is
+// startTime returns a process's start time in the kernel's format, or "" if it is
 // unavailable.
-func began(pid int) string {
+func startTime(pid int) string {
 	s, _ := statOf(strconv.Itoa(pid))
 	return s.start
 }

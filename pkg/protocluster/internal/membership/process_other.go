@@ -2,9 +2,9 @@
 
 package membership
 
-// realm returns "", because process names are not supported on this system.
-func realm() string { return "" }
+// pidScope returns "", because process names are not supported on this system.
+func pidScope() string { return "" }
 
-func began(int) string { return "" }
+func startTime(int) string { return "" }
 
 func hasEnded(int, string) bool { return false }

@@ -9,50 +9,50 @@ import (
 )
 
 const (
-	// tardy is the timer delay that indicates that this process was paused.
-	tardy = 50 * time.Millisecond
-	// hop is the scheduling delay that indicates CPU starvation. A frame and its
+	// pauseThreshold is the timer delay that indicates that this process was paused.
+	pauseThreshold = 50 * time.Millisecond
+	// starvationDelay is the scheduling delay that indicates CPU starvation. A frame and its
 	// acknowledgment are scheduled about a dozen times.
-	hop = tardy / 10
-	// forgiving is how many times in a row such a delay extends the timeout. Redialing is
+	starvationDelay = pauseThreshold / 10
+	// maxExtensions is how many times in a row such a delay extends the timeout. Redialing is
 	// the most expensive thing a starved process could do.
-	forgiving = 4
-	// unanswered is how many non-urgent frames may be unacknowledged. The receiver
+	maxExtensions = 4
+	// maxUnacked is how many non-urgent frames may be unacknowledged. The receiver
 	// acknowledges after half that many.
-	unanswered = maxQueue
+	maxUnacked = maxQueue
 )
 
-// pressing reports whether f must be acknowledged immediately. The exceptions are an idle
+// urgent reports whether f must be acknowledged immediately. The exceptions are an idle
 // renewal and a grant, which is not worth an extra frame because the member will renew
 // again anyway.
-func pressing(f *seatpb.Frame) bool { return f.GetGrant() == nil && !f.GetRenew().GetIdle() }
+func urgent(f *seatpb.Frame) bool { return f.GetGrant() == nil && !f.GetRenew().GetIdle() }
 
 // progress detects a stalled stream. Connections must be established, and frames
 // acknowledged, within a timeout. TCP alone would keep retrying for minutes.
 type progress struct {
-	patience time.Duration
-	giveUp   func()
+	stallTimeout time.Duration
+	giveUp       func()
 
 	mu            sync.Mutex
 	timer         *time.Timer // runs while an acknowledgment is due
 	due           time.Time   // when timer fires
-	forgiven      int         // consecutive timeout extensions
+	extensions    int         // consecutive timeout extensions
 	sent, arrived uint64      // frame counts
-	pressing      uint64      // number of the last frame that must be acknowledged
+	urgent        uint64      // number of the last frame that must be acknowledged
 }
 
-func newProgress(patience time.Duration, giveUp func()) *progress {
-	p := &progress{patience: patience, giveUp: giveUp}
+func newProgress(stallTimeout time.Duration, giveUp func()) *progress {
+	p := &progress{stallTimeout: stallTimeout, giveUp: giveUp}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.timer = time.AfterFunc(patience, p.late)
-	p.due = time.Now().Add(patience)
+	p.timer = time.AfterFunc(stallTimeout, p.late)
+	p.due = time.Now().Add(stallTimeout)
 	return p
 }
 
 func (p *progress) expect() {
-	p.due = time.Now().Add(p.patience)
-	p.timer.Reset(p.patience)
+	p.due = time.Now().Add(p.stallTimeout)
+	p.timer.Reset(p.stallTimeout)
 }
 
 // late handles a timeout. It abandons the stream unless this process was paused or
@@ -63,13 +63,13 @@ func (p *progress) late() {
 	runtime.Gosched()
 	turn := time.Since(asked)
 	p.mu.Lock()
-	forgive := (turn > hop || time.Since(p.due) > tardy) && p.forgiven < forgiving
-	if forgive {
-		p.forgiven++
+	extend := (turn > starvationDelay || time.Since(p.due) > pauseThreshold) && p.extensions < maxExtensions
+	if extend {
+		p.extensions++
 		p.expect()
 	}
 	p.mu.Unlock()
-	if !forgive {
+	if !extend {
 		p.giveUp()
 	}
 }
@@ -79,13 +79,13 @@ func (p *progress) sending(f *seatpb.Frame) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.sent++
-	if !pressing(f) && p.sent-p.arrived <= unanswered {
+	if !urgent(f) && p.sent-p.arrived <= maxUnacked {
 		return
 	}
-	if p.pressing <= p.arrived {
+	if p.urgent <= p.arrived {
 		p.expect()
 	}
-	p.pressing = p.sent
+	p.urgent = p.sent
 }
 
 // closing starts the timeout for the peer to close its side of the stream.
@@ -106,8 +106,8 @@ func (p *progress) receipt(frames uint64, alone bool) bool {
 	case frames == p.arrived:
 		return true
 	}
-	p.arrived, p.forgiven = frames, 0
-	if p.arrived >= p.pressing {
+	p.arrived, p.extensions = frames, 0
+	if p.arrived >= p.urgent {
 		p.timer.Stop()
 	} else {
 		p.expect()

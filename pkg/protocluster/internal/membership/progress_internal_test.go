@@ -23,8 +23,8 @@ func TestProgress(t *testing.T) {
 		{"a knock", knock, 1, 2, false, true},
 		{"a lost knock", knock, 1, 1, true, true},
 		{"one of two", knock, 2, 2, true, true},
-		{"grants", grant, unanswered, 1, false, true},
-		{"many grants", grant, unanswered + 1, 1, true, true},
+		{"grants", grant, maxUnacked, 1, false, true},
+		{"many grants", grant, maxUnacked + 1, 1, true, true},
 		{"acknowledgment of unsent frames", knock, 1, 3, false, false},
 	}
 	for _, row := range rows {

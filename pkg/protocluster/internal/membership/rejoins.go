@@ -8,36 +8,36 @@ import (
 )
 
 const (
-	steady      = time.Minute // membership for this long resets the backoff
-	firstReturn = time.Second
-	lastReturn  = 30 * time.Second
-	tooOften    = 3 // consecutive removals before an error is logged
+	steady              = time.Minute // membership for this long resets the backoff
+	minRejoinDelay      = time.Second
+	maxRejoinDelay      = 30 * time.Second
+	removalsBeforeError = 3 // consecutive removals before an error is logged
 )
 
 // rejoins implements the rejoin backoff. A removed node rejoins immediately the first
 // time, and backs off exponentially after that, because every rejoin moves actors. It is
 // owned by the goroutine that calls the host.
 type rejoins struct {
-	row    int       // consecutive removals
-	began  time.Time // time of the first of them
-	joined time.Time // when the node joined, or zero if it is not a member
+	row       int       // consecutive removals
+	startTime time.Time // time of the first of them
+	joined    time.Time // when the node joined, or zero if it is not a member
 }
 
 // evicted records a removal and returns the delay before rejoining.
 func (r *rejoins) evicted(now time.Time) time.Duration {
 	if r.row == 0 || !r.joined.IsZero() && now.Sub(r.joined) >= steady {
-		r.row, r.began = 0, now
+		r.row, r.startTime = 0, now
 	}
 	r.row, r.joined = r.row+1, time.Time{}
 	if r.row == 1 {
 		return 0
 	}
-	return backoff.Half(backoff.Delay(r.row-1, firstReturn, lastReturn))
+	return backoff.Half(backoff.Delay(r.row-1, minRejoinDelay, maxRejoinDelay))
 }
 
-// comeBack waits for the rejoin backoff, and logs an error if the node is removed too
+// awaitRejoin waits for the rejoin backoff, and logs an error if the node is removed too
 // often.
-func (m *Membership) comeBack(ctx context.Context) {
+func (m *Membership) awaitRejoin(ctx context.Context) {
 	now := time.Now()
 	pause := m.rejoins.evicted(now)
 	if pause > 0 {
@@ -45,10 +45,10 @@ func (m *Membership) comeBack(ctx context.Context) {
 		m.stats.Barred = now.Add(pause)
 		m.mu.Unlock()
 	}
-	if m.rejoins.row >= tooOften {
+	if m.rejoins.row >= removalsBeforeError {
 		m.config.Logger.Error("membership: this member is being removed repeatedly because it is too slow to renew its "+
 			"lease or cannot connect; check its CPU, memory, file descriptors and network", "times", m.rejoins.row,
-			"within", now.Sub(m.rejoins.began).Round(time.Second).String(), "joins in", pause.Round(time.Millisecond).String())
+			"within", now.Sub(m.rejoins.startTime).Round(time.Second).String(), "joins in", pause.Round(time.Millisecond).String())
 	}
 	over := time.NewTimer(pause)
 	defer over.Stop()

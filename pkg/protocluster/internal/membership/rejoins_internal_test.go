@@ -8,7 +8,7 @@ import (
 )
 
 // The first rejoin is immediate, and later ones back off.
-func TestReturns(t *testing.T) {
+func TestRejoinBackoff(t *testing.T) {
 	var r rejoins
 	now := time.Now()
 	out := func(after time.Duration) time.Duration {

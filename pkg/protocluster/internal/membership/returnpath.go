@@ -14,25 +14,25 @@ type returnPath struct {
 	send       func(*seatpb.Frame) error // blocks if the node is not reading
 	start      func(func())              // starts a goroutine owned by the stream
 	superseded chan struct{}             // closed when the node opens another stream
-	turnedDown chan string               // receives the reason why the node is not admitted
+	rejection  chan string               // receives the reason why the node is not admitted
 
 	// The fields below are guarded by peers.mu.
-	peer    *peer // nil before Hello and after close
-	closed  bool
-	heard   time.Time // when a frame last arrived
-	asks    bool      // an urgent frame has been sent since then
-	writing bool      // a goroutine is writing
-	since   time.Time // when the current write began
-	arrived uint64    // frames received
-	told    uint64    // frames acknowledged
-	owes    uint64    // frames that must be acknowledged immediately
-	speaker string    // the sender named in the last Hello sent
+	peer       *peer // nil before Hello and after close
+	closed     bool
+	heard      time.Time // when a frame last arrived
+	asks       bool      // an urgent frame has been sent since then
+	writing    bool      // a goroutine is writing
+	since      time.Time // when the current write began
+	arrived    uint64    // frames received
+	told       uint64    // frames acknowledged
+	owes       uint64    // frames that must be acknowledged immediately
+	lastSender string    // the sender named in the last Hello sent
 }
 
 // openReturnPath returns the return path of a stream. It carries no messages until attach
 // is called.
 func (l *peers) openReturnPath(send func(*seatpb.Frame) error, start func(func())) *returnPath {
-	return &returnPath{peers: l, send: send, start: start, superseded: make(chan struct{}), turnedDown: make(chan string, 1)}
+	return &returnPath{peers: l, send: send, start: start, superseded: make(chan struct{}), rejection: make(chan string, 1)}
 }
 
 // attach routes messages for address over this stream. It replaces any earlier stream
@@ -62,7 +62,7 @@ func (b *returnPath) close() {
 	}
 	b.peer, n.returnPath = nil, nil
 	if len(n.queue) > 0 && !b.ended {
-		b.dialled(n)
+		b.dialed(n)
 	} else if !n.runs {
 		delete(b.open, n.address)
 	}
@@ -76,7 +76,7 @@ func (b *returnPath) arrives(f *seatpb.Frame) bool {
 	defer b.mu.Unlock()
 	b.arrived++
 	b.heard, b.asks = now, false
-	if pressing(f) || b.arrived-b.told > unanswered/2 {
+	if urgent(f) || b.arrived-b.told > maxUnacked/2 {
 		b.owes = b.arrived
 	}
 	return b.begin(now)
@@ -108,7 +108,7 @@ func (b *returnPath) alive(now time.Time) bool {
 	if !b.asks {
 		silent -= b.renew
 	}
-	return silent <= b.patience && (!b.writing || now.Sub(b.since) <= b.patience)
+	return silent <= b.stallTimeout && (!b.writing || now.Sub(b.since) <= b.stallTimeout)
 }
 
 // write sends frames until none are pending.
@@ -129,7 +129,7 @@ func (b *returnPath) next() *seatpb.Frame {
 	defer b.mu.Unlock()
 	var f *seatpb.Frame
 	if b.peer != nil {
-		f = b.take(b.peer, now, &b.speaker, func(p *parcel) bool { return !p.dial })
+		f = b.take(b.peer, now, &b.lastSender, func(p *queuedMessage) bool { return !p.dial })
 	}
 	if f == nil {
 		if b.told >= b.owes {
@@ -138,7 +138,7 @@ func (b *returnPath) next() *seatpb.Frame {
 		}
 		f = new(seatpb.Frame)
 	}
-	b.asks = b.asks || f.Content != nil && pressing(f)
+	b.asks = b.asks || f.Content != nil && urgent(f)
 	b.since, b.told = now, b.arrived
 	f.Arrived = b.told
 	return f

@@ -27,13 +27,13 @@ func (w *world) dials(a, b string) int {
 
 // A renewal and its grant take one frame each, with acknowledgments piggybacked. Idle
 // renewals get no reply.
-func TestBack_ARenewalCostsTwoFrames(t *testing.T) {
+func TestReturnPath_RenewalCostsTwoFrames(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var nodes []*node
 		for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} { // the last two are not monitors
 			nodes = append(nodes, w.start(name))
 		}
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		w.settle()
 		frames, renewals := w.wire.frames.Load(), w.wire.renewals.Load()
 		testkit.Advance(10 * time.Second)
@@ -48,7 +48,7 @@ func TestBack_ARenewalCostsTwoFrames(t *testing.T) {
 }
 
 // Each pair of nodes settles on one long-lived connection.
-func TestBack_OneConnectionForEachPair(t *testing.T) {
+func TestReturnPath_OneConnectionPerPair(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		w.settle()
@@ -64,15 +64,15 @@ func TestBack_OneConnectionForEachPair(t *testing.T) {
 			if s := n.Stats(); s.Connections != 2 || s.Dropped > 0 || len(s.Rejected) > 0 {
 				t.Errorf("%s has stats %+v, want two connections and nothing dropped or rejected", n.name, s)
 			}
-			if events := n.host.happened(); len(events) > 0 {
+			if events := n.host.takeEvents(); len(events) > 0 {
 				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}
 	})
 }
 
-// dialling starts three nodes. The named node cannot dial while the returned flag is set.
-func (w *world) dialling(name string) (nodes []*node, cannot *atomic.Bool) {
+// startWithDialSwitch starts three nodes. The named node cannot dial while the returned flag is set.
+func (w *world) startWithDialSwitch(name string) (nodes []*node, cannot *atomic.Bool) {
 	w.Helper()
 	cannot = new(atomic.Bool)
 	for _, n := range []string{"a", "b", "c"} {
@@ -86,25 +86,25 @@ func (w *world) dialling(name string) (nodes []*node, cannot *atomic.Bool) {
 			}
 		}))
 	}
-	w.together(5*time.Second, nodes...)
+	w.converge(5*time.Second, nodes...)
 	w.settle()
 	return nodes, cannot
 }
 
 // A voter that cannot dial still grants leases over incoming streams.
-func TestBack_GrantsTakeNoDial(t *testing.T) {
+func TestReturnPath_GrantsNeedNoDial(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				nodes, cannot := w.dialling(name)
+				nodes, cannot := w.startWithDialSwitch(name)
 				cannot.Store(true)
 				for _, n := range nodes {
-					n.host.happened()
+					n.host.takeEvents()
 					w.Reset(name, n.name)
 				}
 				w.pass(5 * time.Second)
 				for _, n := range nodes {
-					if events := n.host.happened(); len(events) > 0 {
+					if events := n.host.takeEvents(); len(events) > 0 {
 						t.Errorf("%s got host events %q, want none", n.name, events)
 					}
 				}
@@ -115,10 +115,10 @@ func TestBack_GrantsTakeNoDial(t *testing.T) {
 
 // A node that cannot be dialed is not admitted, even though replies reach it, because
 // other nodes will need to connect to it.
-func TestBack_JoiningTakesADial(t *testing.T) {
+func TestReturnPath_JoiningNeedsDial(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a", func(c *membership.Config) { c.Dial = noDial })
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		w.start("b")
 		w.pass(5 * time.Second)
 		if _, v := a.View(); len(v.Members) != 1 {
@@ -156,22 +156,22 @@ func (c *halting) halt() { c.until.Store(int64(time.Since(c.start) + 250*time.Mi
 
 // A non-monitor hears from each monitor on every second renewal. One late renewal must
 // not cause a redial.
-func TestBack_WhoIsLateDialsNobody(t *testing.T) {
+func TestReturnPath_LateRenewalDoesNotRedial(t *testing.T) {
 	inWorld(t, func(w *world) {
-		council, others := []string{"a", "b", "c", "d", "e"}, []string{"f", "g", "h"}
+		monitors, others := []string{"a", "b", "c", "d", "e"}, []string{"f", "g", "h"}
 		var nodes []*node
-		for _, name := range council {
+		for _, name := range monitors {
 			nodes = append(nodes, w.start(name))
 		}
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		clock := &halting{start: time.Now()}
 		for _, name := range others {
 			nodes = append(nodes, w.start(name, func(c *membership.Config) { c.Clock = clock }))
 		}
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		w.settle()
 		dials := func() (n int) {
-			for _, a := range council {
+			for _, a := range monitors {
 				for _, b := range others {
 					n += w.dials(a, b)
 				}
@@ -191,7 +191,7 @@ func TestBack_WhoIsLateDialsNobody(t *testing.T) {
 
 // In a one-way partition, the side that misses replies redials. After the partition
 // heals, one connection remains.
-func TestBack_OneWayCut(t *testing.T) {
+func TestReturnPath_OneWayPartition(t *testing.T) {
 	for _, r := range []testkit.Route{{From: "a", To: "b"}, {From: "b", To: "a"}} {
 		t.Run(r.From+" to "+r.To, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -203,7 +203,7 @@ func TestBack_OneWayCut(t *testing.T) {
 				w.HealAll()
 				w.pass(2 * time.Second)
 				for _, n := range nodes {
-					if events := n.host.happened(); len(events) > 0 {
+					if events := n.host.takeEvents(); len(events) > 0 {
 						t.Errorf("after 300ms, %s got host events %q, want none", n.name, events)
 					}
 				}
@@ -218,7 +218,7 @@ func TestBack_OneWayCut(t *testing.T) {
 					t.Errorf("no redial after 1300ms; dial counts are still %d and %d", forth, back)
 				}
 				w.HealAll()
-				w.together(8*time.Second, nodes...)
+				w.converge(8*time.Second, nodes...)
 				w.settle()
 				if n := w.wire.streams.Load(); n != 3 {
 					t.Errorf("three nodes have %d streams, want one for each pair", n)
@@ -253,7 +253,7 @@ func granted(st seatpb.Seat_TellClient) error {
 }
 
 // Replies use the newest stream.
-func TestBack_Superseded(t *testing.T) {
+func TestReturnPath_Superseded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		nodes[1].kill()
@@ -276,7 +276,7 @@ func TestBack_Superseded(t *testing.T) {
 }
 
 // Grants are acknowledged only in batches.
-func TestBack_Grants(t *testing.T) {
+func TestReturnPath_BatchesGrantAcks(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		nodes[1].kill()
@@ -307,7 +307,7 @@ func TestBack_Grants(t *testing.T) {
 
 // A member that keeps sending without reading neither stalls other members nor causes
 // unbounded buffering.
-func TestBack_NobodyReads(t *testing.T) {
+func TestReturnPath_PeerDoesNotRead(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		nodes[1].kill()
@@ -325,14 +325,14 @@ func TestBack_NobodyReads(t *testing.T) {
 				}
 			}
 		}()
-		w.together(3*time.Second, nodes[0], nodes[2])
+		w.converge(3*time.Second, nodes[0], nodes[2])
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 32<<20 {
 			t.Errorf("heap grew by %d bytes", grown)
 		}
 		for _, n := range []*node{nodes[0], nodes[2]} {
-			if events := n.host.happened(); counts(events, "lapsed") > 0 {
+			if events := n.host.takeEvents(); counts(events, "lapsed") > 0 {
 				t.Errorf("healthy member %s got host events %q", n.name, events)
 			}
 		}
@@ -342,9 +342,9 @@ func TestBack_NobodyReads(t *testing.T) {
 }
 
 // An invalid reply closes the stream and does not affect the node that received it.
-func TestBack_Malformed(t *testing.T) {
+func TestReturnPath_Malformed(t *testing.T) {
 	long := strings.Repeat("x", 600)
-	greets := func(change func(h *seatpb.Hello)) func(f *seatpb.Frame) {
+	onHello := func(change func(h *seatpb.Hello)) func(f *seatpb.Frame) {
 		return func(f *seatpb.Frame) {
 			if h := f.GetHello(); h != nil {
 				change(h)
@@ -364,13 +364,13 @@ func TestBack_Malformed(t *testing.T) {
 		reason string // key in Stats.Rejected
 		says   string // expected in the log
 	}{
-		{"another version", greets(func(h *seatpb.Hello) { h.Version = 2 }), "wrong version", "uses protocol version 2, but this node uses version 3; upgrade the older node"},
-		{"another cluster", greets(func(h *seatpb.Hello) { h.Cluster = "other" }), "wrong cluster", "other"},
-		{"another address", greets(func(h *seatpb.Hello) { h.Address = "x:1" }), "foreign address", "dialed at b:4000"},
-		{"the reader's address", greets(func(h *seatpb.Hello) { h.Address = "a:4000" }), "foreign address", "claims to be this node"},
-		{"the reader's id", greets(func(h *seatpb.Hello) { h.Member = "a0" }), "foreign address", "claims to be this node"},
-		{"no id", greets(func(h *seatpb.Hello) { h.Member = "" }), "malformed hello", "invalid member ID"},
-		{"another member's id", greets(func(h *seatpb.Hello) { h.Member = "c2" }), "foreign member", "is not at address"},
+		{"another version", onHello(func(h *seatpb.Hello) { h.Version = 2 }), "wrong version", "uses protocol version 2, but this node uses version 3; upgrade the older node"},
+		{"another cluster", onHello(func(h *seatpb.Hello) { h.Cluster = "other" }), "wrong cluster", "other"},
+		{"another address", onHello(func(h *seatpb.Hello) { h.Address = "x:1" }), "foreign address", "dialed at b:4000"},
+		{"the reader's address", onHello(func(h *seatpb.Hello) { h.Address = "a:4000" }), "foreign address", "claims to be this node"},
+		{"the reader's id", onHello(func(h *seatpb.Hello) { h.Member = "a0" }), "foreign address", "claims to be this node"},
+		{"no id", onHello(func(h *seatpb.Hello) { h.Member = "" }), "malformed hello", "invalid member ID"},
+		{"another member's id", onHello(func(h *seatpb.Hello) { h.Member = "c2" }), "foreign member", "is not at address"},
 		{"no greeting", func(f *seatpb.Frame) {
 			if f.GetHello() != nil {
 				f.Content = &seatpb.Frame_Knock{Knock: &seatpb.Knock{}}
@@ -386,7 +386,7 @@ func TestBack_Malformed(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				nodes, cannot := w.dialling("b")
+				nodes, cannot := w.startWithDialSwitch("b")
 				a, b := nodes[0], nodes[1]
 				cannot.Store(true)
 				w.Reset("a", "b")
@@ -398,17 +398,17 @@ func TestBack_Malformed(t *testing.T) {
 				}
 				b.answers.Store(nil)
 				w.HealAll()
-				w.together(15*time.Second, nodes...)
+				w.converge(15*time.Second, nodes...)
 			})
 		})
 	}
 }
 
 // A node with an older protocol version is told why it is rejected.
-func TestBack_AnOlderCaller(t *testing.T) {
+func TestReturnPath_OlderCaller(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		err := i.say(hello(func(h *seatpb.Hello) { h.Version = 2 }))

@@ -9,9 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// farewell limits how long leaving may take after Run's context is done, in lease
+// leaveLeases limits how long leaving may take after Run's context is done, in lease
 // durations.
-const farewell = 3
+const leaveLeases = 3
 
 // Run joins the cluster and maintains the membership until Leave completes or ctx is
 // done. When ctx is done, the node stops dispatching and tries to leave the view for up
@@ -31,8 +31,8 @@ func (m *Membership) Run(ctx context.Context) error {
 		return err
 	}
 	if !m.awaitLeave(ctx) {
-		m.hasten()
-		within, cancel := context.WithTimeout(life, farewell*m.config.Params.Lease)
+		m.leaveNow()
+		within, cancel := context.WithTimeout(life, leaveLeases*m.config.Params.Lease)
 		m.awaitLeave(within)
 		cancel()
 	}
@@ -40,7 +40,7 @@ func (m *Membership) Run(ctx context.Context) error {
 	m.peers.finish()
 	stop()
 	_ = m.tasks.Stop(context.WithoutCancel(ctx)) // waits for all tasks
-	m.recant(context.WithoutCancel(ctx))
+	m.withdrawJoinRequest(context.WithoutCancel(ctx))
 	return nil
 }
 
@@ -56,8 +56,8 @@ func (m *Membership) begin(life context.Context) error {
 	m.peers.begin(life)
 	leaving := m.leaving
 	m.mu.Unlock()
-	m.tasks.Go("running the timers", m.keepTime)
-	m.tasks.Go("calling the host", m.attend)
+	m.tasks.Go("running the timers", m.runTimers)
+	m.tasks.Go("calling the host", m.deliverHostCalls)
 	m.tasks.Go("watching the view store", m.watch)
 	m.tasks.Go("publishing the join request", m.announce)
 	if leaving {
@@ -89,12 +89,12 @@ func (m *Membership) awaitLeave(ctx context.Context) bool {
 func (m *Membership) gone() (bool, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	outside := m.node.View() == nil && m.stands == nil && !m.doubtful && m.writing == 0
+	outside := m.node.View() == nil && m.published == nil && !m.outcomeUnknown && m.writing == 0
 	return m.left || m.leaving && outside, m.changed
 }
 
-// hasten leaves without waiting for the host.
-func (m *Membership) hasten() {
+// leaveNow leaves without waiting for the host.
+func (m *Membership) leaveNow() {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
@@ -112,19 +112,19 @@ func (m *Membership) end() {
 	m.signal()
 }
 
-// recant makes a best-effort attempt to withdraw the join request.
-func (m *Membership) recant(ctx context.Context) {
+// withdrawJoinRequest makes a best-effort attempt to withdraw the join request.
+func (m *Membership) withdrawJoinRequest(ctx context.Context) {
 	m.mu.Lock()
-	stands := m.stands != nil || m.doubtful
+	published := m.published != nil || m.outcomeUnknown
 	m.mu.Unlock()
-	if stands {
+	if published {
 		_ = m.put(ctx, nil) // the request expires anyway
 	}
 }
 
-// keepTime drives the state machine's ticks, including one soon after the machine
+// runTimers drives the state machine's ticks, including one soon after the machine
 // resumes.
-func (m *Membership) keepTime(ctx context.Context) {
+func (m *Membership) runTimers(ctx context.Context) {
 	var alarm alarm
 	if m.config.Alarm {
 		alarm = newAlarm()
@@ -133,7 +133,7 @@ func (m *Membership) keepTime(ctx context.Context) {
 		defer alarm.close() // unblocks wait
 		m.tasks.Go("waiting for the alarm", func(context.Context) {
 			for alarm.wait() {
-				poke(m.turn)
+				notify(m.turn)
 			}
 		})
 	}
@@ -155,19 +155,19 @@ func (m *Membership) keepTime(ctx context.Context) {
 func (m *Membership) tick(alarm alarm) time.Duration {
 	m.mu.Lock()
 	var todo followUp
-	if m.clock.Now() >= m.due() || m.dozed() {
+	if m.clock.Now() >= m.due() || m.suspendPending() {
 		todo = m.advance(sealedview.Tick{})
 	}
-	now, nap := m.clock.Now(), m.config.Params.Renew/5
+	now, sleepTime := m.clock.Now(), m.config.Params.Renew/5
 	if m.phase == running {
 		wait := max(0, m.due()-now)
-		if long := min(wait, m.config.Params.Lease); long > nap && alarm != nil && alarm.set(long+tardy) {
-			nap = long
+		if long := min(wait, m.config.Params.Lease); long > sleepTime && alarm != nil && alarm.set(long+pauseThreshold) {
+			sleepTime = long
 		}
-		nap = min(nap, wait)
+		sleepTime = min(sleepTime, wait)
 	}
-	m.nap = now + nap
+	m.wakeAt = now + sleepTime
 	m.mu.Unlock()
 	m.do(todo)
-	return nap
+	return sleepTime
 }

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	maxStreams = 10_000          // limit on incoming streams
-	greeting   = 5 * time.Second // timeout for the first frame
-	silence    = 2 * idleAfter   // read timeout; a live peer closes an idle stream sooner
+	maxStreams   = 10_000          // limit on incoming streams
+	helloTimeout = 5 * time.Second // timeout for the first frame
+	readTimeout  = 2 * idleAfter   // read timeout; a live peer closes an idle stream sooner
 )
 
 // Service receives messages from other nodes on behalf of a Membership. Register it
@@ -79,7 +79,7 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 		return err
 	}
 	defer s.leave(u)
-	in := &inStream{stream: stream, returnPath: u.peers.openReturnPath(stream.Send, u.work.Go), quiet: time.NewTimer(greeting)}
+	in := &inStream{stream: stream, returnPath: u.peers.openReturnPath(stream.Send, u.work.Go), quiet: time.NewTimer(helloTimeout)}
 	in.inbound = inbound{listener: u.peers.listener, service: s}
 	defer in.quiet.Stop()
 	defer in.returnPath.close()
@@ -91,7 +91,7 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 		err = s.violation("silent", codes.DeadlineExceeded, "timed out waiting for a frame")
 	case <-in.returnPath.superseded:
 		err = status.Error(codes.Aborted, "membership: stream replaced by a newer one from the same node")
-	case why := <-in.returnPath.turnedDown:
+	case why := <-in.returnPath.rejection:
 		err = status.Error(codes.FailedPrecondition, why)
 	case <-u.over:
 		err = status.Error(codes.Unavailable, "membership: this node is leaving")
@@ -110,7 +110,7 @@ func (s *Service) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, er
 		return nil, err
 	}
 	defer s.leave(u)
-	return &seatpb.Buried{Members: uint32(u.peers.listener.buries(e.GetSecret()))}, nil
+	return &seatpb.Buried{Members: uint32(u.peers.listener.handleExit(e.GetSecret()))}, nil
 }
 
 // enter registers a stream or unary call with the current session.
@@ -176,7 +176,7 @@ func (in *inStream) read() error {
 		if err := in.hear(f); err != nil {
 			return err
 		}
-		in.quiet.Reset(silence)
+		in.quiet.Reset(readTimeout)
 	}
 }
 

@@ -54,7 +54,7 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 		return todo
 	}
 	now := m.clock.Now()
-	if m.dozed() {
+	if m.suspendPending() {
 		m.until.Store(never) // must be visible before the suspension is marked as processed
 		asleep := m.clock.Asleep()
 		slept := asleep - time.Duration(m.asleep.Swap(int64(asleep)))
@@ -76,12 +76,14 @@ func (m *Membership) advance(e sealedview.Event) followUp {
 	}
 	todo.order = order{m.node, now}
 	todo.news = len(m.calls) > 0
-	todo.hurry = m.due() < m.nap
+	todo.hurry = m.due() < m.wakeAt
 	return todo
 }
 
-// dozed reports whether there is a suspension that has not been processed.
-func (m *Membership) dozed() bool { return m.clock.Asleep()-time.Duration(m.asleep.Load()) > tardy }
+// suspendPending reports whether there is a suspension that has not been processed.
+func (m *Membership) suspendPending() bool {
+	return m.clock.Asleep()-time.Duration(m.asleep.Load()) > pauseThreshold
+}
 
 // isLeaving reports whether the view marks this node as leaving.
 func (m *Membership) isLeaving() bool {
@@ -133,8 +135,8 @@ func (m *Membership) installed(v *sealedview.View) {
 	m.hostLease.renewed(time.Duration(m.until.Load()))
 	m.place.Store(&place{m.self.ID, v})
 	m.tell(call{what: installed, self: m.self.ID, view: v})
-	m.wish = nil
-	poke(m.asked)
+	m.joinRequest = nil
+	notify(m.asked)
 	m.signal()
 }
 
@@ -187,10 +189,10 @@ func (m *Membership) do(todo followUp) {
 		}
 	}
 	if todo.news {
-		poke(m.told)
+		notify(m.told)
 	}
 	if todo.hurry {
-		poke(m.turn)
+		notify(m.turn)
 	}
 }
 

@@ -39,7 +39,9 @@ type outage struct {
 
 func (u *storage) init(s *Membership) {
 	u.membership, u.last = s, latest.New[*Record](nil)
-	u.reads.what, u.writes.what, u.announces.what = "read the view store", "write to the view store", "send a join request to the view store"
+	u.reads.what = "read the view store"
+	u.writes.what = "write to the view store"
+	u.announces.what = "send a join request to the view store"
 }
 
 // bound returns the timeout for reads and writes. The protocol cannot use a later
@@ -244,7 +246,7 @@ func (u *storage) waited() {
 func (m *Membership) remains() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	at, known := m.node.Evidence()
+	at, known := m.node.Confirmation()
 	if !known {
 		return ""
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // Members keep serving for over a minute during a store outage.
-func TestStore_Out(t *testing.T) {
+func TestStore_Outage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		w.store.Stall()
@@ -25,7 +25,7 @@ func TestStore_Out(t *testing.T) {
 			w.pass(65 * time.Second)
 		}
 		for _, n := range nodes {
-			if events := n.host.happened(); len(events) > 0 {
+			if events := n.host.takeEvents(); len(events) > 0 {
 				t.Errorf("after a 65s outage, %s got host events %q, want none", n.name, events)
 			}
 			if s := n.Stats(); s.StoreAge < 64*time.Second || s.StoreOut.IsZero() && s.StoreErrors > 0 {
@@ -34,17 +34,17 @@ func TestStore_Out(t *testing.T) {
 		}
 		w.pass(11 * time.Second) // just over Params.Store in total
 		for _, n := range nodes {
-			if events := n.host.happened(); len(events) != 1 || events[0] != "lapsed" || n.Serves() {
+			if events := n.host.takeEvents(); len(events) != 1 || events[0] != "lapsed" || n.Serves() {
 				t.Errorf("after a 76s outage, %s: Serves = %t, host events = %q, want false and lapsed", n.name, n.Serves(), events)
 			}
 		}
 		w.store.Heal()
-		took := w.together(10*time.Second, nodes...)
+		took := w.converge(10*time.Second, nodes...)
 		t.Logf("recovered %v after the outage", took)
 		for _, n := range nodes {
 			// Writes attempted during the outage produce another view with the same
 			// members.
-			events := n.host.happened()
+			events := n.host.takeEvents()
 			if counts(events, "evicted")+counts(events, "lapsed") > 0 || events[len(events)-1] != "regained" {
 				t.Errorf("%s got host events %q, want regained", n.name, events)
 			}
@@ -110,7 +110,7 @@ func TestStore_SteadyState(t *testing.T) {
 			if members == 2 {
 				nodes[2].stop()
 				w.nodes, nodes = w.nodes[:2], nodes[:2]
-				w.together(5*time.Second, nodes...)
+				w.converge(5*time.Second, nodes...)
 				w.pass(3 * time.Second)
 			}
 			reads := w.steady(nodes, time.Duration(minutes)*time.Minute)
@@ -128,18 +128,18 @@ func (w *world) steady(nodes []*node, d time.Duration) (reads int) {
 	w.Helper()
 	var before []membership.Stats
 	for _, n := range nodes {
-		n.host.happened()
+		n.host.takeEvents()
 		before = append(before, n.Stats())
 	}
 	version := w.store.Record("shop").Version
 	testkit.Advance(d)
-	w.referee()
+	w.checkInvariants()
 	for i, n := range nodes {
 		s := n.Stats()
 		if s.StoreWrites != before[i].StoreWrites || s.StoreConflicts != before[i].StoreConflicts || s.Views != before[i].Views {
 			w.Errorf("%s: stats changed from %+v to %+v", n.name, before[i], s)
 		}
-		if events := n.host.happened(); len(events) > 0 {
+		if events := n.host.takeEvents(); len(events) > 0 {
 			w.Errorf("%s got host events %q, want none", n.name, events)
 		}
 		reads += int(s.StoreReads - before[i].StoreReads)
@@ -150,19 +150,19 @@ func (w *world) steady(nodes []*node, d time.Duration) (reads int) {
 	return reads
 }
 
-func TestStore_GarbageUnderALease(t *testing.T) {
+func TestStore_CorruptRecordIsRepaired(t *testing.T) {
 	inWorld(t, func(w *world) {
 		nodes := w.three()
 		w.store.Overwrite("shop", []byte("not a view"))
 		w.pass(time.Second)
-		w.together(5*time.Second, nodes...)
+		w.converge(5*time.Second, nodes...)
 		if _, err := sealedview.Parse(w.store.Record("shop").Data); err != nil {
 			t.Errorf("record was not repaired: %v", err)
 		}
 	})
 }
 
-func TestStore_GarbageAtTheStart(t *testing.T) {
+func TestStore_CorruptRecordBlocksJoin(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.store.Overwrite("shop", []byte("not a view"))
 		a := w.start("a")
@@ -174,12 +174,12 @@ func TestStore_GarbageAtTheStart(t *testing.T) {
 			t.Errorf("logged %d warnings, want 1", n)
 		}
 		w.store.Overwrite("shop", nil)
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 	})
 }
 
 // Invalid join requests are counted and ignored.
-func TestStore_BadAnnouncements(t *testing.T) {
+func TestStore_InvalidJoinRequests(t *testing.T) {
 	inWorld(t, func(w *world) {
 		bad := []string{
 			"", "{", `{"id":"x"}`, `{"id":"","address":"x:1"}`, `{"id":"$store","address":"x:1"}`, `{"id":"x","address":"x"}`,
@@ -198,7 +198,7 @@ func TestStore_BadAnnouncements(t *testing.T) {
 			cancel()
 		}
 		a, b := w.start("a"), w.start("b")
-		w.together(10*time.Second, a, b)
+		w.converge(10*time.Second, a, b)
 		if s := a.Stats(); s.BadJoiners != len(bad) {
 			t.Errorf("BadJoiners = %d, want %d", s.BadJoiners, len(bad))
 		}
@@ -210,10 +210,10 @@ func TestStore_BadAnnouncements(t *testing.T) {
 
 // A node that cannot publish its join request logs one warning, and joins as soon as it
 // can.
-func TestStore_AnnouncingForbidden(t *testing.T) {
+func TestStore_JoinRequestForbidden(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		var forbidden atomic.Bool
 		forbidden.Store(true)
 		b := w.start("b", func(c *membership.Config) { c.Store = adapter{Store: c.Store.(adapter).Store, forbidden: &forbidden} })
@@ -225,7 +225,7 @@ func TestStore_AnnouncingForbidden(t *testing.T) {
 			t.Errorf("logged %d warnings, want 1", n)
 		}
 		forbidden.Store(false)
-		w.together(5*time.Second, a, b)
+		w.converge(5*time.Second, a, b)
 	})
 }
 
@@ -234,7 +234,7 @@ func TestStore_BootstrapWithUnknownOutcome(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.store.LoseNext(2)
 		a, b := w.start("a"), w.start("b")
-		w.together(10*time.Second, a, b)
+		w.converge(10*time.Second, a, b)
 		if _, v := a.View(); strings.Contains(ids(v), ".2") {
 			t.Errorf("view = %s, want no node to have rejoined", ids(v))
 		}
@@ -250,7 +250,7 @@ func TestStore_Flaky(t *testing.T) {
 			w.pass(250 * time.Millisecond)
 		}
 		for _, n := range nodes {
-			if events := n.host.happened(); len(events) > 0 {
+			if events := n.host.takeEvents(); len(events) > 0 {
 				t.Errorf("%s got host events %q, want none", n.name, events)
 			}
 		}

@@ -67,7 +67,7 @@ func (r *variant) Error() string { return fmt.Sprint("refused from port ", r.por
 
 // Watch logs recovery promptly and once, and says "again" only if the store worked
 // before.
-func TestWatch_SaysWhenTheStoreAnswers(t *testing.T) {
+func TestWatch_LogsRecovery(t *testing.T) {
 	watching(t, errors.New("no route"), func(store *flaky, told func(want string)) {
 		told("cannot watch")
 		store.fail(nil, nil)
@@ -83,7 +83,7 @@ func TestWatch_SaysWhenTheStoreAnswers(t *testing.T) {
 }
 
 // An outage is logged at most once a minute, even if every error has a different text.
-func TestWatch_SaysOnceThatTheStoreIsOut(t *testing.T) {
+func TestWatch_RateLimitsOutageLogs(t *testing.T) {
 	watching(t, nil, func(store *flaky, told func(want string)) {
 		<-time.After(time.Minute)
 		out := new(variant)

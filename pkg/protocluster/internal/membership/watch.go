@@ -39,11 +39,11 @@ func (m *Membership) watch(ctx context.Context) {
 // announce keeps the join request in the store up to date.
 func (m *Membership) announce(ctx context.Context) {
 	for {
-		wish, due := m.wished()
+		joinRequest, due := m.pendingJoinRequest()
 		var retry <-chan time.Time
 		if due {
-			err := m.put(ctx, wish)
-			if err != nil || wish != nil {
+			err := m.put(ctx, joinRequest)
+			if err != nil || joinRequest != nil {
 				m.store.answered(&m.store.announces, err, func(*Stats) {})
 			} else {
 				m.store.withdrawn()
@@ -62,27 +62,27 @@ func (m *Membership) announce(ctx context.Context) {
 	}
 }
 
-// wished returns the desired join request and whether the store needs updating.
-func (m *Membership) wished() (wish *sealedview.Member, due bool) {
+// pendingJoinRequest returns the desired join request and whether the store needs updating.
+func (m *Membership) pendingJoinRequest() (joinRequest *sealedview.Member, due bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.wish, m.wish != m.stands || m.doubtful
+	return m.joinRequest, m.joinRequest != m.published || m.outcomeUnknown
 }
 
-// put publishes a join request, or withdraws the current one if wish is nil.
-func (m *Membership) put(ctx context.Context, wish *sealedview.Member) error {
+// put publishes a join request, or withdraws the current one if joinRequest is nil.
+func (m *Membership) put(ctx context.Context, joinRequest *sealedview.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*m.config.Params.Lease)
 	defer cancel()
 	m.mu.Lock()
-	m.doubtful = true
+	m.outcomeUnknown = true
 	m.mu.Unlock()
 	var err error
-	if wish == nil {
+	if joinRequest == nil {
 		err = m.config.Store.Withdraw(ctx)
 	} else {
 		var data []byte
-		if data, err = json.Marshal(wish); err == nil {
-			err = m.config.Store.Announce(ctx, wish.ID, data)
+		if data, err = json.Marshal(joinRequest); err == nil {
+			err = m.config.Store.Announce(ctx, joinRequest.ID, data)
 		}
 	}
 	if err != nil {
@@ -90,7 +90,7 @@ func (m *Membership) put(ctx context.Context, wish *sealedview.Member) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.stands, m.doubtful = wish, false
+	m.published, m.outcomeUnknown = joinRequest, false
 	m.signal()
 	return nil
 }

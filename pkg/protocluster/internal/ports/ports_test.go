@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestReserve_NobodyGetsAPortTwice(t *testing.T) {
+func TestReserve_ReturnsDistinctPorts(t *testing.T) {
 	one, two := Reserve(t, 3), Reserve(t, 7)
 	all := slices.Concat(one, two)
 	slices.Sort(all)

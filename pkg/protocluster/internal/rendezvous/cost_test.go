@@ -30,7 +30,7 @@ func TestCost_IsTheLogarithm(t *testing.T) {
 	}
 }
 
-func TestCost_FallsWithTheScore(t *testing.T) {
+func TestCost_IsMonotonic(t *testing.T) {
 	for _, s := range scores() {
 		for _, higher := range []uint64{s + 1, s + 1000, s + s>>40, s + s>>10} {
 			if higher > s && cost(higher) > cost(s) {
@@ -40,7 +40,7 @@ func TestCost_FallsWithTheScore(t *testing.T) {
 	}
 }
 
-func TestLeastCost_IsNotOverTheCost(t *testing.T) {
+func TestLeastCost_IsLowerBound(t *testing.T) {
 	near := 0
 	for _, s := range scores() {
 		least, c := leastCost(s), cost(s)
@@ -57,7 +57,7 @@ func TestLeastCost_IsNotOverTheCost(t *testing.T) {
 }
 
 // With equal weights, rounding in cost must not let the lower score win.
-func TestBid_OfEqualWeightsTheHigherScoreWins(t *testing.T) {
+func TestBid_HigherScoreWinsAtEqualWeight(t *testing.T) {
 	const weight = 3 * weightUnit
 	for _, s := range scores() {
 		if s == math.MaxUint64 {

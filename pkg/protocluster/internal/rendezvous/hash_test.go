@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFNV_IsTheStandardLibrarys(t *testing.T) {
+func TestFNV_MatchesStandardLibrary(t *testing.T) {
 	for _, s := range []string{"", "a", "127.0.0.1:8081", "ünïcödé", "\x00\xff"} {
 		std := fnv.New64a()
 		std.Write([]byte(s))
@@ -26,7 +26,7 @@ func TestMix_IsSplitMix64(t *testing.T) {
 	}
 }
 
-func TestOwner_OfEqualScoresIsTheFirstName(t *testing.T) {
+func TestOwner_BreaksTiesByName(t *testing.T) {
 	table := NewTable([]string{"b", "a", "c"})
 	for i := range table.members {
 		table.members[i].hash = 42

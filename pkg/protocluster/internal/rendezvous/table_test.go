@@ -55,7 +55,7 @@ func TestOwner_SharesAreWithinFivePercentOfTheMean(t *testing.T) {
 	}
 }
 
-func TestOwner_OnlyTheLeaversKeysMove(t *testing.T) {
+func TestOwner_LeaveMovesOnlyThatMembersKeys(t *testing.T) {
 	names := addresses(5)
 	for leaver := range names {
 		rest := slices.Delete(slices.Clone(names), leaver, leaver+1)
@@ -75,7 +75,7 @@ func TestOwner_OnlyTheLeaversKeysMove(t *testing.T) {
 	}
 }
 
-func TestOwner_AJoinerOnlyTakes(t *testing.T) {
+func TestOwner_JoinMovesKeysOnlyToNewMember(t *testing.T) {
 	names := addresses(6)
 	before, after := rendezvous.NewTable(names[:5]), rendezvous.NewTable(names)
 	taken := 0
@@ -104,7 +104,7 @@ func TestOwner_DoesNotDependOnTheOrderOfNames(t *testing.T) {
 	}
 }
 
-func TestOwner_OfNobody(t *testing.T) {
+func TestOwner_EmptyTable(t *testing.T) {
 	for name, table := range map[string]rendezvous.Table{"zero": {}, "no names": rendezvous.NewTable(nil)} {
 		if got := table.Owner(user(1)); got != -1 {
 			t.Errorf("%s: Owner = %d, want -1", name, got)
@@ -112,7 +112,7 @@ func TestOwner_OfNobody(t *testing.T) {
 	}
 }
 
-func TestOwner_KeepsBothPartsOfAKeyApart(t *testing.T) {
+func TestOwner_SeparatesKindAndIdentity(t *testing.T) {
 	names := addresses(1000) // two keys then share an owner with probability 0.001
 	table := rendezvous.NewTable(names)
 	a := table.Owner(rendezvous.Key{Kind: "ab", Identity: "c"})

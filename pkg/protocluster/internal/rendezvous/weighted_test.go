@@ -11,7 +11,7 @@ import (
 )
 
 // Equal weights of any value give the same owners as no weights.
-func TestWeighted_EqualWeightsHaveTheOwnersOfTable(t *testing.T) {
+func TestWeighted_EqualWeightsMatchUnweighted(t *testing.T) {
 	for _, n := range []int{1, 3, 20} {
 		names := addresses(n)
 		plain := rendezvous.NewTable(names)
@@ -34,7 +34,7 @@ func TestWeighted_EqualWeightsHaveTheOwnersOfTable(t *testing.T) {
 
 // One member's weight does not affect the ranking among the other, equally weighted
 // members.
-func TestWeighted_AnUnequalMemberDecidesNothingAmongTheOthers(t *testing.T) {
+func TestWeighted_OneWeightDoesNotReorderOthers(t *testing.T) {
 	names := addresses(5)
 	plain := rendezvous.NewTable(names[:4])
 	for _, w := range []float64{1e-6, 0.5, 1.0000001, 3} {

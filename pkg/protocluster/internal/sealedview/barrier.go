@@ -24,7 +24,7 @@ func (n *Node) release(e Released) {
 		n.gather(n.config.Self.ID, e.View)
 	}
 	for _, p := range n.others {
-		if e.To == p.ID || all && (p.inCouncil || n.view.Mode == Store) {
+		if e.To == p.ID || all && (p.isMonitor || n.view.Mode == Store) {
 			p.barrier = outgoing{due: true, all: all}
 		}
 	}
@@ -33,8 +33,8 @@ func (n *Node) release(e Released) {
 // relay schedules a monitor to forward the barriers it has collected to the non-monitors.
 func (n *Node) relay() {
 	for _, p := range n.others {
-		if n.inCouncil && !p.inCouncil && n.view.Mode != Store {
-			p.relay = outgoing{due: true, all: true, sent: n.now, pause: n.soon()}
+		if n.isMonitor && !p.isMonitor && n.view.Mode != Store {
+			p.relay = outgoing{due: true, all: true, sent: n.now, pause: n.retransmitDelay()}
 		}
 	}
 }
@@ -45,20 +45,20 @@ func (n *Node) relay() {
 func (n *Node) gather(from string, view Stamp) bool {
 	before := n.gate.complete()
 	n.gate.Barrier(from, view, true)
-	if before || !n.inCouncil || !n.gate.complete() {
+	if before || !n.isMonitor || !n.gate.complete() {
 		return false
 	}
-	turn := n.turn()
+	staggerDelay := n.staggerDelay()
 	for _, p := range n.others {
-		p.relay.sent, p.relay.pause = n.now, turn
+		p.relay.sent, p.relay.pause = n.now, staggerDelay
 	}
 	return true
 }
 
-// soon returns the initial retransmission delay for barriers. It is longer in large
+// retransmitDelay returns the initial retransmission delay for barriers. It is longer in large
 // clusters, where a round of barriers takes more time.
-func (n *Node) soon() time.Duration {
-	if len(n.others) > 4*councilSize {
+func (n *Node) retransmitDelay() time.Duration {
+	if len(n.others) > 4*maxMonitors {
 		return n.p.Renew
 	}
 	return n.p.Renew / 4
@@ -69,10 +69,10 @@ func (n *Node) soon() time.Duration {
 func (n *Node) repeatBarriers() {
 	of := ""
 	for _, p := range n.others {
-		if n.again(&p.barrier) {
+		if n.dueToSend(&p.barrier) {
 			n.do(Send{p.Member, Barrier{View: n.view.Stamp, All: p.barrier.all}})
 		}
-		if n.again(&p.relay) {
+		if n.dueToSend(&p.relay) {
 			if of == "" {
 				of = n.gate.gathered()
 			}
@@ -81,13 +81,13 @@ func (n *Node) repeatBarriers() {
 	}
 }
 
-// again reports whether o is due to be sent, and if so schedules its retransmission.
-func (n *Node) again(o *outgoing) bool {
+// dueToSend reports whether o is due to be sent, and if so schedules its retransmission.
+func (n *Node) dueToSend(o *outgoing) bool {
 	if !o.due || n.now-o.sent < o.pause {
 		return false
 	}
 	o.sent = n.now
-	o.pause = min(max(2*o.pause, n.soon()), n.p.Renew)
+	o.pause = min(max(2*o.pause, n.retransmitDelay()), n.p.Renew)
 	return true
 }
 
@@ -105,8 +105,8 @@ func (n *Node) hasBarriers() bool {
 func (n *Node) released(p *peer, b Barrier) bool {
 	switch {
 	case b.Of != "":
-		if b.View == n.view.Stamp && p.inCouncil {
-			n.handedOn(p, b)
+		if b.View == n.view.Stamp && p.isMonitor {
+			n.receiveRelayed(p, b)
 		}
 	case b.View.Epoch >= n.view.Epoch:
 		n.do(Send{p.Member, Heard{b.View, b.All}})
@@ -118,14 +118,14 @@ func (n *Node) released(p *peer, b Barrier) bool {
 	return false
 }
 
-// handedOn handles barriers relayed by a monitor. The first complete set is acknowledged
+// receiveRelayed handles barriers relayed by a monitor. The first complete set is acknowledged
 // to every monitor, so that they all stop relaying.
-func (n *Node) handedOn(p *peer, b Barrier) {
+func (n *Node) receiveRelayed(p *peer, b Barrier) {
 	before := n.gate.complete()
 	if !n.gate.relayed(b.Of) {
 		return
 	}
-	for _, c := range n.council {
+	for _, c := range n.monitors {
 		if c == p || !before {
 			n.do(Send{c.Member, Heard{b.View, true}})
 		}

@@ -13,9 +13,9 @@ type ended struct {
 	asked time.Duration // when the host was last asked
 }
 
-// takeIn records exited members, ignoring IDs that are irrelevant to the installed and
+// recordExited records exited members, ignoring IDs that are irrelevant to the installed and
 // stored views.
-func (n *Node) takeIn(ids []string) {
+func (n *Node) recordExited(ids []string) {
 	matters := func(v *View, id string) bool { return v != nil && v.concerns(id) }
 	for _, id := range ids {
 		if id != n.config.Self.ID && !n.ended.ids[id] && (matters(n.view, id) || matters(n.record.view, id)) {
@@ -45,7 +45,7 @@ func (n *Node) haveMoved() {
 // lost any writes.
 func (n *Node) undisputed() bool {
 	v := n.record.view
-	return v != nil && v.Stamp == n.view.Stamp && !n.record.torn && n.lease.doubt == maxTime
+	return v != nil && v.Stamp == n.view.Stamp && !n.record.rolledBack && n.lease.doubt == maxTime
 }
 
 // inquire asks the host whether members have exited. A joining node asks about every
@@ -65,7 +65,7 @@ func (n *Node) inquire() {
 	case n.view != nil:
 		gone := func(p *peer) bool { return n.silent(p) >= 2*n.p.Renew }
 		those := n.others
-		if !n.inCouncil && !slices.ContainsFunc(n.council, gone) {
+		if !n.isMonitor && !slices.ContainsFunc(n.monitors, gone) {
 			those = nil
 		}
 		for _, p := range those {
@@ -84,10 +84,10 @@ func (n *Node) inquire() {
 	}
 }
 
-// bury removes exited members from the view. Like a graceful leave, this needs neither
+// removeExited removes exited members from the view. Like a graceful leave, this needs neither
 // exclusion by the voters nor a wait for leases to expire.
-func (n *Node) bury() {
-	if len(n.ended.ids) == 0 || !n.leasing || !n.inCouncil && !n.takesOver() || n.now-n.ended.news < n.turn() || !n.mayWrite() {
+func (n *Node) removeExited() {
+	if len(n.ended.ids) == 0 || !n.leasing || !n.isMonitor && !n.takesOver() || n.now-n.ended.news < n.staggerDelay() || !n.mayWrite() {
 		return
 	}
 	if gone := n.dead(); len(gone) > 0 {
@@ -125,10 +125,10 @@ func (n *Node) unopposed() bool {
 	if !n.undisputed() || !n.lease.Sealed() {
 		return false
 	}
-	voters := v.Grantors()
+	voters := v.Voters()
 	left := slices.ContainsFunc(n.others, func(p *peer) bool { return alive(p.ID) && n.silent(p) >= n.p.Suspect })
 	voting := len(slices.DeleteFunc(voters, func(id string) bool { return !alive(id) }))
-	return (!left || !n.p.keeps(allEnded)) && voting < Quorum(len(v.Grantors()))
+	return (!left || !n.p.keeps(allEnded)) && voting < Quorum(len(v.Voters()))
 }
 
 // whyEach maps every ID to the same removal reason.

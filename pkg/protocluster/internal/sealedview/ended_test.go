@@ -23,7 +23,7 @@ func (s *stage) killed(ids ...string) {
 	}
 }
 
-func TestEnded_ANodeTakesOverAtOnceFromThoseWhoHave(t *testing.T) {
+func TestEnded_JoinerTakesOverImmediately(t *testing.T) {
 	for _, members := range [][]string{{"a"}, {"a", "b"}, {"a", "b", "c"}} {
 		s := newStage(t)
 		s.enter(members...)
@@ -36,7 +36,7 @@ func TestEnded_ANodeTakesOverAtOnceFromThoseWhoHave(t *testing.T) {
 	}
 }
 
-func TestEnded_ANodeWaitsForWhomItCannotProveToHave(t *testing.T) {
+func TestEnded_JoinerWaitsWithoutProof(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.killed("a", "c")
@@ -48,7 +48,7 @@ func TestEnded_ANodeWaitsForWhomItCannotProveToHave(t *testing.T) {
 
 // Two of three members are killed and restarted, in quick succession or after the third
 // has lost its lease.
-func TestEnded_AMinorityGoesOnAtOnce(t *testing.T) {
+func TestEnded_MinorityRecoversImmediately(t *testing.T) {
 	for _, pause := range []time.Duration{0, 100 * time.Millisecond, 3 * time.Second} {
 		s := newStage(t)
 		s.enter("a", "b", "c")
@@ -65,7 +65,7 @@ func TestEnded_AMinorityGoesOnAtOnce(t *testing.T) {
 	}
 }
 
-func TestEnded_IsTakenOutWithoutAWait(t *testing.T) {
+func TestEnded_RemovalSkipsLeaseWait(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.killed("b")
@@ -77,7 +77,7 @@ func TestEnded_IsTakenOutWithoutAWait(t *testing.T) {
 
 // Non-monitors do not hear from each other, so they check for exited processes only when
 // a monitor is silent.
-func TestEnded_IsAskedOnlyAboutWhoIsMissed(t *testing.T) {
+func TestEnded_InquiresOnlyAboutSilentMembers(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f", "g", "h")
 	s.advance(time.Minute)
@@ -90,7 +90,7 @@ func TestEnded_IsAskedOnlyAboutWhoIsMissed(t *testing.T) {
 }
 
 // A node that restarts during an override resumes the wait instead of starting over.
-func TestOverride_CountsWhatOthersHaveWaited(t *testing.T) {
+func TestOverride_ResumesWaitAfterRestart(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.crash("a", "b", "c")
@@ -123,7 +123,7 @@ func TestOverride_CountsForOneIntentOnly(t *testing.T) {
 
 // A restored backup may contain an override that was later canceled. Serving members get
 // time to cancel it again.
-func TestOverride_AnIntentFromABackupIsTakenBack(t *testing.T) {
+func TestOverride_CancelsIntentFromBackup(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	old := *s.view
@@ -138,7 +138,7 @@ func TestOverride_AnIntentFromABackupIsTakenBack(t *testing.T) {
 
 // A member of the first release drops unknown fields from the record. Without process
 // names, no exit can be proven, and recovery takes the full wait.
-func TestEnded_NothingIsProvenWithoutTheNamesOfProcesses(t *testing.T) {
+func TestEnded_NoProofWithoutProcessNames(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.dated = map[string]bool{"a": true}
 	s.enter("a", "b", "c")
@@ -148,19 +148,19 @@ func TestEnded_NothingIsProvenWithoutTheNamesOfProcesses(t *testing.T) {
 	assert.Greater(t, took, s.params.Store)
 }
 
-// tellEnd kills nodes and reports their exits to all nodes, as their parent processes
+// reportExit kills nodes and reports their exits to all nodes, as their parent processes
 // would.
-func (s *stage) tellEnd(ids ...string) {
+func (s *stage) reportExit(ids ...string) {
 	s.Helper()
 	s.killed(ids...)
-	for _, p := range s.cast {
+	for _, p := range s.players {
 		s.event(p, sealedview.Ended{Members: ids})
 	}
 }
 
 // Members that are notified of an exit wait for neither failure detection nor lease
 // expiry.
-func TestEnded_TheOthersGoOnAtOnceWhenTheyAreTold(t *testing.T) {
+func TestEnded_ExitReportTriggersImmediateFailover(t *testing.T) {
 	for _, row := range []struct {
 		members, ended, left []string
 	}{
@@ -177,7 +177,7 @@ func TestEnded_TheOthersGoOnAtOnceWhenTheyAreTold(t *testing.T) {
 			s.stagger = 50 * time.Millisecond
 			s.enter(row.members...)
 			s.advance(time.Duration(offset) * 50 * time.Millisecond)
-			s.tellEnd(row.ended...)
+			s.reportExit(row.ended...)
 			took := s.until("the others serve", func() bool { return s.onOneView(row.left...) })
 			t.Logf("%v of %v: %v", row.ended, row.members, took)
 			assert.LessOrEqual(t, took, 50*time.Millisecond, "exited %v, members %v", row.ended, row.members)

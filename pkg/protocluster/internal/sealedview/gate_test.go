@@ -66,7 +66,7 @@ func TestGate_NamesAnEarlierOwnerOnce(t *testing.T) {
 	checkOwing(t, g, owners(map[uint64]string{1: "a", 2: "a", 3: "b"}), []string{"a"}, true)
 }
 
-func TestGate_DoesNotWaitForWhoIsGone(t *testing.T) {
+func TestGate_IgnoresRemovedOwners(t *testing.T) {
 	one := viewFor(1, Stamp{}, "a", "b")
 	two := viewFor(2, one.Stamp, "b")
 	g := openGate(t, "b", one, two)
@@ -87,30 +87,30 @@ func TestGate_WithoutHistoryWaitsForAllMembers(t *testing.T) {
 
 // Relayed barriers are equivalent to direct ones for the same view, except for the
 // member's own barrier.
-func TestGate_TakesWhatIsHandedOn(t *testing.T) {
+func TestGate_AcceptsRelayedBarriers(t *testing.T) {
 	one := viewFor(6, Stamp{5, "s5"}, "a", "b", "c")
 	two := viewFor(7, one.Stamp, "a", "b", "c")
-	council, g := openGate(t, "a", two), openGate(t, "c", two)
+	monitors, g := openGate(t, "a", two), openGate(t, "c", two)
 	owner := owners(map[uint64]string{7: "c"})
-	council.Barrier("a", two.Stamp, true)
-	council.Barrier("b", one.Stamp, true)
-	council.Barrier("c", two.Stamp, true)
-	if g.relayed(council.gathered()) || council.complete() {
+	monitors.Barrier("a", two.Stamp, true)
+	monitors.Barrier("b", one.Stamp, true)
+	monitors.Barrier("c", two.Stamp, true)
+	if g.relayed(monitors.gathered()) || monitors.complete() {
 		t.Error("barriers are complete without b's")
 	}
 	checkOwing(t, g, owner, []string{"b"}, true)
 	if g.free("c", two) {
 		t.Error("c accepted a relayed barrier for itself")
 	}
-	council.Barrier("b", two.Stamp, true)
-	if !council.complete() || !g.relayed(council.gathered()) {
+	monitors.Barrier("b", two.Stamp, true)
+	if !monitors.complete() || !g.relayed(monitors.gathered()) {
 		t.Error("barriers are incomplete although every member sent one")
 	}
 	checkOwing(t, g, owner, nil, true)
 }
 
 // Extra bits and missing bytes in a bitmap do not count as barriers.
-func TestGate_TakesNoMoreThanIsHandedOn(t *testing.T) {
+func TestGate_IgnoresInvalidBitmap(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	for _, of := range []string{"", "\xf8", "\x00\xff"} {
 		g := openGate(t, "c", v)

@@ -26,7 +26,7 @@ func (n *Node) ask() {
 	if v == nil {
 		return
 	}
-	for i := range v.Members[:min(len(v.Members), councilSize)] {
+	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
 		n.do(Send{&v.Members[i], Knock{}})
 	}
 }
@@ -41,16 +41,16 @@ func (n *Node) knocked(from *Member) bool {
 	n.do(Send{from, Answer{}})
 	switch {
 	case n.view == nil:
-		n.record.wanted, n.claim.since = true, n.now
-	case n.inCouncil && n.peers[from.ID] == nil && n.joiners[from.ID] == nil:
+		n.record.wanted, n.overrideState.since = true, n.now
+	case n.isMonitor && n.peers[from.ID] == nil && n.joiners[from.ID] == nil:
 		n.record.wanted = true
 	}
 	return false
 }
 
-// welcome updates the set of joiners from the join requests in the store.
-func (n *Node) welcome(announced []Member) {
-	if !n.inCouncil {
+// updateJoiners updates the set of joiners from the join requests in the store.
+func (n *Node) updateJoiners(announced []Member) {
+	if !n.isMonitor {
 		clear(n.joiners)
 		return
 	}
@@ -71,17 +71,17 @@ func (n *Node) welcome(announced []Member) {
 // pending removal, which admits them in the same view change. The oldest monitor acts
 // first.
 func (n *Node) admit() {
-	if !n.inCouncil || len(n.joiners) == 0 || n.leave == drained && !n.leasing {
+	if !n.isMonitor || len(n.joiners) == 0 || n.leave == drained && !n.leasing {
 		return
 	}
-	turn, ready := n.turn(), false
+	staggerDelay, ready := n.staggerDelay(), false
 	for _, id := range slices.Sorted(maps.Keys(n.joiners)) {
 		j := n.joiners[id]
 		if n.now-j.knocked >= n.p.Renew {
 			j.knocked = n.now
 			n.do(Send{&j.Member, Knock{}})
 		}
-		ready = ready || n.fits(j, len(n.view.Members)) && n.now-j.since >= n.p.Batch+turn
+		ready = ready || n.fits(j, len(n.view.Members)) && n.now-j.since >= n.p.Batch+staggerDelay
 	}
 	if ready && n.leasing && !n.removes() && n.mayWrite() {
 		n.change(n.withJoiners(n.view.Members), nil)
@@ -119,5 +119,5 @@ func (n *Node) news(e Seen) bool {
 	if n.view == nil || e.View == nil || e.View.Nonce != n.view.Nonce {
 		return true
 	}
-	return n.inCouncil && slices.ContainsFunc(e.Joiners, func(m Member) bool { return n.joiners[m.ID] == nil && !n.view.Has(m.ID) })
+	return n.isMonitor && slices.ContainsFunc(e.Joiners, func(m Member) bool { return n.joiners[m.ID] == nil && !n.view.Has(m.ID) })
 }

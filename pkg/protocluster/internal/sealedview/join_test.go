@@ -12,12 +12,12 @@ func TestJoin_OneAfterAnother(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d")
 	s.wantMembers("a, b, c, d")
-	if !s.onOneView("a", "b", "c", "d") || len(s.told()) > 0 {
-		t.Errorf("members do not share a view, or there were warnings: %q", s.told())
+	if !s.onOneView("a", "b", "c", "d") || len(s.warnings()) > 0 {
+		t.Errorf("members do not share a view, or there were warnings: %q", s.warnings())
 	}
 }
 
-func TestJoin_SeveralAtOnceInOneView(t *testing.T) {
+func TestJoin_BatchesJoiners(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	before := s.view
@@ -28,31 +28,31 @@ func TestJoin_SeveralAtOnceInOneView(t *testing.T) {
 	if s.view.Before != before.Stamp {
 		t.Errorf("needed several view changes: %+v succeeds %+v", s.view, s.view.Before)
 	}
-	if most := 2 * s.params.Renew; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	if limit := 2 * s.params.Renew; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 }
 
 // The identity belongs to a before b joins, and to b afterward.
-func TestJoin_TakesOverWhatIsReleased(t *testing.T) {
+func TestJoin_WaitsForRelease(t *testing.T) {
 	s := newStage(t)
 	s.owner = s.first("b", "a")
 	s.enter("a")
 	s.activate("a")
-	s.player("a").clings = true
+	s.player("a").neverReleases = true
 	s.enter("b")
 	s.advance(10 * time.Second)
 	if owing, mine := s.player("b").Owing(s.now, s.owner); !mine || len(owing) != 1 || owing[0] != "a" || s.may("b") {
 		t.Errorf("while a holds the identity, b has mine = %t, owing = %v, MayActivate = %t", mine, owing, s.may("b"))
 	}
 	a := s.player("a")
-	a.clings = false
+	a.neverReleases = false
 	s.host(a, s.view)
 	s.until("b may activate the identity", func() bool { return s.may("b") })
 }
 
 // A node with one-way connectivity is not admitted.
-func TestJoin_TakesAConnectionBothWays(t *testing.T) {
+func TestJoin_RequiresTwoWayConnectivity(t *testing.T) {
 	for _, link := range [][2]string{{"a", "d"}, {"d", "a"}} {
 		s := newStage(t)
 		s.enter("a", "b", "c")
@@ -72,7 +72,7 @@ func TestJoin_TakesAConnectionBothWays(t *testing.T) {
 	}
 }
 
-func TestJoin_AfterEverybodyIsGone(t *testing.T) {
+func TestJoin_AfterAllMembersCrash(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	gone := s.view
@@ -86,7 +86,7 @@ func TestJoin_AfterEverybodyIsGone(t *testing.T) {
 
 // A rejoining node reports its previous incarnation, whose vote may be needed to seal the
 // view that removed it.
-func TestJoin_CountsWhoseTimeIsOver(t *testing.T) {
+func TestJoin_PreviousIncarnationSealsView(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.cut([]string{"c"}, "a", "b")
@@ -113,7 +113,7 @@ func TestJoin_CountsWhoseTimeIsOver(t *testing.T) {
 
 // A node that disagrees about a kind's consistency is not admitted and causes no view
 // change.
-func TestJoin_TakesAllToKeepAKindAlike(t *testing.T) {
+func TestJoin_RejectsMixedConsistency(t *testing.T) {
 	s := newStage(t)
 	strict := sealedview.Member{State: sealedview.Active, Kinds: []string{"user", "cart"}, Strict: []string{"user"}}
 	s.kinds = map[string]sealedview.Member{
@@ -133,7 +133,7 @@ func TestJoin_TakesAllToKeepAKindAlike(t *testing.T) {
 }
 
 // Non-monitors need not reach each other, because any monitor can relay their barriers.
-func TestJoin_TakesBarriersFromTheCouncil(t *testing.T) {
+func TestJoin_MonitorsRelayBarriers(t *testing.T) {
 	for _, silent := range [][]string{nil, {"a"}, {"a", "b"}, {"b", "c"}} {
 		s := newStage(t)
 		s.owner = s.first("h", "f")
@@ -152,12 +152,12 @@ func TestJoin_TakesBarriersFromTheCouncil(t *testing.T) {
 }
 
 // While one barrier is missing, the monitors relay the others.
-func TestJoin_TakesTheBarriersThatThereAre(t *testing.T) {
+func TestJoin_MonitorsRelayPartialBarriers(t *testing.T) {
 	s := newStage(t)
 	s.owner = s.first("h", "g")
 	s.enter("a", "b", "c", "d", "e", "f", "g")
 	s.activate("g")
-	s.player("g").clings = true
+	s.player("g").neverReleases = true
 	s.cut([]string{"h"}, "f", "g")
 	s.enter("h")
 	if owing, mine := s.player("h").Owing(s.now, s.owner); !mine || !slices.Equal(owing, []string{"g"}) {

@@ -10,19 +10,19 @@ import (
 // view, and a sealed view. A view is sealed when so many voters have left its predecessor
 // that no lease can be granted there, or in any other successor of it.
 type Lease struct {
-	voters   []string
-	sent     []time.Duration // per voter, when its latest granted request was sent
-	evidence time.Duration   // the store held the view, without an override, at or after this time
-	sealed   time.Duration   // when the view became known to be sealed, or maxTime
-	floor    time.Duration   // older confirmations do not count unless another member vouches for them
-	vouched  time.Duration   // another member had a lease at or after this time
-	doubt    time.Duration   // the store held something else after this time, or maxTime
+	voters    []string
+	sent      []time.Duration // per voter, when its latest granted request was sent
+	confirmed time.Duration   // the store held the view, without an override, at or after this time
+	sealed    time.Duration   // when the view became known to be sealed, or maxTime
+	floor     time.Duration   // older confirmations do not count unless another member vouches for them
+	vouched   time.Duration   // another member had a lease at or after this time
+	doubt     time.Duration   // the store held something else after this time, or maxTime
 }
 
 // newLease returns the lease for a newly installed view. It is not valid yet, because
 // grants do not carry over between views.
 func newLease(v *View) Lease {
-	l := Lease{voters: v.Grantors(), evidence: never, floor: never, vouched: never, sealed: maxTime, doubt: maxTime}
+	l := Lease{voters: v.Voters(), confirmed: never, floor: never, vouched: never, sealed: maxTime, doubt: maxTime}
 	l.sent = make([]time.Duration, len(l.voters))
 	for i := range l.sent {
 		l.sent[i] = never
@@ -45,8 +45,8 @@ func (l *Lease) granted(voter string) time.Duration {
 	return never
 }
 
-// Evidence records that the store held the view at the given time.
-func (l *Lease) Evidence(at time.Duration) { l.evidence = max(l.evidence, at) }
+// Confirmation records that the store held the view at the given time.
+func (l *Lease) Confirmation(at time.Duration) { l.confirmed = max(l.confirmed, at) }
 
 // Renounce invalidates view confirmations older than before. A member that has lacked a
 // lease for a while may have been paused while the store lost the view and a new cluster
@@ -80,7 +80,7 @@ func (l *Lease) Voted(p *Params) time.Duration {
 	if q > len(l.sent) {
 		return never
 	}
-	var times [councilSize + 1]time.Duration
+	var times [maxMonitors + 1]time.Duration
 	n := copy(times[:], l.sent)
 	slices.Sort(times[:n])
 	return times[n-q] + p.Term()
@@ -93,13 +93,13 @@ func (l *Lease) Until(p *Params) time.Duration {
 		return never
 	}
 	if p.keeps(settling) {
-		if max(l.evidence, l.vouched) < l.floor {
+		if max(l.confirmed, l.vouched) < l.floor {
 			return never
 		}
 		until = min(until, l.doubt+p.Term())
 	}
 	if p.keeps(freshness) {
-		until = min(until, l.evidence+p.Fresh())
+		until = min(until, l.confirmed+p.Fresh())
 	}
 	return until
 }

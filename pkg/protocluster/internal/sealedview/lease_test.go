@@ -12,7 +12,7 @@ const second = time.Second
 func sealedLease(now time.Duration, voters ...string) Lease {
 	l := newLease(viewFor(3, Stamp{2, "s2"}, voters...))
 	l.Seal(now)
-	l.Evidence(now)
+	l.Confirmation(now)
 	return l
 }
 
@@ -41,11 +41,11 @@ func TestLease_CountsFromTheGrantThatCompletesAMajority(t *testing.T) {
 	}
 }
 
-func TestLease_TakesASealedView(t *testing.T) {
+func TestLease_RequiresSealedView(t *testing.T) {
 	p := Defaults()
 	l := newLease(viewFor(3, Stamp{2, "s2"}, "a"))
 	l.Grant("a", 0)
-	l.Evidence(0)
+	l.Confirmation(0)
 	if got := l.Until(&p); got != never {
 		t.Errorf("Until = %v in an unsealed view, want never", got)
 	}
@@ -56,15 +56,15 @@ func TestLease_TakesASealedView(t *testing.T) {
 	}
 }
 
-func TestLease_EndsWithItsEvidence(t *testing.T) {
+func TestLease_ExpiresWithViewConfirmation(t *testing.T) {
 	p := Defaults()
 	l := sealedLease(0, "a")
 	l.Grant("a", 100*second)
 	if got := l.Until(&p); got != p.Fresh() {
 		t.Errorf("confirmed at 0: Until = %v, want %v", got, p.Fresh())
 	}
-	l.Evidence(90 * second)
-	l.Evidence(80 * second) // stale
+	l.Confirmation(90 * second)
+	l.Confirmation(80 * second) // stale
 	if got := l.Until(&p); got != 100*second+p.Term() {
 		t.Errorf("after a newer confirmation: Until = %v, want %v", got, 100*second+p.Term())
 	}
@@ -74,7 +74,7 @@ func TestLease_EndsWithItsEvidence(t *testing.T) {
 	}
 }
 
-func TestLease_DoubtLeavesItATerm(t *testing.T) {
+func TestLease_ExpiresOneTermAfterDoubt(t *testing.T) {
 	p := Defaults()
 	l := sealedLease(0, "a")
 	l.Grant("a", 10*second)
@@ -104,23 +104,23 @@ func FuzzLeaseClock(f *testing.F) {
 	f.Add(uint32(5000), uint16(0), uint16(32768), uint16(0), int8(-127), int8(127), int8(127), uint16(1000), uint8(10))
 	f.Add(uint32(5000), uint16(0), uint16(100), uint16(0), int8(-127), int8(-127), int8(127), uint16(200), uint8(10))
 	f.Add(uint32(1), uint16(7000), uint16(30000), uint16(9), int8(-127), int8(127), int8(0), uint16(60_000), uint8(100))
-	f.Fuzz(func(t *testing.T, sent uint32, toGrantor, toQuestion, toAnswer uint16, member, grantor, remover int8, lease uint16, drift uint8) {
+	f.Fuzz(func(t *testing.T, sent uint32, toVoter, toQuestion, toAnswer uint16, member, voter, remover int8, lease uint16, drift uint8) {
 		p := Defaults()
 		p.Drift = float64(drift%101) / 1000
 		p.Lease = time.Duration(max(lease, 100)) * time.Millisecond
 		p.Margin = p.Lease / 50
 		part := func(n uint16) time.Duration { return p.Lease * time.Duration(n) / 32768 }
 		rate := func(n int8) float64 { return p.Drift * float64(max(n, -127)) / 127 }
-		m, g, r := clock{123, rate(member)}, clock{456 * second, rate(grantor)}, clock{789 * second, rate(remover)}
+		m, g, r := clock{123, rate(member)}, clock{456 * second, rate(voter)}, clock{789 * second, rate(remover)}
 
 		l := newLease(viewFor(1, Stamp{}, "m"))
 		asked := time.Duration(sent) * time.Microsecond
 		l.Grant("m", m.at(asked))
 		end := l.Voted(&p) // on the member's clock
 
-		var promises Grantor
+		var promises Voter
 		promises.Install(&p, Stamp{1, "s1"})
-		granted := asked + part(toGrantor)
+		granted := asked + part(toVoter)
 		if !promises.Grant(&p, g.at(granted), Stamp{1, "s1"}, "m") {
 			t.Fatal("Grant failed")
 		}
@@ -148,7 +148,7 @@ func ExampleLease() {
 	v := &View{Stamp: Stamp{1, "a-1"}, Mode: Council, Members: []Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
 	l := newLease(v)
 	l.Seal(0) // the first view has no predecessor
-	l.Evidence(0)
+	l.Confirmation(0)
 	l.Grant("a", 100*time.Millisecond)
 	fmt.Println(l.Until(&p) > 0)
 	l.Grant("c", 150*time.Millisecond)

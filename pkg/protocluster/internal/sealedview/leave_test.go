@@ -7,24 +7,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-func TestLeave_GivesThePlaceAwayFirst(t *testing.T) {
+func TestLeave_HandsOffBeforeRemoval(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.activate("a")
-	s.player("a").clings = true
+	s.player("a").neverReleases = true
 	s.event(s.player("a"), sealedview.Leave{})
 	s.until("a is leaving", func() bool { return s.members() == "a leaving, b, c" })
 	s.advance(time.Second)
 	if s.may("b") {
 		t.Errorf("b may activate the identity although a still holds it")
 	}
-	s.player("a").clings = false
+	s.player("a").neverReleases = false
 	s.host(s.player("a"), s.view)
 	s.until("a has left", func() bool { return s.members() == "b, c" && s.player("a").evicted })
 	s.until("b may activate the identity", func() bool { return s.may("b") })
 }
 
-func TestLeave_TheLastOneLeavesNobody(t *testing.T) {
+func TestLeave_LastMemberWritesEmptyView(t *testing.T) {
 	s := newStage(t)
 	s.enter("a")
 	s.event(s.player("a"), sealedview.Leave{})
@@ -81,7 +81,7 @@ func TestLeave_OneRightAfterAnother(t *testing.T) {
 
 // A drained member that cannot leave because the others are dead does not make the
 // cluster look alive to a joiner.
-func TestLeave_DoesNotKeepAJoinerOut(t *testing.T) {
+func TestLeave_DoesNotBlockJoiner(t *testing.T) {
 	s := newStage(t, func(p *sealedview.Params) { p.Store = 2 * time.Second })
 	s.enter("a", "b", "c")
 	s.applied = func(string) { s.crash("a", "c") }
@@ -95,7 +95,7 @@ func TestLeave_DoesNotKeepAJoinerOut(t *testing.T) {
 
 // All surviving members are leaving, and any departure would produce a view without a
 // live quorum. Although they have drained, they must remove the dead members first.
-func TestLeave_TakesOutTheDeadFirst(t *testing.T) {
+func TestLeave_RemovesDeadMembersFirst(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f")
 	s.applied = func(string) {
@@ -105,19 +105,19 @@ func TestLeave_TakesOutTheDeadFirst(t *testing.T) {
 		}
 	}
 	for _, id := range []string{"a", "b", "c"} {
-		s.player(id).clings = true // no member drains until all are marked as leaving
+		s.player(id).neverReleases = true // no member drains until all are marked as leaving
 		s.player(id).holds = true
 		s.event(s.player(id), sealedview.Leave{})
 	}
 	s.until("all are marked as leaving", func() bool { return s.player("d").down })
 	s.advance(s.params.Suspect)
 	for _, id := range []string{"a", "b", "c"} {
-		s.player(id).clings = false
+		s.player(id).neverReleases = false
 		s.host(s.player(id), s.player(id).View())
 	}
 	s.heal([]string{"store"}, "a", "b", "c")
 	took := s.until("all have left", func() bool { return s.members() == "" && s.player("c").evicted })
-	if most := 5 * time.Second; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	if limit := 5 * time.Second; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 }

@@ -31,11 +31,11 @@ type Node struct {
 	peerState
 	removalState
 
-	record  record
-	joiners map[string]*joiner
-	ended   ended
-	leave   leaving
-	claim   claim
+	record        record
+	joiners       map[string]*joiner
+	ended         ended
+	leave         leaving
+	overrideState overrideState
 }
 
 // stepState holds the timing and output of the current Step.
@@ -49,11 +49,11 @@ type stepState struct {
 
 // viewState holds the installed view and the state tied to it.
 type viewState struct {
-	view    *View         // nil until the node is a member
-	made    time.Duration // when the view was installed; it was written no later than this
-	grantor Grantor
-	gate    *Gate
-	moved   []string // previous voters known to have left the previous view
+	view  *View         // nil until the node is a member
+	made  time.Duration // when the view was installed; it was written no later than this
+	voter Voter
+	gate  *Gate
+	moved []string // previous voters known to have left the previous view
 }
 
 // leaseState holds the node's own lease and its renewal state.
@@ -65,18 +65,18 @@ type leaseState struct {
 	leasing   bool          // the node had a lease at the last check
 	gained    time.Duration // when leasing became true
 	served    time.Duration // when leasing was last true, or the view was installed
-	calm      bool          // the last renewal was in the steady state
+	steady    bool          // the last renewal was in the steady state
 	inherited time.Duration // when the last lease from an earlier view would have expired
 }
 
 // peerState describes the members of the installed view and this node's role.
 type peerState struct {
-	peers   map[string]*peer // the other members
-	others  []*peer          // the same peers, in view order
-	council []*peer          // the peers that are monitors
-	rank    int              // this node's index in the view
-	inCouncil,
-	isGrantor bool
+	peers    map[string]*peer // the other members
+	others   []*peer          // the same peers, in view order
+	monitors []*peer          // the peers that are monitors
+	rank     int              // this node's index in the view
+	isMonitor,
+	isVoter bool
 }
 
 // removalState tracks the removals in progress.
@@ -177,7 +177,7 @@ func (n *Node) Owing(now time.Duration, owner func(*View) string) (members []str
 // Promise returns when this voter's grants to member expire, and whether it excludes
 // member in the installed view. The result is informational only.
 func (n *Node) Promise(member string) (until time.Duration, excluded bool) {
-	return n.grantor.until[member], n.grantor.excluded[member]
+	return n.voter.until[member], n.voter.excluded[member]
 }
 
 // Next returns when the next Tick is due.
@@ -188,8 +188,8 @@ func (n *Node) Next() time.Duration {
 	return n.wake
 }
 
-// tardy is how late a Tick must be for the node to conclude that it was paused.
-const tardy = 50 * time.Millisecond
+// lateTick is how late a Tick must be for the node to conclude that it was paused.
+const lateTick = 50 * time.Millisecond
 
 // Step handles an event and returns the effects to perform. The returned slice is valid
 // until the next call.
@@ -198,15 +198,15 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 	if n.evicted {
 		return nil
 	}
-	if n.now-n.wake > tardy {
+	if n.now-n.wake > lateTick {
 		// This node is late, so missing heartbeats may be waiting in its own queues. See
 		// Lifeguard (Dadgar, Phillips and Currey, DSN-W 2018).
 		n.doubt = n.now + n.p.doubt()
 	}
 	if n.take(e) || n.now >= n.wake || n.wake == maxTime {
-		n.attend()
+		n.runDueWork()
 	}
-	n.consult()
+	n.readIfNeeded()
 	return n.out
 }
 
@@ -226,7 +226,7 @@ func (n *Node) take(e Event) bool {
 	case Slept:
 		n.slept(e.For)
 	case Ended:
-		n.takeIn(e.Members)
+		n.recordExited(e.Members)
 	case Leave:
 		n.leave = max(n.leave, wantsToLeave)
 	case Drained:
@@ -235,8 +235,8 @@ func (n *Node) take(e Event) bool {
 	return true
 }
 
-// attend performs all work that is due.
-func (n *Node) attend() {
+// runDueWork performs all work that is due.
+func (n *Node) runDueWork() {
 	if n.evicted {
 		return
 	}
@@ -244,11 +244,11 @@ func (n *Node) attend() {
 	if n.view == nil {
 		n.ask()
 	} else {
-		n.look()
+		n.checkLease()
 		n.renew()
 		n.repeatBarriers()
-		n.bury()
-		n.watchOver()
+		n.removeExited()
+		n.detectFailures()
 		n.remove()
 		n.admit()
 		n.depart()
@@ -262,7 +262,7 @@ func (n *Node) attend() {
 func (n *Node) next() time.Duration {
 	next := n.renewAt
 	switch {
-	case len(n.removals) > 0 || n.inCouncil && len(n.dead()) > 0:
+	case len(n.removals) > 0 || n.isMonitor && len(n.dead()) > 0:
 		next = min(next, n.now+n.p.Renew/50)
 	case len(n.joiners) > 0 || n.leave != staying || n.view == nil || n.hasBarriers():
 		next = min(next, n.now+n.p.Renew/10)
@@ -270,7 +270,7 @@ func (n *Node) next() time.Duration {
 	if n.record.wanted && !n.busy() {
 		next = min(next, n.record.retry)
 	}
-	if n.inCouncil {
+	if n.isMonitor {
 		next = min(next, n.nextSuspicion())
 	}
 	return next
@@ -297,14 +297,14 @@ func (n *Node) install(v *View) {
 		return
 	}
 	if n.inherited = max(n.inherited, n.leasedUntil()); n.leased() {
-		n.record.torn = false // the node had a lease, so the other members follow this view too
+		n.record.rolledBack = false // the node had a lease, so the other members follow this view too
 	}
 	n.view, n.made = v, n.now
-	n.grantor.Install(n.p, v.Stamp)
-	n.grantor.Forget(n.now)
+	n.voter.Install(n.p, v.Stamp)
+	n.voter.Forget(n.now)
 	n.lease = newLease(v)
 	n.gate.install(v)
-	n.meet(v)
+	n.rebuildPeers(v)
 	n.seal()
 	n.sent = [8]renewal{}
 	n.leasing, n.served, n.renewAt = false, n.now, n.now
@@ -322,7 +322,7 @@ func (n *Node) evict(v *View) {
 	if n.view != nil && !v.follows(n.view) {
 		return
 	}
-	for i := range v.Members[:min(len(v.Members), councilSize)] {
+	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
 		n.do(Send{&v.Members[i], Push{v}})
 	}
 }
@@ -336,7 +336,7 @@ func (n *Node) seal() {
 		n.lease.Seal(n.now)
 	}
 	n.hasMoved(n.config.Self.ID)
-	n.hasMoved(StoreGrantor) // the store already holds the view
+	n.hasMoved(StoreVoter) // the store already holds the view
 }
 
 // hasMoved records that a node has installed this view, or will never install another
@@ -350,8 +350,8 @@ func (n *Node) hasMoved(id string) {
 	}
 }
 
-// look updates the state that depends on whether the node has a lease.
-func (n *Node) look() {
+// checkLease updates the state that depends on whether the node has a lease.
+func (n *Node) checkLease() {
 	if n.now >= n.made+n.p.Outlast(n.p.Store) {
 		n.lease.Seal(n.now) // every confirmation of the previous view has expired
 	}
@@ -362,7 +362,7 @@ func (n *Node) look() {
 	}
 	if leasing {
 		n.served = n.now
-		n.claim.attempts = 0
+		n.overrideState.attempts = 0
 	}
 	if !leasing && n.now-n.served > n.p.Settle {
 		n.lease.Renounce(n.now - n.p.Term())

@@ -2,34 +2,34 @@ package sealedview
 
 import "time"
 
-// claim is a node's override state. An override recovers from losing a majority of the
+// overrideState is a node's override state. An override recovers from losing a majority of the
 // voters at once, which makes normal removal impossible, or from losing every member. A
 // survivor writes an intent to the store, waits until every view confirmation must have
 // expired, and then forces a new view. A member that still has a quorum cancels the
 // intent.
-type claim struct {
-	intent   string        // the pending intent, or ""
-	standing time.Duration // pending at least since this time, including time that other nodes observed
-	met      time.Duration // when this node first saw the intent
-	hoped    time.Duration // when hopeful was last true
-	hoping   time.Duration // when hopeful last became true
-	since    time.Duration // for a joiner, the last sign of a live member
-	nonce    string        // the nonce of the last record seen
-	attempts int           // intents declared without success, for backoff
-	told     time.Duration // when progress was last reported
-	own      string        // the last intent that this node declared
-	fought   string        // the ID of another cluster whose record this node overwrote
+type overrideState struct {
+	intent           string        // the pending intent, or ""
+	pendingSince     time.Duration // pending at least since this time, including time that other nodes observed
+	met              time.Duration // when this node first saw the intent
+	lastRecoverable  time.Duration // when canRecover was last true
+	recoverableSince time.Duration // when canRecover last became true
+	since            time.Duration // for a joiner, the last sign of a live member
+	nonce            string        // the nonce of the last record seen
+	attempts         int           // intents declared without success, for backoff
+	reported         time.Duration // when progress was last reported
+	own              string        // the last intent that this node declared
+	overwritten      string        // the ID of another cluster whose record this node overwrote
 }
 
 // observe records the pending intent, if any. An intent that is canceled and declared
 // again counts as a new one.
 func (n *Node) observe(v *View) {
-	c := &n.claim
-	if v.Override != "" && v.Override != c.intent && (n.p.keeps(sameIntent) || c.standing == 0) {
-		c.standing, c.met = n.now, n.now
+	c := &n.overrideState
+	if v.Override != "" && v.Override != c.intent && (n.p.keeps(sameIntent) || c.pendingSince == 0) {
+		c.pendingSince, c.met = n.now, n.now
 	}
 	if v.Override != "" {
-		c.standing = min(c.standing, n.now-v.Stood)
+		c.pendingSince = min(c.pendingSince, n.now-v.Stood)
 	}
 	c.intent = v.Override
 	if v.Nonce != c.nonce {
@@ -40,65 +40,65 @@ func (n *Node) observe(v *View) {
 // override declares, cancels or executes an override, as appropriate.
 func (n *Node) override() {
 	switch {
-	case n.view != nil && n.hopeful() && n.claim.intent == "":
-		n.claim.hoped = n.now
+	case n.view != nil && n.canRecover() && n.overrideState.intent == "":
+		n.overrideState.lastRecoverable = n.now
 	case n.evicted || n.busy() || n.record.stale || n.leave == drained || n.now-n.record.contact > n.p.Lease:
 	case n.unopposed():
 		if v := n.record.view; n.view == nil {
 			n.warn("the processes of all %d members of epoch %d have exited; taking over", len(v.Members), v.Epoch)
 		}
 		n.force("its process exited")
-	case n.claim.intent == "":
+	case n.overrideState.intent == "":
 		n.declare()
-	case n.hopeful():
+	case n.canRecover():
 		n.write(n.view.amended(n.nonce(), func(v *View) { v.Override, v.Stood = "", 0 }))
 	default:
-		n.carryOut()
+		n.executeOverride()
 	}
 }
 
-// hopeful reports whether the cluster can recover without an override: the store holds
+// canRecover reports whether the cluster can recover without an override: the store holds
 // the installed view, the view is sealed, and a majority of its voters is responsive.
-// Voters on an older view do not count, because they may be unable to follow. A hopeful
+// Voters on an older view do not count, because they may be unable to follow. Such a
 // member cancels other nodes' intents, which is always safe.
-func (n *Node) hopeful() bool {
-	return n.view != nil && n.undisputed() && n.lease.Sealed() && n.most(func(p *peer) bool { return !p.behind })
+func (n *Node) canRecover() bool {
+	return n.view != nil && n.undisputed() && n.lease.Sealed() && n.quorumSatisfies(func(p *peer) bool { return !p.behind })
 }
 
 // declare writes an intent once normal recovery has been impossible for long enough.
 func (n *Node) declare() {
-	patience := n.p.patience() << min(n.claim.attempts, 4)
+	recoveryTimeout := n.p.recoveryTimeout() << min(n.overrideState.attempts, 4)
 	v := n.record.view
 	if n.view == nil {
-		if v == nil || n.now-n.claim.since < patience {
+		if v == nil || n.now-n.overrideState.since < recoveryTimeout {
 			return
 		}
 		n.warn("no member of epoch %d is responding; taking over in %v unless one responds", v.Epoch, n.p.Stale().Round(time.Second))
 	} else {
-		if n.leased() || n.now-max(n.served, n.claim.hoped) < patience+n.turn() || n.record.garbled {
+		if n.leased() || n.now-max(n.served, n.overrideState.lastRecoverable) < recoveryTimeout+n.staggerDelay() || n.record.garbled {
 			return
 		}
 		if v == nil || v.Epoch < n.view.Epoch {
 			v = n.view // the store lost the view, so restore it along with the intent
 		}
 		n.warn("no quorum of voters %v in epoch %d for %v; overriding in %v",
-			v.Grantors(), v.Epoch, (n.now - n.served).Round(time.Second), n.p.Stale().Round(time.Second))
+			v.Voters(), v.Epoch, (n.now - n.served).Round(time.Second), n.p.Stale().Round(time.Second))
 	}
-	n.claim.attempts++
+	n.overrideState.attempts++
 	nonce := n.nonce()
-	n.claim.own = nonce
+	n.overrideState.own = nonce
 	n.write(v.amended(nonce, func(v *View) { v.Override, v.Stood = nonce, 0 }))
 }
 
-// carryOut executes the override once the intent has been pending for long enough.
-func (n *Node) carryOut() {
+// executeOverride executes the override once the intent has been pending for long enough.
+func (n *Node) executeOverride() {
 	v := n.record.view
-	if v == nil || v.Override == "" || v.Override != n.claim.intent {
+	if v == nil || v.Override == "" || v.Override != n.overrideState.intent {
 		return
 	}
 	if left := n.left(); left > 0 {
 		n.progress(left)
-		n.keepCount()
+		n.saveIntentAge()
 		return
 	}
 	n.force("a majority of the voters was lost")
@@ -113,20 +113,20 @@ func (n *Node) left() time.Duration {
 	if !n.p.keeps(overrideWait) {
 		wait = 0
 	}
-	end := max(n.claim.standing+wait, n.claim.met+min(wait, n.p.patience()))
+	end := max(n.overrideState.pendingSince+wait, n.overrideState.met+min(wait, n.p.recoveryTimeout()))
 	if n.view != nil {
-		end += n.turn()
-	} else if n.claim.intent != n.claim.own {
+		end += n.staggerDelay()
+	} else if n.overrideState.intent != n.overrideState.own {
 		end += n.p.Lease
 	}
 	return end - n.now
 }
 
-// keepCount periodically stores how long the intent has been pending, so that a restarted
+// saveIntentAge periodically stores how long the intent has been pending, so that a restarted
 // process can resume the wait.
-func (n *Node) keepCount() {
+func (n *Node) saveIntentAge() {
 	v := n.record.view
-	if stood := n.now - n.claim.standing; stood-v.Stood >= n.p.patience() {
+	if stood := n.now - n.overrideState.pendingSince; stood-v.Stood >= n.p.recoveryTimeout() {
 		n.write(v.amended(n.nonce(), func(v *View) { v.Stood = stood }))
 	}
 }
@@ -134,7 +134,7 @@ func (n *Node) keepCount() {
 // Takeover returns how much longer this joining node must wait before it can override
 // unresponsive members, or 0 if it is not waiting for an override.
 func (n *Node) Takeover(now time.Duration) time.Duration {
-	if n.view != nil || n.evicted || n.claim.intent == "" {
+	if n.view != nil || n.evicted || n.overrideState.intent == "" {
 		return 0
 	}
 	return max(n.left()-(now-n.now), 1)
@@ -175,8 +175,8 @@ func (n *Node) survivors(v *View) []Member {
 
 // progress periodically reports the remaining override wait.
 func (n *Node) progress(left time.Duration) {
-	if n.now-n.claim.told >= 10*time.Second {
-		n.claim.told = n.now
+	if n.now-n.overrideState.reported >= 10*time.Second {
+		n.overrideState.reported = n.now
 		n.warn("an override of epoch %d is pending; taking over in %v", n.record.view.Epoch, left.Round(time.Second))
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func shortStore(p *sealedview.Params) { p.Store = 2 * time.Second }
 
-func TestOverride_GoesOnWithoutAMajority(t *testing.T) {
+func TestOverride_RecoversWithoutMajority(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.crash("a", "b")
@@ -23,7 +23,7 @@ func TestOverride_GoesOnWithoutAMajority(t *testing.T) {
 	}
 }
 
-func TestOverride_TakenBackByWhoHasAMajority(t *testing.T) {
+func TestOverride_CanceledByMajority(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.cut([]string{"c"}, "a", "b")
@@ -40,7 +40,7 @@ func TestOverride_TakenBackByWhoHasAMajority(t *testing.T) {
 
 // A pending intent prevents view confirmations, so members that cannot reach the store
 // stop before the override.
-func TestOverride_WhoIsOverriddenHasStopped(t *testing.T) {
+func TestOverride_OverriddenMembersStopFirst(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.cut([]string{"c"}, "a", "b")
@@ -52,7 +52,7 @@ func TestOverride_WhoIsOverriddenHasStopped(t *testing.T) {
 }
 
 // If the record is deleted, the intent must be declared again and the wait restarts.
-func TestOverride_GoesOnAfterTheRecordIsDeleted(t *testing.T) {
+func TestOverride_RestartsAfterRecordIsDeleted(t *testing.T) {
 	s := newStage(t, shortStore)
 	s.enter("a", "b", "c")
 	s.crash("b", "c")
@@ -68,26 +68,26 @@ func TestOverride_GoesOnAfterTheRecordIsDeleted(t *testing.T) {
 // The store holds two forks in turn, and the monitors install the one that is then lost.
 // A member on the other fork hears from all of them, but they cannot follow it, so it
 // must not cancel their override.
-func TestOverride_NobodyHopesForThoseWhoCannotFollow(t *testing.T) {
+func TestOverride_NotCanceledFromAnotherFork(t *testing.T) {
 	s := newStage(t)
-	council := []string{"a", "b", "c", "d", "e"}
-	s.enter(append(slices.Clone(council), "f")...)
+	monitors := []string{"a", "b", "c", "d", "e"}
+	s.enter(append(slices.Clone(monitors), "f")...)
 	before := s.view
 	made := func(seal string, later uint64) *sealedview.View {
 		v := *before
-		v.Before, v.Previous = before.Stamp, before.Grantors()
+		v.Before, v.Previous = before.Stamp, before.Voters()
 		v.Epoch, v.Seal, v.Nonce, v.Revision = before.Epoch+later, seal, seal, before.Revision+later
 		return &v
 	}
 	kept, lost := made("kept", 2), made("lost", 1)
-	s.cut([]string{"f"}, council...)
+	s.cut([]string{"f"}, monitors...)
 	s.cut([]string{"f"}, "store")
 	s.put(lost)
 	s.tell()
-	s.until("the monitors install one fork", func() bool { return s.onOneView(council...) })
-	s.cut(council, "store")
-	for _, id := range council {
-		s.cut([]string{id}, council...)
+	s.until("the monitors install one fork", func() bool { return s.onOneView(monitors...) })
+	s.cut(monitors, "store")
+	for _, id := range monitors {
+		s.cut([]string{id}, monitors...)
 	}
 	s.advance(2 * s.params.Lease)
 	s.heal([]string{"f"}, "store")
@@ -95,11 +95,11 @@ func TestOverride_NobodyHopesForThoseWhoCannotFollow(t *testing.T) {
 	s.tell()
 	s.until("f installs the other fork", func() bool { return s.player("f").View().Stamp == kept.Stamp })
 	s.advance(s.params.Outlast(s.params.Store))
-	for _, id := range council {
-		s.heal([]string{id}, append(council, "store", "f")...)
+	for _, id := range monitors {
+		s.heal([]string{id}, append(monitors, "store", "f")...)
 	}
-	took := s.until("all nodes serve in the same view", func() bool { return s.onOneView(append(council, "f")...) })
-	if most := s.params.Stale() + 20*s.params.Lease; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	took := s.until("all nodes serve in the same view", func() bool { return s.onOneView(append(monitors, "f")...) })
+	if limit := s.params.Stale() + 20*s.params.Lease; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 }

@@ -100,12 +100,12 @@ func (p *Params) Stale() time.Duration {
 // refresh returns the confirmation age at which a member of the given rank reads the
 // store. Younger members wait longer, so that an older member's read reaches them first.
 func (p *Params) refresh(rank int) time.Duration {
-	return p.Store/15 + time.Duration(min(rank, councilSize))*3*p.Renew
+	return p.Store/15 + time.Duration(min(rank, maxMonitors))*3*p.Renew
 }
 
 // doubt returns how long a node that was late refrains from suspecting peers. It allows
 // each peer two renewals.
 func (p *Params) doubt() time.Duration { return 2 * p.Renew }
 
-// patience returns how long a member without a lease waits for normal recovery.
-func (p *Params) patience() time.Duration { return 5 * p.Outlast(p.Lease) }
+// recoveryTimeout returns how long a member without a lease waits for normal recovery.
+func (p *Params) recoveryTimeout() time.Duration { return 5 * p.Outlast(p.Lease) }

@@ -21,7 +21,7 @@ func TestParams_Defaults(t *testing.T) {
 	}
 }
 
-func TestParams_CheckNamesAllFaults(t *testing.T) {
+func TestParams_CheckReportsAllErrors(t *testing.T) {
 	err := sealedview.Params{Drift: 1, Margin: -1, Suspect: time.Hour, Lease: time.Second}.Check()
 	for _, want := range []string{"drift 1", "negative", "at least 1ms", "suspicion timeout 1h", "settle time 0s", "two leases (2s)"} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -15,30 +15,30 @@ type peer struct {
 	asked     time.Duration // when it last requested a grant
 	pushed    time.Duration // when the installed view was last pushed to it
 	behind    bool          // its last message named an older view
-	inCouncil bool
+	isMonitor bool
 }
 
-// meet rebuilds the peer state for a view that is being installed.
-func (n *Node) meet(v *View) {
+// rebuildPeers rebuilds the peer state for a view that is being installed.
+func (n *Node) rebuildPeers(v *View) {
 	known := n.peers
 	n.peers = make(map[string]*peer, len(v.Members))
-	n.others, n.council = nil, nil
-	n.inCouncil, n.isGrantor = false, false
+	n.others, n.monitors = nil, nil
+	n.isMonitor, n.isVoter = false, false
 	for i := range v.Members {
 		m := &v.Members[i]
 		delete(n.joiners, m.ID)
 		if m.ID == n.config.Self.ID {
-			n.rank, n.inCouncil = i, i < councilSize
+			n.rank, n.isMonitor = i, i < maxMonitors
 			continue
 		}
-		p := &peer{Member: m, heard: n.now, fit: n.now, asked: never, pushed: never, inCouncil: i < councilSize}
+		p := &peer{Member: m, heard: n.now, fit: n.now, asked: never, pushed: never, isMonitor: i < maxMonitors}
 		if old, ok := known[m.ID]; ok {
 			p.heard = old.heard
 		}
 		n.peers[m.ID] = p
 		n.others = append(n.others, p)
-		if p.inCouncil {
-			n.council = append(n.council, p)
+		if p.isMonitor {
+			n.monitors = append(n.monitors, p)
 		}
 	}
 	n.relay()
@@ -46,7 +46,7 @@ func (n *Node) meet(v *View) {
 		j.clashes = clashes(&j.Member, v.Members)
 	}
 	for _, id := range n.lease.voters {
-		n.isGrantor = n.isGrantor || id == n.config.Self.ID
+		n.isVoter = n.isVoter || id == n.config.Self.ID
 	}
 }
 
@@ -58,8 +58,8 @@ func (n *Node) silent(p *peer) time.Duration {
 	return n.now - p.heard
 }
 
-// unfit returns how long p has lacked a lease while this node has had one.
-func (n *Node) unfit(p *peer) time.Duration {
+// leaselessFor returns how long p has lacked a lease while this node has had one.
+func (n *Node) leaselessFor(p *peer) time.Duration {
 	if !n.leasing {
 		return 0
 	}
@@ -72,7 +72,7 @@ func (n *Node) unfit(p *peer) time.Duration {
 // for the store to settle.
 func (n *Node) overdue(p *peer) time.Duration {
 	grace := n.p.Outlast(n.p.Settle) + 2*n.p.Renew + n.p.Suspect
-	return max(n.silent(p)-n.p.Suspect, n.unfit(p)-grace)
+	return max(n.silent(p)-n.p.Suspect, n.leaselessFor(p)-grace)
 }
 
 // accuses reports whether this node thinks that p should be removed. A node that was
@@ -83,17 +83,17 @@ func (n *Node) accuses(p *peer) bool {
 	if late < 0 || n.now < n.doubt || !n.hearsMajority() {
 		return false
 	}
-	return n.view.Mode != Store || n.hearsCouncil() || late >= n.p.patience()
+	return n.view.Mode != Store || n.hearsMonitors() || late >= n.p.recoveryTimeout()
 }
 
-// hearsCouncil reports whether a majority of the monitors is responsive. With two
+// hearsMonitors reports whether a majority of the monitors is responsive. With two
 // monitors, one is enough.
-func (n *Node) hearsCouncil() bool {
-	size, heard := len(n.council), 0
-	if n.inCouncil {
+func (n *Node) hearsMonitors() bool {
+	size, heard := len(n.monitors), 0
+	if n.isMonitor {
 		size, heard = size+1, 1
 	}
-	for _, p := range n.council {
+	for _, p := range n.monitors {
 		if n.silent(p) < n.p.Suspect {
 			heard++
 		}
@@ -102,16 +102,16 @@ func (n *Node) hearsCouncil() bool {
 }
 
 // hearsMajority reports whether a majority of the voters is responsive.
-func (n *Node) hearsMajority() bool { return n.most(func(*peer) bool { return true }) }
+func (n *Node) hearsMajority() bool { return n.quorumSatisfies(func(*peer) bool { return true }) }
 
-// most reports whether a majority of the voters is responsive and satisfies fit.
-func (n *Node) most(fit func(*peer) bool) bool {
+// quorumSatisfies reports whether a majority of the voters is responsive and satisfies fit.
+func (n *Node) quorumSatisfies(fit func(*peer) bool) bool {
 	heard := 0
 	for _, id := range n.lease.voters {
 		p := n.peers[id]
 		switch {
 		case id == n.config.Self.ID,
-			id == StoreGrantor && n.now-n.record.contact < n.p.Suspect,
+			id == StoreVoter && n.now-n.record.contact < n.p.Suspect,
 			p != nil && n.silent(p) < n.p.Suspect && fit(p):
 			heard++
 		}
@@ -119,8 +119,8 @@ func (n *Node) most(fit func(*peer) bool) bool {
 	return heard >= Quorum(len(n.lease.voters))
 }
 
-// turn returns how long this node defers to the responsive older members before it acts.
-func (n *Node) turn() time.Duration {
+// staggerDelay returns how long this node defers to the responsive older members before it acts.
+func (n *Node) staggerDelay() time.Duration {
 	rank := 0
 	self := n.view.index(n.config.Self.ID)
 	for i := range n.view.Members[:self] {
@@ -138,7 +138,7 @@ func (n *Node) receive(from *Member, m Message) bool {
 		return n.knocked(from)
 	}
 	if n.view == nil { // the sender knows this node, which may therefore have been admitted
-		n.record.wanted, n.claim.since = true, n.now
+		n.record.wanted, n.overrideState.since = true, n.now
 		return false
 	}
 	switch m := m.(type) {
@@ -170,10 +170,10 @@ func (n *Node) hear(p *peer, m Message) bool {
 	case Renew:
 		if m.Serves {
 			p.fit = n.now
-		} else if n.now-n.lease.evidence > n.p.Renew {
+		} else if n.now-n.lease.confirmed > n.p.Renew {
 			n.record.wanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
-		n.know(p, m.View)
+		n.syncView(p, m.View)
 		if p.spares = m.Spares; !m.Idle {
 			p.asked = n.now
 			n.do(Send{p.Member, n.grant(p.ID, m)})
@@ -182,13 +182,13 @@ func (n *Node) hear(p *peer, m Message) bool {
 		if m.Leased {
 			p.fit = n.now
 		}
-		n.know(p, m.View)
+		n.syncView(p, m.View)
 		n.granted(p.ID, m)
 	case Exclude:
-		n.know(p, m.View)
+		n.syncView(p, m.View)
 		n.do(Send{p.Member, n.exclude(m)})
 	case Excluded:
-		n.know(p, m.View)
+		n.syncView(p, m.View)
 		for _, r := range n.removals {
 			if r.target == m.Target {
 				r.seconded = r.seconded || m.Excluded && p.ID != r.target
@@ -197,7 +197,7 @@ func (n *Node) hear(p *peer, m Message) bool {
 		}
 		return true
 	case Barrier:
-		n.know(p, m.View)
+		n.syncView(p, m.View)
 		return n.released(p, m)
 	case Heard:
 		p.relay.heard(n.view.Stamp, m)
@@ -206,9 +206,9 @@ func (n *Node) hear(p *peer, m Message) bool {
 	return false
 }
 
-// know records p's installed view and brings whichever side is behind up to date. A newer
+// syncView records p's installed view and brings whichever side is behind up to date. A newer
 // view is installed only after it has been read or pushed.
-func (n *Node) know(p *peer, view Stamp) {
+func (n *Node) syncView(p *peer, view Stamp) {
 	switch {
 	case view == n.view.Stamp:
 		n.caughtUp(p)

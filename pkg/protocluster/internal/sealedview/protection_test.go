@@ -12,7 +12,7 @@ import (
 // Disabling any rule makes the simulator find a violation within 100 seeds. Where
 // violations are rare, first is near a seed that is known to fail. The remaining seeds
 // are a margin in case a change to the simulator alters what each seed does.
-func TestProtections_AreMissed(t *testing.T) {
+func TestProtections_AreNecessary(t *testing.T) {
 	rows := []struct {
 		rule    string
 		mode    sim.Mode

@@ -55,7 +55,7 @@ func (v *View) Check() error {
 	fault((v.Before.Epoch == 0) != (v.Before.Seal == ""), "has an incomplete stamp for the previous view")
 	fault(v.Stood < 0, "has a negative override age %v", v.Stood)
 	fault(v.Mode != Council && v.Mode != Store, "has an unknown mode %q", v.Mode)
-	fault(len(v.Previous) > councilSize, "lists %d previous voters; the limit is %d", len(v.Previous), councilSize)
+	fault(len(v.Previous) > maxMonitors, "lists %d previous voters; the limit is %d", len(v.Previous), maxMonitors)
 	fault(len(v.Excluded) > len(v.Members), "excludes %d of %d members", len(v.Excluded), len(v.Members))
 	fault(len(v.Members) > maxMembers, "has %d members; the limit is %d", len(v.Members), maxMembers)
 	if len(v.Members) > maxMembers {
@@ -64,7 +64,7 @@ func (v *View) Check() error {
 	seen := make(map[string]bool, len(v.Members))
 	for i := range v.Members {
 		m := &v.Members[i]
-		fault(m.ID == "" || m.ID == StoreGrantor || m.Address == "", "has a member without a valid ID or address")
+		fault(m.ID == "" || m.ID == StoreVoter || m.Address == "", "has a member without a valid ID or address")
 		fault(seen[m.ID], "has member %q twice", m.ID)
 		fault(m.State != Active && m.State != Leaving, "has member %q in unknown state %q", m.ID, m.State)
 		fault(m.Weight < 0 || math.IsNaN(m.Weight) || math.IsInf(m.Weight, 0), "has member %q with invalid weight %v", m.ID, m.Weight)

@@ -16,7 +16,7 @@ func exampleView() *sealedview.View {
 			{ID: "a", Address: "10.0.0.1:4040", Kinds: []string{"cart", "user"}, Weight: 2, State: sealedview.Active},
 			{ID: "b", Address: "10.0.0.2:4040", State: sealedview.Leaving},
 		},
-		Before: sealedview.Stamp{Epoch: 1_699_999_999_999, Seal: "b-3"}, Previous: []string{"a", "b", sealedview.StoreGrantor},
+		Before: sealedview.Stamp{Epoch: 1_699_999_999_999, Seal: "b-3"}, Previous: []string{"a", "b", sealedview.StoreVoter},
 		Excluded: []string{"b"}, Override: "b-4",
 	}
 }
@@ -36,7 +36,7 @@ func TestParse_ReadsTheFirstRelease(t *testing.T) {
 	}
 }
 
-func TestParse_ReadsWhatEncodeWrites(t *testing.T) {
+func TestParse_RoundTrip(t *testing.T) {
 	want := exampleView()
 	data, err := want.Encode()
 	if err != nil {
@@ -51,7 +51,7 @@ func TestParse_ReadsWhatEncodeWrites(t *testing.T) {
 	}
 }
 
-func TestParse_RefusesARecordWhole(t *testing.T) {
+func TestParse_RejectsInvalidRecord(t *testing.T) {
 	rows := []struct {
 		want   string
 		change func(*sealedview.View)
@@ -64,7 +64,7 @@ func TestParse_RefusesARecordWhole(t *testing.T) {
 		{"unknown mode", func(v *sealedview.View) { v.Mode = "anarchy" }},
 		{"the limit is 5", func(v *sealedview.View) { v.Previous = make([]string, 6) }},
 		{"without a valid ID or address", func(v *sealedview.View) { v.Members[0].Address = "" }},
-		{"without a valid ID or address", func(v *sealedview.View) { v.Members[0].ID = sealedview.StoreGrantor }},
+		{"without a valid ID or address", func(v *sealedview.View) { v.Members[0].ID = sealedview.StoreVoter }},
 		{`"a" twice`, func(v *sealedview.View) { v.Members[1].ID = "a" }},
 		{"5000 members; the limit is 4096", func(v *sealedview.View) { v.Members = make([]sealedview.Member, 5000) }},
 		{"excludes 3 of 2 members", func(v *sealedview.View) { v.Excluded = []string{"a", "b", "c"} }},
@@ -116,26 +116,26 @@ func FuzzViewRecordJSON(f *testing.F) {
 			}
 			return
 		}
-		again, err := v.Encode()
+		encoded, err := v.Encode()
 		if err != nil {
 			t.Fatalf("Encode of a parsed view: %v", err)
 		}
-		w, err := sealedview.Parse(again)
+		w, err := sealedview.Parse(encoded)
 		if err != nil {
-			t.Fatalf("Parse(%s): %v", again, err)
+			t.Fatalf("Parse(%s): %v", encoded, err)
 		}
-		if third, _ := w.Encode(); string(third) != string(again) {
-			t.Errorf("round trip changed the record: %s, %s", again, third)
+		if third, _ := w.Encode(); string(third) != string(encoded) {
+			t.Errorf("round trip changed the record: %s, %s", encoded, third)
 		}
-		if n := len(v.Grantors()); n > 5 || v.Mode == sealedview.Council && len(v.Members) > 0 && n%2 == 0 {
+		if n := len(v.Voters()); n > 5 || v.Mode == sealedview.Council && len(v.Members) > 0 && n%2 == 0 {
 			t.Errorf("%d voters for %d members", n, len(v.Members))
 		}
-		goBy(t, v)
+		feedRecord(t, v)
 	})
 }
 
-// goBy feeds a record to a non-member and to each of its first three members.
-func goBy(t testing.TB, v *sealedview.View) {
+// feedRecord feeds a record to a non-member and to each of its first three members.
+func feedRecord(t testing.TB, v *sealedview.View) {
 	t.Helper()
 	selves := []sealedview.Member{{ID: "nobody else", Address: "x:1"}}
 	selves = append(selves, v.Members[:min(len(v.Members), 3)]...)

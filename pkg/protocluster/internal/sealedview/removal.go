@@ -18,7 +18,7 @@ type removal struct {
 }
 
 func newRemoval(v *View, target string, now time.Duration) *removal {
-	return &removal{target: target, view: v.Stamp, voters: v.Grantors(), over: make(map[string]time.Duration), since: now}
+	return &removal{target: target, view: v.Stamp, voters: v.Voters(), over: make(map[string]time.Duration), since: now}
 }
 
 // answer records a voter's reply to an Exclude. The target's own reply is ignored.
@@ -36,10 +36,10 @@ func (r *removal) answer(p *Params, now time.Duration, from string, a Excluded) 
 // Earlier reads may have granted the target a lease.
 func (r *removal) stored(p *Params, since time.Duration, excluded bool) {
 	if !excluded {
-		delete(r.over, StoreGrantor)
+		delete(r.over, StoreVoter)
 		return
 	}
-	r.answer(p, since, StoreGrantor, Excluded{View: r.view, Excluded: true, Remaining: p.Lease})
+	r.answer(p, since, StoreVoter, Excluded{View: r.view, Excluded: true, Remaining: p.Lease})
 }
 
 // times returns the grant expiry times of the voters that exclude the target, in

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestRemoval_WaitsForAMajorityAndItsPromises(t *testing.T) {
+func TestRemoval_WaitsForMajorityAndGrantExpiry(t *testing.T) {
 	p := Defaults()
 	v := viewFor(3, Stamp{2, "s2"}, "a", "b", "c", "d", "e")
 	answer := func(left time.Duration) Excluded {

@@ -12,12 +12,12 @@ func (n *Node) renew() {
 		return
 	}
 	n.renewAt = n.now + n.p.Renew
-	n.calm = n.undisturbed()
+	n.steady = n.isSteady()
 	n.seq++
 	n.sent[n.seq%uint64(len(n.sent))] = renewal{n.seq, n.now}
-	n.askCouncil()
+	n.sendRenewals()
 	self := n.config.Self.ID
-	if n.isGrantor && n.mayGrantItself() && n.grantor.Grant(n.p, n.now, n.view.Stamp, self) {
+	if n.isVoter && n.mayGrantItself() && n.voter.Grant(n.p, n.now, n.view.Stamp, self) {
 		n.lease.Grant(self, n.now)
 	}
 	if n.needsStore() {
@@ -31,7 +31,7 @@ func (n *Node) renew() {
 // valid, because no other cluster can have started in that time.
 func (n *Node) mayGrantItself() bool {
 	unbroken := n.now < n.inherited || n.settled(n.now)
-	return len(n.lease.voters) > 1 || n.leased() || unbroken && n.lease.evidence > n.now-n.p.Term()
+	return len(n.lease.voters) > 1 || n.leased() || unbroken && n.lease.confirmed > n.now-n.p.Term()
 }
 
 // needsStore reports whether this renewal must read the store. It must if the store is a
@@ -39,19 +39,19 @@ func (n *Node) mayGrantItself() bool {
 // alone), if the node has no lease, or if the view confirmation is getting old. In the
 // last case, the oldest member that can reach the store reads it for everyone.
 func (n *Node) needsStore() bool {
-	return len(n.view.Members) <= 2 || n.now-n.served > n.p.Renew || n.now-n.lease.evidence > n.p.refresh(n.rank) ||
-		slices.Contains(n.lease.voters, StoreGrantor)
+	return len(n.view.Members) <= 2 || n.now-n.served > n.p.Renew || n.now-n.lease.confirmed > n.p.refresh(n.rank) ||
+		slices.Contains(n.lease.voters, StoreVoter)
 }
 
 // grant returns the reply to a member's renewal.
 func (n *Node) grant(member string, r Renew) Grant {
 	g := Grant{View: n.view.Stamp, Seq: r.Seq, Sealed: n.lease.Sealed(), StoreAge: -1}
-	g.Leased = n.leased() && n.lease.doubt == maxTime && !n.record.torn
-	if n.isGrantor {
-		g.Granted = n.grantor.Grant(n.p, n.now, r.View, member)
+	g.Leased = n.leased() && n.lease.doubt == maxTime && !n.record.rolledBack
+	if n.isVoter {
+		g.Granted = n.voter.Grant(n.p, n.now, r.View, member)
 	}
-	if n.lease.evidence != never {
-		g.StoreAge = n.now - n.lease.evidence
+	if n.lease.confirmed != never {
+		g.StoreAge = n.now - n.lease.confirmed
 	}
 	return g
 }
@@ -68,8 +68,8 @@ func (n *Node) granted(from string, g Grant) {
 	if g.Granted {
 		n.lease.Grant(from, r.at)
 	}
-	if g.StoreAge >= 0 && !n.record.torn {
-		n.lease.Evidence(r.at - g.StoreAge)
+	if g.StoreAge >= 0 && !n.record.rolledBack {
+		n.lease.Confirmation(r.at - g.StoreAge)
 		if g.Leased {
 			n.lease.Vouch(r.at)
 		}
@@ -86,11 +86,11 @@ func (n *Node) exclude(m Exclude) Excluded {
 	if m.View == n.view.Stamp {
 		n.heardOf = n.now
 		if p := n.peers[m.Target]; p != nil && n.accuses(p) {
-			n.grantor.Exclude(m.View, m.Target)
+			n.voter.Exclude(m.View, m.Target)
 		}
-		a.Excluded = n.grantor.Excludes(m.Target)
+		a.Excluded = n.voter.Excludes(m.Target)
 	}
-	a.Remaining = n.grantor.Remaining(n.now, m.Target)
+	a.Remaining = n.voter.Remaining(n.now, m.Target)
 	return a
 }
 

@@ -11,7 +11,7 @@ import (
 
 // A watch notification can arrive before the writer's own response. A member then
 // requests a lease in a view that the voters have not installed yet.
-func TestRenew_AsksAgainWhoeverWasBehind(t *testing.T) {
+func TestRenew_RetriesWhenVoterCatchesUp(t *testing.T) {
 	for _, members := range []int{3, 4, 5} {
 		all := []string{"a", "b", "c", "d", "e"}[:members]
 		last := all[members-1]
@@ -22,7 +22,7 @@ func TestRenew_AsksAgainWhoeverWasBehind(t *testing.T) {
 				s.applied = nil
 				s.event(s.player(first), sealedview.Seen{View: s.view})
 			}
-			s.tellEnd(last)
+			s.reportExit(last)
 			took := s.until("all serve", func() bool { return s.onOneView(all[:members-1]...) })
 			t.Logf("%d members, %s first: %v", members, first, took)
 			assert.LessOrEqual(t, took, 50*time.Millisecond, "%d members, %s saw the view first", members, first)
@@ -32,7 +32,7 @@ func TestRenew_AsksAgainWhoeverWasBehind(t *testing.T) {
 
 // A writer may learn of its own view from a peer before the store responds. It must not
 // conclude that the store lost the view.
-func TestRenew_WhoHearsOfItsOwnViewFirst(t *testing.T) {
+func TestRenew_WriterLearnsOwnViewFromPeer(t *testing.T) {
 	for _, members := range []int{2, 3, 4, 5} {
 		all := []string{"a", "b", "c", "d", "e"}[:members]
 		s := newStage(t)

@@ -61,7 +61,7 @@ func (n *Node) mayRestore() bool {
 		return false
 	}
 	v := n.record.view
-	return v == nil || v.Cluster == n.view.Cluster || n.claim.fought != v.Cluster
+	return v == nil || v.Cluster == n.view.Cluster || n.overrideState.overwritten != v.Cluster
 }
 
 // restore writes the installed view back to the store under a new epoch.
@@ -73,7 +73,7 @@ func (n *Node) restore(why error) {
 	if v := n.record.view; v != nil {
 		epoch = max(epoch, v.Epoch+1)
 		if v.Cluster != n.view.Cluster {
-			n.claim.fought = v.Cluster
+			n.overrideState.overwritten = v.Cluster
 		}
 	}
 	if why == nil {

@@ -38,7 +38,7 @@ func TestRestore_MembersWriteTheirViewBack(t *testing.T) {
 
 // A member without a lease cannot know whether the others have moved on, so it must not
 // restore its view.
-func TestRestore_TakesALease(t *testing.T) {
+func TestRestore_RequiresLease(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.crash("b", "c")
@@ -49,14 +49,14 @@ func TestRestore_TakesALease(t *testing.T) {
 	if s.view != nil {
 		t.Errorf("a wrote %+v without a lease", s.view)
 	}
-	if told := s.told(); len(told) == 0 || !strings.Contains(told[len(told)-1], "cannot serve") {
-		t.Errorf("warnings = %q, want the last to say that a cannot serve", told)
+	if warnings := s.warnings(); len(warnings) == 0 || !strings.Contains(warnings[len(warnings)-1], "cannot serve") {
+		t.Errorf("warnings = %q, want the last to say that a cannot serve", warnings)
 	}
 }
 
 // The store loses a view that only one member saw. That member cannot install the others'
 // fork, whose epoch may be lower, but it must notice that they have moved on.
-func TestRestore_WhoIsLeftInALostViewComesBackAsAnother(t *testing.T) {
+func TestRestore_MemberInLostViewIsEvicted(t *testing.T) {
 	s := newStage(t)
 	s.ahead = map[string]time.Duration{"c": time.Hour}
 	s.enter("c", "a", "b")
@@ -76,7 +76,7 @@ func TestRestore_WhoIsLeftInALostViewComesBackAsAnother(t *testing.T) {
 	}
 	s.heal([]string{"c"}, "a", "b")
 	took := s.until("c is evicted", func() bool { return s.player("c").evicted })
-	if most := 3 * s.params.Settle; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	if limit := 3 * s.params.Settle; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 }

@@ -92,7 +92,7 @@ func unsealed(t testing.TB, adjust func(*sealedview.Params)) bool {
 	return false
 }
 
-func TestSeal_NobodyServesBeforeTheViewBeforeIsLeft(t *testing.T) {
+func TestSeal_NoLeaseInUnsealedView(t *testing.T) {
 	if unsealed(t, func(*sealedview.Params) {}) {
 		t.Errorf("two members can serve the identity")
 	}
@@ -123,7 +123,7 @@ func unsettled(t testing.TB, adjust func(*sealedview.Params)) bool {
 	return false
 }
 
-func TestSettle_LeavesTimeToWriteBackWhatWasLost(t *testing.T) {
+func TestSettle_AllowsTimeToRestoreView(t *testing.T) {
 	if unsettled(t, func(*sealedview.Params) {}) {
 		t.Errorf("two members can serve the identity")
 	}

@@ -139,7 +139,7 @@ func (w *shadow) stepped(p *player, e sealedview.Event, effects []sealedview.Eff
 		}
 	}
 	w.grantedItself(p, i)
-	votes := w.m.Grantors(w.s.View(w.s.Installed(int(i)))).Has(int(i)) // a non-voter's exclusion only seconds an accusation
+	votes := w.m.Voters(w.s.View(w.s.Installed(int(i)))).Has(int(i)) // a non-voter's exclusion only seconds an accusation
 	for id, r := range w.number {
 		if _, excluded := p.Promise(id); excluded && votes && !w.s.Excluded(int(i), int(r)) {
 			w.take(model.Step{Kind: model.Exclude, Node: r, Peer: i})
@@ -273,7 +273,7 @@ func play(t testing.TB, seed uint64, mode sealedview.Mode, adjust ...func(*seale
 	for range 250 {
 		s.trouble(rng, all)
 		s.advance(step)
-		for _, p := range s.cast {
+		for _, p := range s.players {
 			if id := p.self.ID; !p.holds && s.may(id) && rng.IntN(2) == 0 {
 				s.activate(id)
 			}
@@ -294,7 +294,7 @@ func (s *stage) trouble(rng *rand.Rand, all []string) {
 	ends := append([]string{"store"}, all...)
 	one, other := ends[rng.IntN(len(ends))], ends[rng.IntN(len(ends))]
 	on := func(id string) bool {
-		return slices.ContainsFunc(s.cast, func(p *player) bool { return p.self.ID == id })
+		return slices.ContainsFunc(s.players, func(p *player) bool { return p.self.ID == id })
 	}
 	switch rng.IntN(9) {
 	case 0, 1:
@@ -323,7 +323,7 @@ func (s *stage) trouble(rng *rand.Rand, all []string) {
 	}
 }
 
-func TestShadow_NodesTakeTheStepsOfTheModel(t *testing.T) {
+func TestShadow_NodesRefineModel(t *testing.T) {
 	plays := uint64(150)
 	if testing.Short() {
 		plays = 15
@@ -350,7 +350,7 @@ func TestShadow_NodesTakeTheStepsOfTheModel(t *testing.T) {
 
 // The shadow detects disabled rules that matter in a cluster this small. The twin tests
 // cover the other rules.
-func TestShadow_MissesRules(t *testing.T) {
+func TestShadow_DetectsDisabledRules(t *testing.T) {
 	rules := sealedview.Protections()
 	for _, rule := range []string{
 		"lease wait", "exclusion", "majority", "lease check", "old leases", "override wait",

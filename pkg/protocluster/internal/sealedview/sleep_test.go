@@ -71,7 +71,7 @@ func (a *alone) ask() {
 	}
 }
 
-func TestSlept_EndsTheLease(t *testing.T) {
+func TestSlept_InvalidatesLease(t *testing.T) {
 	a := newAlone(t)
 	a.event(sealedview.Slept{})
 	if a.Serves(a.now) {
@@ -90,7 +90,7 @@ func TestSlept_EndsTheLease(t *testing.T) {
 
 // A store operation that began before a suspension may have completed before it too, so
 // the age of its result is unknown.
-func TestSlept_VoidsWhatTheStoreWasAsked(t *testing.T) {
+func TestSlept_DiscardsPendingStoreRead(t *testing.T) {
 	a := newAlone(t)
 	a.ask()
 	old := a.answer()
@@ -109,7 +109,7 @@ func TestSlept_VoidsWhatTheStoreWasAsked(t *testing.T) {
 
 // If the record is deleted, a new cluster's fencing tokens exceed the old ones only if
 // epochs track the wall clock. Epochs must therefore account for suspended time.
-func TestSlept_SetsTheTimeOfDayRight(t *testing.T) {
+func TestSlept_CorrectsWallClock(t *testing.T) {
 	s := newStage(t)
 	s.enter("a")
 	before := s.view.Epoch

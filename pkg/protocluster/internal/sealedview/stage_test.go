@@ -15,17 +15,17 @@ import (
 // are accurate, and the only faults are those that the test injects.
 type stage struct {
 	testing.TB
-	params sealedview.Params
-	mode   sealedview.Mode
-	now    time.Duration
-	cast   []*player
-	mail   []letter
-	cuts   map[[2]string]bool           // keyed by from and to; either may be "store"
-	ahead  map[string]time.Duration     // wall clock offsets
-	was    sealedview.Past              // Member.Was for the next node to start
-	kinds  map[string]sealedview.Member // each node's Kinds and Strict
-	dead   map[string]bool              // nodes whose exit can be proven
-	dated  map[string]bool              // nodes of the first release, which drop newer record fields
+	params  sealedview.Params
+	mode    sealedview.Mode
+	now     time.Duration
+	players []*player
+	mail    []letter
+	cuts    map[[2]string]bool           // keyed by from and to; either may be "store"
+	ahead   map[string]time.Duration     // wall clock offsets
+	was     sealedview.Past              // Member.Was for the next node to start
+	kinds   map[string]sealedview.Member // each node's Kinds and Strict
+	dead    map[string]bool              // nodes whose exit can be proven
+	dated   map[string]bool              // nodes of the first release, which drop newer record fields
 
 	stagger time.Duration
 	shadow  *shadow // may be nil
@@ -47,12 +47,12 @@ type stage struct {
 // player is a node and its host.
 type player struct {
 	*sealedview.Node
-	self    sealedview.Member
-	down    bool
-	holds   bool // the host holds the identity
-	clings  bool // the host never releases the identity
-	told    []string
-	evicted bool
+	self          sealedview.Member
+	down          bool
+	holds         bool // the host holds the identity
+	neverReleases bool // the host never releases the identity
+	warnings      []string
+	evicted       bool
 }
 
 type letter struct {
@@ -104,7 +104,7 @@ func (s *stage) announce(id string) {
 		Started: uint64(1_700_000_000_000 + s.ahead[id].Milliseconds()), Stagger: s.stagger,
 	})
 	s.was = sealedview.Past{}
-	s.cast = append(s.cast, p)
+	s.players = append(s.players, p)
 	if s.view != nil {
 		s.joiners = append(s.joiners, p.self)
 	}
@@ -113,11 +113,11 @@ func (s *stage) announce(id string) {
 
 func (s *stage) player(id string) *player {
 	s.Helper()
-	i := slices.IndexFunc(s.cast, func(p *player) bool { return p.self.ID == id })
+	i := slices.IndexFunc(s.players, func(p *player) bool { return p.self.ID == id })
 	if i < 0 {
 		s.Fatalf("unknown node %s", id)
 	}
-	return s.cast[i]
+	return s.players[i]
 }
 
 func (s *stage) serves(id string) bool {
@@ -195,7 +195,7 @@ func (s *stage) advance(d time.Duration) {
 		if s.shadow != nil {
 			s.shadow.tick()
 		}
-		for _, p := range s.cast {
+		for _, p := range s.players {
 			if p.Next() <= s.now {
 				s.event(p, sealedview.Tick{})
 			}
@@ -209,22 +209,22 @@ func (s *stage) until(what string, so func() bool) time.Duration {
 	start := s.now
 	for !so() {
 		if s.now-start > 5*time.Minute {
-			s.Fatalf("timed out after %v waiting for: %s; members: %s; warnings: %q", s.now-start, what, s.members(), s.told())
+			s.Fatalf("timed out after %v waiting for: %s; members: %s; warnings: %q", s.now-start, what, s.members(), s.warnings())
 		}
 		s.advance(step)
 	}
 	return s.now - start
 }
 
-// told returns up to ten of the nodes' warnings.
-func (s *stage) told() []string {
-	var told []string
-	for _, p := range s.cast {
-		for _, text := range p.told {
-			told = append(told, p.self.ID+": "+text)
+// warnings returns up to ten of the nodes' warnings.
+func (s *stage) warnings() []string {
+	var warnings []string
+	for _, p := range s.players {
+		for _, text := range p.warnings {
+			warnings = append(warnings, p.self.ID+": "+text)
 		}
 	}
-	return told[max(0, len(told)-10):]
+	return warnings[max(0, len(warnings)-10):]
 }
 
 // event delivers an event to a node, performs the effects and delivers all resulting
@@ -272,7 +272,7 @@ func (s *stage) take(p *player, e sealedview.Event) {
 		case sealedview.Evicted:
 			p.evicted, p.holds = true, false
 		case sealedview.Warn:
-			p.told = append(p.told, effect.Text)
+			p.warnings = append(p.warnings, effect.Text)
 		case sealedview.Violated:
 			s.Errorf("%s: %s", p.self.ID, effect.Text)
 		}
@@ -283,7 +283,7 @@ func (s *stage) take(p *player, e sealedview.Event) {
 func (s *stage) host(p *player, v *sealedview.View) {
 	s.Helper()
 	if p.holds && s.owner(v) != p.self.ID {
-		if p.clings {
+		if p.neverReleases {
 			return
 		}
 		p.holds = false
@@ -373,7 +373,7 @@ func (s *stage) put(v *sealedview.View) {
 // tell sends a watch notification to every node that can reach the store.
 func (s *stage) tell() {
 	s.Helper()
-	for _, p := range s.cast {
+	for _, p := range s.players {
 		if !s.cuts[[2]string{p.self.ID, "store"}] {
 			s.event(p, sealedview.Seen{View: s.view, Joiners: slices.Clone(s.joiners)})
 		}

@@ -10,26 +10,26 @@ import (
 // record is the node's knowledge of the store. At most one operation is in flight at a
 // time.
 type record struct {
-	view    *View  // the view last seen in the store, or nil
-	garbled bool   // the record was corrupt
-	read    bool   // at least one read has succeeded
-	version uint64 // the version last seen
-	stale   bool   // a failed write suggests that the record has changed
-	wanted  bool   // a read is needed as soon as possible
-	reading bool
-	pending *View         // the write in flight
-	dated   bool          // the operation in flight began before a suspension
-	mine    string        // the seal of the last view that this node wrote
-	retry   time.Duration // earliest time for the next read
-	since   time.Duration // start of the current run of reads without a long gap or a rollback
-	torn    bool          // the store has lost a write and has not been repaired yet
-	lostTo  Stamp         // the view that the store held after that loss
-	contact time.Duration // when the last successful operation was sent
-	nonces  uint64
+	view         *View  // the view last seen in the store, or nil
+	garbled      bool   // the record was corrupt
+	read         bool   // at least one read has succeeded
+	version      uint64 // the version last seen
+	stale        bool   // a failed write suggests that the record has changed
+	wanted       bool   // a read is needed as soon as possible
+	reading      bool
+	pending      *View         // the write in flight
+	dated        bool          // the operation in flight began before a suspension
+	mine         string        // the seal of the last view that this node wrote
+	retry        time.Duration // earliest time for the next read
+	since        time.Duration // start of the current run of reads without a long gap or a rollback
+	rolledBack   bool          // the store has lost a write and has not been repaired yet
+	rolledBackTo Stamp         // the view that the store held after that loss
+	contact      time.Duration // when the last successful operation was sent
+	nonces       uint64
 }
 
-// consult reads the store if a read is needed.
-func (n *Node) consult() {
+// readIfNeeded reads the store if a read is needed.
+func (n *Node) readIfNeeded() {
 	if n.record.wanted && !n.busy() && n.now >= n.record.retry && !n.evicted {
 		n.record.wanted, n.record.reading, n.record.dated = false, true, false
 		n.record.retry = n.now + n.p.Renew/25 // rate-limit reads
@@ -49,13 +49,13 @@ func (n *Node) read(e Read) {
 	if n.outdated() {
 		return
 	}
-	n.inContact(e.Sent)
+	n.recordContact(e.Sent)
 	if n.view != nil && e.Sent < n.made && (e.View == nil || !e.View.follows(n.view)) {
 		n.record.wanted = true // the read may predate the installed view
 		return
 	}
 	if n.record.read && !n.continues(e) {
-		n.tear(e.Sent, e.View)
+		n.recordRollback(e.Sent, e.View)
 	}
 	n.record.view, n.record.version, n.record.garbled = e.View, e.Version, e.Garbled != nil
 	n.record.read, n.record.stale = true, false
@@ -63,16 +63,16 @@ func (n *Node) read(e Read) {
 		n.lease.Doubt(e.Sent)
 	}
 	if e.View == nil {
-		n.claim.intent = "" // the intent was lost with the record
+		n.overrideState.intent = "" // the intent was lost with the record
 		n.lost(e.Garbled)
 	} else {
 		n.shown(e.Sent, e.View)
 	}
 	for i := range e.Joiners {
-		n.takeIn(e.Joiners[i].Ended)
+		n.recordExited(e.Joiners[i].Ended)
 	}
 	if n.view != nil && !n.evicted {
-		n.welcome(e.Joiners)
+		n.updateJoiners(e.Joiners)
 	}
 }
 
@@ -111,10 +111,10 @@ func (n *Node) wrote(e Wrote) {
 	if n.outdated() {
 		return
 	}
-	n.inContact(e.Sent)
+	n.recordContact(e.Sent)
 	amends := v.Nonce != v.Seal // otherwise v is a new view, which a peer may have pushed before the store responded
 	if b := n.record.view; amends && n.view != nil && v.Stamp == n.view.Stamp && (b == nil || b.Stamp != v.Stamp) {
-		n.tear(e.Sent, v) // the view was lost, and this write restored it with an intent
+		n.recordRollback(e.Sent, v) // the view was lost, and this write restored it with an intent
 	}
 	n.record.view, n.record.version, n.record.garbled = v, e.Version, false
 	if n.view != nil && v.Epoch < n.view.Epoch {
@@ -133,27 +133,27 @@ func (n *Node) outdated() bool {
 	return n.record.dated
 }
 
-// inContact records a response to a store request that was sent at the given time.
-func (n *Node) inContact(sent time.Duration) {
+// recordContact records a response to a store request that was sent at the given time.
+func (n *Node) recordContact(sent time.Duration) {
 	if sent-n.record.contact > n.p.Term() {
 		n.record.since = sent
 	}
 	n.record.contact = max(n.record.contact, sent)
 }
 
-// tear records that the store has lost a write and now holds v.
-func (n *Node) tear(sent time.Duration, v *View) {
-	n.record.since, n.record.torn, n.record.lostTo = sent, true, Stamp{}
+// recordRollback records that the store has lost a write and now holds v.
+func (n *Node) recordRollback(sent time.Duration, v *View) {
+	n.record.since, n.record.rolledBack, n.record.rolledBackTo = sent, true, Stamp{}
 	if v != nil {
-		n.record.lostTo = v.Stamp
+		n.record.rolledBackTo = v.Stamp
 	}
 }
 
-// mends reports whether the stored view v repairs a rollback. Other members must have had
+// repairsRollback reports whether the stored view v repairs a rollback. Other members must have had
 // time to restore the lost view. In addition, v must have been written since the
 // rollback, so that its epoch exceeds the lost ones.
-func (n *Node) mends(now time.Duration, v Stamp) bool {
-	return n.settled(now) && v != n.record.lostTo
+func (n *Node) repairsRollback(now time.Duration, v Stamp) bool {
+	return n.settled(now) && v != n.record.rolledBackTo
 }
 
 // settled reports whether the node has observed the store continuously for long enough to
@@ -198,11 +198,11 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 	before := n.view
 	n.install(v)
 	if v.Seal == n.record.mine && before != nil {
-		told := map[string]bool{n.config.Self.ID: true}
+		notified := map[string]bool{n.config.Self.ID: true}
 		for _, members := range [][]Member{v.Members, before.Members} {
 			for i := range members {
-				if m := &members[i]; !told[m.ID] {
-					told[m.ID] = true
+				if m := &members[i]; !notified[m.ID] {
+					notified[m.ID] = true
 					if p := n.peers[m.ID]; p != nil {
 						p.pushed = n.now
 					}
@@ -224,13 +224,13 @@ func (n *Node) confirm(sent time.Duration, v *View) {
 	if v.Override != "" && n.p.keeps(overrideHides) {
 		return // a pending override prevents confirmation
 	}
-	if n.record.torn && !n.mends(sent, v.Stamp) {
+	if n.record.rolledBack && !n.repairsRollback(sent, v.Stamp) {
 		return // other members may be using a view that the store lost
 	}
-	n.record.torn, n.lease.doubt = false, maxTime
-	n.lease.Evidence(sent)
+	n.record.rolledBack, n.lease.doubt = false, maxTime
+	n.lease.Confirmation(sent)
 	if n.settled(sent) && !slices.Contains(v.Excluded, n.config.Self.ID) {
-		n.lease.Grant(StoreGrantor, sent)
+		n.lease.Grant(StoreVoter, sent)
 	}
 }
 

@@ -66,7 +66,7 @@ func (w *twin) walk(rng *rand.Rand, all [][]model.Step, length int) (served, rem
 	return served, removed
 }
 
-func TestTwin_WalksWithTheModel(t *testing.T) {
+func TestTwin_MatchesModel(t *testing.T) {
 	walks := 60
 	if testing.Short() {
 		walks = 6
@@ -93,7 +93,7 @@ func TestTwin_WalksWithTheModel(t *testing.T) {
 }
 
 // The comparison detects disabled rules.
-func TestTwin_MissesRules(t *testing.T) {
+func TestTwin_DetectsDisabledRules(t *testing.T) {
 	all, rules := steps(), sealedview.Protections()
 	for _, rule := range []string{
 		"lease wait", "exclusion", "same view", "majority", "barriers", "all barriers", "old leases", "sealing", "freshness",

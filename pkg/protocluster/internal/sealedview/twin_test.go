@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
-// twin mirrors a model state using the production rules: a Grantor, a Lease and a Gate
+// twin mirrors a model state using the production rules: a Voter, a Lease and a Gate
 // for each node. It takes the same steps as the model, and the two are compared after
 // each step.
 //
@@ -37,10 +37,10 @@ type twin struct {
 }
 
 type twinNode struct {
-	grantor sealedview.Grantor
-	lease   *sealedview.Lease
-	gate    *sealedview.Gate
-	at      int // the installed epoch
+	voter sealedview.Voter
+	lease *sealedview.Lease
+	gate  *sealedview.Gate
+	at    int // the installed epoch
 }
 
 const (
@@ -50,7 +50,7 @@ const (
 
 func nodeName(i int) string {
 	if i == model.Store {
-		return sealedview.StoreGrantor
+		return sealedview.StoreVoter
 	}
 	return fmt.Sprint(i)
 }
@@ -85,7 +85,7 @@ func newTwin(t testing.TB, config model.Config, adjust ...func(*sealedview.Param
 			w.install(i, 1)
 		}
 	}
-	w.look()
+	w.refresh()
 	return w
 }
 
@@ -125,7 +125,7 @@ func (w *twin) fail(format string, args ...any) {
 func (w *twin) install(i, epoch int) {
 	n, v := &w.nodes[i], w.views[epoch]
 	n.at, n.lease = epoch, sealedview.NewLease(v)
-	n.grantor.Install(&w.params, v.Stamp)
+	n.voter.Install(&w.params, v.Stamp)
 	n.gate.Install(v)
 }
 
@@ -144,9 +144,9 @@ func (w *twin) mayRemove(r int) bool {
 	answers := make(map[string]sealedview.Excluded)
 	for c := range model.Nodes {
 		n := &w.nodes[c]
-		if n.at == e && slices.Contains(v.Grantors(), nodeName(c)) && n.grantor.Excludes(nodeName(r)) {
+		if n.at == e && slices.Contains(v.Voters(), nodeName(c)) && n.voter.Excludes(nodeName(r)) {
 			answers[nodeName(c)] = sealedview.Excluded{
-				View: v.Stamp, Target: nodeName(r), Excluded: true, Remaining: n.grantor.Remaining(w.now, nodeName(r)),
+				View: v.Stamp, Target: nodeName(r), Excluded: true, Remaining: n.voter.Remaining(w.now, nodeName(r)),
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func (w *twin) isSealed(epoch int) bool {
 				moved++
 			}
 		}
-		if id == sealedview.StoreGrantor {
+		if id == sealedview.StoreVoter {
 			moved++
 		}
 	}
@@ -177,9 +177,9 @@ func (w *twin) isSealed(epoch int) bool {
 	return len(previous) == 0 || moved >= sealedview.Quorum(len(previous)) || over
 }
 
-// look gives each node the best information that it could have: the latest view
+// refresh gives each node the best information that it could have: the latest view
 // confirmation, whether its view is sealed, and all barriers.
-func (w *twin) look() {
+func (w *twin) refresh() {
 	_, e := w.newest()
 	if !w.s.Overridden() {
 		w.shown[e] = w.now
@@ -194,7 +194,7 @@ func (w *twin) look() {
 		if n.at == 0 {
 			continue
 		}
-		n.lease.Evidence(w.shown[n.at])
+		n.lease.Confirmation(w.shown[n.at])
 		if w.sealed[n.at] != far {
 			n.lease.Seal(w.now)
 		}
@@ -212,8 +212,8 @@ func (w *twin) take(step model.Step) {
 	i, c := int(step.Node), int(step.Peer)
 	if step.Kind == model.Renew && c != model.Store && i < model.Nodes && w.nodes[i].at > 0 {
 		v := w.views[w.nodes[i].at]
-		granted := v.Has(nodeName(i)) && slices.Contains(v.Grantors(), nodeName(c)) &&
-			w.nodes[c].grantor.Grant(&w.params, w.now, v.Stamp, nodeName(i))
+		granted := v.Has(nodeName(i)) && slices.Contains(v.Voters(), nodeName(c)) &&
+			w.nodes[c].voter.Grant(&w.params, w.now, v.Stamp, nodeName(i))
 		if granted != enabled {
 			w.fail("%v: granted = %t, model says %t", step, granted, enabled)
 		}
@@ -224,7 +224,7 @@ func (w *twin) take(step model.Step) {
 	}
 	w.s = w.m.Apply(w.s, step)
 	w.follow(step, &before)
-	w.look()
+	w.refresh()
 	w.compare(step)
 }
 
@@ -240,7 +240,7 @@ func (w *twin) follow(step model.Step, before *model.State) {
 		if c == model.Store {
 			w.stored[i] = w.now
 		} else {
-			w.nodes[c].grantor.Exclude(w.views[w.nodes[c].at].Stamp, nodeName(i))
+			w.nodes[c].voter.Exclude(w.views[w.nodes[c].at].Stamp, nodeName(i))
 		}
 	case model.Install:
 		e, at := w.s.Installed(i), before.Installed(i)
@@ -263,7 +263,7 @@ func (w *twin) follow(step model.Step, before *model.State) {
 // be stricter.
 func (w *twin) compare(step model.Step) {
 	v, e := w.newest()
-	if got, want := v.Grantors(), w.m.Grantors(w.s.Newest()); len(got) != want.Len() || slices.ContainsFunc(got, func(id string) bool {
+	if got, want := v.Voters(), w.m.Voters(w.s.Newest()); len(got) != want.Len() || slices.ContainsFunc(got, func(id string) bool {
 		return !slices.ContainsFunc([]int{0, 1, 2, 3, model.Store}, func(i int) bool { return id == nodeName(i) && want.Has(i) })
 	}) {
 		w.fail("after %v: voters of %v = %v, model says %05b", step, v.Members, got, want)
@@ -301,11 +301,11 @@ func (w *twin) everybodyAt(i, epoch int) bool {
 // excluded reports whether a majority of the voters, not counting r, excludes r and has
 // no outstanding grant to it.
 func (w *twin) excluded(r, epoch int) bool {
-	grantors, n := w.m.Grantors(w.s.Newest()), 0
+	voters, n := w.m.Voters(w.s.Newest()), 0
 	for c := range model.Nodes {
-		if c != r && grantors.Has(c) && w.s.Installed(c) == epoch && w.s.Excluded(c, r) && w.s.Promise(c, r) == 0 {
+		if c != r && voters.Has(c) && w.s.Installed(c) == epoch && w.s.Excluded(c, r) && w.s.Promise(c, r) == 0 {
 			n++
 		}
 	}
-	return w.s.Newest().Members().Has(r) && n >= sealedview.Quorum(grantors.Len())
+	return w.s.Newest().Members().Has(r) && n >= sealedview.Quorum(voters.Len())
 }

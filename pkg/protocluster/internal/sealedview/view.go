@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// StoreGrantor is the ID of the store when it acts as a voter. A consistent read that
+// StoreVoter is the ID of the store when it acts as a voter. A consistent read that
 // returns a view counts as the store's grant to the reader.
-const StoreGrantor = "$store"
+const StoreVoter = "$store"
 
-// councilSize is the maximum number of monitors, and therefore of voters.
-const councilSize = 5
+// maxMonitors is the maximum number of monitors, and therefore of voters.
+const maxMonitors = 5
 
 // Mode selects who grants leases.
 type Mode string
@@ -115,26 +115,26 @@ func (v *View) index(id string) int {
 	return -1
 }
 
-// Council returns the IDs of the monitors: the oldest members, which run failure
+// Monitors returns the IDs of the monitors: the oldest members, which run failure
 // detection and change the view.
-func (v *View) Council() []string {
-	ids := make([]string, 0, councilSize+1)
-	for i := range v.Members[:min(len(v.Members), councilSize)] {
+func (v *View) Monitors() []string {
+	ids := make([]string, 0, maxMonitors+1)
+	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
 		ids = append(ids, v.Members[i].ID)
 	}
 	return ids
 }
 
-// Grantors returns the IDs of the voters, which grant leases. They are the oldest
+// Voters returns the IDs of the voters, which grant leases. They are the oldest
 // members, and their number is always odd.
-func (v *View) Grantors() []string {
+func (v *View) Voters() []string {
 	if v.Mode == Store {
-		return []string{StoreGrantor}
+		return []string{StoreVoter}
 	}
-	ids := v.Council()
+	ids := v.Monitors()
 	switch {
 	case len(ids) == 2:
-		return append(ids, StoreGrantor)
+		return append(ids, StoreVoter)
 	case len(ids)%2 == 0 && len(ids) > 0:
 		return ids[:len(ids)-1]
 	}
@@ -165,7 +165,7 @@ func (v *View) succeeds(u *View) bool {
 func (v *View) next(members []Member, nonce string, unixMillis uint64) *View {
 	return &View{
 		Cluster: v.Cluster, Stamp: Stamp{max(v.Epoch+1, unixMillis), nonce}, Nonce: nonce, Revision: v.Revision + 1, Mode: v.Mode,
-		Members: members, Before: v.Stamp, Previous: v.Grantors(),
+		Members: members, Before: v.Stamp, Previous: v.Voters(),
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestView_Grantors(t *testing.T) {
+func TestView_Voters(t *testing.T) {
 	for _, row := range []struct {
 		name    string
 		mode    Mode
@@ -14,23 +14,23 @@ func TestView_Grantors(t *testing.T) {
 	}{
 		{"nobody", Council, nil, nil},
 		{"one", Council, []string{"a"}, []string{"a"}},
-		{"two and the store", Council, []string{"a", "b"}, []string{"a", "b", StoreGrantor}},
+		{"two and the store", Council, []string{"a", "b"}, []string{"a", "b", StoreVoter}},
 		{"three", Council, []string{"a", "b", "c"}, []string{"a", "b", "c"}},
 		{"four members", Council, []string{"a", "b", "c", "d"}, []string{"a", "b", "c"}},
 		{"six members", Council, []string{"a", "b", "c", "d", "e", "f"}, []string{"a", "b", "c", "d", "e"}},
-		{"store mode", Store, []string{"a", "b", "c"}, []string{StoreGrantor}},
+		{"store mode", Store, []string{"a", "b", "c"}, []string{StoreVoter}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			v := viewFor(1, Stamp{}, row.members...)
 			v.Mode = row.mode
-			if got := v.Grantors(); !slices.Equal(got, row.want) {
+			if got := v.Voters(); !slices.Equal(got, row.want) {
 				t.Errorf("Grantors = %v, want %v", got, row.want)
 			}
 		})
 	}
 }
 
-func TestView_FollowsWhatItWasMadeOf(t *testing.T) {
+func TestView_Follows(t *testing.T) {
 	one := viewFor(1, Stamp{}, "a")
 	two := viewFor(2, one.Stamp, "a")
 	fork := viewFor(3, one.Stamp, "a")
@@ -61,7 +61,7 @@ func TestView_Next(t *testing.T) {
 	v.Excluded, v.Override = []string{"c"}, "x"
 	w := v.next(v.without("c"), "b-9", 5)
 	if w.Stamp != (Stamp{8, "b-9"}) || w.Nonce != "b-9" || w.Before != v.Stamp || w.Revision != v.Revision+1 ||
-		!slices.Equal(w.Previous, v.Grantors()) || w.Excluded != nil || w.Override != "" || len(w.Members) != 2 {
+		!slices.Equal(w.Previous, v.Voters()) || w.Excluded != nil || w.Override != "" || len(w.Members) != 2 {
 		t.Errorf("next = %+v from %+v", w, v)
 	}
 	if later := v.next(v.Members, "b-9", 1000); later.Epoch != 1000 {

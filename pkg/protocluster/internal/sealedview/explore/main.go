@@ -45,18 +45,18 @@ type command struct {
 	config           model.Config
 	bounded          bool // flags set the configuration; otherwise a mutation uses its own
 	out              io.Writer
-	complaints       *os.File
+	stderr           *os.File
 }
 
-func run(ctx context.Context, args []string, out io.Writer, complaints *os.File) int {
-	c, err := parse(args, complaints)
+func run(ctx context.Context, args []string, out io.Writer, stderr *os.File) int {
+	c, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
 	}
 	if err != nil {
 		return 2
 	}
-	c.out, c.complaints = out, complaints
+	c.out, c.stderr = out, stderr
 	var good bool
 	switch {
 	case c.list:
@@ -70,7 +70,7 @@ func run(ctx context.Context, args []string, out io.Writer, complaints *os.File)
 		good, err = c.one(ctx)
 	}
 	if err != nil {
-		_, _ = fmt.Fprintln(complaints, err)
+		_, _ = fmt.Fprintln(stderr, err)
 		return 2
 	}
 	if !good {
@@ -82,7 +82,7 @@ func run(ctx context.Context, args []string, out io.Writer, complaints *os.File)
 // suite explores the catalog and checks that every mutation is detected.
 func (c *command) suite(ctx context.Context) (bool, error) {
 	var outcomes []outcome
-	for _, e := range catalogue() {
+	for _, e := range catalog() {
 		if !c.all && !e.short {
 			continue
 		}
@@ -96,8 +96,8 @@ func (c *command) suite(ctx context.Context) (bool, error) {
 		}
 	}
 	var tried atomic.Int64
-	stop := watch(c.complaints, func(time.Time) string { return fmt.Sprintf("mutations: %d tried", tried.Load()) })
-	broken, err := breakAll(ctx, c.limits, &tried)
+	stop := watch(c.stderr, func(time.Time) string { return fmt.Sprintf("mutations: %d tried", tried.Load()) })
+	broken, err := checkMutations(ctx, c.limits, &tried)
 	stop()
 	if err != nil {
 		return false, err
@@ -137,11 +137,11 @@ func (c *command) explore(ctx context.Context, config model.Config) (outcome, er
 		return outcome{}, err
 	}
 	progress := new(search.Progress)
-	stop := watch(c.complaints, pace(p.Config().String(), progress))
+	stop := watch(c.stderr, pace(p.Config().String(), progress))
 	defer stop()
 	switch {
 	case c.walk > 0:
-		return wander(ctx, p, c.walk, c.time, c.limits, progress), nil
+		return randomWalk(ctx, p, c.walk, c.time, c.limits, progress), nil
 	case config.Mutation != model.None:
 		return shortest(ctx, p, c.limits, progress), nil
 	}

@@ -70,17 +70,17 @@ func shortest(ctx context.Context, p protocol, l limits, progress *search.Progre
 	return outcome{protocol: p, Result: result, steps: steps}
 }
 
-// wander takes random walks for the duration d.
-func wander(ctx context.Context, p protocol, depth int, d time.Duration, l limits, progress *search.Progress) outcome {
+// randomWalk takes random walks for the duration d.
+func randomWalk(ctx context.Context, p protocol, depth int, d time.Duration, l limits, progress *search.Progress) outcome {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	result, steps := search.Walk(ctx, p, depth, l.options(progress))
 	return outcome{protocol: p, Result: result, steps: steps}
 }
 
-// breakAll searches for a counterexample to every mutation in parallel, and returns the
+// checkMutations searches for a counterexample to every mutation in parallel, and returns the
 // outcomes in mutation order. It increments tried as each search finishes.
-func breakAll(ctx context.Context, l limits, tried *atomic.Int64) ([]outcome, error) {
+func checkMutations(ctx context.Context, l limits, tried *atomic.Int64) ([]outcome, error) {
 	var protocols []protocol
 	var faults []error
 	for mutation := range model.Mutations() {

@@ -17,8 +17,8 @@ func (m *Model) mayRemoveFrom(s *State, e, r int) bool {
 func (m *Model) exclusionHolds(s *State, e, r int) bool {
 	f := &m.facts[s.View(e)]
 	n := 0
-	for c := range grantors {
-		if f.grantors.Has(c) && s.installed(c) == e && s.marks.has(excluded, c, r) && m.promiseOver(s, c, r) {
+	for c := range maxVoters {
+		if f.voterSet.Has(c) && s.installed(c) == e && s.marks.has(excluded, c, r) && m.promiseOver(s, c, r) {
 			n++
 		}
 	}
@@ -55,12 +55,12 @@ func (m *Model) closed(s *State, e int, counts func(c int) bool) bool {
 		}
 	}
 	f := &m.facts[s.View(e-1)]
-	if e == 1 || f.grantors == 0 {
+	if e == 1 || f.voterSet == 0 {
 		return true
 	}
 	n := 0
-	for c := range grantors {
-		if f.grantors.Has(c) && s.installed(c) >= e && counts(c) {
+	for c := range maxVoters {
+		if f.voterSet.Has(c) && s.installed(c) >= e && counts(c) {
 			n++
 		}
 	}
@@ -102,17 +102,17 @@ func (m *Model) mayChange(s *State, c change) bool {
 		return false
 	}
 	for i := range Nodes {
-		if c.remove.Has(i) && !m.MayRemove(s, i) && !m.MayWithdraw(s, i) && !m.MayBury(s, i) ||
+		if c.remove.Has(i) && !m.MayRemove(s, i) && !m.MayWithdraw(s, i) && !m.MayRemoveExited(s, i) ||
 			c.join.Has(i) && !m.MayJoin(s, i) || c.leave.Has(i) && !m.MayLeave(s, i) {
 			return false
 		}
 	}
-	return m.leavesSomebody(s.Newest(), c)
+	return m.keepsAMember(s.Newest(), c)
 }
 
-// leavesSomebody reports false if c would empty the view by removing an active member.
+// keepsAMember reports false if c would empty the view by removing an active member.
 // Only a graceful leave can produce an empty view.
-func (m *Model) leavesSomebody(v View, c change) bool {
+func (m *Model) keepsAMember(v View, c change) bool {
 	return after(v, c).Members() != 0 || v.Active() == 0
 }
 
@@ -146,7 +146,7 @@ func after(v View, c change) View {
 func (m *Model) succeed(s *State, v View) {
 	s.epoch++
 	s.setView(int(s.epoch), v)
-	s.setEvidence(int(s.epoch), 0)
+	s.setConfirmation(int(s.epoch), 0)
 	s.made, s.override, s.forced = 0, false, false
 	if m.mutation != OverrideTimerCarried {
 		s.wait = 0

@@ -24,7 +24,7 @@ func (x *Expander) changes() {
 }
 
 func (x *Expander) change(c change) {
-	if x.m.leavesSomebody(x.from.Newest(), c) {
+	if x.m.keepsAMember(x.from.Newest(), c) {
 		x.try(Step{Kind: Change, Remove: c.remove, Join: c.join, Leave: c.leave})
 	}
 }
@@ -42,7 +42,7 @@ func (m *Model) inOrder(could, join Set) bool {
 func (m *Model) removals(s *State) Set {
 	var set Set
 	for r := range Nodes {
-		if s.Newest().Members().Has(r) && (m.MayRemove(s, r) || m.MayWithdraw(s, r) || m.MayBury(s, r)) {
+		if s.Newest().Members().Has(r) && (m.MayRemove(s, r) || m.MayWithdraw(s, r) || m.MayRemoveExited(s, r)) {
 			set |= setOf(r)
 		}
 	}

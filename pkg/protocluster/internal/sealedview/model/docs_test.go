@@ -9,7 +9,7 @@ import (
 )
 
 // The protocol page must map every mutation to the rule that it disables.
-func TestMutations_AreInTheProtocolsPage(t *testing.T) {
+func TestMutations_AreDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../../../docs/protocol.md")
 	if err != nil {
 		t.Fatal(err)

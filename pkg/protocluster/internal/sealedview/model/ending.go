@@ -62,9 +62,9 @@ func (m *Model) proven(s *State) Set {
 	return s.ended
 }
 
-// MayBury reports whether member i may be removed from the newest view because its
+// MayRemoveExited reports whether member i may be removed from the newest view because its
 // process has exited. There is no wait for its lease.
-func (m *Model) MayBury(s *State, i int) bool {
+func (m *Model) MayRemoveExited(s *State, i int) bool {
 	return m.config.Ending && s.Newest().Members().Has(i) && m.proven(s).Has(i) && m.Closed(s)
 }
 
@@ -80,6 +80,6 @@ func (m *Model) unopposed(s *State, survivors Set) bool {
 	if v.Members()&^survivors&^ended != 0 && m.mutation != EndedOne {
 		return false
 	}
-	voting := m.Grantors(v) &^ ended
+	voting := m.Voters(v) &^ ended
 	return v.Members()&survivors == 0 || voting.Len() < int(m.facts[v].quorum) && m.Closed(s)
 }

@@ -84,7 +84,7 @@ func (x *Expander) node(i int) {
 	if !m.config.Plain && !m.worthRenewing(s, i) {
 		return
 	}
-	for c := range grantors {
+	for c := range maxVoters {
 		if m.mayRenew(s, i, c) {
 			x.try(Step{Kind: Renew, Node: uint8(i), Peer: uint8(c)})
 		}
@@ -111,8 +111,8 @@ func (m *Model) canLease(s *State, i, e int) bool {
 	}
 	f := &m.facts[s.View(e)]
 	n := 0
-	for c := range grantors {
-		if !f.grantors.Has(c) {
+	for c := range maxVoters {
+		if !f.voterSet.Has(c) {
 			continue
 		}
 		has := s.marks.has(counted, c, i) && (e == int(s.at[i]) || m.config.Variant&GrantsOutliveViews != 0)
@@ -131,7 +131,7 @@ func (x *Expander) exclusions() {
 	if targets == 0 {
 		return
 	}
-	for c := range grantors {
+	for c := range maxVoters {
 		if s.installed(c) != int(s.epoch) && !m.config.Plain {
 			continue
 		}
@@ -187,7 +187,7 @@ func (x *Expander) overrides() {
 func (x *Expander) broken() {
 	m, s := x.m, x.from
 	switch m.mutation {
-	case GrantorRestarts:
+	case VoterRestarts:
 		for c := range m.config.Nodes {
 			if step := (Step{Kind: Restart, Peer: uint8(c)}); m.Enabled(s, step) {
 				x.try(step)

@@ -70,7 +70,7 @@ func (m *Model) forgetEvicted(s *State, i int) {
 		m.learn(s)
 	}
 	s.marks &^= column(i) * counted
-	closes := s.made != settled && at < int(s.epoch) && m.Grantors(s.View(int(s.epoch)-1)).Has(i)
+	closes := s.made != settled && at < int(s.epoch) && m.Voters(s.View(int(s.epoch)-1)).Has(i)
 	if closes || m.mayBeAsked(s, i) || m.mayBeAwaited(s, i) {
 		return
 	}
@@ -116,7 +116,7 @@ func (m *Model) canServe(s *State, i, q int) bool {
 // mayBeAsked reports whether node i can still grant a lease that matters to another node.
 func (m *Model) mayBeAsked(s *State, i int) bool {
 	for q := max(int(s.at[i]), 1); q < int(s.epoch); q++ {
-		if !m.Grantors(s.View(q)).Has(i) {
+		if !m.Voters(s.View(q)).Has(i) {
 			continue
 		}
 		for j := range Nodes {
@@ -151,7 +151,7 @@ func (m *Model) forgetPromises(s *State) {
 	}
 	newest := s.Newest().Members()
 	members := columns(newest) * 7
-	before := m.Grantors(s.View(int(s.epoch) - 1))
+	before := m.Voters(s.View(int(s.epoch) - 1))
 	var left Set
 	for c := range Nodes {
 		if before.Has(c) && s.at[c] >= s.epoch {
@@ -175,13 +175,13 @@ func (m *Model) forgetExclusions(s *State) {
 	if s.marks&(everyPair*excluded) == 0 || m.mutation == EpochsGoBack || m.mutation == CrossEpochGrants {
 		return
 	}
-	for c := range grantors {
+	for c := range maxVoters {
 		if s.marks&(row(c)*excluded) == 0 {
 			continue
 		}
 		e := s.installed(c)
 		for i := range Nodes {
-			if e == gone || int(s.at[i]) > e || !m.Grantors(s.View(e)).Has(c) {
+			if e == gone || int(s.at[i]) > e || !m.Voters(s.View(e)).Has(c) {
 				s.marks &^= excluded << (12*c + 3*i)
 			}
 		}

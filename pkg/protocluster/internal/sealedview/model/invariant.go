@@ -77,7 +77,7 @@ func (m *Model) faultOf(s *State, step Step, t *State) Fault {
 
 // shrank reports whether any digit of after is less than the same digit of before.
 func shrank(before, after pairs) bool {
-	for shift := 0; shift < 3*grantors*Nodes; shift += 3 {
+	for shift := 0; shift < 3*maxVoters*Nodes; shift += 3 {
 		if after>>shift&7 < before>>shift&7 {
 			return true
 		}

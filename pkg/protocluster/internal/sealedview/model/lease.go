@@ -34,7 +34,7 @@ func (m *Model) Serving(s *State) Set {
 // the horizon. Confirmations are forwarded with their age and only enable more steps, so
 // the model gives every node the latest one.
 func (m *Model) fresh(s *State, e int) bool {
-	return m.config.Horizon == 0 || s.Evidence(e) < m.config.Horizon || m.mutation == OverrideNoFreshness
+	return m.config.Horizon == 0 || s.Confirmation(e) < m.config.Horizon || m.mutation == OverrideNoFreshness
 }
 
 // mayRenew reports whether c can grant i a lease. c must have installed the same view, be
@@ -69,7 +69,7 @@ func (m *Model) mayExclude(s *State, c, r int) bool {
 		return false
 	}
 	v := s.View(e)
-	return m.Grantors(v).Has(c) && v.Members().Has(r) && !s.marks.has(excluded, c, r)
+	return m.Voters(v).Has(c) && v.Members().Has(r) && !s.marks.has(excluded, c, r)
 }
 
 // mayInstall reports whether node i can install view e. A joiner installs only a view
@@ -81,7 +81,7 @@ func (m *Model) mayInstall(s *State, i, e int) bool {
 		return false
 	}
 	if at == 0 {
-		return s.View(e).Members().Has(i) || e > 1 && m.Grantors(s.View(e-1)).Has(i)
+		return s.View(e).Members().Has(i) || e > 1 && m.Voters(s.View(e-1)).Has(i)
 	}
 	return e > at || m.mutation == EpochsGoBack && s.views>>(8*e)&0xff != 0
 }
@@ -125,8 +125,8 @@ func (m *Model) tick(s *State) {
 	}
 	for e := 1; e <= int(s.epoch); e++ {
 		shown := e == int(s.epoch) && (!s.override || m.mutation == OverrideFreshened)
-		if age := s.Evidence(e); age < m.config.Horizon && !shown && s.views>>(8*e)&0xff != 0 {
-			s.setEvidence(e, age+1)
+		if age := s.Confirmation(e); age < m.config.Horizon && !shown && s.views>>(8*e)&0xff != 0 {
+			s.setConfirmation(e, age+1)
 		}
 	}
 	if s.wait > 0 && int(s.wait) <= m.config.Horizon {
@@ -143,7 +143,7 @@ func (m *Model) LeaseAge(s *State, i int) (age int, ok bool) {
 	f := &m.facts[s.View(int(s.at[i]))]
 	for left := m.config.Lease; left > 0; left-- {
 		n := 0
-		for c := range grantors {
+		for c := range maxVoters {
 			if f.grants>>(12*c)&1 == 1 && s.marks.has(counted, c, i) && s.until.at(c, i) >= left {
 				n++
 			}

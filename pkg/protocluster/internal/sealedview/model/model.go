@@ -13,7 +13,7 @@ type Model struct {
 
 // facts are the precomputed properties of a view.
 type facts struct {
-	grantors Set
+	voterSet Set
 	quorum   int8 // for leases
 	exclude  int8 // for removals
 	owner    int8 // the identity's owner, or -1
@@ -40,8 +40,8 @@ func New(config Config) (*Model, error) {
 func (m *Model) Config() Config { return m.config }
 
 func (m *Model) factsOf(v View) facts {
-	f := facts{grantors: m.voters(v), owner: -1}
-	f.quorum = int8(f.grantors.Len()/2 + 1)
+	f := facts{voterSet: m.voters(v), owner: -1}
+	f.quorum = int8(f.voterSet.Len()/2 + 1)
 	f.exclude = f.quorum
 	if f.quorum > 1 && (m.mutation == QuorumMinusOne || m.mutation == MinorityExcludes) {
 		f.exclude--
@@ -58,11 +58,11 @@ func (m *Model) factsOf(v View) facts {
 			f.owner = int8(i)
 		}
 	}
-	grantors := f.grantors
+	granting := f.voterSet
 	if m.mutation == AnyMemberGrants {
-		grantors |= v.Members()
+		granting |= v.Members()
 	}
-	f.grants = rows(grantors) & column(0)
+	f.grants = rows(granting) & column(0)
 	return f
 }
 
@@ -91,8 +91,8 @@ func (m *Model) voters(v View) Set {
 	return from
 }
 
-// Grantors returns the voters of v.
-func (m *Model) Grantors(v View) Set { return m.facts[v].grantors }
+// Voters returns the voters of v.
+func (m *Model) Voters(v View) Set { return m.facts[v].voterSet }
 
 // Owner returns the node to which v assigns the identity, or -1.
 func (m *Model) Owner(v View) int { return int(m.facts[v].owner) }

@@ -16,7 +16,7 @@ func newModel(t testing.TB, c model.Config) *model.Model {
 	return m
 }
 
-func TestNew_ReportsAllFaults(t *testing.T) {
+func TestNew_ReportsAllErrors(t *testing.T) {
 	_, err := model.New(model.Config{Nodes: 5, Lease: 8, Ranking: "001", Override: true, Plan: "+9"})
 	for _, want := range []string{"Nodes is 5", "Lease is 8", `"001"`, "Override needs a Horizon", `"+9"`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -33,7 +33,7 @@ func TestNew_ReportsAllFaults(t *testing.T) {
 	}
 }
 
-func TestGrantors(t *testing.T) {
+func TestVoters(t *testing.T) {
 	const store = 1 << model.Store
 	rows := []struct {
 		name   string
@@ -54,7 +54,7 @@ func TestGrantors(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			if got := newModel(t, row.config).Grantors(row.view); got != row.want {
+			if got := newModel(t, row.config).Voters(row.view); got != row.want {
 				t.Errorf("Grantors(%02x) = %05b, want %05b", row.view, got, row.want)
 			}
 		})
@@ -70,7 +70,7 @@ func TestOwner_IsTheFirstActiveMember(t *testing.T) {
 	}
 }
 
-func TestMutations_HaveNamesAndSayWhatTheyRemove(t *testing.T) {
+func TestMutations_HaveNamesAndDescriptions(t *testing.T) {
 	names := map[string]bool{}
 	for m := range model.Mutations() {
 		if m.String() == "" || m.Removes() == "" || names[m.String()] {

@@ -17,7 +17,7 @@ const (
 	ExclusionIgnored
 	AnyMemberGrants
 	PromisesForgotten
-	GrantorRestarts
+	VoterRestarts
 
 	// Removal and other view changes.
 	NoWait
@@ -94,7 +94,7 @@ func (m Mutation) text() [2]string {
 		ExclusionIgnored:  {"exclusion-ignored", "exclusion: a voter keeps granting leases to an excluded member"},
 		AnyMemberGrants:   {"any-member-grants", "the fixed voting set: any member's grant counts toward the quorum"},
 		PromisesForgotten: {"promises-forgotten", "grants across epochs: a voter forgets its grants when it installs a view"},
-		GrantorRestarts:   {"grantor-restarts", "unique incarnations: a voter restarts under the same ID and loses its state"},
+		VoterRestarts:     {"grantor-restarts", "unique incarnations: a voter restarts under the same ID and loses its state"},
 
 		NoWait:           {"no-wait", "R1's wait: a member is removed before its grants expire"},
 		WaitTooShort:     {"wait-too-short", "the drift bound: the wait is one tick shorter than the lease, as if drift exceeded rho"},

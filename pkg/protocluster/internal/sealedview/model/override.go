@@ -20,7 +20,7 @@ func (m *Model) mayCancel(s *State) bool { return m.config.Cancel && s.override 
 // new wait.
 func (m *Model) cancel(s *State) {
 	s.override = false
-	s.setEvidence(int(s.epoch), 0)
+	s.setConfirmation(int(s.epoch), 0)
 	if m.mutation != OverrideCancelIgnored && m.mutation != OverrideTimerKept {
 		s.wait = 0
 	}

@@ -44,7 +44,7 @@ func (p pairs) with(mark, where pairs) int { return bits.OnesCount64(uint64(p & 
 // rows returns the union of the rows of the voters in s.
 func rows(s Set) pairs {
 	var p pairs
-	for c := range grantors {
+	for c := range maxVoters {
 		if s.Has(c) {
 			p |= row(c)
 		}

@@ -69,7 +69,7 @@ func TestLease_IsAMajorityOfFreshGrants(t *testing.T) {
 	}
 }
 
-func TestRemoval_NeedsAMajorityAndTheEndOfPromises(t *testing.T) {
+func TestRemoval_NeedsMajorityAndExpiredGrants(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3})
 	w.do(renew(0, 1), tick(), exclude(1, 0))
 	w.refuse("node 0 is excluded", renew(0, 1))
@@ -83,7 +83,7 @@ func TestRemoval_NeedsAMajorityAndTheEndOfPromises(t *testing.T) {
 	w.refuse("node 1 is still in view 1, where it excluded node 0", renew(0, 1))
 }
 
-func TestChanges_NeedTheViewBeforeClosed(t *testing.T) {
+func TestChanges_NeedPreviousViewClosed(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 4, Initial: 1, Changes: 4, Leaving: true})
 	w.do(join(1))
 	for _, step := range []model.Step{join(2), leave(0), leave(1)} {
@@ -96,7 +96,7 @@ func TestChanges_NeedTheViewBeforeClosed(t *testing.T) {
 }
 
 // R2 waits for grants from the previous view, and R3 for grants from the one before that.
-func TestRemoval_WaitsForOlderPromises(t *testing.T) {
+func TestRemoval_WaitsForOlderGrants(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 4, Initial: 3})
 	w.do(exclude(0, 1), exclude(1, 1), model.Step{Kind: model.Change, Remove: 0b10, Join: 0b1000}, tick(), tick())
 	w.do(renew(0, 0), renew(0, 1), activate(0), install(1), install(2), install(3), exclude(2, 0), exclude(3, 0))
@@ -119,14 +119,14 @@ func TestActivation_AwaitsBarriersOfAllEarlierOwners(t *testing.T) {
 	w.do(release(0), activate(2))
 }
 
-func TestBarrier_OfANewerViewIsNoBarrier(t *testing.T) {
+func TestBarrier_ForNewerViewDoesNotCount(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 2, Initial: 1, Ranking: "10", Leaving: true})
 	w.do(renew(0, 0), activate(0), join(1), install(0), install(1), renew(1, 0), renew(1, 1), leave(1), install(0))
 	w.do(renew(0, 0), renew(0, model.Store))
 	w.refuse("node 0's barrier is for view 3, where it is the owner again", activate(1))
 }
 
-func TestLeave_TakesOutWhoHasDrained(t *testing.T) {
+func TestLeave_RemovesDrainedMember(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 2, Changes: 4, Leaving: true})
 	w.do(renew(0, 0), renew(0, 1), activate(0), leave(0), install(1))
 	w.refuse("node 0 does not know that it is leaving", remove(0))
@@ -140,7 +140,7 @@ func TestLeave_TakesOutWhoHasDrained(t *testing.T) {
 	}
 }
 
-func TestOverride_WaitsForEvidenceToEnd(t *testing.T) {
+func TestOverride_WaitsForConfirmationsToExpire(t *testing.T) {
 	w := newWorld(t, model.Config{Nodes: 3, Initial: 2, Horizon: 3, Override: true, Cancel: true})
 	intend, cancel := model.Step{Kind: model.Intend}, model.Step{Kind: model.Cancel}
 	w.do(renew(0, 0), renew(0, 1), activate(0), intend, tick(), tick())

@@ -8,7 +8,7 @@ const Nodes = 4
 // Store is the view store's number as a voter.
 const Store = Nodes
 
-const grantors = Nodes + 1
+const maxVoters = Nodes + 1
 
 // Set is a set of nodes, possibly including the store.
 type Set uint8
@@ -30,7 +30,7 @@ func (s Set) last() int { return bits.Len8(uint8(s)) - 1 }
 // list returns the numbers in the set.
 func (s Set) list() []int {
 	var numbers []int
-	for i := range grantors {
+	for i := range maxVoters {
 		if s.Has(i) {
 			numbers = append(numbers, i)
 		}

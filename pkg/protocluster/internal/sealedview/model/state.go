@@ -69,15 +69,15 @@ func (s *State) Barrier(i, epoch int) bool { return s.done[i]>>epoch&1 == 1 }
 // Overridden reports whether an override intent is in the store.
 func (s *State) Overridden() bool { return s.override }
 
-// Evidence returns the number of ticks since the store held an epoch without an override,
+// Confirmation returns the number of ticks since the store held an epoch without an override,
 // capped at the horizon.
-func (s *State) Evidence(epoch int) int { return int(s.since>>(4*epoch)) & 15 }
+func (s *State) Confirmation(epoch int) int { return int(s.since>>(4*epoch)) & 15 }
 
 func (s *State) setView(epoch int, v View) {
 	s.views = s.views&^(0xff<<(8*epoch)) | uint64(v)<<(8*epoch)
 }
 
-func (s *State) setEvidence(epoch, age int) {
+func (s *State) setConfirmation(epoch, age int) {
 	s.since = s.since&^(15<<(4*epoch)) | uint32(age)<<(4*epoch)
 }
 

@@ -21,7 +21,7 @@ const (
 	Cancel                // the override is canceled
 	Force                 // the override writes a view of the nodes in Join
 	Overwrite             // a view without Remove overwrites the newest (BlindWrite)
-	Restart               // voter Peer restarts under the same ID (GrantorRestarts)
+	Restart               // voter Peer restarts under the same ID (VoterRestarts)
 	End                   // Node's process exits
 )
 
@@ -36,7 +36,7 @@ type Step struct {
 // Enabled reports whether the protocol, as modified by any mutation, allows the step.
 func (m *Model) Enabled(s *State, step Step) bool {
 	i, c := int(step.Node), int(step.Peer)
-	if i >= Nodes || c >= grantors {
+	if i >= Nodes || c >= maxVoters {
 		return false
 	}
 	switch step.Kind {
@@ -63,7 +63,7 @@ func (m *Model) Enabled(s *State, step Step) bool {
 	case Overwrite:
 		return m.mayOverwrite(s, step.change())
 	case Restart:
-		return m.mutation == GrantorRestarts && c != Store && s.at[c] != 0 && s.at[c] != gone
+		return m.mutation == VoterRestarts && c != Store && s.at[c] != 0 && s.at[c] != gone
 	case End:
 		return m.mayEnd(s, i)
 	}

@@ -34,7 +34,7 @@ func rewind(w *world) (string, func()) {
 
 func (w *world) mayRewind() bool {
 	h := w.store.history
-	return len(h) >= 2 && w.now < w.plan.trouble && w.mayGoBack(h[len(h)-2])
+	return len(h) >= 2 && w.now < w.plan.faultPhase && w.mayGoBack(h[len(h)-2])
 }
 
 // rewind rolls the store back by one view without notifying watchers.
@@ -66,8 +66,8 @@ func silence(w *world) (string, func()) {
 // back and the member admits the second joiner. Every node except the first joiner then
 // sees the second fork.
 func fork(w *world) (string, func()) {
-	p, first := w.anyone(), w.idle()
-	if p == nil || first < 0 || !p.serves(w.now) || !slices.Contains(p.node.View().Council(), p.self.ID) {
+	p, first := w.randomProcess(), w.idle()
+	if p == nil || first < 0 || !p.serves(w.now) || !slices.Contains(p.node.View().Monitors(), p.self.ID) {
 		return "", nil
 	}
 	w.push(event{at: w.now, kind: start, from: int32(first)})
@@ -109,15 +109,15 @@ func (w *world) forked(p *process, v *sealedview.View, second int, end func()) {
 	w.ambush = func(_ *process, u *sealedview.View) {
 		end()
 		again()
-		w.banish(v, u)
+		w.isolateLosers(v, u)
 	}
 }
 
 // idle returns a machine with no running process, or -1.
 func (w *world) idle() int { return slices.Index(w.running[:], nil) }
 
-// banish isolates the members of v that are not in u.
-func (w *world) banish(v, u *sealedview.View) {
+// isolateLosers isolates the members of v that are not in u.
+func (w *world) isolateLosers(v, u *sealedview.View) {
 	var ends []func()
 	for i := range v.Members {
 		if id := v.Members[i].ID; !u.Has(id) {

@@ -30,9 +30,9 @@ func deleteRecord(w *world) (string, func()) {
 	return "the record is deleted", nil
 }
 
-// usurp deletes the record and starts a node, which can create a new cluster before any
+// replaceCluster deletes the record and starts a node, which can create a new cluster before any
 // member notices.
-func usurp(w *world) (string, func()) {
+func replaceCluster(w *world) (string, func()) {
 	m := w.idle()
 	if m < 0 || !w.mayGoBack(record{}) {
 		return "", nil

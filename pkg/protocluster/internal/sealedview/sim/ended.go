@@ -27,10 +27,10 @@ func (w *world) inquired(p *process, members []*sealedview.Member) {
 // ending is a parent's report that its child has exited.
 type ending struct{}
 
-// tellEnd makes p's parent report p's exit to the monitors.
-func (w *world) tellEnd(p *process) {
+// reportExit makes p's parent report p's exit to the monitors.
+func (w *world) reportExit(p *process) {
 	if v := p.node.View(); v != nil {
-		for _, id := range v.Council() {
+		for _, id := range v.Monitors() {
 			if id != p.self.ID {
 				w.carry(p, w.byID[id], ending{})
 			}
@@ -52,6 +52,6 @@ func (w *world) found(p *process, ended []string) {
 	w.step(p, sealedview.Ended{Members: ended})
 }
 
-// buried reports whether v removed a member because its process was reported to have
+// removedAsExited reports whether v removed a member because its process was reported to have
 // exited. A false report is caught by the other checks.
-func buried(v *sealedview.View, id string) bool { return v.Why[id] == "its process exited" }
+func removedAsExited(v *sealedview.View, id string) bool { return v.Why[id] == "its process exited" }

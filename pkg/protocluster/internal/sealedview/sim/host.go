@@ -85,7 +85,7 @@ func (w *world) place(p *process, v *sealedview.View) {
 	clear(h.told)
 	for k := range w.plan.identities {
 		if h.held&^h.own&(1<<k) != 0 {
-			w.push(event{at: w.now + w.within(w.plan.drain), kind: letGo, proc: p.id, from: int32(k), payload: v})
+			w.push(event{at: w.now + w.within(w.plan.drain), kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
 		}
 	}
 	w.barriers(p)
@@ -154,7 +154,7 @@ func (w *world) activate(p *process, local time.Duration) {
 		if w.mayActivate(p, k) {
 			h.held |= 1 << k
 			w.note(note{what: noteActivate, proc: p.id, number: uint64(k)})
-			w.referee.activated(w, p, k)
+			w.checker.activated(w, p, k)
 			w.dispatch(p, k)
 		}
 	}
@@ -163,14 +163,14 @@ func (w *world) activate(p *process, local time.Duration) {
 // dispatch handles a request for an identity that p holds.
 func (w *world) dispatch(p *process, k int) {
 	p.host.counter++
-	w.referee.dispatched(w, p, k, token{p.host.epochs[k], p.host.counter})
+	w.checker.dispatched(w, p, k, token{p.host.epochs[k], p.host.counter})
 }
 
 // requested sends a request to every process that believes it owns identity k. If the
 // plan enables pulls, an owner that is waiting for barriers asks the previous owners
 // directly.
 func (w *world) requested(k int) {
-	defer w.awaited()
+	defer w.checkAvailability()
 	for _, p := range w.running {
 		if p == nil || p.paused > w.now {
 			continue

@@ -8,40 +8,41 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// trouble is a weighted kind of fault. begin starts the fault, and returns a description
+// faultKind is a weighted kind of fault. begin starts the fault, and returns a description
 // and a function that ends it, or nil.
-type trouble struct {
+type faultKind struct {
 	weight int
 	begin  func(w *world) (what string, end func())
 }
 
-// troubles returns the faults of the run's profile.
-func (w *world) troubles() []trouble {
-	all := []trouble{
+// faultKinds returns the faults of the run's profile.
+func (w *world) faultKinds() []faultKind {
+	all := []faultKind{
 		{6, cutOneWay}, {4, cutBothWays}, {4, isolate}, {3, split}, {3, lossy}, {3, slow}, {2, twice}, {2, mixed},
 		{8, pause}, {3, sleep}, {4, crash}, {3, leave}, {3, join}, {2, wave}, {3, mute},
 	}
 	switch w.plan.profile {
 	case Rolling:
-		return []trouble{{1, leave}, {1, join}}
+		return []faultKind{{1, leave}, {1, join}}
 	case Churn:
-		all = append(all, trouble{20, leave}, trouble{25, join}, trouble{10, crash}, trouble{10, pause})
+		all = append(all, faultKind{20, leave}, faultKind{25, join}, faultKind{10, crash}, faultKind{10, pause})
 	case Majority:
-		all = append(all, trouble{8, crashMost}, trouble{8, pauseMost}, trouble{10, exile})
+		all = append(all, faultKind{8, crashMost}, faultKind{8, pauseMost}, faultKind{10, exile})
 	case Backup:
-		return append(all, trouble{10, rollBack}, trouble{3, deleteRecord}, trouble{2, usurp}, trouble{3, garble}, trouble{4, writeFails},
-			trouble{4, pauseMost}, trouble{8, rewind}, trouble{8, fork})
+		return append(all, faultKind{10, rollBack}, faultKind{3, deleteRecord}, faultKind{2, replaceCluster},
+			faultKind{3, garble}, faultKind{4, writeFails},
+			faultKind{4, pauseMost}, faultKind{8, rewind}, faultKind{8, fork})
 	}
-	return append(all, trouble{2, silence},
-		trouble{4, storeStalls}, trouble{6, storeCut}, trouble{5, writeFails}, trouble{4, stale}, trouble{2, readOnly})
+	return append(all, faultKind{2, silence},
+		faultKind{4, storeStalls}, faultKind{6, storeCut}, faultKind{5, writeFails}, faultKind{4, stale}, faultKind{2, readOnly})
 }
 
-// torment injects a random fault and schedules the next one.
-func (w *world) torment() {
-	if w.now >= w.plan.trouble {
+// injectFault injects a random fault and schedules the next one.
+func (w *world) injectFault() {
+	if w.now >= w.plan.faultPhase {
 		return
 	}
-	w.push(event{at: w.now + w.about(w.plan.every), kind: fault})
+	w.push(event{at: w.now + w.exponential(w.plan.every), kind: fault})
 	total := 0
 	for _, t := range w.faults {
 		total += t.weight
@@ -54,20 +55,20 @@ func (w *world) torment() {
 				w.note(note{what: noteFault, proc: -1, text: what})
 			}
 			if end != nil {
-				w.push(event{at: min(w.now+w.about(w.plan.lasts), w.plan.trouble), kind: repair, payload: end})
+				w.push(event{at: min(w.now+w.exponential(w.plan.lasts), w.plan.faultPhase), kind: repair, payload: end})
 			}
 			return
 		}
 	}
 }
 
-// about returns an exponentially distributed duration with the given mean.
-func (w *world) about(mean time.Duration) time.Duration {
+// exponential returns an exponentially distributed duration with the given mean.
+func (w *world) exponential(mean time.Duration) time.Duration {
 	return min(time.Duration(w.rng.ExpFloat64()*float64(mean)), 10*mean) + 1
 }
 
-// anyone returns a random running process, or nil.
-func (w *world) anyone() *process {
+// randomProcess returns a random running process, or nil.
+func (w *world) randomProcess() *process {
 	var some []*process
 	for _, p := range w.running {
 		if p != nil {
@@ -130,7 +131,7 @@ func lossy(w *world) (string, func()) {
 }
 
 func slow(w *world) (string, func()) {
-	w.net.delay = w.about(100 * time.Millisecond)
+	w.net.delay = w.exponential(100 * time.Millisecond)
 	return fmt.Sprintf("messages take up to %v", w.net.delay), func() { w.net.delay = 0 }
 }
 
@@ -140,46 +141,46 @@ func twice(w *world) (string, func()) {
 }
 
 func mixed(w *world) (string, func()) {
-	w.net.mixed, w.net.delay = true, w.about(50*time.Millisecond)
+	w.net.mixed, w.net.delay = true, w.exponential(50*time.Millisecond)
 	return "messages are reordered", func() { w.net.mixed, w.net.delay = false, 0 }
 }
 
 func pause(w *world) (string, func()) {
-	p := w.anyone()
+	p := w.randomProcess()
 	if p == nil {
 		return "", nil
 	}
-	w.pause(p, w.about(w.plan.lasts))
+	w.pause(p, w.exponential(w.plan.lasts))
 	return fmt.Sprintf("%s is paused until %.6f", p.self.ID, p.paused.Seconds()), nil
 }
 
 // sleep suspends a machine, which also stops its clock.
 func sleep(w *world) (string, func()) {
-	p := w.anyone()
+	p := w.randomProcess()
 	if p == nil || p.paused > w.now {
 		return "", nil
 	}
 	p.asleep = w.now
-	w.pause(p, w.about(2*w.plan.lasts))
+	w.pause(p, w.exponential(2*w.plan.lasts))
 	return fmt.Sprintf("machine %c is suspended until %.6f", 'a'+p.machine, p.paused.Seconds()), nil
 }
 
 func pauseMost(w *world) (string, func()) {
 	for _, p := range w.running {
 		if p != nil && w.rng.IntN(3) > 0 {
-			w.pause(p, w.about(4*w.plan.lasts))
+			w.pause(p, w.exponential(4*w.plan.lasts))
 		}
 	}
 	return "most processes are paused", nil
 }
 
 func (w *world) pause(p *process, d time.Duration) {
-	p.paused = max(p.paused, min(w.now+d, max(w.now, w.plan.trouble)))
+	p.paused = max(p.paused, min(w.now+d, max(w.now, w.plan.faultPhase)))
 	w.push(event{at: p.paused, kind: resume, proc: p.id})
 }
 
 func crash(w *world) (string, func()) {
-	p := w.anyone()
+	p := w.randomProcess()
 	if p == nil || w.mode == Liveness && w.plan.profile != Majority && !w.spare(p) {
 		return "", nil
 	}
@@ -198,8 +199,8 @@ func crashMost(w *world) (string, func()) {
 
 func (w *world) crash(p *process) {
 	if w.plan.lie == EarlyEnded {
-		w.tellEnd(p)
-		w.later(w.about(w.plan.lasts), func() {
+		w.reportExit(p)
+		w.later(w.exponential(w.plan.lasts), func() {
 			if !p.dead {
 				w.stop(p, "crashes")
 			}
@@ -208,10 +209,10 @@ func (w *world) crash(p *process) {
 	}
 	w.stop(p, "crashes")
 	if w.plan.parents && w.rng.IntN(4) > 0 { // otherwise the parent died too
-		w.tellEnd(p)
+		w.reportExit(p)
 	}
 	if w.rng.IntN(4) > 0 {
-		w.push(event{at: w.now + w.about(2*time.Second), kind: start, from: int32(p.machine)})
+		w.push(event{at: w.now + w.exponential(2*time.Second), kind: start, from: int32(p.machine)})
 	}
 }
 
@@ -225,13 +226,13 @@ func (w *world) spare(p *process) bool {
 	}) {
 		return false
 	}
-	return w.most(v.Council(), p) && w.most(v.Grantors(), p) && w.most(v.Previous, p)
+	return w.most(v.Monitors(), p) && w.most(v.Voters(), p) && w.most(v.Previous, p)
 }
 
-func (w *world) most(grantors []string, but *process) bool {
+func (w *world) most(voters []string, but *process) bool {
 	alive := 0
-	for _, id := range grantors {
-		if id == sealedview.StoreGrantor {
+	for _, id := range voters {
+		if id == sealedview.StoreVoter {
 			alive++
 			continue
 		}
@@ -239,11 +240,11 @@ func (w *world) most(grantors []string, but *process) bool {
 			alive++
 		}
 	}
-	return len(grantors) == 0 || alive >= sealedview.Quorum(len(grantors))
+	return len(voters) == 0 || alive >= sealedview.Quorum(len(voters))
 }
 
 func leave(w *world) (string, func()) {
-	p := w.anyone()
+	p := w.randomProcess()
 	if p == nil || p.node.View() == nil || p.leaving || w.mode == Liveness && !w.spare(p) {
 		return "", nil
 	}
@@ -264,7 +265,7 @@ func join(w *world) (string, func()) {
 }
 
 func storeStalls(w *world) (string, func()) {
-	w.store.stalled = max(w.store.stalled, min(w.now+w.about(w.plan.lasts), w.plan.trouble))
+	w.store.stalled = max(w.store.stalled, min(w.now+w.exponential(w.plan.lasts), w.plan.faultPhase))
 	return fmt.Sprintf("the store stalls until %.6f", w.store.stalled.Seconds()), nil
 }
 

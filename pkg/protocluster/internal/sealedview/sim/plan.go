@@ -59,7 +59,7 @@ func Profiles() []Profile { return []Profile{Faults, Churn, Majority, Backup} }
 // plan holds the parameters derived from a seed.
 type plan struct {
 	profile    Profile
-	grantors   sealedview.Mode
+	voters     sealedview.Mode
 	params     sealedview.Params
 	stagger    time.Duration
 	machines   int           // number started initially
@@ -73,7 +73,7 @@ type plan struct {
 	lateAnswers  time.Duration // maximum extra delay of a write's response, during which others may see the write
 	every        time.Duration // mean interval between faults
 	lasts        time.Duration // mean duration of a fault
-	trouble      time.Duration // length of the fault phase
+	faultPhase   time.Duration // length of the fault phase
 
 	wrongWallClocks  bool
 	stoppedWallClock bool // epochs increase by one, so forks have equal epochs
@@ -83,11 +83,11 @@ type plan struct {
 	lie              Lie
 }
 
-// drawn generates a random plan.
-func drawn(rng *rand.Rand, profile Profile, mode Mode) plan {
-	p := plan{profile: profile, params: sealedview.Defaults(), grantors: sealedview.Council}
+// randomPlan generates a random plan.
+func randomPlan(rng *rand.Rand, profile Profile, mode Mode) plan {
+	p := plan{profile: profile, params: sealedview.Defaults(), voters: sealedview.Council}
 	if rng.IntN(5) == 0 {
-		p.grantors = sealedview.Store
+		p.voters = sealedview.Store
 	}
 	p.machines = 3 + rng.IntN(maxMachines-2)
 	if rng.IntN(4) == 0 {
@@ -102,7 +102,7 @@ func drawn(rng *rand.Rand, profile Profile, mode Mode) plan {
 	p.storeLatency = between(rng, 200*time.Microsecond, 10*time.Millisecond)
 	p.every = between(rng, 100*time.Millisecond, 2*time.Second)
 	p.lasts = between(rng, 50*time.Millisecond, 2*time.Second)
-	p.trouble = between(rng, 10*time.Second, 30*time.Second)
+	p.faultPhase = between(rng, 10*time.Second, 30*time.Second)
 	p.wrongWallClocks = rng.IntN(2) == 0
 	p.stoppedWallClock = rng.IntN(3) == 0
 	p.pulls = rng.IntN(2) == 0
@@ -112,16 +112,16 @@ func drawn(rng *rand.Rand, profile Profile, mode Mode) plan {
 		p.params.Batch = between(rng, 0, 20*time.Millisecond)
 	case Majority:
 		p.params.Store = between(rng, 2*p.params.Lease, 4*time.Second)
-		p.trouble += 10 * time.Second
+		p.faultPhase += 10 * time.Second
 	case Backup:
 		p.every = between(rng, 200*time.Millisecond, 3*time.Second)
 	case Calm, Rolling:
 		p.every = between(rng, 300*time.Millisecond, 5*time.Second)
-		p.trouble, p.grantors, p.params = time.Minute, sealedview.Council, sealedview.Defaults()
+		p.faultPhase, p.voters, p.params = time.Minute, sealedview.Council, sealedview.Defaults()
 		p.arrivals, p.lateAnswers = 10*time.Second, 100*time.Millisecond
 	}
 	if mode == Liveness {
-		p.trouble = p.trouble / 2
+		p.faultPhase = p.faultPhase / 2
 	}
 	return p
 }
@@ -149,6 +149,6 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 func (p plan) String() string {
 	return fmt.Sprintf("%s, %d machines, %s leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
 		"a fault every %v for %v, %d identities, pulls %t",
-		p.profile, p.machines, p.grantors, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
+		p.profile, p.machines, p.voters, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
 		p.every, p.lasts, p.identities, p.pulls)
 }

@@ -93,7 +93,7 @@ func (w *world) spawn(machine int, was sealedview.Past) {
 	}
 	p.host.answers, p.host.told = make(map[string]identities), make(map[string]bool)
 	p.node = sealedview.NewNode(sealedview.Config{
-		Self: p.self, Mode: w.plan.grantors, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: w.plan.params,
+		Self: p.self, Mode: w.plan.voters, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: w.plan.params,
 		Started: w.wallClock(p), Stagger: w.plan.stagger,
 	})
 	w.procs = append(w.procs, p)
@@ -147,7 +147,7 @@ func (w *world) step(p *process, e sealedview.Event) {
 		case sealedview.Installed:
 			installed = effect.View
 			w.note(note{what: noteInstall, proc: p.id, view: effect.View})
-			w.referee.installed(w, p, effect.View)
+			w.checker.installed(w, p, effect.View)
 		case sealedview.Evicted:
 			w.note(note{what: noteEvicted, proc: p.id, view: effect.View})
 			p.host.drop()
@@ -162,7 +162,7 @@ func (w *world) step(p *process, e sealedview.Event) {
 		w.end(p)
 		return
 	}
-	w.referee.stepped(w, p, local)
+	w.checker.stepped(w, p, local)
 	if installed != nil {
 		w.place(p, installed)
 	}

@@ -16,22 +16,22 @@ type event struct {
 type kind uint8
 
 const (
-	tick     kind = iota // a process's timer fires
-	deliver              // a message arrives
-	arrive               // a request reaches the store
-	apply                // a delayed write is applied
-	respond              // a store response reaches a process
-	watch                // a watch notification reaches a process
-	letGo                // a process releases an identity
-	announce             // a process publishes its join request
-	find                 // a process detects that others have exited
-	start                // a process starts
-	resume               // a paused process resumes
-	request              // a request arrives for a random identity
-	fault                // the nemesis injects a fault
-	repair               // a fault ends
-	heal                 // all faults end
-	judge                // the liveness check runs
+	tick            kind = iota // a process's timer fires
+	deliver                     // a message arrives
+	arrive                      // a request reaches the store
+	apply                       // a delayed write is applied
+	respond                     // a store response reaches a process
+	watch                       // a watch notification reaches a process
+	releaseIdentity             // a process releases an identity
+	announce                    // a process publishes its join request
+	find                        // a process detects that others have exited
+	start                       // a process starts
+	resume                      // a paused process resumes
+	request                     // a request arrives for a random identity
+	fault                       // the nemesis injects a fault
+	repair                      // a fault ends
+	heal                        // all faults end
+	checkLiveness               // the liveness check runs
 )
 
 // queue is a priority queue of events, implemented as a 4-ary heap.

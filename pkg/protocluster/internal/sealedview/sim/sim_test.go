@@ -56,7 +56,7 @@ const (
 	tooEarly = "has a lease"
 )
 
-func TestRun_KeepsThePromises(t *testing.T) {
+func TestRun_UpholdsGuarantees(t *testing.T) {
 	seeds := uint64(150)
 	if testing.Short() {
 		seeds = 15
@@ -79,7 +79,7 @@ func TestRun_KeepsThePromises(t *testing.T) {
 
 // Without faults, the view changes only when members join, and every identity stays
 // available.
-func TestRun_CalmIsCalm(t *testing.T) {
+func TestRun_StableWithoutFaults(t *testing.T) {
 	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Calm}, 1, 20, func(r sim.Result) {
 		if r.Fault != "" || r.Agreed != 0 || r.Served != 0 || r.Views > 10 {
 			t.Errorf("converged after %v, served after %v, %d views: %s", r.Agreed, r.Served, r.Views, r)
@@ -98,7 +98,7 @@ func TestRun_Rolling(t *testing.T) {
 
 // These seeds once exposed bugs. Adding a fault changes what each seed does, so some no
 // longer reproduce the original scenario. Each bug also has its own regression test.
-func TestRun_SeedsThatOnceFailed(t *testing.T) {
+func TestRun_RegressionSeeds(t *testing.T) {
 	for _, c := range []sim.Config{
 		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // a member was alone in a lost view with the same epoch
 		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member blocked a joiner
@@ -147,7 +147,7 @@ func TestRun_SameSeedSameRun(t *testing.T) {
 }
 
 // The checker detects hosts that violate their contract.
-func TestRun_ShowsLies(t *testing.T) {
+func TestRun_DetectsLyingHosts(t *testing.T) {
 	for _, lie := range []sim.Lie{sim.HeldBarriers, sim.HeldPulls, sim.HiddenSleep, sim.FrozenEnded, sim.ElsewhereEnded, sim.EarlyEnded} {
 		t.Run(string(lie), func(t *testing.T) {
 			wantFault(t, sim.Config{Mode: sim.Safety, Profile: sim.Churn, Lie: lie}, 1, 60, twice, tooEarly)
@@ -168,7 +168,7 @@ func TestRun_ClockRates(t *testing.T) {
 	wantFault(t, sim.Config{Mode: sim.Safety, Profile: sim.Faults, Rate: 10 * rho}, 1, 60, twice, tooEarly)
 }
 
-func TestResult_SaysHowToReplay(t *testing.T) {
+func TestResult_IncludesReplayCommand(t *testing.T) {
 	c := sim.Config{Mode: sim.Safety, Profile: sim.Faults, Rate: 100_000}
 	for c.Seed = 1; c.Seed < 60; c.Seed++ {
 		r := sim.Run(c)

@@ -42,13 +42,13 @@ type operation struct {
 	lost    bool             // the caller has already been sent an error
 }
 
-// patience is the timeout for store operations.
-const patience = time.Second
+// storeTimeout is the timeout for store operations.
+const storeTimeout = time.Second
 
 func (w *world) ask(p *process, o *operation) {
 	if w.net.cut[p.machine][toStore] > 0 {
 		o.answerError()
-		w.push(event{at: w.now + w.within(patience), kind: respond, proc: p.id, payload: o})
+		w.push(event{at: w.now + w.within(storeTimeout), kind: respond, proc: p.id, payload: o})
 		return
 	}
 	w.push(event{at: w.now + w.plan.storeLatency + w.within(w.plan.storeLatency), kind: arrive, proc: p.id, payload: o})
@@ -66,9 +66,9 @@ func (o *operation) answerError() {
 func (w *world) arrived(o *operation) {
 	s := &w.store
 	if left := s.stalled - w.now; left > 0 {
-		if left > patience && !o.lost {
+		if left > storeTimeout && !o.lost {
 			o.answerError()
-			w.push(event{at: w.now + patience, kind: respond, proc: o.proc.id, payload: o})
+			w.push(event{at: w.now + storeTimeout, kind: respond, proc: o.proc.id, payload: o})
 			if o.write == nil {
 				return
 			}
@@ -79,7 +79,7 @@ func (w *world) arrived(o *operation) {
 	}
 	if o.write == nil {
 		o.event = w.readFor(o)
-	} else if !w.fallible(o) {
+	} else if !w.injectWriteFault(o) {
 		w.writeFor(o)
 	}
 	if o.lost && o.event == nil {
@@ -104,8 +104,8 @@ func (w *world) readFor(o *operation) sealedview.Event {
 	return e
 }
 
-// fallible randomly injects a fault into a write, and reports whether it did.
-func (w *world) fallible(o *operation) bool {
+// injectWriteFault randomly injects a fault into a write, and reports whether it did.
+func (w *world) injectWriteFault(o *operation) bool {
 	s := &w.store
 	if s.refused>>o.proc.machine&1 == 1 {
 		o.answerError()
@@ -134,7 +134,7 @@ func (w *world) writeFor(o *operation) {
 	s := &w.store
 	applied := o.version == s.version
 	if applied {
-		w.referee.writes(w, o)
+		w.checker.writes(w, o)
 		s.writes++
 		s.put(record{view: o.write, version: s.writes})
 		s.changed = w.now

@@ -70,7 +70,7 @@ func (w *world) tail(most int) []string {
 	var lines []string
 	t := &w.trace
 	for i := t.count; i > 0 && t.count-i < uint64(len(t.ring)) && len(lines) < most; i-- {
-		if n := t.ring[(i-1)%uint64(len(t.ring))]; !n.dull() {
+		if n := t.ring[(i-1)%uint64(len(t.ring))]; !n.routine() {
 			lines = append(lines, w.line(n))
 		}
 	}
@@ -80,8 +80,8 @@ func (w *world) tail(most int) []string {
 	return lines
 }
 
-// dull reports whether n is a routine message.
-func (n *note) dull() bool {
+// routine reports whether n is a routine message.
+func (n *note) routine() bool {
 	switch n.message.(type) {
 	case sealedview.Renew, sealedview.Grant, sealedview.Heard, sealedview.Knock, sealedview.Answer:
 		return true

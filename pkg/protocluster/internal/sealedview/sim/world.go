@@ -27,8 +27,8 @@ type Config struct {
 	Mode    Mode
 	Profile Profile   // if empty, chosen by the seed
 	Trace   io.Writer // receives every event, if non-nil
-	// Grantors selects the lease mode. If it is empty, the seed chooses.
-	Grantors sealedview.Mode
+	// Voters selects the lease mode. If it is empty, the seed chooses.
+	Voters sealedview.Mode
 
 	// Adjust modifies the protocol parameters, for tests.
 	Adjust func(*sealedview.Params)
@@ -69,13 +69,13 @@ type world struct {
 	placement    map[sealedview.Stamp][]string
 	net          network
 	store        store
-	faults       []trouble
+	faults       []faultKind
 	ambush       ambush // the pending ambush, or nil
 	unwatched    bool   // suppress watch notifications
-	referee      referee
+	checker      checker
 	trace        trace
 	steps        int
-	life         life
+	liveness     liveness
 }
 
 // Run simulates one run. It is deterministic for a given Config.
@@ -83,21 +83,21 @@ func Run(c Config) Result {
 	w := build(c)
 	r := Result{Config: c, Plan: w.plan.String()}
 	alive, last := 0, time.Duration(0)
-	end := w.plan.trouble
+	end := w.plan.faultPhase
 	if c.Mode == Liveness {
 		end += time.Hour // judge ends the run earlier
 	}
-	for len(w.events) > 0 && w.referee.fault == "" && !w.life.over && w.events[0].at <= end {
+	for len(w.events) > 0 && w.checker.fault == "" && !w.liveness.over && w.events[0].at <= end {
 		e := w.pop()
 		if e.at > last {
 			r.NodeSeconds += float64(alive) * (e.at - last).Seconds()
 			last, alive = e.at, w.alive()
 		}
 		w.now = e.at
-		w.happen(e)
+		w.execute(e)
 	}
-	r.Fault, r.At, r.Digest, r.Steps, r.Views = w.referee.fault, w.now, w.trace.digest, w.steps, len(w.store.history)
-	r.Agreed, r.Served = w.life.agreed, w.life.served
+	r.Fault, r.At, r.Digest, r.Steps, r.Views = w.checker.fault, w.now, w.trace.digest, w.steps, len(w.store.history)
+	r.Agreed, r.Served = w.liveness.agreed, w.liveness.served
 	if r.Fault != "" {
 		r.Tail = w.tail(40)
 	}
@@ -111,14 +111,14 @@ func build(c Config) *world {
 		profile = c.Profile
 	}
 	w := &world{
-		mode: c.Mode, rng: rng, plan: drawn(rng, profile, c.Mode),
+		mode: c.Mode, rng: rng, plan: randomPlan(rng, profile, c.Mode),
 		byID: make(map[string]*process), placement: make(map[sealedview.Stamp][]string),
 	}
 	if c.Rate != 0 {
 		w.plan.ppm = c.Rate
 	}
-	if c.Grantors != "" {
-		w.plan.grantors = c.Grantors
+	if c.Voters != "" {
+		w.plan.voters = c.Voters
 	}
 	if c.Adjust != nil {
 		c.Adjust(&w.plan.params)
@@ -128,10 +128,10 @@ func build(c Config) *world {
 	w.plan.parents = c.Seed%11 == 2 || c.Seed%11 == 5 || c.Lie == EarlyEnded
 	w.plan.pulls = w.plan.pulls || c.Lie == HeldPulls
 	w.trace.out = c.Trace
-	w.referee = newReferee(w.plan.identities)
-	w.life = life{agreed: never, served: never, reached: make([]time.Duration, w.plan.identities)}
+	w.checker = newChecker(w.plan.identities)
+	w.liveness = liveness{agreed: never, served: never, reached: make([]time.Duration, w.plan.identities)}
 	if profile != Calm {
-		w.faults = w.troubles()
+		w.faults = w.faultKinds()
 		w.push(event{at: 2 * time.Second, kind: fault})
 	}
 	for m := range w.plan.machines {
@@ -139,7 +139,7 @@ func build(c Config) *world {
 	}
 	w.push(event{at: time.Second, kind: request})
 	if c.Mode == Liveness {
-		w.push(event{at: w.plan.trouble, kind: heal})
+		w.push(event{at: w.plan.faultPhase, kind: heal})
 	}
 	return w
 }
@@ -162,33 +162,33 @@ func (w *world) alive() int {
 	return n
 }
 
-// happen executes an event. Events for a paused process are queued until it resumes.
-func (w *world) happen(e event) {
+// execute executes an event. Events for a paused process are queued until it resumes.
+func (w *world) execute(e event) {
 	switch e.kind {
 	case arrive, apply:
 		w.arrived(e.payload.(*operation))
 	case start:
 		was, evicted := e.payload.(sealedview.Past)
-		if m := int(e.from); w.running[m] == nil && (w.now <= w.plan.trouble || evicted) {
+		if m := int(e.from); w.running[m] == nil && (w.now <= w.plan.faultPhase || evicted) {
 			w.spawn(m, was)
 		}
 	case request:
 		w.push(event{at: w.now + 10*time.Millisecond, kind: request})
 		w.requested(w.rng.IntN(w.plan.identities))
 	case fault:
-		w.torment()
+		w.injectFault()
 	case repair:
 		e.payload.(func())()
 	case heal:
 		w.heal()
-	case judge:
-		w.judge()
+	case checkLiveness:
+		w.checkLiveness()
 	default:
-		w.happenTo(w.procs[e.proc], e)
+		w.executeOn(w.procs[e.proc], e)
 	}
 }
 
-func (w *world) happenTo(p *process, e event) {
+func (w *world) executeOn(p *process, e event) {
 	switch {
 	case p.dead:
 	case p.paused > w.now:
@@ -203,7 +203,7 @@ func (w *world) happenTo(p *process, e event) {
 			w.step(p, sealedview.Leave{})
 		}
 		for _, e := range backlog {
-			w.happenTo(p, e)
+			w.executeOn(p, e)
 		}
 	case e.kind == tick:
 		if e.at == p.tickAt { // otherwise an earlier tick replaced this one
@@ -215,7 +215,7 @@ func (w *world) happenTo(p *process, e event) {
 		w.step(p, e.payload.(*operation).event)
 	case e.kind == watch:
 		w.watched(p)
-	case e.kind == letGo:
+	case e.kind == releaseIdentity:
 		if v := e.payload.(*sealedview.View); p.host.view == v {
 			w.released(p, int(e.from))
 		}
@@ -239,7 +239,7 @@ func (w *world) delivered(p, from *process, payload any) {
 			w.trace.digest ^= r.Seq
 		}
 		w.step(p, sealedview.Received{From: &from.self, Message: m})
-		w.referee.promised(w, p, from)
+		w.checker.promised(w, p, from)
 	}
 }
 
@@ -249,8 +249,8 @@ func (c Config) Replay() string {
 	if c.Profile != "" {
 		s += " -profile " + string(c.Profile)
 	}
-	if c.Grantors != "" {
-		s += " -grantors " + string(c.Grantors)
+	if c.Voters != "" {
+		s += " -grantors " + string(c.Voters)
 	}
 	if c.Rate != 0 {
 		s += fmt.Sprintf(" -rate %d", c.Rate)

@@ -37,7 +37,7 @@ func run(args []string, out io.Writer) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Grantors: sealedview.Mode(*grantors), Rate: *rate}
+	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Voters: sealedview.Mode(*grantors), Rate: *rate}
 	if *trace {
 		config.Trace, *workers = out, 1
 	}
@@ -71,7 +71,8 @@ func runAll(config sim.Config, first, seeds uint64, workers int, out io.Writer) 
 	}
 	wait.Wait()
 	took := time.Since(begin)
-	fmt.Fprintf(out, "%d seeds, %.0f node-seconds in %v (%.0f per second)\n", seeds, nodes, took.Round(time.Millisecond), nodes/took.Seconds())
+	fmt.Fprintf(out, "%d seeds, %.0f node-seconds in %v (%.0f per second)\n",
+		seeds, nodes, took.Round(time.Millisecond), nodes/took.Seconds())
 	if n := broken.Load(); n > 0 {
 		return fmt.Errorf("%d of %d seeds violated a guarantee", n, seeds)
 	}

@@ -17,31 +17,31 @@ type jugs struct {
 	same bool // all states have the same hash
 }
 
-type litres struct{ three, five int }
+type liters struct{ three, five int }
 
-func (jugs) Initial() litres { return litres{} }
+func (jugs) Initial() liters { return liters{} }
 
-func (jugs) Expander(visit func(string, *litres)) func(*litres) {
-	return func(s *litres) {
+func (jugs) Expander(visit func(string, *liters)) func(*liters) {
+	return func(s *liters) {
 		pour := min(s.three, 5-s.five)
 		back := min(s.five, 3-s.three)
-		visit("fill 3", &litres{3, s.five})
-		visit("fill 5", &litres{s.three, 5})
-		visit("empty 3", &litres{0, s.five})
-		visit("empty 5", &litres{s.three, 0})
-		visit("pour 3", &litres{s.three - pour, s.five + pour})
-		visit("pour 5", &litres{s.three + back, s.five - back})
+		visit("fill 3", &liters{3, s.five})
+		visit("fill 5", &liters{s.three, 5})
+		visit("empty 3", &liters{0, s.five})
+		visit("empty 5", &liters{s.three, 0})
+		visit("pour 3", &liters{s.three - pour, s.five + pour})
+		visit("pour 5", &liters{s.three + back, s.five - back})
 	}
 }
 
-func (j jugs) Hash(s *litres, seed uint64) uint64 {
+func (j jugs) Hash(s *liters, seed uint64) uint64 {
 	if j.same {
 		return 7
 	}
 	return (uint64(s.three)<<8 | uint64(s.five) + 1) * (2*seed + 0x9e3779b97f4a7c15)
 }
 
-func (j jugs) Check(s *litres) string {
+func (j jugs) Check(s *liters) string {
 	if j.want > 0 && s.five == j.want {
 		return fmt.Sprintf("%d litres", s.five)
 	}
@@ -96,7 +96,7 @@ func TestExhaust_VisitsAllStatesOnce(t *testing.T) {
 	}
 }
 
-func TestExhaust_FindsTheWrongState(t *testing.T) {
+func TestExhaust_FindsViolation(t *testing.T) {
 	for _, workers := range []int{1, 4} {
 		got := search.Exhaust(t.Context(), grid{size: 300, wrong: true}, search.Options{Workers: workers})
 		if got.Wrong != "corner" || got.State != (cell{299, 299}) || got.Complete {
@@ -105,7 +105,7 @@ func TestExhaust_FindsTheWrongState(t *testing.T) {
 	}
 }
 
-func TestExhaust_SaysWhenItIsNotComplete(t *testing.T) {
+func TestExhaust_ReportsIncompleteSearch(t *testing.T) {
 	full := search.Exhaust(t.Context(), grid{size: 3000}, search.Options{Workers: 2, Memory: 1 << 20})
 	if full.Complete || full.Wrong != "" || full.States == 0 {
 		t.Errorf("search with 1 MiB: %+v, want incomplete", full)
@@ -121,7 +121,7 @@ func TestExhaust_SaysWhenItIsNotComplete(t *testing.T) {
 }
 
 // Hash collisions hide states. Collision bounds the probability.
-func TestExhaust_KnowsStatesByTheirHash(t *testing.T) {
+func TestExhaust_IdentifiesStatesByHash(t *testing.T) {
 	if got := search.Exhaust(t.Context(), jugs{same: true}, search.Options{}); got.States != 1 {
 		t.Errorf("constant hash: %d states, want 1", got.States)
 	}
@@ -149,7 +149,7 @@ func TestShortest_ReturnsTheSteps(t *testing.T) {
 	}
 }
 
-func TestShortest_FindsAWrongInitialState(t *testing.T) {
+func TestShortest_FindsViolationInInitialState(t *testing.T) {
 	got, steps := search.Shortest(t.Context(), grid{size: 1, wrong: true}, search.Options{})
 	if got.Wrong != "corner" || len(steps) != 0 {
 		t.Errorf("1×1 grid: %q in %d steps, want the corner in 0", got.Wrong, len(steps))
@@ -159,7 +159,7 @@ func TestShortest_FindsAWrongInitialState(t *testing.T) {
 	}
 }
 
-func TestWalk_FindsTheWrongStateAndTheStepsToIt(t *testing.T) {
+func TestWalk_ReturnsPathToViolation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	got, steps := search.Walk(ctx, grid{size: 4, wrong: true}, 20, search.Options{Seed: 3})

@@ -10,15 +10,15 @@ import (
 
 // Failover takes the expected time: failure detection, exclusion, grant expiry and one
 // write.
-func TestWatch_TakesOutWhoHasCrashed(t *testing.T) {
+func TestMonitor_RemovesCrashedMember(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.activate("a")
 	s.crash("a")
 	took := s.until("b may activate the identity", func() bool { return s.may("b") })
 	s.wantMembers("b, c")
-	if most := 1250 * time.Millisecond; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	if limit := 1250 * time.Millisecond; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 	if least := s.params.Lease - s.params.Renew; took < least {
 		t.Errorf("took only %v, although a's lease could have lasted %v", took, least)
@@ -27,7 +27,7 @@ func TestWatch_TakesOutWhoHasCrashed(t *testing.T) {
 
 // Members that crash at nearly the same time are removed in one view change, because a
 // second change would have to wait for another lease.
-func TestWatch_TakesOutSeveralAtOnce(t *testing.T) {
+func TestMonitor_BatchesRemovals(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e")
 	before := s.view
@@ -40,7 +40,7 @@ func TestWatch_TakesOutSeveralAtOnce(t *testing.T) {
 	}
 }
 
-func TestWatch_TakesTwoAccusers(t *testing.T) {
+func TestMonitor_RequiresTwoAccusers(t *testing.T) {
 	for _, mode := range []sealedview.Mode{sealedview.Council, sealedview.Store} {
 		s := newStage(t)
 		s.mode = mode
@@ -56,7 +56,7 @@ func TestWatch_TakesTwoAccusers(t *testing.T) {
 }
 
 // A node that was itself paused does not accuse other members.
-func TestWatch_DoubtsItselfFirst(t *testing.T) {
+func TestMonitor_PausedNodeAccusesNoOne(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	late := s.player("a")
@@ -83,7 +83,7 @@ func TestWatch_DoubtsItselfFirst(t *testing.T) {
 }
 
 // A partitioned member stops serving before another member takes over.
-func TestWatch_WhoIsCutOffHasStopped(t *testing.T) {
+func TestMonitor_PartitionedMemberStopsFirst(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.activate("a")
@@ -103,7 +103,7 @@ func TestWatch_WhoIsCutOffHasStopped(t *testing.T) {
 }
 
 // An absence shorter than the removal time has no effect.
-func TestWatch_AShortAbsenceIsForgiven(t *testing.T) {
+func TestMonitor_ToleratesShortAbsence(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.activate("a")
@@ -119,7 +119,7 @@ func TestWatch_AShortAbsenceIsForgiven(t *testing.T) {
 
 // During a store outage no member can be removed, so none is excluded either. A member
 // that returns after any absence resumes with its activations.
-func TestWatch_WithoutTheStoreAbsencesAreForgiven(t *testing.T) {
+func TestMonitor_NoExclusionDuringStoreOutage(t *testing.T) {
 	for _, away := range []time.Duration{950 * time.Millisecond, 2 * time.Second, 5 * time.Second, 20 * time.Second} {
 		s := newStage(t)
 		s.enter("a", "b", "c", "d", "e")
@@ -132,8 +132,8 @@ func TestWatch_WithoutTheStoreAbsencesAreForgiven(t *testing.T) {
 		s.advance(away)
 		s.heal([]string{"a"}, "b", "c", "d", "e")
 		back := s.until("a serves again", func() bool { return s.serves("a") })
-		if most := s.params.Renew + step; back > most {
-			t.Errorf("after an absence of %v, a took %v to serve, want at most %v", away, back, most)
+		if limit := s.params.Renew + step; back > limit {
+			t.Errorf("after an absence of %v, a took %v to serve, want at most %v", away, back, limit)
 		}
 		s.advance(3 * time.Second)
 		s.heal(all, "store")
@@ -145,7 +145,7 @@ func TestWatch_WithoutTheStoreAbsencesAreForgiven(t *testing.T) {
 }
 
 // A member that crashes during a store outage is removed when the store recovers.
-func TestWatch_WithoutTheStoreTheDeadWait(t *testing.T) {
+func TestMonitor_RemovesAfterStoreOutage(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.cut([]string{"a", "b", "c"}, "store")
@@ -188,7 +188,7 @@ func TestStore_OneReadsForAll(t *testing.T) {
 }
 
 // In a cluster of two, the store is the third voter.
-func TestWatch_OneOfTwo(t *testing.T) {
+func TestMonitor_TwoMemberFailover(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b")
 	s.activate("a")
@@ -220,7 +220,7 @@ func TestStoreMode(t *testing.T) {
 
 // A member that is waiting for the store to settle is not locked out. It must not write a
 // new view, which would restart other members' pending changes.
-func TestStoreMode_WhoIsBackWaitsForItsLease(t *testing.T) {
+func TestStoreMode_NoViewChangeWhileSettling(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
 	s.enter("a", "b", "c")
@@ -232,12 +232,12 @@ func TestStoreMode_WhoIsBackWaitsForItsLease(t *testing.T) {
 	}
 	s.heal([]string{"a"}, "store")
 	took := s.until("a serves again", func() bool { return s.serves("a") })
-	if most := s.params.Outlast(s.params.Settle) + 2*s.params.Renew; took > most || s.view != before {
-		t.Errorf("took %v and ended in epoch %d after %d; want at most %v and no view change", took, s.view.Epoch, before.Epoch, most)
+	if limit := s.params.Outlast(s.params.Settle) + 2*s.params.Renew; took > limit || s.view != before {
+		t.Errorf("took %v and ended in epoch %d after %d; want at most %v and no view change", took, s.view.Epoch, before.Epoch, limit)
 	}
 }
 
-func TestCouncil_BearsAnOutageOfTheStore(t *testing.T) {
+func TestCouncilMode_ToleratesStoreOutage(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	all := []string{"a", "b", "c"}
@@ -269,7 +269,7 @@ func TestCouncil_BearsAnOutageOfTheStore(t *testing.T) {
 
 // In Store mode, the last survivor recovers even if it is not a monitor and the others
 // excluded it before they crashed.
-func TestStoreMode_TheLastOneIsExcluded(t *testing.T) {
+func TestStoreMode_ExcludedSurvivorRecovers(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
 	s.enter("a", "b", "c", "d", "e", "f", "g")
@@ -290,7 +290,7 @@ func TestStoreMode_TheLastOneIsExcluded(t *testing.T) {
 
 // A member that reappears just as the store excludes it cannot get a lease in that view,
 // so it is removed promptly.
-func TestStoreMode_WhoIsBackTooLateIsTakenOut(t *testing.T) {
+func TestStoreMode_RemovesExcludedMemberThatReturns(t *testing.T) {
 	s := newStage(t)
 	s.mode = sealedview.Store
 	s.enter("a", "b")
@@ -307,7 +307,7 @@ func TestStoreMode_WhoIsBackTooLateIsTakenOut(t *testing.T) {
 	}
 	s.until("b is excluded", func() bool { return s.applied == nil })
 	took := s.until("a serves alone", func() bool { return s.members() == "a" && s.serves("a") })
-	if most := s.params.Outlast(s.params.Lease) + s.params.Renew; took > most {
-		t.Errorf("took %v, want at most %v", took, most)
+	if limit := s.params.Outlast(s.params.Lease) + s.params.Renew; took > limit {
+		t.Errorf("took %v, want at most %v", took, limit)
 	}
 }

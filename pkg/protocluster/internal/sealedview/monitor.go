@@ -8,11 +8,11 @@ import (
 // maxRemovals limits the number of concurrent removals.
 const maxRemovals = 64
 
-// watchOver starts removing suspect members. The oldest monitor acts first, and the next
+// detectFailures starts removing suspect members. The oldest monitor acts first, and the next
 // one acts if nothing happens. If the store is a voter, the node need not wait for its
 // own lease, because the store's grant to the target takes longer to expire anyway.
-func (n *Node) watchOver() {
-	if !n.leasing && !slices.Contains(n.lease.voters, StoreGrantor) {
+func (n *Node) detectFailures() {
+	if !n.leasing && !slices.Contains(n.lease.voters, StoreVoter) {
 		return
 	}
 	wait := time.Duration(-1)
@@ -22,7 +22,7 @@ func (n *Node) watchOver() {
 			continue
 		}
 		if wait < 0 {
-			wait = n.turn()
+			wait = n.staggerDelay()
 		}
 		since, excluded := n.excluded[p.ID]
 		if n.overdue(p) < wait && !excluded {
@@ -46,10 +46,10 @@ func (n *Node) barred(id string) bool {
 // Another member watches the monitors if it is taking over from them.
 func (n *Node) watched() []*peer {
 	switch {
-	case n.inCouncil:
+	case n.isMonitor:
 		return n.others
 	case n.takesOver():
-		return n.council
+		return n.monitors
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func (n *Node) watched() []*peer {
 // unresponsive. That is possible only in Store mode.
 func (n *Node) takesOver() bool {
 	alive := func(p *peer) bool { return n.silent(p) < n.p.Suspect+n.p.Lease }
-	return n.view.Mode == Store && !n.inCouncil && !slices.ContainsFunc(n.council, alive)
+	return n.view.Mode == Store && !n.isMonitor && !slices.ContainsFunc(n.monitors, alive)
 }
 
 // removes reports whether any node is about to remove a member. Less urgent view changes
@@ -68,8 +68,8 @@ func (n *Node) takesOver() bool {
 func (n *Node) removes() bool {
 	under := len(n.removals) > 0 || len(n.view.Excluded) > 0 || n.now-n.heardOf < n.p.Renew
 	certain := func(r *removal) bool { return r.due(n.p, n.lease.sealed) != maxTime && n.seconded(r) }
-	patience := n.p.Suspect + n.p.Outlast(n.p.Lease) + n.p.Lease/2
-	return under && (n.now-max(n.made, n.gained) < patience || slices.ContainsFunc(n.removals, certain))
+	limit := n.p.Suspect + n.p.Outlast(n.p.Lease) + n.p.Lease/2
+	return under && (n.now-max(n.made, n.gained) < limit || slices.ContainsFunc(n.removals, certain))
 }
 
 func (n *Node) removing(id string) bool {
@@ -88,7 +88,7 @@ func (n *Node) remove() {
 		return
 	}
 	for _, r := range n.removals {
-		n.consultBefore(r)
+		n.confirmBeforeExcluding(r)
 	}
 	if n.now-n.asked >= n.p.Renew/4 {
 		n.asked = n.now
@@ -104,10 +104,10 @@ func (n *Node) remove() {
 	}
 }
 
-// consultBefore confirms the view with the store before any voter is asked to exclude the
+// confirmBeforeExcluding confirms the view with the store before any voter is asked to exclude the
 // target. If the store is down, the target cannot be removed, and the exclusion could not
 // be undone either, since that also takes a new view.
-func (n *Node) consultBefore(r *removal) {
+func (n *Node) confirmBeforeExcluding(r *removal) {
 	s := &n.record
 	switch {
 	case r.shown:
@@ -121,7 +121,7 @@ func (n *Node) consultBefore(r *removal) {
 // askToExclude sends Exclude requests to the monitors. They act as voters or, if the
 // store votes, as second accusers.
 func (n *Node) askToExclude() {
-	for _, p := range n.council {
+	for _, p := range n.monitors {
 		for _, r := range n.removals {
 			if p.ID != r.target && r.shown {
 				n.do(Send{p.Member, Exclude{n.view.Stamp, r.target}})
@@ -134,7 +134,7 @@ func (n *Node) askToExclude() {
 // askStore writes the targets' exclusions to the store, if the store is a voter.
 func (n *Node) askStore() {
 	excluded := n.view.Excluded
-	if !slices.Contains(n.lease.voters, StoreGrantor) || slices.Contains(excluded, n.config.Self.ID) || !n.mayWrite() {
+	if !slices.Contains(n.lease.voters, StoreVoter) || slices.Contains(excluded, n.config.Self.ID) || !n.mayWrite() {
 		return
 	}
 	for _, r := range n.removals {
@@ -151,18 +151,18 @@ func (n *Node) askStore() {
 // Otherwise it would merely make the target's lease more fragile.
 func (n *Node) excludeMyself(r *removal) {
 	self := n.config.Self.ID
-	a := Excluded{View: n.view.Stamp, Target: r.target, Remaining: n.grantor.Remaining(n.now, r.target)}
-	if n.isGrantor && len(r.times())+1 >= Quorum(len(r.voters)) {
-		n.grantor.Exclude(n.view.Stamp, r.target)
+	a := Excluded{View: n.view.Stamp, Target: r.target, Remaining: n.voter.Remaining(n.now, r.target)}
+	if n.isVoter && len(r.times())+1 >= Quorum(len(r.voters)) {
+		n.voter.Exclude(n.view.Stamp, r.target)
 	}
-	a.Excluded = n.grantor.Excludes(r.target)
+	a.Excluded = n.voter.Excludes(r.target)
 	r.answer(n.p, n.now, self, a)
 }
 
 // seconded reports whether the accusation has enough support: another member agrees, the
 // store has already barred the target, or no other monitor is responsive.
 func (n *Node) seconded(r *removal) bool {
-	return r.seconded || n.barred(r.target) || !slices.ContainsFunc(n.council, func(p *peer) bool {
+	return r.seconded || n.barred(r.target) || !slices.ContainsFunc(n.monitors, func(p *peer) bool {
 		return p.ID != r.target && n.silent(p) < n.p.Suspect
 	})
 }
@@ -172,7 +172,7 @@ func (n *Node) seconded(r *removal) bool {
 // duration.
 func (n *Node) removable() []string {
 	var ready []string
-	first, wait := maxTime, slices.ContainsFunc(n.watched(), n.falters)
+	first, wait := maxTime, slices.ContainsFunc(n.watched(), n.nearlySuspect)
 	for _, r := range n.removals {
 		switch due := r.due(n.p, n.lease.sealed); {
 		case due == maxTime || !n.seconded(r):
@@ -190,8 +190,8 @@ func (n *Node) removable() []string {
 	return ready
 }
 
-// falters reports whether p has missed enough renewals that it may soon be accused.
-func (n *Node) falters(p *peer) bool {
+// nearlySuspect reports whether p has missed enough renewals that it may soon be accused.
+func (n *Node) nearlySuspect(p *peer) bool {
 	return n.silent(p) >= 2*n.p.Renew+n.p.Renew/2 && !n.removing(p.ID)
 }
 
@@ -199,14 +199,14 @@ func (n *Node) falters(p *peer) bool {
 // majority is responsive. Abandoned removals can leave exclusions behind, and only a new
 // view clears them. This is safe because no member is replaced.
 func (n *Node) unlock() {
-	if !n.hopeful() {
-		n.claim.hoping = n.now
+	if !n.canRecover() {
+		n.overrideState.recoverableSince = n.now
 	}
-	if n.leasing || !n.inCouncil && !n.takesOver() {
+	if n.leasing || !n.isMonitor && !n.takesOver() {
 		return
 	}
-	locked := n.now-max(n.served, n.claim.hoping, n.grantable()) >= n.p.Lease+n.turn()
-	if (locked || n.mayMend()) && n.mayWrite() {
+	locked := n.now-max(n.served, n.overrideState.recoverableSince, n.grantable()) >= n.p.Lease+n.staggerDelay()
+	if (locked || n.mayRepairRollback()) && n.mayWrite() {
 		n.change(n.view.Members, nil)
 	}
 }
@@ -221,11 +221,11 @@ func (n *Node) grantable() time.Duration {
 	return never
 }
 
-// mayMend reports whether a new view, with an epoch above the lost ones, is all that is
+// mayRepairRollback reports whether a new view, with an epoch above the lost ones, is all that is
 // needed to trust the store again.
-func (n *Node) mayMend() bool {
-	return n.record.torn && n.record.lostTo == n.view.Stamp && n.lease.Sealed() && n.hearsMajority() &&
-		n.settled(n.now-n.turn())
+func (n *Node) mayRepairRollback() bool {
+	return n.record.rolledBack && n.record.rolledBackTo == n.view.Stamp && n.lease.Sealed() && n.hearsMajority() &&
+		n.settled(n.now-n.staggerDelay())
 }
 
 // change writes the next view, with the reasons for any removals, provided that the view
@@ -251,12 +251,12 @@ func (n *Node) whyAccused(targets []string) map[string]string {
 // viable reports whether a majority of v's voters is responsive, so that leases can be
 // granted in v.
 func (n *Node) viable(v *View) bool {
-	grantors, heard := v.Grantors(), 0
-	for _, id := range grantors {
+	voters, heard := v.Voters(), 0
+	for _, id := range voters {
 		p, j := n.peers[id], n.joiners[id]
-		if id == StoreGrantor || id == n.config.Self.ID || p != nil && n.silent(p) < n.p.Suspect || j != nil && n.reaches(j) {
+		if id == StoreVoter || id == n.config.Self.ID || p != nil && n.silent(p) < n.p.Suspect || j != nil && n.reaches(j) {
 			heard++
 		}
 	}
-	return len(v.Members) == 0 || heard >= Quorum(len(grantors))
+	return len(v.Members) == 0 || heard >= Quorum(len(voters))
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// life tracks a cluster's recovery after the faults end.
-type life struct {
+// liveness tracks a cluster's recovery after the faults end.
+type liveness struct {
 	agreed  time.Duration // time until all members shared a view
 	served  time.Duration // time until all identities were served
 	over    bool
@@ -24,13 +24,13 @@ const recovery = 3 * time.Second
 // allows for an override if a majority was lost or the store may have rolled back.
 func (w *world) bound() time.Duration {
 	b := recovery
-	if w.plan.grantors == sealedview.Store {
+	if w.plan.voters == sealedview.Store {
 		b += w.plan.params.Outlast(w.plan.params.Settle) // a removed member must wait for the store to settle again
 	}
-	if w.life.queued {
+	if w.liveness.queued {
 		b += w.plan.params.Suspect + w.plan.params.Outlast(w.plan.params.Lease)
 	}
-	if w.life.lost || w.plan.profile == Majority || w.plan.profile == Backup {
+	if w.liveness.lost || w.plan.profile == Majority || w.plan.profile == Backup {
 		b += 2 * (w.plan.params.Stale() + 10*w.plan.params.Lease)
 	}
 	return b
@@ -51,13 +51,13 @@ func (w *world) heal() {
 			w.push(event{at: w.now, kind: resume, proc: p.id})
 		}
 	}
-	w.life.queued = w.lineUp()
-	w.push(event{at: w.now, kind: judge})
+	w.liveness.queued = w.removalsQueued()
+	w.push(event{at: w.now, kind: checkLiveness})
 }
 
-// lineUp reports whether the store excludes one member while another is dead. The dead
+// removalsQueued reports whether the store excludes one member while another is dead. The dead
 // member may then not get two accusers until after the next view change.
-func (w *world) lineUp() bool {
+func (w *world) removalsQueued() bool {
 	v := w.store.view
 	return v != nil && len(v.Excluded) > 0 && slices.ContainsFunc(v.Members, func(m sealedview.Member) bool {
 		return w.byID[m.ID].dead && !slices.Contains(v.Excluded, m.ID)
@@ -79,32 +79,32 @@ func (w *world) lostMajority() bool {
 		alive = alive || !p.dead
 		sealed = sealed || !p.dead && u != nil && u.Stamp == v.Stamp && p.node.Until() > never
 	}
-	if v.Mode == sealedview.Store && !w.most(v.Council(), nil) {
+	if v.Mode == sealedview.Store && !w.most(v.Monitors(), nil) {
 		return true
 	}
-	return !alive || !w.most(v.Grantors(), nil) || !sealed && !w.most(v.Previous, nil)
+	return !alive || !w.most(v.Voters(), nil) || !sealed && !w.most(v.Previous, nil)
 }
 
-// judge periodically checks the progress of recovery.
-func (w *world) judge() {
-	since := w.now - w.plan.trouble
-	w.life.lost = w.life.lost || w.lostMajority()
-	if w.life.agreed < 0 && w.agree() {
-		w.life.agreed = since
+// checkLiveness periodically checks the progress of recovery.
+func (w *world) checkLiveness() {
+	since := w.now - w.plan.faultPhase
+	w.liveness.lost = w.liveness.lost || w.lostMajority()
+	if w.liveness.agreed < 0 && w.agree() {
+		w.liveness.agreed = since
 	}
-	missing := w.referee.unserved(w)
-	if w.life.served < 0 && len(missing) == 0 {
-		w.life.served = since
+	missing := w.checker.unserved(w)
+	if w.liveness.served < 0 && len(missing) == 0 {
+		w.liveness.served = since
 	}
 	switch bound := w.bound(); {
-	case since >= bound && w.life.agreed < 0:
+	case since >= bound && w.liveness.agreed < 0:
 		w.fail("members have not converged %v after the faults ended", since)
-	case since >= bound && w.life.served < 0:
+	case since >= bound && w.liveness.served < 0:
 		w.fail("%v after the faults ended, identities %v are not served", since, missing)
 	case since < bound:
-		w.push(event{at: w.now + 10*time.Millisecond, kind: judge})
+		w.push(event{at: w.now + 10*time.Millisecond, kind: checkLiveness})
 	default:
-		w.life.over = true
+		w.liveness.over = true
 	}
 }
 
@@ -128,16 +128,16 @@ func (w *world) agree() bool {
 	return true
 }
 
-// serene reports whether the profile is free of faults.
-func (w *world) serene() bool { return w.plan.profile == Calm || w.plan.profile == Rolling }
+// faultFree reports whether the profile is free of faults.
+func (w *world) faultFree() bool { return w.plan.profile == Calm || w.plan.profile == Rolling }
 
-// goesWithout records whether p has a lease after a step. Without faults, a member must
+// trackLease records whether p has a lease after a step. Without faults, a member must
 // regain its lease in a new view within one or two renewals, or three if views change
 // back to back.
-func (w *world) goesWithout(p *process, leased bool) {
+func (w *world) trackLease(p *process, leased bool) {
 	switch {
 	case leased:
-		if w.serene() && p.without > 0 && w.now-p.without > w.plan.params.Lease*7/10 {
+		if w.faultFree() && p.without > 0 && w.now-p.without > w.plan.params.Lease*7/10 {
 			w.fail("%s had no lease for %v in a run without faults", p.self.ID, w.now-p.without)
 		}
 		p.without = 0
@@ -147,16 +147,16 @@ func (w *world) goesWithout(p *process, leased bool) {
 	p.leased = leased
 }
 
-// awaited checks that no identity has been unavailable for long. Without faults, a
+// checkAvailability checks that no identity has been unavailable for long. Without faults, a
 // handoff takes about half a second.
-func (w *world) awaited() {
-	if !w.serene() {
+func (w *world) checkAvailability() {
+	if !w.faultFree() {
 		return
 	}
-	serving := w.referee.serving(w)
-	for k, since := range w.life.reached {
+	serving := w.checker.serving(w)
+	for k, since := range w.liveness.reached {
 		if serving&(1<<k) != 0 {
-			w.life.reached[k] = w.now
+			w.liveness.reached[k] = w.now
 		} else if since > 0 && w.now-since > w.plan.params.Lease*3/2 {
 			w.fail("identity %d was unavailable for %v in a run without faults", k, w.now-since)
 		}

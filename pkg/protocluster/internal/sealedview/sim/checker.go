@@ -8,9 +8,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
-// referee checks the guarantees using real time and global state. It stops the run at the
+// checker checks the guarantees using real time and global state. It stops the run at the
 // first violation.
-type referee struct {
+type checker struct {
 	tokens   []token // each identity's last fencing token
 	served   []time.Duration
 	epochs   map[int32]uint64                   // each process's installed epoch
@@ -26,7 +26,7 @@ type referee struct {
 type token struct{ epoch, counter uint64 }
 
 // pair identifies a voter and a member by process number.
-type pair struct{ grantor, member int32 }
+type pair struct{ voter, member int32 }
 
 // promise is a voter's latest grant to a member.
 type promise struct {
@@ -36,8 +36,8 @@ type promise struct {
 
 const never = time.Duration(-1 << 61)
 
-func newReferee(identities int) referee {
-	r := referee{
+func newChecker(identities int) checker {
+	r := checker{
 		tokens: make([]token, identities), served: make([]time.Duration, identities),
 		epochs: make(map[int32]uint64), made: make(map[sealedview.Stamp]time.Duration),
 		views: make(map[sealedview.Stamp]*sealedview.View), excluded: make(map[string]time.Duration),
@@ -50,14 +50,14 @@ func newReferee(identities int) referee {
 }
 
 func (w *world) fail(format string, args ...any) {
-	if w.referee.fault == "" {
-		w.referee.fault = fmt.Sprintf(format, args...)
+	if w.checker.fault == "" {
+		w.checker.fault = fmt.Sprintf(format, args...)
 	}
 }
 
 // installed checks that a member's epochs increase, that it remembers its grants, and
 // that the view came from the store.
-func (r *referee) installed(w *world, p *process, v *sealedview.View) {
+func (r *checker) installed(w *world, p *process, v *sealedview.View) {
 	if v.Epoch <= r.epochs[p.id] {
 		w.fail("%s installed epoch %d after %d", p.self.ID, v.Epoch, r.epochs[p.id])
 	}
@@ -74,13 +74,13 @@ func (r *referee) installed(w *world, p *process, v *sealedview.View) {
 
 // stepped checks that a node that has regained its lease does not duplicate an activation
 // elsewhere.
-func (r *referee) stepped(w *world, p *process, local time.Duration) {
+func (r *checker) stepped(w *world, p *process, local time.Duration) {
 	until := p.node.Until()
 	had, has := local < p.until, local < until
 	if had != has {
 		w.note(note{what: noteLease, proc: p.id, flag: has})
 	}
-	w.goesWithout(p, has)
+	w.trackLease(p, has)
 	p.until = until
 	if had || !has || p.host.held == 0 {
 		return
@@ -94,7 +94,7 @@ func (r *referee) stepped(w *world, p *process, local time.Duration) {
 
 // activated checks P1. Any other process that holds the identity and has a lease could
 // dispatch to it, even if that process is paused.
-func (r *referee) activated(w *world, p *process, k int) {
+func (r *checker) activated(w *world, p *process, k int) {
 	for _, q := range w.running {
 		if q != nil && q != p && q.host.held&(1<<k) != 0 && q.serves(w.now) {
 			w.fail("identity %d has two activations: on %s in %s and on %s in %s", k,
@@ -104,7 +104,7 @@ func (r *referee) activated(w *world, p *process, k int) {
 }
 
 // dispatched checks P3: each identity's fencing tokens strictly increase.
-func (r *referee) dispatched(w *world, p *process, k int, t token) {
+func (r *checker) dispatched(w *world, p *process, k int, t token) {
 	last := r.tokens[k]
 	if w.store.back && (w.plan.wrongWallClocks || w.plan.stoppedWallClock) {
 		last = token{} // after a rollback, only accurate wall clocks keep epochs increasing
@@ -116,7 +116,7 @@ func (r *referee) dispatched(w *world, p *process, k int, t token) {
 }
 
 // promised records p's grant to member and checks that it has not been shortened.
-func (r *referee) promised(w *world, p, member *process) {
+func (r *checker) promised(w *world, p, member *process) {
 	key := pair{p.id, member.id}
 	until, _ := p.node.Promise(member.self.ID)
 	last := r.promises[key]
@@ -129,7 +129,7 @@ func (r *referee) promised(w *world, p, member *process) {
 }
 
 // writes checks a write that the store is about to apply.
-func (r *referee) writes(w *world, o *operation) {
+func (r *checker) writes(w *world, o *operation) {
 	now, v := w.store.view, o.write
 	if now != nil && v.Stamp == now.Stamp {
 		r.amends(w, v)
@@ -147,7 +147,7 @@ func (r *referee) writes(w *world, o *operation) {
 }
 
 // amends records new exclusions and overrides within the same view.
-func (r *referee) amends(w *world, v *sealedview.View) {
+func (r *checker) amends(w *world, v *sealedview.View) {
 	for _, id := range v.Excluded {
 		if _, ok := r.excluded[id]; !ok {
 			r.excluded[id] = w.now
@@ -163,7 +163,7 @@ func (r *referee) amends(w *world, v *sealedview.View) {
 
 // changes checks rules R1 to R4 for each member that a new view removes, using the
 // voters' actual state.
-func (r *referee) changes(w *world, now, v *sealedview.View) {
+func (r *checker) changes(w *world, now, v *sealedview.View) {
 	if v.Before != now.Stamp {
 		w.fail("R4: %s replaces %s", viewText(v), viewText(now))
 	}
@@ -171,7 +171,7 @@ func (r *referee) changes(w *world, now, v *sealedview.View) {
 		m := &now.Members[i]
 		p := w.byID[m.ID]
 		switch {
-		case v.Has(m.ID) || buried(v, m.ID):
+		case v.Has(m.ID) || removedAsExited(v, m.ID):
 		case v.Forced:
 			if r.override == never || w.now-r.override < w.plan.params.Store {
 				w.fail("an override removed %s after only %v", m.ID, w.now-r.override)
@@ -189,10 +189,10 @@ func (r *referee) changes(w *world, now, v *sealedview.View) {
 	}
 }
 
-func (r *referee) removes(w *world, v *sealedview.View, target *process) {
+func (r *checker) removes(w *world, v *sealedview.View, target *process) {
 	voted := 0
-	for _, id := range v.Grantors() {
-		if id == sealedview.StoreGrantor {
+	for _, id := range v.Voters() {
+		if id == sealedview.StoreVoter {
 			if since, ok := r.excluded[target.self.ID]; ok && w.now-since >= w.plan.params.Lease {
 				voted++
 			}
@@ -206,7 +206,7 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 			voted++
 		}
 	}
-	if voted < sealedview.Quorum(len(v.Grantors())) {
+	if voted < sealedview.Quorum(len(v.Voters())) {
 		w.fail("R1: %s was removed from %s by only %d voters", target.self.ID, viewText(v), voted)
 	}
 	since := w.now - r.made[v.Stamp]
@@ -215,7 +215,7 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 	}
 	moved := 0
 	for _, id := range v.Previous {
-		if id == sealedview.StoreGrantor || r.epochs[w.byID[id].id] >= v.Epoch || w.byID[id].node.Evicted() || w.byID[id].dead {
+		if id == sealedview.StoreVoter || r.epochs[w.byID[id].id] >= v.Epoch || w.byID[id].node.Evicted() || w.byID[id].dead {
 			moved++
 		}
 	}
@@ -226,7 +226,7 @@ func (r *referee) removes(w *world, v *sealedview.View, target *process) {
 }
 
 // serving returns the identities that some process can serve now.
-func (r *referee) serving(w *world) identities {
+func (r *checker) serving(w *world) identities {
 	var all identities
 	for _, p := range w.running {
 		if p != nil && p.serves(w.now) {
@@ -237,7 +237,7 @@ func (r *referee) serving(w *world) identities {
 }
 
 // unserved returns the identities that no process serves.
-func (r *referee) unserved(w *world) []int {
+func (r *checker) unserved(w *world) []int {
 	serving := r.serving(w)
 	var missing []int
 	for k := range r.tokens {

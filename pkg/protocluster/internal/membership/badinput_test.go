@@ -106,7 +106,7 @@ func push(record string) *seatpb.Frame {
 }
 
 // Invalid input closes the sender's stream and does not affect the node.
-func TestHostile(t *testing.T) {
+func TestBadInput(t *testing.T) {
 	long := strings.Repeat("x", 600)
 	asB := hello(func(h *seatpb.Hello) { h.Member, h.Address = "b1", "b:4000" })
 	rows := []struct {
@@ -146,7 +146,7 @@ func TestHostile(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a, b := w.start("a"), w.start("b")
-				w.together(5*time.Second, a, b)
+				w.converge(5*time.Second, a, b)
 				i := w.intrude("a:4000")
 				defer func() { _ = i.conn.Close() }()
 				if row.frames != nil && row.frames[0] == asB { // otherwise b's real stream would replace this one
@@ -168,7 +168,7 @@ func TestHostile(t *testing.T) {
 }
 
 // Undecodable bytes close only the stream that carried them.
-func TestHostile_RawBytes(t *testing.T) {
+func TestBadInput_RawBytes(t *testing.T) {
 	flood := protowire.AppendBytes(protowire.AppendTag(nil, 2, protowire.BytesType), nil)
 	rows := map[string][]byte{
 		"truncated":    {0x12, 0x7f},
@@ -181,7 +181,7 @@ func TestHostile_RawBytes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				a := w.start("a")
-				w.together(5*time.Second, a)
+				w.converge(5*time.Second, a)
 				i := w.intrude("a:4000")
 				defer func() { _ = i.conn.Close() }()
 				st, err := i.conn.NewStream(w.Context(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true},
@@ -206,7 +206,7 @@ func TestHostile_RawBytes(t *testing.T) {
 }
 
 // A caller is rejected if Config.Verify fails.
-func TestHostile_Unverified(t *testing.T) {
+func TestBadInput_Unverified(t *testing.T) {
 	inWorld(t, func(w *world) {
 		asked := ""
 		a := w.start("a", func(c *membership.Config) {
@@ -215,7 +215,7 @@ func TestHostile_Unverified(t *testing.T) {
 				return errors.New("certificate is for another host")
 			}
 		})
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		err := i.say(hello(nil))
@@ -226,10 +226,10 @@ func TestHostile_Unverified(t *testing.T) {
 }
 
 // An address is never dialed just because a caller claims it.
-func TestHostile_NobodyIsDialledOnHisOwnWord(t *testing.T) {
+func TestBadInput_ClaimedAddressIsNotDialed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		st := i.open()
@@ -257,10 +257,10 @@ func TestHostile_NobodyIsDialledOnHisOwnWord(t *testing.T) {
 }
 
 // A new stream from a node replaces its previous one.
-func TestHostile_Superseded(t *testing.T) {
+func TestBadInput_Superseded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.start("a")
-		w.together(5*time.Second, a)
+		w.converge(5*time.Second, a)
 		i := w.intrude("a:4000")
 		defer func() { _ = i.conn.Close() }()
 		first := i.open()
@@ -287,7 +287,7 @@ func TestHostile_Superseded(t *testing.T) {
 }
 
 // The service rejects streams before and after Run.
-func TestHostile_NoMembership(t *testing.T) {
+func TestBadInput_NoMembership(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.prepare("a")
 		i := w.intrude("a:4000")
@@ -296,7 +296,7 @@ func TestHostile_NoMembership(t *testing.T) {
 			t.Errorf("stream ended with unexpected error %v", err)
 		}
 		w.nodes[0].run()
-		w.together(5*time.Second, w.nodes[0])
+		w.converge(5*time.Second, w.nodes[0])
 		st := i.open()
 		if err := st.Send(hello(nil)); err != nil {
 			t.Fatal(err)

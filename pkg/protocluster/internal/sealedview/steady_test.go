@@ -28,7 +28,7 @@ func (s *stage) asks() string {
 	return strings.Join(asks, " ")
 }
 
-func TestCalm_AsksNoMoreThanItTakes(t *testing.T) {
+func TestSteady_AsksOnlyAQuorum(t *testing.T) {
 	for members, want := range map[string]string{
 		"a b":       "a>b b>a",
 		"a b c":     "a>b b>c c>a",
@@ -48,7 +48,7 @@ func TestCalm_AsksNoMoreThanItTakes(t *testing.T) {
 
 // A non-monitor asks three of the five voters per round, and each voter at least every
 // third round.
-func TestCalm_OutsideOfTheCouncil(t *testing.T) {
+func TestSteady_NonMonitorRotatesVoters(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c", "d", "e", "f")
 	s.advance(s.params.Lease)
@@ -74,7 +74,7 @@ func TestCalm_OutsideOfTheCouncil(t *testing.T) {
 
 // A member that misses a grant asks every voter, and a member that stops receiving
 // renewals sends its own.
-func TestCalm_EndsWithAnAnswer(t *testing.T) {
+func TestSteady_MissedGrantAsksAllVoters(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	s.advance(s.params.Lease)
@@ -96,7 +96,7 @@ func TestCalm_EndsWithAnAnswer(t *testing.T) {
 }
 
 // Older members do not treat a grant as a heartbeat, so they still receive every renewal.
-func TestCalm_OldMembersAreAsked(t *testing.T) {
+func TestSteady_OlderMembersGetEveryRenewal(t *testing.T) {
 	s := newStage(t)
 	s.altered = func(m sealedview.Message) sealedview.Message {
 		if r, ok := m.(sealedview.Renew); ok {
@@ -118,7 +118,7 @@ func TestCalm_OldMembersAreAsked(t *testing.T) {
 
 // If only one member can reach the store, it confirms the view for all, even if no member
 // needs its grant.
-func TestCalm_WhoAloneReachesTheStoreIsAsked(t *testing.T) {
+func TestSteady_AsksOnlyMemberWithStoreAccess(t *testing.T) {
 	for _, members := range []string{"a b c", "a b c d", "a b c d e"} {
 		for one := range strings.FieldsSeq(members) {
 			// so that the confirmation does not expire exactly at a renewal

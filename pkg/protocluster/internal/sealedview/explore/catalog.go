@@ -8,11 +8,11 @@ type entry struct {
 	short  bool // included in -short
 }
 
-// catalogue returns the configurations that -all explores. They allow unlimited view
+// catalog returns the configurations that -all explores. They allow unlimited view
 // changes where the state space is small enough, a few arbitrary changes, or a specific
 // sequence of changes that exercises a rule. Rankings that differ only in symmetric nodes
 // are listed once.
-func catalogue() []entry {
+func catalog() []entry {
 	var list []entry
 	short := func(c model.Config) { list = append(list, entry{c, true}) }
 	long := func(c model.Config) { list = append(list, entry{c, false}) }

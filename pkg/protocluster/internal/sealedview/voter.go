@@ -2,10 +2,10 @@ package sealedview
 
 import "time"
 
-// Grantor is a voter. By granting a lease, it promises not to help remove the member for
+// Voter is a voter. By granting a lease, it promises not to help remove the member for
 // Params.Lease. Its state is not durable, so a restarted process must be a different
 // voter. The zero value has no view installed.
-type Grantor struct {
+type Voter struct {
 	view     Stamp
 	excluded map[string]bool          // members that get no more grants in this view
 	until    map[string]time.Duration // grant expiry by member, across views; never decreases
@@ -13,7 +13,7 @@ type Grantor struct {
 
 // Install moves the voter to a newer view. Exclusions are cleared, but outstanding grants
 // remain.
-func (g *Grantor) Install(p *Params, view Stamp) {
+func (g *Voter) Install(p *Params, view Stamp) {
 	if view.Epoch <= g.view.Epoch {
 		return
 	}
@@ -25,7 +25,7 @@ func (g *Grantor) Install(p *Params, view Stamp) {
 
 // Grant grants member a lease and reports whether it did. It fails if view is not the
 // installed view or member is excluded.
-func (g *Grantor) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
+func (g *Voter) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
 	switch {
 	case g.view.Epoch == 0,
 		view != g.view && p.keeps(sameView),
@@ -41,7 +41,7 @@ func (g *Grantor) Grant(p *Params, now time.Duration, view Stamp, member string)
 
 // Exclude stops grants to member, if view is the installed view. Only a new view can undo
 // an exclusion, because the requester may rely on it at any later time.
-func (g *Grantor) Exclude(view Stamp, member string) {
+func (g *Voter) Exclude(view Stamp, member string) {
 	if view != g.view {
 		return
 	}
@@ -52,15 +52,15 @@ func (g *Grantor) Exclude(view Stamp, member string) {
 }
 
 // Excludes reports whether member is excluded in the installed view.
-func (g *Grantor) Excludes(member string) bool { return g.excluded[member] }
+func (g *Voter) Excludes(member string) bool { return g.excluded[member] }
 
 // Remaining returns the time until the grants to member expire.
-func (g *Grantor) Remaining(now time.Duration, member string) time.Duration {
+func (g *Voter) Remaining(now time.Duration, member string) time.Duration {
 	return max(0, g.until[member]-now)
 }
 
 // Forget drops expired grants.
-func (g *Grantor) Forget(now time.Duration) {
+func (g *Voter) Forget(now time.Duration) {
 	for member, until := range g.until {
 		if until <= now {
 			delete(g.until, member)

@@ -2,9 +2,9 @@ package sealedview
 
 import "testing"
 
-func TestGrantor_GrantsInItsViewOnly(t *testing.T) {
+func TestVoter_GrantsOnlyInInstalledView(t *testing.T) {
 	p := Defaults()
-	var g Grantor
+	var g Voter
 	one, two := Stamp{1, "a"}, Stamp{2, "b"}
 	if g.Grant(&p, 0, one, "m") {
 		t.Errorf("Grant succeeded with no view installed")
@@ -21,9 +21,9 @@ func TestGrantor_GrantsInItsViewOnly(t *testing.T) {
 	}
 }
 
-func TestGrantor_KeepsPromisesOverViews(t *testing.T) {
+func TestVoter_HonorsGrantsAcrossViews(t *testing.T) {
 	p := Defaults()
-	var g Grantor
+	var g Voter
 	g.Install(&p, Stamp{1, "a"})
 	g.Grant(&p, 0, Stamp{1, "a"}, "m")
 	g.Grant(&p, second/2, Stamp{1, "a"}, "m")
@@ -40,9 +40,9 @@ func TestGrantor_KeepsPromisesOverViews(t *testing.T) {
 	}
 }
 
-func TestGrantor_ExcludesUntilTheNextView(t *testing.T) {
+func TestVoter_ExcludesUntilNextView(t *testing.T) {
 	p := Defaults()
-	var g Grantor
+	var g Voter
 	g.Install(&p, Stamp{1, "a"})
 	g.Exclude(Stamp{2, "b"}, "m")
 	if g.Excludes("m") || !g.Grant(&p, 0, Stamp{1, "a"}, "m") {

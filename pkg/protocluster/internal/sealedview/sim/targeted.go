@@ -96,7 +96,7 @@ func endAll(ends []func()) func() {
 
 // later schedules a function to run after d, or when the faults end if that is sooner.
 func (w *world) later(d time.Duration, what func()) {
-	w.push(event{at: min(w.now+d, w.plan.trouble), kind: repair, payload: what})
+	w.push(event{at: min(w.now+d, w.plan.faultPhase), kind: repair, payload: what})
 }
 
 // wave starts many machines at once.
