@@ -167,7 +167,9 @@ func (a *activation) load(ctx actor.Context) error {
 	switch {
 	case err != nil:
 	case a.journal != nil:
-		err = a.restoreJournal(ctx, stored)
+		if err = a.restoreJournal(ctx, stored); err == nil {
+			a.alignReplica()
+		}
 	default:
 		err = a.restore(stored.State)
 	}

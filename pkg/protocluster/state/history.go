@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 )
 
@@ -15,29 +16,33 @@ type history struct {
 	taken       uint64 // version of the most recent snapshot, or attempt at one
 	snapshotDue bool   // the stored snapshot is out of date
 	gaps        bool   // some version since the stored snapshot has no event
-	count       uint64 // number of stored events, correct modulo countModulus
+	count       uint64 // number of stored events
 	counted     bool   // count is known
 }
 
 // A version without an event is not necessarily a lost event, because a change that only
 // sets a reminder also takes a version. To tell the two apart, a journal stamps
 // Change.Writer. The stamp asserts that every version since the snapshot has an event, and
-// records how many events there are in total:
+// records how many versions have none in total:
 //
 //	bits 36-62: hash of the version
-//	bits 28-35: event count modulo countModulus, or unknownCount
-//	bits  0-27: random
+//	bits 24-35: number of versions without an event, or unknownGaps
+//	bits  0-23: random
 //
 // Writer is the right place because every save overwrites it. A member running an earlier
 // release removes the stamp when it saves, and so does an administrator who increments the
 // version. Neither can leave a false assertion behind.
-const (
-	countModulus = 251
-	unknownCount = 255
-)
+const unknownGaps = 1<<12 - 1
+
+// unknownCount is an event count that no journal has.
+const unknownCount = math.MaxUint64
 
 func stamp(version, count uint64) uint64 {
-	return versionHash(version)<<36 | count<<28 | rand.Uint64N(1<<28)
+	gaps := uint64(unknownGaps)
+	if count != unknownCount {
+		gaps = min(version-count, unknownGaps)
+	}
+	return versionHash(version)<<36 | gaps<<24 | rand.Uint64N(1<<24)
 }
 
 // versionHash returns a nonzero 27-bit hash, so that small numbers are never stamps.
@@ -47,7 +52,7 @@ func (h *history) stamp(version uint64) uint64 {
 	if !h.counted {
 		return stamp(version, unknownCount)
 	}
-	return stamp(version, h.count%countModulus)
+	return stamp(version, h.count)
 }
 
 // readStamp reports whether r is stamped, and returns its event count or unknownCount.
@@ -55,7 +60,10 @@ func readStamp(r Record) (count uint64, stamped bool) {
 	if r.Writer>>36 != versionHash(r.Version) {
 		return unknownCount, false
 	}
-	return r.Writer >> 28 & 0xff, true
+	if gaps := r.Writer >> 24 & unknownGaps; gaps != unknownGaps {
+		return r.Version - gaps, true
+	}
+	return unknownCount, true
 }
 
 // restoreJournal derives the state from the snapshot in r and the events that follow it. If
@@ -91,6 +99,21 @@ func (a *activation) restoreJournal(ctx context.Context, r Record) error {
 	return nil
 }
 
+// alignReplica lets an actor start even if Apply is not deterministic, by replacing the replica
+// with a copy of the replayed state.
+func (a *activation) alignReplica() {
+	err := a.checkReplica()
+	if err == nil {
+		return
+	}
+	a.warnOnce("state: Journal.Apply is not deterministic, so raising events may fail", "error", err)
+	if snapshot, err := a.codec.value(a.value); err == nil {
+		if replica, err := a.codec.read(snapshot); err == nil {
+			a.history.replica = replica
+		}
+	}
+}
+
 // isCurrent reports whether this program would write snapshot exactly as it is stored. It
 // returns an error if the snapshot cannot be decoded.
 func (a *activation) isCurrent(snapshot Value) (bool, error) {
@@ -112,7 +135,7 @@ func (a *activation) rebuild(ctx context.Context, version, count uint64) error {
 	if err != nil {
 		return err
 	}
-	if n != version && n%countModulus != count {
+	if n != version && n != count {
 		return fmt.Errorf("%w: gap in the journal: found %d events for %d versions", errUnreadable, n, version)
 	}
 	a.value, a.history = value, history{replica: replica, snapshotDue: true, count: n, counted: true}

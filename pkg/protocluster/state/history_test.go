@@ -2,6 +2,8 @@ package state_test
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -170,4 +172,38 @@ func TestKeepJournal_SkipsUnstorableSnapshot(t *testing.T) {
 	j := state.Journal[latest, Booked]{Every: 1, Apply: func(l *latest, b *Booked) { l.Event = *b }}
 	runScript(t, func(s script) { s.do(book(5)) }, scripted(nil, state.KeepJournal(store, j)))
 	rebuilds(t, store, j, latest{Booked{5}})
+}
+
+// A prunedStore hides the events up to a version.
+type prunedStore struct {
+	*memory.Store
+
+	upTo uint64
+}
+
+func (s prunedStore) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
+	return s.Store.Journal(ctx, id, max(after, s.upTo), limit)
+}
+
+func TestKeepJournal_NeverRebuildsFromPrunedEvents(t *testing.T) {
+	store := memory.New()
+	runScript(t, func(s script) {
+		for range 300 {
+			s.do(book(1))
+		}
+	}, ledger(store))
+	lift := func(_ int, data []byte, a *Account) error { return json.Unmarshal(data, a) }
+	j := state.Journal[Account, Booked]{State: state.Type[Account]{Version: 2, Lift: lift}, Apply: func(a *Account, b *Booked) { a.Cents += b.Cents }}
+	for _, pruned := range []uint64{250, 251} {
+		t.Run(fmt.Sprint(pruned), func(t *testing.T) { rebuilds(t, prunedStore{store, pruned}, j, Account{Cents: 300}) })
+	}
+}
+
+func TestKeepJournal_OpensEarlierJournalWhoseApplyReadsAClock(t *testing.T) {
+	type touched struct{ Cents, At int64 }
+	store := memory.New()
+	runScript(t, func(s script) { s.do(book(1)) }, ledger(store))
+	var clock int64 // stands for time.Now, which is frozen in a bubble
+	j := state.Journal[touched, Booked]{Apply: func(a *touched, b *Booked) { clock++; a.Cents += b.Cents; a.At = clock }}
+	runScript(t, func(s script) { s.do(func(actor.Context) {}) }, scripted(nil, state.KeepJournal(store, j)))
 }
