@@ -172,6 +172,9 @@ func WithValue(key, val any) PropsOption {
 	}
 }
 
+// Value returns the value that [WithValue] associated with key, or nil.
+func (p *Props) Value(key any) any { return p.value.get(key) }
+
 // WithLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
 // [Restarting], [Stopping] and [Stopped]. f runs outside all middleware, and calls next
 // to pass the message on.

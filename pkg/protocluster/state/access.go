@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // Of returns the state of the current virtual actor. The context must be a handler's
@@ -40,7 +41,8 @@ func Save(ctx context.Context) error {
 	if a == nil || a.value == nil {
 		return errors.New("state: actor has no persistent state; add the option state.Keep to its kind")
 	}
-	return a.save(ctx)
+	a.touched = true
+	return a.save(ctx, a.request)
 }
 
 // logMisuse logs a problem with the configuration of the current actor's kind.
@@ -53,7 +55,7 @@ func logMisuse(ctx context.Context, problem string) {
 
 // of returns the activation that ctx belongs to, or nil if it has no persistent state.
 func of(ctx context.Context) *activation {
-	k, _ := ctx.Value(keeperKey{}).(*keeper)
+	k, _ := ctx.Value(grains.StateKey{}).(*keeper)
 	if k == nil {
 		return nil
 	}

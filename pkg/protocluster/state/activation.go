@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // An activation holds the state of one actor instance, from its start until it stops or
@@ -33,17 +34,32 @@ type activation struct {
 	erase     bool
 	events    []Value
 	reminders []Appointment
+	posts     []Message
+	consumed  []string // IDs of outbox messages
+	touched   bool     // value may have changed
+
+	batch
+	readOnly bool // the current step does not change value
+	internal bool // the continuation being registered is not the application's
+
+	inbox  []*posted // outbox messages that are queued in the mailbox
+	nudged bool      // a read of the inbox is scheduled
+	keys   keyIndex
 
 	failure error    // if set, nothing more is saved
+	culprit *request // the request that caused failure, if it is known
 	request *request // current request; allocated on demand
 
 	completed map[string]completion // most recently completed reminder of each name
 	pruned    time.Time             // when old entries were last removed from completed
 
-	mu         sync.Mutex
-	holding    bool // a handler is running, or its changes are being saved
-	held       []heldReply
-	deliveries []*delivery // reminders in progress
+	mu          sync.Mutex
+	holding     bool // a handler is running, or its changes are being saved
+	held        []heldReply
+	deliveries  []*delivery      // reminders in progress
+	calls       map[string]*call // requests with an idempotency key that are in progress
+	answers     []*call          // those that have a reply
+	callsPruned time.Time        // when expired calls were last removed
 }
 
 // A request tracks a message across its steps: the handler and its continuations.
@@ -52,6 +68,8 @@ type request struct {
 	answered bool      // the caller has received a reply
 	pending  int       // continuations that have yet to run
 	delivery *delivery // set if the message is a reminder
+	posted   *posted   // set if the message is from the outbox
+	call     *call     // set if the message has an idempotency key
 }
 
 func (a *activation) currentRequest() *request {
@@ -75,12 +93,26 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 	case *actor.Restarting, *actor.Stopped:
 		if a.value != nil {
 			defer a.leave(a)
+			if len(a.steps) > 0 {
+				a.abandon(ctx, errBatchLost)
+			}
+			a.abandonCalls(ctx)
 			next(ctx)
 		}
 	case *statepb.Reminder:
 		a.remind(ctx, m, next)
+	case *statepb.Look:
+		a.checkInbox(ctx)
+	case *posted:
+		a.consume(ctx, m, next)
+	case lateReply:
+		a.handle(ctx, func(actor.Context) { a.readOnly = true })
 	default:
-		a.handle(ctx, next)
+		if a.retention > 0 && ctx.Header(grains.Key) != "" && ctx.Sender() != nil && !a.readOnlyMethods[ctx.Method()] {
+			a.deduplicate(ctx, next)
+		} else {
+			a.handle(ctx, next)
+		}
 	}
 }
 
@@ -91,12 +123,16 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		ctx.Stop(ctx.Self())
 		return
 	}
+	if a.batches {
+		a.home = new(ctx)
+	}
 	next(ctx)
+	a.touched = true
 	if !a.savesNow() || ctx.Err() != nil { // the handler may have refused to start
 		return
 	}
 	deferred := a.deferDueReminders(ctx)
-	if err := a.save(ctx); err != nil {
+	if err := a.save(ctx, nil); err != nil {
 		if !errors.Is(err, ErrStale) { // otherwise the next activation serves the callers
 			ctx.Respond(err)
 		}
@@ -106,47 +142,8 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 }
 
 // savesNow reports whether the current step must end with a call to save.
-func (a *activation) savesNow() bool { return !a.manual || a.erase || a.failure != nil }
-
-// handle runs one step: it calls next, saves the changes and releases the replies.
-func (a *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
-	saved := false
-	if gate, ok := ctx.Actor().(outputGate); ok {
-		gate.HoldOutput()
-		defer func() { gate.ReleaseOutput(saved) }()
-	}
-	a.hold()
-	defer func() {
-		if !saved {
-			a.abandon()
-		}
-	}()
-	next(ctx)
-	if a.savesNow() {
-		if err := a.save(ctx); err != nil {
-			a.fail(ctx, err)
-			return
-		}
-	}
-	saved = true
-	for _, reply := range a.release() {
-		if reply.caller.Equal(ctx.Sender()) {
-			a.currentRequest().answered = true
-		}
-		reply.send()
-	}
-	if r := a.request; r != nil && r.delivery != nil && r.pending == 0 {
-		a.complete(r.delivery)
-	}
-}
-
-// abandon cleans up after a step that panicked or could not be saved.
-func (a *activation) abandon() {
-	a.release()
-	if r := a.request; r != nil && r.delivery != nil {
-		a.endDelivery(r.delivery) // a supervisor may resume the actor, which must accept a retry
-		r.delivery = nil
-	}
+func (a *activation) savesNow() bool {
+	return !a.manual || a.erase || a.failure != nil || len(a.consumed) > 0
 }
 
 // load reads the identity's state from the store and registers the activation.
@@ -214,36 +211,56 @@ func checkIdentity(id cluster.Identity) error {
 	return nil
 }
 
-// save writes the changes made since the last save, if there are any.
-func (a *activation) save(ctx context.Context) error {
+// save writes the changes made since the last save, if there are any. If a handler is still
+// running, unfinished is its request.
+func (a *activation) save(ctx context.Context, unfinished *request) error {
 	if a.failure != nil {
 		return a.failure
 	}
 	c := &Change{ID: a.id, Token: a.token, Writer: rand.Uint64N(1 << 63), From: a.version,
-		Version: a.version + max(1, uint64(len(a.events))), Keep: true, Events: a.events, Appointments: a.reminders}
-	// Both functions update a as if c were already saved. If it isn't, the activation stops.
-	var err error
-	if a.journal != nil {
-		err = a.addSnapshot(c)
-	} else {
-		err = a.addState(c)
-	}
+		Version: a.version + max(1, uint64(len(a.events))), Keep: true, Events: a.events, Appointments: a.reminders,
+		Posted: a.posts, Consumed: a.consumed}
+	began := time.Now()
+	err := a.fill(c, unfinished)
 	switch {
 	case err != nil:
 		err = fmt.Errorf("%w: %w", ErrRefused, err)
 	case a.erase:
 		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.(Eraser).Erase(ctx, c) })
-	case c.Keep && len(c.Events)+len(c.Appointments) == 0:
+	case c.Keep && c.attachments() == 0:
 		return nil
 	default:
 		err = a.callStore(ctx, func(ctx context.Context) error { return a.store.Save(ctx, c) })
 	}
+	inspect.Of(a.node).Saves.Add(time.Since(began))
 	if err != nil {
 		a.failure = fmt.Errorf("state: save %s: %w", a.id, err)
 		return a.failure
 	}
-	a.currentRequest().saved = true
-	a.version, a.erase, a.events, a.reminders = c.Version, false, nil, nil
+	for _, s := range a.steps {
+		s.saved = true
+	}
+	a.nudgeReceivers(c.Posted)
+	a.version, a.erase, a.events, a.reminders, a.posts, a.consumed = c.Version, false, nil, nil, nil, nil
+	return nil
+}
+
+// fill adds the state and the replies to c. It updates a as if c were already saved. If it
+// isn't, the activation stops.
+func (a *activation) fill(c *Change, unfinished *request) error {
+	touched := a.touched || a.erase
+	a.touched = false
+	if a.journal == nil && touched {
+		if err := a.addState(c); err != nil {
+			return err
+		}
+	}
+	if err := a.addReplies(c, unfinished); err != nil {
+		return err
+	}
+	if a.journal != nil && (touched || c.attachments() > 0) {
+		return a.addSnapshot(c)
+	}
 	return nil
 }
 
@@ -266,5 +283,6 @@ func (a *activation) addState(c *Change) error {
 func (a *activation) reject(err error) {
 	if a.failure == nil {
 		a.failure = fmt.Errorf("state: %s: %w: %w", a.id, ErrRefused, err)
+		a.culprit = a.currentRequest()
 	}
 }

@@ -50,6 +50,10 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, next actor.R
 		ctx.Respond(&statepb.Done{})
 		return
 	}
+	if !a.flush(ctx) { // the batch may cancel the reminder
+		ctx.System().Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
+		return
+	}
 	// The scheduler reads ahead, so its copy may be stale.
 	switch stored, err := a.findReminder(ctx, m.GetName()); {
 	case err != nil:

@@ -5,6 +5,9 @@
 // stores events instead of state, and [Remind] schedules a durable reminder. Packages
 // sqlite, postgres and memory provide implementations of [Store].
 //
+// [Deduplicate] makes requests safe to retry, [Post] sends a message as part of a change,
+// [Projection] maintains a read model, and [BatchCommits] speeds up a busy identity.
+//
 // # Guarantees
 //
 //   - An acknowledged change is never lost, whether the kind is strict or eventual. A save
@@ -18,19 +21,25 @@
 //   - Values are stored as JSON with a type version. A value that would load differently
 //     is rejected when it is saved. Stored data that cannot be decoded is left untouched.
 //
-// One-way messages can still be lost, and there are no transactions across identities.
+// One-way messages can still be lost unless they are sent with [Post], and there are no
+// transactions across identities.
+//
 // Two concurrent activations of an eventual kind may read different states until one of
 // them tries to save.
 //
 // # Goroutines
 //
 // An activation starts one goroutine for the duration of each store call. Each reminder in
-// flight uses one goroutine. A member that hosts the [Reminders] kind runs two more until
-// it leaves, to keep the reminder schedulers active.
+// flight uses one goroutine. A member that hosts the [Reminders] kind runs four more until
+// it leaves, to keep the reminder schedulers active, sweep the outbox and delete expired
+// replies. Each outbox notification in flight uses one goroutine. A [Projection] uses two on
+// each host, and one more while it reads and handles events.
 //
 // # Reading order
 //
 // Start with the package example, then keep.go, access.go and codec.go, which define the
-// API. activation.go loads and saves state, journal.go adds events, and remind.go,
-// delivery.go and scheduler.go implement reminders. store.go is the storage contract.
+// API. activation.go loads and saves state, step.go decides when, and journal.go adds events.
+// remind.go, delivery.go and scheduler.go implement reminders; post.go, inbox.go and sweep.go
+// the outbox; and dedupe.go and keys.go idempotency keys. store.go and effects.go are the
+// storage contract.
 package state

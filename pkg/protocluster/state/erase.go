@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -14,6 +15,9 @@ import (
 // is reset to its zero value immediately. The stored data is deleted in one transaction
 // before the reply is sent, even if the kind sets Type.Manual. Changes that the handler
 // makes after calling Erase are kept.
+//
+// Erase also deletes the actor's stored replies and the outbox messages addressed to it.
+// Messages that it has posted to others are still delivered.
 //
 // The store keeps the identity's name, version and fencing token, so that an earlier
 // activation cannot write the erased data back. If the store is not an [Eraser], the
@@ -30,6 +34,8 @@ func Erase(ctx context.Context) {
 	}
 	reflect.ValueOf(a.value).Elem().SetZero()
 	a.erase, a.events, a.reminders = true, nil, nil
+	a.inbox, a.posts = nil, slices.DeleteFunc(a.posts, func(m Message) bool { return m.To == a.id })
+	a.eraseAnswers()
 	if a.journal != nil {
 		a.history = history{replica: a.codec.fresh(), counted: true, snapshotDue: true}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
@@ -22,23 +23,23 @@ const followInterval = 200 * time.Millisecond
 // or the store returns [ErrRefused].
 //
 // To maintain a read model, store Event.Position with it and resume from that position
-// after a restart. Update both in one transaction if no event may be applied twice.
+// after a restart. Update both in one transaction if no event may be applied twice. A
+// [Projection] stores the position for you.
 func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], after uint64, handle func(e Event, event *E) error) error {
 	c, err := t.codec()
 	if err != nil {
 		return fmt.Errorf("state: follow %q: %w", kind, err)
 	}
+	var warned rateLimiter
 	for ctx.Err() == nil {
 		events, err := store.Feed(ctx, kind, after, pageSize)
 		if errors.Is(err, ErrRefused) {
 			return fmt.Errorf("state: follow %q: %w", kind, err)
+		} else if err != nil && ctx.Err() == nil && warned.allow() {
+			slog.WarnContext(ctx, "state: events are delayed because the store is failing", "kind", kind, "error", err)
 		}
 		for _, e := range events {
-			event, err := c.read(e.Value)
-			if err != nil {
-				return fmt.Errorf("state: event %d of %s, at position %d: %w", e.Version, e.ID, e.Position, err)
-			}
-			if err := handle(e, event.(*E)); err != nil || ctx.Err() != nil {
+			if err := handleEvent(c, e, handle); err != nil || ctx.Err() != nil {
 				return err
 			}
 			after = e.Position
@@ -48,4 +49,13 @@ func Follow[E any](ctx context.Context, store Store, kind string, t Type[E], aft
 		}
 	}
 	return nil
+}
+
+// handleEvent decodes e and passes it to handle.
+func handleEvent[E any](c *codec, e Event, handle func(e Event, event *E) error) error {
+	event, err := c.read(e.Value)
+	if err != nil {
+		return fmt.Errorf("state: event %d of %s, at position %d: %w", e.Version, e.ID, e.Position, err)
+	}
+	return handle(e, event.(*E))
 }

@@ -128,7 +128,7 @@ func (a *activation) addSnapshot(c *Change) error {
 	if err := a.checkReplica(); err != nil {
 		return err
 	}
-	if len(c.Events)+len(c.Appointments) == 0 && !a.erase {
+	if c.attachments() == 0 && !a.erase {
 		return nil
 	}
 	h := &a.history

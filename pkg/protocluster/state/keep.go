@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"reflect"
 	"sync"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // Keep gives each virtual actor of a kind a value of type T that is persisted in store.
@@ -56,9 +58,33 @@ func kindOption(k *keeper, err error) cluster.KindOption {
 		case kind.Props == nil:
 			return // Join reports this
 		}
-		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation)}
-		kind.Props = kind.Props.With(actor.WithValue(keeperKey{}, own),
+		own := &keeper{store: k.store, codec: k.codec, manual: k.manual, journal: k.journal, active: make(map[place]*activation),
+			readOnlyMethods: readOnlyMethods(kind.Service)}
+		own.effects, own.noEffects = effectsOf(k.store)
+		kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, own),
 			actor.WithReceiverMiddleware(own.receive), actor.WithReentry(own.reenter), actor.WithSenderMiddleware(own.send))
+	}
+}
+
+// keeperOption returns the option with the given name, which calls set to configure a kind that
+// already has persistent state.
+func keeperOption(name string, set func(kind *cluster.Kind, k *keeper) error) cluster.KindOption {
+	return func(kind *cluster.Kind) {
+		if kind.Props == nil {
+			return // Join reports this
+		}
+		var err error
+		switch k, ok := kind.Props.Value(grains.StateKey{}).(*keeper); {
+		case !ok:
+			err = errors.New("it must follow a valid state.Keep or state.KeepJournal option")
+		case k.manual:
+			err = errors.New("it cannot be combined with Type.Manual")
+		default:
+			err = set(kind, k)
+		}
+		if err != nil {
+			kind.Refuse(fmt.Errorf("state: kind %q cannot use state.%s: %w", kind.Name, name, err))
+		}
 	}
 }
 
@@ -74,13 +100,18 @@ type keeper struct {
 	manual  bool
 	journal *journal // nil unless the kind stores events
 
+	effects   EffectStore // the store, or nil if noEffects is set
+	noEffects error
+
+	batches         bool
+	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
+	readOnlyMethods map[string]bool
+
 	warned, storeChecked rateLimiter
 
 	mu     sync.RWMutex
 	active map[place]*activation
 }
-
-type keeperKey struct{}
 
 // A place identifies an activation. Several nodes in one process may share a keeper.
 type place struct {
@@ -117,7 +148,7 @@ func (k *keeper) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 // reenter wraps a continuation so that it runs as a further step of the current request.
 func (k *keeper) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
 	a := of(ctx)
-	if a == nil {
+	if a == nil || a.internal {
 		return then
 	}
 	r := a.currentRequest()
@@ -135,8 +166,9 @@ func (k *keeper) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		caller := from.Sender()
 		if a := of(from); a != nil && caller != nil && (caller.Equal(to) || caller.Equal(e.Sender)) {
-			if !a.interceptReminderReply(caller, to, e.Message) {
-				a.reply(from, heldReply{caller, func() { next(from, to, e) }})
+			r := heldReply{caller: caller, send: func() { next(from, to, e) }, message: e.Message, forwarded: !caller.Equal(to)}
+			if !a.interceptReminderReply(caller, to, e.Message) && !a.interceptAnswer(from, r) {
+				a.reply(from, r)
 			}
 			return
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// Wallet, Payment, Arrival and wallet match the recipe in docs/guides/reminders.md.
+// A Wallet transfers money without the outbox, using a reminder and continuations.
 type Wallet struct {
 	Cents int64
 	Owed  []Payment

@@ -53,11 +53,7 @@ func Remind(ctx context.Context, r Reminder) {
 		a.reject(err)
 		return
 	}
-	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
-		a.warnOnce("state: no member delivers reminders; add the kind returned by state.Reminders to the members")
-	} else if a.storeChecked.allow() {
-		time.AfterFunc(pollEvery, a.warnIfStoreNotServed) // a member that has just joined may not be in served yet
-	}
+	a.warnIfNotServed()
 	at := r.At
 	if at.IsZero() {
 		at = time.Now()

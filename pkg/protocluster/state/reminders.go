@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 const (
@@ -24,7 +25,9 @@ const (
 
 // Reminders returns the kind, named "reminders", that delivers the reminders in store. Add
 // it to some or all of the members. Its virtual actors share the work and stay active as
-// long as any member hosts the kind.
+// long as any member hosts the kind. It also sweeps the outbox for messages that are delayed
+// or whose receiver was not notified (see [Post]), and deletes expired replies (see
+// [Deduplicate]).
 //
 // It delivers only reminders of kinds that the cluster hosts, so services with different
 // kinds can share a database.
@@ -43,7 +46,14 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 		key := &servedStore{c, store}
 		served.Store(key, nil)
 		defer served.Delete(key)
-		keepSchedulersActive(ctx, c, kind)
+		inspect.Of(c).AddDatabase(kind, database{store})
+		var sweeping sync.WaitGroup
+		defer sweeping.Wait()
+		if effects, err := effectsOf(store); err == nil {
+			s := &sweeper{node: c, kind: kind, store: effects}
+			sweeping.Go(func() { s.run(ctx) })
+		}
+		keepActive(ctx, c, kind, slots)
 	}))
 	if isNil(store) {
 		k.Refuse(fmt.Errorf("state: kind %q has a nil store; pass the store that holds the reminders", kind))
@@ -51,30 +61,34 @@ func newSchedulerKind(kind string, store Store) cluster.Kind {
 	return k
 }
 
-// keepSchedulersActive activates the schedulers at startup and whenever the view changes,
-// because a departed member may have hosted some of them.
-func keepSchedulersActive(ctx context.Context, c *cluster.Cluster, kind string) {
+// keepActive activates the identities 0 to n-1 of kind at startup and whenever the view
+// changes, because a departed member may have hosted some of them.
+func keepActive(ctx context.Context, c *cluster.Cluster, kind string, n int) {
+	activate := func() {
+		if !isFirstHost(c, kind) {
+			return
+		}
+		for i := range n {
+			c.RequestFuture(cluster.Identity{Kind: kind, Identity: strconv.Itoa(i)}, &statepb.Look{}, activateEvery)
+		}
+	}
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	watch.Go(func() {
 		for range c.Views(ctx) {
-			activateSchedulers(c, kind)
+			activate()
 		}
 	})
 	for background.Sleep(ctx, activateEvery) {
-		activateSchedulers(c, kind)
+		activate()
 	}
 }
 
-// activateSchedulers pings every scheduler if this member is the kind's first host.
-func activateSchedulers(c *cluster.Cluster, kind string) {
+// isFirstHost reports whether c is the first of the members that host kind.
+func isFirstHost(c *cluster.Cluster, kind string) bool {
 	self, _ := c.Self()
-	if hosts := c.View().Hosts(kind); len(hosts) == 0 || hosts[0].ID != self.ID {
-		return
-	}
-	for slot := range slots {
-		c.RequestFuture(cluster.Identity{Kind: kind, Identity: strconv.Itoa(slot)}, &statepb.Look{}, activateEvery)
-	}
+	hosts := c.View().Hosts(kind)
+	return len(hosts) > 0 && hosts[0].ID == self.ID
 }
 
 func hostsSchedulers(m cluster.Member) bool {
@@ -90,6 +104,16 @@ var served sync.Map //nolint:gochecknoglobals // see above
 type servedStore struct {
 	node  *cluster.Cluster
 	store Store
+}
+
+// warnIfNotServed warns if the cluster seems to lack a Reminders kind for the kind's store.
+func (a *activation) warnIfNotServed() {
+	if !slices.ContainsFunc(a.node.View().Members, hostsSchedulers) {
+		a.warnOnce("state: no member delivers reminders, sweeps the outbox or deletes expired replies;" +
+			" add the kind returned by state.Reminders to the members")
+	} else if a.storeChecked.allow() {
+		time.AfterFunc(pollEvery, a.warnIfStoreNotServed) // a member that has just joined may not be in served yet
+	}
 }
 
 // warnIfStoreNotServed warns if the member hosts schedulers, but none for the kind's store.

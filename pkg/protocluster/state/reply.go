@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -10,8 +11,15 @@ import (
 
 // A heldReply is a reply that is waiting for the state to be saved.
 type heldReply struct {
-	caller *actor.PID
-	send   func()
+	caller    *actor.PID
+	send      func()
+	message   any
+	forwarded bool // message is the request, and another actor will reply to it
+}
+
+// repliesTo reports whether held includes a reply to caller.
+func repliesTo(held []heldReply, caller *actor.PID) bool {
+	return slices.ContainsFunc(held, func(r heldReply) bool { return r.caller.Equal(caller) })
 }
 
 // An outputGate is an actor with output other than replies, such as the streams of a typed
@@ -21,8 +29,11 @@ type outputGate interface {
 	ReleaseOutput(saved bool)
 }
 
-// hold starts buffering replies.
-func (a *activation) hold() {
+// hold starts buffering replies and other output.
+func (a *activation) hold(ctx actor.Context) {
+	if gate, ok := ctx.Actor().(outputGate); ok {
+		gate.HoldOutput()
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.holding = true
@@ -48,22 +59,23 @@ func (a *activation) reply(from actor.Context, r heldReply) {
 	switch {
 	case holding:
 	case from.System().Caller() == from.Self() && a.failure != nil: // r may reveal unsaved state
-		a.fail(from, a.failure)
+		from.Stop(from.Self())
+		a.report(step{a.currentRequest(), from}, a.failure)
 	default: // sent by a goroutine, which cannot see the state, or while stopping or restarting
 		r.send()
 	}
 }
 
-// fail stops the activation after a failed save. It reports err to the caller, or logs it
-// if no caller is waiting.
-func (a *activation) fail(ctx actor.Context, err error) {
-	ctx.Stop(ctx.Self())
-	r := a.currentRequest()
+// report sends the error of a failed save to the caller of s, or logs it if no caller is
+// waiting.
+func (a *activation) report(s step, err error) {
+	ctx, r := s.ctx, s.request
 	if ctx.Sender() == nil || r.answered {
 		ctx.System().Logger().Warn("state: failed to save changes; they may be lost", "identity", a.id.String(),
 			"message", fmt.Sprintf("%T", ctx.Message()), "error", err)
 		return
 	}
+	r.answered = true
 	var reply error
 	switch {
 	case errors.Is(err, ErrRefused): // a retry would fail too, so send it as the actor's own error

@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 const (
@@ -33,7 +36,7 @@ func (a *activation) callStore(ctx context.Context, f func(ctx context.Context) 
 	go func() {
 		defer done.Complete(true)
 		err = retry(detached, func(ctx context.Context) error {
-			err := f(ctx)
+			err := observe(a.node, f(ctx))
 			if err != nil && !errors.Is(err, ErrStale) {
 				a.warnOnce("state: store call failed; requests that need the store are delayed or failing", "error", err)
 			}
@@ -41,6 +44,18 @@ func (a *activation) callStore(ctx context.Context, f func(ctx context.Context) 
 		})
 	}()
 	_, _ = done.Wait(detached)
+	return err
+}
+
+// observe records the result of a store call for monitoring, and returns it.
+func observe(node *cluster.Cluster, err error) error {
+	switch {
+	case errors.Is(err, context.Canceled): // the store is not at fault
+	case errors.Is(err, ErrStale), errors.Is(err, ErrRefused): // the store responded
+		inspect.Of(node).Store.Observe(nil)
+	default:
+		inspect.Of(node).Store.Observe(err)
+	}
 	return err
 }
 
@@ -88,6 +103,9 @@ func retry(ctx context.Context, f func(ctx context.Context) error) error {
 
 // once makes a single attempt, converting a panic into an error.
 func once(ctx context.Context, timeout time.Duration, f func(ctx context.Context) error) (err error) {
+	if killed, _ := ctx.Value(grains.Killed{}).(*atomic.Bool); killed != nil && killed.Load() {
+		return fmt.Errorf("%w: the node was killed", ErrRefused)
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	defer func() {

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // The limits apply to each scheduler separately.
@@ -207,8 +208,8 @@ func (s *scheduler) pollSoon(ctx actor.Context) {
 
 // callStore runs f in the background. The future yields an outcome.
 func (s *scheduler) callStore(ctx actor.Context, f func(ctx context.Context) error) *actor.Future {
-	done := ctx.System().NewFuture(0)
-	s.tasks.Go("call the store", func(ctx context.Context) { done.Complete(outcome{once(ctx, storeTimeout, f)}) })
+	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
+	s.tasks.Go("call the store", func(ctx context.Context) { done.Complete(outcome{observe(node, once(ctx, storeTimeout, f))}) })
 	return done
 }
 
@@ -267,6 +268,7 @@ func (s *scheduler) send(ctx actor.Context, r Appointment) {
 	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), slow{k})
 	m := &statepb.Reminder{Name: r.Name, Id: r.occurrenceID(), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
+	inspect.Of(node).ReminderLag.Observe(int64(time.Since(r.At)))
 	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()

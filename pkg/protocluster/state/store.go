@@ -11,7 +11,7 @@ import (
 
 // A Store persists the state, events and reminders of virtual actors. Packages memory,
 // sqlite and postgres provide implementations, and package statetest tests new ones. A
-// Store should also implement [Eraser] and [ReminderFinder].
+// Store should also implement [Eraser], [ReminderFinder] and [EffectStore].
 //
 // Methods must be safe for concurrent use and must return once ctx is done. An error that
 // matches [actor.ErrNotDelivered] means that nothing was changed. After any other error,
@@ -95,6 +95,16 @@ type Change struct {
 	State        Value         // new state
 	Events       []Value       // events with versions From+1, From+2, and so on
 	Appointments []Appointment // reminders to set, or to delete if At is zero
+
+	// These are set only if the store is an [EffectStore].
+	Posted   []Message // messages to add to the outbox, in order
+	Consumed []string  // IDs of messages to delete from the outbox
+	Replies  []Reply   // replies to store, replacing any with the same key
+}
+
+// attachments returns the number of updates in c other than the state.
+func (c *Change) attachments() int {
+	return len(c.Events) + len(c.Appointments) + len(c.Posted) + len(c.Consumed) + len(c.Replies)
 }
 
 // An Event is a journal entry.

@@ -19,3 +19,7 @@ type ActivationKey struct{}
 // is a bool that reports whether the actor is stopping because it failed, or had failed
 // when it was told to stop.
 type Failed struct{}
+
+// Killed is the context key for an *atomic.Bool that package testkit sets when it kills the
+// actor's node.
+type Killed struct{}

@@ -24,18 +24,21 @@ type Store struct {
 	position     uint64        // of the most recent event
 	appointments map[reminderKey]state.Appointment
 	slots        map[int]map[reminderKey]bool // index of appointments by slot
+	outbox       []state.Message              // in the order in which they were saved
 }
 
 var (
 	_ state.Store          = (*Store)(nil)
 	_ state.Eraser         = (*Store)(nil)
 	_ state.ReminderFinder = (*Store)(nil)
+	_ state.EffectStore    = (*Store)(nil)
 )
 
 // An entry is the stored record of an identity, with its fencing token.
 type entry struct {
 	state.Record
-	token actor.Token
+	token   actor.Token
+	replies map[string]state.Reply
 }
 
 type reminderKey struct {
@@ -118,6 +121,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 			}
 		}
 		s.appendChange(c)
+		s.applyEffects(e, c, erase)
 		return nil
 	}, &s.mu)
 }

@@ -6,8 +6,10 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 const (
@@ -84,4 +86,41 @@ func queueRows[T any](p *pipeline, into *[]T, scan pgx.RowToFunc[T], query strin
 		*into, err = pgx.CollectRows(rows, scan)
 		return err
 	})
+}
+
+// queueIdentities adds a query that returns kinds and identities to p. Once p has been sent,
+// they are in the set.
+func queueIdentities(p *pipeline, set map[cluster.Identity]bool, query string, args ...any) {
+	p.queue(query, args...).Query(func(rows pgx.Rows) error {
+		var id cluster.Identity
+		_, err := pgx.ForEachRow(rows, []any{&id.Kind, &id.Identity}, func() error {
+			set[id] = true
+			return nil
+		})
+		return err
+	})
+}
+
+// query runs one query and returns its rows.
+func query[T any](ctx context.Context, s *Store, scan pgx.RowToFunc[T], query string, args ...any) ([]T, error) {
+	var rows []T
+	p := newPipeline()
+	queueRows(p, &rows, scan, query, args...)
+	if err := s.send(ctx, p); err != nil {
+		return nil, err
+	}
+	return rows, nil
+}
+
+// exec runs one statement and returns the number of rows that it changed.
+func (s *Store) exec(ctx context.Context, query string, args ...any) (changed int, err error) {
+	p := newPipeline()
+	p.queue(query, args...).Exec(func(tag pgconn.CommandTag) error {
+		changed = int(tag.RowsAffected())
+		return nil
+	})
+	if err := s.send(ctx, p); err != nil {
+		return 0, err
+	}
+	return changed, nil
 }

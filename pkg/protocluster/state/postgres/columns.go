@@ -16,6 +16,8 @@ func (c *columns) add(values ...any) {
 			push(*c, i, v)
 		case *string:
 			push(*c, i, v)
+		case []byte:
+			push(*c, i, v)
 		case int64:
 			push(*c, i, v)
 		case int32:

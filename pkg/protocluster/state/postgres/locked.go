@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
@@ -59,14 +57,7 @@ func (s *Store) locked(ctx context.Context, ids columns) (map[cluster.Identity]b
 	stuck := make(map[cluster.Identity]bool)
 	p := newPipeline()
 	for _, table := range [...]string{"grain_state", "grain_reminder"} {
-		p.queue(fmt.Sprintf(locked, table), ids...).Query(func(rows pgx.Rows) error {
-			var id cluster.Identity
-			_, err := pgx.ForEachRow(rows, []any{&id.Kind, &id.Identity}, func() error {
-				stuck[id] = true
-				return nil
-			})
-			return err
-		})
+		queueIdentities(p, stuck, fmt.Sprintf(locked, table), ids...)
 	}
 	return stuck, s.send(ctx, p)
 }

@@ -15,6 +15,9 @@ import (
 //go:embed schema/*.sql
 var schemas embed.FS
 
+//go:embed schema/effects.sql
+var effectsSchema string
+
 // Keys of the advisory locks, chosen so that other applications are unlikely to use them.
 const (
 	lockSchema = 0x6772_6169_6e00 + iota
@@ -28,14 +31,7 @@ func migrate(ctx context.Context, pool *pgxpool.Pool, create bool) error {
 	if err != nil {
 		return err
 	}
-	// A member that waited for the lock must see the tables that the previous holder
-	// created, whatever the database's default isolation level is.
-	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
-		// The idle timeout releases the lock of a member that disappears while holding it.
-		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '10s';
-			SET LOCAL statement_timeout = '30s'; SELECT pg_advisory_xact_lock(%d)`, int64(lockSchema))); err != nil {
-			return err
-		}
+	return withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
 		version, err := schemaVersion(ctx, tx)
 		if err != nil {
 			return err
@@ -50,6 +46,20 @@ func migrate(ctx context.Context, pool *pgxpool.Pool, create bool) error {
 			}
 		}
 		return nil
+	})
+}
+
+// withSchemaLock calls f in a transaction that excludes other members' migrations.
+func withSchemaLock(ctx context.Context, pool *pgxpool.Pool, f func(tx pgx.Tx) error) error {
+	// A member that waited for the lock must see the tables that the previous holder
+	// created, whatever the database's default isolation level is.
+	return pgx.BeginTxFunc(ctx, pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
+		// The idle timeout releases the lock of a member that disappears while holding it.
+		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL idle_in_transaction_session_timeout = '10s';
+			SET LOCAL statement_timeout = '30s'; SELECT pg_advisory_xact_lock(%d)`, int64(lockSchema))); err != nil {
+			return err
+		}
+		return f(tx)
 	})
 }
 
@@ -73,4 +83,27 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 	err = tx.QueryRow(ctx, "SELECT max(version) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
 		pgx.QueryExecModeExec).Scan(&version)
 	return version, err
+}
+
+// migrateEffects creates the tables of effects.sql if they are missing and create is true. It
+// returns an error if they are still missing.
+func migrateEffects(ctx context.Context, pool *pgxpool.Pool, create bool) error {
+	return withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+		// The tables belong in the schema that has grain_state.
+		var name string
+		var exist bool
+		err := tx.QueryRow(ctx, `SELECT relnamespace::regnamespace::text,
+				EXISTS (SELECT FROM pg_class o WHERE o.relname = 'grain_outbox' AND o.relnamespace = s.relnamespace)
+			FROM pg_class s WHERE s.oid = to_regclass('grain_schema')`, pgx.QueryExecModeExec).Scan(&name, &exist)
+		switch {
+		case err != nil || exist:
+			return err
+		case !create:
+			return schema.ErrNoEffects
+		}
+		if _, err := tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+effectsSchema); err != nil { // regnamespace quotes the name
+			return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoEffects, err)
+		}
+		return nil
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 const (
@@ -33,7 +34,8 @@ type options struct{ noMigration bool }
 
 // WithoutMigration prevents [Open] and [OpenPool] from creating or altering
 // tables. They only check that an administrator has applied the files in this
-// package's schema directory.
+// package's schema directory. Without effects.sql, the store works but does not
+// support [state.Post] and [state.Deduplicate].
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open connects to a database and creates the tables if necessary. The url is
@@ -80,6 +82,12 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	s := &Store{pool: pool}
 	err := migrate(ctx, pool, !o.noMigration)
 	if err == nil {
+		// A program that doesn't use the optional tables must start even if it may not create them.
+		if err = migrateEffects(ctx, pool, !o.noMigration); errors.Is(err, schema.ErrNoEffects) {
+			s.noEffects, err = err, nil
+		}
+	}
+	if err == nil {
 		err = pool.QueryRow(ctx, "SELECT pg_is_in_recovery()", pgx.QueryExecModeExec).Scan(&s.replica)
 	}
 	if err != nil {
@@ -90,6 +98,9 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 	}
 	s.finds = group.Group[reminderKey, struct{}, state.Appointment]{
 		Run: s.find, Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
+	}
+	s.inboxes = group.Group[cluster.Identity, inbox, []state.Message]{
+		Run: s.readInboxes, Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
 	}
 	s.saves = group.Group[cluster.Identity, save, struct{}]{
 		Run: skippingLocked(s, s.save), Split: refused, MaxBatch: maxBatch, Parallel: parallel, Timeout: batchTimeout,
@@ -102,6 +113,7 @@ func OpenPool(ctx context.Context, pool *pgxpool.Pool, opts ...Option) (*Store, 
 func (s *Store) Close() error {
 	s.loads.Close()
 	s.finds.Close()
+	s.inboxes.Close()
 	s.saves.Close()
 	if s.ownsPool {
 		s.pool.Close()

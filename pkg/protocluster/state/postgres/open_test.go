@@ -48,7 +48,7 @@ func pgBouncer(t *testing.T, server *postgrestest.Server) {
 	statetest.TestStore(t, func(t testing.TB) state.Store {
 		t.Helper()
 		s := open(t, url)
-		server.Exec(url, "TRUNCATE grain_state, grain_event, grain_reminder")
+		server.Exec(url, "TRUNCATE grain_outbox, grain_reply, grain_state, grain_event, grain_reminder")
 		return s
 	})
 }

@@ -15,19 +15,22 @@ import (
 
 // Store is a [state.Store] backed by PostgreSQL. It is safe for concurrent use.
 type Store struct {
-	pool     *pgxpool.Pool
-	ownsPool bool
-	replica  bool // the server was a standby when the store was opened
+	pool      *pgxpool.Pool
+	ownsPool  bool
+	replica   bool  // the server was a standby when the store was opened
+	noEffects error // why the tables of effects.sql cannot be used
 
-	loads group.Group[cluster.Identity, load, state.Record]
-	saves group.Group[cluster.Identity, save, struct{}]
-	finds group.Group[reminderKey, struct{}, state.Appointment]
+	loads   group.Group[cluster.Identity, load, state.Record]
+	saves   group.Group[cluster.Identity, save, struct{}]
+	finds   group.Group[reminderKey, struct{}, state.Appointment]
+	inboxes group.Group[cluster.Identity, inbox, []state.Message]
 }
 
 var (
 	_ state.Store          = (*Store)(nil)
 	_ state.Eraser         = (*Store)(nil)
 	_ state.ReminderFinder = (*Store)(nil)
+	_ state.EffectStore    = (*Store)(nil)
 )
 
 // load is the input of a Load call.
@@ -198,15 +201,9 @@ func (s *Store) save(ctx context.Context, batch []*group.Call[cluster.Identity, 
 	if len(first) > 0 {
 		p.queue(reserve, first...)
 	}
+	s.queueEffects(p, batch)
 	made := make(map[cluster.Identity]bool, len(batch))
-	p.queue(change, changes...).Query(func(rows pgx.Rows) error {
-		var id cluster.Identity
-		_, err := pgx.ForEachRow(rows, []any{&id.Kind, &id.Identity}, func() error {
-			made[id] = true
-			return nil
-		})
-		return err
-	})
+	queueIdentities(p, made, change, changes...)
 	if len(erased) > 0 {
 		p.queue(erase, erased...)
 	}
@@ -244,14 +241,8 @@ func scanEvent(row pgx.CollectableRow) (e state.Event, err error) {
 
 // Journal implements [state.Store].
 func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
-	var events []state.Event
-	p := newPipeline()
-	queueRows(p, &events, scanEvent, event+`WHERE kind = $1 AND identity = $2 AND version > $3 ORDER BY version LIMIT $4`,
+	return query(ctx, s, scanEvent, event+`WHERE kind = $1 AND identity = $2 AND version > $3 ORDER BY version LIMIT $4`,
 		id.Kind, id.Identity, int64(after), limit)
-	if err := s.send(ctx, p); err != nil {
-		return nil, err
-	}
-	return events, nil
 }
 
 // Positions are assigned before commit, so a higher position can become visible

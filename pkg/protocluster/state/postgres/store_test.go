@@ -2,6 +2,7 @@ package postgres_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -47,7 +48,7 @@ func TestPostgres(t *testing.T) {
 		"a locked row": lockedRow, "conflicting events": conflictingEvents, "a locked reminder": lockedReminder,
 		"a half-sent batch": halfSentBatch, "a dead connection": deadConnection, "a standby": standby, "PgBouncer": pgBouncer,
 		"a search path": searchPath, "concurrent creation": concurrentCreation, "the documented query": documentedQuery,
-		"an existing pool": existingPool,
+		"an existing pool": existingPool, "adding the effect tables": effectTables,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
 	}
@@ -67,6 +68,29 @@ func versions(t *testing.T, server *postgrestest.Server) {
 	server.Exec(url, "INSERT INTO grain_schema VALUES (99)")
 	_, err = postgres.Open(t.Context(), url)
 	require.ErrorContains(t, err, "schema version 99, but this program supports only up to version 1; upgrade the program")
+}
+
+// A database from a release without the outbox opens as it is, and gains the new tables without
+// a new schema version, which that release would refuse.
+func effectTables(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	first, err := os.ReadFile("schema/1.sql")
+	require.NoError(t, err)
+	server.Exec(url, string(first))
+	old, err := postgres.Open(t.Context(), url, postgres.WithoutMigration())
+	require.NoError(t, err)
+	defer old.Close()
+	require.ErrorContains(t, old.CheckEffects(), "apply effects.sql")
+	require.NoError(t, old.Erase(t.Context(), change(0, `1`)))
+	readOnly := open(t, url+" default_transaction_read_only=on")
+	require.ErrorContains(t, readOnly.CheckEffects(), "creating them failed")
+
+	require.NoError(t, open(t, url).CheckEffects())
+	require.NoError(t, old.Save(t.Context(), change(1, `2`)))
+	again, err := postgres.Open(t.Context(), url, postgres.WithoutMigration()) // fails if the version has changed
+	require.NoError(t, err)
+	defer again.Close()
+	require.NoError(t, again.CheckEffects())
 }
 
 func changedTable(t *testing.T, server *postgrestest.Server) {

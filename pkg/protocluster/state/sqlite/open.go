@@ -47,7 +47,8 @@ type options struct{ noMigration bool }
 
 // WithoutMigration prevents [Open] from creating the file and from creating or altering
 // tables. Open only checks that an administrator has applied the files in this package's
-// schema directory.
+// schema directory. Without effects.sql, the store works but does not support
+// [state.Post] and [state.Deduplicate].
 func WithoutMigration() Option { return func(o *options) { o.noMigration = true } }
 
 // Open opens the database at path, creating the file and its tables if necessary. Any
@@ -74,6 +75,12 @@ func Open(ctx context.Context, path string, opts ...Option) (*Store, error) {
 	// all but one of them immediately, ignoring the busy timeout.
 	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
 		err = s.migrate(ctx, !o.noMigration)
+	}
+	if err == nil {
+		// A program that doesn't use the optional tables must start even if it may not create them.
+		if err = s.migrateEffects(ctx, !o.noMigration); errors.Is(err, schema.ErrNoEffects) && code(err) != codeBusy {
+			s.noEffects, err = err, nil
+		}
 	}
 	if err == nil { // from here on, begin does the waiting
 		_, err = s.writer.db.ExecContext(ctx, "PRAGMA busy_timeout = 1")

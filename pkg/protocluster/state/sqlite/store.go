@@ -19,12 +19,14 @@ type Store struct {
 	path           string
 	writer, reader *statements
 	writes         group.Group[*op, op, state.Record]
+	noEffects      error // why the tables of effects.sql cannot be used
 }
 
 var (
 	_ state.Store          = (*Store)(nil)
 	_ state.Eraser         = (*Store)(nil)
 	_ state.ReminderFinder = (*Store)(nil)
+	_ state.EffectStore    = (*Store)(nil)
 )
 
 // An op is one step of a transaction. If it returns [state.ErrStale], it has changed
@@ -36,6 +38,11 @@ func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, state.Re
 	ready := make(map[string]*sql.Stmt)
 	for _, query := range [...]string{selectState, claim, change, create, insertEvent, deleteReminder, upsertReminder, settle, delay} {
 		ready[query] = s.writer.get(ctx, query) // prepare now; the transaction will hold the only connection
+	}
+	if s.noEffects == nil {
+		for _, query := range [...]string{insertMessage, deleteMessage, upsertReply} {
+			ready[query] = s.writer.get(ctx, query)
+		}
 	}
 	tx, err := s.begin(ctx)
 	if err != nil {
@@ -121,7 +128,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 		if err != nil {
 			return none, err
 		} else if changed > 0 {
-			return none, writeAttachments(ctx, tx, c, now, erase)
+			return none, s.writeAttachments(ctx, tx, c, now, erase)
 		}
 		found, err := collect(ctx, tx.query, scanEntry, selectState, c.ID.Kind, c.ID.Identity)
 		switch {
@@ -131,7 +138,7 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 			if _, err := tx.exec(ctx, create, row...); err != nil {
 				return none, err
 			}
-			return none, writeAttachments(ctx, tx, c, now, erase)
+			return none, s.writeAttachments(ctx, tx, c, now, erase)
 		case len(found) == 0:
 			return none, fmt.Errorf("%w: nothing is stored, but the change is based on version %d", state.ErrStale, c.From)
 		}
@@ -148,11 +155,15 @@ func (s *Store) save(ctx context.Context, c *state.Change, erase bool) error {
 	return err
 }
 
-// writeAttachments writes the events and reminders of a change. If erase is set, it first
-// deletes the existing ones.
-func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string, erase bool) error {
+// writeAttachments writes the events, reminders, messages and replies of a change. If erase is
+// set, it first erases the existing ones.
+func (s *Store) writeAttachments(ctx context.Context, tx transaction, c *state.Change, now string, erase bool) error {
 	if erase {
-		for _, query := range []string{eraseEvents, eraseReminders} {
+		queries := []string{eraseEvents, eraseReminders}
+		if s.noEffects == nil {
+			queries = append(queries, eraseMessages, eraseReplies)
+		}
+		for _, query := range queries {
 			if _, err := tx.exec(ctx, query, c.ID.Kind, c.ID.Identity); err != nil {
 				return err
 			}
@@ -176,7 +187,7 @@ func writeAttachments(ctx context.Context, tx transaction, c *state.Change, now 
 			return err
 		}
 	}
-	return nil
+	return writeEffects(ctx, tx, c)
 }
 
 // Journal implements [state.Store].

@@ -72,6 +72,27 @@ func TestOpen_Versions(t *testing.T) {
 	require.ErrorContains(t, err, "schema version 99, but this program supports only up to version 1; upgrade the program")
 }
 
+// A database from a release without the outbox opens as it is, and gains the new tables without
+// a new schema version, which that release would refuse.
+func TestOpen_AddsEffectTables(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "shop.db")
+	first, err := os.ReadFile("schema/1.sql")
+	require.NoError(t, err)
+	exec(t, path, string(first))
+	old, err := sqlite.Open(t.Context(), path, sqlite.WithoutMigration())
+	require.NoError(t, err)
+	defer old.Close()
+	require.ErrorContains(t, old.CheckEffects(), "apply effects.sql")
+	require.NoError(t, old.Erase(t.Context(), change(0, `1`)))
+
+	require.NoError(t, open(t, path).CheckEffects())
+	require.NoError(t, old.Save(t.Context(), change(1, `2`)))
+	again, err := sqlite.Open(t.Context(), path, sqlite.WithoutMigration()) // fails if the version has changed
+	require.NoError(t, err)
+	defer again.Close()
+	require.NoError(t, again.CheckEffects())
+}
+
 func TestOpen_Faults(t *testing.T) {
 	dir := t.TempDir()
 	other := filepath.Join(dir, "notes.txt")

@@ -16,10 +16,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// TestStore tests the guarantees of [state.Store], and of [state.Eraser] and
-// [state.ReminderFinder] if the store implements them. It calls open once per subtest,
-// and open must return an empty store. The subtests run in real time, because most stores
-// use a disk or a network.
+// TestStore tests the guarantees of [state.Store], and of [state.Eraser],
+// [state.ReminderFinder] and [state.EffectStore] if the store implements them. It calls
+// open once per subtest, and open must return an empty store. The subtests run in real time,
+// because most stores use a disk or a network.
 func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 	tests := []struct {
 		name string
@@ -38,6 +38,10 @@ func TestStore(t *testing.T, open func(t testing.TB) state.Store) {
 		{"reminders", appointments},
 		{"finding a reminder", findReminder},
 		{"erasing an identity", erasure},
+		{"messages are posted and consumed with a change", outbox},
+		{"a failed message holds back only its own pair", failedMessages},
+		{"replies are stored with a change", replies},
+		{"erasing messages and replies", erasedEffects},
 		{"calls respect cancellation", canceledContext},
 	}
 	for _, test := range tests {

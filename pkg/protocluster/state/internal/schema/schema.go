@@ -2,6 +2,7 @@
 package schema
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
@@ -44,3 +45,14 @@ func names(version, last int) []string {
 	}
 	return all
 }
+
+// ErrNoEffects means that the tables of schema/effects.sql are missing. They are optional and
+// have no version, because earlier releases refuse a database with a newer version.
+var ErrNoEffects = errors.New("the database lacks the tables grain_outbox and grain_reply; " +
+	"apply effects.sql from the store package's schema directory, then restart this program")
+
+// NotHeldBack is an SQL condition on a row m of grain_outbox. It is true unless an earlier
+// message of the same sender and receiver is parked or is waiting for a retry at time $1.
+const NotHeldBack = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
+	WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind AND b.from_identity = m.from_identity
+		AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`

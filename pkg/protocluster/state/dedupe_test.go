@@ -1,0 +1,192 @@
+package state_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func withKey(key string) cluster.CallOption { return cluster.WithHeader(grains.Key, key) }
+
+var errOverdrawn = errors.New("overdrawn")
+
+// teller handles commands. Most add a cent and reply with the balance, each in its own way.
+func teller(ctx actor.Context) {
+	command, ok := ctx.Message().(string)
+	if !ok {
+		return
+	}
+	a := state.Of[Account](ctx)
+	a.Cents++
+	balance := a.Cents
+	switch command {
+	case "read":
+		a.Cents--
+		ctx.Respond(a.Cents)
+	case "fail":
+		ctx.Respond(errOverdrawn)
+	case "continuation":
+		actor.Reenter(ctx, func(ctx context.Context) (bool, error) { return true, work(ctx, time.Second) },
+			func(bool, error) { ctx.Respond(balance) })
+	case "goroutine":
+		time.AfterFunc(time.Second, func() { ctx.Respond(balance) })
+	case "save":
+		ctx.Respond(balance)
+		_ = state.Save(ctx)
+	case "interrupted":
+		ctx.Respond(balance)
+		_ = state.Save(ctx)
+		panic("handler bug")
+	case "unregistered":
+		ctx.Respond(&Deposit{})
+	default:
+		ctx.Respond(balance)
+	}
+}
+
+func runTeller(t *testing.T, f func(s script, store *memory.Store), opts ...cluster.KindOption) {
+	t.Helper()
+	store := memory.New()
+	opts = append([]cluster.KindOption{state.Keep(store, state.Type[Account]{}), state.Deduplicate(time.Minute)}, opts...)
+	runScript(t, func(s script) { f(s, store) }, scripted(teller, opts...), state.Reminders(store))
+}
+
+func (s script) ask(command string, opts ...cluster.CallOption) (int64, error) {
+	return cluster.Request[int64](s.Context(), s.node.Cluster, ada, command, opts...)
+}
+
+func (s script) wantReply(want int64, command string, opts ...cluster.CallOption) {
+	s.Helper()
+	if got, err := s.ask(command, opts...); assert.NoError(s, err, command) {
+		assert.Equal(s, want, got, command)
+	}
+}
+
+func TestDeduplicate_RepeatsGetTheStoredReply(t *testing.T) {
+	for _, command := range []string{"add", "continuation", "goroutine", "save"} {
+		for name, option := range map[string]cluster.KindOption{"single": state.NoSideEffects(), "batched": state.BatchCommits()} {
+			t.Run(command+"/"+name, func(t *testing.T) {
+				runTeller(t, func(s script, store *memory.Store) {
+					store.Slow(10 * time.Millisecond)
+					var concurrent sync.WaitGroup
+					for range 3 {
+						concurrent.Go(func() { s.wantReply(1, command, withKey("a")) })
+					}
+					concurrent.Wait()
+					s.wantReply(2, command, withKey("b"))
+					s.wantReply(1, command, withKey("a"))
+					s.deactivate()
+					s.wantReply(1, command, withKey("a"))
+					_, err := s.ask("other", withKey("a"))
+					require.ErrorIs(s, err, grains.ErrKeyReused)
+					s.wantReply(2, "read")
+				}, option)
+			})
+		}
+	}
+}
+
+func TestDeduplicate_StoresErrorsInTheSameCommit(t *testing.T) {
+	runTeller(t, func(s script, store *memory.Store) {
+		for range 2 {
+			_, err := s.ask("fail", withKey("a"))
+			require.ErrorIs(s, err, errOverdrawn)
+			s.deactivate()
+		}
+		s.wantReply(1, "read")
+		assert.EqualValues(s, 1, stored(s.T, store, ada).Version)
+	})
+}
+
+func TestDeduplicate_KeysExpire(t *testing.T) {
+	runTeller(t, func(s script, store *memory.Store) {
+		s.wantReply(1, "add", withKey("a"))
+		testkit.Advance(90 * time.Second)
+		keys, err := store.ReplyKeys(s.Context(), ada, time.Time{}, 10)
+		require.NoError(s, err)
+		assert.Empty(s, keys)
+		s.wantReply(2, "add", withKey("a"))
+	})
+}
+
+// A first attempt that changes nothing costs no commit. A later one is stored, because the
+// first may still arrive.
+func TestDeduplicate_GeneratedKeys(t *testing.T) {
+	runTeller(t, func(s script, store *memory.Store) {
+		first, later := cluster.WithHeader(grains.Generated, grains.FirstAttempt), cluster.WithHeader(grains.Generated, grains.LaterAttempt)
+		s.wantReply(0, "read", withKey("a"), first)
+		assert.Zero(s, stored(s.T, store, ada).Version)
+		s.wantReply(0, "read", withKey("b"), later)
+		s.wantReply(1, "add", withKey("c"), first)
+		s.wantReply(1, "add", withKey("c"), later)
+		s.wantReply(0, "read", withKey("b"), first)
+	})
+}
+
+func TestDeduplicate_NeverRepeatsAnInterruptedRequest(t *testing.T) {
+	runTeller(t, func(s script, _ *memory.Store) {
+		_, err := s.ask("interrupted", withKey("a"))
+		require.ErrorContains(s, err, "handler bug")
+		_, err = s.ask("interrupted", withKey("a"))
+		require.ErrorIs(s, err, actor.ErrUnknownOutcome)
+		s.wantReply(1, "read")
+	})
+}
+
+func TestDeduplicate_UnstorableReplySavesNothing(t *testing.T) {
+	runTeller(t, func(s script, _ *memory.Store) {
+		_, err := s.ask("unregistered", withKey("a"))
+		require.ErrorContains(s, err, "remote.WithTypes")
+		s.wantReply(0, "read")
+	})
+}
+
+func TestDeduplicate_EraseRemovesRepliesButNotKeys(t *testing.T) {
+	runTeller(t, func(s script, _ *memory.Store) {
+		s.wantReply(1, "add", withKey("a"))
+		s.do(erase)
+		_, err := s.ask("add", withKey("a"))
+		require.ErrorIs(s, err, actor.ErrUnknownOutcome)
+		s.wantReply(0, "read")
+	})
+}
+
+func TestDeduplicate_WithAJournal(t *testing.T) {
+	store := memory.New()
+	kind := ledger(store)
+	state.Deduplicate(0)(&kind)
+	runScript(t, func(s script) {
+		for range 2 {
+			require.NoError(s, s.try(book(5), withKey("a")))
+			require.NoError(s, s.try(func(actor.Context) {}, withKey("b"))) // takes a version without an event
+			s.deactivate()
+		}
+		s.do(func(ctx actor.Context) { assert.EqualValues(s, 5, state.Of[Account](ctx).Cents) })
+	}, kind)
+}
+
+func TestDeduplicate_InvalidConfiguration(t *testing.T) {
+	keep := func(s state.Store, manual bool) cluster.KindOption {
+		return state.Keep(s, state.Type[Account]{Manual: manual})
+	}
+	for want, opts := range map[string][]cluster.KindOption{
+		"must follow":       {state.Deduplicate(0), keep(memory.New(), false)},
+		"Type.Manual":       {keep(memory.New(), true), state.Deduplicate(0)},
+		"negative":          {keep(memory.New(), false), state.Deduplicate(-1)},
+		"state.EffectStore": {keep(struct{ state.Store }{memory.New()}, false), state.Deduplicate(0)},
+	} {
+		assert.ErrorContains(t, scripted(nil, opts...).Validate(), want)
+	}
+}

@@ -1,0 +1,186 @@
+package state
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// A receiver reads its messages from the store, and deletes them with the change that they
+// cause. It needs no record of past messages: it reads only after its own changes are saved,
+// and if another activation consumes a message first, the version check rejects this one's
+// change.
+
+const (
+	// inboxPage is the number of messages that a receiver reads at a time.
+	inboxPage = 128
+	// maxAttempts is the number of failed attempts after which a message is parked.
+	maxAttempts = 10
+)
+
+// posted is an outbox message on its way through the receiver's mailbox.
+type posted struct {
+	grains.Private
+	Message
+
+	reply   *actor.Future // stands in for the sender
+	running bool          // its handler is the current step
+	err     error         // why the handler failed
+}
+
+var (
+	errPanicked   = errors.New("the handler panicked; see the member's log")
+	errRolledBack = fmt.Errorf("%w: a posted message failed, so the unsaved changes were discarded", actor.ErrNotDelivered)
+)
+
+// checkInbox handles a nudge. One read of the inbox serves all the nudges in the mailbox.
+func (a *activation) checkInbox(ctx actor.Context) {
+	if ctx.Sender() != nil {
+		ctx.System().Send(ctx.Sender(), &statepb.Done{}) // reveals no state, so it need not be held
+	}
+	if a.effects == nil || a.nudged {
+		return
+	}
+	a.nudged = true
+	a.later(ctx, func() {
+		a.nudged = false
+		if a.flush(ctx) {
+			a.readInbox(ctx)
+		}
+	})
+}
+
+// readInbox puts the deliverable messages at the front of the mailbox.
+func (a *activation) readInbox(ctx actor.Context) {
+	var messages []Message
+	if a.callStore(ctx, func(ctx context.Context) (err error) {
+		messages, err = a.effects.Inbox(ctx, a.id, time.Now(), inboxPage)
+		return err
+	}) != nil {
+		return // the sweep will nudge the actor again
+	}
+	a.inbox = nil
+	var envelopes []actor.Envelope
+	for _, m := range messages {
+		p := &posted{Message: m, reply: ctx.System().NewFuture(0)}
+		a.inbox = append(a.inbox, p)
+		envelopes = append(envelopes, actor.Envelope{Message: p, Sender: p.reply.PID(),
+			Meta: &actor.Meta{Method: m.Method, Header: map[string]string{messageIDHeader: m.ID}}})
+	}
+	ctx.HandleNext(envelopes)
+	if rejected := slices.IndexFunc(a.inbox, func(p *posted) bool { return p.reply.Completed() }); rejected >= 0 {
+		a.inbox = a.inbox[:rejected] // the mailbox is full
+	}
+	if len(messages) == inboxPage || 0 < len(a.inbox) && len(a.inbox) < len(messages) {
+		nudge(a.node, a.id)
+	}
+}
+
+// consume passes a posted message to the handler.
+func (a *activation) consume(ctx actor.Context, p *posted, next actor.ReceiveFunc) {
+	if len(a.inbox) == 0 || a.inbox[0] != p {
+		return // an earlier message failed, or p was read by an earlier activation
+	}
+	a.inbox = a.inbox[1:]
+	a.currentRequest().posted, p.running = p, true
+	a.handle(ctx, func(ctx actor.Context) {
+		a.consumed = append(a.consumed, p.ID)
+		message, err := a.node.Remote().Types().Decode(p.Payload.Type, p.Payload.Data)
+		if err == nil {
+			next(ctx.WithMessage(message))
+			err = a.heldError(ctx.Sender())
+		}
+		if a.request.pending > 0 {
+			a.warnOnce("state: the handler of a posted message started a continuation, which a crash would lose; " +
+				"post a follow-up message instead")
+		}
+		switch {
+		case errors.Is(a.failure, ErrRefused):
+			p.err = a.failure
+		case a.failure != nil || err == nil:
+		case len(a.steps) == 1 && a.request.pending == 0 && a.unchanged():
+			p.err, a.consumed = err, nil
+		default: // only a new activation can undo the handler's changes
+			p.err, a.failure = err, errRolledBack
+		}
+	})
+}
+
+// heldError returns the first error that is being held as a reply to caller, if any.
+func (a *activation) heldError(caller *actor.PID) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, r := range a.held {
+		if err, ok := r.message.(error); ok && r.caller.Equal(caller) {
+			return err
+		}
+	}
+	return nil
+}
+
+// unchanged reports whether the handlers have changed nothing since the last save.
+func (a *activation) unchanged() bool {
+	if a.erase || len(a.events)+len(a.reminders)+len(a.posts) > 0 {
+		return false
+	}
+	if a.journal != nil {
+		return a.checkReplica() == nil
+	}
+	data, err := a.codec.encode(a.value)
+	return err == nil && sha256.Sum256(data) == a.sum
+}
+
+// postponeFailed records a failed attempt for the posted message whose handler failed in this
+// batch. If there is none but the store refused the batch with err, any of its messages may be
+// the cause, so it records an attempt for each. Messages are retried in batches of their own.
+func (a *activation) postponeFailed(ctx actor.Context, err error) {
+	var failed []*posted
+	for _, s := range a.steps {
+		p := s.posted
+		if p == nil {
+			continue
+		}
+		s.posted, s.answered = nil, true // later continuations are ordinary steps without a caller
+		switch {
+		case p.err != nil:
+			failed = []*posted{p}
+		case errors.Is(err, ErrRefused):
+			p.err = err
+			failed = append(failed, p)
+		}
+	}
+	if len(failed) == 0 {
+		return
+	}
+	a.inbox = nil // some of the rest may be held back now
+	for _, p := range failed {
+		if a.postpone(ctx, p.Message, p.err) != nil {
+			return // the sweep will nudge the actor again
+		}
+	}
+	nudge(a.node, a.id)
+}
+
+// postpone schedules another attempt at m, or parks it.
+func (a *activation) postpone(ctx actor.Context, m Message, cause error) error {
+	m.Attempts++
+	m.Error = strings.ReplaceAll(strings.ToValidUTF8(fmt.Sprintf("%.1000v", cause), "?"), "\x00", "?")
+	m.Wake = time.Now().Add(backoff.Delay(m.Attempts, minRetryDelay, maxRetryDelay)).Truncate(time.Millisecond)
+	log := ctx.System().Logger().With("id", m.ID, "from", m.From.String(), "to", m.To.String(), "attempts", m.Attempts, "error", cause)
+	if m.Attempts >= maxAttempts {
+		m.Wake = time.Time{}
+		log.Error("state: parked a posted message that keeps failing; fix the cause, then retry or drop the message")
+	} else {
+		log.Warn("state: posted message failed and will be retried")
+	}
+	return a.callStore(ctx, func(ctx context.Context) error { return a.effects.Postpone(ctx, m) })
+}

@@ -1,0 +1,137 @@
+package state
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+// A keyIndex loads up to maxLoaded keys. It holds up to maxRecentKeys keys in a map, and then
+// moves them to a run, of which it keeps up to maxRuns. It therefore uses at most 20 MB.
+const (
+	maxLoaded     = 100_000
+	maxRecentKeys = 1 << 16
+	maxRuns       = 64
+)
+
+// A keyIndex is the set of keys that an identity may have stored. It spares a request with a
+// new key a read from the store. It misses keys stored by a concurrent activation, but then
+// this activation cannot save anyway. Its times are Unix milliseconds.
+type keyIndex struct {
+	recent  map[uint32]int64 // expiry by hash of the key; nil until loaded
+	pruneAt int              // size of recent at which expired keys are next removed
+	runs    []keyRun         // oldest first
+	partial int64            // keys that expire up to this time may be missing
+}
+
+// A keyRun is a compact set of keys, which is dropped once they have all expired.
+type keyRun struct {
+	hashes  []uint32 // sorted
+	expires int64
+}
+
+func indexHash(key string) uint32 {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(key)) // never fails
+	return h.Sum32()
+}
+
+func (x *keyIndex) add(r Reply) {
+	if len(x.recent) >= x.pruneAt {
+		x.prune(time.Now().UnixMilli())
+	}
+	h := indexHash(r.Key)
+	x.recent[h] = max(x.recent[h], r.Expires.UnixMilli())
+}
+
+// prune removes the expired keys, and compacts the rest if there are many.
+func (x *keyIndex) prune(now int64) {
+	maps.DeleteFunc(x.recent, func(_ uint32, expires int64) bool { return expires < now })
+	x.runs = slices.DeleteFunc(x.runs, func(r keyRun) bool { return r.expires < now })
+	if len(x.recent) > maxRecentKeys/2 {
+		x.runs = append(x.runs, keyRun{slices.Sorted(maps.Keys(x.recent)), slices.Max(slices.Collect(maps.Values(x.recent)))})
+		clear(x.recent)
+	}
+	if len(x.runs) > maxRuns {
+		x.partial = max(x.partial, x.runs[0].expires)
+		x.runs = slices.Delete(x.runs, 0, 1)
+	}
+	x.pruneAt = min(2*len(x.recent)+16, maxRecentKeys)
+}
+
+func (x *keyIndex) mayHave(key string, now time.Time) bool {
+	h := indexHash(key)
+	return max(x.partial, x.recent[h]) >= now.UnixMilli() || slices.ContainsFunc(x.runs, func(r keyRun) bool {
+		_, found := slices.BinarySearch(r.hashes, h)
+		return found
+	})
+}
+
+// findReply returns the unexpired reply that is stored under key, or the zero Reply.
+func (a *activation) findReply(ctx context.Context, key string) (found Reply, err error) {
+	now := time.Now()
+	if err := a.loadKeys(ctx, now); err != nil || !a.keys.mayHave(key, now) {
+		return Reply{}, err
+	}
+	err = a.callStore(ctx, func(ctx context.Context) (err error) {
+		found, err = a.effects.FindReply(ctx, a.id, key)
+		return err
+	})
+	if err != nil || !found.Expires.After(now) {
+		return Reply{}, err
+	}
+	return found, nil
+}
+
+// loadKeys fills the index, unless it is already loaded.
+func (a *activation) loadKeys(ctx context.Context, now time.Time) error {
+	if a.keys.recent != nil {
+		return nil
+	}
+	var stored []Reply
+	if a.version > 0 {
+		if err := a.callStore(ctx, func(ctx context.Context) (err error) {
+			stored, err = a.effects.ReplyKeys(ctx, a.id, now, maxLoaded)
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	a.warnIfNotServed()
+	a.keys.recent = make(map[uint32]int64)
+	if len(stored) == maxLoaded {
+		a.keys.partial, stored = now.Add(max(a.retention, generatedGrace)).UnixMilli(), nil
+	}
+	for _, r := range stored {
+		a.keys.add(r)
+	}
+	return nil
+}
+
+// digest returns a 128-bit hash of data. Keys are stored as digests, so they can have any
+// length and content.
+func digest(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:16])
+}
+
+// requestDigest returns a hash of the method and message of ctx. If the message cannot be
+// encoded, only its type counts.
+func requestDigest(ctx actor.Context) string {
+	if m, ok := ctx.Message().(proto.Message); ok {
+		data, _ := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+		return digest(fmt.Appendf(data, " %s %s", ctx.Method(), proto.MessageName(m)))
+	}
+	data, _ := json.Marshal(ctx.Message()) //nolint:errchkjson // see above
+	return digest(fmt.Appendf(data, " %s %T", ctx.Method(), ctx.Message()))
+}

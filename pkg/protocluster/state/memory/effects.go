@@ -1,0 +1,175 @@
+package memory
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// applyEffects applies the messages and replies of c to the outbox and to c's entry.
+func (s *Store) applyEffects(e *entry, c *state.Change, erase bool) {
+	if erase || len(c.Consumed) > 0 {
+		s.outbox = slices.DeleteFunc(s.outbox, func(m state.Message) bool {
+			return m.To == c.ID && (erase || slices.Contains(c.Consumed, m.ID))
+		})
+	}
+	if erase {
+		for key, r := range e.replies {
+			e.replies[key] = state.Reply{Key: key, Expires: r.Expires}
+		}
+	}
+	for _, m := range c.Posted {
+		m.Payload.Data = bytes.Clone(m.Payload.Data)
+		s.outbox = append(s.outbox, m)
+	}
+	for _, r := range c.Replies {
+		if e.replies == nil {
+			e.replies = make(map[string]state.Reply)
+		}
+		r.Payload.Data = bytes.Clone(r.Payload.Data)
+		e.replies[r.Key] = r
+	}
+}
+
+// CheckEffects implements [state.EffectStore].
+func (s *Store) CheckEffects() error { return nil }
+
+// deliverable returns up to limit deliverable messages that match, in order.
+func (s *Store) deliverable(now time.Time, limit int, match func(m state.Message) bool) (found []state.Message) {
+	held := make(map[[2]cluster.Identity]bool)
+	for _, m := range s.outbox {
+		switch pair := [2]cluster.Identity{m.From, m.To}; {
+		case len(found) == limit:
+			return found
+		case m.Wake.IsZero() || m.Wake.After(now):
+			held[pair] = held[pair] || !m.Delayed
+		case (m.Delayed || !held[pair]) && match(m):
+			m.Payload.Data = bytes.Clone(m.Payload.Data)
+			found = append(found, m)
+		}
+	}
+	return found
+}
+
+// Inbox implements [state.EffectStore].
+func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) (found []state.Message, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		found = s.deliverable(now, limit, func(m state.Message) bool { return m.To == id })
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// Backlog implements [state.EffectStore].
+func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) (found []state.Message, err error) {
+	compare := func(a, b cluster.Identity) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Identity, b.Identity))
+	}
+	err = s.fault.do(ctx, false, func() error {
+		found = s.deliverable(now, len(s.outbox), func(m state.Message) bool { return compare(m.To, after) > 0 })
+		return nil
+	}, &s.mu)
+	slices.SortStableFunc(found, func(a, b state.Message) int { return compare(a.To, b.To) })
+	found = slices.CompactFunc(found, func(a, b state.Message) bool { return a.To == b.To })
+	return found[:min(len(found), limit)], err
+}
+
+// Postpone implements [state.EffectStore].
+func (s *Store) Postpone(ctx context.Context, m state.Message) error {
+	return s.fault.do(ctx, true, func() error {
+		if i := slices.IndexFunc(s.outbox, func(stored state.Message) bool { return stored.ID == m.ID }); i >= 0 {
+			s.outbox[i].Attempts, s.outbox[i].Wake, s.outbox[i].Error = m.Attempts, m.Wake, m.Error
+		}
+		return nil
+	}, &s.mu)
+}
+
+// Parked implements [state.EffectStore].
+func (s *Store) Parked(ctx context.Context, limit int) (found []state.Message, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		for _, m := range s.outbox {
+			if m.Wake.IsZero() && len(found) < limit {
+				m.Payload.Data = nil
+				found = append(found, m)
+			}
+		}
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// RetryParked implements [state.EffectStore].
+func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
+	return s.withParked(ctx, messageID, func(i int) { s.outbox[i].Attempts, s.outbox[i].Wake = 0, time.Unix(0, 0) })
+}
+
+// DropParked implements [state.EffectStore].
+func (s *Store) DropParked(ctx context.Context, messageID string) (bool, error) {
+	return s.withParked(ctx, messageID, func(i int) { s.outbox = slices.Delete(s.outbox, i, i+1) })
+}
+
+// withParked calls f with the index of a parked message, and reports whether it exists.
+func (s *Store) withParked(ctx context.Context, id string, f func(i int)) (found bool, err error) {
+	err = s.fault.do(ctx, true, func() error {
+		i := slices.IndexFunc(s.outbox, func(m state.Message) bool { return m.ID == id && m.Wake.IsZero() })
+		if found = i >= 0; found {
+			f(i)
+		}
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// ReplyKeys implements [state.EffectStore].
+func (s *Store) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Time, limit int) (found []state.Reply, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		for key, r := range s.replies(id) {
+			if r.Expires.After(now) && len(found) < limit {
+				found = append(found, state.Reply{Key: key, Expires: r.Expires})
+			}
+		}
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+// FindReply implements [state.EffectStore].
+func (s *Store) FindReply(ctx context.Context, id cluster.Identity, key string) (found state.Reply, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		found = s.replies(id)[key]
+		found.Payload.Data = bytes.Clone(found.Payload.Data)
+		return nil
+	}, &s.mu)
+	return found, err
+}
+
+func (s *Store) replies(id cluster.Identity) map[string]state.Reply {
+	if e := s.entries[id]; e != nil {
+		return e.replies
+	}
+	return nil
+}
+
+// ExpireReplies implements [state.EffectStore]. It runs in the background, so it is not
+// affected by [Store.LoseAnswers].
+func (s *Store) ExpireReplies(ctx context.Context, now time.Time, limit int) (n int, err error) {
+	err = s.fault.do(ctx, false, func() error {
+		for _, e := range s.entries {
+			maps.DeleteFunc(e.replies, func(_ string, r state.Reply) bool {
+				if n == limit || r.Expires.After(now) {
+					return false
+				}
+				n++
+				return true
+			})
+		}
+		return nil
+	}, &s.mu)
+	return n, err
+}

@@ -1,0 +1,113 @@
+package state
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+const (
+	// maxPostBytes limits an encoded message, because receivers read many at a time.
+	maxPostBytes = 1 << 20
+	// nudgeTimeout limits the wait for a receiver to acknowledge a nudge.
+	nudgeTimeout = 5 * time.Second
+	// messageIDHeader carries the ID of a posted message to its handler.
+	messageIDHeader = "protocluster-message-id"
+)
+
+// A PostOption configures a message sent with [Post] or a generated client's Post methods.
+type PostOption = grains.PostOption
+
+// After delays a posted message by d. The message may arrive about a second late, and is not
+// ordered relative to other messages. By default, or if d is not positive, there is no delay.
+func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay = d } }
+
+// Post sends message to the virtual actor to, through the transactional outbox. The message
+// is saved together with the current actor's other changes, so it is sent if and only if they
+// are committed. It is deleted in the transaction that saves the receiver's changes, so it
+// changes the receiver's stored state exactly once. Undelayed messages from one sender to one
+// receiver arrive in order. The guarantee covers only what the handler does before it returns,
+// not continuations or a message that it stashes or forwards.
+//
+// If the receiver's handler panics or responds with an error, its changes are discarded and
+// the message is retried with backoff. After ten attempts, the message is parked until an
+// operator retries or drops it. Other replies are ignored.
+//
+// The receiver must keep its state in the same database, and some member must host the kind
+// returned by [Reminders]. The message must be of a type that can be sent to another node, and
+// at most 1 MiB when encoded. If it cannot be posted, the caller receives an error regardless
+// of the handler's reply.
+func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOption) {
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "cannot post messages; add the option state.Keep")
+		return
+	}
+	p := grains.Post{Kind: to.Kind, Identity: to.Identity, Message: message}
+	for _, opt := range opts {
+		if opt != nil {
+			opt(&p)
+		}
+	}
+	a.Post(ctx, p)
+}
+
+// MessageID returns the ID of the posted message that is being handled, or "" if the message
+// was not sent with [Post]. The ID stays the same when the message is retried, so it can serve
+// as an idempotency key for an external system.
+func MessageID(ctx context.Context) string {
+	if handler, ok := actor.FromContext(ctx); ok {
+		return handler.Header(messageIDHeader)
+	}
+	return ""
+}
+
+// Post implements grains.Outbox.
+func (k *keeper) Post(ctx context.Context, p grains.Post) {
+	a := of(ctx)
+	if a == nil {
+		logMisuse(ctx, "cannot post messages after it has stopped")
+		return
+	}
+	to, now := cluster.Identity{Kind: p.Kind, Identity: p.Identity}, time.Now()
+	name, data, err := a.node.Remote().Types().Encode(p.Message)
+	if err == nil && len(data) > maxPostBytes {
+		err = fmt.Errorf("the message has %d bytes, but the limit is %d", len(data), maxPostBytes)
+	}
+	if err := cmp.Or(k.noEffects, to.Validate(), checkIdentity(to), err); err != nil {
+		a.reject(fmt.Errorf("post %T: %v", p.Message, err)) //nolint:errorlint // the cause doesn't describe the caller's request
+		return
+	}
+	a.warnIfNotServed()
+	// An undelayed message wakes in the distant past, so that clock skew cannot reorder it.
+	m := Message{ID: rand.Text(), From: a.id, To: to, Method: p.Method, Payload: Payload{name, data},
+		Due: now.Add(max(p.Delay, 0)).Truncate(time.Millisecond), Wake: time.Unix(0, 0)}
+	if p.Delay > 0 {
+		m.Delayed, m.Wake = true, m.Due
+	}
+	a.posts = append(a.posts, m)
+}
+
+// nudgeReceivers nudges the receivers of the undelayed messages that have just been saved.
+func (a *activation) nudgeReceivers(saved []Message) {
+	nudged := make(map[cluster.Identity]bool)
+	for _, m := range saved {
+		if !m.Delayed && !nudged[m.To] {
+			nudged[m.To] = true
+			nudge(a.node, m.To)
+		}
+	}
+}
+
+// nudge tells a virtual actor to read its inbox. A nudge carries no data, so losing or
+// repeating one is harmless.
+func nudge(node *cluster.Cluster, id cluster.Identity) *actor.Future {
+	return node.RequestFuture(id, &statepb.Look{}, nudgeTimeout)
+}

@@ -1,0 +1,207 @@
+package statetest
+
+import (
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// An effectSuite is a suite for a [state.EffectStore].
+type effectSuite struct {
+	*suite
+	state.EffectStore
+
+	now time.Time
+}
+
+func (s *suite) effects() *effectSuite {
+	s.Helper()
+	store, ok := s.Store.(state.EffectStore)
+	if !ok {
+		s.Skip("the store does not implement state.EffectStore")
+	}
+	if err := store.CheckEffects(); err != nil {
+		s.Fatalf("CheckEffects = %v", err)
+	}
+	return &effectSuite{s, store, time.Now().Truncate(time.Millisecond).UTC()}
+}
+
+// post adds a message to c and returns it.
+func (s *effectSuite) post(c *state.Change, id, to string, delay time.Duration) state.Message {
+	m := state.Message{ID: id, From: c.ID, To: identity(to), Method: "Credit", Payload: state.Payload{Type: "bytes", Data: []byte{0, 0xff}},
+		Due: s.now.Add(delay), Delayed: delay > 0, Wake: time.Unix(0, 0).UTC()}
+	if m.Delayed {
+		m.Wake = m.Due
+	}
+	c.Posted = append(c.Posted, m)
+	return m
+}
+
+// want returns a function that checks the result of a query against space-separated IDs.
+func (s *effectSuite) want(ids string) func([]state.Message, error) []state.Message {
+	return func(messages []state.Message, err error) []state.Message {
+		s.Helper()
+		var got []string
+		for _, m := range messages {
+			got = append(got, m.ID)
+		}
+		if err != nil || strings.Join(got, " ") != ids {
+			s.Fatalf("found the messages %q (error: %v), want %q", got, err, ids)
+		}
+		return messages
+	}
+}
+
+func (s *effectSuite) inbox(name string, after time.Duration) ([]state.Message, error) {
+	return s.Inbox(s.Context(), identity(name), s.now.Add(after), 10)
+}
+
+func outbox(base *suite) {
+	s := base.effects()
+	sent := step("ada", 0, `1`)
+	sent.Token = actor.Token{Epoch: 2}
+	first := s.post(sent, "z", "bob", 0)
+	s.post(sent, "later", "bob", time.Hour)
+	s.post(sent, "y", "bob", 0)
+	s.post(sent, "x", "cy", 0)
+	s.save(sent)
+	stale, fenced := step("ada", 0, `2`), step("ada", 1, `2`)
+	stale.Writer, fenced.Token = 2, actor.Token{Epoch: 1}
+	for _, c := range []*state.Change{stale, fenced} {
+		s.post(c, "never", "bob", 0)
+		s.wantStale(c)
+	}
+	got := s.want("z y")(s.inbox("bob", 0))[0]
+	if got.Due, got.Wake = got.Due.UTC(), got.Wake.UTC(); !reflect.DeepEqual(got, first) {
+		s.Errorf("Inbox returned %+v, want %+v", got, first)
+	}
+	s.want("z later y")(s.inbox("bob", time.Hour))
+	s.want("z")(s.Inbox(s.Context(), identity("bob"), s.now, 1))
+	s.want("z x")(s.Backlog(s.Context(), s.now, cluster.Identity{}, 10))
+	s.want("z")(s.Backlog(s.Context(), s.now, cluster.Identity{}, 1))
+	s.want("x")(s.Backlog(s.Context(), s.now, identity("bob"), 10))
+
+	received := step("bob", 0, `1`)
+	received.Consumed = []string{"z"}
+	s.save(received)
+	late := step("bob", 0, `2`)
+	late.Writer, late.Consumed = 2, []string{"y"}
+	s.wantStale(late)
+	s.save(sent) // a retry must not bring the consumed message back
+	s.want("y")(s.inbox("bob", 0))
+}
+
+func failedMessages(base *suite) {
+	s := base.effects()
+	ada, cy := step("ada", 0, `1`), step("cy", 0, `1`)
+	delayed := s.post(ada, "delayed", "bob", time.Second)
+	head := s.post(ada, "head", "bob", 0)
+	s.post(ada, "tail", "bob", 0)
+	s.post(ada, "timer", "bob", time.Second)
+	s.post(ada, "aside", "dee", 0)
+	s.post(cy, "other", "bob", 0)
+	s.save(ada)
+	s.save(cy)
+	postpone := func(m state.Message, wake time.Time) {
+		s.Helper()
+		m.Attempts, m.Wake, m.Error = 3, wake, "no luck"
+		if err := s.Postpone(s.Context(), m); err != nil {
+			s.Fatalf("Postpone(%s) = %v", m.ID, err)
+		}
+	}
+	postpone(delayed, time.Time{})
+	postpone(head, s.now.Add(time.Minute))
+	s.want("timer other")(s.inbox("bob", time.Second))
+	s.want("head tail timer other")(s.inbox("bob", time.Minute))
+	postpone(head, time.Time{})
+	s.want("other aside")(s.Backlog(s.Context(), s.now, cluster.Identity{}, 10))
+	if m := s.want("delayed head")(s.Parked(s.Context(), 10))[1]; m.Attempts != 3 || m.Error != "no luck" || !m.Wake.IsZero() {
+		s.Errorf("Parked returned %+v, want 3 attempts, the error and no Wake", m)
+	}
+
+	for _, id := range []string{"tail", "delayed"} {
+		if found, err := s.DropParked(s.Context(), id); err != nil || found != (id == "delayed") {
+			s.Errorf("DropParked(%s) = %t, %v", id, found, err)
+		}
+	}
+	for _, id := range []string{"tail", "head"} {
+		if found, err := s.RetryParked(s.Context(), id); err != nil || found != (id == "head") {
+			s.Errorf("RetryParked(%s) = %t, %v", id, found, err)
+		}
+	}
+	s.want("")(s.Parked(s.Context(), 10))
+	if m := s.want("head tail other")(s.inbox("bob", 0))[0]; m.Attempts != 0 {
+		s.Errorf("Attempts = %d after RetryParked, want 0", m.Attempts)
+	}
+}
+
+func (s *effectSuite) reply(key string, expires time.Duration) state.Reply {
+	return state.Reply{Key: key, Request: "hash", Payload: state.Payload{Type: "bytes", Data: []byte{0, 0xff}}, Expires: s.now.Add(expires)}
+}
+
+func (s *effectSuite) wantReply(name, key string, want state.Reply) {
+	s.Helper()
+	got, err := s.FindReply(s.Context(), identity(name), key)
+	if len(got.Payload.Data) == 0 {
+		got.Payload.Data = nil
+	}
+	if got.Expires = got.Expires.UTC(); err != nil || !reflect.DeepEqual(got, want) {
+		s.Errorf("FindReply(%s, %s) = %+v, %v, want %+v", name, key, got, err, want)
+	}
+}
+
+func replies(base *suite) {
+	s := base.effects()
+	first, second, stale := step("ada", 0, `1`), step("ada", 1, `2`), step("ada", 0, `3`)
+	begun := state.Reply{Key: "a", Expires: s.now.Add(time.Hour)}
+	first.Replies = []state.Reply{begun, s.reply("b", 0), s.reply("c", -time.Second)}
+	second.Replies, stale.Replies = []state.Reply{s.reply("a", time.Hour)}, []state.Reply{s.reply("d", time.Hour)}
+	s.save(first)
+	s.wantReply("ada", "a", begun)
+	s.save(second)
+	s.wantStale(stale)
+	s.wantReply("ada", "d", state.Reply{})
+	s.wantReply("bob", "a", state.Reply{})
+	keys, err := s.ReplyKeys(s.Context(), first.ID, s.now, 10)
+	if err != nil || len(keys) != 1 || keys[0].Key != "a" || !keys[0].Expires.Equal(begun.Expires) {
+		s.Errorf("ReplyKeys = %+v, %v, want only the unexpired key a", keys, err)
+	}
+	for _, want := range []int{1, 1, 0} {
+		if n, err := s.ExpireReplies(s.Context(), s.now, 1); err != nil || n != want {
+			s.Errorf("ExpireReplies = %d, %v, want %d", n, err, want)
+		}
+	}
+	s.wantReply("ada", "b", state.Reply{})
+	s.wantReply("ada", "a", second.Replies[0])
+}
+
+func erasedEffects(base *suite) {
+	s := base.effects()
+	eraser, ok := s.Store.(state.Eraser)
+	if !ok {
+		s.Skip("the store does not implement state.Eraser")
+	}
+	ada, bob, erase := step("ada", 0, `1`), step("bob", 0, `1`), step("ada", 1, `2`)
+	s.post(ada, "outgoing", "bob", 0)
+	s.post(ada, "own", "ada", time.Hour)
+	s.post(bob, "incoming", "ada", 0)
+	s.post(erase, "new", "ada", 0)
+	old := s.reply("old", time.Hour)
+	ada.Replies, bob.Replies, erase.Replies = []state.Reply{old}, []state.Reply{old}, []state.Reply{s.reply("new", time.Hour)}
+	s.save(ada)
+	s.save(bob)
+	for range 2 {
+		if err := eraser.Erase(s.Context(), erase); err != nil {
+			s.Fatalf("Erase = %v", err)
+		}
+		s.want("new")(s.inbox("ada", time.Hour))
+		s.want("outgoing")(s.inbox("bob", 0))
+		s.wantReply("ada", "old", state.Reply{Key: "old", Expires: old.Expires})
+		s.wantReply("ada", "new", erase.Replies[0])
+		s.wantReply("bob", "old", old)
+	}
+}

@@ -1,0 +1,133 @@
+package state_test
+
+import (
+	"encoding/json"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/reflect/protodesc"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func addCent(ctx actor.Context) { state.Of[Account](ctx).Cents++ }
+
+// runBatch queues steps while the actor is saving one cent, so that they form one batch. It
+// passes their errors to check.
+func runBatch(t *testing.T, steps []step, check func(s script, store *memory.Store, errs []error), opts ...cluster.KindOption) {
+	t.Helper()
+	store := memory.New()
+	opts = append(opts, state.Keep(store, state.Type[Account]{}), state.BatchCommits())
+	runScript(t, func(s script) {
+		s.do(func(actor.Context) {})
+		store.Slow(time.Second)
+		var all sync.WaitGroup
+		errs := make([]error, 1+len(steps))
+		for i, f := range append([]step{addCent}, steps...) {
+			all.Go(func() { errs[i] = s.try(f) })
+			testkit.Advance(time.Millisecond)
+		}
+		all.Wait()
+		store.Slow(0)
+		require.NoError(s, errs[0])
+		check(s, store, errs[1:])
+	}, scripted(nil, opts...))
+}
+
+func TestBatchCommits_SavesWaitingMessagesTogether(t *testing.T) {
+	began := time.Time{}
+	first := func(ctx actor.Context) { began = time.Now(); addCent(ctx) }
+	runBatch(t, []step{first, addCent, addCent}, func(s script, store *memory.Store, errs []error) {
+		require.NoError(s, errors.Join(errs...))
+		assert.Equal(s, time.Second, time.Since(began), "the replies must wait for exactly one save")
+		r := stored(s.T, store, ada)
+		assert.EqualValues(s, 2, r.Version)
+		assert.JSONEq(s, `{"Cents":4}`, string(r.State.JSON))
+	})
+}
+
+func TestBatchCommits_PanicFailsTheBatch(t *testing.T) {
+	steps := []step{addCent, func(ctx actor.Context) { state.ReadOnly(ctx) }, func(actor.Context) { panic("handler bug") }, addCent}
+	runBatch(t, steps, func(s script, store *memory.Store, errs []error) {
+		require.ErrorIs(s, errs[0], actor.ErrUnknownOutcome)
+		require.ErrorIs(s, errs[1], actor.ErrUnknownOutcome, "the read saw an unsaved change")
+		require.ErrorContains(s, errs[2], "handler bug")
+		require.NoError(s, errs[3])
+		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
+	})
+	runBatch(t, steps, func(s script, store *memory.Store, errs []error) {
+		require.NoError(s, errors.Join(errs[0], errs[1], errs[3]))
+		assert.JSONEq(s, `{"Cents":3}`, string(stored(s.T, store, ada).State.JSON))
+	}, state.NoSideEffects())
+}
+
+func TestBatchCommits_FailedSaveFailsTheBatch(t *testing.T) {
+	unstorable := func(ctx actor.Context) { state.Of[Account](ctx).Owner = "\xff" }
+	runBatch(t, []step{addCent, unstorable, addCent}, func(s script, store *memory.Store, errs []error) {
+		for _, err := range errs {
+			require.ErrorIs(s, err, state.ErrRefused)
+		}
+		assert.JSONEq(s, `{"Cents":1}`, string(stored(s.T, store, ada).State.JSON))
+	})
+}
+
+func TestBatchCommits_InvalidRequestFailsAlone(t *testing.T) {
+	invalid := func(ctx actor.Context) { state.Remind(ctx, state.Reminder{Every: -1}) }
+	runBatch(t, []step{addCent, invalid}, func(s script, store *memory.Store, errs []error) {
+		require.NoError(s, errs[0])
+		require.ErrorIs(s, errs[1], state.ErrRefused)
+		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
+	}, state.NoSideEffects())
+}
+
+func TestBatchCommits_StopSavesTheBatch(t *testing.T) {
+	runBatch(t, []step{addCent, func(ctx actor.Context) { ctx.Stop(ctx.Self()) }}, func(s script, store *memory.Store, errs []error) {
+		require.NoError(s, errors.Join(errs...))
+		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
+	})
+}
+
+// countingState counts how often it is encoded.
+type countingState struct {
+	N       int
+	encoded *atomic.Int32
+}
+
+func (c countingState) MarshalJSON() ([]byte, error) {
+	if c.encoded != nil {
+		c.encoded.Add(1)
+	}
+	return json.Marshal(struct{ N int }{c.N})
+}
+
+func TestReadOnly_SkipsEncoding(t *testing.T) {
+	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
+		Name: new("reader.proto"), MessageType: []*descriptorpb.DescriptorProto{{Name: new("M")}},
+		Service: []*descriptorpb.ServiceDescriptorProto{{Name: new("Reader"), Method: []*descriptorpb.MethodDescriptorProto{{
+			Name: new("Get"), InputType: new("M"), OutputType: new("M"),
+			Options: &descriptorpb.MethodOptions{IdempotencyLevel: descriptorpb.MethodOptions_NO_SIDE_EFFECTS.Enum()},
+		}}}},
+	}, nil)
+	require.NoError(t, err)
+	typed := func(k *cluster.Kind) { k.Service = file.Services().Get(0) }
+	runScript(t, func(s script) {
+		var encoded atomic.Int32
+		s.do(func(ctx actor.Context) { state.Of[countingState](ctx).encoded = &encoded })
+		encoded.Store(0)
+		s.do(func(ctx actor.Context) { state.ReadOnly(ctx) })
+		require.NoError(s, s.try(func(actor.Context) {}, func(c *cluster.Call) { c.Method = "Get" }))
+		assert.Zero(s, encoded.Load())
+		s.do(func(actor.Context) {})
+		assert.NotZero(s, encoded.Load())
+	}, scripted(nil, typed, state.Keep(memory.New(), state.Type[countingState]{})))
+}

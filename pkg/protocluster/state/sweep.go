@@ -1,0 +1,134 @@
+package state
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+const (
+	// The first host of a Reminders kind sweeps every sweepEvery. The other hosts sweep every
+	// standbyEvery, in case the first is stuck or runs a release without an outbox.
+	sweepEvery, standbyEvery = time.Second, 20 * time.Second
+	// tidyEvery is how often each host counts parked messages and deletes expired replies.
+	tidyEvery = 20 * time.Second
+	// maxNudges limits a sweeper's nudges in flight.
+	maxNudges = 500
+)
+
+// A sweeper nudges the receivers of deliverable messages, and deletes expired replies.
+type sweeper struct {
+	node   *cluster.Cluster
+	kind   string
+	store  EffectStore
+	warned rateLimiter
+
+	nudges map[cluster.Identity]*actor.Future // sent, with a result that has not been checked
+}
+
+// run sweeps until ctx is done.
+func (s *sweeper) run(ctx context.Context) {
+	var tidying sync.WaitGroup
+	defer tidying.Wait()
+	tidying.Go(func() {
+		for background.Sleep(ctx, tidyEvery) {
+			s.tidy(ctx)
+		}
+	})
+	s.nudges = make(map[cluster.Identity]*actor.Future)
+	for last := time.Now(); background.Sleep(ctx, sweepEvery); {
+		if isFirstHost(s.node, s.kind) || time.Since(last) >= standbyEvery {
+			s.sweep(ctx)
+			last = time.Now()
+		}
+	}
+}
+
+// sweep nudges every receiver that has a deliverable message.
+func (s *sweeper) sweep(ctx context.Context) {
+	s.collect()
+	for after, more := (cluster.Identity{}), true; more; {
+		var backlog []Message
+		if !s.call(ctx, func(ctx context.Context) (err error) {
+			backlog, err = s.store.Backlog(ctx, time.Now(), after, pageSize)
+			return err
+		}) {
+			return
+		}
+		for _, m := range backlog {
+			for len(s.nudges) >= maxNudges {
+				if !background.Sleep(ctx, minPollDelay) {
+					return
+				}
+				s.collect()
+			}
+			s.nudge(m)
+			after = m.To
+		}
+		more = len(backlog) == pageSize
+	}
+}
+
+// nudge nudges the receiver of m, unless an earlier nudge is still in flight.
+func (s *sweeper) nudge(m Message) {
+	age := time.Since(m.Due)
+	inspect.Of(s.node).OutboxAge.Observe(int64(age))
+	// A kind that no member hosts may belong to another service that shares the database.
+	hosted := len(s.node.View().Hosts(m.To.Kind)) > 0
+	if age > maxRetryDelay && m.Attempts == 0 {
+		s.warn("state: a posted message is overdue; its receiver must be hosted and keep its state in the sender's database",
+			"id", m.ID, "to", m.To.String(), "hosted", hosted)
+	}
+	if hosted && s.nudges[m.To] == nil {
+		s.nudges[m.To] = nudge(s.node, m.To)
+	}
+}
+
+// collect removes the nudges that have completed.
+func (s *sweeper) collect() {
+	for id, f := range s.nudges {
+		if !f.Completed() {
+			continue
+		}
+		if _, err := f.Result(); err != nil {
+			s.warn("state: posted messages are delayed because their receiver is not responding", "to", id.String(), "error", err)
+		}
+		delete(s.nudges, id)
+	}
+}
+
+// tidy counts the parked messages, up to pageSize, and deletes the expired replies.
+func (s *sweeper) tidy(ctx context.Context) {
+	more := s.call(ctx, func(ctx context.Context) error {
+		parked, err := s.store.Parked(ctx, pageSize)
+		inspect.Of(s.node).Parked.Observe(int64(len(parked)))
+		return err
+	})
+	for now := time.Now(); more; {
+		var n int
+		more = s.call(ctx, func(ctx context.Context) (err error) {
+			n, err = s.store.ExpireReplies(ctx, now, pageSize)
+			return err
+		}) && n == pageSize
+	}
+}
+
+// call makes one store call and reports whether it succeeded.
+func (s *sweeper) call(ctx context.Context, f func(ctx context.Context) error) bool {
+	err := observe(s.node, once(ctx, storeTimeout, f))
+	if err != nil && ctx.Err() == nil {
+		s.warn("state: failed to sweep the outbox or delete expired replies", "error", err)
+	}
+	return err == nil
+}
+
+func (s *sweeper) warn(text string, args ...any) {
+	if s.warned.allow() {
+		s.node.System().Logger().Warn(text, args...)
+	}
+}
