@@ -59,8 +59,8 @@ func (n *Node) override() {
 
 // canRecover reports whether the cluster can recover without an override: the store holds
 // the installed view, the view is sealed, and a majority of its voters is responsive.
-// Voters on an older view do not count, because they may be unable to follow. Such a
-// member cancels other nodes' intents, which is always safe.
+// Voters on an older view do not count, because they may be unable to follow. While
+// this holds, the member cancels other nodes' intents, which is always safe.
 func (n *Node) canRecover() bool {
 	return n.view != nil && n.undisputed() && n.lease.Sealed() && n.quorumSatisfies(func(p *peer) bool { return !p.behind })
 }
