@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -44,12 +46,14 @@ const (
 // registry entry; it has no goroutine and no buffers.
 //
 // A worker runs a cell in turns, one at a time. Fields that senders write, fields that
-// senders only read, and fields that a turn writes are on separate cache lines.
+// senders only read, and fields that a turn writes are on separate cache lines. A cell
+// must not exceed 384 bytes, the size class that keeps it aligned to them.
 type cell struct {
-	user    mpsc.Queue[any, attached]
-	waiting atomic.Int32  // number of messages in user and run; maintained only with a mailbox limit
-	work    atomic.Uint32 // idle, busy or over
-	limit   int32         // mailbox limit; 0 means the default
+	user      mpsc.Queue[any, attached]
+	waiting   atomic.Int32  // number of messages in user and run; maintained only with a mailbox limit
+	work      atomic.Uint32 // idle, busy or over
+	limit     int32         // mailbox limit; 0 means the default
+	checkFrom atomic.Int32  // queue length from which requests are screened, or -1 for all; 0 if the actor never sheds load
 
 	pid    PID
 	system *System
@@ -62,19 +66,21 @@ type cell struct {
 	guarded *guarded // the enclosing struct, if there is a guard
 
 	// Unless noted otherwise, only the current turn accesses the remaining fields.
-	alerts   atomic.Int32 // number of messages in sys, plus 1 until started; any goroutine may add
-	phase    phase
-	trimming bool              // a trim is scheduled
-	held     bool              // the guard refused, and Resume has not been called since
-	wraps    bool              // the actor has sender middleware
-	life     lifetime.Lifetime // any goroutine may call Suspend, Stop and Kill
-	actor    Actor
-	receive  ReceiveFunc // if nil, actor.Receive is called directly
-	run      messages    // messages taken from user
-	current  any         // the lifecycle or timer message being handled, if any
-	extras   *extras
-	pending  atomic.Int32            // len(extras.pending); any goroutine may read
-	awaits   atomic.Pointer[awaited] // handlers waiting for this actor to start or stop; may be nil
+	alerts    atomic.Int32 // number of messages in sys, plus 1 until started; any goroutine may add
+	phase     phase
+	trimming  bool              // a trim is scheduled
+	held      bool              // the guard refused, and Resume has not been called since
+	wraps     bool              // the actor has sender middleware
+	life      lifetime.Lifetime // any goroutine may call Suspend, Stop and Kill
+	actor     Actor
+	receive   ReceiveFunc // if nil, actor.Receive is called directly
+	run       messages    // messages taken from user
+	extras    *extras
+	pending   atomic.Int32            // len(extras.pending); any goroutine may read
+	countdown int16                   // messages until the next clock reading; 0 if there is no backlog
+	current   uint8                   // index in lifecycleMessages of the message being handled; 0 for any other
+	meter     atomic.Pointer[meter]   // nil until there has been a backlog; any goroutine may set it
+	awaits    atomic.Pointer[awaited] // handlers waiting for this actor to start or stop; may be nil
 
 	incarnation uint64 // identifies the instance: the system's failure count when it started
 }
@@ -131,14 +137,29 @@ func (c *cell) post(e Envelope) error {
 		c.waiting.Add(-1)
 		room = 0
 	}
-	err := c.user.Push(e.Message, attached{e.Sender, e.Meta}, room)
-	if errors.Is(err, mpsc.ErrFull) {
-		return &RejectedError{Reason: ErrMailboxFull}
-	} else if err != nil {
-		return ErrStopped
+	unchecked := room
+	if !free && c.checkFrom.Load() != 0 {
+		unchecked = min(room, c.unchecked(e.Sender))
 	}
-	c.wake()
-	return nil
+	err := c.user.Push(e.Message, attached{e.Sender, e.Meta}, unchecked)
+	if unchecked < room && errors.Is(err, mpsc.ErrFull) {
+		item, rejected := c.screen(e)
+		if rejected != nil {
+			c.waiting.Add(-1)
+			return rejected
+		}
+		if err = c.user.Push(item, attached{e.Sender, e.Meta}, room); err != nil {
+			c.release(item)
+		}
+	}
+	switch {
+	case err == nil:
+		c.wake()
+		return nil
+	case errors.Is(err, mpsc.ErrFull):
+		return &RejectedError{Reason: ErrMailboxFull}
+	}
+	return ErrStopped
 }
 
 // private reports whether message is meaningful only to the actor it was sent to.
@@ -204,6 +225,9 @@ func (c *cell) pause() {
 	if c.phase == ended {
 		return // work stays in its final state
 	}
+	if c.held {
+		c.stopMeasuring() // waiting for the guard is not overload
+	}
 	runnable, left := (c.phase == running || c.phase == finishing) && !c.held, !c.run.Empty()
 	c.work.Store(idle) // another turn may start from here on
 	if c.alerts.Load() != 0 || runnable && (left || !c.user.Empty()) {
@@ -219,6 +243,9 @@ func (c *cell) fetch() bool {
 		c.trimming = true
 		time.AfterFunc(trimDelay, func() { c.postSystem(inTurn(c.trim)) })
 	}
+	if c.countdown != 0 || c.run.Len() > 1 {
+		c.trackBacklog()
+	}
 	return !c.run.Empty()
 }
 
@@ -232,6 +259,7 @@ func (c *cell) trim() {
 // deliver passes the next message to the actor and then releases it.
 func (c *cell) deliver() {
 	message, with := c.run.Next()
+	message, skipped := c.release(message), false
 	switch m := message.(type) {
 	case *PoisonPill:
 		c.poisoned()
@@ -241,12 +269,15 @@ func (c *cell) deliver() {
 		message = m.message
 		c.ticked(m)
 	default:
-		if with.sender == nil || !with.expired() {
+		if skipped = with.sender != nil && (with.expired() || c.countdown != 0 && c.shed(message, with)); !skipped {
 			invoke(Context{cell: c, message: message, sender: with.sender, meta: with.meta, number: c.life.Number()})
 		}
 	}
 	if c.guarded != nil {
 		c.returned(with.sender)
+	}
+	if c.countdown != 0 && !skipped {
+		c.measure()
 	}
 	if c.extras != nil && c.extras.timer != nil {
 		if _, quiet := message.(NotInfluenceReceiveTimeout); !quiet {
@@ -281,14 +312,23 @@ func (c *cell) tell(message any) {
 	if _, last := message.(*Stopped); c.life.Killed() && !last {
 		return
 	}
-	c.current = message
+	c.current = lifecycleIndex(message)
 	ctx := Context{cell: c, message: message, number: c.life.Number()}
 	if f := c.props.lifecycle; f != nil {
 		f(ctx, invoke)
 	} else {
 		invoke(ctx)
 	}
-	c.current = nil
+	c.current = 0
+}
+
+// lifecycleMessages lets a cell record the type of a lifecycle message in one byte.
+//
+//nolint:gochecknoglobals // read-only table
+var lifecycleMessages = [...]any{nil, &Started{}, &Stopping{}, &Stopped{}, &Restarting{}, &Terminated{}, &ReceiveTimeout{}}
+
+func lifecycleIndex(message any) uint8 {
+	return uint8(slices.IndexFunc(lifecycleMessages[:], func(m any) bool { return reflect.TypeOf(m) == reflect.TypeOf(message) }))
 }
 
 // hook is like tell, but logs a panic and continues, so that a handler cannot interrupt a
@@ -296,7 +336,7 @@ func (c *cell) tell(message any) {
 func (c *cell) hook(message any) {
 	defer func() {
 		if v := recover(); v != nil {
-			c.current = nil
+			c.current = 0
 			c.system.logger.Error("actor: lifecycle handler panicked", "pid", c.pid.String(),
 				"message", fmt.Sprintf("%T", message), "panic", v, "stack", string(debug.Stack()))
 		}
@@ -313,12 +353,12 @@ func (c *cell) failed(v any) {
 		v = errors.New("handler called runtime.Goexit, possibly through FailNow")
 	}
 	reason := &PanicError{Value: v, Stack: string(debug.Stack())}
-	message, with := c.current, attached{}
-	if c.current = nil; message == nil {
+	message, with := lifecycleMessages[c.current], attached{}
+	if c.current = 0; message == nil {
 		message, with = c.run.Last()
 	}
 	c.system.logger.Error("actor: handler panicked", "pid", c.pid.String(),
-		"message", fmt.Sprintf("%T", message), "panic", v, "stack", reason.Stack)
+		"message", fmt.Sprintf("%T", unwrapped(message)), "panic", v, "stack", reason.Stack)
 	if with.sender.IsFuture() {
 		sendFrom(Context{cell: c, sender: with.sender, number: c.life.Number()}, with.sender, Envelope{Message: reason})
 	}

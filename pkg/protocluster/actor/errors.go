@@ -25,6 +25,11 @@ var (
 	// ErrMailboxFull reports that the mailbox has reached its limit. It wraps
 	// [ErrNotDelivered].
 	ErrMailboxFull = fmt.Errorf("%w: mailbox full", ErrNotDelivered)
+	// ErrOverloaded reports that a virtual actor rejected a message because of its backlog:
+	// a request could not have been answered before its deadline, or the queued one-way
+	// messages are too large. It is the Reason of a [*RejectedError] with a retry delay, and
+	// it wraps [ErrMailboxFull].
+	ErrOverloaded = fmt.Errorf("%w: overloaded", ErrMailboxFull)
 	// ErrPermanent reports that the message was not executed and that sending it again
 	// would fail in the same way, for example because it is too large or cannot be
 	// encoded. It wraps [ErrNotDelivered], so check for it first when deciding whether to

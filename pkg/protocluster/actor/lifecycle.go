@@ -171,7 +171,7 @@ func (c *cell) end() {
 		rest = unhandled(rest, message, with)
 	}
 	c.system.registry.Remove(c.pid.ID)
-	c.run, c.actor, c.receive, c.current = messages{}, nil, nil, nil
+	c.run, c.actor, c.receive, c.current = messages{}, nil, nil, 0
 	c.disposeUndelivered(rest)
 }
 
@@ -180,7 +180,7 @@ func unhandled(rest []Envelope, message any, with attached) []Envelope {
 	if _, own := message.(*tick); own || private(message) {
 		return rest
 	}
-	return append(rest, Envelope{message, with.sender, with.meta})
+	return append(rest, Envelope{unwrapped(message), with.sender, with.meta})
 }
 
 // disposeUndelivered passes unhandled messages to the AfterStop hook, or rejects them if there is

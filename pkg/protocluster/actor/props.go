@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // Props describes how to create and run an actor. It is immutable and holds no actor
@@ -30,8 +32,9 @@ type common struct {
 	afterStop      AfterStop
 	unasked        func(ctx Context, reply any) (taken bool)
 	reentry        func(ctx Context, then Continuation) Continuation
-	poisonChildren bool // a PoisonPill is passed on to the children
-	incomplete     bool // one of the options was nil
+	shedding       *grains.Shedding // nil unless the actor is virtual
+	poisonChildren bool             // a PoisonPill is passed on to the children
+	incomplete     bool             // one of the options was nil
 }
 
 // value is a node in a linked list of context values.
@@ -163,6 +166,10 @@ func WithSpawnMiddleware(m ...func(next SpawnFunc) SpawnFunc) PropsOption {
 // WithValue adds a value to the actor's Contexts, like [context.WithValue].
 func WithValue(key, val any) PropsOption {
 	return func(p *Props) {
+		if policy, ok := val.(*grains.Shedding); ok { // only package cluster can supply one
+			p.own().shedding = policy
+			return
+		}
 		v := value{key: key, val: val}
 		if p.value.key != nil {
 			before := p.value

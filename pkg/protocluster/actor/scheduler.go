@@ -64,8 +64,6 @@ func (c *cell) tick(t *tick) {
 // ticked passes t's message to the actor.
 func (c *cell) ticked(t *tick) {
 	if t.incarnation == c.incarnation {
-		c.current = t.message
 		invoke(Context{cell: c, message: t.message, number: c.life.Number()})
-		c.current = nil
 	}
 }

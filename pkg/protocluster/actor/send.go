@@ -96,7 +96,7 @@ func (s *System) RequestFuture(to *PID, message any, timeout time.Duration) *Fut
 // returns the error and also reports it as [System.Refuse] does.
 func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if c := cellOf(to); c != nil && c.system == s && c.limit == 0 && FutureOf(e.Sender).MarkSent() &&
-		c.user.Push(e.Message, attached{e.Sender, e.Meta}, defaultMailboxLimit) == nil {
+		c.user.Push(e.Message, attached{e.Sender, e.Meta}, c.unchecked(e.Sender)) == nil {
 		c.wake()
 		// This fast path saves most messages two calls. The slow path below handles the
 		// other cases and reports errors.
@@ -193,7 +193,11 @@ func (s *System) Refuse(to *PID, e Envelope, err error) {
 	case f != nil:
 		f.Fail(err)
 	case e.Sender.IsFuture():
-		_ = s.send(e.Sender, Envelope{Message: &RejectedError{Reason: err}}) // an error means that the caller is gone
+		rejected, ok := err.(*RejectedError) //nolint:errorlint // a second wrapper would hide the retry delay
+		if !ok {
+			rejected = &RejectedError{Reason: err}
+		}
+		_ = s.send(e.Sender, Envelope{Message: rejected}) // an error means that the caller is gone
 	case !private(e.Message): // a PoisonPill for a missing actor is not a failure
 		s.events.Publish(&DeadLetter{To: to, Message: e.Message, Sender: e.Sender, Reason: err})
 	}
@@ -212,7 +216,14 @@ func (s *System) Receive(id string, e Envelope) error {
 func (s *System) ReceiveRun(id string, run []Envelope) bool {
 	c := cellOf(s.registry.Get(id))
 	at := func(i int) (any, attached) { return run[i].Message, attached{run[i].Sender, run[i].Meta} }
-	if c == nil || c.limit > 0 || c.user.PushAll(len(run), at, defaultMailboxLimit) != nil {
+	if c == nil || c.limit > 0 {
+		return false
+	}
+	room := defaultMailboxLimit
+	for i := 0; i < len(run) && c.checkFrom.Load() != 0; i++ {
+		room = min(room, c.unchecked(run[i].Sender)+len(run)-1) // only a backlog before the run counts
+	}
+	if c.user.PushAll(len(run), at, room) != nil {
 		return false
 	}
 	c.wake()

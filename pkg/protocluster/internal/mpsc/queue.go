@@ -184,10 +184,13 @@ func (q *Queue[T, X]) Trim(r *Run[T, X]) {
 }
 
 // Empty reports whether the queue is empty.
-func (q *Queue[T, X]) Empty() bool {
+func (q *Queue[T, X]) Empty() bool { return q.Len() == 0 }
+
+// Len returns the number of items in the queue.
+func (q *Queue[T, X]) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.waiting == 0
+	return int(q.waiting)
 }
 
 // Close makes the queue reject further items, and appends the remaining ones to r.

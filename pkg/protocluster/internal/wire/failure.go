@@ -90,6 +90,7 @@ func PackFailure(err error) *remotepb.Failure {
 			break
 		}
 	}
+	f.Overloaded = f.Code == remotepb.Failure_MAILBOX_FULL && errors.Is(err, actor.ErrOverloaded)
 	return f
 }
 
@@ -106,6 +107,9 @@ func UnpackFailure(f *remotepb.Failure) error {
 		if c.code == f.Code {
 			e.Class = c.err
 		}
+	}
+	if f.Overloaded && f.Code == remotepb.Failure_MAILBOX_FULL {
+		e.Class = actor.ErrOverloaded
 	}
 	if f.Rejected {
 		return &actor.RejectedError{Reason: e, RetryAfter: time.Duration(f.RetryAfter)}

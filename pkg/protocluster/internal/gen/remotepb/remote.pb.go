@@ -781,6 +781,7 @@ type Failure struct {
 	Rejected      bool                   `protobuf:"varint,3,opt,name=rejected,proto3" json:"rejected,omitempty"`                       // whether the error is an actor.RejectedError
 	RetryAfter    int64                  `protobuf:"varint,4,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"` // nanoseconds, if rejected
 	Causes        []*Cause               `protobuf:"bytes,5,rep,name=causes,proto3" json:"causes,omitempty"`                            // the wrapped errors, for errors.Is and errors.AsType
+	Overloaded    bool                   `protobuf:"varint,6,opt,name=overloaded,proto3" json:"overloaded,omitempty"`                   // refines MAILBOX_FULL, which is all that older nodes see
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -848,6 +849,13 @@ func (x *Failure) GetCauses() []*Cause {
 		return x.Causes
 	}
 	return nil
+}
+
+func (x *Failure) GetOverloaded() bool {
+	if x != nil {
+		return x.Overloaded
+	}
+	return false
 }
 
 // Cause is an error wrapped by a Failure. It is either identified by its text or
@@ -1062,14 +1070,17 @@ const file_remotepb_remote_proto_rawDesc = "" +
 	"\x06BOUNCE\x10\x04\x12\r\n" +
 	"\tUNREACHED\x10\x05\x12\v\n" +
 	"\aREACHED\x10\x06\x12\v\n" +
-	"\aGAVE_UP\x10\a\"\xaf\x03\n" +
+	"\aGAVE_UP\x10\a\"\xcf\x03\n" +
 	"\aFailure\x125\n" +
 	"\x04code\x18\x01 \x01(\x0e2!.protocluster.remote.Failure.CodeR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1a\n" +
 	"\brejected\x18\x03 \x01(\bR\brejected\x12\x1f\n" +
 	"\vretry_after\x18\x04 \x01(\x03R\n" +
 	"retryAfter\x122\n" +
-	"\x06causes\x18\x05 \x03(\v2\x1a.protocluster.remote.CauseR\x06causes\"\xe7\x01\n" +
+	"\x06causes\x18\x05 \x03(\v2\x1a.protocluster.remote.CauseR\x06causes\x12\x1e\n" +
+	"\n" +
+	"overloaded\x18\x06 \x01(\bR\n" +
+	"overloaded\"\xe7\x01\n" +
 	"\x04Code\x12\x0f\n" +
 	"\vUNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rNOT_DELIVERED\x10\x01\x12\f\n" +
