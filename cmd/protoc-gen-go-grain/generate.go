@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/compiler/protogen"
@@ -142,6 +143,26 @@ func (w *writer) client(s *protogen.Service) {
 	for _, m := range s.Methods {
 		w.call(client, m)
 	}
+	for _, m := range s.Methods {
+		taken := slices.ContainsFunc(s.Methods, func(other *protogen.Method) bool { return other.GoName == "Post"+m.GoName })
+		if !taken && !m.Desc.IsStreamingServer() {
+			w.post(client, m)
+		}
+	}
+}
+
+// post generates the client method that posts a call to the caller's outbox.
+func (w *writer) post(client string, m *protogen.Method) {
+	c, ctx, request, opts := w.parameters["c"], w.parameters["ctx"], w.parameters["request"], w.parameters["opts"]
+	w.P()
+	w.P("// Post", m.GoName, " saves a call of ", m.Desc.Name(), " with the calling actor's state, for later delivery.")
+	w.P("// See [grain.Post].")
+	w.comment("", deprecated(m.Desc.Options().(*descriptorpb.MethodOptions)), true)
+	w.P("func (", c, " ", client, ") Post", m.GoName, "(", ctx, " ", contextPackage.Ident("Context"), ", ",
+		request, " *", m.Input.GoIdent, ", ", opts, " ...", grainPackage.Ident("PostOption"), ") error {")
+	w.P("return ", grainPackage.Ident("Post"), "(", ctx, ", ", c, ".client, ",
+		grainPackage.Ident("Method"), "{Name: ", quote(m.Desc.Name()), "}, ", request, ", ", opts, "...)")
+	w.P("}")
 }
 
 // call generates one client method.

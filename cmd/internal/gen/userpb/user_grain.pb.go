@@ -47,3 +47,15 @@ func (c UserGrainClient) Visit(ctx context.Context, request *Visit, opts ...clus
 func (c UserGrainClient) Record(ctx context.Context, request *Record, opts ...cluster.CallOption) (*Visited, error) {
 	return grain.Call[*Visited](ctx, c.client, grain.Method{Name: "Record", Idempotent: true}, request, opts...)
 }
+
+// PostVisit saves a call of Visit with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c UserGrainClient) PostVisit(ctx context.Context, request *Visit, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Visit"}, request, opts...)
+}
+
+// PostRecord saves a call of Record with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c UserGrainClient) PostRecord(ctx context.Context, request *Record, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Record"}, request, opts...)
+}

@@ -39,3 +39,9 @@ func NewAccountGrainClient(node *cluster.Cluster, identity string, opts ...grain
 func (c AccountGrainClient) Deposit(ctx context.Context, request *Amount, opts ...cluster.CallOption) (*Balance, error) {
 	return grain.Call[*Balance](ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
 }
+
+// PostDeposit saves a call of Deposit with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c AccountGrainClient) PostDeposit(ctx context.Context, request *Amount, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
+}

@@ -48,3 +48,15 @@ func (c ShowGrainClient) Book(ctx context.Context, request *BookRequest, opts ..
 func (c ShowGrainClient) Free(ctx context.Context, request *FreeRequest, opts ...cluster.CallOption) (*Seats, error) {
 	return grain.Call[*Seats](ctx, c.client, grain.Method{Name: "Free", Idempotent: true}, request, opts...)
 }
+
+// PostBook saves a call of Book with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c ShowGrainClient) PostBook(ctx context.Context, request *BookRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
+}
+
+// PostFree saves a call of Free with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c ShowGrainClient) PostFree(ctx context.Context, request *FreeRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Free"}, request, opts...)
+}

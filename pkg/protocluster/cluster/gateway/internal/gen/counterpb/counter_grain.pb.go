@@ -55,3 +55,15 @@ func (c CounterGrainClient) Total(ctx context.Context, request *TotalRequest, op
 func (c CounterGrainClient) Watch(ctx context.Context, request *WatchRequest, opts ...cluster.CallOption) iter.Seq2[*Count, error] {
 	return grain.Read[*Count](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }
+
+// PostAdd saves a call of Add with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c CounterGrainClient) PostAdd(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
+// PostTotal saves a call of Total with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c CounterGrainClient) PostTotal(ctx context.Context, request *TotalRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Total"}, request, opts...)
+}

@@ -59,6 +59,18 @@ func (c CartGrainClient) Watch(ctx context.Context, request *WatchRequest, opts 
 	return grain.Read[*Change](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }
 
+// PostAdd saves a call of Add with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c CartGrainClient) PostAdd(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
+// PostItems saves a call of Items with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c CartGrainClient) PostItems(ctx context.Context, request *ItemsRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Items"}, request, opts...)
+}
+
 // TillGrain is the interface implemented by grains of kind shop.Till.
 // A grain may also implement [grain.Starter], [grain.Stopper] and [grain.Receiver].
 //
@@ -87,6 +99,12 @@ func NewTillGrainClient(node *cluster.Cluster, identity string, opts ...grain.Cl
 // Pay calls Pay on the grain.
 func (c TillGrainClient) Pay(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) (*AddReply, error) {
 	return grain.Call[*AddReply](ctx, c.client, grain.Method{Name: "Pay", Idempotent: true}, request, opts...)
+}
+
+// PostPay saves a call of Pay with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c TillGrainClient) PostPay(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Pay"}, request, opts...)
 }
 
 // BellGrain is the interface implemented by grains of kind shop.Bell.
@@ -127,4 +145,18 @@ func (c BellGrainClient) Ring(ctx context.Context, request *emptypb.Empty, opts 
 // Deprecated: Do not use.
 func (c BellGrainClient) Toll(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) (*emptypb.Empty, error) {
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Toll"}, request, opts...)
+}
+
+// PostRing saves a call of Ring with the calling actor's state, for later delivery.
+// See [grain.Post].
+func (c BellGrainClient) PostRing(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
+}
+
+// PostToll saves a call of Toll with the calling actor's state, for later delivery.
+// See [grain.Post].
+//
+// Deprecated: Do not use.
+func (c BellGrainClient) PostToll(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
+	return grain.Post(ctx, c.client, grain.Method{Name: "Toll"}, request, opts...)
 }
