@@ -44,10 +44,12 @@ type activations struct {
 type hosted struct {
 	Kind
 	inspected atomic.Bool // warnUnusedMethods has checked an actor of this kind
+	private   atomic.Bool // that actor belongs to the library
 
-	strict bool                  // has the single-activation guarantee
-	active int                   // active and used are guarded by activations.mu
-	used   lru.Heap[*activation] // candidates for deactivation, if the kind has a limit or an idle timeout
+	deduplicates bool                  // stores replies under their idempotency keys
+	strict       bool                  // has the single-activation guarantee
+	active       int                   // active and used are guarded by activations.mu
+	used         lru.Heap[*activation] // candidates for deactivation, if the kind has a limit or an idle timeout
 }
 
 func newActivations(n *node, kinds []Kind) *activations {
@@ -56,8 +58,12 @@ func newActivations(n *node, kinds []Kind) *activations {
 	options := append(filterIncoming(n.config.Incoming),
 		actor.WithLifecycle(lifecycleHook), actor.WithAfterStop(t.afterStop), actor.WithUnasked(recordStartError))
 	for _, k := range kinds {
-		k.Props = k.Props.With(options...) // applied once per kind rather than once per activation
-		t.kinds[k.Name] = &hosted{Kind: k}
+		k.Props = k.Props.With(options...).With(n.shedding(k)) // applied once per kind rather than once per activation
+		deduplicates, _ := k.Props.Value(grains.Deduplicates{}).(bool)
+		t.kinds[k.Name] = &hosted{Kind: k, deduplicates: deduplicates}
+		if deduplicates {
+			n.keys.add(n.View(), k.Name, "")
+		}
 	}
 	t.slowStarts = slowop.New(n.tasks, t.bounceWaiting)
 	return t

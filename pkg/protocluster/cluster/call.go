@@ -151,13 +151,16 @@ func (c *Cluster) do(ctx context.Context, n *node, call *Call) (reply any, err e
 	began := n.activations.began.Add(time.Since(n.activations.began))
 	defer n.calls.Leave()
 	var pid *actor.PID
-	if !call.OneWay && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
+	keyed := !call.Idempotent && n.keys.kind(call.ID.Kind) != nil // only the slow path handles idempotency keys
+	if !keyed && !call.OneWay && call.passes == nil && (call.header == nil || n.config.checkHeader(call) == nil) {
 		pid = n.fastPathPID(call.ID)
 	}
 	if pid != nil {
 		meta := actor.Meta{Header: call.headers(), Method: call.Method}
 		if reply, err = n.system.AskWith(ctx, n.deadline(ctx, began), pid, call.Message, &meta); err == nil {
-			n.stats.calls.known(call.ID.Kind, time.Since(began))
+			if !isTick(call.Message) {
+				n.stats.calls.known(call.ID.Kind, time.Since(began))
+			}
 			return reply, nil
 		}
 		n.stats.hits.Add(1)

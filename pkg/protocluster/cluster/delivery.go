@@ -22,6 +22,9 @@ type delivery struct {
 	until  time.Time     // deadline; zero if the context has one
 	direct bool          // the next attempt may be a direct request
 	failed *RequestError // the failed attempts so far
+
+	key          string // the generated idempotency key; empty until one is needed
+	deduplicated bool   // the latest attempt had a key that its host honors
 }
 
 func newDelivery(ctx context.Context, n *node, call *Call, began time.Time) *delivery {
@@ -48,15 +51,23 @@ func (d *delivery) send(ctx context.Context) (any, error) {
 // ask delivers the message and waits for the reply. If pid is not nil, a first attempt
 // was sent to pid and failed with err.
 func (d *delivery) ask(ctx context.Context, pid *actor.PID, err error) (reply any, cause error) {
-	defer d.stats.calls.end(d.id.Kind, d.failed.began, &cause)
+	if !isTick(d.call.Message) {
+		defer d.stats.calls.end(d.id.Kind, d.failed.began, &cause)
+	}
 	if pid == nil {
 		end, _, _ := timers.End(ctx, d.until)
-		d.direct = end.Sub(d.failed.began) >= minDirectTimeout
+		d.direct = end.Sub(d.failed.began) >= minDirectTimeout && d.mayGoDirect()
 	} else if err = d.fail(ctx, pid, err); err != nil {
 		return nil, err
 	}
 	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
-	return d.deliver(ctx, func(pid *actor.PID) (any, error) { return d.system.AskWith(ctx, d.until, pid, message, meta) })
+	return d.deliver(ctx, func(pid *actor.PID) (any, error) {
+		keyed, err := d.withKey(pid, meta)
+		if err != nil {
+			return nil, err
+		}
+		return d.system.AskWith(ctx, d.until, pid, message, keyed)
+	})
 }
 
 // deliver locates the activation and calls to with its PID. It retries transient failures
@@ -98,13 +109,15 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 		if _, own := errors.AsType[*actor.ReplyError](err); own {
 			return err
 		}
-		d.cache.Remove(d.id, pid)
+		if !errors.Is(err, actor.ErrMailboxFull) { // otherwise the PID is right, and a lookup would add load
+			d.cache.Remove(d.id, pid)
+		}
 	}
 	d.failed.note(d.View(), pid, err)
 	if d.cluster.node.Load() != d.node {
 		return d.failed.because(ErrClosed)
 	}
-	if !d.failed.transient(d.call.Idempotent) {
+	if !d.retryable(ctx, err) {
 		return d.failed.final()
 	}
 	if cause := d.pause(ctx, err); cause != nil {
@@ -112,6 +125,18 @@ func (d *delivery) fail(ctx context.Context, pid *actor.PID, err error) error {
 	}
 	d.stats.retries.Add(1)
 	return nil
+}
+
+// retryable reports whether to retry after err, the error of the latest attempt. Only a retry
+// can resolve the unknown outcome of a deduplicated request, so such a request also waits out
+// overload and failed activations, which are common while the database is down.
+func (d *delivery) retryable(ctx context.Context, err error) bool {
+	transient := d.failed.transient(d.call.Idempotent || d.deduplicated)
+	if d.deduplicated && d.failed.unknown {
+		_, failed := errors.AsType[*ActivationError](err)
+		return transient || failed && !errors.Is(err, actor.ErrPermanent)
+	}
+	return transient && !d.overloaded(ctx, err)
 }
 
 // pause waits until a retry after err is worthwhile, or returns an error if there should

@@ -105,7 +105,8 @@ func (n *node) takeDirect(name string, e actor.Envelope) (taken bool) {
 		return false
 	}
 	mark := n.activations.failures.now()
-	if n.router == nil || !n.owns(id) || !n.activations.takeDirect(id, grain, mark, e) {
+	keyless := !hasKey(e) && n.deduplicates(id.Kind, n.system.Address()) // the lookup tells the caller to add a key
+	if keyless || n.router == nil || !n.owns(id) || !n.activations.takeDirect(id, grain, mark, e) {
 		n.bounce(id, []actor.Envelope{e}, errBounced, mark)
 	}
 	return true

@@ -38,6 +38,9 @@ func (n *node) decodeLocateReply(member Member, id Identity, reply *clusterpb.Lo
 	case clusterpb.LocateReply_ACTIVE:
 		// interned, so that all PIDs share one string that stays in the CPU cache
 		address := unique.Make(reply.GetAddress()).Value()
+		if reply.GetDeduplicates() && !n.deduplicates(id.Kind, address) {
+			n.keys.add(n.View(), id.Kind, address)
+		}
 		return actor.NewPID(address, id.grain()), nil
 	case clusterpb.LocateReply_MOVED:
 		owner := Member{ID: reply.GetOwner(), Address: reply.GetAddress()}
@@ -116,7 +119,8 @@ func (n *node) serve(ctx context.Context, grain string) *clusterpb.LocateReply {
 	}
 	pid, err := n.locator.Serve(ctx, id)
 	if err == nil {
-		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_ACTIVE, Address: pid.Address}
+		return &clusterpb.LocateReply{Outcome: clusterpb.LocateReply_ACTIVE, Address: pid.Address,
+			Deduplicates: n.deduplicates(id.Kind, pid.Address)}
 	}
 	return n.refusal(err)
 }

@@ -16,7 +16,9 @@ import (
 // A Kind is a type of virtual actor that a member can host. It consists of a name and the
 // [actor.Props] used to create its actors.
 type Kind struct {
-	Name  string
+	// Name identifies the kind in an [Identity]. It must not be empty or contain a slash.
+	Name string
+	// Props describes how to create the kind's actors.
 	Props *actor.Props
 	// IdleTimeout is how long an activation may be idle before it is deactivated. An
 	// activation is idle when it has no messages and no pending continuations. Zero means
@@ -25,6 +27,12 @@ type Kind struct {
 	// MaxActive limits the number of activations on each member. When another one has
 	// started, the least recently used is deactivated. Zero means no limit.
 	MaxActive int
+	// MaxQueuedBytes limits the estimated size of the one-way messages that are waiting for
+	// one activation. Zero means 64 MiB.
+	MaxQueuedBytes int
+	// NoLoadShedding disables the early rejection of requests that cannot be answered before
+	// their deadline.
+	NoLoadShedding bool
 	// Consistency selects the guarantee on duplicate activations. The default depends on
 	// the lookup. It must be the same on every member that hosts the kind. If the
 	// provider has a view store, Join checks this and fails with a [MixedKindError].
@@ -111,6 +119,9 @@ func (k Kind) Validate() error {
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))
+	}
+	if k.MaxQueuedBytes < 0 {
+		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative MaxQueuedBytes; use 0 for the default", k.Name))
 	}
 	return errors.Join(errs...)
 }

@@ -33,7 +33,8 @@ func (c *Config) checkIdentity(id Identity) error {
 	return nil
 }
 
-// checkHeader returns an error if the header of call is too large.
+// checkHeader returns an error if the header of call is too large or has an invalid
+// idempotency key.
 func (c *Config) checkHeader(call *Call) error {
 	size := 0
 	for key, value := range call.headers() {
@@ -43,5 +44,5 @@ func (c *Config) checkHeader(call *Call) error {
 		return fmt.Errorf("cluster: header of %d bytes exceeds the limit of %d;"+
 			" move the data into the message, or raise WithMaxHeaderBytes: %w", size, limit, remote.ErrTooLarge)
 	}
-	return nil
+	return checkKey(call)
 }

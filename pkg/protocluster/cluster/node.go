@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gossip"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/pidcache"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/singleflight"
@@ -66,6 +67,8 @@ type node struct {
 	departures      departures
 	gossip          gossip.State
 	reach           reachability
+	keys            keyring
+	retries         retryBudget // for requests rejected because of overload
 
 	misaddressed throttle // limits warnings about application messages sent to the endpoint
 
@@ -100,6 +103,7 @@ func (n *node) start(ctx context.Context) error {
 		return err
 	}
 	n.cluster.node.Store(n)
+	inspect.Of(n.cluster).Hottest.Store(new(n.activations.hottest))
 	n.tasks.Go("view", n.follow)
 	n.tasks.Go("gossip", n.runGossip)
 	n.tasks.Go("deactivation", n.activations.sweep)

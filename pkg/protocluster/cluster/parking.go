@@ -71,7 +71,7 @@ func (p *parking) deliver(ctx context.Context, id Identity) {
 
 // forward sends e to the activation at pid. A request from another node is not forwarded
 // to a third. It is rejected instead, so that the caller retries on the new host and can
-// track the outcome.
+// track the outcome. So is a request with an idempotency key, which that host might ignore.
 func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 	n, here, made := p.node, p.node.system.Address(), hopsOf(e)
 	if pid.Address != here {
@@ -80,7 +80,7 @@ func (p *parking) forward(id Identity, pid *actor.PID, e actor.Envelope) {
 	switch {
 	case made > maxHops:
 		n.refuse(id, []actor.Envelope{e}, errTooManyHops)
-	case pid.Address != here && e.Sender.IsFuture() && e.Sender.Address != here:
+	case pid.Address != here && e.Sender.IsFuture() && (e.Sender.Address != here || hasKey(e)):
 		n.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.text(), pid.Address))
 	default:
 		_ = n.system.SendEnvelope(pid, withHops(e, made)) // a rejection is reported to the sender

@@ -21,6 +21,16 @@ func skipsOutgoing(message any) bool {
 	return grains.IsPrivate(message)
 }
 
+// isTick reports whether message is periodic work of the library, which the request
+// counts leave out.
+func isTick(message any) bool {
+	switch message.(type) {
+	case *statepb.Look, *statepb.Reminder:
+		return true
+	}
+	return false
+}
+
 // skipsIncoming reports whether the message of ctx is hidden from incoming
 // filters. It never trusts the type of a message that can arrive over the network,
 // because any peer could send such a message to an application's actor.

@@ -20,8 +20,9 @@ import (
 //
 // If no reply arrives, the error is a [*RequestError]. It matches
 // [actor.ErrUnknownOutcome] if the message may have been executed; such a request is
-// retried only if it is marked [Idempotent]. An error from the virtual actor itself is
-// returned as an [*actor.ReplyError].
+// retried only if it is marked [Idempotent] or its kind deduplicates requests (see
+// [WithIdempotencyKey]). It matches [actor.ErrOverloaded] if the actor has too long a
+// backlog. An error from the virtual actor itself is returned as an [*actor.ReplyError].
 //
 // If the actor is on this node, it receives message itself rather than a copy, so the
 // caller must not modify message after calling Request.
@@ -62,9 +63,14 @@ func (c *Cluster) request(ctx context.Context, n *node, id Identity, message any
 	began := n.activations.began.Add(time.Since(n.activations.began)) // cheaper than time.Now, which reads two clocks
 	defer n.calls.Leave()
 	pid := n.fastPathPID(id)
+	if pid != nil && n.keys.kind(id.Kind) != nil {
+		pid = nil // the slow path adds an idempotency key
+	}
 	if pid != nil {
 		if reply, err = n.system.AskUntil(ctx, n.deadline(ctx, began), pid, message); err == nil {
-			n.stats.calls.known(id.Kind, time.Since(began))
+			if !isTick(message) {
+				n.stats.calls.known(id.Kind, time.Since(began))
+			}
 			return reply, nil
 		}
 		n.stats.hits.Add(1)

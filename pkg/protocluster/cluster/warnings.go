@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
 // This file warns about mistakes that would otherwise go unnoticed.
@@ -35,6 +36,7 @@ func (k *hosted) warnUnusedMethods(ctx actor.Context) {
 	if k.inspected.Load() || k.inspected.Swap(true) {
 		return
 	}
+	k.private.Store(grains.IsPrivate(ctx.Actor()))
 	warn := func(method reflect.Value, name, fix string) {
 		if method.IsValid() {
 			ctx.System().Logger().Warn("cluster: the cluster never calls "+name+"; "+fix+" instead",

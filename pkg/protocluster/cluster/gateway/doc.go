@@ -4,7 +4,8 @@
 // A member or a client of the cluster calls [Register] to add the services to its own
 // gRPC server. Callers name the grain in the metadata key grain-identity, or in
 // grain-identity-bin if the identity is not printable ASCII. The gateway forwards each
-// call, with its deadline, to the member that hosts the grain.
+// call, with its deadline, to the member that hosts the grain. For a unary method, it
+// passes the metadata key idempotency-key to [cluster.WithIdempotencyKey].
 //
 // # Configuring the server
 //
@@ -22,8 +23,10 @@
 // status error returned by a grain reaches the caller with its code and message. Other
 // failures have these codes:
 //
-//   - InvalidArgument: the identity is missing or invalid.
-//   - ResourceExhausted: a message is too large, or a stream's reader is too slow.
+//   - InvalidArgument: the identity is missing or invalid, or the idempotency key is
+//     invalid or belongs to a different request.
+//   - ResourceExhausted: the grain is overloaded, a message is too large, or a stream's
+//     reader is too slow. For overload, the trailer grpc-retry-pushback-ms has the retry delay.
 //   - FailedPrecondition: the grain could not be activated.
 //   - Unimplemented: the grain has no such method, perhaps because its member is older.
 //   - Internal: the grain panicked, or a message could not be encoded or decoded.

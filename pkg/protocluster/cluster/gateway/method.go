@@ -26,6 +26,9 @@ const (
 	binaryIdentityKey = "grain-identity-bin"
 )
 
+// idempotencyKey is the metadata key for a call's idempotency key.
+const idempotencyKey = "idempotency-key"
+
 // method forwards the calls of one service method.
 type method struct {
 	*gateway
@@ -91,6 +94,12 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	client, headers, err := m.client(ctx)
 	if err != nil {
 		return nil, rejected(ctx, err)
+	}
+	switch keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey); {
+	case len(keys) == 1 && keys[0] != "" && utf8.ValidString(keys[0]):
+		headers = append(headers, cluster.WithIdempotencyKey(keys[0]))
+	case len(keys) > 0:
+		return nil, rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey))
 	}
 	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, headers...)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -18,6 +19,9 @@ const (
 	outcomeKey         = "grain-outcome"
 	outcomeNotExecuted = "not-executed"
 )
+
+// pushbackKey is the standard trailer for a retry delay, which gRPC's retry policies honor.
+const pushbackKey = "grpc-retry-pushback-ms"
 
 // NotExecuted reports whether the trailer of a failed call proves that the
 // grain's method did not run. If it returns false, the method may have run, and
@@ -40,11 +44,17 @@ func rejected(ctx context.Context, err error) error {
 // failed converts an error from the cluster to a gRPC status, and marks the call
 // as not executed if that is certain.
 func failed(ctx context.Context, err error) error {
+	if r, ok := errors.AsType[*actor.RejectedError](err); ok && overloaded(err) {
+		_ = grpc.SetTrailer(ctx, metadata.Pairs(pushbackKey, strconv.FormatInt(r.RetryAfter.Milliseconds(), 10)))
+	}
 	if undelivered(err) {
 		return rejected(ctx, statusOf(err))
 	}
 	return statusOf(err)
 }
+
+// overloaded reports whether the called grain rejected the request because of its backlog.
+func overloaded(err error) bool { return errors.Is(err, actor.ErrOverloaded) && undelivered(err) }
 
 // undelivered reports whether err proves that the request never reached its method.
 func undelivered(err error) bool {

@@ -37,7 +37,7 @@ func statusOf(err error) error {
 func codeOf(err error) codes.Code {
 	_, interrupted := errors.AsType[*grain.InterruptedError](err)
 	switch {
-	case errors.Is(err, remote.ErrTooLarge), errors.Is(err, grain.ErrBehind):
+	case errors.Is(err, remote.ErrTooLarge), errors.Is(err, grain.ErrBehind), overloaded(err):
 		return codes.ResourceExhausted
 	case errors.Is(err, context.Canceled):
 		return codes.Canceled
@@ -62,6 +62,8 @@ func statusOfReply(err error) error {
 	switch {
 	case errors.Is(err, grain.ErrNoMethod):
 		code = codes.Unimplemented
+	case errors.Is(err, cluster.ErrKeyReused):
+		code = codes.InvalidArgument
 	case panicked, errors.Is(err, remote.ErrReplyLost):
 		code = codes.Internal
 	}

@@ -144,8 +144,9 @@ type LocateReply struct {
 	Owner         string                 `protobuf:"bytes,3,opt,name=owner,proto3" json:"owner,omitempty"`
 	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	Failure       []byte                 `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`    // for FAILED: the encoded error, including the causes that errors.Is matches
-	Failures      uint64                 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"` // for a REFUSED direct request: the failure mark for the next LocateRequest
+	Failure       []byte                 `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`            // for FAILED: the encoded error, including the causes that errors.Is matches
+	Failures      uint64                 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"`         // for a REFUSED direct request: the failure mark for the next LocateRequest
+	Deduplicates  bool                   `protobuf:"varint,8,opt,name=deduplicates,proto3" json:"deduplicates,omitempty"` // for ACTIVE: the member at address honors idempotency keys for this kind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +228,13 @@ func (x *LocateReply) GetFailures() uint64 {
 		return x.Failures
 	}
 	return 0
+}
+
+func (x *LocateReply) GetDeduplicates() bool {
+	if x != nil {
+		return x.Deduplicates
+	}
+	return false
 }
 
 // ReleaseRequest asks a member to release a virtual actor that has moved.
@@ -1083,7 +1091,7 @@ const file_clusterpb_cluster_proto_rawDesc = "" +
 	"\rLocateRequest\x12\x14\n" +
 	"\x05grain\x18\x01 \x01(\tR\x05grain\x12\x18\n" +
 	"\acallers\x18\x02 \x01(\tR\acallers\x12\x1a\n" +
-	"\bfailures\x18\x03 \x01(\x04R\bfailures\"\xa1\x02\n" +
+	"\bfailures\x18\x03 \x01(\x04R\bfailures\"\xc5\x02\n" +
 	"\vLocateReply\x12C\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2).protocluster.cluster.LocateReply.OutcomeR\aoutcome\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -1091,7 +1099,8 @@ const file_clusterpb_cluster_proto_rawDesc = "" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x18\n" +
 	"\afailure\x18\x06 \x01(\fR\afailure\x12\x1a\n" +
-	"\bfailures\x18\a \x01(\x04R\bfailures\"9\n" +
+	"\bfailures\x18\a \x01(\x04R\bfailures\x12\"\n" +
+	"\fdeduplicates\x18\b \x01(\bR\fdeduplicates\"9\n" +
 	"\aOutcome\x12\v\n" +
 	"\aREFUSED\x10\x00\x12\n" +
 	"\n" +

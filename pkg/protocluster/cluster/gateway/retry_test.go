@@ -1,0 +1,65 @@
+package gateway_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// serveAdd runs f with an external client of a counter whose Add method is handle.
+func serveAdd(t *testing.T, handle func(ctx actor.Context) any, f func(t *testing.T, external counterpb.CounterClient)) {
+	t.Helper()
+	kind := counterpb.NewCounterKind(nil)
+	kind.Props = actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Method() == "Add" {
+			ctx.Respond(handle(ctx))
+		}
+	})
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		server := grpc.NewServer()
+		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{kind}))
+		f(t, counterpb.NewCounterClient(dial(t, c, server)))
+	}, testkit.WithKinds(kind))
+}
+
+func TestIdempotencyKey(t *testing.T) {
+	serveAdd(t, func(ctx actor.Context) any {
+		if key := ctx.Header(grains.Key); key != "reused" {
+			return &counterpb.Count{Note: key}
+		}
+		return cluster.ErrKeyReused
+	}, func(t *testing.T, external counterpb.CounterClient) {
+		reply, err := external.Add(call(t, "1", "Idempotency-Key", "order 7"), &counterpb.AddRequest{})
+		require.NoError(t, err)
+		assert.Equal(t, "order 7", reply.GetNote())
+		for _, pairs := range [][]string{{"idempotency-key", "reused"}, {"idempotency-key", ""}, {"idempotency-key", "a", "idempotency-key", "b"}} {
+			_, err = external.Add(call(t, "1", pairs...), &counterpb.AddRequest{})
+			assert.Equal(t, codes.InvalidArgument, status.Code(err), "%q: %v", pairs, err)
+		}
+	})
+}
+
+func TestOverloadedGrain(t *testing.T) {
+	serveAdd(t, func(actor.Context) any {
+		return &actor.RejectedError{Reason: actor.ErrOverloaded, RetryAfter: time.Minute}
+	}, func(t *testing.T, external counterpb.CounterClient) {
+		var trailer metadata.MD
+		_, err := external.Add(call(t, "1"), &counterpb.AddRequest{}, grpc.Trailer(&trailer))
+		assert.Equal(t, codes.ResourceExhausted, status.Code(err), "%v", err)
+		assert.True(t, gateway.NotExecuted(trailer))
+		assert.Equal(t, []string{"60000"}, trailer.Get("grpc-retry-pushback-ms"))
+	})
+}

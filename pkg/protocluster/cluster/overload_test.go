@@ -1,0 +1,285 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A worker is a kind whose actors take as many microseconds as each int message says.
+type worker struct {
+	cluster.Kind
+
+	executed atomic.Int64
+}
+
+func newWorker(start time.Duration, opts ...cluster.KindOption) *worker {
+	w := new(worker)
+	work := func(d time.Duration) { <-time.After(d) }
+	w.Kind = cluster.NewKind("worker", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			work(start)
+		case int:
+			w.executed.Add(1)
+			work(time.Duration(m) * time.Microsecond)
+			ctx.Respond(m)
+		case *statepb.Look:
+			ctx.Respond(&statepb.Done{})
+		}
+	}), opts...)
+	return w
+}
+
+// traffic makes concurrent requests to one identity and counts their results.
+type traffic struct {
+	from    *testkit.Node
+	id      cluster.Identity
+	timeout time.Duration
+
+	wg                        sync.WaitGroup
+	answered, rejected, other atomic.Int64
+	useful                    atomic.Int64 // nanoseconds of work for the answered requests
+	late                      atomic.Int64 // rejections that took more than half of the timeout
+}
+
+func (l *traffic) request(t *testing.T, work time.Duration) {
+	l.wg.Go(func() {
+		ctx, cancel := context.WithTimeout(t.Context(), l.timeout)
+		defer cancel()
+		began := time.Now()
+		switch _, err := l.from.Request(ctx, l.id, int(work.Microseconds())); {
+		case err == nil:
+			l.answered.Add(1)
+			l.useful.Add(int64(work))
+		case errors.Is(err, actor.ErrOverloaded):
+			rejection, ok := errors.AsType[*actor.RejectedError](err)
+			if (!ok || rejection.RetryAfter <= 0 || !errors.Is(err, actor.ErrNotDelivered)) && !t.Failed() {
+				t.Errorf("got %v, want a rejection that has a retry delay and matches ErrNotDelivered", err)
+			}
+			l.rejected.Add(1)
+			if time.Since(began) > l.timeout/2 {
+				l.late.Add(1)
+			}
+		default:
+			l.other.Add(1)
+		}
+	})
+}
+
+func TestOverload_ActorKeepsAnswering(t *testing.T) {
+	rows := []struct {
+		load          int
+		work, timeout time.Duration
+		local, noisy  bool
+	}{
+		{load: 2, work: 20 * time.Millisecond, timeout: 2 * time.Second},
+		{load: 10, work: 20 * time.Millisecond, timeout: 2 * time.Second},
+		{load: 10, work: 20 * time.Millisecond, timeout: 2 * time.Second, local: true},
+		{load: 2, work: 20 * time.Millisecond, timeout: 2 * time.Second, noisy: true},
+		{load: 10, work: 20 * time.Millisecond, timeout: 200 * time.Millisecond},
+		{load: 2, work: 900 * time.Millisecond, timeout: 5 * time.Second},
+	}
+	for _, row := range rows {
+		t.Run(fmt.Sprintf("%+v", row), func(t *testing.T) {
+			w, random := newWorker(0), rand.New(rand.NewPCG(1, 2))
+			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+				host := c.NodeOf(c.Node(0), w.ID("hot"))
+				l := &traffic{from: c.Node(1 - host), id: w.ID("hot"), timeout: row.timeout}
+				if row.local {
+					l.from = c.Node(host)
+				}
+				offer := func(capacity int) {
+					for range capacity * row.load {
+						work := row.work
+						if row.noisy {
+							work = time.Duration(random.ExpFloat64() * float64(work))
+						}
+						l.request(t, work)
+						testkit.Advance(row.work / time.Duration(row.load))
+					}
+				}
+				const capacity = 400
+				offer(capacity / 2)
+				answered, rejected, late, before := l.answered.Load(), l.rejected.Load(), l.late.Load(), l.from.Stats()
+				l.useful.Store(0)
+				offer(capacity)
+				answered, rejected, late = l.answered.Load()-answered, l.rejected.Load()-rejected, l.late.Load()-late
+				t.Logf("capacity %d: %d answered, %d rejected (%d late), %d other in all", capacity, answered, rejected, late, l.other.Load())
+				assert.GreaterOrEqual(t, time.Duration(l.useful.Load()), capacity*row.work*9/10, "time spent on answered requests")
+				assert.Less(t, late, rejected/2, "most rejections should be early")
+
+				after, measured := l.from.Stats(), inspect.Of(c.Node(host).Cluster)
+				assert.LessOrEqual(t, after.Retries-before.Retries, uint64(100+capacity*row.work/(100*time.Millisecond)), "retry budget")
+				assert.Less(t, after.CacheMisses-before.CacheMisses, uint64(rejected/10), "a rejection should keep the cached PID")
+				l.request(t, row.work) // the queue of a slow actor is sometimes empty
+				testkit.Advance(row.work / 4)
+				hot := (*measured.Hottest.Load())(t.Context(), 5)
+				require.Len(t, hot, 1)
+				assert.Equal(t, "hot", hot[0].Identity)
+				assert.LessOrEqual(t, hot[0].Queued, int(2*row.timeout/row.work), "the queue should not grow")
+				assert.GreaterOrEqual(t, measured.Shed.Load(), uint64(rejected))
+				assert.Greater(t, measured.QueueWait.Value(), int64(row.timeout/4))
+				l.wg.Wait()
+				assert.LessOrEqual(t, w.executed.Load(), l.answered.Load()+l.other.Load(), "rejected requests must not run")
+				assert.Zero(t, c.Node(host).Stats().Lapses)
+			}, testkit.WithKinds(w.Kind), testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
+func TestOverload_RejectsNothingThatCanSucceed(t *testing.T) {
+	const work = 10 * time.Millisecond
+	steady := func(t *testing.T, l *traffic, d time.Duration) { // 80% of capacity
+		for range d / (work * 5 / 4) {
+			l.request(t, work)
+			testkit.Advance(work * 5 / 4)
+		}
+	}
+	rows := []struct {
+		name  string
+		start time.Duration
+		run   func(t *testing.T, c *testkit.Cluster, l *traffic)
+	}{
+		{"a burst", 0, func(t *testing.T, _ *testkit.Cluster, l *traffic) {
+			for range 490 {
+				l.request(t, work)
+			}
+		}},
+		{"slow messages in a backlog", 0, func(t *testing.T, _ *testkit.Cluster, l *traffic) {
+			for range 100 {
+				l.request(t, work)
+			}
+			for range 2 {
+				testkit.Advance(work)
+				l.request(t, 1800*time.Millisecond)
+			}
+			steady(t, l, 8*time.Second)
+		}},
+		{"a slow start", 4 * time.Second, func(t *testing.T, _ *testkit.Cluster, l *traffic) {
+			l.timeout = 7500 * time.Millisecond // the waiting requests arrive in no particular order
+			steady(t, l, 8*time.Second)
+		}},
+		{"an expired lease", 0, func(t *testing.T, c *testkit.Cluster, l *traffic) {
+			c.Agent.Store().Stall()
+			testkit.Advance(80 * time.Second)
+			steady(t, l, 2*time.Second)
+			require.Zero(t, l.answered.Load(), "the lease should have expired")
+			c.Agent.Store().Heal()
+			steady(t, l, 8*time.Second)
+		}},
+	}
+	for _, row := range rows {
+		t.Run(row.name, func(t *testing.T) {
+			w := newWorker(row.start)
+			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+				l := &traffic{from: c.Node(0), id: w.ID("1"), timeout: 5 * time.Second}
+				if row.start == 0 {
+					l.from = c.Node(c.NodeOf(c.Node(0), l.id))
+				}
+				row.run(t, c, l)
+				l.wg.Wait()
+				assert.Zero(t, l.rejected.Load()+l.other.Load())
+				for _, n := range c.Nodes() {
+					assert.Zero(t, inspect.Of(n.Cluster).Shed.Load())
+				}
+			}, testkit.WithKinds(w.Kind), testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
+func TestWithoutLoadShedding(t *testing.T) {
+	w := newWorker(0, cluster.WithoutLoadShedding())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		l := &traffic{from: c.Node(0), id: w.ID("1"), timeout: 2 * time.Second}
+		for range 100 {
+			l.request(t, 30*time.Millisecond)
+		}
+		l.wg.Wait()
+		assert.Zero(t, l.rejected.Load())
+		assert.Positive(t, l.other.Load(), "some requests should time out")
+	}, testkit.WithKinds(w.Kind))
+}
+
+func TestWithMaxQueuedBytes(t *testing.T) {
+	const size, fit = 10 << 10, 100
+	var handled atomic.Int64
+	kind := cluster.NewKind("mailer", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(string); ok {
+			<-time.After(10 * time.Millisecond)
+			handled.Add(1)
+		}
+	}), cluster.WithMaxQueuedBytes(fit*size))
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		id, mail := kind.ID("1"), strings.Repeat("x", size)
+		host := c.NodeOf(c.Node(0), id)
+		var dropped atomic.Int64
+		c.Node(1 - host).System().Events().Subscribe(func(event any) {
+			if letter, ok := event.(*actor.DeadLetter); ok && errors.Is(letter.Reason, actor.ErrOverloaded) {
+				dropped.Add(1)
+			}
+		})
+		for range 500 {
+			require.NoError(t, c.Node(1-host).Send(t.Context(), id, mail))
+		}
+		testkit.Advance(10 * time.Second)
+		assert.InDelta(t, fit+50, handled.Load(), 50, "messages from another node should be dropped at the limit")
+		assert.Equal(t, 500-handled.Load(), dropped.Load())
+
+		handled.Store(0)
+		for i := range int64(500) {
+			require.NoError(t, c.Node(host).Send(t.Context(), id, mail))
+			require.Less(t, i-handled.Load(), int64(fit+50), "a local sender should wait at the limit")
+		}
+		testkit.Advance(10 * time.Second)
+		assert.Equal(t, int64(500), handled.Load())
+	}, testkit.WithKinds(kind))
+}
+
+// Messages that count toward the byte limit reach the next activation unchanged.
+func TestWithMaxQueuedBytes_BacklogSurvivesStop(t *testing.T) {
+	var handled atomic.Int64
+	kind := cluster.NewKind("mailer", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(string); ok {
+			<-time.After(time.Millisecond)
+			if handled.Add(1) == 50 {
+				ctx.Stop(ctx.Self())
+			}
+		}
+	}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for range 100 {
+			require.NoError(t, c.Node(0).Send(t.Context(), kind.ID("1"), strings.Repeat("x", 1000)))
+		}
+		testkit.Advance(time.Second)
+		assert.Equal(t, int64(100), handled.Load())
+	}, testkit.WithKinds(kind))
+}
+
+func TestStats_OmitTicks(t *testing.T) {
+	w := newWorker(0)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for _, opts := range [][]cluster.CallOption{nil, nil, {cluster.Idempotent()}} { // the slow path, then both fast paths
+			_, err := c.Node(0).Request(t.Context(), w.ID("1"), &statepb.Look{}, opts...)
+			require.NoError(t, err)
+		}
+		assert.Zero(t, c.Node(0).Stats().Requests)
+		assert.Empty(t, c.Node(0).KindStats())
+	}, testkit.WithKinds(w.Kind))
+}
