@@ -2,8 +2,6 @@ module github.com/protocluster/workshop/slides
 
 go 1.26.0
 
-tool golang.org/x/tools/cmd/present
-
 require golang.org/x/tools v0.52.0
 
 require github.com/dlclark/regexp2/v2 v2.2.1 // indirect
@@ -16,7 +14,6 @@ require (
 	github.com/protocluster/workshop/tools/browser v0.0.0
 	github.com/yuin/goldmark v1.8.8 // indirect
 	golang.org/x/image v0.49.0
-	golang.org/x/net v0.61.0 // indirect
 )
 
 replace github.com/protocluster/workshop/tools/browser => ../tools/browser

@@ -34,11 +34,11 @@ func slides(ctx context.Context, a *app, args []string) error {
 		return &usageError{fmt.Sprintf("slides takes no arguments, got %q", rest[0])}
 	}
 	bin := filepath.Join(a.course.Root, ".bin")
-	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "golang.org/x/tools/cmd/present"); err != nil {
+	if err := a.program(ctx, "slides", "go", "build", "-o", bin+string(filepath.Separator), "./cmd/slides"); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.out, "Serving the slides at http://%s. Press Ctrl-C to stop.\n", address)
-	return a.program(ctx, "", filepath.Join(bin, "present"), "-http="+address, "-content=slides", "-notes", "-play=false")
+	return a.program(ctx, "", filepath.Join(bin, "slides"), "-http="+address)
 }
 
 // program runs a program in dir, relative to the workshop's root, and waits for it. If
