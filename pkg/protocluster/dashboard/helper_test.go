@@ -38,10 +38,11 @@ type fixture struct {
 }
 
 type fixtureConfig struct {
-	reporter dashboard.ReporterConfig
-	page     dashboard.Config
-	lookup   cluster.IdentityLookup
-	kind     cluster.Kind
+	reporter  dashboard.ReporterConfig
+	page      dashboard.Config
+	lookup    cluster.IdentityLookup
+	kind      cluster.Kind
+	moreKinds []cluster.Kind
 }
 
 // open runs f in a synctest bubble with a fixture of n members.
@@ -69,7 +70,7 @@ func open(t *testing.T, n int, f func(g *fixture), adapt ...func(*fixtureConfig)
 		defer g.end()
 		testkit.Advance(2 * time.Second)
 		f(g)
-	}, testkit.WithKinds(config.kind), testkit.WithLookup(config.lookup), watch)
+	}, testkit.WithKinds(append(config.moreKinds, config.kind)...), testkit.WithLookup(config.lookup), watch)
 }
 
 // serve serves the dashboard on the simulated network.

@@ -94,7 +94,7 @@ type parkedRow struct {
 	From     string    `json:"from"`
 	To       string    `json:"to"`
 	Type     string    `json:"type"`
-	Posted   time.Time `json:"posted"`
+	Due      time.Time `json:"due"` // when it was posted, plus its delay
 	Attempts int       `json:"attempts"`
 	Error    string    `json:"error"`
 }
@@ -105,7 +105,7 @@ func (r *Reporter) parked(ctx context.Context, limit int) (result, error) {
 	for _, m := range all {
 		list.Messages = append(list.Messages, parkedRow{
 			ID: m.ID, From: field(m.From), To: field(m.To), Type: field(m.Type),
-			Posted: m.Posted, Attempts: m.Attempts, Error: field(m.Error),
+			Due: m.Posted, Attempts: m.Attempts, Error: field(m.Error),
 		})
 	}
 	return list, err
@@ -113,7 +113,7 @@ func (r *Reporter) parked(ctx context.Context, limit int) (result, error) {
 
 func (l *parkedList) String() string {
 	return table("No messages are parked.", "ID\tFROM\tTO\tTYPE\tAGE\tATTEMPTS\tLAST ERROR", l.Messages, func(r parkedRow) []string {
-		return []string{r.ID, r.From, r.To, r.Type, span(time.Since(r.Posted).Seconds()), strconv.Itoa(r.Attempts), r.Error}
+		return []string{r.ID, r.From, r.To, r.Type, span(time.Since(r.Due).Seconds()), strconv.Itoa(r.Attempts), r.Error}
 	})
 }
 
