@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -91,6 +93,23 @@ func TestAsk_Hot(t *testing.T) {
 		assert.Contains(t, text, "No identity is busy.\nCould not measure "+testkit.NodeAddress(2))
 		g.Resume(2)
 	})
+}
+
+func TestAsk_HotShowsBacklog(t *testing.T) {
+	slow := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == secret {
+			<-time.After(100 * time.Millisecond)
+		}
+	}))
+	open(t, 2, func(g *fixture) {
+		for range 50 {
+			require.NoError(t, g.client.Send(g.t.Context(), user(1), secret))
+		}
+		text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot"}, new(struct{}))
+		require.NoError(t, err)
+		assert.Regexp(t, `\nuser/1 +m\d +(9|10) +[34]\d\n$`, text)
+		testkit.Advance(5 * time.Second)
+	}, func(c *fixtureConfig) { c.kind = slow })
 }
 
 // database is an inspect.Database with fixed contents.

@@ -187,7 +187,7 @@ func backlogMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.ReminderLag.Value()) }},
 		{name: "outbox_age_seconds", help: "Longest time for which a due outbox message had waited in the last 30 to 60 seconds.",
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.OutboxAge.Value()) }},
-		{name: "outbox_parked_messages", help: "Largest number of parked messages that an outbox sweep found in the last 30 to 60 seconds.",
+		{name: "outbox_parked_messages", help: "Parked outbox messages in the database, up to 1,000. Aggregate with max.",
 			values: func(now *scrapeState) map[string]float64 { return one(float64(now.measured.Parked.Value())) }},
 	}
 }
