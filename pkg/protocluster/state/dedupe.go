@@ -23,9 +23,10 @@ const generatedGrace = time.Minute
 // The option must follow [Keep] or [KeepJournal], and cannot be combined with Type.Manual.
 //
 // A duplicate that arrives while the first request is in progress waits for its reply. Using a
-// key for a different request is an error. If a caller provides no key, the cluster generates
-// one and retries unknown outcomes itself. A handler whose changes were not saved runs again,
-// so its effects outside the store must be safe to repeat.
+// key for a different request fails with [cluster.ErrKeyReused]. Unless the caller passes
+// [cluster.WithIdempotencyKey], the cluster generates a key and retries unknown outcomes
+// itself. A handler whose changes were not saved runs again, so its effects outside the store
+// must be safe to repeat.
 //
 // Replies must be of types that can be sent to another node. Expired replies are deleted by
 // the kind returned by [Reminders].
@@ -224,7 +225,7 @@ func (a *activation) encodeReply(c *call) (r Reply, err error) {
 		r.Payload.Type = nilType
 	default:
 		if r.Payload.Type, r.Payload.Data, err = a.node.Remote().Types().Encode(m); err != nil {
-			return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // the cause doesn't describe the caller's request
+			return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
 		}
 	}
 	return r, nil

@@ -18,8 +18,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-func withKey(key string) cluster.CallOption { return cluster.WithHeader(grains.Key, key) }
-
 var errOverdrawn = errors.New("overdrawn")
 
 // teller handles commands. Most add a cent and reply with the balance, each in its own way.
@@ -82,15 +80,15 @@ func TestDeduplicate_RepeatsGetTheStoredReply(t *testing.T) {
 					store.Slow(10 * time.Millisecond)
 					var concurrent sync.WaitGroup
 					for range 3 {
-						concurrent.Go(func() { s.wantReply(1, command, withKey("a")) })
+						concurrent.Go(func() { s.wantReply(1, command, cluster.WithIdempotencyKey("a")) })
 					}
 					concurrent.Wait()
-					s.wantReply(2, command, withKey("b"))
-					s.wantReply(1, command, withKey("a"))
+					s.wantReply(2, command, cluster.WithIdempotencyKey("b"))
+					s.wantReply(1, command, cluster.WithIdempotencyKey("a"))
 					s.deactivate()
-					s.wantReply(1, command, withKey("a"))
-					_, err := s.ask("other", withKey("a"))
-					require.ErrorIs(s, err, grains.ErrKeyReused)
+					s.wantReply(1, command, cluster.WithIdempotencyKey("a"))
+					_, err := s.ask("other", cluster.WithIdempotencyKey("a"))
+					require.ErrorIs(s, err, cluster.ErrKeyReused)
 					s.wantReply(2, "read")
 				}, option)
 			})
@@ -101,7 +99,7 @@ func TestDeduplicate_RepeatsGetTheStoredReply(t *testing.T) {
 func TestDeduplicate_StoresErrorsInTheSameCommit(t *testing.T) {
 	runTeller(t, func(s script, store *memory.Store) {
 		for range 2 {
-			_, err := s.ask("fail", withKey("a"))
+			_, err := s.ask("fail", cluster.WithIdempotencyKey("a"))
 			require.ErrorIs(s, err, errOverdrawn)
 			s.deactivate()
 		}
@@ -112,12 +110,12 @@ func TestDeduplicate_StoresErrorsInTheSameCommit(t *testing.T) {
 
 func TestDeduplicate_KeysExpire(t *testing.T) {
 	runTeller(t, func(s script, store *memory.Store) {
-		s.wantReply(1, "add", withKey("a"))
+		s.wantReply(1, "add", cluster.WithIdempotencyKey("a"))
 		testkit.Advance(90 * time.Second)
 		keys, err := store.ReplyKeys(s.Context(), ada, time.Time{}, 10)
 		require.NoError(s, err)
 		assert.Empty(s, keys)
-		s.wantReply(2, "add", withKey("a"))
+		s.wantReply(2, "add", cluster.WithIdempotencyKey("a"))
 	})
 }
 
@@ -126,20 +124,39 @@ func TestDeduplicate_KeysExpire(t *testing.T) {
 func TestDeduplicate_GeneratedKeys(t *testing.T) {
 	runTeller(t, func(s script, store *memory.Store) {
 		first, later := cluster.WithHeader(grains.Generated, grains.FirstAttempt), cluster.WithHeader(grains.Generated, grains.LaterAttempt)
-		s.wantReply(0, "read", withKey("a"), first)
+		s.wantReply(0, "read", cluster.WithIdempotencyKey("a"), first)
 		assert.Zero(s, stored(s.T, store, ada).Version)
-		s.wantReply(0, "read", withKey("b"), later)
-		s.wantReply(1, "add", withKey("c"), first)
-		s.wantReply(1, "add", withKey("c"), later)
-		s.wantReply(0, "read", withKey("b"), first)
+		s.wantReply(0, "read", cluster.WithIdempotencyKey("b"), later)
+		s.wantReply(1, "add", cluster.WithIdempotencyKey("c"), first)
+		s.wantReply(1, "add", cluster.WithIdempotencyKey("c"), later)
+		s.wantReply(0, "read", cluster.WithIdempotencyKey("b"), first)
+	})
+}
+
+// The save is applied, but the store fails before it can confirm that, for longer than the
+// activation retries. The caller gives no key, and still gets the reply.
+func TestDeduplicate_ClusterRetriesUnknownOutcomes(t *testing.T) {
+	runTeller(t, func(s script, store *memory.Store) {
+		s.wantReply(1, "add")
+		store.LoseAnswers(1)
+		time.AfterFunc(time.Millisecond, func() { store.Down(nil) })
+		time.AfterFunc(15*time.Second, store.Up)
+		ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
+		defer cancel()
+		began := time.Now()
+		balance, err := cluster.Request[int64](ctx, s.node.Cluster, ada, "add")
+		require.NoError(s, err)
+		assert.EqualValues(s, 2, balance)
+		assert.GreaterOrEqual(s, time.Since(began), 15*time.Second)
+		s.wantReply(2, "read")
 	})
 }
 
 func TestDeduplicate_NeverRepeatsAnInterruptedRequest(t *testing.T) {
 	runTeller(t, func(s script, _ *memory.Store) {
-		_, err := s.ask("interrupted", withKey("a"))
+		_, err := s.ask("interrupted", cluster.WithIdempotencyKey("a"))
 		require.ErrorContains(s, err, "handler bug")
-		_, err = s.ask("interrupted", withKey("a"))
+		_, err = s.ask("interrupted", cluster.WithIdempotencyKey("a"))
 		require.ErrorIs(s, err, actor.ErrUnknownOutcome)
 		s.wantReply(1, "read")
 	})
@@ -147,7 +164,7 @@ func TestDeduplicate_NeverRepeatsAnInterruptedRequest(t *testing.T) {
 
 func TestDeduplicate_UnstorableReplySavesNothing(t *testing.T) {
 	runTeller(t, func(s script, _ *memory.Store) {
-		_, err := s.ask("unregistered", withKey("a"))
+		_, err := s.ask("unregistered", cluster.WithIdempotencyKey("a"))
 		require.ErrorContains(s, err, "remote.WithTypes")
 		s.wantReply(0, "read")
 	})
@@ -155,9 +172,9 @@ func TestDeduplicate_UnstorableReplySavesNothing(t *testing.T) {
 
 func TestDeduplicate_EraseRemovesRepliesButNotKeys(t *testing.T) {
 	runTeller(t, func(s script, _ *memory.Store) {
-		s.wantReply(1, "add", withKey("a"))
+		s.wantReply(1, "add", cluster.WithIdempotencyKey("a"))
 		s.do(erase)
-		_, err := s.ask("add", withKey("a"))
+		_, err := s.ask("add", cluster.WithIdempotencyKey("a"))
 		require.ErrorIs(s, err, actor.ErrUnknownOutcome)
 		s.wantReply(0, "read")
 	})
@@ -169,8 +186,8 @@ func TestDeduplicate_WithAJournal(t *testing.T) {
 	state.Deduplicate(0)(&kind)
 	runScript(t, func(s script) {
 		for range 2 {
-			require.NoError(s, s.try(book(5), withKey("a")))
-			require.NoError(s, s.try(func(actor.Context) {}, withKey("b"))) // takes a version without an event
+			require.NoError(s, s.try(book(5), cluster.WithIdempotencyKey("a")))
+			require.NoError(s, s.try(func(actor.Context) {}, cluster.WithIdempotencyKey("b"))) // takes a version without an event
 			s.deactivate()
 		}
 		s.do(func(ctx actor.Context) { assert.EqualValues(s, 5, state.Of[Account](ctx).Cents) })

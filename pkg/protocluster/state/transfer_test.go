@@ -89,7 +89,7 @@ func transferChaos(t *testing.T, seed uint64, opts []testkit.ClusterOption) {
 					m := &Transfer{id, fmt.Sprint(random.IntN(purses)), fmt.Sprint(random.IntN(purses)), random.Int64N(100)}
 					for try := 0; try < 100 && len(replies[id]) < 2; try++ {
 						ctx, cancel := context.WithTimeout(t.Context(), time.Duration(1+random.IntN(6000))*time.Millisecond)
-						if n, err := cluster.Request[int](ctx, client.Cluster, kind.ID(m.From), m, withKey(fmt.Sprint(id))); err == nil {
+						if n, err := cluster.Request[int](ctx, client.Cluster, kind.ID(m.From), m, cluster.WithIdempotencyKey(fmt.Sprint(id))); err == nil {
 							replies[id] = append(replies[id], n)
 						}
 						cancel()

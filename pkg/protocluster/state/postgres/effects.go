@@ -51,7 +51,8 @@ const (
 			ORDER BY position LIMIT most) inbox
 		ORDER BY position`
 	backlog = selectMessage + `NULL::bytea FROM (
-		SELECT DISTINCT ON (kind, identity) * FROM grain_outbox m WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + schema.NotHeldBack + `
+		SELECT DISTINCT ON (kind, identity) * FROM grain_outbox m
+		WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + schema.NotHeldBack + `
 		ORDER BY kind, identity, position LIMIT $4) backlog`
 )
 
