@@ -32,8 +32,8 @@ type Node struct {
 
 	QueueWait Peak          // nanoseconds that messages have waited in the mailboxes of virtual actors
 	Shed      atomic.Uint64 // messages that this node rejected because of overload
-	// Hottest returns up to limit of the node's busiest activations, busiest first. It may
-	// block for up to a second to sample them. It is nil until the node has started.
+	// Hottest returns up to limit of the node's activations that have queued messages,
+	// longest queue first. It is nil until the node has started.
 	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
 
 	mu        sync.Mutex
@@ -43,8 +43,7 @@ type Node struct {
 // Heat describes the load on one activation.
 type Heat struct {
 	Kind, Identity string
-	Rate           float64 // messages handled per second
-	Queued         int     // messages in the mailbox
+	Queued         int // messages in the mailbox
 }
 
 // A Database gives operators access to the reminders and the outbox of one state store.
