@@ -7,8 +7,9 @@
 //
 // # Guarantees
 //
-//   - A message is delivered at most once, unless the call is marked [Idempotent]. An
-//     activation receives the messages from any one node in the order they were sent.
+//   - A message is delivered at most once, unless the call is marked [Idempotent] or its
+//     kind deduplicates requests (see [WithIdempotencyKey]). An activation receives the
+//     messages from any one node in the order they were sent.
 //   - Concurrent first messages create a single activation.
 //   - A message that arrives during a deactivation or a handoff, or while its member is
 //     leaving, is delivered to the next activation.

@@ -19,6 +19,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -202,6 +204,37 @@ func TestOverload_RejectsNothingThatCanSucceed(t *testing.T) {
 			}, testkit.WithKinds(w.Kind), testkit.WithLookup(partition.New()))
 		})
 	}
+}
+
+// With batched commits, most of the time is spent between handlers.
+func TestOverload_BatchedCommits(t *testing.T) {
+	type total struct{ N int }
+	store := memory.New()
+	store.Slow(100 * time.Millisecond)
+	kind := cluster.NewKind("batched", actor.PropsFromFunc(func(ctx actor.Context) {
+		if work, ok := ctx.Message().(int); ok {
+			<-time.After(time.Duration(work) * time.Microsecond)
+			state.Of[total](ctx).N++
+			ctx.Respond(work)
+		}
+	}), state.Keep(store, state.Type[total]{}), state.BatchCommits())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		l := &traffic{from: c.Node(0), id: kind.ID("1"), timeout: 5 * time.Second}
+		offer := func() {
+			for range 3000 { // for 15 s, at five times the capacity
+				l.request(t, 10*time.Millisecond)
+				testkit.Advance(5 * time.Millisecond)
+			}
+		}
+		offer()
+		answered, other := l.answered.Load(), l.other.Load()
+		offer()
+		answered, other = l.answered.Load()-answered, l.other.Load()-other
+		t.Logf("%d answered, %d other", answered, other)
+		assert.Greater(t, answered, int64(562*9/10), "the capacity is 6 messages and a commit in 160 ms")
+		assert.Less(t, other, answered/10, "few requests should time out")
+		l.wg.Wait()
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
 }
 
 func TestWithoutLoadShedding(t *testing.T) {

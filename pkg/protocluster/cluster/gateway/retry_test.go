@@ -15,7 +15,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -45,11 +49,49 @@ func TestIdempotencyKey(t *testing.T) {
 		reply, err := external.Add(call(t, "1", "Idempotency-Key", "order 7"), &counterpb.AddRequest{})
 		require.NoError(t, err)
 		assert.Equal(t, "order 7", reply.GetNote())
-		for _, pairs := range [][]string{{"idempotency-key", "reused"}, {"idempotency-key", ""}, {"idempotency-key", "a", "idempotency-key", "b"}} {
+		const key = "idempotency-key"
+		for _, pairs := range [][]string{{key, "reused"}, {key, ""}, {key, "a", key, "b"}} {
 			_, err = external.Add(call(t, "1", pairs...), &counterpb.AddRequest{})
 			assert.Equal(t, codes.InvalidArgument, status.Code(err), "%q: %v", pairs, err)
 		}
 	})
+}
+
+type savedTotal struct{ Total int64 }
+
+// savedCounter is a persistent counter that also posts each addition to the counter in Note.
+type savedCounter struct{ counter }
+
+func (*savedCounter) Add(ctx grain.Context, r *counterpb.AddRequest) (*counterpb.Count, error) {
+	saved := state.Of[savedTotal](ctx)
+	saved.Total += r.GetCount()
+	reply := &counterpb.Count{Total: saved.Total}
+	if r.GetNote() == "" {
+		return reply, nil
+	}
+	return reply, counterpb.NewCounterGrainClient(ctx.Cluster(), r.GetNote()).PostAdd(ctx, &counterpb.AddRequest{Count: r.GetCount()})
+}
+
+func TestIdempotencyKey_TakesEffectOnce(t *testing.T) {
+	store := memory.New()
+	kind := counterpb.NewCounterKind(func() counterpb.CounterGrain { return &savedCounter{} },
+		state.Keep(store, state.Type[savedTotal]{}), state.Deduplicate(time.Hour))
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		server := grpc.NewServer()
+		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{kind}))
+		external := counterpb.NewCounterClient(dial(t, c, server))
+		for range 3 {
+			reply, err := external.Add(call(t, "1", "idempotency-key", "k"), &counterpb.AddRequest{Count: 5, Note: "2"})
+			require.NoError(t, err)
+			assert.Equal(t, int64(5), reply.GetTotal())
+		}
+		_, err := external.Add(call(t, "1", "idempotency-key", "k"), &counterpb.AddRequest{Count: 6})
+		assert.Equal(t, codes.InvalidArgument, status.Code(err), "%v", err)
+		testkit.Advance(time.Second)
+		reply, err := external.Add(call(t, "2"), &counterpb.AddRequest{})
+		require.NoError(t, err)
+		assert.Equal(t, int64(5), reply.GetTotal(), "the posted call should arrive once")
+	}, testkit.WithKinds(kind, state.Reminders(store)), testkit.WithLookup(partition.New()))
 }
 
 func TestOverloadedGrain(t *testing.T) {
