@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	_ "github.com/jackc/pgx/v5/stdlib" // registers the "pgx" driver
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
@@ -18,6 +19,8 @@ import (
 type database interface {
 	// where returns the argument for openStateStore.
 	where() string
+	// open connects to the database directly, bypassing the store.
+	open() (*sql.DB, error)
 	// takeAway makes the database unavailable for writes and returns a function that
 	// restores it.
 	takeAway(rng *rand.Rand) (back func())
@@ -41,6 +44,8 @@ type postgresDatabase struct {
 
 func (d *postgresDatabase) where() string { return d.url }
 
+func (d *postgresDatabase) open() (*sql.DB, error) { return sql.Open("pgx", d.url) }
+
 // takeAway stops or kills the server, at random.
 func (d *postgresDatabase) takeAway(rng *rand.Rand) (back func()) {
 	if rng.IntN(2) == 0 {
@@ -59,11 +64,15 @@ type sqliteDatabase struct {
 
 func (d *sqliteDatabase) where() string { return d.path }
 
+func (d *sqliteDatabase) open() (*sql.DB, error) {
+	return sql.Open("sqlite", "file:"+d.path+"?_txlock=immediate&_pragma=busy_timeout(2000)")
+}
+
 // takeAway locks the database by holding a write transaction open in the test process. A
 // member that is paused in the middle of a write has the same effect.
 func (d *sqliteDatabase) takeAway(*rand.Rand) (back func()) {
 	d.Helper()
-	db, err := sql.Open("sqlite", "file:"+d.path+"?_txlock=immediate&_pragma=busy_timeout(2000)")
+	db, err := d.open()
 	require.NoError(d, err)
 	tx, err := db.BeginTx(context.WithoutCancel(d.Context()), nil)
 	if err != nil {

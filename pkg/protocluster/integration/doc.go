@@ -68,6 +68,10 @@
 // once, at the position reported to the caller. A change that was reported as not
 // executed must be absent.
 //
+// The same test transfers money between wallets through the outbox, with idempotency keys.
+// No transfer may have an unknown outcome, each must be applied exactly once, the total
+// balance must not change, and the outbox must end up empty.
+//
 // # Faults
 //
 // The tests send real signals: SIGKILL, SIGSTOP and SIGTERM. Network partitions are
@@ -81,6 +85,7 @@
 // cluster_test.go and process_test.go control the processes from the test's side.
 // node_test.go, probe_test.go and load_test.go run inside those processes and execute the
 // commands in command_test.go. history_test.go checks linearizability.
-// state_chaos_test.go tests persistence, using the kinds in state_test.go. Finish with
+// state_chaos_test.go tests persistence, using the kinds in state_test.go, and
+// transfers_test.go tests the outbox, using those in wallets_test.go. Finish with
 // internal/checker and internal/faultnet.
 package integration

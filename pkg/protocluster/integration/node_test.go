@@ -74,7 +74,7 @@ func runNode(ctx context.Context, config nodeConfig) error {
 			return err
 		}
 		defer store.Close()
-		clusterConfig = clusterConfig.With(cluster.WithKinds(bookKinds(store)...))
+		clusterConfig = clusterConfig.With(cluster.WithKinds(bookKinds(store)...), cluster.WithKinds(walletKinds(store)...))
 	}
 	n.cluster = cluster.New(system, clusterConfig)
 	start := n.cluster.Join
@@ -111,7 +111,7 @@ func (n *node) clusterConfig() *cluster.Config {
 
 // messages registers the virtual actors' request and reply types.
 func messages() remote.Option {
-	return remote.WithTypes(&probeRequest{}, &probeReply{}, &enter{}, &entered{}, &lend{})
+	return remote.WithTypes(&probeRequest{}, &probeReply{}, &enter{}, &entered{}, &lend{}, &transfer{}, &receipt{})
 }
 
 // probeKind is the kind of the virtual actors that report to the checker.

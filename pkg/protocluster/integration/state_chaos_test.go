@@ -20,12 +20,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/background"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
 // TestStateChaos kills and pauses members and makes their database unavailable while
 // virtual actors append numbers to their state. At the end, every acknowledged number
 // must be in the database exactly once, at the reported position, and every number
 // reported as not executed must be absent.
+//
+// Meanwhile, wallets transfer money to each other through the outbox. Their callers use
+// idempotency keys and deadlines that outlast each fault, so every transfer must get a
+// reply. Each accepted transfer must be debited once and credited once, in order. The
+// total balance must not change, and the outbox must end up empty.
 //
 // The STATE_CHAOS environment variable sets the duration for each database. By default,
 // each nemesis runs once.
@@ -62,8 +68,9 @@ type stateRun struct {
 	rng      *rand.Rand
 	node     *cluster.Cluster // a client node
 
-	mu     sync.Mutex
-	writes []writeResult
+	mu        sync.Mutex
+	writes    []writeResult
+	transfers []transferResult
 }
 
 // A writeResult records a request to append a number, and its outcome.
@@ -160,17 +167,22 @@ func bookOf(round, i int) cluster.Identity {
 	return cluster.Identity{Kind: kind, Identity: fmt.Sprintf("%d-%d", round, i)}
 }
 
-// writeAll sends numbers to the round's identities until the returned function is called.
+// writeAll sends numbers and transfers to the round's identities until the returned
+// function is called.
 func (o *stateRun) writeAll(round int) (halt func()) {
 	ctx, cancel := context.WithCancel(o.Context())
 	var all sync.WaitGroup
-	for range writers {
-		all.Go(func() {
-			for background.Sleep(ctx, time.Duration(rand.ExpFloat64()*float64(30*time.Millisecond))) {
-				_ = o.write(bookOf(round, rand.IntN(books))) // verify checks the outcome
-			}
-		})
+	repeat := func(callers int, call func()) {
+		for range callers {
+			all.Go(func() {
+				for background.Sleep(ctx, time.Duration(rand.ExpFloat64()*float64(30*time.Millisecond))) {
+					call()
+				}
+			})
+		}
 	}
+	repeat(writers, func() { _ = o.write(bookOf(round, rand.IntN(books))) }) // verify checks the outcome
+	repeat(payers, func() { o.transfer(round) })
 	return func() {
 		cancel()
 		all.Wait()
@@ -211,17 +223,30 @@ func (o *stateRun) recovers(round int) {
 	all.Wait()
 }
 
-// verify waits for all reminders, stops the members, and compares the outcomes reported
-// to callers with the contents of the database.
+// verify waits for all reminders and posted messages, stops the members, and compares the
+// outcomes reported to callers with the contents of the database.
 func (o *stateRun) verify() {
 	o.Helper()
 	store, err := openStateStore(o.Context(), o.database.where())
 	require.NoError(o, err)
 	defer store.Close()
 	awaitReminders(o, store, time.Now().Add(2*time.Minute))
+	undelivered := o.awaitOutbox()
 	for slot := range o.members {
 		o.terminate(slot)
 	}
+	for _, p := range o.gone {
+		for _, line := range p.logErrors(o.expectedError) {
+			o.Error(line)
+		}
+	}
+	o.verifyBooks(store)
+	o.verifyTransfers(store, undelivered)
+}
+
+// verifyBooks compares the outcomes of the writes with the stored books.
+func (o *stateRun) verifyBooks(store state.Store) {
+	o.Helper()
 	found := make(map[cluster.Identity]book)
 	acknowledged, undone, unknown := 0, 0, 0
 	for _, d := range o.writes {
@@ -251,11 +276,6 @@ func (o *stateRun) verify() {
 			if times > 1 {
 				o.Errorf("%v: %d is stored %d times: %v", d.id, d.Number, times, d.err)
 			}
-		}
-	}
-	for _, p := range o.gone {
-		for _, line := range p.logErrors(o.expectedError) {
-			o.Error(line)
 		}
 	}
 	o.Logf("%d changes to %d identities acknowledged, %d not executed, %d with unknown outcome", acknowledged, len(found), undone, unknown)

@@ -98,17 +98,24 @@ func bookKinds(store state.Store) []cluster.Kind {
 	return []cluster.Kind{books, journals, loans(store), state.Reminders(store)}
 }
 
-// readBook loads an identity's stored state and applies the events that follow it.
-func readBook(t testing.TB, store state.Store, id cluster.Identity) (b book) {
+// readStored decodes an identity's stored state into value and returns the events that
+// follow it.
+func readStored[T any](t testing.TB, store state.Store, id cluster.Identity, value *T) []state.Event {
 	t.Helper()
 	r, err := store.Load(t.Context(), id, actor.Token{})
 	require.NoError(t, err)
 	if r.State.JSON != nil {
-		require.NoError(t, json.Unmarshal(r.State.JSON, &b))
+		require.NoError(t, json.Unmarshal(r.State.JSON, value))
 	}
 	events, err := store.Journal(t.Context(), id, r.Taken, 1<<20)
 	require.NoError(t, err)
-	for _, e := range events {
+	return events
+}
+
+// readBook loads an identity's stored state and applies the events that follow it.
+func readBook(t testing.TB, store state.Store, id cluster.Identity) (b book) {
+	t.Helper()
+	for _, e := range readStored(t, store, id, &b) {
 		var one enter
 		require.NoError(t, json.Unmarshal(e.JSON, &one))
 		b.Numbers = append(b.Numbers, one.Number)
