@@ -9,4 +9,6 @@ import (
 
 // services returns the workloads that need packages missing from the library's first
 // release.
-func services(quick bool) []bench.Workload { return service.Workloads(quick) }
+func services(quick bool) []bench.Workload {
+	return append(service.Workloads(quick), service.Effects(quick)...)
+}

@@ -16,8 +16,18 @@ cp benchmarks/go.mod "$old/benchmarks.mod"
 cp benchmarks/go.sum "$old/benchmarks.sum"
 "$go" mod edit -replace="github.com/protocluster/workshop=$old" "$old/benchmarks.mod"
 
-# The tag "released" omits the workloads that 7abffdc cannot compile.
-build_old=("$go" build -C benchmarks -modfile="$old/benchmarks.mod" -mod=mod -o "$bin/benchmarks-old")
-"${build_old[@]}" . 2>/dev/null || "${build_old[@]}" -tags=released .
+# Generated grain code may need a newer library, so use the code that COMMIT generated.
+grain=benchmarks/internal/service/internal/gen/accountpb/account_grain.pb.go
+git show "$commit:$grain" >"$old/grain.txt" 2>/dev/null || cp "$grain" "$old/grain.txt"
+printf '{"Replace": {"%s": "%s"}}\n' "$PWD/$grain" "$old/grain.txt" >"$old/overlay.json"
+
+# Omit the workloads that COMMIT cannot compile.
+if [[ ! -d $old/pkg/protocluster/state ]]; then
+	tags=released
+elif ! grep -rq '^func BatchCommits(' "$old/pkg/protocluster/state"; then
+	tags=noeffects
+fi
+"$go" build -C benchmarks -modfile="$old/benchmarks.mod" -mod=mod -overlay="$old/overlay.json" \
+	-tags="${tags:-}" -o "$bin/benchmarks-old" .
 "$go" build -C benchmarks -o "$bin/benchmarks" .
 "$bin/benchmarks" -against "$bin/benchmarks-old" "$@"

@@ -27,17 +27,15 @@ func (account) Deposit(ctx grain.Context, amount *accountpb.Amount) (*accountpb.
 	return &accountpb.Balance{Cents: a.Cents}, nil
 }
 
-// withGrains hosts the accounts on a cluster member that uses leases.
+// withGrains hosts the accounts on a cluster member.
 func withGrains(ctx context.Context, s store, place string) (deposit, func() error, error) {
 	db, err := s.keep(ctx, place)
 	if err != nil {
 		return nil, nil, err
 	}
 	kind := accountpb.NewAccountKind(func() accountpb.AccountGrain { return account{} }, state.Keep(db, state.Type[accountState]{}))
-	config := cluster.Configure("bank", test.NewTestProvider(test.NewInMemAgent()), partition.New(),
-		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind))
-	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)
-	if err := node.Join(ctx); err != nil {
+	node, err := join(ctx, []cluster.Kind{kind})
+	if err != nil {
 		return nil, nil, errors.Join(err, db.Close())
 	}
 	pay := func(ctx context.Context, account string, cents int64) (int64, error) {
@@ -45,4 +43,12 @@ func withGrains(ctx context.Context, s store, place string) (deposit, func() err
 		return balance.GetCents(), err
 	}
 	return pay, func() error { return errors.Join(node.Close(), db.Close()) }, nil
+}
+
+// join starts a single-member cluster that uses leases.
+func join(ctx context.Context, kinds []cluster.Kind, opts ...remote.Option) (*cluster.Cluster, error) {
+	config := cluster.Configure("bank", test.NewTestProvider(test.NewInMemAgent()), partition.New(),
+		remote.Configure("127.0.0.1", 0, opts...), cluster.WithKinds(kinds...))
+	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))), config)
+	return node, node.Join(ctx)
 }

@@ -29,7 +29,7 @@ func Workloads(quick bool) []bench.Workload {
 			Metrics: []bench.Metric{{Unit: "/s"}, {Name: "p99 latency", Unit: "ns", LessBetter: true}},
 			Contenders: []bench.Contender{
 				contender(bench.Protocluster, requests, s, withGrains),
-				contender("database/sql", requests, s, withSQL),
+				contender(plainSQL, requests, s, withSQL),
 			},
 		})
 	}

@@ -1,0 +1,55 @@
+//go:build !noeffects
+
+package service
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+)
+
+// sqlBank is a bank whose accounts are rows.
+type sqlBank struct {
+	db  *sql.DB
+	add *sql.Stmt
+}
+
+func openSQLBank(ctx context.Context, s store, place string) (bank, error) {
+	db, statement, err := openAccounts(ctx, s, place)
+	if err != nil {
+		return nil, err
+	}
+	return sqlBank{db, statement}, nil
+}
+
+func (b sqlBank) pay(ctx context.Context, from, to string) error {
+	if from == "" {
+		_, err := b.add.ExecContext(ctx, to, 1)
+		return err
+	}
+	tx, err := b.db.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	first, second, cents := from, to, -1
+	if second < first { // locking rows in a fixed order prevents deadlocks
+		first, second, cents = to, from, 1
+	}
+	statement := tx.StmtContext(ctx, b.add)
+	if _, err = statement.ExecContext(ctx, first, cents); err == nil {
+		_, err = statement.ExecContext(ctx, second, -cents)
+	}
+	if err != nil {
+		return errors.Join(err, tx.Rollback())
+	}
+	return tx.Commit()
+}
+
+func (sqlBank) settle(context.Context) error { return nil }
+
+func (b sqlBank) balance(ctx context.Context, account string) (cents int64, err error) {
+	err = b.db.QueryRowContext(ctx, `SELECT cents FROM account WHERE name = $1`, account).Scan(&cents)
+	return cents, err
+}
+
+func (b sqlBank) close() error { return errors.Join(b.add.Close(), b.db.Close()) }
