@@ -33,8 +33,8 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // is saved together with the current actor's other changes, so it is sent if and only if they
 // are committed. It is deleted in the transaction that saves the receiver's changes, so it
 // changes the receiver's stored state exactly once. Undelayed messages from one sender to one
-// receiver arrive in order. The guarantee covers only what the handler does before it returns,
-// not continuations or a message that it stashes or forwards.
+// receiver arrive in order. The guarantee covers only what the handler does before it returns
+// or calls [Save], not continuations or a message that it stashes or forwards.
 //
 // If the receiver's handler panics or responds with an error, its changes are discarded and
 // the message is retried with backoff. After ten attempts, the message is parked until an
