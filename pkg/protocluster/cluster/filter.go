@@ -43,7 +43,9 @@ func WithOutgoingFilters(filters ...Filter) Option {
 // new Message reaches the handler.
 //
 // A kind that uses state.Keep saves its state after the filters have returned, and sends
-// the reply after that. Filters therefore do not see a failed save.
+// the reply after that. Filters therefore do not see a failed save. If the kind uses
+// state.Deduplicate, they also run for a request that repeats a caller's idempotency key,
+// and can reject it. In that case next returns nil, and the caller gets the original reply.
 func WithIncomingFilters(filters ...Filter) Option {
 	return func(c *Config) { c.Incoming = append(slices.Clip(c.Incoming), filters...) }
 }
@@ -67,6 +69,7 @@ type handling struct {
 	next actor.ReceiveFunc
 
 	mu      sync.Mutex
+	reached bool  // the filters have called the handler
 	replies []any // buffered replies from the handler
 	over    bool  // replies are no longer buffered
 }
@@ -88,7 +91,8 @@ func filterIncoming(filters []Filter) []actor.PropsOption {
 			(&handling{ctx: ctx, next: next}).run(through)
 		}
 	}
-	return []actor.PropsOption{actor.WithOuterSenderMiddleware(keepReplies), actor.WithReceiverMiddleware(wrap)}
+	return []actor.PropsOption{actor.WithOuterSenderMiddleware(keepReplies), actor.WithReceiverMiddleware(wrap),
+		actor.WithValue(grains.Filters{}, wrap)}
 }
 
 // isLifecycle reports whether message is a lifecycle message.
@@ -122,11 +126,16 @@ func (h *handling) run(through CallFunc) {
 	reply, err := through(context.WithValue(h.ctx, handlingKey{}, h), call)
 	returned = true
 	h.mu.Lock()
-	answered := len(h.replies) > 0
+	answered, rejected := len(h.replies) > 0, err != nil && !h.reached
 	if answered {
 		h.replies = h.replies[1:]
 	}
 	h.mu.Unlock()
+	if rejected {
+		if store, ok := h.ctx.Value(grains.StateKey{}).(grains.ReplyStore); ok {
+			store.SkipReply(h.ctx)
+		}
+	}
 	if err != nil {
 		h.ctx.Respond(err)
 	} else if reply != nil || answered {
@@ -178,7 +187,7 @@ func handle(ctx context.Context, call *Call) (reply any, err error) {
 		return nil, errForeignContext
 	}
 	h.mu.Lock()
-	h.replies = nil // discard replies from an earlier call to next
+	h.reached, h.replies = true, nil // discard replies from an earlier call to next
 	h.mu.Unlock()
 	h.next(h.ctx.WithValues(ctx).WithMessage(call.outbound()))
 	h.mu.Lock()

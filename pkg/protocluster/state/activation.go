@@ -66,6 +66,7 @@ type activation struct {
 type request struct {
 	saved    bool      // some step has saved a change
 	answered bool      // the caller has received a reply
+	audited  bool      // its read-only steps are checked for changes
 	pending  int       // continuations that have yet to run
 	delivery *delivery // set if the message is a reminder
 	posted   *posted   // set if the message is from the outbox
@@ -108,7 +109,7 @@ func (a *activation) receive(ctx actor.Context, next actor.ReceiveFunc) {
 	case lateReply:
 		a.handle(ctx, func(actor.Context) { a.readOnly = true })
 	default:
-		if a.retention > 0 && ctx.Header(grains.Key) != "" && ctx.Sender() != nil && !a.readOnlyMethods[ctx.Method()] {
+		if a.retention > 0 && ctx.Header(grains.Key) != "" && ctx.Sender() != nil && a.readOnlyMethods[ctx.Method()] == nil {
 			a.deduplicate(ctx, next)
 		} else {
 			a.handle(ctx, next)
@@ -248,7 +249,7 @@ func (a *activation) save(ctx context.Context, unfinished *request) error {
 // fill adds the state and the replies to c. It updates a as if c were already saved. If it
 // isn't, the activation stops.
 func (a *activation) fill(c *Change, unfinished *request) error {
-	touched := a.touched || a.erase
+	touched := a.touched || a.erase || c.attachments() > 0 // even a read-only step must save atomically
 	a.touched = false
 	if a.journal == nil && touched {
 		if err := a.addState(c); err != nil {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -47,6 +48,7 @@ type call struct {
 
 	key        string
 	first      actor.Context // the attempt that the handler received
+	request    *request      // tracks the steps of that attempt
 	duplicates []*actor.PID  // callers of later attempts
 	optional   bool          // it has no earlier attempt, and need not be stored if it changes nothing
 	begun      bool          // it is stored, at least without its reply
@@ -79,17 +81,17 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 	switch {
 	case current == nil:
 	case current.first.Envelope().Meta == ctx.Envelope().Meta: // the handler stashed it
-		a.currentRequest().call = current
+		current.request = a.currentRequest()
+		current.request.call = current
 		a.handle(ctx, next)
 		return
 	case current.Request != c.Request:
-		ctx.System().Send(ctx.Sender(), grains.ErrKeyReused)
+		a.answerRepeat(ctx, c, grains.ErrKeyReused)
 		return
 	default:
-		current.duplicates = append(current.duplicates, ctx.Sender())
+		a.filterRepeat(ctx, c, func() { current.duplicates = append(current.duplicates, ctx.Sender()) })
 		return
 	}
-	// A stored reply is durable, so it is sent directly rather than held.
 	switch stored, err := a.findReply(ctx, c.Key); {
 	case err != nil:
 		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
@@ -98,9 +100,47 @@ func (a *activation) deduplicate(ctx actor.Context, next actor.ReceiveFunc) {
 		a.begin(c)
 		a.handle(ctx, next)
 	case stored.Request != "" && stored.Request != c.Request:
-		ctx.System().Send(ctx.Sender(), grains.ErrKeyReused)
+		a.answerRepeat(ctx, c, grains.ErrKeyReused)
 	default:
-		ctx.System().Send(ctx.Sender(), a.decodeReply(stored.Payload))
+		a.answerRepeat(ctx, c, a.decodeReply(stored.Payload))
+	}
+}
+
+// answerRepeat responds to the duplicate c. The reply reveals no unsaved state, so it is not held.
+func (a *activation) answerRepeat(ctx actor.Context, c *call, reply any) {
+	a.filterRepeat(ctx, c, func() { ctx.System().Send(ctx.Sender(), reply) })
+}
+
+// filterRepeat calls accept unless an incoming filter rejects the duplicate c. A duplicate with
+// a generated key skips the filters, because it belongs to a call that they have accepted.
+func (a *activation) filterRepeat(ctx actor.Context, c *call, accept func()) {
+	filters, _ := ctx.Value(grains.Filters{}).(func(actor.ReceiveFunc) actor.ReceiveFunc)
+	if filters == nil || c.Request == "" {
+		accept()
+		return
+	}
+	a.handle(ctx, func(ctx actor.Context) {
+		a.readOnly = true
+		accepted := false
+		filters(func(actor.Context) { accepted = true })(ctx)
+		if accepted {
+			accept()
+		}
+	})
+}
+
+// SkipReply implements grains.ReplyStore. It keeps a rejected caller from using up a key. The
+// rejection of a generated key is still stored, because an earlier attempt may yet arrive.
+func (k *keeper) SkipReply(ctx context.Context) {
+	a := of(ctx)
+	if a == nil || a.request == nil {
+		return
+	}
+	if c := a.request.call; c != nil && c.Request != "" && !c.begun && len(c.duplicates) == 0 {
+		a.request.call = nil
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		delete(a.calls, c.key)
 	}
 }
 
@@ -119,7 +159,8 @@ func (a *activation) newCall(ctx actor.Context, key string) *call {
 
 // begin registers c as the current request's call.
 func (a *activation) begin(c *call) {
-	a.currentRequest().call = c
+	c.request = a.currentRequest()
+	c.request.call = c
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.calls == nil {
@@ -197,7 +238,8 @@ func (a *activation) addReplies(c *Change, unfinished *request) error {
 			continue
 		}
 		k.finished = true
-		if _, rejected := k.answer.message.(*actor.RejectedError); rejected || k.optional && !changed && !k.begun {
+		_, rejected := k.answer.message.(*actor.RejectedError)
+		if rejected || k.optional && !changed && !k.begun && k.request.pending == 0 { // a continuation may yet change the state
 			continue
 		}
 		r, err := a.encodeReply(k)
@@ -249,6 +291,7 @@ func (a *activation) releaseAnswers(ctx actor.Context) {
 	a.mu.Unlock()
 	for _, c := range finished {
 		c.answer.send()
+		c.request.answered = true
 		reply := c.answer.message
 		if c.answer.forwarded {
 			reply = noReply(time.Second)

@@ -38,6 +38,10 @@ func teller(ctx actor.Context) {
 	case "continuation":
 		actor.Reenter(ctx, func(ctx context.Context) (bool, error) { return true, work(ctx, time.Second) },
 			func(bool, error) { ctx.Respond(balance) })
+	case "reply first":
+		a.Cents--
+		ctx.Respond(a.Cents)
+		actor.Reenter(ctx, func(context.Context) (bool, error) { return true, nil }, func(bool, error) { a.Cents++ })
 	case "goroutine":
 		time.AfterFunc(time.Second, func() { ctx.Respond(balance) })
 	case "save":
@@ -131,6 +135,57 @@ func TestDeduplicate_GeneratedKeys(t *testing.T) {
 		s.wantReply(1, "add", cluster.WithIdempotencyKey("c"), later)
 		s.wantReply(0, "read", cluster.WithIdempotencyKey("b"), first)
 	})
+}
+
+func TestDeduplicate_StoresAReplyThatPrecedesTheChange(t *testing.T) {
+	runTeller(t, func(s script, _ *memory.Store) {
+		for _, attempt := range []string{grains.FirstAttempt, grains.LaterAttempt} {
+			s.wantReply(0, "reply first", cluster.WithIdempotencyKey("a"), cluster.WithHeader(grains.Generated, attempt))
+			testkit.Advance(time.Millisecond)
+		}
+		s.wantReply(1, "read")
+	})
+}
+
+// A filter can reject a repeat, and its rejection is never stored as the reply.
+func TestDeduplicate_IncomingFilters(t *testing.T) {
+	errDenied := errors.New("denied")
+	filter := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			if call.Header("user") != "ada" {
+				return nil, errDenied
+			}
+			reply, err := next(ctx, call)
+			if cents, ok := reply.(int64); ok {
+				return 2 * cents, nil
+			}
+			return reply, err
+		}
+	}
+	user := cluster.WithHeader("user", "ada")
+	for _, option := range []cluster.KindOption{state.NoSideEffects(), state.BatchCommits()} {
+		kind := scripted(teller, state.Keep(memory.New(), state.Type[Account]{}), state.Deduplicate(0), option)
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			s := script{t, c.Node(0)}
+			wantDenied := func(command, key string) {
+				_, err := s.ask(command, cluster.WithIdempotencyKey(key))
+				require.ErrorIs(t, err, errDenied)
+			}
+			for range 2 {
+				wantDenied("add", "a")
+				s.wantReply(2, "add", cluster.WithIdempotencyKey("a"), user)
+			}
+			var concurrent sync.WaitGroup
+			for range 2 {
+				concurrent.Go(func() { s.wantReply(2, "continuation", cluster.WithIdempotencyKey("b"), user) })
+			}
+			testkit.Advance(time.Millisecond)
+			wantDenied("continuation", "b")
+			concurrent.Wait()
+		}, testkit.WithKinds(kind), testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+			return c.With(cluster.WithIncomingFilters(filter))
+		}))
+	}
 }
 
 // The save is applied, but the store fails before it can confirm that, for longer than the

@@ -105,7 +105,7 @@ type keeper struct {
 
 	batches         bool
 	retention       time.Duration // of replies; zero unless the kind uses Deduplicate
-	readOnlyMethods map[string]bool
+	readOnlyMethods map[string]*readOnlyMethod
 
 	warned, storeChecked rateLimiter
 

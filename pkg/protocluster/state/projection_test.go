@@ -3,6 +3,7 @@ package state_test
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,5 +49,38 @@ func TestProjection(t *testing.T) {
 			c.Kill(c.NodeOf(client, cluster.Identity{Kind: "projection-totals", Identity: "0"}))
 			testkit.Advance(20 * time.Second)
 		}
+	}, types(), testkit.WithKinds(journaled(store, 0), totals))
+}
+
+// failingCheckpoint is a store that rejects the first checkpoint of a projection, slowly.
+type failingCheckpoint struct {
+	*memory.Store
+
+	failed atomic.Bool
+}
+
+func (s *failingCheckpoint) Save(ctx context.Context, c *state.Change) error {
+	if c.ID.Kind == "projection-totals" && !s.failed.Swap(true) {
+		_ = work(ctx, time.Second)
+		return state.ErrStale
+	}
+	return s.Store.Save(ctx, c)
+}
+
+// The poll that a stopped activation had scheduled must not start a second runner in the next.
+func TestProjection_HasOneRunnerAfterAFailedCheckpoint(t *testing.T) {
+	store := &failingCheckpoint{Store: memory.New()}
+	var calls atomic.Int32
+	totals := state.Projection("totals", store, "account", state.Type[Booked]{}, func(ctx context.Context, _ state.Event, _ *Booked) error {
+		calls.Add(1)
+		return work(ctx, 500*time.Millisecond)
+	})
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		deposit(t, c.Node(0), 1)
+		testkit.Advance(20 * time.Second)
+		require.EqualValues(t, 2, calls.Swap(0), "the event is repeated once")
+		deposit(t, c.Node(0), 2)
+		testkit.Advance(20 * time.Second)
+		require.EqualValues(t, 1, calls.Load())
 	}, types(), testkit.WithKinds(journaled(store, 0), totals))
 }

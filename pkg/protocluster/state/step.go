@@ -1,12 +1,8 @@
 package state
 
 import (
-	"context"
 	"fmt"
 	"time"
-
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -32,34 +28,6 @@ func BatchCommits() cluster.KindOption {
 		k.batches = true
 		return nil
 	})
-}
-
-// ReadOnly declares that the current handler or continuation does not modify the state, so
-// the state is not encoded afterward to look for changes. A change made anyway is saved only
-// with a later message, and may be lost.
-//
-// A typed grain's methods with the option idempotency_level = NO_SIDE_EFFECTS are read-only
-// without this call.
-func ReadOnly(ctx context.Context) {
-	if a := of(ctx); a != nil {
-		a.readOnly = true
-	}
-}
-
-// readOnlyMethods returns the methods of service that have no side effects. The service is
-// nil for an untyped kind.
-func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]bool {
-	if service == nil {
-		return nil
-	}
-	names := make(map[string]bool)
-	for i := range service.Methods().Len() {
-		m := service.Methods().Get(i)
-		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			names[string(m.Name())] = true
-		}
-	}
-	return names
 }
 
 // A step is one run of a handler or continuation.
@@ -93,9 +61,7 @@ func (a *activation) handle(ctx actor.Context, next actor.ReceiveFunc) {
 			a.panicked(ctx)
 		}
 	}()
-	a.readOnly = a.readOnlyMethods[ctx.Method()]
-	next(ctx)
-	a.touched = a.touched || !a.readOnly
+	a.run(ctx, next)
 	if a.extendsBatch(ctx) {
 		a.commitLater(ctx)
 	} else {

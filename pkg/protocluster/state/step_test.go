@@ -110,7 +110,9 @@ func (c countingState) MarshalJSON() ([]byte, error) {
 	return json.Marshal(struct{ N int }{c.N})
 }
 
-func TestReadOnly_SkipsEncoding(t *testing.T) {
+// withReadOnlyGet gives a kind a service whose method Get is marked NO_SIDE_EFFECTS.
+func withReadOnlyGet(t *testing.T) cluster.KindOption {
+	t.Helper()
 	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
 		Name: new("reader.proto"), MessageType: []*descriptorpb.DescriptorProto{{Name: new("M")}},
 		Service: []*descriptorpb.ServiceDescriptorProto{{Name: new("Reader"), Method: []*descriptorpb.MethodDescriptorProto{{
@@ -119,15 +121,62 @@ func TestReadOnly_SkipsEncoding(t *testing.T) {
 		}}}},
 	}, nil)
 	require.NoError(t, err)
-	typed := func(k *cluster.Kind) { k.Service = file.Services().Get(0) }
+	return func(k *cluster.Kind) { k.Service = file.Services().Get(0) }
+}
+
+func asGet(c *cluster.Call) { c.Method = "Get" }
+
+func TestReadOnly_SkipsEncoding(t *testing.T) {
 	runScript(t, func(s script) {
 		var encoded atomic.Int32
 		s.do(func(ctx actor.Context) { state.Of[countingState](ctx).encoded = &encoded })
+		require.NoError(s, s.try(func(actor.Context) {}, asGet)) // the first call is audited
 		encoded.Store(0)
 		s.do(func(ctx actor.Context) { state.ReadOnly(ctx) })
-		require.NoError(s, s.try(func(actor.Context) {}, func(c *cluster.Call) { c.Method = "Get" }))
+		require.NoError(s, s.try(func(actor.Context) {}, asGet))
 		assert.Zero(s, encoded.Load())
 		s.do(func(actor.Context) {})
 		assert.NotZero(s, encoded.Load())
-	}, scripted(nil, typed, state.Keep(memory.New(), state.Type[countingState]{})))
+	}, scripted(nil, withReadOnlyGet(t), state.Keep(memory.New(), state.Type[countingState]{})))
+}
+
+func TestReadOnly_SavesTheChangesOfAMislabeledMethod(t *testing.T) {
+	store := memory.New()
+	runScript(t, func(s script) {
+		for _, want := range []string{`{"Cents":1}`, `{"Cents":2}`} {
+			require.NoError(s, s.try(addCent, asGet))
+			assert.JSONEq(s, want, string(stored(s.T, store, ada).State.JSON))
+		}
+	}, scripted(nil, withReadOnlyGet(t), state.Keep(store, state.Type[Account]{})))
+}
+
+func TestReadOnly_SavesAnUnnoticedChangeOnStop(t *testing.T) {
+	store := memory.New()
+	runScript(t, func(s script) {
+		require.NoError(s, s.try(func(actor.Context) {}, asGet))
+		require.NoError(s, s.try(addCent, asGet))
+		s.deactivate()
+		assert.JSONEq(s, `{"Cents":1}`, string(stored(s.T, store, ada).State.JSON))
+	}, scripted(nil, withReadOnlyGet(t), state.Keep(store, state.Type[Account]{})))
+}
+
+// A message must not be posted or consumed without the change that goes with it.
+func TestReadOnly_SavesTheStateWithAMessage(t *testing.T) {
+	store := memory.New()
+	receive := func(ctx actor.Context) {
+		if ctx.Message() == "credit" {
+			state.ReadOnly(ctx)
+			addCent(ctx)
+		}
+	}
+	runScript(t, func(s script) {
+		s.do(func(ctx actor.Context) {
+			state.ReadOnly(ctx)
+			addCent(ctx)
+			state.Post(ctx, ada, "credit", state.After(time.Second))
+		})
+		assert.JSONEq(s, `{"Cents":1}`, string(stored(s.T, store, ada).State.JSON))
+		testkit.Advance(2500 * time.Millisecond)
+		assert.JSONEq(s, `{"Cents":2}`, string(stored(s.T, store, ada).State.JSON))
+	}, scripted(receive, state.Keep(store, state.Type[Account]{})), state.Reminders(store))
 }

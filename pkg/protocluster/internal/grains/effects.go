@@ -28,6 +28,17 @@ var ErrKeyReused = errors.New("cluster: the idempotency key was already used for
 // its replies under their idempotency keys.
 type Deduplicates struct{}
 
+// Filters is the context key for the receiver middleware that applies a node's incoming
+// filters. It has no value if the node has none.
+type Filters struct{}
+
+// A ReplyStore is the value of [StateKey]. It stores replies under their idempotency keys.
+type ReplyStore interface {
+	// SkipReply keeps the reply to the current request from being stored, because a filter has
+	// rejected the request.
+	SkipReply(ctx context.Context)
+}
+
 // StateKey is the context key for the [Outbox] of a virtual actor with persistent state.
 type StateKey struct{}
 
