@@ -113,7 +113,8 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 		if len(args) > 1 {
 			if i := slices.IndexFunc(args[1:], func(name string) bool { return !slices.Contains(names, name) }); i >= 0 {
-				return &usageError{fmt.Sprintf("%s has no incorrect solution %q; choose from %s", e.ID, args[1+i], strings.Join(names, ", "))}
+				return &usageError{fmt.Sprintf("%s has no incorrect solution %q; choose from %s",
+					e.ID, args[1+i], strings.Join(names, ", "))}
 			}
 			names = args[1:]
 		}

@@ -292,6 +292,7 @@ func (w *Checker) discardBefore(before time.Time) {
 
 func (w *Checker) violation(now time.Time, kind Kind, c ledger.Claim, format string, args ...any) {
 	if len(w.violations) < maxViolations {
-		w.violations = append(w.violations, Violation{At: now, Kind: kind, User: c.User, Member: c.Member, Text: fmt.Sprintf(format, args...)})
+		text := fmt.Sprintf(format, args...)
+		w.violations = append(w.violations, Violation{At: now, Kind: kind, User: c.User, Member: c.Member, Text: text})
 	}
 }

@@ -69,7 +69,7 @@ func TestStopFutureAndPoisonFuture(t *testing.T) {
 func TestBehavior(t *testing.T) {
 	withSystem(t, func(t *testing.T, s *actor.System) {
 		b := actor.NewBehavior()
-		producer := actor.Producer(func() actor.Actor { return &b })
+		var producer actor.Producer = func() actor.Actor { return &b } //nolint:staticcheck // checks the alias
 		respond := func(reply string) actor.ReceiveFunc {
 			return func(ctx actor.Context) {
 				assert.Same(t, s.Logger(), ctx.Logger())

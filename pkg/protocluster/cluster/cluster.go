@@ -41,11 +41,11 @@ type Cluster struct {
 	unfinished error // error from the graceful part of Leave
 	outcome    error // error from the final shutdown
 
-	measurements
+	measurements //nolint:unused // inspect.Of calls its promoted method
 }
 
 // measurements lets the library's other packages call inspect.Of on a Cluster.
-type measurements = inspect.Holder
+type measurements = inspect.Holder //nolint:unused // embedded in Cluster
 
 // New returns a node that has not joined a cluster yet. Configuration errors are reported
 // later, by [Cluster.Join] or [Cluster.Connect]. The node takes ownership of system:

@@ -108,7 +108,7 @@ func (p *projection) advance(ctx context.Context, position *uint64) (more bool, 
 	began := time.Now()
 	for _, e := range events {
 		if ctx.Err() != nil || time.Since(began) >= checkpointEvery {
-			return true, nil
+			return true, nil //nolint:nilerr // the caller still saves the checkpoint
 		}
 		if err := p.apply(ctx, e); err != nil {
 			return false, err

@@ -99,7 +99,8 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	case len(keys) == 1 && keys[0] != "" && utf8.ValidString(keys[0]):
 		headers = append(headers, cluster.WithIdempotencyKey(keys[0]))
 	case len(keys) > 0:
-		return nil, rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey))
+		return nil, rejected(ctx, status.Errorf(codes.InvalidArgument,
+			"gateway: metadata %s must have one nonempty UTF-8 value", idempotencyKey))
 	}
 	reply, err := grain.Call[proto.Message](ctx, client, m.Method, request, headers...)
 	if err != nil {

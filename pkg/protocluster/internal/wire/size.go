@@ -44,7 +44,7 @@ func referents(v reflect.Value, depth int) (size int) {
 	case reflect.String:
 		return v.Len()
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range v.NumField() { //nolint:modernize // Value.Fields builds a StructField for every field
 			if f := v.Field(i); f.CanInterface() {
 				size += referents(f, depth)
 			}

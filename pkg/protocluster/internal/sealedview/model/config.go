@@ -160,7 +160,7 @@ func parseChange(entry string, nodes int) (change, error) {
 		}
 		node, err := parseNodes(string(d), nodes)
 		if err != nil || field == nil {
-			return c, errors.Join(err, errors.New("nodes must follow one of -+~!"))
+			return c, errors.Join(err, errors.New("nodes must follow one of the operators in \"-+~!\""))
 		}
 		*field |= node
 	}
