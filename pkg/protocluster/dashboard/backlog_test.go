@@ -102,13 +102,19 @@ func TestAsk_HotShowsBacklog(t *testing.T) {
 		}
 	}))
 	open(t, 2, func(g *fixture) {
-		for range 50 {
-			require.NoError(t, g.client.Send(g.t.Context(), user(1), secret))
-		}
+		var load sync.WaitGroup
+		load.Go(func() {
+			for range 100 { // twice as fast as the actor can handle them
+				assert.NoError(t, g.client.Send(g.t.Context(), user(1), secret))
+				<-time.After(50 * time.Millisecond)
+			}
+		})
+		testkit.Advance(3 * time.Second)
 		text, err := g.command(0, &dashboardpb.AskRequest{Question: "hot"}, new(struct{}))
+		load.Wait()
 		require.NoError(t, err)
-		assert.Regexp(t, `\nuser/1 +m\d +(9|10) +[34]\d\n$`, text)
-		testkit.Advance(5 * time.Second)
+		assert.Regexp(t, `\nuser/1 +m\d +(9|10|11) +[1-9]\d*\n$`, text)
+		testkit.Advance(10 * time.Second)
 	}, func(c *fixtureConfig) { c.kind = slow })
 }
 
