@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// state is the state of one end of a connection.
-type state uint8
+// connState is the state of one end of a connection.
+type connState uint8
 
 const (
-	idle    state = iota // the accepting end, before the SYN arrives
-	opening              // the handshake is in progress
+	idle    connState = iota // the accepting end, before the SYN arrives
+	opening                  // the handshake is in progress
 	open
 	closed // closed locally, or its process or machine is gone
 	broken // reset by the peer or the network
@@ -34,7 +34,7 @@ type conn struct {
 
 	mu      *sync.Mutex // the network's mutex
 	changed *sync.Cond  // uses mu
-	state   state
+	state   connState
 	cause   error // why the state is broken
 	writing bool  // a Write is in progress
 	readBy  deadline
@@ -127,7 +127,7 @@ func (c *conn) over() bool { return c.state == idle || c.state >= closed }
 
 // end moves this end to its final state. Once both ends have done so, the connection's
 // flows are removed.
-func (c *conn) end(s state) {
+func (c *conn) end(s connState) {
 	c.state = s
 	if s == closed { // a broken end can still read buffered data
 		delete(c.host.conns, c)
