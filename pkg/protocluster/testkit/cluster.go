@@ -41,9 +41,11 @@ type Cluster struct {
 type Node struct {
 	*cluster.Cluster
 
-	host string
-	id   string
-	gone bool
+	host   string
+	id     string
+	number int
+	gone   bool
+	life   *lifeline
 }
 
 // A ClusterOption configures a [Cluster].
@@ -55,7 +57,9 @@ type clusterConfig struct {
 	lookup cluster.IdentityLookup
 	adapt  []func(node int, c *cluster.Config) *cluster.Config
 	logger *slog.Logger
-	shared bool // don't copy messages between actors on one node
+	log    func(text string)                                // nil means the test's log
+	hook   func(n *Node, c *cluster.Config) *cluster.Config // lets Explore instrument each node; may be nil
+	shared bool                                             // don't copy messages between actors on one node
 }
 
 // WithKinds registers kinds on every member.
@@ -175,15 +179,24 @@ func (c *Cluster) node(i int, opts []cluster.Option) *Node {
 	for _, adapt := range c.config.adapt {
 		config = adapt(i, config)
 	}
+	system := actor.NewSystem(actor.WithLogger(c.config.logger))
+	n := &Node{host: host, id: system.ID(), number: i, life: new(lifeline)}
+	config = n.life.attach(config)
+	if c.config.hook != nil {
+		config = c.config.hook(n, config)
+	}
 	if !c.config.shared {
 		config = copying(config, c.log)
 	}
-	system := actor.NewSystem(actor.WithLogger(c.config.logger))
-	return &Node{Cluster: cluster.New(system, config), host: host, id: system.ID()}
+	n.Cluster = cluster.New(system, config)
+	return n
 }
 
 func (c *Cluster) log(text string) {
-	if !c.over.Load() {
+	switch {
+	case c.config.log != nil:
+		c.config.log(text)
+	case !c.over.Load():
 		c.t.Log(text)
 	}
 }
@@ -203,21 +216,23 @@ func (c *Cluster) Leave(i int) {
 // Kill simulates SIGKILL of node i. Its connections are reset immediately, but the
 // provider removes the member only when its TTL expires.
 //
-// Unlike after a real SIGKILL, the node's actors still receive [*actor.Stopping] and can
-// write to a store that the test provides. If that matters, mark the node's actor system
-// as dead before calling Kill, and make the actors check [actor.Context.System] before
-// they save.
-func (c *Cluster) Kill(i int) { c.end(i, c.Network.Kill) }
+// The node's virtual actors and their children handle no more messages, do not receive
+// [*actor.Stopping], and can no longer reach a store through package state. A handler that
+// is already running continues with a canceled context. The actors still receive
+// [*actor.Stopped], so that they can end their goroutines. Actors that the test spawned
+// directly on the node's system are stopped normally.
+func (c *Cluster) Kill(i int) { c.end(c.nodes[i], c.Network.Kill) }
 
-// Crash simulates a power failure of node i's machine, so that its connections stall
-// rather than reset. As with [Cluster.Kill], its actors still receive [*actor.Stopping].
-func (c *Cluster) Crash(i int) { c.end(i, c.Network.Crash) }
+// Crash simulates a power failure of node i's machine. It is like [Cluster.Kill], except
+// that the node's connections stall rather than reset.
+func (c *Cluster) Crash(i int) { c.end(c.nodes[i], c.Network.Crash) }
 
-func (c *Cluster) end(i int, fault func(host string)) {
-	n := c.nodes[i]
+func (c *Cluster) end(n *Node, fault func(host string)) {
+	n.life.killed.Store(true) // before the handlers can see their connections fail
 	fault(n.host)
 	c.Agent.Cut(n.id)
 	c.Agent.Store().Crash(n.id)
+	n.life.kill(n.System())
 	n.gone = true
 	c.ending.Go(func() { _ = n.Close() }) // fails, because the node is disconnected
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 
@@ -50,14 +49,7 @@ func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 	if copier.limit == 0 {
 		copier.limit = 4 << 20
 	}
-	d := *c
-	d.Kinds = slices.Clone(c.Kinds)
-	for i, k := range d.Kinds {
-		if k.Props != nil {
-			d.Kinds[i].Props = k.Props.With(actor.WithReceiverMiddleware(copier.receive), actor.WithSenderMiddleware(copier.send))
-		}
-	}
-	return &d
+	return withProps(c, actor.WithReceiverMiddleware(copier.receive), actor.WithSenderMiddleware(copier.send))
 }
 
 func (c *copier) receive(next actor.ReceiveFunc) actor.ReceiveFunc {

@@ -1,0 +1,88 @@
+package testkit
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
+)
+
+// A lifeline tracks the virtual actors of one node, so that they can be killed with it. A
+// killed node still has to be closed to end its goroutines, and closing alone would stop
+// the actors gracefully.
+type lifeline struct {
+	killed atomic.Bool // package state checks this before each store call
+
+	mu     sync.Mutex
+	actors map[*actor.PID]bool
+}
+
+// withProps returns a copy of c in which opts are applied to the Props of every kind.
+func withProps(c *cluster.Config, opts ...actor.PropsOption) *cluster.Config {
+	d := *c
+	d.Kinds = slices.Clone(c.Kinds)
+	for i, k := range d.Kinds {
+		if k.Props != nil { // Join reports missing Props
+			d.Kinds[i].Props = k.Props.With(opts...)
+		}
+	}
+	return &d
+}
+
+// attach returns a copy of c whose virtual actors are tracked by l.
+func (l *lifeline) attach(c *cluster.Config) *cluster.Config {
+	l.actors = make(map[*actor.PID]bool)
+	return withProps(c, actor.WithValue(grains.Killed{}, &l.killed), actor.WithReceiverMiddleware(l.receive))
+}
+
+func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
+	started := false
+	return func(ctx actor.Context) {
+		switch ctx.Message().(type) {
+		case *actor.Started:
+			if started = l.add(ctx.Self()); !started {
+				ctx.System().Kill(ctx.Self())
+				return
+			}
+		case *actor.Stopped:
+			l.remove(ctx.Self())
+			if l.killed.Load() && !started {
+				return
+			}
+		default:
+			if l.killed.Load() {
+				return
+			}
+		}
+		next(ctx)
+	}
+}
+
+// add tracks an actor. It returns false if the node has been killed.
+func (l *lifeline) add(pid *actor.PID) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.actors[pid] = true
+	return !l.killed.Load()
+}
+
+func (l *lifeline) remove(pid *actor.PID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.actors, pid)
+}
+
+// kill kills the tracked actors. The caller must first set l.killed, so that actors that
+// start later kill themselves.
+func (l *lifeline) kill(system *actor.System) {
+	l.mu.Lock()
+	actors := l.actors
+	l.actors = make(map[*actor.PID]bool)
+	l.mu.Unlock()
+	for pid := range actors {
+		system.Kill(pid)
+	}
+}
