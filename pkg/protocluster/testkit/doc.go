@@ -1,5 +1,6 @@
 // Package testkit provides tools for testing actors and clusters: probes, an in-memory
 // network with fault injection, and clusters that run in virtual time. Start with [Run].
+// [Explore] searches for the faults that break a service.
 //
 // # Virtual time
 //
@@ -21,6 +22,13 @@
 // In production, actors on the same node share a message, while actors on different nodes
 // get a copy. A [Cluster] copies every request and reply, so that a single-member test
 // catches serialization problems. [WithSharedMessages] turns this off.
+//
+// # Exploring faults
+//
+// [Explore] runs a [Scenario] many times, injecting faults where virtual actors exchange
+// messages or use the store. To read the implementation, start with explore.go. schedule.go
+// defines the faults, search.go chooses them, and trial.go runs one schedule, using
+// boundaries.go to intercept messages and inject.go to start and end the faults.
 //
 // # The network
 //

@@ -1,0 +1,120 @@
+package testkit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+// replayVariable is the environment variable that holds a schedule to replay.
+const replayVariable = "TESTKIT_REPLAY"
+
+// A Scenario describes a service, a workload and an invariant for [Explore]. Kinds, Run and
+// Check are required. They are called in that order in every run, and runs never overlap.
+// Run and Check must report problems by returning an error, not by failing the test.
+type Scenario struct {
+	// Kinds returns the kinds that every member hosts. The store is empty, and Explore injects
+	// faults into it. Kinds is also the place to reset variables that Run and Check share, and
+	// to create fakes of external services.
+	Kinds func(store state.Store) []cluster.Kind
+	// Run performs the workload through a client, while faults are being injected. Any request
+	// may fail, so Run should retry or record the outcome as a real caller would. An error
+	// fails the test. The context expires after an hour of virtual time.
+	Run func(ctx context.Context, client *cluster.Cluster) error
+	// Check verifies the invariant once the faults are over and the cluster has recovered. An
+	// error fails the test. The context expires after an hour of virtual time.
+	Check func(ctx context.Context, client *cluster.Cluster) error
+
+	// Members is the number of members. Zero means 3.
+	Members int
+	// Options configure the cluster. Unlike with [Run], the default lookup is partition, so
+	// kinds are strict by default.
+	Options []ClusterOption
+	// Settle is how long the cluster must run without a fault between Run and Check, in virtual
+	// time. It lets background work such as reminders finish. Zero means 15 seconds.
+	Settle time.Duration
+	// Random is the number of random schedules to try after the single faults. Zero means 50,
+	// and a negative number means none.
+	Random int
+	// Seed selects the random schedules.
+	Seed uint64
+	// Budget is the real time after which Explore stops trying new schedules. Zero means one
+	// minute.
+	Budget time.Duration
+}
+
+// Explore searches for faults that make a scenario fail. It runs the scenario many times,
+// each time on a new cluster in a new [testing/synctest] bubble, so it must not be called
+// from inside a bubble.
+//
+// The first run has no faults, and records the points at which virtual actors exchange
+// messages or use the store. Explore then tries every applicable fault at each of those
+// points: losing a message, killing, pausing or partitioning the member, moving its actors,
+// or taking the store down. Finally, it tries random schedules that have up to three faults
+// and vary the order of concurrent calls.
+//
+// When a run fails, Explore removes the faults that the failure doesn't need, and checks that
+// the remaining schedule reproduces it. It then fails the test with the error, a trace and a
+// command that replays the schedule. The command sets the environment variable
+// TESTKIT_REPLAY, which applies to every call of Explore, so give each call its own test or
+// subtest.
+//
+// Otherwise, Explore logs what it covered. It marks the test as skipped if the search was
+// incomplete: the budget ran out, or most of the points did not recur in later runs.
+func Explore(t *testing.T, s Scenario) {
+	t.Helper()
+	switch r := explore(t, s, os.Getenv(replayVariable)); {
+	case r.failed:
+		t.Error(r.text)
+	case r.incomplete:
+		t.Skip(r.text)
+	default:
+		t.Log(r.text)
+	}
+}
+
+// A report is the result of an exploration.
+type report struct {
+	failed, incomplete bool
+	text               string
+}
+
+// explore implements Explore. If replay is not empty, it runs only that schedule.
+func explore(t *testing.T, s Scenario, replay string) report {
+	t.Helper()
+	switch {
+	case s.Kinds == nil || s.Run == nil || s.Check == nil:
+		return report{failed: true, text: "testkit: a Scenario needs Kinds, Run and Check"}
+	case s.Members < 0 || s.Settle < 0 || s.Budget < 0:
+		return report{failed: true, text: "testkit: the Scenario's Members, Settle or Budget is negative; use 0 for the default"}
+	}
+	s.Members, s.Random = cmp.Or(s.Members, 3), max(0, cmp.Or(s.Random, 50))
+	s.Settle, s.Budget = cmp.Or(s.Settle, 15*time.Second), cmp.Or(s.Budget, time.Minute)
+	e := newSearch(t, s)
+	if replay == "" {
+		return e.explore()
+	}
+	plan, err := parseSchedule(replay)
+	if err != nil {
+		return report{failed: true, text: fmt.Sprintf("testkit: invalid %s: %v", replayVariable, err)}
+	}
+	return e.replay(plan)
+}
+
+// replayCommand returns the shell command that replays plan in the named test.
+func replayCommand(test string, plan schedule) string {
+	levels := strings.Split(test, "/")
+	for i, name := range levels {
+		levels[i] = "^" + regexp.QuoteMeta(name) + "$"
+	}
+	pattern := strings.ReplaceAll(strings.Join(levels, "/"), "'", `'\''`)
+	return fmt.Sprintf("%s='%v' go test -run '%s'", replayVariable, plan, pattern)
+}

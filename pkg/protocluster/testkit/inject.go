@@ -1,0 +1,172 @@
+package testkit
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+const (
+	// faultTime is how long a fault lasts. It exceeds a member's lease and TTL, the time for
+	// which the store is retried, and the default request timeout.
+	faultTime = 6 * time.Second
+	// Calls are delayed by up to maxCallDelay, and other steps by up to maxStepDelay.
+	maxCallDelay, maxStepDelay = 10 * time.Millisecond, 100 * time.Microsecond
+
+	storeLane = "store"
+)
+
+// delay blocks for a time that depends only on the schedule's order and on key. Virtual time
+// advances only when every goroutine is blocked, so this puts concurrent steps in a
+// reproducible order, and lets everything that happened earlier take effect.
+func (r *trial) delay(ctx context.Context, n *Node, limit time.Duration, key string) {
+	h := fnv.New64a()
+	_, _ = fmt.Fprint(h, r.plan.order, " ", key, " ", r.plan.order)        // never fails
+	block(ctx, n, time.Microsecond+time.Duration(h.Sum64()%uint64(limit))) //nolint:gosec // limit is positive
+}
+
+// block waits for d. It uses a future, which frees the worker of a handler.
+func block(ctx context.Context, n *Node, d time.Duration) {
+	f := n.System().NewFuture(0)
+	time.AfterFunc(d, func() { f.Complete(true) })
+	_, _ = f.Wait(context.WithoutCancel(ctx)) // cannot fail
+}
+
+// cross is called when id reaches b on n. It injects the fault that is scheduled there, and
+// blocks while n is paused. It reports whether the caller must lose the message. The node may
+// have been killed by the time cross returns.
+func (r *trial) cross(ctx context.Context, n *Node, b boundary, id cluster.Identity) (lost bool) {
+	r.delay(ctx, n, maxStepDelay, fmt.Sprint(b, id))
+	r.awaitResume(ctx, n)
+	f, ok := r.reach(n, b, id)
+	if ok {
+		block(ctx, n, time.Microsecond) // let the fault take effect
+		r.awaitResume(ctx, n)
+	}
+	return ok && f.action == lose
+}
+
+func (r *trial) awaitResume(ctx context.Context, n *Node) {
+	var until time.Time
+	r.locked(func() { until = r.paused[n] })
+	if d := time.Until(until); d > 0 {
+		block(ctx, n, d)
+	}
+}
+
+// reach counts a point, and injects the fault that is scheduled there, if any.
+func (r *trial) reach(n *Node, b boundary, id cluster.Identity) (injection, bool) {
+	f, lane, ok := r.due(n, b, id)
+	if !ok {
+		return f, false
+	}
+	text, repair := r.inject(f, n)
+	r.record(lane, eventFault, id, fmt.Sprintf("%s (%v)", text, f))
+	if repair != nil {
+		r.repairs.Go(func() {
+			r.record(lane, eventRecovery, cluster.Identity{}, repair())
+			r.locked(func() {
+				delete(r.disrupted, lane)
+				r.calmSince = time.Now()
+			})
+		})
+	}
+	return f, true
+}
+
+// due counts a point, and returns the fault to inject there and the lane that it affects. A
+// member or the store has only one fault at a time, so a second one is skipped.
+func (r *trial) due(n *Node, b boundary, id cluster.Identity) (f injection, lane string, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.armed || n.life.killed.Load() {
+		return f, "", false
+	}
+	r.counts[point{b, id, 0}]++
+	p := point{b, id, r.counts[point{b, id, 0}]}
+	r.points = append(r.points, p)
+	i := slices.IndexFunc(r.plan.faults, func(f injection) bool { return f.at == p })
+	if i < 0 {
+		return f, "", false
+	}
+	if f, lane = r.plan.faults[i], r.lane(n); f.action == outage || f.action == lose && b == afterSave {
+		lane = storeLane
+	}
+	if f.action != lose {
+		if r.disrupted[lane] {
+			return f, "", false
+		}
+		r.disrupted[lane] = true
+	}
+	r.injected, r.lastFault, r.calmSince = append(r.injected, f), len(r.points), time.Now()
+	return f, lane, true
+}
+
+// inject starts a fault on n and describes it. If the fault lasts, inject also returns a
+// function that ends it in due course and describes that.
+func (r *trial) inject(f injection, n *Node) (text string, repair func() string) {
+	c := r.cluster
+	switch f.action {
+	case kill:
+		c.end(n, c.Network.Kill)
+		return "killed", func() string { return r.restart(n) }
+	case move:
+		return "leaves gracefully", func() string {
+			ctx, cancel := context.WithTimeout(c.t.Context(), settleTime)
+			defer cancel()
+			_ = n.Leave(ctx) // other faults may keep it from finishing the handoff
+			c.end(n, c.Network.Kill)
+			return r.restart(n)
+		}
+	case outage:
+		r.store.Down(nil)
+		return "goes down", afterFault("is up again", r.store.Up)
+	case suspend:
+		r.locked(func() {
+			r.paused[n] = time.Now().Add(faultTime)
+			c.Pause(n.number)
+		})
+		return "paused", afterFault("resumed", func() { r.locked(func() { c.Resume(n.number) }) })
+	case isolate:
+		c.Network.Isolate(n.host)
+		return "partitioned from the other nodes", afterFault("reconnected", func() { r.heal(n) })
+	default:
+		return map[boundary]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost"}[f.at.boundary], nil
+	}
+}
+
+// afterFault returns a function that calls end after faultTime and returns text.
+func afterFault(text string, end func()) func() string {
+	return func() string {
+		<-time.After(faultTime)
+		end()
+		return text
+	}
+}
+
+// heal reconnects n to all other nodes.
+func (r *trial) heal(n *Node) {
+	r.locked(func() {
+		for i := range r.cluster.nodes {
+			r.cluster.Heal(n.number, i)
+		}
+	})
+}
+
+// restart replaces a member that has ended, after faultTime.
+func (r *trial) restart(old *Node) string {
+	<-time.After(faultTime)
+	n := r.cluster.node(old.number, nil)
+	r.locked(func() { r.cluster.nodes[n.number] = n })
+	ctx, cancel := context.WithTimeout(r.cluster.t.Context(), settleTime)
+	defer cancel()
+	if err := n.Join(ctx); err != nil {
+		r.failWith(fmt.Errorf("the cluster did not recover: restarting %s: %w", r.lane(n), err))
+		return "failed to restart"
+	}
+	return "restarted"
+}

@@ -1,0 +1,86 @@
+package testkit_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+var endings = map[string]func(*testkit.Cluster, int){"Kill": (*testkit.Cluster).Kill, "Crash": (*testkit.Cluster).Crash}
+
+func TestKill_ActorsHandleNothingMore(t *testing.T) {
+	for name, end := range endings {
+		t.Run(name, func(t *testing.T) {
+			var handled, stopping, stopped atomic.Int32
+			count := func(ctx actor.Context) {
+				switch ctx.Message().(type) {
+				case string:
+					handled.Add(1)
+					<-time.After(time.Second)
+				case *actor.Stopping:
+					stopping.Add(1)
+				case *actor.Stopped:
+					stopped.Add(1)
+				}
+			}
+			kind := cluster.NewKind("parent", actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, ok := ctx.Message().(*actor.Started); ok {
+					ctx.Spawn(actor.PropsFromFunc(count))
+				}
+				count(ctx)
+			}))
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				for range 3 {
+					require.NoError(t, c.Node(0).Send(t.Context(), kind.ID("a"), "work"))
+				}
+				testkit.Advance(time.Millisecond)
+				end(c, 0)
+				testkit.Advance(time.Minute)
+				assert.EqualValues(t, 1, handled.Load(), "messages handled")
+				assert.Zero(t, stopping.Load(), "Stopping handlers run")
+				assert.EqualValues(t, 2, stopped.Load(), "Stopped handlers run")
+			}, testkit.WithKinds(kind))
+		})
+	}
+}
+
+// When the node ends, one handler is still running, and another's save is being retried.
+func TestKill_NothingMoreIsSaved(t *testing.T) {
+	for name, end := range endings {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			kind := stateful("job", store, func(ctx actor.Context, status *Status) {
+				if d, ok := ctx.Message().(time.Duration); ok {
+					<-time.After(d)
+					status.Value = "done"
+				}
+			})
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				jobs := map[string]time.Duration{"retrying": time.Second, "running": 3 * time.Second}
+				require.NoError(t, c.Node(0).AwaitReady(t.Context()))
+				for job, d := range jobs {
+					require.NoError(t, c.Node(0).Send(t.Context(), kind.ID(job), d))
+				}
+				testkit.Advance(time.Millisecond)
+				store.Down(nil)
+				testkit.Advance(2 * time.Second)
+				end(c, 0)
+				store.Up()
+				testkit.Advance(time.Minute)
+				for job := range jobs {
+					record, err := store.Load(t.Context(), kind.ID(job), actor.Token{})
+					require.NoError(t, err)
+					assert.Zero(t, record.Version, "stored version of the %s job", job)
+				}
+			}, testkit.WithKinds(kind))
+		})
+	}
+}

@@ -1,0 +1,147 @@
+package testkit
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// A boundary is a step in the life of a message at which a fault can be injected.
+type boundary string
+
+const (
+	beforeSend    boundary = "send"    // a client or a member is about to send a one-way message
+	beforeCall    boundary = "call"    // a member is about to make a request
+	beforeReceive boundary = "receive" // the handler is about to run
+	afterHandler  boundary = "handled" // the handler of a one-way message or reminder has returned
+	beforeLoad    boundary = "load"
+	beforeSave    boundary = "save"
+	afterSave     boundary = "saved" // the store has applied the change, but has not responded
+	beforeReply   boundary = "reply"
+	afterReply    boundary = "replied"
+)
+
+// An action is a kind of fault.
+type action string
+
+const (
+	lose    action = "lose"      // drop the message, or the store's response
+	kill    action = "kill"      // kill the member, and restart it later
+	move    action = "move"      // make the member leave gracefully, and restart it later
+	outage  action = "outage"    // take the store down
+	suspend action = "pause"     // stop the member for longer than its lease
+	isolate action = "partition" // cut the member off from all other nodes
+)
+
+// allActions returns the actions in the order in which they are tried.
+func allActions() []action { return []action{lose, kill, move, outage, suspend, isolate} }
+
+// actions returns the faults that can be injected at b.
+func (b boundary) actions() []action {
+	return map[boundary][]action{
+		beforeSend:    {lose},
+		beforeCall:    {kill, isolate},
+		beforeReceive: {kill, move, suspend, isolate},
+		afterHandler:  {kill},
+		beforeLoad:    {outage},
+		beforeSave:    {kill, outage, suspend},
+		afterSave:     {lose, kill},
+		beforeReply:   {lose},
+		afterReply:    {kill, move},
+	}[b]
+}
+
+// A point is the nth time that an identity reaches a boundary, on any member. Unlike a time
+// or a position in the trace, it doesn't depend on how unrelated goroutines are scheduled.
+type point struct {
+	boundary boundary
+	id       cluster.Identity // for beforeSend and beforeCall, the receiver
+	n        int              // starts at 1
+}
+
+// An injection is a fault at a point.
+type injection struct {
+	action action
+	at     point
+}
+
+// String returns text such as "kill@saved:wallet/ada#2", which needs no escaping within a
+// shell's single quotes.
+func (f injection) String() string {
+	return fmt.Sprintf("%s@%s:%s/%s#%d", f.action, f.at.boundary, url.QueryEscape(f.at.id.Kind), url.QueryEscape(f.at.id.Identity), f.at.n)
+}
+
+// placements returns every fault that can be injected at the given points.
+func placements(points []point) (all []injection) {
+	for _, a := range allActions() {
+		for _, p := range points {
+			if slices.Contains(p.boundary.actions(), a) {
+				all = append(all, injection{a, p})
+			}
+		}
+	}
+	return all
+}
+
+// A schedule determines one run of a scenario.
+type schedule struct {
+	order  uint64 // seeds the delays that order concurrent calls
+	faults []injection
+}
+
+// String returns the schedule in the form that parseSchedule accepts.
+func (s schedule) String() string {
+	var parts []string
+	if s.order != 0 || len(s.faults) == 0 {
+		parts = append(parts, fmt.Sprint("order=", s.order))
+	}
+	for _, f := range s.faults {
+		parts = append(parts, f.String())
+	}
+	return strings.Join(parts, ",")
+}
+
+// simpler returns the schedules that are one step simpler than s.
+func (s schedule) simpler() (all []schedule) {
+	for i := range s.faults {
+		all = append(all, schedule{s.order, slices.Delete(slices.Clone(s.faults), i, i+1)})
+	}
+	if s.order != 0 {
+		all = append(all, schedule{faults: s.faults})
+	}
+	return all
+}
+
+var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/]+)/([^/#]*)#([1-9]\d*)$`)
+
+func parseSchedule(text string) (s schedule, err error) {
+	for part := range strings.SplitSeq(text, ",") {
+		if digits, ok := strings.CutPrefix(part, "order="); ok {
+			if s.order, err = strconv.ParseUint(digits, 10, 64); err != nil {
+				return s, fmt.Errorf("the order in %q is not a number", part)
+			}
+			continue
+		}
+		m := injectionSyntax.FindStringSubmatch(part)
+		if m == nil {
+			return s, fmt.Errorf("%q does not have the form kill@saved:kind/identity#1", part)
+		}
+		kind, kindErr := url.QueryUnescape(m[3])
+		identity, identityErr := url.QueryUnescape(m[4])
+		n, numberErr := strconv.Atoi(m[5])
+		f := injection{action(m[1]), point{boundary(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
+		switch {
+		case kindErr != nil || identityErr != nil || numberErr != nil:
+			return s, fmt.Errorf("%q has an invalid identity or number", part)
+		case !slices.Contains(f.at.boundary.actions(), f.action):
+			return s, fmt.Errorf("there is no fault %q at %q", f.action, f.at.boundary)
+		}
+		s.faults = append(s.faults, f)
+	}
+	return s, nil
+}

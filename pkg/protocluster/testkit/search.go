@@ -1,0 +1,197 @@
+package testkit
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+const (
+	maxFaults     = 3 // per random schedule
+	confirmations = 5 // replays of a failing schedule
+	// maxUnreliable is the number of failures that don't always replay after which the search
+	// stops looking for one that does.
+	maxUnreliable = 3
+)
+
+// A search is one call of Explore. It runs outside the bubbles, so its clock is real.
+type search struct {
+	t        *testing.T
+	scenario Scenario
+	began    time.Time
+	logged   sync.Map // texts that have been written to the test log
+
+	points     []point // reached without faults
+	passed     []outcome
+	tried      map[string]bool
+	singles    int // placements of a single fault that have been tried
+	missed     int // those among them whose point was not reached
+	injected   map[action]int
+	random     int // random schedules that have been tried
+	overBudget bool
+
+	failure    *outcome // the failure that replays best so far
+	reproduced int      // number of its replays that failed too
+	failures   int
+}
+
+func newSearch(t *testing.T, s Scenario) *search {
+	t.Helper()
+	return &search{t: t, scenario: s, began: time.Now(), tried: map[string]bool{}, injected: map[action]int{}}
+}
+
+// run runs the scenario once.
+func (e *search) run(plan schedule) outcome {
+	return runTrial(e.t, e.scenario, plan, func(text string) {
+		if _, again := e.logged.LoadOrStore(text, true); !again {
+			e.t.Log(text)
+		}
+	})
+}
+
+func (e *search) explore() report {
+	first := e.try(schedule{})
+	if first.err != nil {
+		return e.report()
+	}
+	if e.points = first.points; len(e.points) == 0 {
+		return report{failed: true, text: "testkit: the scenario called no virtual actor, so there is nowhere to inject a fault"}
+	}
+	for _, f := range placements(e.points) {
+		if e.finished() {
+			return e.report()
+		}
+		e.singles++
+		if o := e.try(schedule{faults: []injection{f}}); len(o.injected) == 0 {
+			e.missed++
+		} else {
+			e.injected[f.action]++
+		}
+	}
+	rng := rand.New(rand.NewPCG(e.scenario.Seed, 0)) //nolint:gosec // must be reproducible
+	for e.random < e.scenario.Random && !e.finished() {
+		if plan := e.extend(rng); !e.tried[plan.String()] {
+			e.random++
+			e.try(plan)
+		}
+	}
+	return e.report()
+}
+
+// finished reports whether the search must stop although there are schedules left.
+func (e *search) finished() bool {
+	if e.reproduced == confirmations || e.failures >= maxUnreliable {
+		return true
+	}
+	e.overBudget = time.Since(e.began) > e.scenario.Budget
+	return e.overBudget
+}
+
+// extend derives a schedule from a run that passed, by either changing its order or adding a
+// fault after its last one. Half of the added faults go to points that exist only because
+// of an earlier fault, since recovery code is the least tested.
+func (e *search) extend(rng *rand.Rand) schedule {
+	from := e.passed[rng.IntN(len(e.passed))]
+	later := from.points[from.lastFault:]
+	recovery := slices.DeleteFunc(slices.Clone(later), func(p point) bool { return slices.Contains(e.points, p) })
+	if len(recovery) > 0 && rng.IntN(2) == 0 {
+		later = recovery
+	}
+	if len(later) == 0 || len(from.injected) == maxFaults || rng.IntN(3) == 0 {
+		if rng.IntN(2) == 0 {
+			from.injected = nil
+		}
+		return schedule{order: uint64(rng.Uint32()), faults: from.injected}
+	}
+	choices := placements(later)
+	return schedule{from.plan.order, append(slices.Clip(from.injected), choices[rng.IntN(len(choices))])}
+}
+
+// try runs plan. If it fails, try shrinks it and measures how reliably it replays.
+func (e *search) try(plan schedule) outcome {
+	e.tried[plan.String()] = true
+	o := e.run(plan)
+	if o.err == nil {
+		o.trace = nil
+		e.passed = append(e.passed, o)
+		return o
+	}
+	small, reproduced := e.shrink(o), 0
+	for range confirmations {
+		if e.run(small.plan).err != nil {
+			reproduced++
+		}
+	}
+	if e.failures++; e.failure == nil || reproduced > e.reproduced {
+		e.failure, e.reproduced = &small, reproduced
+	}
+	return o
+}
+
+// shrink returns a failure whose schedule passes if any one part of it is removed.
+func (e *search) shrink(o outcome) outcome {
+	for _, plan := range o.plan.simpler() {
+		if simpler := e.run(plan); simpler.err != nil {
+			return e.shrink(simpler)
+		}
+	}
+	return o
+}
+
+// replay runs plan until it fails, because not everything in a run is deterministic.
+func (e *search) replay(plan schedule) report {
+	var o outcome
+	for i := 1; i <= confirmations; i++ {
+		if o = e.run(plan); o.err != nil {
+			return report{failed: true, text: fmt.Sprintf("%v\n\nThe replay failed on attempt %d.", o, i)}
+		}
+	}
+	for _, f := range plan.faults {
+		if !slices.Contains(o.injected, f) {
+			return report{incomplete: true, text: fmt.Sprintf("testkit: the replay differed: it passed, but never injected %v. "+
+				"Unset %s to search again.\n\n%v", f, replayVariable, o.trace)}
+		}
+	}
+	return report{text: fmt.Sprintf("testkit: schedule %v passed %d times, and no other was tried.\n\n%v", plan, confirmations, o.trace)}
+}
+
+func (e *search) report() report {
+	if e.failure != nil {
+		verdict := fmt.Sprintf("The schedule failed again in all %d replays.", confirmations)
+		if e.reproduced < confirmations {
+			verdict = fmt.Sprintf("The replay differed: the schedule failed again in only %d of %d replays. The failure also depends on "+
+				"something that Explore does not control, such as random numbers or the goroutine scheduler.", e.reproduced, confirmations)
+		}
+		return report{failed: true, text: fmt.Sprintf(
+			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run this in the package's directory:\n\n\t%s",
+			e.failure, e.coverage(), verdict, replayCommand(e.t.Name(), e.failure.plan))}
+	}
+	r := report{incomplete: e.overBudget || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}
+	if e.overBudget {
+		r.text += fmt.Sprintf("\nThe search is incomplete, because its budget of %v ran out. Raise Scenario.Budget or shorten the scenario.",
+			e.scenario.Budget)
+	}
+	if e.missed > 0 {
+		r.text += fmt.Sprintf("\n%d of those faults were never injected, because their points did not recur. "+
+			"Make the scenario use the same identities and messages in every run.", e.missed)
+	}
+	return r
+}
+
+// coverage describes what has been tried, as a sentence without its subject.
+func (e *search) coverage() string {
+	if len(e.points) == 0 {
+		return "ran the scenario only without faults."
+	}
+	var counts []string
+	for _, a := range allActions() {
+		counts = append(counts, fmt.Sprint(a, " ", e.injected[a]))
+	}
+	return fmt.Sprintf("tried %d of %d single faults at %d points (%s) and %d of %d random schedules (seed %d) in %v.",
+		e.singles, len(placements(e.points)), len(e.points), strings.Join(counts, ", "),
+		e.random, e.scenario.Random, e.scenario.Seed, time.Since(e.began).Round(time.Millisecond))
+}

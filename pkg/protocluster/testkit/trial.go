@@ -1,0 +1,173 @@
+package testkit
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+// stepTimeout limits Scenario.Run and Scenario.Check, in virtual time.
+const stepTimeout = time.Hour
+
+// A trial is one run of a scenario under a schedule.
+type trial struct {
+	scenario Scenario
+	cluster  *Cluster
+	store    *memory.Store
+	repairs  sync.WaitGroup // goroutines that end faults
+
+	mu sync.Mutex // also guards cluster.nodes while the trial is armed
+	outcome
+	began     time.Time // zero unless events are being recorded
+	armed     bool      // points are counted and faults are injected
+	counts    map[point]int
+	disrupted map[string]bool     // lanes with a fault in progress
+	paused    map[*Node]time.Time // when each paused member resumes
+	calmSince time.Time           // when the workload or the latest fault ended
+}
+
+// An outcome is the result of a trial.
+type outcome struct {
+	plan      schedule
+	err       error       // nil if the trial passed
+	points    []point     // in the order in which they were reached
+	injected  []injection // likewise
+	lastFault int         // length of points when the last fault was injected
+	trace     trace
+}
+
+// String describes a failed trial.
+func (o outcome) String() string {
+	cause := "under schedule " + o.plan.String()
+	if len(o.plan.faults) == 0 {
+		cause = "without any fault, " + cause
+	}
+	return fmt.Sprintf("testkit: the scenario failed %s\n%v\n\n%v", cause, o.err, o.trace)
+}
+
+// runTrial runs s under plan in a new bubble.
+func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) outcome {
+	t.Helper()
+	r := &trial{scenario: s, outcome: outcome{plan: plan},
+		counts: map[point]int{}, disrupted: map[string]bool{}, paused: map[*Node]time.Time{}}
+	synctest.Test(t, func(t *testing.T) {
+		r.store = memory.New()
+		kinds := s.Kinds(&trialStore{r.store, r})
+		r.cluster = NewCluster(t, s.Members, slices.Concat([]ClusterOption{WithLookup(partition.New()), WithKinds(kinds...)}, s.Options,
+			[]ClusterOption{func(c *clusterConfig) { c.hook, c.log = r.instrument, log }})...)
+		defer r.cluster.Close()
+		r.run(t.Context(), r.cluster.AddClient())
+	})
+	return r.outcome
+}
+
+func (r *trial) run(ctx context.Context, client *Node) {
+	if r.err = r.awaitReady(ctx); r.err != nil {
+		return
+	}
+	r.locked(func() { r.began, r.armed = time.Now(), true })
+	defer r.locked(func() { r.began = time.Time{} })
+	r.failWith(step(ctx, "Run", r.scenario.Run, client))
+	r.settle()
+	r.failWith(r.awaitReady(ctx))
+	if r.err == nil {
+		r.record("test", eventCheck, cluster.Identity{}, "the faults are over")
+		r.failWith(step(ctx, "Check", r.scenario.Check, client))
+	}
+}
+
+// step calls Scenario.Run or Scenario.Check. It converts a panic into an error, so that the
+// schedule that caused it is reported.
+func step(ctx context.Context, name string, f func(context.Context, *cluster.Cluster) error, client *Node) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("%s panicked: %v\n%s", name, v, debug.Stack())
+		}
+	}()
+	if err := f(ctx, client.Cluster); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// settle waits until there has been no fault for Scenario.Settle, and disarms the trial.
+// Faults are still injected in the meantime, because background work has fault points too.
+func (r *trial) settle() {
+	r.locked(func() { r.calmSince = time.Now() })
+	for wait := r.scenario.Settle; wait > 0; {
+		Advance(wait)
+		r.locked(func() {
+			if wait = r.scenario.Settle - time.Since(r.calmSince); len(r.disrupted) > 0 {
+				wait = max(wait, time.Second)
+			}
+			r.armed = wait > 0
+		})
+	}
+	r.repairs.Wait()
+}
+
+// awaitReady waits until every node sees all the members and can serve requests.
+func (r *trial) awaitReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	for _, n := range r.cluster.nodes {
+		if !sees(ctx, n, r.scenario.Members) {
+			return fmt.Errorf("the cluster is not ready: %s sees %v", r.lane(n), n.View().Members)
+		}
+		if err := n.AwaitReady(ctx); err != nil {
+			return fmt.Errorf("%s is not ready: %w", r.lane(n), err)
+		}
+	}
+	return nil
+}
+
+func (r *trial) locked(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f()
+}
+
+// failWith makes the trial fail, unless err is nil or the trial has already failed.
+func (r *trial) failWith(err error) {
+	r.locked(func() {
+		if r.err == nil {
+			r.err = err
+		}
+	})
+}
+
+// record adds an event to the trace.
+func (r *trial) record(lane string, kind eventKind, id cluster.Identity, text string) {
+	r.locked(func() {
+		if !r.began.IsZero() {
+			r.trace = append(r.trace, event{time.Since(r.began), lane, kind, id, text})
+		}
+	})
+}
+
+// note records an event on n, unless n has been killed.
+func (r *trial) note(n *Node, kind eventKind, id cluster.Identity, text string) {
+	if !n.life.killed.Load() {
+		r.record(r.lane(n), kind, id, text)
+	}
+}
+
+func (r *trial) isClient(n *Node) bool { return n.number >= r.scenario.Members }
+
+func (r *trial) lane(n *Node) string {
+	if r.isClient(n) {
+		return "client"
+	}
+	return fmt.Sprint("member ", n.number)
+}
