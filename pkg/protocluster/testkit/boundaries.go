@@ -59,6 +59,7 @@ func (h *nodeHooks) call(next cluster.CallFunc) cluster.CallFunc {
 			}
 			r.note(n, eventCall, call.ID, text)
 		}
+		defer r.depart(ctx, callRoute{n, from, call.ID})()
 		h.exitIfKilled()
 		reply, err := next(ctx, call)
 		r.awaitResume(ctx, n)
@@ -108,6 +109,7 @@ func (h *nodeHooks) handle(ctx actor.Context, id cluster.Identity, next actor.Re
 	if r.cross(ctx, n, beforeReceive, id); h.killed() {
 		return
 	}
+	r.arrive(id)
 	r.note(n, eventReceive, id, messageText(ctx.Method(), ctx.Message()))
 	returned := false
 	defer func() {

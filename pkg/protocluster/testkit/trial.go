@@ -32,6 +32,7 @@ type trial struct {
 	counts    map[point]int
 	disrupted map[string]bool     // lanes with a fault in progress
 	paused    map[*Node]time.Time // when each paused member resumes
+	transits  []*transit          // oldest first
 	calmSince time.Time           // when the workload or the latest fault ended
 }
 
