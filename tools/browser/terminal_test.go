@@ -55,13 +55,17 @@ func TestTerminal(t *testing.T) {
 		case isBad.MatchString(text):
 			l.Class = "bad"
 		}
+		if strings.HasPrefix(text, "All checks passed") { // the summary after it repeats earlier output
+			lines = append(lines, line{l.Class, "All checks passed: …"})
+			break
+		}
 		lines = append(lines, l)
 	}
 	var html strings.Builder
 	if err := terminal.Execute(&html, map[string]any{"Command": "make demo PROVIDER=consul", "Lines": lines}); err != nil {
 		t.Fatal(err)
 	}
-	b := openTab(t, browser.Screen{Width: 1000, Height: int64(28 + 18*(len(lines)+2))})
+	b := openTab(t, browser.Screen{Width: 1000, Height: int64(28 + 18*(len(lines)+3))}) // the prompt and two wrapped lines
 	b.load("data:text/html;charset=utf-8;base64," + base64.StdEncoding.EncodeToString([]byte(html.String())))
 	png, err := b.Picture()
 	if err != nil {
