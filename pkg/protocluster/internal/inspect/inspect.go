@@ -15,9 +15,16 @@ import (
 )
 
 // Holder is embedded in cluster.Cluster so that [Of] can find the cluster's [Node].
-type Holder struct{ node Node }
+type Holder struct {
+	node atomic.Pointer[Node] // a pointer keeps Cluster a comparable type
+}
 
-func (h *Holder) inspected() *Node { return &h.node }
+func (h *Holder) inspected() *Node {
+	if h.node.Load() == nil {
+		h.node.CompareAndSwap(nil, new(Node))
+	}
+	return h.node.Load()
+}
 
 // Of returns the measurements of a *cluster.Cluster.
 func Of(cluster interface{ inspected() *Node }) *Node { return cluster.inspected() }
