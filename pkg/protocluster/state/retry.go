@@ -79,11 +79,10 @@ func (r *rateLimiter) allow() bool {
 // retry calls f until it succeeds, fails permanently, or storeTimeout has passed. If any
 // attempt may have taken effect, the error does not match actor.ErrNotDelivered.
 func retry(ctx context.Context, f func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
-	defer cancel()
+	deadline := time.Now().Add(storeTimeout) // a context would cost every save a second timer
 	var unknown error // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
-		err := once(ctx, attemptTimeout, f)
+		err := once(ctx, min(attemptTimeout, time.Until(deadline)), f)
 		switch {
 		case err == nil:
 			return nil
@@ -91,7 +90,8 @@ func retry(ctx context.Context, f func(ctx context.Context) error) error {
 			unknown = err
 		}
 		final := errors.Is(err, ErrStale) || errors.Is(err, ErrRefused)
-		if !final && background.Sleep(ctx, backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff))) {
+		delay := min(backoff.Half(backoff.Delay(failures, minBackoff, maxBackoff)), time.Until(deadline))
+		if !final && background.Sleep(ctx, delay) && time.Until(deadline) > 0 {
 			continue
 		}
 		if unknown != nil && !errors.Is(unknown, err) {
