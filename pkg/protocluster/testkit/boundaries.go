@@ -199,7 +199,7 @@ func (s *trialStore) write(ctx context.Context, c *state.Change, apply func(cont
 	err := apply(context.WithoutCancel(ctx), c) // the write of a paused member arrives late
 	text := fmt.Sprintf("version %d %s", c.Version, c.State.JSON)
 	for _, e := range c.Events {
-		text += " event " + string(e.JSON)
+		text += " event " + string(e.JSON) //nolint:modernize // a change has only a few events
 	}
 	for _, m := range c.Posted {
 		text += fmt.Sprint(" post to ", m.To)

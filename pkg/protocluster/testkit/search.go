@@ -172,7 +172,8 @@ func (e *search) report() report {
 	}
 	r := report{incomplete: e.overBudget || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}
 	if e.overBudget {
-		r.text += fmt.Sprintf("\nThe search is incomplete, because its budget of %v ran out. Raise Scenario.Budget or shorten the scenario.",
+		r.text += fmt.Sprintf("\nThe search is incomplete, because its budget of %v ran out."+
+			" Raise Scenario.Budget or shorten the scenario.",
 			e.scenario.Budget)
 	}
 	if e.missed > 0 {
