@@ -129,7 +129,11 @@ func TestOverload_ActorKeepsAnswering(t *testing.T) {
 
 				after, measured := l.from.Stats(), inspect.Of(c.Node(host).Cluster)
 				assert.LessOrEqual(t, after.Retries-before.Retries, uint64(100+capacity*row.work/(100*time.Millisecond)), "retry budget")
-				assert.Less(t, after.CacheMisses-before.CacheMisses, uint64(rejected/10), "a rejection should keep the cached PID")
+				misses := rejected / 10
+				if row.noisy { // unusually slow handlers time out, and a timeout does invalidate the PID
+					misses = rejected / 2
+				}
+				assert.Less(t, after.CacheMisses-before.CacheMisses, uint64(misses), "a rejection should keep the cached PID")
 				l.request(t, row.work) // the queue of a slow actor is sometimes empty
 				testkit.Advance(row.work / 4)
 				hot := (*measured.Hottest.Load())(t.Context(), 5)
