@@ -80,7 +80,7 @@ func (r *rateLimiter) allow() bool {
 // attempt may have taken effect, the error does not match actor.ErrNotDelivered.
 func retry(ctx context.Context, f func(ctx context.Context) error) error {
 	deadline := time.Now().Add(storeTimeout) // a context would cost every save a second timer
-	var unknown error // from an attempt whose outcome is unknown
+	var unknown error                        // from an attempt whose outcome is unknown
 	for failures := 1; ; failures++ {
 		err := once(ctx, min(attemptTimeout, time.Until(deadline)), f)
 		switch {
