@@ -119,7 +119,7 @@ func has(ctx context.Context, port, key string, status int) error {
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != status {
-		return fmt.Errorf("Consul responded with %s", answer.Status) //nolint:staticcheck // Consul is a proper noun
+		return fmt.Errorf("Consul responded with %s", answer.Status)
 	}
 	return nil
 }

@@ -82,7 +82,8 @@ func CheckReply(reply, request *benchpb.Item) error {
 // request. It should match the other contenders' access pattern, because a recently used
 // actor is cheaper to call.
 func Asks(callers, asks, actors int, which func(caller, i int) int) bench.Contender {
-	return bench.Contender{Name: "remote ask", Open: open(server(bench.Protocluster), func(ctx context.Context, at string) (requester, error) {
+	target := server(bench.Protocluster)
+	return bench.Contender{Name: "remote ask", Open: open(target, func(ctx context.Context, at string) (requester, error) {
 		p, err := connectProtocluster(ctx, at, actors)
 		return walk{p, which}, err
 	}, ask{callers: callers, asks: asks}.run, fmt.Sprint(actors))}
