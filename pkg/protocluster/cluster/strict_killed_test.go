@@ -224,8 +224,8 @@ func TestKilled_AllRejoinAfterPowerFailure(t *testing.T) {
 			assert.Greater(f, took, 73*time.Second, "the old members could have kept serving for that long")
 			assert.Less(f, took, 90*time.Second)
 			for line := range strings.Lines(f.log.String()) {
-				if strings.Contains(line, "this one's address") { // presumably the old process
-					assert.Contains(f, line, "before a restart")
+				if strings.Contains(line, "this node's address") { // presumably the old process
+					assert.Contains(f, line, "a previous process on this machine")
 				}
 			}
 		})
