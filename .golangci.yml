@@ -137,5 +137,3 @@ formatters:
       local-prefixes: [github.com/protocluster/workshop]
   exclusions:
     generated: strict
-    paths:
-      - ^solutions/ # goimports mishandles the solution markers; go tool workshop verify checks the formatting

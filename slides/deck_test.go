@@ -127,9 +127,6 @@ func TestHandler(t *testing.T) {
 				t.Errorf("%s does not contain %q", c.Dir, want)
 			}
 		}
-		if strings.Contains(page, "//workshop:") {
-			t.Errorf("%s shows a //workshop: marker", c.Dir)
-		}
 	}
 	for _, path := range []string{"/chapter9.slide", "/go.mod", "/..%2Fslides%2Fchapter1.slide"} {
 		get(t, server.URL+path, http.StatusNotFound)
@@ -159,9 +156,7 @@ func TestRead_Problems(t *testing.T) {
 	rows := []struct{ name, deck, want string }{
 		{"valid slide", good, ""},
 		{"whole declaration", good + "\n.code ../pkg/good.go /^func a/,/^}/\n", ""},
-		{"marked region", good + "\n.code ../pkg/marked.go /workshop:solution/,/workshop:end/\n", ""},
 		{"partial declaration", good + "\n.code ../pkg/good.go /^func a/\n", "deck.slide:3: the excerpt of good.go is neither"},
-		{"partial region", good + "\n.code ../pkg/marked.go /workshop:solution/,/x/\n", "deck.slide:3: the excerpt of marked.go is neither"},
 		{"no match", good + "\n.code ../pkg/good.go /^func gone/,/^}/\n", "deck.slide:9: no match for ^func gone"},
 		{"missing file", good + "\n.code ../pkg/gone.go /^func a/,/^}/\n", "deck.slide:9: open "},
 		{"missing emphasis", good + "\n.code ../pkg/good.go /^func a/,/^}/ HLgone\n", `has no "gone" to emphasize`},
@@ -180,7 +175,6 @@ func TestRead_Problems(t *testing.T) {
 		"other/good.go": "package p\n\nfunc a() {\n}\n",
 		"pkg/long.go":   strings.Repeat("var _ int\n", 18),
 		"pkg/wide.go":   strings.Repeat("var "+strings.Repeat("x", 100)+" int\n", 9),
-		"pkg/marked.go": "\t//workshop:solution\n\tx++\n\t//workshop:end\n",
 		"slides/x":      "",
 	} {
 		write(t, filepath.Join(root, filepath.FromSlash(name)), text)

@@ -30,10 +30,8 @@ const (
 var (
 	// testedPath matches the directories whose code is run by tests. The rest of the
 	// chapters directory belongs to the learner.
-	testedPath   = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/programs)/`)
-	markedRegion = regexp.MustCompile(`(?s)^\s*//workshop:solution\n.*//workshop:end\s*$`)
-	markerLine   = regexp.MustCompile(`(?m)^\s*//workshop:.*\n?`)
-	emphasis     = regexp.MustCompile(`\sHL(\w+)$`)
+	testedPath = regexp.MustCompile(`^\.\./(solutions|pkg|chapters/.+/programs)/`)
+	emphasis   = regexp.MustCompile(`\sHL(\w+)$`)
 )
 
 // An excerpt is code that has been prepared for display.
@@ -49,7 +47,7 @@ func newExcerpt(code present.Code) excerpt {
 	if m := emphasis.FindStringSubmatch(code.Cmd); m != nil {
 		e.words = strings.Split(m[1], "_")
 	}
-	text := strings.Trim(markerLine.ReplaceAllString(string(code.Raw), ""), "\n")
+	text := strings.Trim(string(code.Raw), "\n")
 	margin := text[:len(text)-len(strings.TrimLeft(text, "\t"))]
 	limit := maxColumns
 	if strings.Count(text, "\n") < shortLines {
@@ -99,8 +97,8 @@ func checkExcerpt(code present.Code) error {
 		return errors.New(".play is not supported; use .code")
 	case !testedPath.MatchString(path):
 		return fmt.Errorf("code must come from ../solutions, ../pkg or a chapter's programs, not from %s", path)
-	case !markedRegion.Match(code.Raw) && !wholeDeclarations(string(code.Raw)):
-		return fmt.Errorf("the excerpt of %s is neither a whole declaration nor a //workshop:solution region", code.FileName)
+	case strings.HasSuffix(path, ".go") && !complete(string(code.Raw)):
+		return fmt.Errorf("the excerpt of %s is neither whole declarations nor whole statements", code.FileName)
 	case e.Rows > maxRows:
 		return fmt.Errorf("the excerpt of %s takes %d lines; the limit is %d", code.FileName, e.Rows, maxRows)
 	}
@@ -112,8 +110,12 @@ func checkExcerpt(code present.Code) error {
 	return nil
 }
 
-// wholeDeclarations reports whether text consists of complete top-level Go declarations.
-func wholeDeclarations(text string) bool {
+// complete reports whether text consists of complete Go declarations or, if it is indented,
+// of complete statements.
+func complete(text string) bool {
+	if strings.HasPrefix(text, "\t") {
+		text = "func _() {\n" + text + "\n}"
+	}
 	file, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+text, parser.SkipObjectResolution)
-	return err == nil && len(file.Decls) > 0 && !strings.HasPrefix(text, "\t")
+	return err == nil && len(file.Decls) > 0
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
@@ -34,7 +33,7 @@ func author(ctx context.Context, a *app, args []string) error {
 	case "check":
 		return authorCheck(ctx, a, args)
 	}
-	return &usageError{"author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" regenerates " +
+	return &usageError{"author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" records " +
 		"stubs and test checksums, \"author check\" verifies an exercise, and \"author patch\" and \"author expand\" " +
 		"convert incorrect solutions to patches and back"}
 }
@@ -60,7 +59,7 @@ func authorNew(a *app, args []string) error {
 	return nil
 }
 
-// authorStubs writes the stubs and test checksums of the named exercises, or of all
+// authorStubs records the stubs and test checksums of the named exercises, or of all
 // exercises if args is empty.
 func authorStubs(a *app, args []string) error {
 	exercises, err := a.exercises(args)
@@ -68,29 +67,15 @@ func authorStubs(a *app, args []string) error {
 		return err
 	}
 	for _, e := range exercises {
-		if err := writeStubs(e); err != nil {
-			return err
+		if e.HasCode() {
+			if err := variant.SaveStubs(e); err != nil {
+				return err
+			}
 		}
 		if err := checksum.Write(e); err != nil {
 			return err
 		}
-		fmt.Fprintf(a.out, "%s %s: wrote stubs and %s\n", e.ID, e.Title, checksum.Name)
-	}
-	return nil
-}
-
-func writeStubs(e *course.Exercise) error {
-	if !e.HasCode() {
-		return nil
-	}
-	stubs, err := variant.Stubs(e)
-	if err != nil {
-		return err
-	}
-	for name, text := range stubs {
-		if err := atomicfile.Write(e.Path(e.LearnerDir(), name), text); err != nil {
-			return err
-		}
+		fmt.Fprintf(a.out, "%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
 	}
 	return nil
 }

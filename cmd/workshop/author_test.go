@@ -28,7 +28,6 @@ func TestAuthor_PatchAndExpand(t *testing.T) {
 	l.run(0, "", "author", "patch", "9.1").has(wrong + ".patch")
 	assert.NoFileExists(t, filepath.Join(l.root, wrong))
 	assert.Contains(t, fixture.Read(t, l.root, wrong+".patch"), "-\tif n < 0 {\n+\tif n < -1000 {\n")
-	assert.NotContains(t, fixture.Read(t, l.root, wrong+".patch"), "//workshop:")
 
 	edit(solution, "package one\n", "package one\n\n// An unrelated edit.\n")
 	l.run(0, "", "verify", "-wrong", "9.1").has("1 incorrect solution")

@@ -14,7 +14,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/linediff"
-	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -79,21 +78,7 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	if withStub {
 		return variant.Stubs(e)
 	}
-	names, err := e.Sources(e.SolutionDir())
-	if err != nil {
-		return nil, err
-	}
-	files := map[string][]byte{}
-	for _, name := range names {
-		text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
-		if err != nil {
-			return nil, err
-		}
-		if files[name], err = stub.Plain(name, text); err != nil {
-			return nil, err
-		}
-	}
-	return files, nil
+	return e.Read(e.SolutionDir())
 }
 
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved

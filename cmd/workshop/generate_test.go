@@ -52,7 +52,8 @@ func withService(t *testing.T) *learner {
 	fixture.Write(t, l.root, "tools/protogen/go.mod", "module example.com/protogen\n\ngo 1.26\n")
 	fixture.Write(t, l.root, "tools/protogen/main.go", generator)
 	fixture.Write(t, l.root, "cmd/protoc-gen-go-grain/main.go", "package main\n\nfunc main() {}\n")
-	fixture.Write(t, l.root, "solutions/chapter9/01_one/one.proto", "//workshop:solution\n0\n//workshop:end\n//workshop:stub // Your service.\n")
+	fixture.Write(t, l.root, "solutions/chapter9/01_one/one.proto", "0\n")
+	fixture.Write(t, l.root, service, "// Your service.\n")
 	l.run(0, "", "author", "stubs", "9.1")
 	return l
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
 // learner runs workshop commands in a test.
@@ -47,7 +46,7 @@ func workshop(t *testing.T) *learner {
 		draft[i].Wrong = []course.Wrong{{Misconception: "example-misconception", Test: "TestDo_RejectsNegative"}}
 	}
 	fixture.Manifest(t, l.root, draft)
-	l.run(0, "", "author", "stubs").has("9.1 One: wrote stubs and tests.sum")
+	l.run(0, "", "author", "stubs").has("9.1 One: recorded stubs and tests.sum")
 	return l
 }
 
@@ -107,11 +106,7 @@ const (
 // solve writes a correct solution to 9.1 in the learner's directory.
 func (l *learner) solve() {
 	l.t.Helper()
-	text, err := stub.Plain("one.go", []byte(fixture.Read(l.t, l.root, "solutions/chapter9/01_one/one.go")))
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	fixture.Write(l.t, l.root, one, string(text))
+	fixture.Write(l.t, l.root, one, fixture.Read(l.t, l.root, "solutions/chapter9/01_one/one.go"))
 }
 
 func TestLearner_FromStartToFinish(t *testing.T) {
@@ -142,11 +137,7 @@ func TestLearner_FromStartToFinish(t *testing.T) {
 	l.run(0, "", "list").has("> changed  9.1")
 	l.run(0, "", "next").has("This exercise passed before,", "go tool workshop report")
 	l.run(0, "", "test", "-race=false", "-seeds=3").has("all 1 tests pass", "Compare with the reference solution: go tool workshop diff 9.1")
-	text, err := stub.Plain("one.go", []byte(fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	fixture.Write(t, l.root, two, string(text))
+	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
 	l.run(0, "", "test").has("all 1 tests pass")
 	l.run(0, "", "next").has("You've finished the workshop!", "go run -tags=chapter4 ./cmd/member -lookup chapter4",
 		"go run ./chapters/chapter3/07_processes/pingpong", "chapters/chapter5/README.md#several-members", "pkg/protocluster/README.md")
@@ -242,7 +233,7 @@ func TestDiff_AsksBeforeItShowsTheSolution(t *testing.T) {
 	l := workshop(t)
 	l.run(0, "", "diff").has("[y/N] no").excludes("negative number")
 	l.run(0, "n\n", "diff").has("Canceled.").excludes("+++")
-	l.run(0, "y\n", "diff").has("--- "+one, "+++ solution", "-\treturn todo.Error", "+\t\treturn errors.New").excludes("workshop:solution")
+	l.run(0, "y\n", "diff").has("--- "+one, "+++ solution", "-\treturn todo.Error", "+\t\treturn errors.New")
 	l.run(0, "", "diff", "-side", "-yes", "9.1").has("one.go (yours)", "*")
 	l.run(0, "", "diff", "-stub").has("No differences.")
 	l.solve()

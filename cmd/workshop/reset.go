@@ -89,12 +89,14 @@ func backUp(e *course.Exercise, names []string) (string, error) {
 // and any other files that were backed up. A file that cannot be written is left
 // unchanged, as is a file created since the backup.
 func restoreStubs(e *course.Exercise, copied []string) error {
-	if err := writeStubs(e); err != nil {
-		return err
-	}
 	stubs, err := variant.Stubs(e)
 	if err != nil {
 		return err
+	}
+	for name, text := range stubs {
+		if err := atomicfile.Write(e.Path(e.LearnerDir(), name), text); err != nil {
+			return err
+		}
 	}
 	rest, err := generatedOf(e)
 	if err != nil {

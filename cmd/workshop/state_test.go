@@ -50,7 +50,7 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 		{ID: "9.3", Dir: "03_piece", Title: "Piece", Objective: "A part.", Minutes: 20, Level: "core", Tests: tests},
 	})
 	const piece = "chapters/chapter9/03_piece/piece.go"
-	fixture.Write(t, l.root, "solutions/chapter9/03_piece/piece.go", "package piece\n\n//workshop:solution\nvar more int\n//workshop:end\n")
+	fixture.Write(t, l.root, "exercises_test/testdata/stubs/chapter9/03_piece/piece.go.txt", "package piece\n")
 	fixture.Write(t, l.root, piece, "package piece\n")
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/uses/uses.go",
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")

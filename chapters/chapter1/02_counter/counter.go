@@ -28,11 +28,13 @@ type Bank struct {
 
 // New returns an empty bank.
 func New() *Bank {
+	// Add your code here.
 	return &Bank{}
 }
 
 // Receive handles Add, Counts and Pour messages.
 func (b *Bank) Receive(ctx actor.Context) {
+	// Add your code here.
 	switch ctx.Message().(type) {
 	case Add, Counts, Pour: // Replace this with one case per message type.
 		ctx.Respond(todo.Error("1.2"))

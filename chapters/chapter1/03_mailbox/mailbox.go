@@ -23,6 +23,7 @@ type Mailbox struct {
 // New returns a mailbox that can queue up to limit messages. The limit must be at least
 // 1.
 func New(limit int) *Mailbox {
+	// Add your code here.
 	return &Mailbox{}
 }
 
@@ -39,9 +40,11 @@ func (m *Mailbox) Post(message any) error {
 // empty. It returns once the mailbox is closed and every accepted message has been
 // handled. Run must be called only once.
 func (m *Mailbox) Run(handle func(message any)) {
+	// Add your code here.
 }
 
 // Close stops the mailbox from accepting messages. It does not block, and it is safe to
 // call more than once.
 func (m *Mailbox) Close() {
+	// Add your code here.
 }

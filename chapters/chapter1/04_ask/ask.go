@@ -17,6 +17,7 @@ type Request struct {
 // Reply sends reply to the caller without blocking. Only the first reply is delivered.
 // Later replies are dropped, as is a reply to a caller that has stopped waiting.
 func (r *Request) Reply(reply any) {
+	// Add your code here.
 }
 
 // Ask posts a *Request containing message and returns the reply. If post fails, Ask

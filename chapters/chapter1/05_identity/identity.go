@@ -20,5 +20,6 @@ func Parse(text string) (Identity, error) {
 
 // String formats id so that Parse returns the same identity.
 func (id Identity) String() string {
+	// Add your code here.
 	return ""
 }

@@ -31,6 +31,7 @@ type Tree struct {
 
 // New returns an empty Tree.
 func New() *Tree {
+	// Add your code here.
 	return &Tree{}
 }
 
@@ -52,9 +53,11 @@ func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 // StopChildren calls Stop on each direct child of parent. The children keep their names
 // until Ended is called for them.
 func (t *Tree) StopChildren(parent string) {
+	// Add your code here.
 }
 
 // Ended removes a stopped actor from the tree and releases its name. It is called after
 // all of the actor's children have stopped.
 func (t *Tree) Ended(id string) {
+	// Add your code here.
 }

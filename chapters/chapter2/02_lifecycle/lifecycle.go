@@ -30,11 +30,13 @@ func New(h Host) *Life { return &Life{host: h} }
 
 // Start delivers *actor.Started to the actor, ahead of any queued message.
 func (l *Life) Start() {
+	// Add your code here.
 }
 
 // Stop makes the actor stop after its current message. It does not wait, and later calls
 // have no effect.
 func (l *Life) Stop() {
+	// Add your code here.
 }
 
 // Receive passes the next message from the mailbox to the actor. If the message is an

@@ -49,6 +49,7 @@ func New(s actor.Strategy) *Supervisor {
 	if s.Decide == nil {
 		s.Decide = func(error) actor.Directive { return actor.DirectiveRestart }
 	}
+	// Add your code here.
 	return &Supervisor{strategy: s}
 }
 
@@ -56,6 +57,7 @@ func New(s actor.Strategy) *Supervisor {
 // strategy's Decide function, with one exception: if the child has already been restarted
 // MaxRestarts times in the last Within, a restart becomes a stop.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
+	// Add your code here.
 	return s.strategy.Decide(reason)
 }
 
@@ -66,6 +68,7 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 // replaces it, and delivers *actor.Started to the new one. Stopping and escalating are
 // left to the caller.
 func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
+	// Add your code here.
 	_ = try(c.Instance, message)
 	return actor.DirectiveStop, todo.Error("2.3")
 }

@@ -41,11 +41,13 @@ func (t *Timer) Set(d time.Duration) error {
 // Handled records that the actor has finished handling message. Unless the message is
 // quiet, the timer restarts and all earlier alarms become stale.
 func (t *Timer) Handled(message any) {
+	// Add your code here.
 	_ = quiet(message)
 }
 
 // Due reports whether a dequeued alarm is still valid. If it is, the caller delivers an
 // *actor.ReceiveTimeout to the actor and then passes that message to Handled.
 func (t *Timer) Due(number int) bool {
+	// Add your code here.
 	return false
 }

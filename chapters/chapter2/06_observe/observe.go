@@ -23,6 +23,7 @@ type Meter struct {
 
 // New returns an empty Meter.
 func New() *Meter {
+	// Add your code here.
 	return &Meter{}
 }
 
@@ -41,21 +42,25 @@ func own(message any) bool {
 // The middleware is transparent: it does not make actors wait for each other, and panics
 // reach their supervisors unchanged.
 func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
+	// Add your code here.
 	return func(next actor.ReceiveFunc) actor.ReceiveFunc { return next }
 }
 
 // Event counts event if it is a dead letter. Subscribe it to the system's event stream.
 func (m *Meter) Event(event any) {
+	// Add your code here.
 }
 
 // Lost returns the number of dead letters so far.
 func (m *Meter) Lost() int {
+	// Add your code here.
 	return 0
 }
 
 // Read returns the current metrics for a label. It returns an error if Middleware has
 // never been called with that label.
 func (m *Meter) Read(label string) (Stats, error) {
+	// Add your code here.
 	_ = own(label) // delete this line once you call own
 	return Stats{}, todo.Error("2.6")
 }

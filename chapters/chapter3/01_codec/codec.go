@@ -44,6 +44,7 @@ type Registry struct {
 
 // New returns an empty Registry.
 func New() *Registry {
+	// Add your code here.
 	return &Registry{}
 }
 

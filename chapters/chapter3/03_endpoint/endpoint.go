@@ -45,6 +45,7 @@ type Endpoint struct {
 // New returns an Endpoint. It accepts messages immediately, and sends them once Run is
 // called.
 func New(c Config) *Endpoint {
+	// Add your code here.
 	return &Endpoint{Config: c}
 }
 
@@ -62,4 +63,5 @@ func (e *Endpoint) Post(message []byte) error {
 // Run stops when ctx is done or when Dial has been failing for Patience. It then closes
 // the connection, stops accepting messages, and calls Ended once.
 func (e *Endpoint) Run(ctx context.Context) {
+	// Add your code here.
 }

@@ -19,6 +19,7 @@ type Table struct {
 // block, and an error from it means that the request was not sent. The reply is later
 // passed to Reply with the same number, possibly before send returns.
 func New(send func(number uint64, message any) error) *Table {
+	// Add your code here.
 	return &Table{send: send}
 }
 
@@ -34,14 +35,17 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 // Reply delivers reply to the request with the given number, without blocking. If that
 // request is no longer waiting, the reply is dropped.
 func (t *Table) Reply(number uint64, reply any) {
+	// Add your code here.
 }
 
 // Lost fails every pending request with [actor.ErrUnknownOutcome] and reason, because no
 // reply will arrive. It does not affect later requests.
 func (t *Table) Lost(reason error) {
+	// Add your code here.
 }
 
 // Waiting returns the number of pending requests.
 func (t *Table) Waiting() int {
+	// Add your code here.
 	return 0
 }

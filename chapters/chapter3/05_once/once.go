@@ -65,6 +65,7 @@ func (c *Client) end(r Request) {
 // Do sends message and returns the reply. It retries until a reply arrives, waiting for
 // [Pause] after each failed attempt. If ctx is done first, the error matches ctx.Err().
 func (c *Client) Do(ctx context.Context, message any) (any, error) {
+	// Add your code here.
 	r := c.begin(message)
 	defer c.end(r)
 	return nil, todo.Error("3.5")
@@ -82,6 +83,7 @@ type Window struct {
 
 // NewWindow returns an empty Window.
 func NewWindow() *Window {
+	// Add your code here.
 	return &Window{}
 }
 

@@ -36,6 +36,7 @@ type Activator struct {
 
 // New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
+	// Add your code here.
 	return &Activator{address: address, system: system, kinds: kinds}
 }
 

@@ -13,6 +13,7 @@ type Registry struct {
 
 // New returns an empty registry.
 func New() *Registry {
+	// Add your code here.
 	return &Registry{}
 }
 
@@ -25,17 +26,20 @@ func (r *Registry) Register(k cluster.Kind) error {
 
 // Lookup returns the kind with the given name, and reports whether it is registered.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
+	// Add your code here.
 	return cluster.Kind{}, false
 }
 
 // Kinds returns the sorted names of all registered kinds. The caller may modify the
 // returned slice.
 func (r *Registry) Kinds() []string {
+	// Add your code here.
 	return nil
 }
 
 // Hosts returns the members that are up and advertise kind, in their original order. It
 // does not modify members, and the result does not alias it.
 func Hosts(members []cluster.Member, kind string) []cluster.Member {
+	// Add your code here.
 	return nil
 }

@@ -43,5 +43,6 @@ func (v *View) Apply(e Event) ([]Change, error) {
 // Members returns the members that are not down, sorted by ID. The caller may modify the
 // returned slice.
 func (v *View) Members() []cluster.Member {
+	// Add your code here.
 	return nil
 }

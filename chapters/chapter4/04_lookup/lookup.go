@@ -32,6 +32,7 @@ type Locator struct {
 
 // New returns a Locator with no activations.
 func New(node Node) *Locator {
+	// Add your code here.
 	return &Locator{node: node}
 }
 
@@ -50,4 +51,5 @@ func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 // Ended records that pid, an actor of id, has stopped. It removes that actor, but never a
 // newer one. It may be called before Node.Start has returned pid.
 func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
+	// Add your code here.
 }

@@ -30,24 +30,29 @@ type Cache struct {
 
 // New returns an empty cache.
 func New() *Cache {
+	// Add your code here.
 	return &Cache{}
 }
 
 // Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
+	// Add your code here.
 	return nil, false
 }
 
 // Put caches pid for id, replacing any previous entry.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) {
+	// Add your code here.
 }
 
 // RemoveIf removes the entry for id if it equals pid. A different PID is kept.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
+	// Add your code here.
 }
 
 // RemoveMember removes every entry whose PID has the given address.
 func (c *Cache) RemoveMember(address string) {
+	// Add your code here.
 }
 
 // Request delivers message to id and returns the reply. It takes the PID from c, or from

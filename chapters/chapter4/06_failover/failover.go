@@ -23,6 +23,7 @@ type Owner func(id cluster.Identity, members []cluster.Member) (cluster.Member, 
 // handle a message at time now. The epoch argument is the latest epoch that the holder
 // has seen. A lease for any other epoch is invalid.
 func MayActivate(now time.Time, lease Lease, epoch uint64) bool {
+	// Add your code here.
 	return false
 }
 
@@ -44,6 +45,7 @@ func New(owner Owner, term time.Duration) *Gate {
 // Change installs a new view and returns the members that are gone, so that the caller
 // can invalidate their PIDs. It ignores a view that is not newer than the current one.
 func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
+	// Add your code here.
 	return nil
 }
 

@@ -40,6 +40,7 @@ type Passivator struct {
 // stop, which queues a poison pill and does not block. The actor handles its queued
 // messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
+	// Add your code here.
 	return &Passivator{policy: p, stop: stop}
 }
 
@@ -65,6 +66,7 @@ func (p *Passivator) Run(ctx context.Context) {
 // least recently used idle actors. An actor is idle when it has no message queued or
 // being handled.
 func (p *Passivator) sweep() (gone []cluster.Identity) {
+	// Add your code here.
 	return nil
 }
 
@@ -78,16 +80,19 @@ func (p *Passivator) Started(id cluster.Identity) error {
 // the message for the next activation and returns true, and the caller must not queue it.
 // Quiet messages are never buffered.
 func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
+	// Add your code here.
 	return quiet(message) && false
 }
 
 // Handled is called after the handler for message returns. Unless the message is quiet,
 // it resets the actor's idle time.
 func (p *Passivator) Handled(id cluster.Identity, message any) {
+	// Add your code here.
 }
 
 // Ended records that the actor for id has ended, for any reason. It returns the messages
 // buffered for the next activation, in the order they arrived.
 func (p *Passivator) Ended(id cluster.Identity) (held []any) {
+	// Add your code here.
 	return nil
 }

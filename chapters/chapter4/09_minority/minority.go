@@ -21,6 +21,7 @@ type Quorum struct {
 // New returns the Quorum for the member with ID self. It starts with no voters and no
 // lease. The term argument is the lease duration.
 func New(self string, term time.Duration) *Quorum {
+	// Add your code here.
 	return &Quorum{self: self, term: term}
 }
 
@@ -32,6 +33,7 @@ func New(self string, term time.Duration) *Quorum {
 // proposed voters have granted a request sent at or after now. Until then, the current
 // voters remain, even if they are no longer in the view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
+	// Add your code here.
 }
 
 // Granted records that member granted a lease request that was sent at time sent. If
@@ -45,5 +47,6 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 // after the latest time t for which a majority of the voters have granted a request sent
 // at or after t. If there is no such t, Until returns the zero time.
 func (q *Quorum) Until(now time.Time) time.Time {
+	// Add your code here.
 	return time.Time{}
 }

@@ -24,6 +24,7 @@ func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("bob")
 	m.Publish("hello")
 	m.Publish("goodbye")
+	// Add your code here.
 	time.Sleep(10 * time.Millisecond) // long enough
 	for _, name := range []string{"ann", "bob"} {
 		require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name))

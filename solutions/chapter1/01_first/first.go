@@ -14,10 +14,7 @@ type Greeting struct {
 
 // Greeter is the actor. Its fields hold its state.
 type Greeter struct {
-	//workshop:solution
 	greetings int
-	//workshop:end
-	//workshop:stub // Add your field here.
 }
 
 // Receive is called for one message at a time. It replies to each Hello with a Greeting.
@@ -26,11 +23,6 @@ func (g *Greeter) Receive(ctx actor.Context) {
 	if !ok {
 		return // ignore other messages, such as the notification that the actor has started
 	}
-	//workshop:solution
 	g.greetings++
 	ctx.Respond(Greeting{Text: "Hello, " + hello.Name + "!", Number: g.greetings})
-	//workshop:end
-	//workshop:stub // Replace the next two lines: update the count, and greet hello.Name.
-	//workshop:stub _ = hello.Name
-	//workshop:stub ctx.Respond(Greeting{})
 }

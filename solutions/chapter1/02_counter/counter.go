@@ -2,11 +2,8 @@
 package counter
 
 import (
-	//workshop:solution
 	"maps"
-	//workshop:end
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -27,23 +24,16 @@ type Pour struct{ Into *actor.PID }
 
 // Bank is an actor that holds named counters.
 type Bank struct {
-	//workshop:solution
 	counts map[string]int
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an empty bank.
 func New() *Bank {
-	//workshop:solution
 	return &Bank{counts: make(map[string]int)}
-	//workshop:end
-	//workshop:stub return &Bank{}
 }
 
 // Receive handles Add, Counts and Pour messages.
 func (b *Bank) Receive(ctx actor.Context) {
-	//workshop:solution
 	switch m := ctx.Message().(type) {
 	case Add:
 		b.counts[m.Name] += m.N
@@ -56,9 +46,4 @@ func (b *Bank) Receive(ctx actor.Context) {
 		}
 		clear(b.counts)
 	}
-	//workshop:end
-	//workshop:stub switch ctx.Message().(type) {
-	//workshop:stub case Add, Counts, Pour: // Replace this with one case per message type.
-	//workshop:stub ctx.Respond(todo.Error("1.2"))
-	//workshop:stub }
 }

@@ -4,11 +4,7 @@ package mailbox
 
 import (
 	"errors"
-	//workshop:solution
 	"sync"
-	//workshop:end
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Errors returned by Post when it rejects a message.
@@ -20,21 +16,15 @@ var (
 // Mailbox is a bounded queue of messages for one actor. Post and Close may be called from
 // any goroutine, including from the handler.
 type Mailbox struct {
-	//workshop:solution
 	mu      sync.Mutex
 	closed  bool // guarded by mu
 	waiting chan any
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns a mailbox that can queue up to limit messages. The limit must be at least
 // 1.
 func New(limit int) *Mailbox {
-	//workshop:solution
 	return &Mailbox{waiting: make(chan any, limit)}
-	//workshop:end
-	//workshop:stub return &Mailbox{}
 }
 
 // Post queues message without blocking. An accepted message is handled exactly once,
@@ -43,7 +33,6 @@ func New(limit int) *Mailbox {
 // Post returns ErrClosed after Close, and otherwise ErrFull if the queue is at its limit.
 // A rejected message is never handled.
 func (m *Mailbox) Post(message any) error {
-	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
@@ -55,30 +44,24 @@ func (m *Mailbox) Post(message any) error {
 	default:
 		return ErrFull
 	}
-	//workshop:end
-	//workshop:stub return todo.Error("1.3")
 }
 
 // Run calls handle for each message, one at a time, and blocks while the mailbox is
 // empty. It returns once the mailbox is closed and every accepted message has been
 // handled. Run must be called only once.
 func (m *Mailbox) Run(handle func(message any)) {
-	//workshop:solution
 	for message := range m.waiting {
 		handle(message)
 	}
-	//workshop:end
 }
 
 // Close stops the mailbox from accepting messages. It does not block, and it is safe to
 // call more than once.
 func (m *Mailbox) Close() {
-	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.closed {
 		m.closed = true
 		close(m.waiting)
 	}
-	//workshop:end
 }

@@ -3,43 +3,31 @@ package ask
 
 import (
 	"context"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Request is the message that Ask posts to an actor. It carries the caller's message and
 // a way to reply. Only Ask creates Requests.
 type Request struct {
 	Message any
-	//workshop:solution
-	reply chan any
-	//workshop:end
-	//workshop:stub // Add your fields here.
+	reply   chan any
 }
-
-//workshop:solution
 
 // replyBuffer is the capacity of the reply channel. Only the first reply is kept.
 const replyBuffer = 1
 
-//workshop:end
-
 // Reply sends reply to the caller without blocking. Only the first reply is delivered.
 // Later replies are dropped, as is a reply to a caller that has stopped waiting.
 func (r *Request) Reply(reply any) {
-	//workshop:solution
 	select {
 	case r.reply <- reply:
 	default: // an earlier reply is already buffered
 	}
-	//workshop:end
 }
 
 // Ask posts a *Request containing message and returns the reply. If post fails, Ask
 // returns its error. If ctx is done before the reply arrives, Ask returns ctx.Err(). If
 // ctx is already done, Ask posts nothing.
 func Ask(ctx context.Context, post func(message any) error, message any) (any, error) {
-	//workshop:solution
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -53,6 +41,4 @@ func Ask(ctx context.Context, post func(message any) error, message any) (any, e
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	//workshop:end
-	//workshop:stub return nil, todo.Error("1.4")
 }

@@ -2,11 +2,8 @@
 package identity
 
 import (
-	//workshop:solution
 	"fmt"
 	"strings"
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Identity names a virtual actor. Kind is the type of actor, and Name identifies one
@@ -19,20 +16,14 @@ type Identity struct {
 // Parse parses a string such as "user/123". Everything after the first slash is the name,
 // unchanged. Parse returns an error if the slash, the kind or the name is missing.
 func Parse(text string) (Identity, error) {
-	//workshop:solution
 	kind, name, _ := strings.Cut(text, "/")
 	if kind == "" || name == "" {
 		return Identity{}, fmt.Errorf("identity: invalid identity %q: want kind/name, such as user/123", text)
 	}
 	return Identity{Kind: kind, Name: name}, nil
-	//workshop:end
-	//workshop:stub return Identity{}, todo.Error("1.5")
 }
 
 // String formats id so that Parse returns the same identity.
 func (id Identity) String() string {
-	//workshop:solution
 	return id.Kind + "/" + id.Name
-	//workshop:end
-	//workshop:stub return ""
 }

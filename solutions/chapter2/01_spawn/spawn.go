@@ -2,18 +2,13 @@
 package spawn
 
 import (
-	//workshop:solution
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
 
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 )
 
 // Process is an actor that can be started and stopped.
@@ -37,15 +32,10 @@ func path(parent, name string) string {
 
 // Tree is the registry of a system's running actors. It is safe for concurrent use.
 type Tree struct {
-	//workshop:solution
 	mu      sync.Mutex
 	actors  map[string]*node // keyed by ID; guarded by mu
 	spawned int              // guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // node is one actor in the tree. The root node has the ID "" and no parent, and is never
 // removed.
@@ -54,14 +44,9 @@ type node struct {
 	children map[string]Process // keyed by ID
 }
 
-//workshop:end
-
 // New returns an empty Tree.
 func New() *Tree {
-	//workshop:solution
 	return &Tree{actors: map[string]*node{"": {children: map[string]Process{}}}}
-	//workshop:end
-	//workshop:stub return &Tree{}
 }
 
 // SpawnNamed starts p as a child of parent with the given name and returns its ID. If
@@ -70,18 +55,13 @@ func New() *Tree {
 // If the name is taken, the error matches [actor.ErrNameTaken]. If the parent has
 // stopped, it matches [actor.ErrStopped]. In either case, p is not started.
 func (t *Tree) SpawnNamed(parent, name string, p Process) (id string, err error) {
-	//workshop:solution
 	id = path(parent, name)
 	if err := t.enter(parent, id, p); err != nil {
 		return "", fmt.Errorf("spawn: %q: %w", id, err)
 	}
 	p.Start(id)
 	return id, nil
-	//workshop:end
-	//workshop:stub return path(parent, name), todo.Error("2.1")
 }
-
-//workshop:solution
 
 func (t *Tree) enter(parent, id string, p Process) error {
 	t.mu.Lock()
@@ -98,12 +78,9 @@ func (t *Tree) enter(parent, id string, p Process) error {
 	return nil
 }
 
-//workshop:end
-
 // Spawn is like [Tree.SpawnNamed], but generates an unused name. It never generates the
 // same name twice.
 func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
-	//workshop:solution
 	for {
 		t.mu.Lock()
 		t.spawned++
@@ -113,14 +90,11 @@ func (t *Tree) Spawn(parent string, p Process) (id string, err error) {
 			return id, err
 		}
 	}
-	//workshop:end
-	//workshop:stub return "", todo.Error("2.1")
 }
 
 // StopChildren calls Stop on each direct child of parent. The children keep their names
 // until Ended is called for them.
 func (t *Tree) StopChildren(parent string) {
-	//workshop:solution
 	t.mu.Lock()
 	var all []Process
 	if n := t.actors[parent]; n != nil {
@@ -130,18 +104,15 @@ func (t *Tree) StopChildren(parent string) {
 	for _, p := range all {
 		p.Stop()
 	}
-	//workshop:end
 }
 
 // Ended removes a stopped actor from the tree and releases its name. It is called after
 // all of the actor's children have stopped.
 func (t *Tree) Ended(id string) {
-	//workshop:solution
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n := t.actors[id]; n != nil && n.parent != nil {
 		delete(n.parent.children, id)
 		delete(t.actors, id)
 	}
-	//workshop:end
 }

@@ -2,14 +2,9 @@
 package lifecycle
 
 import (
-	//workshop:solution
 	"sync/atomic"
 
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 )
 
 // Host connects a Life to its actor and to the actor system.
@@ -28,12 +23,9 @@ type Host interface {
 // Life manages the lifecycle of one actor. The actor's goroutine calls Start, then calls
 // Receive for each message. Any goroutine may call Stop at any time.
 type Life struct {
-	host Host
-	//workshop:solution
+	host          Host
 	stopRequested atomic.Bool // whether Stop has been called
 	ended         bool
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns the Life of an actor that has not started yet.
@@ -41,19 +33,15 @@ func New(h Host) *Life { return &Life{host: h} }
 
 // Start delivers *actor.Started to the actor, ahead of any queued message.
 func (l *Life) Start() {
-	//workshop:solution
 	l.host.Handle(&actor.Started{})
-	//workshop:end
 }
 
 // Stop makes the actor stop after its current message. It does not wait, and later calls
 // have no effect.
 func (l *Life) Stop() {
-	//workshop:solution
 	if !l.stopRequested.Swap(true) {
 		l.host.Post(&actor.Stop{}) // wakes the actor if its mailbox is empty
 	}
-	//workshop:end
 }
 
 // Receive passes the next message from the mailbox to the actor. If the message is an
@@ -64,7 +52,6 @@ func (l *Life) Stop() {
 // Stopping takes four steps: deliver *actor.Stopping, stop the children, deliver
 // *actor.Stopped, and call the host's Ended method.
 func (l *Life) Receive(message any) error {
-	//workshop:solution
 	_, pill := message.(*actor.PoisonPill)
 	switch {
 	case l.ended:
@@ -78,11 +65,7 @@ func (l *Life) Receive(message any) error {
 		l.host.Handle(message)
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("2.2")
 }
-
-//workshop:solution
 
 func (l *Life) end() {
 	l.ended = true
@@ -91,5 +74,3 @@ func (l *Life) end() {
 	l.host.Handle(&actor.Stopped{})
 	l.host.Ended()
 }
-
-//workshop:end

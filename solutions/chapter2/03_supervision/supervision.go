@@ -5,13 +5,10 @@ import (
 	"cmp"
 	"math"
 	"runtime/debug"
-	//workshop:solution
 	"slices"
 	"sync"
-	//workshop:end
 	"time"
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -40,12 +37,9 @@ type Child struct {
 // for different children, but not for the same child.
 type Supervisor struct {
 	strategy actor.Strategy
-	//workshop:solution
 
 	mu       sync.Mutex
 	restarts map[string][]time.Time // keyed by child name; guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns a Supervisor with the given strategy. Only the fields Decide, MaxRestarts
@@ -58,17 +52,13 @@ func New(s actor.Strategy) *Supervisor {
 	if s.Decide == nil {
 		s.Decide = func(error) actor.Directive { return actor.DirectiveRestart }
 	}
-	//workshop:solution
 	return &Supervisor{strategy: s, restarts: map[string][]time.Time{}}
-	//workshop:end
-	//workshop:stub return &Supervisor{strategy: s}
 }
 
 // Decide returns the directive for a child that failed with reason. It follows the
 // strategy's Decide function, with one exception: if the child has already been restarted
 // MaxRestarts times in the last Within, a restart becomes a stop.
 func (s *Supervisor) Decide(child string, reason error) actor.Directive {
-	//workshop:solution
 	d := s.strategy.Decide(reason)
 	if d != actor.DirectiveRestart {
 		return d
@@ -83,8 +73,6 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 	}
 	s.restarts[child] = append(recent, now)
 	return d
-	//workshop:end
-	//workshop:stub return s.strategy.Decide(reason)
 }
 
 // Handle passes message to the child. If the child panics, Handle returns the resulting
@@ -94,7 +82,6 @@ func (s *Supervisor) Decide(child string, reason error) actor.Directive {
 // replaces it, and delivers *actor.Started to the new one. Stopping and escalating are
 // left to the caller.
 func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
-	//workshop:solution
 	reason := try(c.Instance, message)
 	if reason == nil {
 		return actor.DirectiveResume, nil
@@ -108,7 +95,4 @@ func (s *Supervisor) Handle(c *Child, message any) (actor.Directive, error) {
 		}
 	}
 	return d, reason
-	//workshop:end
-	//workshop:stub _ = try(c.Instance, message)
-	//workshop:stub return actor.DirectiveStop, todo.Error("2.3")
 }

@@ -2,30 +2,20 @@
 package watch
 
 import (
-	//workshop:solution
 	"fmt"
 	"sync"
 
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 )
 
 // Board tracks which actors watch which. Actors are identified by ID. A Board is safe for
 // concurrent use.
 type Board struct {
 	tell func(watcher, target string)
-	//workshop:solution
 
 	mu      sync.Mutex
 	running map[string]*entry // keyed by ID; guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // entry holds the watch state of a running actor.
 type entry struct {
@@ -34,32 +24,24 @@ type entry struct {
 	pending  map[string]bool // stopped actors whose notifications are queued but unread
 }
 
-//workshop:end
-
 // New returns an empty Board. The Board calls tell to queue a notification for watcher
 // that target has stopped. The tell function does not block and does not call back
 // into the Board.
 func New(tell func(watcher, target string)) *Board {
-	//workshop:solution
 	return &Board{tell: tell, running: map[string]*entry{}}
-	//workshop:end
-	//workshop:stub return &Board{tell: tell}
 }
 
 // Spawned records that an actor with the given ID now exists.
 func (b *Board) Spawned(id string) {
-	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.running[id] = &entry{map[string]bool{}, map[string]bool{}, map[string]bool{}}
-	//workshop:end
 }
 
 // Handled records that an actor has handled a lifecycle message: *actor.Started,
 // *actor.Restarting, *actor.Stopping or *actor.Stopped. After *actor.Stopped, the actor
 // no longer exists, and Handled notifies its watchers.
 func (b *Board) Handled(id string, message any) {
-	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	a := b.running[id]
@@ -76,14 +58,12 @@ func (b *Board) Handled(id string, message any) {
 		w.pending[id] = true
 		b.tell(watcher, id)
 	}
-	//workshop:end
 }
 
 // Watch arranges for watcher to be notified when target stops, or immediately if
 // there is no such actor. Watch is idempotent. If the watcher itself has stopped, it is
 // not notified, and the error matches [actor.ErrStopped].
 func (b *Board) Watch(watcher, target string) error {
-	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w, a := b.running[watcher], b.running[target]
@@ -98,14 +78,11 @@ func (b *Board) Watch(watcher, target string) error {
 		b.tell(watcher, target)
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("2.4")
 }
 
 // Unwatch cancels a Watch. The watcher then receives no notification about target,
 // even if one is already queued.
 func (b *Board) Unwatch(watcher, target string) {
-	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if w := b.running[watcher]; w != nil {
@@ -115,14 +92,12 @@ func (b *Board) Unwatch(watcher, target string) {
 	if a := b.running[target]; a != nil {
 		delete(a.watchers, watcher)
 	}
-	//workshop:end
 }
 
 // Wants reports whether a notification queued by tell should be delivered. It is called
 // when the notification reaches the front of the watcher's mailbox, and returns true at
 // most once for each stop.
 func (b *Board) Wants(watcher, target string) bool {
-	//workshop:solution
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w := b.running[watcher]
@@ -131,6 +106,4 @@ func (b *Board) Wants(watcher, target string) bool {
 	}
 	delete(w.pending, target)
 	return true
-	//workshop:end
-	//workshop:stub return false
 }

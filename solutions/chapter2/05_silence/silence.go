@@ -3,12 +3,9 @@
 package silence
 
 import (
-	//workshop:solution
 	"fmt"
-	//workshop:end
 	"time"
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -25,13 +22,10 @@ func quiet(message any) bool {
 // Timer implements the receive timeout of one actor. Its methods are called only from the
 // actor's goroutine.
 type Timer struct {
-	ring func(number int)
-	//workshop:solution
+	ring   func(number int)
 	after  time.Duration // 0 means disabled
 	timer  *time.Timer
 	number int // identifies the current alarm; all others are stale
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns a disabled Timer. The Timer calls ring, which does not block, to queue an
@@ -43,38 +37,27 @@ func New(ring func(number int)) *Timer { return &Timer{ring: ring} }
 // again after each further d. All earlier alarms become stale. Zero disables the timeout.
 // If d is negative, Set returns an error and changes nothing.
 func (t *Timer) Set(d time.Duration) error {
-	//workshop:solution
 	if d < 0 {
 		return fmt.Errorf("silence: negative timeout %v; use 0 to disable the timeout", d)
 	}
 	t.after = d
 	t.begin()
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("2.5")
 }
 
 // Handled records that the actor has finished handling message. Unless the message is
 // quiet, the timer restarts and all earlier alarms become stale.
 func (t *Timer) Handled(message any) {
-	//workshop:solution
 	if !quiet(message) {
 		t.begin()
 	}
-	//workshop:end
-	//workshop:stub _ = quiet(message)
 }
 
 // Due reports whether a dequeued alarm is still valid. If it is, the caller delivers an
 // *actor.ReceiveTimeout to the actor and then passes that message to Handled.
 func (t *Timer) Due(number int) bool {
-	//workshop:solution
 	return number == t.number
-	//workshop:end
-	//workshop:stub return false
 }
-
-//workshop:solution
 
 // begin restarts the timer and invalidates earlier alarms.
 func (t *Timer) begin() {
@@ -87,5 +70,3 @@ func (t *Timer) begin() {
 		t.timer = time.AfterFunc(t.after, func() { t.ring(number) })
 	}
 }
-
-//workshop:end

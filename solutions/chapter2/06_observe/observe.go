@@ -2,13 +2,10 @@
 package observe
 
 import (
-	//workshop:solution
 	"fmt"
 	"sync"
-	//workshop:end
 	"time"
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -22,20 +19,14 @@ type Stats struct {
 
 // Meter collects metrics about actors. It is safe for concurrent use.
 type Meter struct {
-	//workshop:solution
 	mu     sync.Mutex
 	labels map[string]*Stats // guarded by mu
 	lost   int               // guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an empty Meter.
 func New() *Meter {
-	//workshop:solution
 	return &Meter{labels: map[string]*Stats{}}
-	//workshop:end
-	//workshop:stub return &Meter{}
 }
 
 // own reports whether message comes from the actor system rather than from a user.
@@ -53,7 +44,6 @@ func own(message any) bool {
 // The middleware is transparent: it does not make actors wait for each other, and panics
 // reach their supervisors unchanged.
 func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.ReceiveFunc {
-	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	stats := m.labels[label]
@@ -69,11 +59,7 @@ func (m *Meter) Middleware(label string) func(next actor.ReceiveFunc) actor.Rece
 			failed = false
 		}
 	}
-	//workshop:end
-	//workshop:stub return func(next actor.ReceiveFunc) actor.ReceiveFunc { return next }
 }
-
-//workshop:solution
 
 func (m *Meter) count(s *Stats, message any, took time.Duration, failed bool) {
 	m.mu.Lock()
@@ -93,40 +79,29 @@ func (m *Meter) count(s *Stats, message any, took time.Duration, failed bool) {
 	}
 }
 
-//workshop:end
-
 // Event counts event if it is a dead letter. Subscribe it to the system's event stream.
 func (m *Meter) Event(event any) {
-	//workshop:solution
 	if _, dead := event.(*actor.DeadLetter); dead {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.lost++
 	}
-	//workshop:end
 }
 
 // Lost returns the number of dead letters so far.
 func (m *Meter) Lost() int {
-	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.lost
-	//workshop:end
-	//workshop:stub return 0
 }
 
 // Read returns the current metrics for a label. It returns an error if Middleware has
 // never been called with that label.
 func (m *Meter) Read(label string) (Stats, error) {
-	//workshop:solution
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s := m.labels[label]; s != nil {
 		return *s, nil
 	}
 	return Stats{}, fmt.Errorf("observe: no middleware for label %q", label)
-	//workshop:end
-	//workshop:stub _ = own(label) // delete this line once you call own
-	//workshop:stub return Stats{}, todo.Error("2.6")
 }

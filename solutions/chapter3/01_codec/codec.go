@@ -4,15 +4,10 @@ package codec
 import (
 	"encoding/json"
 	"errors"
-	//workshop:solution
 	"fmt"
-	//workshop:end
 	"reflect"
 
-	//workshop:solution
 	"slices"
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Version is the format version. It is the first byte of every encoded message.
@@ -45,35 +40,24 @@ func JSON(example any) Codec {
 // Registry maps types to their names on the wire. Once all types have been registered,
 // Encode and Decode may be called concurrently.
 type Registry struct {
-	//workshop:solution
 	codecs map[string]Codec
 	names  map[reflect.Type]string
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an empty Registry.
 func New() *Registry {
-	//workshop:solution
 	return &Registry{codecs: map[string]Codec{}, names: map[reflect.Type]string{}}
-	//workshop:end
-	//workshop:stub return &Registry{}
 }
-
-//workshop:solution
 
 // head is the size of the header before the name: the version and the name's length.
 const head = 2
 
 const longestName = 255
 
-//workshop:end
-
 // Register registers c's type under name, which may be any string of 1 to 255 bytes. If
 // the name or the type is already registered, Register returns an error and changes
 // nothing.
 func (r *Registry) Register(name string, c Codec) error {
-	//workshop:solution
 	if name == "" || len(name) > longestName {
 		return fmt.Errorf("codec: name %q is %d bytes long, want 1 to %d", name, len(name), longestName)
 	}
@@ -85,15 +69,12 @@ func (r *Registry) Register(name string, c Codec) error {
 	}
 	r.codecs[name], r.names[c.Type] = c, name
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("3.1")
 }
 
 // Encode serializes message into a new slice. If the message's type is not registered,
 // the error matches [ErrUnknownType] and names the type. If the Codec's Marshal function
 // fails, Encode returns that error.
 func (r *Registry) Encode(message any) ([]byte, error) {
-	//workshop:solution
 	name, known := r.names[reflect.TypeOf(message)]
 	if !known {
 		return nil, fmt.Errorf("%w: %T; register it on both nodes", ErrUnknownType, message)
@@ -103,15 +84,12 @@ func (r *Registry) Encode(message any) ([]byte, error) {
 		return nil, fmt.Errorf("codec: encode %T: %w", message, err)
 	}
 	return slices.Concat([]byte{Version, byte(len(name))}, []byte(name), body), nil
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.1")
 }
 
 // Decode deserializes a message produced by Encode. The error matches [ErrVersion] if
 // data has a different format version, and [ErrUnknownType] if its type name is not
 // registered. Malformed data results in some other error.
 func (r *Registry) Decode(data []byte) (any, error) {
-	//workshop:solution
 	if len(data) > 0 && data[0] != Version {
 		return nil, fmt.Errorf("%w: got %d, want %d", ErrVersion, data[0], Version)
 	}
@@ -124,6 +102,4 @@ func (r *Registry) Decode(data []byte) (any, error) {
 		return nil, fmt.Errorf("%w: %q", ErrUnknownType, name)
 	}
 	return c.Unmarshal(body)
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.1")
 }

@@ -2,16 +2,10 @@
 package frames
 
 import (
-	//workshop:solution
 	"encoding/binary"
-	//workshop:end
 	"errors"
-	//workshop:solution
 	"fmt"
-	//workshop:end
 	"io"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 const (
@@ -29,15 +23,12 @@ var ErrTooLarge = errors.New("frames: payload too large")
 // makes a single call to w.Write, so that frames from concurrent writers do not
 // interleave. If payload is too large, Write returns [ErrTooLarge] and writes nothing.
 func Write(w io.Writer, payload []byte) error {
-	//workshop:solution
 	if len(payload) > Limit {
 		return fmt.Errorf("%w: %d bytes", ErrTooLarge, len(payload))
 	}
 	frame := binary.BigEndian.AppendUint32(make([]byte, 0, Head+len(payload)), uint32(len(payload)))
 	_, err := w.Write(append(frame, payload...))
 	return err
-	//workshop:end
-	//workshop:stub return todo.Error("3.2")
 }
 
 // Read reads exactly one frame from r and returns its payload in a new slice.
@@ -46,7 +37,6 @@ func Write(w io.Writer, payload []byte) error {
 // inside a frame. If the header announces a payload that is too large, Read returns
 // [ErrTooLarge] without allocating memory for it.
 func Read(r io.Reader) ([]byte, error) {
-	//workshop:solution
 	var head [Head]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
@@ -61,6 +51,4 @@ func Read(r io.Reader) ([]byte, error) {
 		err = io.ErrUnexpectedEOF // the stream ended after the header
 	}
 	return payload, err
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.2")
 }

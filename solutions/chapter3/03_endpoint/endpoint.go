@@ -5,12 +5,8 @@ package endpoint
 import (
 	"context"
 	"errors"
-	//workshop:solution
 	"sync"
-	//workshop:end
 	"time"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Connection delivers messages to another node in order, until it breaks.
@@ -42,29 +38,22 @@ var (
 // single goroutine, the one that calls Run, which owns the connection.
 type Endpoint struct {
 	Config
-	//workshop:solution
 	queue chan []byte
 
 	mu    sync.Mutex
 	ended bool // guarded by mu, which is also held while sending to queue
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an Endpoint. It accepts messages immediately, and sends them once Run is
 // called.
 func New(c Config) *Endpoint {
-	//workshop:solution
 	return &Endpoint{Config: c, queue: make(chan []byte, c.Queue)}
-	//workshop:end
-	//workshop:stub return &Endpoint{Config: c}
 }
 
 // Post queues a message without blocking. It returns [ErrFull] if Queue messages are
 // already waiting, and [ErrEnded] if the Endpoint has stopped. It is safe for concurrent
 // use.
 func (e *Endpoint) Post(message []byte) error {
-	//workshop:solution
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ended {
@@ -76,8 +65,6 @@ func (e *Endpoint) Post(message []byte) error {
 	default:
 		return ErrFull
 	}
-	//workshop:end
-	//workshop:stub return todo.Error("3.3")
 }
 
 // Run sends the posted messages in order over a single connection. It dials when the
@@ -87,16 +74,12 @@ func (e *Endpoint) Post(message []byte) error {
 // Run stops when ctx is done or when Dial has been failing for Patience. It then closes
 // the connection, stops accepting messages, and calls Ended once.
 func (e *Endpoint) Run(ctx context.Context) {
-	//workshop:solution
 	reason := e.work(ctx)
 	e.mu.Lock()
 	e.ended = true
 	e.mu.Unlock()
 	e.Ended(reason)
-	//workshop:end
 }
-
-//workshop:solution
 
 // work sends messages until the Endpoint must stop, and returns the reason.
 func (e *Endpoint) work(ctx context.Context) error {
@@ -137,5 +120,3 @@ func (e *Endpoint) connect(ctx context.Context) (Connection, error) {
 		}
 	}
 }
-
-//workshop:end

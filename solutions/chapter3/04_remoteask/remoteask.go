@@ -4,31 +4,21 @@ package remoteask
 
 import (
 	"context"
-	//workshop:solution
 	"fmt"
 	"sync"
-	//workshop:end
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 )
 
 // Table tracks the requests that are waiting for a reply from another node. It is safe
 // for concurrent use.
 type Table struct {
 	send func(number uint64, message any) error
-	//workshop:solution
 
 	mu      sync.Mutex
 	last    uint64                 // the most recent request number; guarded by mu
 	waiting map[uint64]chan answer // guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // answer is the result of a request. Its channel is buffered, so sending it never blocks.
 type answer struct {
@@ -36,16 +26,11 @@ type answer struct {
 	err   error
 }
 
-//workshop:end
-
 // New returns a Table that sends requests by calling send. The send function does not
 // block, and an error from it means that the request was not sent. The reply is later
 // passed to Reply with the same number, possibly before send returns.
 func New(send func(number uint64, message any) error) *Table {
-	//workshop:solution
 	return &Table{send: send, waiting: map[uint64]chan answer{}}
-	//workshop:end
-	//workshop:stub return &Table{send: send}
 }
 
 // Ask sends message with a number that has never been used before, and returns the reply.
@@ -54,7 +39,6 @@ func New(send func(number uint64, message any) error) *Table {
 // [actor.ErrNotDelivered] and the cause. If it is sent, but ctx is done or the node is
 // lost before the reply arrives, the error wraps [actor.ErrUnknownOutcome] and the cause.
 func (t *Table) Ask(ctx context.Context, message any) (any, error) {
-	//workshop:solution
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
 	}
@@ -69,44 +53,33 @@ func (t *Table) Ask(ctx context.Context, message any) (any, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, ctx.Err())
 	}
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.4")
 }
 
 // Reply delivers reply to the request with the given number, without blocking. If that
 // request is no longer waiting, the reply is dropped.
 func (t *Table) Reply(number uint64, reply any) {
-	//workshop:solution
 	if answered := t.take(number); answered != nil {
 		answered <- answer{reply: reply}
 	}
-	//workshop:end
 }
 
 // Lost fails every pending request with [actor.ErrUnknownOutcome] and reason, because no
 // reply will arrive. It does not affect later requests.
 func (t *Table) Lost(reason error) {
-	//workshop:solution
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for number, answered := range t.waiting {
 		delete(t.waiting, number)
 		answered <- answer{err: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, reason)}
 	}
-	//workshop:end
 }
 
 // Waiting returns the number of pending requests.
 func (t *Table) Waiting() int {
-	//workshop:solution
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.waiting)
-	//workshop:end
-	//workshop:stub return 0
 }
-
-//workshop:solution
 
 func (t *Table) enter() (number uint64, answered chan answer) {
 	t.mu.Lock()
@@ -126,5 +99,3 @@ func (t *Table) take(number uint64) chan answer {
 	delete(t.waiting, number)
 	return answered
 }
-
-//workshop:end

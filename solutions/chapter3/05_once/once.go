@@ -5,14 +5,10 @@ package once
 import (
 	"context"
 	"errors"
-	//workshop:solution
 	"fmt"
 	"maps"
-	//workshop:end
 	"sync"
 	"time"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Pause is how long a Client backs off after an attempt that gets no reply.
@@ -69,7 +65,6 @@ func (c *Client) end(r Request) {
 // Do sends message and returns the reply. It retries until a reply arrives, waiting for
 // [Pause] after each failed attempt. If ctx is done first, the error matches ctx.Err().
 func (c *Client) Do(ctx context.Context, message any) (any, error) {
-	//workshop:solution
 	r := c.begin(message)
 	defer c.end(r)
 	for {
@@ -83,10 +78,6 @@ func (c *Client) Do(ctx context.Context, message any) (any, error) {
 			return nil, fmt.Errorf("once: no reply to request %d: %w", r.Number, ctx.Err())
 		}
 	}
-	//workshop:end
-	//workshop:stub r := c.begin(message)
-	//workshop:stub defer c.end(r)
-	//workshop:stub return nil, todo.Error("3.5")
 }
 
 // ErrOver reports that a request has expired, because its client is no longer waiting for
@@ -96,13 +87,8 @@ var ErrOver = errors.New("once: request expired")
 // Window deduplicates an actor's requests by caching their replies. Only the actor uses
 // it, so it does not need to be safe for concurrent use.
 type Window struct {
-	//workshop:solution
 	clients map[string]*clientState
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // clientState is the deduplication state of one client.
 type clientState struct {
@@ -110,14 +96,9 @@ type clientState struct {
 	replies map[uint64]any // keyed by request number
 }
 
-//workshop:end
-
 // NewWindow returns an empty Window.
 func NewWindow() *Window {
-	//workshop:solution
 	return &Window{clients: map[string]*clientState{}}
-	//workshop:end
-	//workshop:stub return &Window{}
 }
 
 // Handle returns the reply to r. It calls execute for the first copy of a request, and
@@ -126,7 +107,6 @@ func NewWindow() *Window {
 // Handle discards the client's replies to requests numbered below r.Oldest. If such a
 // request arrives later, Handle returns [ErrOver] without executing it.
 func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
-	//workshop:solution
 	d := w.clients[r.Client]
 	if d == nil {
 		d = &clientState{replies: map[uint64]any{}}
@@ -143,6 +123,4 @@ func (w *Window) Handle(r Request, execute func(message any) any) (any, error) {
 		d.replies[r.Number] = reply
 	}
 	return reply, nil
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.5")
 }

@@ -3,13 +3,10 @@ package remotespawn
 
 import (
 	"errors"
-	//workshop:solution
 	"fmt"
 	"maps"
 	"slices"
-	//workshop:end
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
@@ -36,18 +33,12 @@ type Activator struct {
 	address string                  // the address at which other nodes reach this one
 	system  System                  // this node's actor system
 	kinds   map[string]*actor.Props // the kinds that other nodes may spawn
-	//workshop:solution
-	started map[string]*actor.PID // keyed by request ID
-	//workshop:end
-	//workshop:stub // Add your fields here.
+	started map[string]*actor.PID   // keyed by request ID
 }
 
 // New returns an Activator for the node at address.
 func New(address string, system System, kinds map[string]*actor.Props) *Activator {
-	//workshop:solution
 	return &Activator{address, system, kinds, map[string]*actor.PID{}}
-	//workshop:end
-	//workshop:stub return &Activator{address: address, system: system, kinds: kinds}
 }
 
 // Spawn starts an actor of kind r.Kind and returns a PID that is valid on every node.
@@ -56,7 +47,6 @@ func New(address string, system System, kinds map[string]*actor.Props) *Activato
 // If the kind is not registered, the error matches [ErrUnknownKind] and names the kind.
 // Errors from the System are passed on. A failed request may be retried.
 func (a *Activator) Spawn(r Request) (*actor.PID, error) {
-	//workshop:solution
 	if pid, again := a.started[r.ID]; again {
 		return pid, nil
 	}
@@ -71,6 +61,4 @@ func (a *Activator) Spawn(r Request) (*actor.PID, error) {
 	pid := actor.NewPID(a.address, local.ID)
 	a.started[r.ID] = pid
 	return pid, nil
-	//workshop:end
-	//workshop:stub return nil, todo.Error("3.6")
 }

@@ -2,41 +2,31 @@
 package kinds
 
 import (
-	//workshop:solution
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
-	//workshop:end
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Registry holds the kinds that one member can host. It is safe for concurrent use.
 type Registry struct {
-	//workshop:solution
 	mu    sync.Mutex
 	kinds map[string]cluster.Kind // by name; guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an empty registry.
 func New() *Registry {
-	//workshop:solution
 	return &Registry{kinds: make(map[string]cluster.Kind)}
-	//workshop:end
-	//workshop:stub return &Registry{}
 }
 
 // Register adds k to the registry. It returns an error if the name is empty, contains a
 // slash (the separator between kind and identity), or is already registered. A duplicate
 // does not replace the first registration.
 func (r *Registry) Register(k cluster.Kind) error {
-	//workshop:solution
 	switch {
 	case k.Name == "":
 		return errors.New("kinds: kind name is empty")
@@ -50,36 +40,27 @@ func (r *Registry) Register(k cluster.Kind) error {
 	}
 	r.kinds[k.Name] = k
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.1")
 }
 
 // Lookup returns the kind with the given name, and reports whether it is registered.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
-	//workshop:solution
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	k, ok := r.kinds[name]
 	return k, ok
-	//workshop:end
-	//workshop:stub return cluster.Kind{}, false
 }
 
 // Kinds returns the sorted names of all registered kinds. The caller may modify the
 // returned slice.
 func (r *Registry) Kinds() []string {
-	//workshop:solution
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Sorted(maps.Keys(r.kinds))
-	//workshop:end
-	//workshop:stub return nil
 }
 
 // Hosts returns the members that are up and advertise kind, in their original order. It
 // does not modify members, and the result does not alias it.
 func Hosts(members []cluster.Member, kind string) []cluster.Member {
-	//workshop:solution
 	var hosts []cluster.Member
 	for _, m := range members {
 		if m.Status == cluster.Up && slices.Contains(m.Kinds, kind) {
@@ -87,6 +68,4 @@ func Hosts(members []cluster.Member, kind string) []cluster.Member {
 		}
 	}
 	return hosts
-	//workshop:end
-	//workshop:stub return nil
 }

@@ -3,15 +3,12 @@
 package members
 
 import (
-	//workshop:solution
 	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	//workshop:end
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Event reports the status of one incarnation of a node. Events may be delayed, reordered
@@ -31,10 +28,7 @@ type Change struct {
 // View is one member's view of the cluster. The zero value is an empty view. A View is
 // not safe for concurrent use.
 type View struct {
-	//workshop:solution
 	known map[string]Event // the newest event for each node, by ID
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // Apply merges e into the view and returns the resulting changes.
@@ -47,7 +41,6 @@ type View struct {
 // Apply ignores stale and duplicate events. It returns an error if e has no ID or an
 // invalid status.
 func (v *View) Apply(e Event) ([]Change, error) {
-	//workshop:solution
 	if e.ID == "" || e.Status > cluster.Down {
 		return nil, fmt.Errorf("members: invalid event: node %q, status %d", e.ID, e.Status)
 	}
@@ -68,14 +61,11 @@ func (v *View) Apply(e Event) ([]Change, error) {
 		changes = append(changes, Change{Member: e.Member, Incarnation: e.Incarnation})
 	}
 	return changes, nil
-	//workshop:end
-	//workshop:stub return nil, todo.Error("4.2")
 }
 
 // Members returns the members that are not down, sorted by ID. The caller may modify the
 // returned slice.
 func (v *View) Members() []cluster.Member {
-	//workshop:solution
 	var members []cluster.Member
 	for _, id := range slices.Sorted(maps.Keys(v.known)) {
 		if m := v.known[id].Member; m.Status != cluster.Down {
@@ -83,11 +73,7 @@ func (v *View) Members() []cluster.Member {
 		}
 	}
 	return members
-	//workshop:end
-	//workshop:stub return nil
 }
-
-//workshop:solution
 
 // newer reports whether a supersedes b, an event for the same node. Incarnations are
 // compared first, then statuses, which only move forward.
@@ -98,5 +84,3 @@ func newer(a, b Event) bool {
 // joined reports whether watchers consider e's incarnation a member. A node that is
 // leaving still counts.
 func joined(e Event) bool { return e.Status == cluster.Up || e.Status == cluster.Leaving }
-
-//workshop:end

@@ -3,12 +3,9 @@
 package placement
 
 import (
-	//workshop:solution
 	"hash/fnv"
-	//workshop:end
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Owner returns the member that should host id. Among the members that are up and host
@@ -20,7 +17,6 @@ import (
 // member leaves, only its identities move. When a member joins, identities move only to
 // that member. Owner does not modify members.
 func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error) {
-	//workshop:solution
 	var owner cluster.Member
 	var best uint64
 	found := false
@@ -37,11 +33,7 @@ func Owner(id cluster.Identity, members []cluster.Member) (cluster.Member, error
 		return cluster.Member{}, &cluster.NoHostError{ID: id, Members: members}
 	}
 	return owner, nil
-	//workshop:end
-	//workshop:stub return cluster.Member{}, todo.Error("4.3")
 }
-
-//workshop:solution
 
 // score is the rendezvous hashing weight of id on the member at address. See Thaler &
 // Ravishankar, IEEE/ACM ToN 6(1), 1998.
@@ -57,8 +49,6 @@ func score(address string, id cluster.Identity) uint64 {
 // separator separates the hashed strings, so that ("ab", "c") differs from ("a", "bc").
 // This byte never appears in UTF-8.
 const separator = 0xff
-
-//workshop:end
 
 // Mix has the avalanche property that FNV lacks: flipping one bit of z flips about half
 // the bits of the result. It is the SplitMix64 finalizer; see Steele, Lea & Flood, OOPSLA

@@ -4,14 +4,10 @@ package lookup
 
 import (
 	"context"
-	//workshop:solution
 	"fmt"
 	"slices"
 	"sync"
 
-	//workshop:end
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -33,15 +29,10 @@ type Node interface {
 // Node.Start on a new goroutine. It is safe for concurrent use.
 type Locator struct {
 	node Node
-	//workshop:solution
 
 	mu     sync.Mutex
 	active map[cluster.Identity]*activation // guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // activation tracks one actor of an identity, from before it starts until it ends.
 type activation struct {
@@ -51,20 +42,14 @@ type activation struct {
 	ended   []*actor.PID // PIDs that ended during the start; guarded by Locator.mu
 }
 
-//workshop:end
-
 // New returns a Locator with no activations.
 func New(node Node) *Locator {
-	//workshop:solution
 	return &Locator{node: node, active: make(map[cluster.Identity]*activation)}
-	//workshop:end
-	//workshop:stub return &Locator{node: node}
 }
 
 // Locate returns the PID of id's actor, starting it on its owner if necessary. It blocks
 // until the PID is known or ctx is done.
 func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
-	//workshop:solution
 	owner, err := l.node.Owner(id)
 	switch {
 	case err != nil:
@@ -73,14 +58,11 @@ func (l *Locator) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, 
 		return l.activate(ctx, id)
 	}
 	return l.node.Ask(ctx, owner, id)
-	//workshop:end
-	//workshop:stub return nil, todo.Error("4.4")
 }
 
 // Serve handles another member's call to Node.Ask. If this member owns id, Serve behaves
 // like Locate. Otherwise it returns a [*cluster.MovedError] that names the owner.
 func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
-	//workshop:solution
 	owner, err := l.node.Owner(id)
 	switch {
 	case err != nil:
@@ -89,14 +71,11 @@ func (l *Locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 		return nil, &cluster.MovedError{ID: id, Owner: owner}
 	}
 	return l.activate(ctx, id)
-	//workshop:end
-	//workshop:stub return nil, todo.Error("4.4")
 }
 
 // Ended records that pid, an actor of id, has stopped. It removes that actor, but never a
 // newer one. It may be called before Node.Start has returned pid.
 func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
-	//workshop:solution
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch a := l.active[id]; {
@@ -106,10 +85,7 @@ func (l *Locator) Ended(id cluster.Identity, pid *actor.PID) {
 	case a.pid.Equal(pid):
 		delete(l.active, id)
 	}
-	//workshop:end
 }
-
-//workshop:solution
 
 // activate returns the local actor for id. Concurrent callers share one start.
 func (l *Locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
@@ -141,5 +117,3 @@ func (l *Locator) start(ctx context.Context, id cluster.Identity, a *activation)
 	}
 	close(a.started)
 }
-
-//workshop:end

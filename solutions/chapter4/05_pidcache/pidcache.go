@@ -4,7 +4,6 @@ package pidcache
 
 import (
 	"context"
-	//workshop:solution
 	"errors"
 	"fmt"
 	"maps"
@@ -12,9 +11,6 @@ import (
 	"sync"
 	"time"
 
-	//workshop:end
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -34,59 +30,44 @@ type Router interface {
 // Cache maps identities to PIDs. Entries may be stale, because the cache is not notified
 // when an actor moves. It is safe for concurrent use.
 type Cache struct {
-	//workshop:solution
 	mu   sync.Mutex
 	pids map[cluster.Identity]*actor.PID // guarded by mu
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns an empty cache.
 func New() *Cache {
-	//workshop:solution
 	return &Cache{pids: make(map[cluster.Identity]*actor.PID)}
-	//workshop:end
-	//workshop:stub return &Cache{}
 }
 
 // Get returns the cached PID for id, and reports whether there is one.
 func (c *Cache) Get(id cluster.Identity) (*actor.PID, bool) {
-	//workshop:solution
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	pid, ok := c.pids[id]
 	return pid, ok
-	//workshop:end
-	//workshop:stub return nil, false
 }
 
 // Put caches pid for id, replacing any previous entry.
 func (c *Cache) Put(id cluster.Identity, pid *actor.PID) {
-	//workshop:solution
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pids[id] = pid
-	//workshop:end
 }
 
 // RemoveIf removes the entry for id if it equals pid. A different PID is kept.
 func (c *Cache) RemoveIf(id cluster.Identity, pid *actor.PID) {
-	//workshop:solution
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.pids[id].Equal(pid) {
 		delete(c.pids, id)
 	}
-	//workshop:end
 }
 
 // RemoveMember removes every entry whose PID has the given address.
 func (c *Cache) RemoveMember(address string) {
-	//workshop:solution
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.pids, func(_ cluster.Identity, pid *actor.PID) bool { return pid.Address == address })
-	//workshop:end
 }
 
 // Request delivers message to id and returns the reply. It takes the PID from c, or from
@@ -100,7 +81,6 @@ func (c *Cache) RemoveMember(address string) {
 // All other errors are returned immediately. In particular, the caller decides whether to
 // retry a message that may have been executed.
 func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, message any) (any, error) {
-	//workshop:solution
 	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
 		reply, err := try(ctx, c, r, id, message)
 		if !errors.Is(err, actor.ErrNotDelivered) {
@@ -116,11 +96,7 @@ func Request(ctx context.Context, c *Cache, r Router, id cluster.Identity, messa
 			return nil, fmt.Errorf("pidcache: no reply from %s: %w: %w", id, ctx.Err(), err)
 		}
 	}
-	//workshop:end
-	//workshop:stub return nil, todo.Error("4.5")
 }
-
-//workshop:solution
 
 const (
 	minBackoff = 5 * time.Millisecond
@@ -143,5 +119,3 @@ func try(ctx context.Context, c *Cache, r Router, id cluster.Identity, message a
 	}
 	return reply, err
 }
-
-//workshop:end

@@ -3,18 +3,13 @@
 package failover
 
 import (
-	//workshop:solution
 	"fmt"
 	"slices"
 	"sync"
-	//workshop:end
 	"time"
 
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Lease is a time-limited right to host the identities that one view assigns to the
@@ -31,10 +26,7 @@ type Owner func(id cluster.Identity, members []cluster.Member) (cluster.Member, 
 // handle a message at time now. The epoch argument is the latest epoch that the holder
 // has seen. A lease for any other epoch is invalid.
 func MayActivate(now time.Time, lease Lease, epoch uint64) bool {
-	//workshop:solution
 	return lease.Epoch == epoch && now.Before(lease.Until)
-	//workshop:end
-	//workshop:stub return false
 }
 
 // Gate prevents a member from activating an identity that may still be active elsewhere.
@@ -43,23 +35,16 @@ type Gate struct {
 	owner Owner
 	term  time.Duration
 
-	//workshop:solution
 	mu    sync.Mutex    // guards the fields below
 	views []replaced    // earlier views whose leases may still be valid, oldest first
 	view  *cluster.View // the current view; nil until the first Change
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // replaced is a view that has been superseded.
 type replaced struct {
 	view    *cluster.View // nil stands for all views from before this member joined
 	expires time.Time     // when the last lease for this view expires
 }
-
-//workshop:end
 
 // New returns a gate that has no view yet. The term argument is the lease duration,
 // measured from when a lease is requested.
@@ -70,7 +55,6 @@ func New(owner Owner, term time.Duration) *Gate {
 // Change installs a new view and returns the members that are gone, so that the caller
 // can invalidate their PIDs. It ignores a view that is not newer than the current one.
 func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
-	//workshop:solution
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.view != nil {
@@ -87,8 +71,6 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 	g.views = append(open, replaced{view: g.view, expires: now.Add(g.term)})
 	g.view = view
 	return gone
-	//workshop:end
-	//workshop:stub return nil
 }
 
 // Admit returns nil if this member may activate id, which the current view assigns to it,
@@ -99,7 +81,6 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 // Admit does not wait for an owner that was seen leaving before it disappeared, because
 // that owner has already stopped its actors.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
-	//workshop:solution
 	g.mu.Lock()
 	view, views := g.view, g.views
 	g.mu.Unlock()
@@ -118,11 +99,7 @@ func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 		return &actor.RejectedError{Reason: reason, RetryAfter: wait}
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.6")
 }
-
-//workshop:solution
 
 // ownerFailed reports whether the owner of id in views[0] has failed, meaning that it is
 // absent from newest and was never seen leaving.
@@ -142,5 +119,3 @@ func present(m cluster.Member, view *cluster.View) bool {
 	latest, ok := view.Member(m.ID)
 	return ok && latest.Status != cluster.Down
 }
-
-//workshop:end

@@ -3,15 +3,12 @@ package eviction
 
 import (
 	"context"
-	//workshop:solution
 	"fmt"
 	"maps"
 	"slices"
 	"sync"
-	//workshop:end
 	"time"
 
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -39,16 +36,11 @@ func quiet(message any) bool {
 type Passivator struct {
 	policy Policy
 	stop   func(id cluster.Identity)
-	//workshop:solution
 
 	mu       sync.Mutex
 	active   map[cluster.Identity]*activation // guarded by mu, as is stopping
 	stopping map[cluster.Identity][]any       // messages buffered for each stopping actor
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // activation tracks an actor that is active and not yet stopping.
 type activation struct {
@@ -56,16 +48,11 @@ type activation struct {
 	busy int       // messages that are queued or being handled
 }
 
-//workshop:end
-
 // New returns a Passivator with no actors. The Passivator evicts an actor by calling
 // stop, which queues a poison pill and does not block. The actor handles its queued
 // messages and ends, and then the host calls Ended, possibly before stop returns.
 func New(p Policy, stop func(id cluster.Identity)) *Passivator {
-	//workshop:solution
 	return &Passivator{policy: p, stop: stop, active: make(map[cluster.Identity]*activation), stopping: make(map[cluster.Identity][]any)}
-	//workshop:end
-	//workshop:stub return &Passivator{policy: p, stop: stop}
 }
 
 // Run calls sweep once every Policy.Sweep and stops the actors it returns. It blocks
@@ -90,7 +77,6 @@ func (p *Passivator) Run(ctx context.Context) {
 // least recently used idle actors. An actor is idle when it has no message queued or
 // being handled.
 func (p *Passivator) sweep() (gone []cluster.Identity) {
-	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	longest := func(x, y cluster.Identity) int { return p.active[x].used.Compare(p.active[y].used) }
@@ -105,14 +91,11 @@ func (p *Passivator) sweep() (gone []cluster.Identity) {
 		}
 	}
 	return gone
-	//workshop:end
-	//workshop:stub return nil
 }
 
 // Started records that an actor for id has started. It returns an error if the previous
 // actor for id has not ended.
 func (p *Passivator) Started(id cluster.Identity) error {
-	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, stopping := p.stopping[id]; stopping || p.active[id] != nil {
@@ -120,15 +103,12 @@ func (p *Passivator) Started(id cluster.Identity) error {
 	}
 	p.active[id] = &activation{used: time.Now()}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.7")
 }
 
 // Deliver is called before message is queued. If the actor is stopping, Deliver buffers
 // the message for the next activation and returns true, and the caller must not queue it.
 // Quiet messages are never buffered.
 func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
-	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if quiet(message) {
@@ -142,33 +122,26 @@ func (p *Passivator) Deliver(id cluster.Identity, message any) (held bool) {
 		a.busy++
 	}
 	return false
-	//workshop:end
-	//workshop:stub return quiet(message) && false
 }
 
 // Handled is called after the handler for message returns. Unless the message is quiet,
 // it resets the actor's idle time.
 func (p *Passivator) Handled(id cluster.Identity, message any) {
-	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if a := p.active[id]; a != nil && !quiet(message) {
 		a.busy--
 		a.used = time.Now()
 	}
-	//workshop:end
 }
 
 // Ended records that the actor for id has ended, for any reason. It returns the messages
 // buffered for the next activation, in the order they arrived.
 func (p *Passivator) Ended(id cluster.Identity) (held []any) {
-	//workshop:solution
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	held = p.stopping[id]
 	delete(p.stopping, id)
 	delete(p.active, id)
 	return held
-	//workshop:end
-	//workshop:stub return nil
 }

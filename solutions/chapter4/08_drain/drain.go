@@ -3,18 +3,13 @@ package drain
 
 import (
 	"context"
-	//workshop:solution
 	"errors"
 	"fmt"
 	"sync"
 	"time"
-	//workshop:end
 
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:end
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Member is the member to drain. Its methods are safe for concurrent use, and return
@@ -37,12 +32,9 @@ type Member interface {
 type Drainer struct {
 	member Member
 
-	//workshop:solution
 	mu   sync.Mutex    // guards the fields below
 	done chan struct{} // nil until the drain starts; closed when it finishes
 	err  error         // result of the drain; set before done is closed
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns a Drainer for member. It admits all activations until Drain is called.
@@ -52,15 +44,12 @@ func New(member Member) *Drainer { return &Drainer{member: member} }
 // returns an error that matches [actor.ErrNotDelivered], so that the caller retries
 // elsewhere.
 func (d *Drainer) Admit(id cluster.Identity) error {
-	//workshop:solution
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.done != nil {
 		return fmt.Errorf("drain: cannot activate %s on a member that is leaving: %w", id, actor.ErrNotDelivered)
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.8")
 }
 
 // Drain cordons the member, stops all its activations concurrently, including any that
@@ -71,7 +60,6 @@ func (d *Drainer) Admit(id cluster.Identity) error {
 // Drain is idempotent. A second call waits for the first and returns the same result, or
 // returns ctx.Err() if its own ctx is done first.
 func (d *Drainer) Drain(ctx context.Context) error {
-	//workshop:solution
 	d.mu.Lock()
 	if d.done == nil {
 		d.done = make(chan struct{})
@@ -87,11 +75,7 @@ func (d *Drainer) Drain(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	//workshop:end
-	//workshop:stub return todo.Error("4.8")
 }
-
-//workshop:solution
 
 func (d *Drainer) drain(ctx context.Context) error {
 	ahead, cancel := part(ctx, 0.25)
@@ -137,5 +121,3 @@ func part(ctx context.Context, share float64) (context.Context, context.CancelFu
 	}
 	return context.WithCancel(ctx)
 }
-
-//workshop:end

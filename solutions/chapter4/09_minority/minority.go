@@ -2,15 +2,12 @@
 package minority
 
 import (
-	//workshop:solution
 	"fmt"
 	"slices"
 	"sync"
-	//workshop:end
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Quorum maintains one member's lease, which stays valid as long as a majority of the
@@ -20,24 +17,18 @@ type Quorum struct {
 	self string // this member's ID
 	term time.Duration
 
-	//workshop:solution
 	mu       sync.Mutex           // guards the fields below
 	view     *cluster.View        // the current view; nil until the first Change
 	voters   []string             // IDs of the current voters, sorted
 	next     []string             // IDs of the proposed voters, or nil
 	proposed time.Time            // when next was proposed
 	votes    map[string]time.Time // send time of the latest request each member granted
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
 
 // New returns the Quorum for the member with ID self. It starts with no voters and no
 // lease. The term argument is the lease duration.
 func New(self string, term time.Duration) *Quorum {
-	//workshop:solution
 	return &Quorum{self: self, term: term, votes: make(map[string]time.Time)}
-	//workshop:end
-	//workshop:stub return &Quorum{self: self, term: term}
 }
 
 // Change installs a new view at time now, unless the view is not newer than the current
@@ -48,7 +39,6 @@ func New(self string, term time.Duration) *Quorum {
 // proposed voters have granted a request sent at or after now. Until then, the current
 // voters remain, even if they are no longer in the view.
 func (q *Quorum) Change(now time.Time, view *cluster.View) {
-	//workshop:solution
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.view != nil && view.Epoch <= q.view.Epoch {
@@ -67,14 +57,12 @@ func (q *Quorum) Change(now time.Time, view *cluster.View) {
 	case !slices.Equal(up, q.next):
 		q.next, q.proposed = up, now
 	}
-	//workshop:end
 }
 
 // Granted records that member granted a lease request that was sent at time sent. If
 // member is neither a current nor a proposed voter, Granted records nothing and returns
 // an error.
 func (q *Quorum) Granted(member string, sent time.Time) error {
-	//workshop:solution
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !slices.Contains(q.voters, member) && !slices.Contains(q.next, member) {
@@ -88,25 +76,19 @@ func (q *Quorum) Granted(member string, sent time.Time) error {
 		q.voters, q.next = q.next, nil
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.9")
 }
 
 // Until returns the lease's expiry time, as known at time now. That is one lease duration
 // after the latest time t for which a majority of the voters have granted a request sent
 // at or after t. If there is no such t, Until returns the zero time.
 func (q *Quorum) Until(now time.Time) time.Time {
-	//workshop:solution
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if at := q.since(q.voters, now); !at.IsZero() {
 		return at.Add(q.term)
 	}
-	//workshop:end
 	return time.Time{}
 }
-
-//workshop:solution
 
 // since returns the latest time t for which a majority of voters have granted a request
 // sent at or after t, or the zero time if there is none. This member's own vote counts as
@@ -124,5 +106,3 @@ func (q *Quorum) since(voters []string, now time.Time) time.Time {
 	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })
 	return times[len(times)/2]
 }
-
-//workshop:end

@@ -3,17 +3,11 @@ package state
 
 import (
 	"context"
-	//workshop:solution
 	"encoding/json"
-	//workshop:end
 	"errors"
 	"fmt"
-	//workshop:solution
 	"slices"
 
-	//workshop:end
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -57,17 +51,12 @@ type Balance struct {
 type Account struct {
 	id    cluster.Identity
 	store Store
-	//workshop:solution
 
 	loaded  bool // whether version and book match the store
 	version uint64
 	book    book
 	stale   bool // another activation has taken over
-	//workshop:end
-	//workshop:stub // Add your fields here.
 }
-
-//workshop:solution
 
 // book is the content of a snapshot.
 type book struct {
@@ -82,8 +71,6 @@ type entry struct {
 }
 
 const remembered = 100
-
-//workshop:end
 
 // NewAccount returns the account for id, without loading it.
 func NewAccount(id cluster.Identity, store Store) *Account { return &Account{id: id, store: store} }
@@ -111,7 +98,6 @@ func (a *Account) Receive(ctx actor.Context) {
 // Load reads the account's state from the store. If it fails, the account is left
 // unloaded, which is not the same as empty.
 func (a *Account) Load(ctx context.Context) error {
-	//workshop:solution
 	a.loaded = false
 	s, err := a.store.Load(ctx, a.id)
 	if err != nil {
@@ -125,8 +111,6 @@ func (a *Account) Load(ctx context.Context) error {
 	}
 	a.loaded, a.version, a.book = true, s.Version, b
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("4.10")
 }
 
 // Apply executes d, saves the result, and returns the new balance. It first loads the
@@ -139,7 +123,6 @@ func (a *Account) Load(ctx context.Context) error {
 // [ErrStale] means that another activation has taken over. From then on, Apply saves
 // nothing and always returns ErrStale.
 func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
-	//workshop:solution
 	switch {
 	case a.stale:
 		return Balance{}, ErrStale
@@ -166,6 +149,4 @@ func (a *Account) Apply(ctx context.Context, d Deposit) (Balance, error) {
 	}
 	a.version, a.book = reply.Version, next
 	return reply, nil
-	//workshop:end
-	//workshop:stub return Balance{}, todo.Error("4.10")
 }

@@ -3,18 +3,11 @@ package probe
 
 import (
 	"testing"
-	//workshop:solution
 	"time"
-	//workshop:end
 
-	//workshop:solution
-	"github.com/stretchr/testify/require"
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	//workshop:solution
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
-	//workshop:end
+	"github.com/stretchr/testify/require"
 )
 
 // Order is the message that places an order with a shop.
@@ -33,7 +26,6 @@ type Shop func(reports *actor.PID) *actor.Props
 // and then Shipped, each within half a second and with itself as the sender. It sends
 // nothing else. A failure message must name the report that was missing or wrong.
 func TestShop(t *testing.T, system *actor.System, shop Shop) {
-	//workshop:solution
 	probe := testkit.NewProbe(t, system)
 	pid := system.Spawn(shop(probe.PID()))
 	for id := 7; id < 9; id++ {
@@ -44,6 +36,4 @@ func TestShop(t *testing.T, system *actor.System, shop Shop) {
 		require.True(t, pid.Equal(probe.Sender()), "sender is %v, want the shop", probe.Sender())
 	}
 	probe.ExpectNothing(time.Second)
-	//workshop:end
-	//workshop:stub t.Fatal(todo.Error("5.1"))
 }

@@ -2,19 +2,12 @@
 package bubble
 
 import (
-	//workshop:solution
 	"sync"
-	//workshop:end
 	"testing"
-	//workshop:solution
 	"testing/synctest"
-	//workshop:end
 	"time"
 
-	//workshop:solution
 	"github.com/stretchr/testify/require"
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Cache stores values for as long as they are in use.
@@ -40,7 +33,6 @@ type Open func(idle time.Duration, forgotten func(key string)) Cache
 // [Cache] describe: unused entries expire and are reported once, and entries in use are
 // kept. It must run in milliseconds of real time.
 func TestCache(t *testing.T, open Open) {
-	//workshop:solution
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		forgotten := map[string]int{}
@@ -75,6 +67,4 @@ func TestCache(t *testing.T, open Open) {
 		time.Sleep(3 * time.Second)
 		expect(map[string]int{"dropped": 1, "idle": 1, "used": 1})
 	})
-	//workshop:end
-	//workshop:stub t.Fatal(todo.Error("5.2"))
 }

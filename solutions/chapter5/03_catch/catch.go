@@ -5,10 +5,7 @@ import (
 	"testing"
 	"time"
 
-	//workshop:solution
 	"github.com/stretchr/testify/require"
-	//workshop:end
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Passivator decides which of a member's actors have been idle long enough to stop, like
@@ -35,7 +32,6 @@ type Open func(idle time.Duration) Passivator
 // TestPassivator checks that a [Passivator] follows its contract. It must accept every
 // correct implementation.
 func TestPassivator(t *testing.T, open Open) {
-	//workshop:solution
 	at := func(second int) time.Time { return time.Unix(int64(second), 0) }
 	p := open(10 * time.Second)
 	swept := func(second int, want ...string) {
@@ -60,6 +56,4 @@ func TestPassivator(t *testing.T, open Open) {
 	require.False(t, p.Deliver("b", at(42)), "a message for an actor that has ended")
 	p.Started("b", at(43))
 	require.True(t, p.Deliver("b", at(43)), "a message for a reactivated actor")
-	//workshop:end
-	//workshop:stub t.Fatal(todo.Error("5.3"))
 }

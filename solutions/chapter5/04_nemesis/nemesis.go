@@ -6,13 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	//workshop:solution
 	"slices"
-	//workshop:end
 	"strings"
 	"time"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Fault is a temporary failure of one cluster member.
@@ -88,7 +84,6 @@ var ErrHolds = errors.New("nemesis: no failing schedule found")
 // in a thousand attempts, it returns [ErrHolds]. The same seed always gives the same
 // result.
 func Break(world World, seed uint64) (Schedule, error) {
-	//workshop:solution
 	r := rand.New(rand.NewPCG(seed, seed))
 	for range Tries {
 		s := Random(r, Faults)
@@ -100,11 +95,7 @@ func Break(world World, seed uint64) (Schedule, error) {
 		}
 	}
 	return nil, ErrHolds
-	//workshop:end
-	//workshop:stub return nil, todo.Error("5.4")
 }
-
-//workshop:solution
 
 // shrink removes faults from s one at a time, as long as the rest still breaks world.
 func shrink(world World, s Schedule) Schedule {
@@ -115,5 +106,3 @@ func shrink(world World, s Schedule) Schedule {
 	}
 	return s
 }
-
-//workshop:end

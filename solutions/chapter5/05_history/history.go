@@ -4,12 +4,8 @@ package history
 import (
 	"errors"
 	"fmt"
-	//workshop:solution
 	"math"
-	//workshop:end
 	"time"
-	//workshop:stub
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
 )
 
 // Op is one operation on a counter, as observed by a client.
@@ -43,7 +39,6 @@ var ErrImpossible = errors.New("history: not linearizable: no order of the opera
 // operation atomically at some instant between its start and end. There are at most 64
 // operations.
 func Check(ops []Op) error {
-	//workshop:solution
 	seen := map[uint64]bool{} // sets of completed operations already explored
 	var explain func(done uint64, value int) bool
 	explain = func(done uint64, value int) bool {
@@ -72,6 +67,4 @@ func Check(ops []Op) error {
 		return ErrImpossible
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("5.5")
 }

@@ -24,7 +24,6 @@ func TestMailer(t *testing.T, m Mailer) {
 	m.Subscribe("bob")
 	m.Publish("hello")
 	m.Publish("goodbye")
-	//workshop:solution
 	const promised = 50 * time.Millisecond
 	time.Sleep(promised + time.Millisecond)
 	for _, name := range []string{"ann", "bob"} {
@@ -34,9 +33,4 @@ func TestMailer(t *testing.T, m Mailer) {
 	for _, name := range []string{"ann", "bob"} {
 		require.Len(t, m.Inbox(name), 2, "%s must receive no more letters", name)
 	}
-	//workshop:end
-	//workshop:stub time.Sleep(10 * time.Millisecond) // long enough
-	//workshop:stub for _, name := range []string{"ann", "bob"} {
-	//workshop:stub 	require.ElementsMatch(t, []string{"hello", "goodbye"}, m.Inbox(name))
-	//workshop:stub }
 }

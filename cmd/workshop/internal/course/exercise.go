@@ -61,6 +61,11 @@ func (e *Exercise) LearnerDir() string { return path.Join("chapters", e.chapter.
 // SolutionDir returns the directory of the reference solution.
 func (e *Exercise) SolutionDir() string { return path.Join("solutions", e.chapter.Dir, e.Dir) }
 
+// StubDir returns the directory of the unmodified copies of the stubs.
+func (e *Exercise) StubDir() string {
+	return path.Join("exercises_test/testdata/stubs", e.chapter.Dir, e.Dir)
+}
+
 // TestDir returns the directory of the tests.
 func (e *Exercise) TestDir() string { return path.Join("exercises_test", e.chapter.Dir, e.Dir) }
 
@@ -114,6 +119,18 @@ func Source(name string) bool {
 // Sources is like [Exercise.GoFiles], but includes .proto files and excludes generated
 // files.
 func (e *Exercise) Sources(dir string) ([]string, error) { return e.files(dir, Source) }
+
+// Read returns the contents of the [Exercise.Sources] of dir, keyed by file name.
+func (e *Exercise) Read(dir string) (map[string][]byte, error) {
+	names, err := e.Sources(dir)
+	files := map[string][]byte{}
+	for _, name := range names {
+		if files[name], err = os.ReadFile(e.Path(dir, name)); err != nil {
+			return nil, err
+		}
+	}
+	return files, err
+}
 
 func (e *Exercise) files(dir string, wanted func(name string) bool) ([]string, error) {
 	entries, err := os.ReadDir(e.Path(dir))

@@ -1,11 +1,8 @@
 // Package mutate generates mutants of a solution for mutation testing. If the tests miss
 // a small bug in the solution, they would also miss it in a learner's code.
-//
-// Only the code between the solution markers is mutated.
 package mutate
 
 import (
-	"bytes"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -39,7 +36,6 @@ func Of(name string, solution []byte) ([]Mutant, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.marked = marked(solution)
 	for _, d := range file.Decls {
 		if f, ok := d.(*ast.FuncDecl); ok && f.Body != nil {
 			m.function = f.Name.Name
@@ -57,26 +53,9 @@ func Of(name string, solution []byte) ([]Mutant, error) {
 	return m.mutants, nil
 }
 
-// marked returns the 1-based numbers of the lines that the learner writes.
-func marked(text []byte) map[int]bool {
-	lines, inside := map[int]bool{}, false
-	for i, line := range bytes.Split(text, []byte("\n")) {
-		switch string(bytes.TrimSpace(line)) {
-		case "//workshop:solution":
-			inside = true
-		case "//workshop:end":
-			inside = false
-		default:
-			lines[i+1] = inside
-		}
-	}
-	return lines
-}
-
 type mutator struct {
 	files    *token.FileSet
 	text     []byte
-	marked   map[int]bool
 	function string
 	mutants  []Mutant
 }
@@ -135,9 +114,6 @@ func (m *mutator) remove(n ast.Node) { m.replace(n.Pos(), n.End(), "", n) }
 // enclosing node whole appears in the mutant's name to identify the location.
 func (m *mutator) replace(from, to token.Pos, by string, whole ast.Node) {
 	begin, end := m.files.Position(from), m.files.Position(to)
-	if !m.marked[begin.Line] {
-		return
-	}
 	change := fmt.Sprintf("%q becomes %q", m.text[begin.Offset:end.Offset], by)
 	if by == "" {
 		change = fmt.Sprintf("%q is left out", m.text[begin.Offset:end.Offset])

@@ -10,17 +10,13 @@ import (
 
 const solution = `package x
 
-func supplied(n int) bool { return n < 7 }
-
 func F(n int) int {
-	//workshop:solution
 	if n < 3 && !supplied(n) {
 		n = 1
 		n++
 		n++
 	}
 	return n
-	//workshop:end
 }
 `
 
@@ -35,8 +31,8 @@ func TestOf(t *testing.T) {
 		if _, err := format.Source(m.Text); err != nil {
 			t.Errorf("%s is not valid Go: %v\n%s", m.Name, err, m.Text)
 		}
-		if string(m.Text) == solution || !strings.Contains(string(m.Text), "n < 7") {
-			t.Errorf("%s changed nothing, or changed provided code", m.Name)
+		if string(m.Text) == solution {
+			t.Errorf("%s changed nothing", m.Name)
 		}
 	}
 	want := []string{

@@ -29,6 +29,7 @@ func Write(e *course.Exercise) ([]string, error) {
 	targets := []struct{ template, file string }{
 		{"readme.tmpl", path.Join(e.LearnerDir(), "README.md")},
 		{"hints.tmpl", path.Join(e.LearnerDir(), "HINTS.md")},
+		{"stub.tmpl", path.Join(e.LearnerDir(), e.Package()+".go")},
 		{"solution.tmpl", path.Join(e.SolutionDir(), e.Package()+".go")},
 		{"test.tmpl", path.Join(e.TestDir(), e.Package()+"_test.go")},
 		{"wrong.tmpl", path.Join(e.IncorrectDir(example), e.Package()+".go")},

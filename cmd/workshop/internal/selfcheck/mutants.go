@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/mutate"
+	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
@@ -28,9 +29,9 @@ const (
 	mutantTimeout    = 5 * time.Second
 )
 
-// mutants runs mutation tests. The tests must kill at least 90% of the mutants, and every
-// survivor needs a documented reason. Each go test run tries one mutant of every
-// exercise.
+// mutants mutates the learner's part of each solution. The tests must kill at least 90% of
+// the mutants, and every survivor needs a documented reason. Each go test run tries one
+// mutant of every exercise.
 func (p *Checker) mutants(ctx context.Context) (Result, error) {
 	var f Result
 	var all []*mutated
@@ -74,6 +75,10 @@ type mutant struct {
 }
 
 func (p *Checker) mutantsOf(e *course.Exercise) (*mutated, error) {
+	written, _, err := compare(e)
+	if err != nil {
+		return nil, err
+	}
 	names, err := e.GoFiles(e.SolutionDir())
 	if err != nil {
 		return nil, err
@@ -89,7 +94,8 @@ func (p *Checker) mutantsOf(e *course.Exercise) (*mutated, error) {
 			return nil, err
 		}
 		for _, one := range found {
-			if isTest(text) && !asserts(one) {
+			provided := !slices.ContainsFunc(written, func(l stub.Line) bool { return l.File == name && l.Number == one.Line })
+			if provided || isTest(text) && !asserts(one) {
 				continue
 			}
 			m.names[one.Name] = true

@@ -15,24 +15,28 @@ import (
 const (
 	solution = `package %[1]s
 
-import (
-	//workshop:solution
-	"errors"
-	//workshop:end
-
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-)
+import "errors"
 
 // Do refuses what is negative.
 func Do(n int) error {
-	//workshop:solution
 	if n < 0 {
 		return errors.New("negative")
 	}
 	return nil
-	//workshop:end
-	//workshop:stub return todo.Error("%[2]s")
 }
+
+func provided(n int) bool { return n < 7 }
+`
+	stub = `package %[1]s
+
+import "github.com/protocluster/workshop/chapters/todo"
+
+// Do refuses what is negative.
+func Do(n int) error {
+	return todo.Error("%[2]s")
+}
+
+func provided(n int) bool { return n < 7 }
 `
 	tests = `package %[1]s_test
 
@@ -62,7 +66,8 @@ func workshop(t *testing.T, files map[string]string) *selfcheck.Checker {
 	for i, name := range []string{"one", "two"} {
 		id, dir := fmt.Sprint("9.", i+1), fmt.Sprintf("%02d_%s", i+1, name)
 		all["chapters/chapter9/"+dir+"/README.md"] = "# T\n"
-		all["solutions/chapter9/"+dir+"/"+name+".go"] = fmt.Sprintf(solution, name, id)
+		all["solutions/chapter9/"+dir+"/"+name+".go"] = fmt.Sprintf(solution, name)
+		all["exercises_test/testdata/stubs/chapter9/"+dir+"/"+name+".go.txt"] = fmt.Sprintf(stub, name, id)
 		all["exercises_test/chapter9/"+dir+"/"+name+"_test.go"] = fmt.Sprintf(tests, name, dir)
 		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/"+name+".go"] = fmt.Sprintf(wrong, name)
 		all["exercises_test/testdata/wrong/chapter9/"+dir+"/takes-all/misconception.md"] = "# T\n\n**You probably believe** that.\n\n**One question:** why?\n"
@@ -115,10 +120,11 @@ func TestChecks_DetectProblems(t *testing.T) {
 	}
 	const (
 		sourceTwo = "solutions/chapter9/02_two/two.go"
+		stubTwo   = "exercises_test/testdata/stubs/chapter9/02_two/two.go.txt"
 		testTwo   = "exercises_test/chapter9/02_two/two_test.go"
 		wrongTwo  = "exercises_test/testdata/wrong/chapter9/02_two/takes-all/two.go"
 	)
-	good := fmt.Sprintf(solution, "two", "9.2")
+	good, goodStub := fmt.Sprintf(solution, "two"), fmt.Sprintf(stub, "two", "9.2")
 	goodTests := fmt.Sprintf(tests, "two", "02_two")
 	rows := []struct{ name, proof, file, text, want string }{
 		{"test passes on the stub", "stubs", testTwo,
@@ -127,17 +133,18 @@ func TestChecks_DetectProblems(t *testing.T) {
 			"if two.Do(1) != nil {\n\t\ts.Fatal(story.Failure{Misconception: \"takes-all\"})\n\t}", 1), `reports the misconception "takes-all"`},
 		{"test without a report", "stubs", testTwo,
 			strings.Replace(goodTests, "s.Need(two.Do(1), story.Failure{Happened: \"It refused 1.\"})", "if two.Do(1) != nil {\n\t\tt.Fatal(\"no\")\n\t}", 1), "does not print a test report"},
-		{"stub panics", "stubs", sourceTwo, strings.Replace(good, "return todo.Error(\"9.2\")", "panic(todo.Error(\"9.2\"))", 1), "Your code panicked"},
-		{"stub does not build", "stubs", sourceTwo, strings.Replace(good, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet failed on the stubs"},
+		{"stub panics", "stubs", stubTwo, strings.Replace(goodStub, "return todo.Error(\"9.2\")", "panic(todo.Error(\"9.2\"))", 1), "Your code panicked"},
+		{"stub does not build", "stubs", stubTwo, strings.Replace(goodStub, "todo.Error(\"9.2\")", "todo.Error(9)", 1), "go vet failed on the stubs"},
+		{"provided code differs", "texts", sourceTwo, strings.Replace(good, "n < 7", "n < 8", 1), "provided differs between the stub and the solution"},
 		{"solution fails", "solutions", sourceTwo, strings.Replace(good, "n < 0", "n < -1", 1), "9.2: the solution fails: TestDo: Do refuses"},
 		{"test missing from the manifest", "solutions", testTwo, goodTests + "\nfunc TestMore(*testing.T) {}\n", "TestMore"},
 		{"alternative solution fails", "right", "exercises_test/testdata/right/chapter9/02_two/takes-all/two.go", fmt.Sprintf(wrong, "two"), "9.2: alternative solution takes-all fails: TestDo: Do refuses"},
-		{"incorrect solution passes", "wrong", wrongTwo, strings.ReplaceAll(good, "//workshop:", "// "), "does not fail TestDo"},
+		{"incorrect solution passes", "wrong", wrongTwo, good, "does not fail TestDo"},
 		{"incorrect solution fails for another reason", "wrong", wrongTwo, "package two\n\nimport \"errors\"\n\n// Do refuses all.\nfunc Do(int) error { return errors.New(\"no\") }\n", `fails TestDo with the misconception ""`},
 		{"incorrect solution panics", "wrong", wrongTwo, "package two\n\n// Do panics.\nfunc Do(int) error { panic(1) }\n", "does not run to completion"},
 		{"exercise depends on another", "alone", testTwo, strings.NewReplacer("two.Do(1)", "one.Do(1)", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\ttwo \"").Replace(goodTests), "with 9.2 alone, 9.2 fails"},
 		{"exercise solved by another", "order", testTwo, strings.NewReplacer("two.Do(", "one.Do(", "\ttwo \"", "\tone \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\t_ \"").Replace(goodTests), "after solving the first 1, 9.2 passes without its solution"},
-		{"surviving mutant", "mutants", testTwo, goodTests, `9.2: line 14: surviving mutant: Do: "<" becomes "<=" in n < 0`},
+		{"surviving mutant", "mutants", testTwo, goodTests, `9.2: line 7: surviving mutant: Do: "<" becomes "<=" in n < 0`},
 		{"too many surviving mutants", "mutants", testTwo, goodTests, "9.2: 3 of 5 mutants were killed, want at least 90%"},
 		{"listed survivor is killed", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \">=\" in n < 0 # no reason\n", "a stale entry"},
 		{"listed survivor no longer exists", "mutants", "solutions/chapter9/02_two/survivors.txt", "Do: \"<\" becomes \"<=\" in n < 7 # no reason\n", "a stale entry"},

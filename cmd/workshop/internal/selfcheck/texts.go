@@ -3,9 +3,9 @@ package selfcheck
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"go/format"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -148,21 +149,29 @@ const (
 	maxCodeLines = 60
 )
 
-// solution checks the length of the solution and the formatting of all solutions.
-func solution(e *course.Exercise) []string {
+// compare returns the lines of e's solution that the learner writes, and the places where
+// the stub and the solution disagree.
+func compare(e *course.Exercise) (written []stub.Line, problems []string, err error) {
 	stubs, err := variant.Stubs(e)
+	if err != nil {
+		return nil, nil, err
+	}
+	solution, err := e.Read(e.SolutionDir())
+	if err != nil {
+		return nil, nil, err
+	}
+	return stub.Compare(stubs, solution)
+}
+
+// solution checks that the solution matches the stub and has a suitable length, and that
+// all solutions are formatted.
+func solution(e *course.Exercise) []string {
+	written, problems, err := compare(e)
 	if err != nil {
 		return []string{err.Error()}
 	}
-	lines := 0
-	problems := unformatted(e, e.SolutionDir())
-	for name := range stubs {
-		text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
-		if err != nil {
-			return []string{err.Error()}
-		}
-		lines += written(string(text))
-	}
+	lines := len(slices.DeleteFunc(written, func(l stub.Line) bool { return l.Text == "" || strings.HasPrefix(l.Text, "//") }))
+	problems = append(problems, unformatted(e, e.SolutionDir())...)
 	for _, w := range e.Wrong {
 		problems = append(problems, unformatted(e, e.IncorrectDir(w.Misconception))...)
 		if _, err := variant.Patched(e, w.Misconception); err != nil {
@@ -203,39 +212,15 @@ func unformatted(e *course.Exercise, dir string) []string {
 	return problems
 }
 
-// written counts the lines of code between solution markers, excluding comments and
-// imports.
-func written(text string) int {
-	count, inside := 0, false
-	for line := range strings.Lines(text) {
-		line = strings.TrimSpace(line)
-		switch {
-		case line == "//workshop:solution":
-			inside = true
-		case line == "//workshop:end":
-			inside = false
-		case inside && line != "" && !strings.HasPrefix(line, "//") && !strings.HasPrefix(line, `"`):
-			count++
-		}
-	}
-	return count
-}
-
-// committed checks that the committed stubs match those generated from the solution.
+// committed checks that the stubs match their recorded copies.
 func committed(e *course.Exercise) []string {
-	stubs, err := variant.Stubs(e)
+	recorded, err := variant.Stubs(e)
 	if err != nil {
-		return []string{err.Error()}
+		return nil // reported by the solution check
 	}
-	var problems []string
-	for name, want := range stubs {
-		file := e.LearnerDir() + "/" + name
-		got, err := os.ReadFile(e.Path(file))
-		if errors.Is(err, os.ErrNotExist) || err == nil && !bytes.Equal(got, want) {
-			problems = append(problems, file+" does not match the solution; run \"go tool workshop author stubs\" to regenerate it")
-		} else if err != nil {
-			problems = append(problems, err.Error())
-		}
+	if stubs, err := e.Read(e.LearnerDir()); err != nil || !maps.EqualFunc(stubs, recorded, bytes.Equal) {
+		return []string{fmt.Sprintf("%s differs from the recorded stub; if you changed the stub on purpose, run "+
+			"\"go tool workshop author stubs %s\"", e.LearnerDir(), e.ID)}
 	}
-	return problems
+	return nil
 }

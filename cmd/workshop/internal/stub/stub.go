@@ -1,87 +1,136 @@
-// Package stub generates the stub that a learner starts from. The solution is its only
-// source, so the two cannot drift apart.
+// Package stub compares an exercise's stub with its solution, so that the two cannot drift
+// apart.
 //
-// A solution is a valid Go or .proto file that contains these markers:
-//
-//	//workshop:solution
-//	…                          omitted from the stub
-//	//workshop:end
-//	//workshop:stub return 0   appears in the stub, without the marker
+// Every declaration of the stub must appear in the solution, with the same comments and the
+// same code. The only exception is a placeholder, which stands for the learner's code. A
+// placeholder starts on a line that calls todo.Error or has a comment such as "// Add your
+// code here." or "// Replace …". It ends at the next blank line, or with the declaration.
 package stub
 
 import (
-	"bytes"
 	"fmt"
-	"go/format"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 )
 
-const (
-	prefix = "//workshop:"
-	begin  = "//workshop:solution"
-	end    = "//workshop:end"
-	keep   = "//workshop:stub"
-)
+var placeholder = regexp.MustCompile(`todo\.Error\(|// (Add your|Define your|Replace) `)
 
-// Of returns the formatted stub for a solution. The name determines the file type and
-// appears in errors.
-func Of(name string, solution []byte) ([]byte, error) {
-	var out bytes.Buffer
-	open, marked := 0, false // open is the line of the unclosed marker, or 0
-	for i, line := range strings.Split(strings.ReplaceAll(string(solution), "\r\n", "\n"), "\n") {
-		number, trimmed := i+1, strings.TrimSpace(line)
-		marker, rest, _ := strings.Cut(trimmed, " ")
-		switch {
-		case marker == begin && open > 0:
-			return nil, fmt.Errorf("%s:%d: %s is nested in the block opened on "+
-				"line %d; close that block with %s first", name, number, begin, open, end)
-		case marker == begin:
-			open, marked = number, true
-		case marker == end && open == 0:
-			return nil, fmt.Errorf("%s:%d: %s without a preceding %s", name, number, end, begin)
-		case marker == end:
-			open = 0
-		case open > 0 && strings.HasPrefix(trimmed, prefix):
-			return nil, fmt.Errorf("%s:%d: %s is inside the block opened on line %d; move it after %s", name, number, marker, open, end)
-		case open > 0:
-		case marker == keep:
-			out.WriteString(rest + "\n")
-		case strings.Contains(line, prefix):
-			return nil, fmt.Errorf("%s:%d: %q is not a valid marker; put "+
-				"%s, %s or %s on a line of its own", name, number, trimmed, begin, end, keep)
-		default:
-			out.WriteString(line + "\n")
-		}
-	}
-	switch {
-	case open > 0:
-		return nil, fmt.Errorf("%s:%d: %s is never closed with %s", name, open, begin, end)
-	case !marked:
-		return nil, fmt.Errorf("%s: no solution block; mark the learner's code with %s and %s", name, begin, end)
-	}
-	text, err := formatted(name, out.Bytes())
+// Line is a line of a file.
+type Line struct {
+	File   string
+	Number int
+	Text   string // with normalized spacing
+}
+
+// Compare returns the lines of the solution that the learner writes, and a description of
+// each place where the stub and the solution disagree. Both maps are keyed by file name.
+func Compare(stub, solution map[string][]byte) (written []Line, problems []string, err error) {
+	given, err := declarations(stub)
 	if err != nil {
-		return nil, fmt.Errorf("%s: the stub is not valid Go: %w", name, err)
+		return nil, nil, err
 	}
-	return append(bytes.TrimSpace(text), '\n'), nil
+	solved, err := declarations(solution)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		rest, missing := subtract(solved[name], given[name])
+		if missing != nil {
+			problems = append(problems, fmt.Sprintf("%s:%d: %s differs between the stub and the solution", missing.File, missing.Number, name))
+		}
+		solved[name] = rest
+	}
+	for _, name := range slices.Sorted(maps.Keys(solved)) {
+		written = append(written, solved[name]...)
+	}
+	return written, problems, nil
 }
 
-// formatted runs gofmt on text if name is a Go file.
-func formatted(name string, text []byte) ([]byte, error) {
-	if path.Ext(name) != ".go" {
-		return text, nil
+// subtract returns the lines of a solved declaration that replace the placeholder in the
+// given one. If the two disagree elsewhere, it returns the first such line of given instead.
+func subtract(solved, given []Line) (rest []Line, missing *Line) {
+	start := slices.IndexFunc(given, func(l Line) bool { return placeholder.MatchString(l.Text) })
+	if start < 0 {
+		start = len(given)
 	}
-	return format.Source(text)
-}
-
-// Plain returns a solution with its markers removed, as a learner would have written it.
-func Plain(name string, solution []byte) ([]byte, error) {
-	var out bytes.Buffer
-	for line := range strings.Lines(strings.ReplaceAll(string(solution), "\r\n", "\n")) {
-		if !strings.HasPrefix(strings.TrimSpace(line), prefix) {
-			out.WriteString(line)
+	end := start
+	for end < len(given)-1 && given[end].Text != "" {
+		end++
+	}
+	for i := range given {
+		j := i
+		if i >= end && start < len(given) {
+			j += len(solved) - len(given) // what follows the placeholder is counted from the end
+		} else if i >= start {
+			continue
+		}
+		if j < min(i, start) || j >= len(solved) || solved[j].Text != given[i].Text {
+			return nil, &given[i]
 		}
 	}
-	return formatted(name, out.Bytes())
+	if start == len(given) && len(solved) > start {
+		return nil, &given[start-1]
+	}
+	return solved[start : len(solved)-(len(given)-end)], nil
+}
+
+// declarations returns the lines of each top-level declaration in files, including its doc
+// comment, keyed by name. It omits imports. A .proto file counts as one declaration.
+func declarations(files map[string][]byte) (map[string][]Line, error) {
+	all := map[string][]Line{}
+	for file, text := range files {
+		var lines []Line
+		for line := range strings.Lines(string(text)) {
+			lines = append(lines, Line{file, len(lines) + 1, strings.Join(strings.Fields(line), " ")})
+		}
+		if path.Ext(file) != ".go" {
+			all[file] = lines
+			continue
+		}
+		set := token.NewFileSet()
+		parsed, err := parser.ParseFile(set, file, text, parser.ParseComments|parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range parsed.Decls {
+			name, doc := describe(d)
+			from := d.Pos()
+			if doc != nil {
+				from = doc.Pos()
+			}
+			if name != "" {
+				all[name] = lines[set.Position(from).Line-1 : set.Position(d.End()).Line]
+			}
+		}
+	}
+	return all, nil
+}
+
+// describe returns the name and doc comment of d. A group is named after its first member,
+// and imports have no name.
+func describe(d ast.Decl) (name string, doc *ast.CommentGroup) {
+	switch d := d.(type) {
+	case *ast.FuncDecl:
+		if d.Recv != nil {
+			name = strings.TrimPrefix(types.ExprString(d.Recv.List[0].Type), "*") + "."
+		}
+		return name + d.Name.Name, d.Doc
+	case *ast.GenDecl:
+		for _, spec := range d.Specs {
+			switch spec := spec.(type) {
+			case *ast.TypeSpec:
+				return spec.Name.Name, d.Doc
+			case *ast.ValueSpec:
+				return spec.Names[0].Name, d.Doc
+			}
+		}
+	}
+	return "", nil
 }

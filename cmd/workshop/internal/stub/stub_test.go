@@ -4,80 +4,86 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
-const solution = `package kinds
+const (
+	given = `package x
 
-import (
-	//workshop:solution
-	"slices"
-	//workshop:end
+// T counts.
+type T struct {
+	n int
+	// Add your fields here.
+}
 
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	//workshop:stub "github.com/protocluster/workshop/chapters/todo"
-)
+func limit() int { return 7 }
 
-// Register refuses duplicates.
-func (r *Registry) Register(k cluster.Kind) error {
-	//workshop:solution
-	if slices.Contains(r.names, k.Name) {
-		return errTwice
-	}
-	return nil
-	//workshop:end
-	//workshop:stub // Your code: what is a duplicate?
-	//workshop:stub return todo.Error("4.1")
+// Add adds n.
+func (t *T) Add(n int) error {
+	t.n += n
+	return todo.Error("9.1")
+
+	log("added")
 }
 `
+	solved = `package x
 
-const want = `package kinds
+import "errors"
 
-import (
-	"github.com/protocluster/workshop/chapters/todo"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-)
+// T counts.
+type T struct {
+	n     int
+	calls int
+}
 
-// Register refuses duplicates.
-func (r *Registry) Register(k cluster.Kind) error {
-	// Your code: what is a duplicate?
-	return todo.Error("4.1")
+func limit() int { return 7 }
+
+var errFull = errors.New("full")
+
+// Add adds n.
+func (t *T) Add(n int) error {
+	t.n += n
+	t.calls++
+
+	log("added")
 }
 `
+)
 
-func TestOf(t *testing.T) {
-	for name, text := range map[string]string{"LF": solution, "CRLF": strings.ReplaceAll(solution, "\n", "\r\n")} {
-		got, err := stub.Of("kinds.go", []byte(text))
-		if err != nil || string(got) != want {
-			t.Errorf("%s: Of = %v\n%s\nwant\n%s", name, err, got, want)
-		}
-	}
+func compare(t *testing.T, solution string) ([]stub.Line, []string) {
+	t.Helper()
+	written, problems, err := stub.Compare(map[string][]byte{"x.go": []byte(given)}, map[string][]byte{"x.go": []byte(solution)})
+	require.NoError(t, err)
+	return written, problems
 }
 
-func TestOf_ErrorsIncludeLine(t *testing.T) {
-	rows := []struct{ name, text, want string }{
-		{"never closed", "package x\n//workshop:solution\n", "x.go:2: //workshop:solution is never closed"},
-		{"closed twice", "package x\n//workshop:solution\n//workshop:end\n//workshop:end\n", "x.go:4: //workshop:end without"},
-		{"nested", "//workshop:solution\n//workshop:solution\n", "x.go:2: //workshop:solution is nested in the block opened on line 1"},
-		{"stub line inside a block", "//workshop:solution\n//workshop:stub x\n", "x.go:2: //workshop:stub is inside the block"},
-		{"misspelled marker", "package x\n//workshop:stubs return\n", `x.go:2: "//workshop:stubs return" is not a valid marker`},
-		{"marker after code", "package x\nvar x = 1 //workshop:solution\n", "x.go:2: "},
-		{"no markers", "package x\n", "x.go: no solution block"},
-		{"invalid Go", "package x\n//workshop:solution\n//workshop:end\nfunc {\n", "x.go: the stub is not valid Go"},
-	}
-	for _, row := range rows {
+func TestCompare_FindsLearnersLines(t *testing.T) {
+	written, problems := compare(t, solved)
+	assert.Empty(t, problems)
+	assert.Equal(t, []stub.Line{
+		{File: "x.go", Number: 8, Text: "calls int"},
+		{File: "x.go", Number: 18, Text: "t.calls++"},
+		{File: "x.go", Number: 13, Text: `var errFull = errors.New("full")`},
+	}, written)
+}
+
+func TestCompare_ReportsDrift(t *testing.T) {
+	for _, row := range []struct{ name, from, to, want string }{
+		{"doc comment", "Add adds n", "Add adds", "x.go:11: T.Add differs"},
+		{"signature", "Add(n int)", "Add(n uint)", "x.go:12: T.Add differs"},
+		{"provided field", "n     int", "n     uint", "x.go:5: T differs"},
+		{"provided function", "return 7", "return 8", "x.go:9: limit differs"},
+		{"missing declaration", "func limit() int { return 7 }", "", "x.go:9: limit differs"},
+		{"code before the placeholder", "t.n += n", "t.n -= n", "x.go:13: T.Add differs"},
+		{"code after the placeholder", `"added"`, `"done"`, "x.go:16: T.Add differs"},
+	} {
 		t.Run(row.name, func(t *testing.T) {
-			_, err := stub.Of("x.go", []byte(row.text))
-			if err == nil || !strings.HasPrefix(err.Error(), row.want) {
-				t.Errorf("error = %v, want one that starts with %q", err, row.want)
-			}
+			_, problems := compare(t, strings.Replace(solved, row.from, row.to, 1))
+			require.Len(t, problems, 1)
+			assert.Contains(t, problems[0], row.want)
 		})
-	}
-}
-
-func TestPlain_RemovesMarkers(t *testing.T) {
-	got, err := stub.Plain("kinds.go", []byte(solution))
-	if err != nil || strings.Contains(string(got), "workshop:") || strings.Contains(string(got), "todo") || !strings.Contains(string(got), "return errTwice") {
-		t.Errorf("Plain = %v\n%s", err, got)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/patch"
-	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
 // patchExt is appended to the name of a Go file to form the name of its patch.
@@ -75,7 +74,7 @@ func Patched(e *course.Exercise, misconception string) (map[string][]byte, error
 }
 
 func apply(e *course.Exercise, name, patchFile string) ([]byte, error) {
-	solution, err := plain(e, e.SolutionDir(), name)
+	solution, err := formatted(e, e.SolutionDir(), name)
 	if err != nil {
 		return nil, err
 	}
@@ -87,20 +86,20 @@ func apply(e *course.Exercise, name, patchFile string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	formatted, err := format.Source([]byte(text))
+	source, err := format.Source([]byte(text))
 	if err != nil {
 		return nil, fmt.Errorf("the result is not valid Go: %w", err)
 	}
-	return formatted, nil
+	return source, nil
 }
 
-// plain returns a Go file, formatted and without solution markers.
-func plain(e *course.Exercise, dir, name string) (string, error) {
+// formatted returns a Go file as gofmt would print it.
+func formatted(e *course.Exercise, dir, name string) (string, error) {
 	text, err := os.ReadFile(e.Path(dir, name))
 	if err != nil {
 		return "", err
 	}
-	if text, err = stub.Plain(name, text); err != nil {
+	if text, err = format.Source(text); err != nil {
 		return "", fmt.Errorf("%s:%w", path.Join(dir, name), err)
 	}
 	return string(text), nil
@@ -136,13 +135,13 @@ func Compact(e *course.Exercise, misconception string) ([]string, error) {
 	}
 	var written []string
 	for _, name := range slices.DeleteFunc(names, course.Generated) {
-		solution, err := plain(e, e.SolutionDir(), name)
+		solution, err := formatted(e, e.SolutionDir(), name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		text, err := plain(e, dir, name)
+		text, err := formatted(e, dir, name)
 		if err != nil {
 			return nil, err
 		}

@@ -3,7 +3,7 @@
 //
 // The tests always import the learner's packages. A [Plan] produces a file for go test
 // -overlay that substitutes other files and hides the rest of the learner's directory,
-// without modifying it. Overlays, stubs and patched files are written to a cache directory
+// without modifying it. Overlays and patched files are written to a cache directory
 // under stable names, so that go test can cache its results.
 //
 // A Plan is not safe for concurrent use, but several processes may call [Plan.Write] at
@@ -15,14 +15,14 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/stub"
 )
 
 // Cache is the directory for overlays and the files they refer to, relative to the
@@ -41,43 +41,54 @@ func (p *Plan) Solution(e *course.Exercise) error { return p.use(e, e.SolutionDi
 // Right selects the named alternative solution for e.
 func (p *Plan) Right(e *course.Exercise, name string) error { return p.use(e, e.AlternativeDir(name)) }
 
-// Stub selects a freshly generated stub for e.
+// stubExt is appended to the names of the stubs' copies, so that tools do not treat them as
+// source code.
+const stubExt = ".txt"
+
+// Stub selects the unmodified stub for e.
 func (p *Plan) Stub(e *course.Exercise) error {
 	stubs, err := Stubs(e)
 	if err != nil {
 		return err
 	}
 	files := map[string]string{}
-	for name, text := range stubs {
-		file := e.Path(Cache, "stubs", e.Chapter().Dir, e.Dir, name)
-		if err := keep(file, text); err != nil {
-			return err
-		}
-		files[name] = file
+	for name := range stubs {
+		files[name] = e.Path(e.StubDir(), name+stubExt)
 	}
 	return p.put(e, files)
 }
 
-// Stubs returns the stubs of e, keyed by file name.
+// Stubs returns the unmodified stubs of e, keyed by file name.
 func Stubs(e *course.Exercise) (map[string][]byte, error) {
-	names, err := e.Sources(e.SolutionDir())
-	if err != nil {
-		return nil, err
-	}
-	if len(names) == 0 {
-		return nil, fmt.Errorf("%s has no Go files", e.SolutionDir())
+	names, err := fs.Glob(os.DirFS(e.Path(e.StubDir())), "*"+stubExt)
+	if len(names) == 0 || err != nil {
+		return nil, fmt.Errorf("%s has no stubs; restore it with \"git checkout %[1]s\" or, if you are writing the exercise, "+
+			"run \"go tool workshop author stubs %s\"", e.StubDir(), e.ID)
 	}
 	stubs := map[string][]byte{}
 	for _, name := range names {
-		text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
-		if err != nil {
-			return nil, err
-		}
-		if stubs[name], err = stub.Of(path.Join(e.SolutionDir(), name), text); err != nil {
+		if stubs[strings.TrimSuffix(name, stubExt)], err = os.ReadFile(e.Path(e.StubDir(), name)); err != nil {
 			return nil, err
 		}
 	}
 	return stubs, nil
+}
+
+// SaveStubs records the files in the learner's directory as the unmodified stubs of e.
+func SaveStubs(e *course.Exercise) error {
+	files, err := e.Read(e.LearnerDir())
+	if err != nil {
+		return err
+	}
+	if err := os.RemoveAll(e.Path(e.StubDir())); err != nil {
+		return err
+	}
+	for name, text := range files {
+		if err := atomicfile.Write(e.Path(e.StubDir(), name+stubExt), text); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // File replaces one of e's files, leaving the rest of the plan unchanged.

@@ -14,6 +14,7 @@ import (
 const (
 	learner  = "chapters/chapter9/01_one/"
 	solution = "solutions/chapter9/01_one/one.go"
+	stub     = "exercises_test/testdata/stubs/chapter9/01_one/one.go.txt"
 	wrong    = "exercises_test/testdata/wrong/chapter9/01_one/m/one.go"
 )
 
@@ -22,7 +23,8 @@ func exercise(t *testing.T) *course.Exercise {
 	root := fixture.Workshop(t, []fixture.Exercise{{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: []string{"TestF"}}},
 		map[string]string{
 			learner + "one.go": "package one\n", learner + "more.go": "package one\n",
-			solution: "package one\n\nfunc F() int {\n\t//workshop:solution\n\treturn 1\n\t//workshop:end\n\t//workshop:stub return 0\n}\n",
+			solution: "package one\n\nfunc F() int {\n\treturn 1\n}\n",
+			stub:     "package one\n\nfunc F() int {\n\treturn 0\n}\n",
 			wrong:    "package one\n\nfunc F() int { return 2 }\n",
 		})
 	c, err := course.Load(root)
@@ -59,7 +61,7 @@ func TestPlan_ReplacesLearnerFiles(t *testing.T) {
 	for name, use := range map[string]func(*variant.Plan) error{
 		solution: func(p *variant.Plan) error { return p.Solution(e) },
 		wrong:    func(p *variant.Plan) error { return p.Wrong(e, "m") },
-		variant.Cache + "/stubs/chapter9/01_one/one.go": func(p *variant.Plan) error { return p.Stub(e) },
+		stub:     func(p *variant.Plan) error { return p.Stub(e) },
 	} {
 		plan := new(variant.Plan)
 		if err := use(plan); err != nil {
@@ -69,9 +71,6 @@ func TestPlan_ReplacesLearnerFiles(t *testing.T) {
 		if got[learner+"one.go"] != name || got[learner+"more.go"] != "" || len(got) != 2 {
 			t.Errorf("overlay = %v, want %s for one.go, and more.go hidden", got, name)
 		}
-	}
-	if stub := fixture.Read(t, e.Path(), variant.Cache+"/stubs/chapter9/01_one/one.go"); stub != "package one\n\nfunc F() int {\n\treturn 0\n}\n" {
-		t.Errorf("stub =\n%s", stub)
 	}
 }
 
