@@ -7,6 +7,7 @@ tool github.com/protocluster/workshop/cmd/protoc-gen-go-grain
 tool github.com/protocluster/workshop/cmd/workshop
 
 require (
+	connectrpc.com/connect v1.21.1
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/hashicorp/consul/api v1.34.1
 	github.com/hashicorp/memberlist v0.7.0
