@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"sync/atomic"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 	"google.golang.org/grpc/tap"
 )
 
-// Limits bounds the resources that callers can consume on a gRPC server. By
-// default, gRPC accepts any number of concurrent calls with up to 16 MiB of
+// Limits bounds the resources that callers can consume on a gRPC or HTTP server.
+// By default, gRPC accepts any number of concurrent calls with up to 16 MiB of
 // metadata each, and waits indefinitely for their requests.
 //
 // A zero field selects the default.
@@ -29,6 +30,8 @@ type Limits struct {
 	MaxCallsPerConn uint32
 	// MaxHeaderBytes is the maximum size of a call's metadata. The default is 16 KiB.
 	MaxHeaderBytes uint32
+	// MaxRequestBytes is the maximum size of a request message. The default is 4 MiB.
+	MaxRequestBytes uint32
 	// RequestTimeout is the time allowed for a connection's handshake, and for
 	// a call's first request message to arrive. The default is 10 seconds.
 	RequestTimeout time.Duration
@@ -37,23 +40,45 @@ type Limits struct {
 	IdleTimeout time.Duration
 }
 
+func (l Limits) withDefaults() Limits {
+	return Limits{
+		MaxCalls:        cmp.Or(l.MaxCalls, 4096),
+		MaxCallsPerConn: cmp.Or(l.MaxCallsPerConn, 256),
+		MaxHeaderBytes:  cmp.Or(l.MaxHeaderBytes, 16<<10),
+		MaxRequestBytes: cmp.Or(l.MaxRequestBytes, 4<<20),
+		RequestTimeout:  cmp.Or(l.RequestTimeout, 10*time.Second),
+		IdleTimeout:     cmp.Or(l.IdleTimeout, 5*time.Minute),
+	}
+}
+
+// HTTPServer returns a server for handler that enforces MaxCallsPerConn, MaxHeaderBytes,
+// IdleTimeout and, for a request's headers, RequestTimeout. The handler from [NewHandler]
+// enforces the other limits. The server has no write timeout, which would end streams.
+func (l Limits) HTTPServer(handler http.Handler) *http.Server {
+	l = l.withDefaults()
+	return &http.Server{
+		Handler: handler, MaxHeaderBytes: int(l.MaxHeaderBytes), ReadHeaderTimeout: l.RequestTimeout, IdleTimeout: l.IdleTimeout,
+		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: int(l.MaxCallsPerConn), SendPingTimeout: l.IdleTimeout},
+	}
+}
+
 // ServerOptions returns options for [grpc.NewServer] that enforce the limits on
 // every service of the server. They include [grpc.InTapHandle], which a server
 // accepts only once.
 //
-// The options do not limit the size of requests or the number of connections.
-// For those, use [grpc.MaxRecvMsgSize] and a limited listener.
+// The options do not limit the number of connections. For that, use a limited listener.
 func (l Limits) ServerOptions() []grpc.ServerOption {
-	a := &admission{max: int64(cmp.Or(l.MaxCalls, 4096)), timeout: cmp.Or(l.RequestTimeout, 10*time.Second)}
-	idle := cmp.Or(l.IdleTimeout, 5*time.Minute)
+	l = l.withDefaults()
+	a := &admission{max: int64(l.MaxCalls), timeout: l.RequestTimeout}
 	return []grpc.ServerOption{
-		grpc.MaxConcurrentStreams(cmp.Or(l.MaxCallsPerConn, 256)),
-		grpc.MaxHeaderListSize(cmp.Or(l.MaxHeaderBytes, 16<<10)),
+		grpc.MaxConcurrentStreams(l.MaxCallsPerConn),
+		grpc.MaxHeaderListSize(l.MaxHeaderBytes),
+		grpc.MaxRecvMsgSize(int(l.MaxRequestBytes)),
 		// Fixed flow-control windows bound the unread data of each call.
 		grpc.StaticStreamWindowSize(64 << 10),
 		grpc.StaticConnWindowSize(4 << 20),
 		grpc.ConnectionTimeout(a.timeout),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idle, Time: idle}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: l.IdleTimeout, Time: l.IdleTimeout}),
 		grpc.InTapHandle(a.tap),
 		grpc.StatsHandler(a),
 		grpc.ChainUnaryInterceptor(a.unary),
@@ -104,9 +129,13 @@ func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, erro
 // check returns an error if the call exceeds MaxCalls.
 func (a *admission) check(ctx context.Context) error {
 	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok && t.overloaded {
-		return rejected(ctx, status.Errorf(codes.Unavailable, "gateway: more than %d concurrent calls; retry with backoff", a.max))
+		return rejected(ctx, tooManyCalls(a.max))
 	}
 	return nil
+}
+
+func tooManyCalls(limit int64) error {
+	return status.Errorf(codes.Unavailable, "gateway: more than %d concurrent calls; retry with backoff", limit)
 }
 
 func (a *admission) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {

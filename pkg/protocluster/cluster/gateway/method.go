@@ -2,9 +2,11 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc"
@@ -29,6 +31,13 @@ const (
 // idempotencyKey is the metadata key for a call's idempotency key.
 const idempotencyKey = "idempotency-key"
 
+// resumeKey is the metadata key with which a caller asks the gateway to reopen an
+// interrupted stream. The gateway waits for resumeDelay before it does so.
+const (
+	resumeKey   = "grain-resume"
+	resumeDelay = 100 * time.Millisecond
+)
+
 // method forwards the calls of one service method.
 type method struct {
 	*gateway
@@ -37,6 +46,7 @@ type method struct {
 	kind    string
 	path    string // full gRPC method name
 	streams bool
+	level   descriptorpb.MethodOptions_IdempotencyLevel
 	request protoreflect.MessageType
 	reply   protoreflect.FullName
 }
@@ -61,7 +71,7 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 			Idempotent: options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN,
 		},
 		kind: k.Name, path: fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), streams: m.IsStreamingServer(),
-		request: request, reply: m.Output().FullName(),
+		request: request, reply: m.Output().FullName(), level: options.GetIdempotencyLevel(),
 	}, nil
 }
 
@@ -78,15 +88,20 @@ func typeOf(m protoreflect.MethodDescriptor, message protoreflect.MessageDescrip
 
 // unary returns the gRPC handler for a unary method.
 func (m *method) unary() grpc.MethodHandler {
+	call, info := grpc.UnaryHandler(m.call), &grpc.UnaryServerInfo{FullMethod: m.path}
+	for _, intercept := range slices.Backward(m.unaryInterceptors) {
+		next := call
+		call = func(ctx context.Context, request any) (any, error) { return intercept(ctx, request, info, next) }
+	}
 	return func(server any, ctx context.Context, decode func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 		request := m.request.New().Interface()
 		if err := decode(request); err != nil {
 			return nil, err
 		}
 		if interceptor == nil {
-			return m.call(ctx, request)
+			return call(ctx, request)
 		}
-		return interceptor(ctx, request, &grpc.UnaryServerInfo{Server: server, FullMethod: m.path}, m.call)
+		return interceptor(ctx, request, &grpc.UnaryServerInfo{Server: server, FullMethod: m.path}, call)
 	}
 }
 
@@ -109,9 +124,19 @@ func (m *method) call(ctx context.Context, request any) (any, error) {
 	return reply, m.check(reply)
 }
 
-// stream is the gRPC handler for a streaming method. It reads from the grain only as fast
-// as the caller reads, so backpressure reaches the grain.
-func (m *method) stream(_ any, caller grpc.ServerStream) error {
+// stream returns the gRPC handler for a streaming method.
+func (m *method) stream() grpc.StreamHandler {
+	call, info := grpc.StreamHandler(m.relay), &grpc.StreamServerInfo{FullMethod: m.path, IsServerStream: true}
+	for _, intercept := range slices.Backward(m.streamInterceptors) {
+		next := call
+		call = func(server any, caller grpc.ServerStream) error { return intercept(server, caller, info, next) }
+	}
+	return call
+}
+
+// relay copies a grain's stream to the caller. It reads from the grain only as fast as the
+// caller reads, so backpressure reaches the grain.
+func (m *method) relay(_ any, caller grpc.ServerStream) error {
 	request := m.request.New().Interface()
 	if err := caller.RecvMsg(request); err != nil {
 		return err
@@ -121,18 +146,43 @@ func (m *method) stream(_ any, caller grpc.ServerStream) error {
 	if err != nil {
 		return rejected(ctx, err)
 	}
-	for message, err := range grain.Read[proto.Message](ctx, client, m.Method, request, headers...) {
-		if err != nil {
-			return failed(ctx, err)
+	resume := slices.Contains(metadata.ValueFromIncomingContext(ctx, resumeKey), "true")
+	called := m.Method
+	called.Idempotent = called.Idempotent || resume
+	for reopened := false; ; reopened = true {
+		var ended error
+		for message, err := range grain.Read[proto.Message](ctx, client, called, request, headers...) {
+			if ended = err; err != nil {
+				break
+			}
+			if err := m.check(message); err != nil {
+				return err
+			}
+			if err := caller.SendMsg(message); err != nil {
+				return err
+			}
 		}
-		if err := m.check(message); err != nil {
-			return err
-		}
-		if err := caller.SendMsg(message); err != nil {
-			return err
+		switch {
+		case ended == nil:
+			return nil
+		case resume && resumable(ended):
+			select {
+			case <-time.After(resumeDelay):
+			case <-ctx.Done():
+				return status.FromContextError(ctx.Err()).Err()
+			}
+		case reopened: // the method has run, whatever happened to this attempt
+			return statusOf(ended)
+		default:
+			return failed(ctx, ended)
 		}
 	}
-	return nil
+}
+
+// resumable reports whether a stream ended because its grain moved, stopped or was lost.
+func resumable(err error) bool {
+	_, interrupted := errors.AsType[*grain.InterruptedError](err)
+	return interrupted && status.Code(statusOf(err)) == codes.Unavailable
 }
 
 // check returns an error if reply has the wrong type, which the caller would silently
@@ -176,7 +226,7 @@ func Identity(ctx context.Context) (string, error) {
 	switch {
 	case len(given) == 0 || len(given) == 1 && given[0] == "":
 		return "", status.Errorf(codes.InvalidArgument, "gateway: missing grain identity; set the metadata key %s "+
-			"(with grpcurl, -H '%s: 42')", identityKey, identityKey)
+			"(an HTTP header; with curl or grpcurl, -H '%s: 42')", identityKey, identityKey)
 	case len(given) > 1:
 		return "", status.Errorf(codes.InvalidArgument, "gateway: the call names %d identities; set the metadata key %s once",
 			len(given), identityKey)

@@ -1,0 +1,86 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+)
+
+// A codec is the Connect codec named "json" or "proto". It leaves requests encoded, so that
+// the gateway can explain a decoding error and mark the call as not executed.
+type codec string
+
+// encoded is a request as it arrived. The zero value is an empty request.
+type encoded struct {
+	codec codec
+	data  []byte
+}
+
+// decoded holds a reply of any type.
+type decoded struct{ message any }
+
+func (c codec) Name() string { return string(c) }
+
+func (c codec) Unmarshal(data []byte, target any) error {
+	request, ok := target.(*encoded)
+	if !ok {
+		return fmt.Errorf("gateway: cannot decode into %T", target)
+	}
+	*request = encoded{c, bytes.Clone(data)}
+	return nil
+}
+
+func (c codec) Marshal(source any) ([]byte, error) {
+	if reply, ok := source.(*decoded); ok {
+		source = reply.message
+	}
+	message, ok := source.(proto.Message)
+	if !ok {
+		return nil, fmt.Errorf("gateway: cannot encode %T, which is not a protobuf message", source)
+	}
+	if c == "proto" {
+		return proto.Marshal(message)
+	}
+	data, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message)
+	if err != nil {
+		return nil, err
+	}
+	var compact bytes.Buffer // protojson adds random spaces
+	err = json.Compact(&compact, data)
+	return compact.Bytes(), err
+}
+
+// decode fills in request. Unlike Connect's own JSON codec, it rejects unknown fields, which
+// are usually typing errors.
+func (e *encoded) decode(ctx context.Context, request any) error {
+	message, ok := request.(proto.Message)
+	if !ok {
+		return status.Errorf(codes.Internal, "gateway: cannot decode into %T, which is not a protobuf message", request)
+	}
+	data, unmarshal, format := e.data, proto.Unmarshal, "a binary message"
+	if e.codec == "json" {
+		data, unmarshal, format = bytes.TrimPrefix(data, []byte("\ufeff")), protojson.Unmarshal, "a JSON object in UTF-8"
+	}
+	if len(data) == 0 {
+		return nil
+	}
+	err := unmarshal(data, message)
+	if err == nil {
+		return nil
+	}
+	descriptor := message.ProtoReflect().Descriptor()
+	var fields []string
+	for i := range descriptor.Fields().Len() {
+		fields = append(fields, descriptor.Fields().Get(i).JSONName())
+	}
+	return rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: invalid %s: %.200s; send %s with these fields: %s", descriptor.FullName(),
+		strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")), format, cmp.Or(strings.Join(fields, ", "), "none")))
+}

@@ -1,0 +1,127 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"connectrpc.com/connect"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+)
+
+// connect returns a Connect handler that runs the method's gRPC handler, so that both
+// protocols take the same path to the grain.
+func (m *method) connect(limits Limits) http.Handler {
+	opts := []connect.HandlerOption{
+		connect.WithCodec(codec("json")), connect.WithCodec(codec("proto")), connect.WithIdempotency(connect.IdempotencyLevel(m.level)),
+		connect.WithReadMaxBytes(int(limits.MaxRequestBytes)), connect.WithCompressMinBytes(1 << 10),
+	}
+	var next http.Handler
+	if unary, stream := m.unary(), m.stream(); m.streams {
+		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *connect.ServerStream[decoded]) error {
+			t := transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}
+			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in, out}))
+		}, opts...)
+	} else {
+		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
+			call, _ := connect.CallInfoForHandlerContext(ctx)
+			ctx = grpc.NewContextWithServerTransportStream(ctx, transport{m.path, call.ResponseHeader(), call.ResponseHeader()})
+			reply, err := unary(nil, ctx, func(request any) error { return in.decode(ctx, request) }, nil)
+			return &decoded{reply}, connectError(err)
+		}, opts...)
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, err := incoming(r)
+		if err != nil {
+			reject(w, r, err)
+			return
+		}
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
+}
+
+// incoming returns the context of r with the metadata and peer that gRPC would provide.
+func incoming(r *http.Request) (context.Context, error) {
+	md := metadata.Pairs(":authority", r.Host)
+	for key, values := range r.Header {
+		for _, value := range values {
+			if strings.HasSuffix(key, "-Bin") {
+				raw, err := connect.DecodeBinaryHeader(value)
+				if err != nil {
+					return nil, status.Errorf(codes.InvalidArgument, "gateway: header %s must be encoded in base64: %v", key, err)
+				}
+				value = string(raw)
+			}
+			md.Append(key, value)
+		}
+	}
+	address, _ := netip.ParseAddrPort(r.RemoteAddr) // zero if the listener is not TCP
+	caller := &peer.Peer{Addr: net.TCPAddrFromAddrPort(address)}
+	if r.TLS != nil {
+		caller.AuthInfo = credentials.TLSInfo{State: *r.TLS}
+	}
+	return peer.NewContext(metadata.NewIncomingContext(r.Context(), md), caller), nil
+}
+
+// connectError converts a status error, with its details. It returns nil if err is nil.
+func connectError(err error) error {
+	if err == nil {
+		return nil
+	}
+	s, ok := status.FromError(err)
+	if !ok {
+		s = status.FromContextError(err)
+	}
+	converted := connect.NewError(connect.Code(s.Code()), errors.New(s.Message()))
+	for _, d := range s.Proto().GetDetails() {
+		if detail, err := connect.NewErrorDetail(d); err == nil {
+			converted.AddDetail(detail)
+		}
+	}
+	return converted
+}
+
+// transport implements [grpc.ServerTransportStream] by writing metadata to HTTP headers.
+type transport struct {
+	path            string
+	header, trailer http.Header
+}
+
+func (t transport) Method() string                  { return t.path }
+func (t transport) SetHeader(md metadata.MD) error  { return addMetadata(t.header, md) }
+func (t transport) SendHeader(md metadata.MD) error { return addMetadata(t.header, md) }
+func (t transport) SetTrailer(md metadata.MD) error { return addMetadata(t.trailer, md) }
+
+func addMetadata(header http.Header, md metadata.MD) error {
+	for key, values := range md {
+		for _, value := range values {
+			if strings.HasSuffix(key, "-bin") {
+				value = connect.EncodeBinaryHeader([]byte(value))
+			}
+			header.Add(key, value)
+		}
+	}
+	return nil
+}
+
+// serverStream implements [grpc.ServerStream] for a Connect stream.
+type serverStream struct {
+	transport
+
+	ctx context.Context //nolint:containedctx // gRPC streams carry their context
+	in  *encoded
+	out *connect.ServerStream[decoded]
+}
+
+func (s *serverStream) Context() context.Context  { return s.ctx }
+func (s *serverStream) SetTrailer(md metadata.MD) { _ = s.transport.SetTrailer(md) }
+func (s *serverStream) RecvMsg(request any) error { return s.in.decode(s.ctx, request) }
+func (s *serverStream) SendMsg(reply any) error   { return s.out.Send(&decoded{reply}) }

@@ -1,0 +1,96 @@
+// A client for the HTTP gateway. By default, it calls the handler that served this file.
+const home = new URL(".", import.meta.url).href;
+
+// The gateway sends a blank line every 5 seconds, so a longer silence means that it is gone.
+const silenceTimeout = 15000;
+
+// A GrainError is a failed call. notExecuted is true if the method certainly did not run.
+export class GrainError extends Error {
+  constructor({ code = "unknown", message = code, details = [] }, outcome) {
+    super(message);
+    Object.assign(this, { name: "GrainError", code, details, notExecuted: outcome === "not-executed" });
+  }
+}
+
+// call calls a unary method, such as "shop.Cart/Add", and returns its reply. It never retries.
+// The options are server (a base URL) and those of fetch, such as headers and signal.
+export async function call(method, identity, request = {}, { server = home, ...init } = {}) {
+  const message = prepare(server, method, identity, request, init);
+  try {
+    return await (await send(message)).json();
+  } catch (error) {
+    throw init.signal?.aborted ? error : asGrainError(error);
+  }
+}
+
+// watch yields the messages of a streaming method until the grain closes the stream. It calls
+// the method again if the grain fails over or the connection is lost, and throws other errors.
+//
+// request is an object or, to continue where the stream stopped, a function that builds the
+// request from the last message (undefined at first). The options are servers (base URLs to try
+// in turn), onRetry (called with the error before each retry) and those of fetch.
+export async function* watch(method, identity, request = {}, { servers = [home], onRetry, ...init } = {}) {
+  const hasCursor = typeof request === "function";
+  for (let attempt = 0, failures = 0, last; ; attempt++) {
+    const stop = new AbortController();
+    const signal = init.signal ? AbortSignal.any([init.signal, stop.signal]) : stop.signal;
+    const message = prepare(servers[attempt % servers.length], method, identity, hasCursor ? request(last) : request, { ...init, signal });
+    if (!hasCursor) message.headers.set("Grain-Resume", "true");
+    try {
+      for await (const line of lines(message, stop)) {
+        if (line.error) throw new GrainError(line.error, line.metadata?.["Grain-Outcome"]?.[0]);
+        if (!("result" in line)) return;
+        failures = 0;
+        yield (last = line.result);
+      }
+    } catch (cause) {
+      init.signal?.throwIfAborted();
+      const error = asGrainError(cause);
+      // "unknown" is either a reply that was lost in a failover or the grain's own error.
+      const temporary = ["unavailable", "canceled", "deadline_exceeded", "resource_exhausted"].includes(error.code);
+      if (!temporary && (error.code !== "unknown" || failures >= 3)) throw error;
+      onRetry?.(error);
+    } finally {
+      stop.abort();
+    }
+    await new Promise((done) => setTimeout(done, Math.min(100 * 2 ** failures++, 3000) * (0.5 + Math.random() / 2)));
+  }
+}
+
+function prepare(server, method, identity, request, init) {
+  const headers = new Headers(init.headers);
+  headers.set("Content-Type", "application/json");
+  identity = String(identity ?? "");
+  if (/^[!-~]*$/.test(identity)) headers.set("Grain-Identity", identity);
+  else headers.set("Grain-Identity-Bin", btoa(String.fromCharCode(...new TextEncoder().encode(identity))));
+  const url = `${server.replace(/\/$/, "")}/${method.replace(/^\//, "")}`;
+  return new Request(url, { ...init, method: "POST", headers, body: JSON.stringify(request) });
+}
+
+async function send(message) {
+  const response = await fetch(message);
+  if (response.ok) return response;
+  const body = await response.json().catch(() => null); // a proxy's error is not in our format
+  const fallback = { code: response.status >= 500 ? "unavailable" : "unknown", message: `HTTP ${response.status} from ${message.url}` };
+  throw new GrainError(body?.code ? body : fallback, response.headers.get("Grain-Outcome"));
+}
+
+// lines yields the JSON lines of a response, and throws when the response ends or goes silent.
+async function* lines(message, stop) {
+  const timed = (promise) => {
+    const timer = setTimeout(() => stop.abort(new Error("the gateway stopped responding")), silenceTimeout);
+    return promise.finally(() => clearTimeout(timer));
+  };
+  const reader = (await timed(send(message))).body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ""; ; ) {
+    const { done, value } = await timed(reader.read());
+    if (done) throw new Error("the connection closed before the stream ended");
+    const complete = (rest + value).split("\n");
+    rest = complete.pop();
+    for (const line of complete) if (line) yield JSON.parse(line);
+  }
+}
+
+function asGrainError(error) {
+  return error instanceof GrainError ? error : new GrainError({ code: "unavailable", message: error.message });
+}

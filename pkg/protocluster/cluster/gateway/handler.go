@@ -1,0 +1,180 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed" // for grain.js
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+//go:embed grain.js
+var script string
+
+const jsonType = "application/json"
+
+// handler checks HTTP requests and passes them to the Connect handlers of their methods.
+type handler struct {
+	limits  Limits
+	origins origins
+	routes  map[string]route // by path
+	calls   atomic.Int64
+}
+
+type route struct {
+	*method
+	http.Handler
+}
+
+// NewHandler returns a handler that serves the same services as [Register] over HTTP,
+// using the Connect protocol with JSON or binary messages. Each method has the path
+// /package.Service/Method, and request headers take the place of gRPC metadata. The
+// handler also serves /grain.js, a JavaScript module for calling the services.
+//
+// The interceptors of a gRPC server do not apply to the handler. Use [WithInterceptors]
+// to authorize calls, and [Limits.HTTPServer] to enforce the limits on connections.
+func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts ...Option) (http.Handler, error) {
+	if node == nil {
+		return nil, errors.New("gateway: NewHandler called with a nil node")
+	}
+	g, err := newGateway(node, kinds, opts, nil)
+	allowed, originErr := newOrigins(g.origins)
+	if err := errors.Join(err, originErr); err != nil {
+		return nil, err
+	}
+	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}}
+	for _, m := range g.methods {
+		h.routes[m.path] = route{m, m.connect(h.limits)}
+	}
+	return h, nil
+}
+
+func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	control := http.NewResponseController(w)
+	_ = control.SetReadDeadline(time.Now().Add(h.limits.RequestTimeout)) // not every writer supports deadlines
+	w.Header().Set("Cache-Control", "no-store")                          // the identity is not part of the URL
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	if !h.origins.admit(w, r) {
+		return
+	}
+	if r.URL.Path == "/grain.js" {
+		http.ServeContent(w, r, "grain.js", time.Time{}, strings.NewReader(script))
+		return
+	}
+	target, ok := h.routes[r.URL.Path]
+	if !ok {
+		refuse(w, http.StatusNotFound, connect.CodeUnimplemented, "no method at %.100q; use one of %s",
+			r.URL.Path, strings.Join(slices.Sorted(maps.Keys(h.routes)), ", "))
+		return
+	}
+	if r = r.Clone(r.Context()); !target.negotiate(w, r) {
+		return
+	}
+	body, err := h.read(w, r)
+	if err != nil {
+		reject(w, r, err)
+		return
+	}
+	defer h.calls.Add(-1)
+	_ = control.SetReadDeadline(time.Time{})
+	if target.streams && r.Header.Get("Content-Type") == jsonType {
+		serveLines(w, r, body, target)
+		return
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	target.ServeHTTP(w, r)
+	if w.Header().Get("Content-Type") == jsonType && w.Header().Get("Content-Encoding") == "" {
+		_, _ = io.WriteString(w, "\n") // for terminals
+	}
+}
+
+// read admits a call and returns its body. Unless read fails, the call counts toward MaxCalls.
+func (h *handler) read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	if limit := int64(h.limits.MaxCalls); h.calls.Add(1) > limit {
+		h.calls.Add(-1)
+		return nil, tooManyCalls(limit)
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(h.limits.MaxRequestBytes)+envelopeBytes))
+	if err == nil {
+		return body, nil
+	}
+	h.calls.Add(-1)
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return nil, status.Errorf(codes.ResourceExhausted, "gateway: the request exceeds the limit of %d bytes", h.limits.MaxRequestBytes)
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return nil, status.Errorf(codes.DeadlineExceeded, "gateway: the request did not arrive within %v", h.limits.RequestTimeout)
+	}
+	return nil, status.Errorf(codes.InvalidArgument, "gateway: read request: %v", err)
+}
+
+// negotiate checks the HTTP method and content type of r, and fills in the defaults of a
+// GET request. If it returns false, it has responded with an error.
+func (m *method) negotiate(w http.ResponseWriter, r *http.Request) bool {
+	allowed, types := []string{http.MethodPost}, []string{jsonType, "application/proto"}
+	if m.streams {
+		types = []string{jsonType, "application/connect+json", "application/connect+proto"}
+	} else if m.level == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
+		allowed = append(allowed, http.MethodGet)
+	}
+	given, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if r.Method == http.MethodGet {
+		query := r.URL.Query()
+		query.Set("encoding", cmp.Or(query.Get("encoding"), "json"))
+		query.Set("message", query.Get("message"))
+		given, r.URL.RawQuery = "application/"+query.Get("encoding"), query.Encode()
+		for _, key := range []string{"encoding", "message", "base64", "compression", "connect"} {
+			query.Del(key)
+		}
+		if len(allowed) > 1 && (len(query) > 0 || r.ContentLength != 0) {
+			refuse(w, http.StatusBadRequest, connect.CodeInvalidArgument, "a GET request takes its fields as JSON in the "+
+				`query parameter "message" (with curl, -G --data-urlencode 'message={...}'), not in other parameters or a body`)
+			return false
+		}
+	}
+	switch {
+	case !slices.Contains(allowed, r.Method):
+		w.Header().Set("Allow", strings.Join(allowed, ", "))
+		refuse(w, http.StatusMethodNotAllowed, connect.CodeUnimplemented, "%s does not accept %.20s; use POST (with curl, -d '{}'). "+
+			"GET works only for unary methods with idempotency_level = NO_SIDE_EFFECTS", m.path, r.Method)
+	case !slices.Contains(types, given):
+		refuse(w, http.StatusUnsupportedMediaType, connect.CodeInvalidArgument, "unsupported content type %.100q; use %s "+
+			"(with curl, -H 'Content-Type: application/json')", given, strings.Join(types, " or "))
+	default:
+		r.Header.Set("Content-Type", given)
+		return true
+	}
+	return false
+}
+
+// refuse responds with an error that has a more specific HTTP status than its code implies.
+func refuse(w http.ResponseWriter, httpStatus int, code connect.Code, format string, args ...any) {
+	w.Header().Set("Content-Type", jsonType)
+	w.Header().Set(outcomeKey, outcomeNotExecuted)
+	w.WriteHeader(httpStatus)
+	body := map[string]string{"code": code.String(), "message": "gateway: " + fmt.Sprintf(format, args...)}
+	_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // fails only if the caller is gone
+}
+
+// reject responds, in the protocol of r, with the status error of a call that was not executed.
+func reject(w http.ResponseWriter, r *http.Request, err error) {
+	w.Header().Set(outcomeKey, outcomeNotExecuted)
+	_ = connect.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
+}

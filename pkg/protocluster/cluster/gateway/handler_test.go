@@ -1,0 +1,184 @@
+package gateway_test
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+const base = "http://gateway.example/counter.Counter/"
+
+// web calls a handler over the simulated network.
+type web struct {
+	*http.Client
+
+	t *testing.T
+}
+
+// serveHTTP runs f against a handler on a client of two members.
+func serveHTTP(t *testing.T, limits gateway.Limits, f func(t *testing.T, c *testkit.Cluster, w web), opts ...gateway.Option) {
+	t.Helper()
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		handler, err := gateway.NewHandler(c.AddClient().Cluster, []cluster.Kind{counters()}, limits, opts...)
+		require.NoError(t, err)
+		listener, err := c.Network.Host("gateway").Listen(t.Context(), ":0")
+		require.NoError(t, err)
+		server := limits.HTTPServer(handler)
+		go func() { _ = server.Serve(listener) }()
+		defer testkit.Advance(time.Second) // net/http lingers before it closes a connection
+		defer func() { require.NoError(t, server.Close()) }()
+		f(t, c, web{&http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return c.Network.Host("outside").Dial(ctx, listener.Addr().String())
+		}}}, t})
+	}, testkit.WithKinds(counters()))
+}
+
+// do sends a request such as "POST Add {}" to counter 1. Headers are given as "Key: value".
+func (w web) do(line string, headers ...string) (*http.Response, *bufio.Reader) {
+	w.t.Helper()
+	parts := strings.SplitN(line+" ", " ", 3)
+	r, err := http.NewRequestWithContext(w.t.Context(), parts[0], base+parts[1], strings.NewReader(strings.TrimSpace(parts[2])))
+	require.NoError(w.t, err)
+	for _, header := range append([]string{"Content-Type: application/json", "Grain-Identity: 1"}, headers...) {
+		key, value, _ := strings.Cut(header, ": ")
+		r.Header.Set(key, value)
+	}
+	response, err := w.Do(r)
+	require.NoError(w.t, err)
+	w.t.Cleanup(func() { _ = response.Body.Close() })
+	return response, bufio.NewReader(response.Body)
+}
+
+// expect checks that the next line of body contains want.
+func (w web) expect(body *bufio.Reader, want string) {
+	w.t.Helper()
+	line, _ := body.ReadString('\n')
+	assert.Contains(w.t, line, want)
+}
+
+func TestNewHandler(t *testing.T) {
+	serveHTTP(t, gateway.Limits{MaxRequestBytes: 100}, func(t *testing.T, _ *testkit.Cluster, w web) {
+		for _, row := range []struct {
+			request, header string
+			status          int
+			rejected        bool
+			want            string
+		}{
+			{"POST Add \ufeff{\"count\":2}", "Content-Type: application/json; charset=UTF-8", 200, false, `{"total":"2","note":""}` + "\n"},
+			{`POST Add {"note":"header"}`, "Tenant: acme", 200, false, `"acme|"`},
+			{`POST Add {"note":"deadline"}`, "Connect-Timeout-Ms: 7000", 200, false, `"7s"`},
+			{`POST Add {"note":"hang"}`, "A: b", 504, false, "deadline_exceeded"},
+			{`POST Add {"note":"status"}`, "A: b", 429, false, `{"code":"resource_exhausted","message":"counter is full"}`},
+			{"POST Add", "Grain-Identity: broken", 400, true, "disk is full"},
+			{"POST Add", "Grain-Identity: ", 400, true, "-H 'grain-identity: 42'"},
+			{"POST Add", "Grain-Identity-Bin: !", 400, true, "base64"},
+			{"POST Add", "Idempotency-Key: ", 400, true, "idempotency-key must have one nonempty"},
+			{"POST Add {}", "Content-Type: application/x-www-form-urlencoded", 415, true, "-H 'Content-Type: application/json'"},
+			{`POST Add {"cuont":1}`, "A: b", 400, true, `unknown field \"cuont\"; send a JSON object in UTF-8 with these fields: count, note`},
+			{"POST Add {count:1}", "A: b", 400, true, "syntax error (line 1:2)"},
+			{"POST Add " + strings.Repeat("x", 200), "A: b", 429, true, "limit of 100 bytes"},
+			{"POST add", "A: b", 404, true, "use one of /counter.Counter/Add, "},
+			{"GET Add", "A: b", 405, true, "use POST"},
+			{"GET Total?count=1", "A: b", 400, true, "--data-urlencode"},
+			{`POST Add {"count":1}`, "Origin: https://other.example", 403, true, "list it in gateway.WithOrigins"},
+			{"GET Total", "Sec-Fetch-Site: same-site", 403, true, "permission_denied"},
+			{"OPTIONS Add", "Origin: https://shop.example", 204, false, ""},
+			{"GET Total", "Origin: https://shop.example", 200, false, `"total":"2"`},
+			{"GET Total?encoding=json&message=%7B%7D", "Origin: http://gateway.example", 200, false, `"total":"2"`},
+			{"POST Watch", "Grain-Identity: ", 200, false, `"metadata":{"Grain-Outcome":["not-executed"]}`},
+		} {
+			response, body := w.do(row.request, row.header)
+			assert.Equal(t, row.status, response.StatusCode, "%+v", row)
+			assert.Equal(t, row.rejected, response.Header.Get("Grain-Outcome") == "not-executed", "%+v", row)
+			w.expect(body, row.want)
+		}
+	}, gateway.WithHeaders("Tenant"), gateway.WithOrigins("https://Shop.example:443/"))
+	for _, origin := range []string{"*", "null", "shop.example", "https://*.example", "https://shop.example/cart"} {
+		_, err := gateway.NewHandler(new(cluster.Cluster), []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithOrigins(origin))
+		assert.ErrorContains(t, err, "use scheme://host[:port]")
+	}
+}
+
+// One pair of interceptors protects both kinds of method, and its error details reach a Connect client.
+func TestWithInterceptors(t *testing.T) {
+	authorize := func(ctx context.Context, proceed func() error) error {
+		if identity, _ := gateway.Identity(ctx); identity == "Zoë" {
+			return proceed()
+		}
+		denied, _ := status.New(codes.PermissionDenied, "not yours").WithDetails(&counterpb.Count{Total: 7})
+		return denied.Err()
+	}
+	unary := func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (reply any, err error) {
+		err = authorize(ctx, func() error { reply, err = next(ctx, request); return err })
+		return reply, err
+	}
+	stream := func(server any, s grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+		return authorize(s.Context(), func() error { return next(server, s) })
+	}
+	serveHTTP(t, gateway.Limits{}, func(t *testing.T, _ *testkit.Cluster, w web) {
+		add := connect.NewClient[counterpb.AddRequest, counterpb.Count](w, base+"Add")
+		request := connect.NewRequest(&counterpb.AddRequest{Count: 3})
+		_, err := add.CallUnary(t.Context(), request)
+		var denied *connect.Error
+		require.ErrorAs(t, err, &denied)
+		require.Len(t, denied.Details(), 1)
+		assert.Equal(t, "counter.Count", denied.Details()[0].Type())
+		_, body := w.do("POST Watch")
+		w.expect(body, `{"error":{"code":"permission_denied","message":"not yours"`)
+
+		request.Header().Set("Grain-Identity-Bin", connect.EncodeBinaryHeader([]byte("Zoë")))
+		_, err = add.CallUnary(t.Context(), request)
+		require.NoError(t, err)
+		watch := connect.NewRequest(&counterpb.WatchRequest{})
+		watch.Header().Set("Grain-Identity", "Zoë")
+		counts, err := connect.NewClient[counterpb.WatchRequest, counterpb.Count](w, base+"Watch").CallServerStream(t.Context(), watch)
+		require.NoError(t, err)
+		require.True(t, counts.Receive(), counts.Err())
+		assert.Equal(t, int64(3), counts.Msg().GetTotal())
+	}, gateway.WithInterceptors(unary, nil), gateway.WithInterceptors(nil, stream))
+}
+
+func TestNewHandler_StreamsAndLimits(t *testing.T) {
+	serveHTTP(t, gateway.Limits{MaxCalls: 2, RequestTimeout: time.Second}, func(t *testing.T, c *testkit.Cluster, w web) {
+		_, plain := w.do("POST Watch")
+		_, resumed := w.do("POST Watch", "Grain-Resume: true")
+		response, body := w.do("GET Total")
+		assert.Equal(t, "not-executed", response.Header.Get("Grain-Outcome"))
+		w.expect(body, "more than 2 concurrent calls")
+		for _, stream := range []*bufio.Reader{plain, resumed} {
+			w.expect(stream, `{"result":{"total":"0","note":""}}`)
+			w.expect(stream, "\n") // a heartbeat, long after RequestTimeout
+		}
+		c.Crash(c.NodeOf(c.Node(0), cluster.Identity{Kind: "counter.Counter", Identity: "1"}))
+		rest, _ := io.ReadAll(plain)
+		assert.Contains(t, string(rest), `{"error":{"code":"unavailable"`)
+		testkit.Advance(time.Minute)
+		w.do(`POST Add {"count":4,"note":"close"}`)
+		rest, _ = io.ReadAll(resumed)
+		assert.Equal(t, []string{`{"result":{"total":"0","note":""}}`, `{"result":{"total":"4","note":"close"}}`, "{}"}, strings.Fields(string(rest)))
+
+		stalled, writer := io.Pipe()
+		defer func() { _ = writer.Close() }()
+		response, err := w.Post(base+"Add", "application/json", stalled) //nolint:noctx // the server ends the request
+		require.NoError(t, err)
+		w.expect(bufio.NewReader(response.Body), "did not arrive within 1s")
+		require.NoError(t, response.Body.Close())
+	})
+}
