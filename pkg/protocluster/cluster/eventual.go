@@ -279,10 +279,11 @@ func (t *activations) awaitActivatable(ctx context.Context, id Identity, mark ui
 }
 
 // whileOwned returns a context that is canceled with a MovedError if id moves away from
-// this member, since the new owner would never release it. The caller must call done.
+// this member or has just done so, since the new owner would never release it. The caller
+// must call done.
 func (t *activations) whileOwned(ctx context.Context, id Identity) (here context.Context, done func()) {
 	self := t.node.Self().ID
-	if t.place(id).ID != self { // the caller may have a newer view
+	if t.place(id).ID == "" { // the lookup has no Router
 		return ctx, func() {}
 	}
 	here, cancel := context.WithCancelCause(ctx)

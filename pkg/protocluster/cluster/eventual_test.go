@@ -38,7 +38,7 @@ func (o *overlaps) kind(takes func(address string) time.Duration) cluster.Kind {
 			}
 			o.active[id.Identity] = here
 		case *actor.Stopping:
-			<-time.After(takes(here))
+			pause(takes(here))
 			o.mu.Lock()
 			defer o.mu.Unlock()
 			delete(o.active, id.Identity)
@@ -46,6 +46,14 @@ func (o *overlaps) kind(takes func(address string) time.Duration) cluster.Kind {
 			ctx.Respond("yes")
 		}
 	}))
+}
+
+// pause blocks for d. It never receives from an expired timer, which can crash the race
+// detector in a bubble (go.dev/issue/78156).
+func pause(d time.Duration) {
+	if d > 0 {
+		<-time.After(d)
+	}
 }
 
 func (o *overlaps) check(t *testing.T) {
@@ -192,4 +200,42 @@ func TestEventualHandoff_ConcurrentJoins(t *testing.T) {
 			o.check(t)
 		}, testkit.WithKinds(kind))
 	}
+}
+
+// hostCapturing is disthash, except that it keeps the host of the last node that joined.
+type hostCapturing struct {
+	*disthash.Lookup
+
+	host cluster.Host
+}
+
+func (l *hostCapturing) Bind(host cluster.Host) (cluster.Locator, error) {
+	l.host = host
+	return l.Lookup.Bind(host)
+}
+
+// An identity can move away between a lookup's ownership check and its call to Activate.
+// The member must not wait for the new owner, which would never release the identity.
+func TestEventualHandoff_MovedBeforeActivate(t *testing.T) {
+	var o overlaps
+	var saved time.Time
+	kind := o.kind(func(string) time.Duration { return time.Until(saved) })
+	lookup := &hostCapturing{Lookup: disthash.New()}
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for i := range 20 {
+			ask(t, c.Node(0), kind.ID(fmt.Sprint(i)), "there?")
+		}
+		saved = time.Now().Add(5 * time.Second)
+		c.Add() // the handoff from node 0 lasts until then
+		moved, began := 0, time.Now()
+		for i := 20; i < 40; i++ {
+			if _, err := lookup.host.Activate(t.Context(), kind.ID(fmt.Sprint(i))); err != nil {
+				assert.ErrorAs(t, err, new(*cluster.MovedError))
+				moved++
+			}
+		}
+		assert.Positive(t, moved, "identities that node 0 owns")
+		assert.Less(t, time.Since(began), 500*time.Millisecond)
+		testkit.Advance(5 * time.Second)
+	}, testkit.WithKinds(kind), testkit.WithLookup(lookup))
 }
