@@ -27,12 +27,20 @@ help-all: ### List all targets
 learn: ### Show your progress in the workshop and what to do next
 	@$(GO) tool workshop
 
-.PHONY: test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5
-test-chapter1: ### Test your solutions to chapter 1 (also test-chapter2 to test-chapter5)
-test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5:
-	@echo "$(GO) test ./exercises_test/$(@:test-%=%)/..."
-	@$(GO) test ./exercises_test/$(@:test-%=%)/... || \
-		{ echo 'Some exercises are still failing. Run "make learn" to see where to start.'; exit 1; }
+# RAW=1 prints the output of go test instead, and records no progress.
+RAW ?=
+COURSE := test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone
+
+.PHONY: $(COURSE)
+test-chapter1: ### Test your solutions to chapter 1 (also 2 to 5; RAW=1 runs plain go test)
+test-capstone: ### Test your capstone project
+$(COURSE):
+ifeq ($(filter-out 0,$(RAW)),)
+	@echo 'Starting the workshop tool, which is compiled on first use.'
+	@$(GO) tool workshop test $(@:test-%=%)
+else
+	$(GO) test $(RACE) -timeout=2m ./exercises_test/$(@:test-%=%)/...
+endif
 
 # PROVIDER is automanaged, consul, etcd or kubernetes. DEMO holds extra flags for cmd/demo.
 PROVIDER ?= automanaged

@@ -78,7 +78,7 @@ func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	if withStub {
 		return variant.Stubs(e)
 	}
-	return e.Read(e.SolutionDir())
+	return variant.Reference(e)
 }
 
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved

@@ -39,7 +39,7 @@ func hint(_ context.Context, a *app, args []string) error {
 	if level < 1 || level > levels {
 		return &usageError{fmt.Sprintf("-level must be from 1 to %d, got %d", levels, level)}
 	}
-	text, err := os.ReadFile(e.Path(e.LearnerDir(), "HINTS.md"))
+	text, err := os.ReadFile(e.Path(e.TextDir(), "HINTS.md"))
 	if err != nil {
 		return err
 	}

@@ -89,14 +89,14 @@ func (a *app) announce(e *course.Exercise) {
 		}
 	}
 	if c := e.Chapter(); c.Exercises[0] == e {
-		fmt.Fprintf(a.out, "  about  %s/README.md (chapter %s: %s)\n", path.Dir(e.LearnerDir()), c.ID, c.Title)
+		fmt.Fprintf(a.out, "  about  %s/README.md (%s)\n", path.Dir(e.TextDir()), c.Heading())
 	}
 	if e.Try != "" {
 		fmt.Fprintf(a.out, "  first  %s\n", e.Try)
 	}
-	fmt.Fprintf(a.out, "  read   %s/README.md\n", e.LearnerDir())
+	fmt.Fprintf(a.out, "  read   %s/README.md\n", e.TextDir())
 	if e.HasCode() {
-		fmt.Fprintf(a.out, "  write  %s/%s.go\n", e.LearnerDir(), e.Package())
+		fmt.Fprintf(a.out, "  write  %s\n", mainFile(e, e.LearnerDir()))
 	}
 	fmt.Fprint(a.out, "  test   go tool workshop watch (on every save)\n         go tool workshop test (once)\n")
 	if e.HasCode() {
@@ -105,6 +105,14 @@ func (a *app) announce(e *course.Exercise) {
 	if further := a.without(e); further != nil {
 		fmt.Fprintf(a.out, "  skip   go tool workshop watch %s (this exercise is optional)\n", further.ID)
 	}
+}
+
+// mainFile returns the file in dir that holds e's code, or dir itself for a project.
+func mainFile(e *course.Exercise, dir string) string {
+	if e.IsStage() {
+		return dir + "/"
+	}
+	return path.Join(dir, e.Package()+".go")
 }
 
 // without returns the exercise to continue with if the learner skips e. It returns nil if
@@ -128,9 +136,9 @@ func list(_ context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	only := strings.TrimPrefix(strings.Join(names, " "), "chapter") // also accept a directory name such as "chapter3"
-	if only != "" && !slices.ContainsFunc(a.course.Chapters, func(c *course.Chapter) bool { return c.ID == only }) {
-		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s", only, a.course.Chapters[0].ID)}
+	only := a.course.Chapter(strings.Join(names, " "))
+	if len(names) > 0 && only == nil {
+		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s", strings.Join(names, " "), a.course.Chapters[0].ID)}
 	}
 	p, err := a.progress()
 	if err != nil {
@@ -141,10 +149,10 @@ func list(_ context.Context, a *app, args []string) error {
 		return err
 	}
 	for _, chapter := range a.course.Chapters {
-		if only != "" && only != chapter.ID {
+		if only != nil && only != chapter {
 			continue
 		}
-		fmt.Fprintf(a.out, "Chapter %s: %s\n", chapter.ID, chapter.Title)
+		fmt.Fprintln(a.out, chapter.Heading())
 		for _, e := range chapter.Exercises {
 			if e.Draft {
 				continue

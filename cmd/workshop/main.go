@@ -37,13 +37,13 @@ func commands() []command {
 		{"watch", "[exercise]", "run the tests on every save", watch},
 		{"next", "", "show what to do next", next},
 		{"list", "[chapter]", "list the exercises and your progress", list},
-		{"test", "[exercise]", "run the tests once", test},
+		{"test", "[exercise|chapter]", "run the tests once", test},
 		{"hint", "[exercise]", "show the next of three hints", hint},
 		{"diff", "[exercise]", "compare your code with the solution", diff},
 		{"price", "[exercise]", "show cost metrics for your passing solution", showPrice},
 		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
 		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
-		{"replay", "SEED [exercise]", "rerun a seed from a failure and show every step", replay},
+		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
 		{"predict", "[exercise]", "predict the test results, then run the tests", predict},
 		{"report", "[exercise …]", "run all tests and summarize the results", report},
 
@@ -267,13 +267,18 @@ func (a *app) readLine(ctx context.Context) (string, error) {
 	}
 }
 
-// exercises returns the named exercises, or all of them if names is empty.
+// exercises returns the named exercises and those of the named chapters, or all exercises
+// if names is empty.
 func (a *app) exercises(names []string) ([]*course.Exercise, error) {
 	if len(names) == 0 {
 		return a.course.Exercises(), nil
 	}
 	var all []*course.Exercise
 	for _, name := range names {
+		if c := a.course.Chapter(name); c != nil {
+			all = append(all, slices.DeleteFunc(a.course.Exercises(), func(e *course.Exercise) bool { return e.Chapter() != c })...)
+			continue
+		}
 		e, err := a.course.Exercise(name)
 		if err != nil {
 			return nil, &usageError{err.Error()}
@@ -283,17 +288,20 @@ func (a *app) exercises(names []string) ([]*course.Exercise, error) {
 	return all, nil
 }
 
-// one returns the named exercise, or the current one if names is empty.
+// one returns the named exercise, or the current one of the named chapter or of the course.
 func (a *app) one(command string, names []string) (*course.Exercise, error) {
 	switch len(names) {
 	case 0:
 		return a.current()
 	case 1:
-		all, err := a.exercises(names)
-		if err != nil {
-			return nil, err
+		if c := a.course.Chapter(names[0]); c != nil {
+			return a.currentIn(c)
 		}
-		return all[0], nil
+		e, err := a.course.Exercise(names[0])
+		if err != nil {
+			return nil, &usageError{err.Error()}
+		}
+		return e, nil
 	}
 	return nil, &usageError{fmt.Sprintf("%s takes one exercise, such as 4.1", command)}
 }

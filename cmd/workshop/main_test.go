@@ -111,7 +111,7 @@ func (l *learner) solve() {
 
 func TestLearner_FromStartToFinish(t *testing.T) {
 	l := workshop(t)
-	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (chapter 9: Nine)", "write  "+one)
+	l.run(0, "").has("0 of 2 exercises done", "You are on 9.1 One: The first. About 10 minutes.", "about  chapters/chapter9/README.md (Chapter 9: Nine)", "write  "+one)
 	l.run(0, "", "start").has("Welcome", "go1.", "is installed", "takes a minute", "Your progress is saved", "Local ports are available")
 	l.run(1, "", "test").has("9.1 One: 0 of 1 tests pass", "FAIL  Do: rejects negative", "Not implemented yet", "read:").excludes("You may be assuming")
 	l.run(0, "", "hint").has("hint 1 of 3", "Describe the first step")
@@ -153,7 +153,7 @@ func TestLearner_UsageErrors(t *testing.T) {
 	l.run(2, "", "test", "-run=Nope").has(`no test in 9.1 matches "Nope"`, "TestDo_RejectsNegative")
 	l.run(2, "", "test", "-run=[").has("-run: error parsing")
 	l.run(2, "", "test", "-seeds=-3").has("must not be negative")
-	l.run(0, "", "test", "-h").has("go tool workshop test [exercise]", "-race")
+	l.run(0, "", "test", "-h").has("go tool workshop test [exercise|chapter]", "-race")
 	l.run(0, "", "help").has("Exercises:", "hint [exercise]", "replay SEED [exercise]")
 	l.run(0, "", "help", "watch").has("go tool workshop watch [exercise]", "run the tests on every save")
 	l.run(0, "", "start", "-h").has("go tool workshop start").excludes("Welcome")

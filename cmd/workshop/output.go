@@ -97,6 +97,11 @@ func (a *app) result(r *suite.Result) error {
 	for _, name := range e.Tests {
 		a.line(r.Test(name), name)
 	}
+	return a.firstFailure(r)
+}
+
+// firstFailure prints the report of r's first failing test, and the likely misconception.
+func (a *app) firstFailure(r *suite.Result) error {
 	first := r.First()
 	if first == nil {
 		return nil

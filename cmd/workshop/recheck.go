@@ -61,3 +61,22 @@ func (a *app) stale() ([]*course.Exercise, error) {
 	}
 	return stale, nil
 }
+
+// recheckStages reruns the stages before e, which share its code. It reports those that
+// fail and returns errFailed if there are any.
+func (a *app) recheckStages(ctx context.Context, e *course.Exercise) error {
+	earlier, _ := e.Stages()
+	if len(earlier) == 0 {
+		return nil
+	}
+	a.note("Rechecking the earlier stages…")
+	all, err := a.grade(ctx, earlier)
+	a.erase()
+	for _, g := range all {
+		if !g.Solved {
+			fmt.Fprintf(a.out, "The earlier stage %s fails. Run: go tool workshop test %s\n", a.paint(red, g.ID+" "+g.Title), g.ID)
+			err = errFailed
+		}
+	}
+	return err
+}

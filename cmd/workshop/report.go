@@ -113,6 +113,8 @@ func (a *app) grade(ctx context.Context, exercises []*course.Exercise) ([]graded
 				record.Tests = tests
 				if g.Solved {
 					record.Passed, record.RaceUnchecked = prints[r.Exercise], a.raceSkipReason != ""
+				} else if r.Exercise.IsStage() {
+					record.Passed = ""
 				}
 			})
 		}

@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
@@ -31,12 +33,16 @@ func reset(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
+	what := title(e)
+	if e.IsStage() && e.HasCode() {
+		what = e.LearnerDir() + ", the project of all stages,"
+	}
 	if same {
-		fmt.Fprintf(a.out, "%s is in its original state.\n", title(e))
+		fmt.Fprintf(a.out, "%s is in its original state.\n", what)
 		return nil
 	}
 	if !yes {
-		if yes, err = a.ask(ctx, fmt.Sprintf("Reset %s? Your files will be backed up first.", title(e))); err != nil || !yes {
+		if yes, err = a.ask(ctx, fmt.Sprintf("Reset %s? Your files will be backed up first.", strings.TrimSuffix(what, ","))); err != nil || !yes {
 			return err
 		}
 	}
@@ -54,8 +60,11 @@ func reset(ctx context.Context, a *app, args []string) error {
 		}
 		return err
 	}
-	a.update(e, func(r *progress.Record) { r.Passed = "" })
-	fmt.Fprintf(a.out, "%s is in its original state.\n", title(e))
+	earlier, later := e.Stages()
+	for _, one := range slices.Concat(earlier, later, []*course.Exercise{e}) {
+		a.update(one, func(r *progress.Record) { r.Passed = "" })
+	}
+	fmt.Fprintf(a.out, "%s is in its original state.\n", what)
 	if copied != "" {
 		fmt.Fprintf(a.out, "Your code was saved in %s.\nTo restore it, run:\n", copied)
 		for _, name := range names {

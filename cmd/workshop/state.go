@@ -28,15 +28,17 @@ func (a *app) state(e *course.Exercise, p progress.Progress) (state, error) {
 	if err != nil {
 		return untouched, err
 	}
-	switch r := p.Exercises[e.ID]; r.Passed {
-	case mark:
+	r := p.Exercises[e.ID]
+	switch earlier, _ := e.Stages(); {
+	case r.Passed == mark, r.Passed != "" && e.IsStage(): // later stages change the code, so a stage stays passed until it fails
 		if r.RaceUnchecked && a.detector() {
 			return changed, nil // the race detector has become available, so recheck
 		}
 		return passed, nil
-	case "":
-	default:
+	case r.Passed != "":
 		return changed, nil
+	case len(earlier) > 0 && r.Runs == 0:
+		return untouched, nil
 	}
 	same, err := isStub(e, progress.Unmodified)
 	if same || err != nil {
@@ -76,10 +78,31 @@ func isStub(e *course.Exercise, same func(a, b []byte) bool) (bool, error) {
 	return true, nil
 }
 
-// current returns the exercise that the learner should work on. That is the first one
-// that has not passed, searching from the start of the last chapter the learner has
-// started and wrapping around. An optional exercise is skipped once a later exercise has
-// been started. If all have passed, current returns the last exercise.
+// states holds the status of every exercise.
+type states map[*course.Exercise]state
+
+func (a *app) states(p progress.Progress) (states, error) {
+	all := states{}
+	for _, e := range a.course.Exercises() {
+		var err error
+		if all[e], err = a.state(e, p); err != nil {
+			return nil, fmt.Errorf("%s: %w", e.ID, err)
+		}
+	}
+	return all, nil
+}
+
+// skipped reports whether the learner has moved past e, by starting one of the later
+// exercises. Only an optional exercise or an untouched introduction can be skipped.
+func (s states) skipped(e *course.Exercise, exercises []*course.Exercise) bool {
+	later := exercises[slices.Index(exercises, e)+1:]
+	return (e.Level == course.Stretch || e.IsIntroduction() && s[e] == untouched) &&
+		slices.ContainsFunc(later, func(e *course.Exercise) bool { return s[e] != untouched })
+}
+
+// current returns the exercise that the learner should work on. That is the first one that
+// has neither passed nor been skipped, searching from the start of the learner's chapter and
+// wrapping around. If all have passed, current returns the last exercise.
 func (a *app) current() (*course.Exercise, error) {
 	p, err := a.progress()
 	if err != nil {
@@ -89,21 +112,22 @@ func (a *app) current() (*course.Exercise, error) {
 	if len(all) == 0 {
 		return nil, errors.New("the course has no exercises yet")
 	}
-	states, from := map[*course.Exercise]state{}, 0
-	for i, e := range all {
-		if states[e], err = a.state(e, p); err != nil {
-			return nil, fmt.Errorf("%s: %w", e.ID, err)
-		}
-		if states[e] != untouched {
-			from = slices.IndexFunc(all[:i+1], func(first *course.Exercise) bool { return first.Chapter() == e.Chapter() })
+	s, err := a.states(p)
+	if err != nil {
+		return nil, err
+	}
+	// The learner's chapter is the last one with changes or, failing that, the one tested last.
+	latest := slices.MaxFunc(all, func(x, y *course.Exercise) int { return p.Exercises[x.ID].Last.Compare(p.Exercises[y.ID].Last) })
+	for _, e := range all {
+		if s[e] != untouched {
+			latest = e
 		}
 	}
+	from := slices.IndexFunc(all, func(e *course.Exercise) bool { return e.Chapter() == latest.Chapter() })
 	order := slices.Concat(all[from:], all[:from])
-	open := func(e *course.Exercise) bool { return states[e] != passed }
-	started := func(e *course.Exercise) bool { return states[e] != untouched }
+	open := func(e *course.Exercise) bool { return s[e] != passed }
 	for _, e := range order {
-		leftOut := e.Level == course.Stretch && slices.ContainsFunc(all[slices.Index(all, e)+1:], started)
-		if open(e) && !leftOut {
+		if open(e) && !s.skipped(e, all) {
 			return e, nil
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// test runs an exercise's tests once.
+// test runs the tests of an exercise or a chapter once.
 func test(ctx context.Context, a *app, args []string) error {
 	var o suite.Options
 	names, err := flags("test", args, func(f *flag.FlagSet) {
@@ -27,12 +27,15 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
+	if o.Seeds < 0 {
+		return &usageError{"-seeds must not be negative; 0 means each test's default"}
+	}
+	if c := a.course.Chapter(strings.Join(names, " ")); c != nil {
+		return a.testChapter(ctx, c, o)
+	}
 	e, err := a.one("test", names)
 	if err != nil {
 		return err
-	}
-	if o.Seeds < 0 {
-		return &usageError{"-seeds must not be negative; 0 means each test's default"}
 	}
 	if err := matches(e, o.Run); err != nil {
 		return err
@@ -48,6 +51,9 @@ func test(ctx context.Context, a *app, args []string) error {
 	if !r.Solved() {
 		return errFailed
 	}
+	if err := a.recheckStages(ctx, e); err != nil {
+		return err
+	}
 	return a.solved(e)
 }
 
@@ -58,6 +64,14 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	if err != nil {
 		return nil, err
 	}
+	return a.attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
+}
+
+// attempt is like try, but does not check for modified tests, and counts the run as work on
+// e only if counts returns true. A pass is recorded only if the tests are intact.
+func (a *app) attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
+	counts func(*suite.Result) bool,
+) (*suite.Result, error) {
 	if broken, err := a.generated(ctx, e); broken != nil || err != nil {
 		return broken, err
 	}
@@ -71,7 +85,7 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	}
 	o.Width = a.width
 	a.room.Begin(ctx)
-	a.note("Testing " + title(e) + " (20 s timeout)…")
+	a.note(fmt.Sprintf("Compiling and testing %s (%.0f s timeout)…", title(e), suite.Timeout(e).Seconds()))
 	results, err := suite.Run(ctx, a.course.Root, []*course.Exercise{e}, o)
 	a.erase()
 	if a.raceSkipReason = ""; err == nil && o.Seed == 0 && !o.Race {
@@ -84,11 +98,16 @@ func (a *app) try(ctx context.Context, e *course.Exercise, o suite.Options) (*su
 	if err := a.steps(ctx, r, o); err != nil {
 		return nil, err
 	}
+	if !counts(r) {
+		return r, nil
+	}
 	a.update(e, func(record *progress.Record) {
 		record.Runs++
 		record.Tests = tests
-		if r.Solved() && whole && o.Seed == 0 {
+		if r.Solved() && intact && o.Seed == 0 {
 			record.Passed, record.RaceUnchecked = before, a.raceSkipReason != ""
+		} else if r.Ended != suite.Passed && e.IsStage() {
+			record.Passed = ""
 		}
 	})
 	return r, nil
@@ -153,7 +172,7 @@ func (a *app) solved(e *course.Exercise) error {
 // printLimitations prints what an exercise does not guarantee, and the commands for comparing
 // solutions.
 func (a *app) printLimitations(e *course.Exercise) {
-	text, err := os.ReadFile(e.Path(e.LearnerDir(), "README.md"))
+	text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
 	if err == nil {
 		if not := section(string(text), "## What this does not guarantee"); not != "" {
 			fmt.Fprintf(a.out, "\nWhat this does not guarantee:\n%s\n", a.wrap(not, "  "))
@@ -161,17 +180,20 @@ func (a *app) printLimitations(e *course.Exercise) {
 	}
 	if e.HasCode() {
 		fmt.Fprintf(a.out, "\nCompare with the reference solution: go tool workshop diff %s\n", e.ID)
+		fmt.Fprintf(a.out, "Read the reference solution:         %s\n", mainFile(e, e.SolutionDir()))
 	}
 	if e.HasCostMetrics() {
 		fmt.Fprintf(a.out, "See your solution's cost metrics:    go tool workshop price %s\n", e.ID)
 	}
 }
 
-// replay runs one seed and prints its full trace.
+// replay runs one seed and prints the full traces of the tests that -run selects or, by
+// default, of the examples.
 func replay(ctx context.Context, a *app, args []string) error {
 	o := suite.Options{Trace: true, Fresh: true}
 	rest, err := flags("replay", args, func(f *flag.FlagSet) {
-		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`")
+		f.StringVar(&o.Run, "run", "", "show the tests that match this `pattern`; the default is the first failure, "+
+			"or else the exercise's limitation")
 		f.StringVar(&o.Faults, "schedule", "", "schedule of `faults` for 5.4 to replay (default $SCHEDULE)")
 	})
 	if err != nil {
@@ -195,8 +217,11 @@ func replay(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	told := 0
-	for _, t := range r.Tests {
+	told, shown := 0, r.Tests
+	if o.Run == "" {
+		shown = examples(r)
+	}
+	for _, t := range shown {
 		if text := strings.TrimSpace(strings.Join(t.Output, "\n")); text != "" {
 			fmt.Fprintf(a.out, "%s\n%s\n\n", a.paint(bold, words(t.Name)), strings.Join(t.Output, "\n"))
 			told++
@@ -211,4 +236,17 @@ func replay(ctx context.Context, a *app, args []string) error {
 		return errFailed
 	}
 	return nil
+}
+
+// examples returns the first failing test of r, or else the tests that demonstrate a
+// limitation. If there are none, it returns all tests.
+func examples(r *suite.Result) []*suite.Test {
+	if first := r.First(); first != nil {
+		return []*suite.Test{first}
+	}
+	limitations := slices.DeleteFunc(slices.Clone(r.Tests), func(t *suite.Test) bool { return !strings.HasPrefix(t.Name, "TestLimitation") })
+	if len(limitations) == 0 {
+		return r.Tests
+	}
+	return limitations
 }

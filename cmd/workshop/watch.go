@@ -150,6 +150,9 @@ func (a *app) runAndShow(ctx context.Context, e *course.Exercise) error {
 	}
 	moves := "h hint, r run, l list, q quit"
 	if r.Solved() {
+		if err := a.recheckStages(ctx, e); err != nil && !errors.Is(err, errFailed) {
+			return err
+		}
 		a.printLimitations(e)
 		moves = "n next, " + moves
 	}

@@ -32,6 +32,8 @@ var notInCI = map[string]string{
 	"make test-chapter2": untilSolved,
 	"make test-chapter3": untilSolved,
 	"make test-chapter4": untilSolved,
+	"make test-chapter5": untilSolved,
+	"make test-capstone": untilSolved,
 	"go run ./chapters/chapter2/07_system/compare":     "measures the learner's code; the tests of 2.7 run it on the solutions",
 	"go run ./chapters/chapter3/07_processes/pingpong": "runs the learner's code; the tests of 3.7 run it on the solutions",
 	"go tool workshop":                              "the tests of cmd/workshop run each command",

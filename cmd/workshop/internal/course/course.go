@@ -34,7 +34,16 @@ type Chapter struct {
 	ID        string // "4"
 	Dir       string `json:"-"` // "chapter4", under chapters, solutions and exercises_test
 	Title     string
+	Project   string // if set, the one package that all exercises build, as its stages
 	Exercises []*Exercise
+}
+
+// Heading returns the chapter's title, preceded by its number unless it is a project.
+func (c *Chapter) Heading() string {
+	if c.Project != "" {
+		return c.Title
+	}
+	return "Chapter " + c.ID + ": " + c.Title
 }
 
 // ErrNoCourse is returned by [Find] for a directory outside the workshop.
@@ -115,6 +124,18 @@ func (c *Course) Exercises() []*Exercise {
 		}
 	}
 	return all
+}
+
+// Chapter looks up a chapter by ID ("4") or directory ("chapter4"). It returns nil if
+// there is no such chapter.
+func (c *Course) Chapter(name string) *Chapter {
+	name = path.Base(strings.ToLower(filepath.ToSlash(name)))
+	for _, chapter := range c.Chapters {
+		if name == chapter.ID || name == chapter.Dir || name == "chapter"+chapter.ID {
+			return chapter
+		}
+	}
+	return nil
 }
 
 // Exercise looks up an exercise by ID ("4.6"), directory or package name.

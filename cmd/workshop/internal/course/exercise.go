@@ -1,6 +1,7 @@
 package course
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -25,6 +26,7 @@ type Exercise struct {
 	Draft     bool     // hidden from learners
 	Tests     []string // the exact set of tests that must run
 	Wrong     []Wrong  // incorrect solutions, which must fail
+	Before    string   // for a stage, the incorrect solution that is the project after the previous stage
 
 	chapter *Chapter
 	root    string
@@ -52,18 +54,43 @@ func (e *Exercise) Chapter() *Chapter { return e.chapter }
 // Package returns the name of the learner's package.
 func (e *Exercise) Package() string {
 	_, name, _ := strings.Cut(e.Dir, "_")
-	return name
+	return cmp.Or(e.chapter.Project, name)
 }
 
+// IsStage reports whether e shares its code with the other exercises of its chapter.
+func (e *Exercise) IsStage() bool { return e.chapter.Project != "" }
+
+// Stages returns the other stages of e's project that come before and after it. Both are
+// empty if e is not a stage.
+func (e *Exercise) Stages() (earlier, later []*Exercise) {
+	if !e.IsStage() {
+		return nil, nil
+	}
+	all := slices.DeleteFunc(slices.Clone(e.chapter.Exercises), func(other *Exercise) bool { return other.Draft && other != e })
+	i := slices.Index(all, e)
+	return all[:i:i], all[i+1:]
+}
+
+// IsIntroduction reports whether e is the introduction to its chapter, such as 4.0.
+func (e *Exercise) IsIntroduction() bool { return e.ID == e.chapter.ID+".0" }
+
+// codeDir returns the directory of e's code under root.
+func (e *Exercise) codeDir(root string) string {
+	return path.Join(root, e.chapter.Dir, cmp.Or(e.chapter.Project, e.Dir))
+}
+
+// TextDir returns the directory of the README and the hints.
+func (e *Exercise) TextDir() string { return path.Join("chapters", e.chapter.Dir, e.Dir) }
+
 // LearnerDir returns the directory that the learner edits.
-func (e *Exercise) LearnerDir() string { return path.Join("chapters", e.chapter.Dir, e.Dir) }
+func (e *Exercise) LearnerDir() string { return e.codeDir("chapters") }
 
 // SolutionDir returns the directory of the reference solution.
-func (e *Exercise) SolutionDir() string { return path.Join("solutions", e.chapter.Dir, e.Dir) }
+func (e *Exercise) SolutionDir() string { return e.codeDir("solutions") }
 
 // StubDir returns the directory of the unmodified copies of the stubs.
 func (e *Exercise) StubDir() string {
-	return path.Join("exercises_test/testdata/stubs", e.chapter.Dir, e.Dir)
+	return e.codeDir("exercises_test/testdata/stubs")
 }
 
 // TestDir returns the directory of the tests.
@@ -76,7 +103,7 @@ func (e *Exercise) IncorrectDir(misconception string) string {
 
 // AlternativeDir returns the directory of the named alternative solution.
 func (e *Exercise) AlternativeDir(name string) string {
-	return path.Join("exercises_test/testdata/right", e.chapter.Dir, e.Dir, name)
+	return path.Join(e.codeDir("exercises_test/testdata/right"), name)
 }
 
 // HasCode reports whether the exercise has code for the learner to write.
@@ -195,6 +222,9 @@ func (e *Exercise) validate(known map[string]bool) []error {
 	}
 	if !e.Draft && len(e.Tests) == 0 {
 		fault("no tests listed; list them or mark the exercise as a draft")
+	}
+	if e.Before != "" && !slices.ContainsFunc(e.Wrong, func(w Wrong) bool { return w.Misconception == e.Before }) {
+		fault("before is %q, which is not one of the exercise's incorrect solutions", e.Before)
 	}
 	for _, w := range e.Wrong {
 		if !slices.Contains(e.Tests, w.Test) {

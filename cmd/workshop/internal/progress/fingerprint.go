@@ -32,7 +32,7 @@ const support = "exercises_test/internal"
 // metrics, generated files (the .proto source counts instead), or files that the go
 // command ignores.
 func Fingerprint(e *course.Exercise) (string, error) {
-	dirs := []string{e.LearnerDir(), e.TestDir(), support}
+	dirs := append([]string{e.LearnerDir()}, testDirs(e)...)
 	if !e.HasCode() {
 		others, err := imported(e)
 		if err != nil {
@@ -45,7 +45,12 @@ func Fingerprint(e *course.Exercise) (string, error) {
 
 // TestsFingerprint is like [Fingerprint], but covers only the tests of e.
 func TestsFingerprint(e *course.Exercise) (string, error) {
-	return fingerprint(e, e.TestDir(), support)
+	return fingerprint(e, testDirs(e)...)
+}
+
+// testDirs returns the directories of e's tests and of the packages that they share.
+func testDirs(e *course.Exercise) []string {
+	return []string{e.TestDir(), support, path.Join(path.Dir(e.TestDir()), "internal")}
 }
 
 func fingerprint(e *course.Exercise, dirs ...string) (string, error) {

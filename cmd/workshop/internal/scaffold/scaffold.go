@@ -27,8 +27,8 @@ func Write(e *course.Exercise) ([]string, error) {
 	}
 	const example = "example-misconception"
 	targets := []struct{ template, file string }{
-		{"readme.tmpl", path.Join(e.LearnerDir(), "README.md")},
-		{"hints.tmpl", path.Join(e.LearnerDir(), "HINTS.md")},
+		{"readme.tmpl", path.Join(e.TextDir(), "README.md")},
+		{"hints.tmpl", path.Join(e.TextDir(), "HINTS.md")},
 		{"stub.tmpl", path.Join(e.LearnerDir(), e.Package()+".go")},
 		{"solution.tmpl", path.Join(e.SolutionDir(), e.Package()+".go")},
 		{"test.tmpl", path.Join(e.TestDir(), e.Package()+"_test.go")},

@@ -67,7 +67,7 @@ func (p *Checker) right(ctx context.Context) (Result, error) {
 // solutions. Each round uses the next alternative of every exercise, or the reference
 // solution once they run out.
 func (p *Checker) assembled(ctx context.Context, f *Result) error {
-	for _, lab := range p.labs() {
+	for _, lab := range slices.DeleteFunc(p.labs(), (*course.Exercise).IsStage) {
 		for round, more := 0, true; more; round++ {
 			plan, err := p.plan(every)
 			if err != nil {

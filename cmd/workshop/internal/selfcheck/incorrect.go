@@ -23,6 +23,11 @@ func (p *Checker) wrong(ctx context.Context) (Result, error) {
 		for _, problem := range incorrectProblems(r, w) {
 			f.problem("%s: incorrect solution %s %s", r.Exercise.ID, w.Misconception, problem)
 		}
+		if w.Misconception == r.Exercise.Before {
+			if err := p.earlierStages(ctx, &f, r.Exercise); err != nil {
+				return err
+			}
+		}
 		diagnosed, err := misconception.Match(r)
 		if err == nil && diagnosed != nil && diagnosed.Misconception != w.Misconception {
 			f.problem("%s: incorrect solution %s is diagnosed as a different misconception; run \"go tool workshop author "+
@@ -33,6 +38,23 @@ func (p *Checker) wrong(ctx context.Context) (Result, error) {
 	})
 	f.Summary = fmt.Sprintf("%s fail for the expected reason%s", plural(count, "incorrect solution"), p.part())
 	return f, err
+}
+
+// earlierStages checks that the project as it stands before stage e passes the earlier
+// stages, because the diff command shows it as their solution.
+func (p *Checker) earlierStages(ctx context.Context, f *Result, e *course.Exercise) error {
+	plan := new(variant.Plan)
+	if err := plan.Wrong(e, e.Before); err != nil {
+		return err
+	}
+	earlier, _ := e.Stages()
+	results, err := p.run(ctx, plan, earlier, suite.Options{})
+	for _, r := range results {
+		if !r.Solved() {
+			f.problem("%s: %s must pass the earlier stages, but fails %s: %s", e.ID, e.Before, r.Exercise.ID, describeFailure(r))
+		}
+	}
+	return err
 }
 
 func incorrectProblems(r *suite.Result, w course.Wrong) []string {
@@ -57,13 +79,23 @@ func incorrectProblems(r *suite.Result, w course.Wrong) []string {
 	return problems
 }
 
-// EachIncorrect tests each sampled incorrect solution and calls f with the result. Each run
-// covers one solution per exercise.
+// EachIncorrect tests each sampled incorrect solution and calls f with the result.
 func (p *Checker) EachIncorrect(ctx context.Context, f func(r *suite.Result, w course.Wrong) error) error {
+	err := p.eachIncorrect(ctx, p.independent(), f)
+	for _, e := range p.written() {
+		if err == nil && e.IsStage() { // stages share their files, so each needs an overlay of its own
+			err = p.eachIncorrect(ctx, []*course.Exercise{e}, f)
+		}
+	}
+	return err
+}
+
+// eachIncorrect tests one incorrect solution of every exercise in group per run.
+func (p *Checker) eachIncorrect(ctx context.Context, group []*course.Exercise, f func(r *suite.Result, w course.Wrong) error) error {
 	for round := 0; ; round++ {
 		plan := new(variant.Plan)
 		var exercises []*course.Exercise
-		for _, e := range p.written() {
+		for _, e := range group {
 			if round < len(e.Wrong) {
 				exercises = append(exercises, e)
 				if err := plan.Wrong(e, e.Wrong[round].Misconception); err != nil {

@@ -35,7 +35,7 @@ const (
 func (p *Checker) mutants(ctx context.Context) (Result, error) {
 	var f Result
 	var all []*mutated
-	for _, e := range p.written() {
+	for _, e := range p.independent() {
 		m, err := p.mutantsOf(e)
 		if err != nil {
 			return f, err

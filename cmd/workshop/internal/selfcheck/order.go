@@ -13,7 +13,7 @@ import (
 // rest.
 func (p *Checker) order(ctx context.Context) (Result, error) {
 	var f Result
-	all := p.written()
+	all := p.independent()
 	for k := range len(all) + 1 {
 		solved := map[*course.Exercise]bool{}
 		for _, e := range all[:k] {
@@ -31,7 +31,7 @@ func (p *Checker) order(ctx context.Context) (Result, error) {
 // alone checks that no exercise depends on another exercise's solution.
 func (p *Checker) alone(ctx context.Context) (Result, error) {
 	var f Result
-	all := p.written()
+	all := p.independent()
 	for _, e := range all {
 		if err := p.exactly(ctx, &f, []*course.Exercise{e}, map[*course.Exercise]bool{e: true}, "with "+e.ID+" alone"); err != nil {
 			return f, err

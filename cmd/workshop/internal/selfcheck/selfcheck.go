@@ -88,6 +88,12 @@ func (p *Checker) written() []*course.Exercise {
 	return all
 }
 
+// independent returns the exercises that have a solution of their own, which excludes the
+// stages of a project.
+func (p *Checker) independent() []*course.Exercise {
+	return slices.DeleteFunc(p.written(), (*course.Exercise).IsStage)
+}
+
 // labs returns the exercises that have no solution.
 func (p *Checker) labs() []*course.Exercise {
 	return slices.DeleteFunc(slices.Clone(p.Exercises), (*course.Exercise).HasCode)
@@ -125,7 +131,17 @@ func (p *Checker) run(ctx context.Context, plan *variant.Plan, exercises []*cour
 	if o.Timeout == 0 {
 		o.Timeout = 5 * time.Minute
 	}
-	return suite.Run(ctx, p.Course.Root, exercises, o)
+	first := slices.IndexFunc(exercises, (*course.Exercise).IsStage)
+	if first < 0 {
+		return suite.Run(ctx, p.Course.Root, exercises, o)
+	}
+	results, err := suite.Run(ctx, p.Course.Root, exercises[:first], o)
+	if err != nil {
+		return nil, err
+	}
+	o.Seeds, o.Count = min(o.Seeds, 1), min(o.Count, 1) // a project's tests are too slow to repeat
+	stages, err := suite.Run(ctx, p.Course.Root, exercises[first:], o)
+	return append(results, stages...), err
 }
 
 // inSample reports whether the item with the given index is in this turn's sample.

@@ -47,7 +47,7 @@ func (p *Checker) texts(context.Context) (Result, error) {
 var sections = []string{"## Why", "## What to write", "## What the tests check", "## What this does not guarantee"}
 
 func readme(e *course.Exercise) []string {
-	file := e.LearnerDir() + "/README.md"
+	file := e.TextDir() + "/README.md"
 	text, err := os.ReadFile(e.Path(file))
 	if err != nil {
 		return []string{err.Error()}
@@ -131,7 +131,7 @@ func unknownMisconceptions(e *course.Exercise) []string {
 }
 
 func hints(e *course.Exercise) []string {
-	file := e.LearnerDir() + "/HINTS.md"
+	file := e.TextDir() + "/HINTS.md"
 	text, err := os.ReadFile(e.Path(file))
 	if err != nil {
 		return []string{err.Error()}
@@ -185,7 +185,7 @@ func solution(e *course.Exercise) []string {
 	for _, name := range alternatives {
 		problems = append(problems, unformatted(e, e.AlternativeDir(name))...)
 	}
-	if lines < minCodeLines || lines > maxCodeLines {
+	if lines < minCodeLines || lines > maxCodeLines && !e.IsStage() {
 		problems = append(problems, fmt.Sprintf("the solution has %d lines for the "+
 			"learner to write, want %d to %d", lines, minCodeLines, maxCodeLines))
 	}

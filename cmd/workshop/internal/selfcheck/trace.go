@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -29,7 +30,7 @@ func (p *Checker) traces(ctx context.Context) (Result, error) {
 		times = defaultTraceRuns
 	}
 	traces, often := 0, times
-	for _, group := range [][]*course.Exercise{p.written(), p.labs()} {
+	for _, group := range [][]*course.Exercise{p.independent(), slices.DeleteFunc(p.labs(), (*course.Exercise).IsStage)} {
 		results, err := p.run(ctx, plan, group, suite.Options{Seed: 1, Count: times})
 		if err != nil {
 			return f, err

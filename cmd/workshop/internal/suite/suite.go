@@ -7,11 +7,13 @@ package suite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,12 +38,18 @@ type Options struct {
 	Steps   bool          // collect each test's last steps, even if it crashes
 	Price   bool          // also measure cost metrics, for exercises that have them
 	Width   int           // terminal width for test reports; 0 means the default
-	Timeout time.Duration // per exercise; 0 means 20s
+	Timeout time.Duration // per exercise; 0 means [Timeout]
 	Offline bool          // disable module and toolchain downloads
 }
 
-// defaultTimeout stops infinite loops. An exercise normally takes at most two seconds.
-const defaultTimeout = 20 * time.Second
+// Timeout returns the default timeout for exercises, which stops infinite loops. An exercise
+// normally takes at most two seconds, and a stage of a project somewhat longer.
+func Timeout(exercises ...*course.Exercise) time.Duration {
+	if slices.ContainsFunc(exercises, (*course.Exercise).IsStage) {
+		return 90 * time.Second
+	}
+	return 20 * time.Second
+}
 
 // Run tests the exercises and returns their results in the same order. It returns an
 // error only if go test itself could not run, not if tests fail.
@@ -85,11 +93,7 @@ func Run(ctx context.Context, root string, exercises []*course.Exercise, o Optio
 }
 
 func (o Options) arguments(exercises []*course.Exercise) []string {
-	timeout := o.Timeout
-	if timeout == 0 {
-		timeout = defaultTimeout
-	}
-	args := []string{"test", "-json", "-timeout=" + timeout.String()}
+	args := []string{"test", "-json", "-timeout=" + cmp.Or(o.Timeout, Timeout(exercises...)).String()}
 	add := func(condition bool, arg string) {
 		if condition {
 			args = append(args, arg)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/format"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -48,6 +49,25 @@ func (p *Plan) Wrong(e *course.Exercise, misconception string) error {
 		p.File(e, name, file)
 	}
 	return nil
+}
+
+// Reference returns the sources of e's reference solution, keyed by file name. For a stage,
+// that is the project as it stands before the next stage, which gives away nothing later.
+func Reference(e *course.Exercise) (map[string][]byte, error) {
+	files, err := e.Read(e.SolutionDir())
+	_, later := e.Stages()
+	if err != nil || len(later) == 0 || later[0].Before == "" {
+		return files, err
+	}
+	next := later[0]
+	whole, err := next.Read(next.IncorrectDir(next.Before))
+	if err != nil {
+		return nil, err
+	}
+	patched, err := Patched(next, next.Before)
+	maps.Copy(files, whole)
+	maps.Copy(files, patched)
+	return files, err
 }
 
 // Patched applies the patches of an incorrect solution and returns the results, keyed by

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+)
+
+func TestChapter_NeedsOnlyRequiredExercises(t *testing.T) {
+	l := workshop(t)
+	l.run(1, "", "test", "chapter9").has("Compiling", "todo  9.1", "not started (optional)", "The first failure is in 9.1 One",
+		"Not implemented yet", "go tool workshop watch 9.1")
+	l.run(2, "", "test", "9", "-run", "Do").has("-run needs one exercise")
+	l.solve()
+	l.run(0, "", "test", "9").has("ok    9.1", "todo  9.2", "All required exercises pass", "workshop diff 9.1", "solutions/chapter9/")
+	l.run(0, "", "list").has("done     9.1")
+
+	fixture.Write(t, l.root, two, "package two\n")
+	l.run(0, "", "test", "9").has("FAIL  9.2", "build failed (optional)", "go tool workshop test 9.2")
+	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/more_test.go", "package one_test\n")
+	l.run(1, "", "test", "9").has("the tests were modified", "Move more_test.go elsewhere")
+}
+
+func TestIntroduction_CanBeSkippedOnlyIfUntouched(t *testing.T) {
+	l := workshop(t)
+	tests := []string{"TestDo_RejectsNegative"}
+	fixture.Manifest(t, l.root, []fixture.Exercise{
+		{ID: "9.0", Dir: "00_zero", Title: "Zero", Objective: "o", Minutes: 1, Level: "core", Tests: tests},
+		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "o", Minutes: 1, Level: "core", Tests: tests},
+	})
+	const zero = "chapters/chapter9/00_zero/zero.go"
+	fixture.Write(t, l.root, zero, "package zero\n")
+	fixture.Write(t, l.root, "exercises_test/testdata/stubs/chapter9/00_zero/zero.go.txt", "package zero\n")
+	l.run(0, "", "next").has("You are on 9.0")
+	l.solve()
+	l.run(0, "", "next").has("You are on 9.1")
+	fixture.Write(t, l.root, zero, "package zero\n\nvar more int\n")
+	l.run(0, "", "next").has("You are on 9.0")
+}
+
+// The two stages build package one. The first requires Do to reject -1, and the second 100.
+func TestProject_StagesShareOnePackage(t *testing.T) {
+	const (
+		project = "chapters/chapter9/one/one.go"
+		before  = "exercises_test/testdata/wrong/chapter9/02_two/example-misconception/"
+	)
+	l := workshop(t)
+	first := fixture.Read(t, l.root, "solutions/chapter9/01_one/one.go")
+	final := strings.Replace(first, "n < 0", "n < 0 || n > 99", 1)
+	test := strings.Replace(fixture.Read(t, l.root, "exercises_test/chapter9/01_one/one_test.go"), "01_one", "one", 1)
+	manifest := strings.NewReplacer(`"title": "Nine"`, `"title": "Nine", "project": "one"`, `"stretch"`,
+		`"core", "before": "example-misconception"`).Replace(fixture.Read(t, l.root, "chapters/chapter9/"+course.Contents))
+	require.NoError(t, os.Remove(before+"two.go"))
+	for name, text := range map[string]string{
+		"chapters/chapter9/" + course.Contents:       manifest,
+		project:                                      fixture.Read(t, l.root, one),
+		"solutions/chapter9/one/one.go":              final,
+		before + "one.go":                            first,
+		"exercises_test/chapter9/01_one/one_test.go": test,
+		"exercises_test/chapter9/02_two/two_test.go": strings.ReplaceAll(test, "Do(-1)", "Do(100)"),
+	} {
+		fixture.Write(t, l.root, name, text)
+	}
+	l.run(0, "", "author", "stubs")
+	l.run(0, "", "verify", "-wrong", "-solutions").has("2 incorrect solutions")
+	l.run(0, "", "diff", "-yes", "9.1").has("n < 0 {").excludes("n > 99")
+	l.run(1, "", "test", "9").has("builds on 9.1")
+
+	fixture.Write(t, l.root, project, first)
+	l.run(0, "", "test").has("9.1 One: all", "solutions/chapter9/one/", "You are on 9.2", "write  chapters/chapter9/one/")
+	fixture.Write(t, l.root, project, strings.Replace(first, "n < 0", "n > 99", 1))
+	l.run(0, "", "list").has("done     9.1").excludes("started")
+	l.run(1, "", "test").has("9.2 Two: all", "The earlier stage 9.1 One fails")
+	l.run(0, "", "next").has("You are on 9.1")
+
+	l.run(0, "y\n", "reset", "9.1").has("the project of all stages")
+	l.run(0, "", "list").excludes("done")
+	fixture.Write(t, l.root, before+"one.go", fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
+	l.run(1, "", "verify", "-wrong", "9.2").has("must pass the earlier stages")
+}
