@@ -71,7 +71,7 @@ func incorrectProblems(r *suite.Result, w course.Wrong) []string {
 	var problems []string
 	for _, t := range r.Tests {
 		if t.Ended == suite.Failed {
-			if problem := checkReport(t); problem != "" {
+			if problem := checkReport(r.Exercise, t); problem != "" {
 				problems = append(problems, "fails "+t.Name+", which "+problem)
 			}
 		}

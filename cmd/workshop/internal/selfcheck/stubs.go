@@ -47,7 +47,7 @@ func (p *Checker) stubs(ctx context.Context) (Result, error) {
 			continue
 		}
 		for _, t := range r.Tests {
-			if problem := checkReport(t); problem != "" {
+			if problem := checkReport(r.Exercise, t); problem != "" {
 				f.problem("%s: on the stub, %s %s", r.Exercise.ID, t.Name, problem)
 			}
 			if t.Misconception != "" {
@@ -61,7 +61,7 @@ func (p *Checker) stubs(ctx context.Context) (Result, error) {
 }
 
 // checkReport returns what is wrong with a test's failure report, or "" if it is well formed.
-func checkReport(t *suite.Test) string {
+func checkReport(e *course.Exercise, t *suite.Test) string {
 	if t.Ended == suite.Skipped {
 		return "" // a lab may skip tests of optional exercises
 	}
@@ -70,7 +70,7 @@ func checkReport(t *suite.Test) string {
 	}
 	text := strings.Join(t.Output, "\n")
 	switch lines := len(t.Output); {
-	case lines > maxReportLines:
+	case lines > maxReportLines && !e.IsStage(): // a stage also prints the trace of its simulation
 		return fmt.Sprintf("prints a report of %d lines, want at most %d", lines, maxReportLines)
 	case !strings.Contains(text, "replay:") || !strings.Contains(text, "read:"):
 		return "does not print a test report; use package story to report failures"
