@@ -46,6 +46,7 @@ func commands() []command {
 		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
 		{"predict", "[exercise]", "predict the test results, then run the tests", predict},
 		{"report", "[exercise …]", "run all tests and summarize the results", report},
+		{"update", "[remote]", "update the workshop, keeping your solutions and progress", update},
 
 		{"demo", "[flags]", "watch a cluster recover from losing a member", demo},
 		{"lab", "up|kill|check|…|down", "run your code as a cluster and inject faults", runLab},

@@ -1,0 +1,157 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// The merge driver named learner, which .gitattributes assigns to the files that learners
+// edit, keeps one side whole. Merging lines into a solution could break it.
+const (
+	keepCurrent  = "merge.learner.driver=true"
+	keepIncoming = "merge.learner.driver=cp %B %A"
+)
+
+// update merges the latest version of the workshop into the learner's clone. It either
+// succeeds or leaves the clone as it was.
+func update(ctx context.Context, a *app, args []string) error {
+	from, err := flags("update", args, func(*flag.FlagSet) {})
+	if err != nil {
+		return err
+	}
+	if len(from) > 1 {
+		return &usageError{"update takes at most one remote or URL, such as origin"}
+	}
+	c := clone(a.course.Root)
+	if err := c.ready(ctx); err != nil {
+		return err
+	}
+	latest, err := c.fetch(ctx, from)
+	if err != nil {
+		return err
+	}
+	base, err := c.git(ctx, "merge-base", "HEAD", latest)
+	if err != nil {
+		return fmt.Errorf("your clone shares no history with the update; %s", startOver)
+	}
+	if base == latest {
+		fmt.Fprintln(a.out, "The workshop is up to date.")
+		return nil
+	}
+	edited, incoming := c.changed(ctx, base), c.changed(ctx, base, latest)
+	if err := c.merge(context.WithoutCancel(ctx), base, latest); err != nil { // stopping halfway would leave edits in the stash
+		return err
+	}
+	fmt.Fprintln(a.out, "The workshop has been updated. Your solutions and progress were kept.")
+	kept := slices.DeleteFunc(edited, func(file string) bool {
+		return !strings.HasPrefix(file, "chapters/") || !slices.Contains(incoming, file)
+	})
+	if len(kept) > 0 {
+		fmt.Fprintf(a.out, "\nYou edited these files, so they were not updated:\n  %s\nTo see an exercise's new stub, run: "+
+			"go tool workshop diff -stub EXERCISE\n", strings.Join(kept, "\n  "))
+	}
+	fmt.Fprintln(a.out, "\nTo recheck your solutions and continue, run: go tool workshop")
+	return nil
+}
+
+const startOver = "clone the workshop again, then copy the files that you edited and the .workshop directory into the new clone"
+
+// clone is the root of a Git working tree.
+type clone string
+
+// git runs a Git command and returns its trimmed output.
+func (c clone) git(ctx context.Context, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, "git", args...)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stderr = string(c), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("git: %w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
+// changed returns the files that git diff lists for args, or none if it fails.
+func (c clone) changed(ctx context.Context, args ...string) []string {
+	out, _ := c.git(ctx, append([]string{"diff", "--name-only", "--no-renames"}, args...)...)
+	return strings.FieldsFunc(out, func(r rune) bool { return r == '\n' })
+}
+
+// ready returns an error if c is not a clone or is in the middle of another Git operation.
+func (c clone) ready(ctx context.Context) error {
+	if _, err := exec.LookPath("git"); err != nil {
+		return fmt.Errorf("update needs Git; install it from https://git-scm.com: %w", err)
+	}
+	if up, err := c.git(ctx, "rev-parse", "--show-cdup"); err != nil || up != "" {
+		return fmt.Errorf("%s is not a Git clone; %s", c, startOver)
+	}
+	_, notMerging := c.git(ctx, "rev-parse", "--verify", "MERGE_HEAD")
+	if notMerging == nil || len(c.changed(ctx, "--diff-filter=U")) > 0 {
+		return errors.New(`a merge is in progress; finish or abort it as "git status" describes, then update again`)
+	}
+	if _, err := c.git(ctx, "symbolic-ref", "HEAD"); err != nil {
+		return errors.New(`your clone is not on a branch; finish any rebase or run "git switch -c my-solutions", then update again`)
+	}
+	return nil
+}
+
+// fetch downloads the latest commit of the repository in from and returns its hash. The
+// default is the current branch's upstream, or else origin.
+func (c clone) fetch(ctx context.Context, from []string) (string, error) {
+	args, ref := []string{"fetch", "--quiet"}, "@{upstream}"
+	if _, err := c.git(ctx, "rev-parse", ref); err != nil || len(from) > 0 {
+		args, ref = append(args, "--", append(from, "origin")[0], "HEAD"), "FETCH_HEAD"
+	}
+	if _, err := c.git(ctx, args...); err != nil {
+		return "", cmp.Or(ctx.Err(), fmt.Errorf("the update could not be downloaded; check your connection, or name the repository, as in "+
+			"\"go tool workshop update URL\": %w", err))
+	}
+	return c.git(ctx, "rev-parse", ref)
+}
+
+// merge merges commit, whose common ancestor with c is base, and keeps uncommitted changes in
+// the stash meanwhile. If that fails, merge restores the previous state.
+func (c clone) merge(ctx context.Context, base, commit string) error {
+	head, err := c.git(ctx, "rev-parse", "HEAD")
+	if err != nil {
+		return err
+	}
+	status, err := c.git(ctx, "status", "--porcelain", "--untracked-files=no")
+	dirty := status != ""
+	if err == nil && dirty {
+		_, err = c.git(ctx, "stash", "push", "--message=before the workshop update")
+	}
+	if err != nil {
+		return fmt.Errorf("your changes could not be set aside; commit them, then update again: %w", err)
+	}
+	merge := []string{"-c", keepCurrent, "merge", "--ff", "--no-edit", "--no-overwrite-ignore", "-m", "Update the workshop", commit}
+	if _, err := c.git(ctx, "var", "GIT_COMMITTER_IDENT"); err != nil {
+		merge = append([]string{"-c", "user.name=Workshop", "-c", "user.email=workshop@localhost"}, merge...)
+	}
+	if _, err = c.git(ctx, merge...); err == nil && dirty {
+		_, err = c.git(ctx, "-c", keepIncoming, "stash", "pop")
+	}
+	if err == nil {
+		return nil
+	}
+	if conflicts := strings.Join(c.changed(ctx, "--diff-filter=U"), " "); conflicts != "" {
+		err = fmt.Errorf("your changes conflict with it. Save a copy of the files, restore them with the following command, "+
+			"commit if you had committed the changes, and update again:\n  git checkout %.12s -- %s", base, conflicts)
+	}
+	_, undo := c.git(ctx, "reset", "--hard", head)
+	if undo == nil && dirty {
+		_, undo = c.git(ctx, "stash", "pop", "--index")
+	}
+	if undo != nil {
+		return fmt.Errorf("the update failed and could not be undone; run \"git reset --hard %s\" and, if \"git stash list\" shows "+
+			"your changes, \"git stash pop\": %w", head, errors.Join(err, undo))
+	}
+	return fmt.Errorf("the update failed, and nothing was changed: %w", err)
+}

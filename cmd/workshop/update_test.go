@@ -1,0 +1,107 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+)
+
+const (
+	oldStub = "// Old comment.\npackage x\n\n\n\nfunc F() {}\n"
+	newStub = "// New comment.\npackage x\n\n\n\nfunc F() {}\n"
+	mine    = "// Old comment.\npackage x\n\n\n\nfunc F() { mine() }\n"
+)
+
+func git(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	out, err := clone(dir).git(t.Context(), append([]string{"-c", "user.name=T", "-c", "user.email=t@example.com"}, args...)...)
+	require.NoError(t, err)
+	return out
+}
+
+// oldClone returns a clone with a committed solution and an uncommitted one, whose origin
+// has since changed every stub.
+func oldClone(t *testing.T) *learner {
+	t.Helper()
+	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
+	origin := fixture.Workshop(t, nil, map[string]string{".gitattributes": fixture.Read(t, "../..", ".gitattributes")})
+	publish := func(text string) {
+		for _, name := range []string{"chapters/committed.go", "chapters/dirty.go", "chapters/untouched.go", "library.go"} {
+			fixture.Write(t, origin, name, text)
+		}
+		git(t, origin, "add", ".")
+		git(t, origin, "commit", "-m", "Publish")
+	}
+	git(t, origin, "init")
+	publish(oldStub)
+	l := &learner{t, t.TempDir()}
+	git(t, origin, "clone", ".", l.root)
+	fixture.Write(t, origin, "chapters/new.go", newStub)
+	publish(newStub)
+	fixture.Write(t, l.root, "chapters/committed.go", mine)
+	git(t, l.root, "commit", "-am", "Solve")
+	fixture.Write(t, l.root, "chapters/dirty.go", mine)
+	fixture.Write(t, l.root, "chapters/untracked.go", mine)
+	t.Chdir(l.root)
+	return l
+}
+
+func (l *learner) assertUpdated() {
+	l.t.Helper()
+	for name, want := range map[string]string{"committed": mine, "dirty": mine, "untracked": mine, "untouched": newStub, "new": newStub} {
+		assert.Equal(l.t, want, fixture.Read(l.t, l.root, "chapters/"+name+".go"), name)
+	}
+	assert.Empty(l.t, git(l.t, l.root, "stash", "list"))
+}
+
+func TestUpdate_KeepsEditedFiles(t *testing.T) {
+	l := oldClone(t)
+	git(t, l.root, "switch", "-c", "no-upstream")
+	l.run(0, "", "update").has("has been updated", "chapters/committed.go", "chapters/dirty.go").excludes("untouched")
+	l.assertUpdated()
+	l.run(0, "", "update", "origin").has("up to date")
+}
+
+// Clones that predate the update command use this Git command, which the README documents.
+func TestUpdate_WithGitAlone(t *testing.T) {
+	l := oldClone(t)
+	git(t, l.root, "-c", keepIncoming, "pull", "--rebase", "--autostash")
+	l.assertUpdated()
+}
+
+func TestUpdate_ChangesNothingOnFailure(t *testing.T) {
+	l := oldClone(t)
+	fails := func(args []string, want ...string) output {
+		t.Helper()
+		snapshot := func() string {
+			return git(t, l.root, "status", "--porcelain=2", "--show-stash") + git(t, l.root, "diff", "HEAD")
+		}
+		head, before := git(t, l.root, "rev-parse", "HEAD"), snapshot()
+		out := l.run(1, "", append([]string{"update"}, args...)...).has(want...)
+		assert.Equal(t, head, git(t, l.root, "rev-parse", "HEAD"))
+		assert.Equal(t, before, snapshot())
+		return out
+	}
+	fails([]string{filepath.Join(l.root, "missing")}, "could not be downloaded")
+
+	fixture.Write(t, l.root, "chapters/new.go", mine)
+	fails(nil, "nothing was changed", "chapters/new.go")
+	assert.Equal(t, mine, fixture.Read(t, l.root, "chapters/new.go"))
+	require.NoError(t, os.Remove("chapters/new.go"))
+
+	fixture.Write(t, l.root, "library.go", strings.Replace(oldStub, "Old", "My", 1))
+	git(t, l.root, "add", "library.go")
+	fails(nil, "nothing was changed", "-- library.go")
+	git(t, l.root, "commit", "-m", "Edit the library")
+	_, fix, _ := strings.Cut(fails(nil, "-- library.go").text, "\n  git ")
+	git(t, l.root, strings.Fields(fix)...)
+	git(t, l.root, "commit", "-m", "Restore the library")
+	l.run(0, "", "update")
+	l.assertUpdated()
+}
