@@ -86,7 +86,7 @@ func TestAdmin_InvalidArguments(t *testing.T) {
 		var out bytes.Buffer
 		err := runAdmin(t.Context(), strings.Fields(row.words), environment(nil), &out)
 		require.Error(t, err, row.words)
-		assert.Contains(t, forOperator(err.Error()), row.want, row.words)
+		assert.Contains(t, err.Error(), row.want, row.words)
 	}
 	var out bytes.Buffer
 	require.ErrorIs(t, runAdmin(t.Context(), nil, environment(nil), &out), flag.ErrHelp)

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -15,14 +14,11 @@ import (
 // While the exercises are stubs, the error lists the unfinished ones. With the solutions
 // in place, as in "go tool workshop verify", the member runs.
 func TestRun_Chapter4UsesLearnerCode(t *testing.T) {
-	c, err := parseConfig([]string{"-lookup", "chapter4", "-bind", "127.0.0.1:0", "-cluster", t.Name()}, environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	args := []string{"-lookup", "chapter4", "-bind", "127.0.0.1:0", "-cluster", t.Name()}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	log := &upWatcher{cancel: cancel}
-	err = run(ctx, c, log)
+	err := run(ctx, args, log)
 	if unwritten := assembled.Ready(); unwritten != nil {
 		if err == nil || !strings.Contains(err.Error(), "are not implemented yet") {
 			t.Errorf("error = %v, want one that lists the exercises", err)

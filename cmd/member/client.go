@@ -14,33 +14,34 @@ import (
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ledger"
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// runClient runs a cluster client that sends requests to c.load users until ctx is done.
+// RunClient runs a cluster client that sends requests to m.load users until ctx is done.
 // It also serves the ledger and the checker's report.
-func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluster.Cluster) error {
+func (m *member) RunClient(ctx context.Context, node *cluster.Cluster, connect func() error, logger *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	w := checker.New(c.load)
+	w := checker.New(m.load)
 	records := ledger.New(w)
-	served, listener, err := serveLab(ctx, c.observe, w, records)
+	served, listener, err := serveLab(ctx, m.observe, w, records)
 	if err != nil {
 		return err
 	}
 	defer served.Close()
-	if err := startNode(ctx, node.Connect, node.Ready, logger); err != nil {
+	if err := connect(); err != nil {
 		return err
 	}
 	observe := listener.Addr().String()
-	logger.Info("connected", "cluster", c.cluster, "users", c.load, "observe", observe)
+	logger.Info("connected", "cluster", m.setting("cluster"), "users", m.load, "observe", observe)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for view := range node.Views(ctx) {
 			w.Saw(view.Epoch, memberNames(view))
 		}
 	})
-	wg.Go(func() { (&load{node, records, w, newOutageLog(logger.With("observe", observe))}).run(ctx, c.load) })
+	wg.Go(func() { (&load{node, records, w, newOutageLog(logger.With("observe", observe))}).run(ctx, m.load) })
 	wg.Go(func() {
 		if err := served.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("ledger and report server failed", "error", err)
@@ -61,7 +62,7 @@ func runClient(ctx context.Context, c *config, logger *slog.Logger, node *cluste
 // checker's report, at /report. The server has no authentication, so address should be on
 // a private network.
 func serveLab(ctx context.Context, address string, w *checker.Checker, records *ledger.Ledger) (*http.Server, net.Listener, error) {
-	listener, err := listen(ctx, address)
+	listener, err := program.Listen(ctx, address)
 	if err != nil {
 		return nil, nil, fmt.Errorf("member: -observe %s: %w; choose another port", address, err)
 	}
@@ -69,7 +70,7 @@ func serveLab(ctx context.Context, address string, w *checker.Checker, records *
 	mux.Handle("/ledger/", http.StripPrefix("/ledger", records.Handler()))
 	mux.HandleFunc("GET /healthy", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("GET /report", func(rw http.ResponseWriter, r *http.Request) { serveReport(rw, r, w) })
-	return newHTTPServer(mux), listener, nil
+	return program.NewHTTPServer(mux), listener, nil
 }
 
 // serveReport responds with the checker's report. The optional query parameter "since" is

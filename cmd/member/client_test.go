@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/credentials/insecure"
-
 	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/internal/ports"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -34,13 +32,10 @@ func free(t *testing.T, n int) []string {
 // startMember runs a node until the test ends.
 func startMember(t *testing.T, args ...string) {
 	t.Helper()
-	c, err := parseConfig(append([]string{"-cluster", t.Name()}, args...), environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	args = append([]string{"-cluster", t.Name()}, args...)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, c, io.Discard) }()
+	go func() { ended <- run(ctx, args, io.Discard) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {
@@ -63,14 +58,14 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Violations)
 			}
 			var text bytes.Buffer
-			if err := probe(t.Context(), "http://"+observe+"/report?since=today", insecure.NewCredentials(), &text); err == nil ||
+			if err := probe(t.Context(), "http://"+observe+"/report?since=today", &text); err == nil ||
 				!strings.Contains(text.String(), "invalid since parameter") {
 				t.Errorf("probe with an invalid since = %v, %q, want an error that explains the format", err, text.String())
 			}
 		})
 	}
 	var text bytes.Buffer
-	if err := probe(t.Context(), member, insecure.NewCredentials(), &text); err != nil || text.String() != "SERVING\n" {
+	if err := probe(t.Context(), member, &text); err != nil || text.String() != "SERVING\n" {
 		t.Errorf("probe of the member = %v, %q, want SERVING", err, text.String())
 	}
 }
@@ -89,7 +84,7 @@ func awaitReport(t *testing.T, observe string, enough func(checker.Counts) bool)
 		}
 		<-pace.C
 		var text bytes.Buffer
-		if probe(ctx, "http://"+observe+"/report", insecure.NewCredentials(), &text) != nil {
+		if probe(ctx, "http://"+observe+"/report", &text) != nil {
 			continue // the server has not started yet
 		}
 		*r = checker.Report{}
@@ -103,7 +98,7 @@ func awaitReport(t *testing.T, observe string, enough func(checker.Counts) bool)
 func TestProbe_FailsForUnreachableTarget(t *testing.T) {
 	unavailable := free(t, 1)[0]
 	for _, target := range []string{unavailable, "http://" + unavailable + "/report"} {
-		if err := probe(t.Context(), target, insecure.NewCredentials(), io.Discard); err == nil || !strings.Contains(err.Error(), "member: probe") {
+		if err := probe(t.Context(), target, io.Discard); err == nil || !strings.Contains(err.Error(), "member: probe") {
 			t.Errorf("probe %s = %v, want an error", target, err)
 		}
 	}
@@ -115,15 +110,12 @@ func TestConfig_InvalidLabFlags(t *testing.T) {
 		want string
 	}{
 		{[]string{"-load", "-1"}, "-load -1 must not be negative"},
+		{[]string{"-parent", "-provider", "consul", "-load", "3"}, "cannot be used with -load 3"},
 		{[]string{"-ledger", "ledger:7070"}, "use http://host:port/ledger"},
 		{[]string{"-dashboard-published"}, "add -dashboard 0.0.0.0:8080"},
 	}
 	for _, row := range rows {
-		c, err := parseConfig(row.args, environment(nil), io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err = c.clusterConfig(t.Context()); err == nil || !strings.Contains(err.Error(), row.want) {
+		if err := run(t.Context(), row.args, io.Discard); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%v: error = %v, want %q", row.args, err, row.want)
 		}
 	}

@@ -19,13 +19,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-func onConsul(t *testing.T, agent *consultest.Agent) *config {
-	t.Helper()
-	c, err := parseConfig([]string{"-name", "m1", "-provider", "consul", "-consul", agent.Address, "-lookup", "partition"}, environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
+func onConsul(agent *consultest.Agent) []string {
+	return []string{"-name", "m1", "-provider", "consul", "-consul", agent.Address, "-lookup", "partition"}
 }
 
 // With Consul, replies carry a fencing token that stays the same for the life of the
@@ -35,7 +30,7 @@ func TestRun_ConsulRepliesHaveFencingToken(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, onConsul(t, agent), io.Discard) }()
+	go func() { ended <- run(ctx, onConsul(agent), io.Discard) }()
 
 	client := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
 		cluster.Configure("workshop", consul.New(consul.WithAddress(agent.Address)), partition.New(), remote.Configure("127.0.0.1", 0)))
@@ -69,7 +64,7 @@ func TestRun_ConsulPermissionDenied(t *testing.T) {
 	agent := consultest.Start(t, consultest.Config{HCL: `acl { enabled = true, default_policy = "deny" }`})
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
-	err := run(ctx, onConsul(t, agent), io.Discard)
+	err := run(ctx, onConsul(agent), io.Discard)
 	if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "give the token the rule") {
 		t.Errorf("run = %v, ctx.Err() = %v; want an immediate error that names the rule", err, ctx.Err())
 	}

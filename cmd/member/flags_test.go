@@ -2,10 +2,8 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"regexp"
 	"strings"
@@ -24,17 +22,9 @@ func TestFlagReference(t *testing.T) {
 	require.NoError(t, err)
 	got := strings.ReplaceAll(string(text), "\r\n", "\n")
 	want := got
-	args, env := []string{"-help"}, environment(nil)
-	for name, help := range map[string]func(context.Context, io.Writer) error{
-		"member": func(_ context.Context, out io.Writer) error {
-			_, err := parseConfig(args, env, out)
-			return err
-		},
-		"member admin": func(ctx context.Context, out io.Writer) error { return runAdmin(ctx, args, env, out) },
-		"member state": func(ctx context.Context, out io.Writer) error { return showState(ctx, args, env, out, out) },
-	} {
+	for _, name := range []string{"member", "member admin", "member state"} {
 		var out bytes.Buffer
-		require.ErrorIs(t, help(t.Context(), &out), flag.ErrHelp)
+		require.ErrorIs(t, run(t.Context(), append(strings.Fields(name)[1:], "-help"), &out), flag.ErrHelp)
 		section := regexp.MustCompile("(?ms)(^## " + name + "\n.*?\n)\\| Flag .*?\n(\n|\\z)")
 		match := section.FindStringSubmatch(want)
 		require.NotNil(t, match, "no table for %s", name)

@@ -2,9 +2,13 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
+	"net/http"
 	"os"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,6 +24,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
 )
 
 // connect returns a plain gRPC connection to address.
@@ -46,7 +54,7 @@ func TestRun_GatewayTLS(t *testing.T) {
 	startMember(t, append(ca.flags(), "-bind", at[0], "-gateway", at[1])...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	secure, err := (&tlsConfig{cert: ca.file("cert.pem"), key: ca.file("key.pem"), authorities: ca.file("ca.pem")}).load()
+	secure, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem")}.Load()
 	require.NoError(t, err)
 	conn := connect(t, at[1], credentials.NewTLS(secure))
 	awaitServing(ctx, t, conn)
@@ -80,12 +88,11 @@ func awaitServing(ctx context.Context, t *testing.T, conn *grpc.ClientConn) grpc
 // An open stream does not delay a member's shutdown.
 func TestRun_GatewayEndsStreamsOnShutdown(t *testing.T) {
 	at := free(t, 2)
-	c, err := parseConfig([]string{"-cluster", t.Name(), "-bind", at[0], "-gateway", at[1]}, environment(nil), io.Discard)
-	require.NoError(t, err)
+	args := []string{"-cluster", t.Name(), "-bind", at[0], "-gateway", at[1]}
 	leave, shutdown := context.WithCancel(t.Context())
 	defer shutdown()
 	ended := make(chan error, 1)
-	go func() { ended <- run(leave, c, io.Discard) }()
+	go func() { ended <- run(leave, args, io.Discard) }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	conn := connect(t, at[1], insecure.NewCredentials())
@@ -120,9 +127,8 @@ func TestConfig_InvalidGatewayFlags(t *testing.T) {
 		"-gateway-ca requires":               {"-gateway", "127.0.0.1:0", "-gateway-ca", "ca.pem"},
 		"; choose another port":              {"-gateway", busyAddress(t), "-bind", "127.0.0.1:0"},
 	} {
-		c, err := parseConfig(append(args, "-cluster", t.Name()), environment(nil), io.Discard)
-		require.NoError(t, err)
-		assert.ErrorContains(t, run(t.Context(), c, io.Discard), want)
+		args = append(args, "-cluster", t.Name())
+		assert.ErrorContains(t, run(t.Context(), args, io.Discard), want)
 	}
 }
 
@@ -146,7 +152,7 @@ func TestRun_GatewayCA(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	dial := func(address string, issuer *authority) *grpc.ClientConn {
-		secure, err := (&tlsConfig{cert: issuer.file("cert.pem"), key: issuer.file("key.pem"), authorities: members.file("ca.pem")}).load()
+		secure, err := certificates.Files{Certificate: issuer.file("cert.pem"), Key: issuer.file("key.pem"), Authorities: members.file("ca.pem")}.Load()
 		require.NoError(t, err)
 		return connect(t, address, credentials.NewTLS(secure))
 	}
@@ -159,4 +165,45 @@ func TestRun_GatewayCA(t *testing.T) {
 	awaitServing(ctx, t, dial(at[2], members))
 	_, err = grpc_health_v1.NewHealthClient(dial(at[2], callers)).Check(ctx, &grpc_health_v1.HealthCheckRequest{})
 	assert.Equal(t, codes.Unavailable, status.Code(err), "caller certificate on the member port: %v", err)
+}
+
+// One interceptor authorizes both protocols, and -api requires the same certificates as -gateway.
+func TestRun_APIAuthorizesLikeGateway(t *testing.T) {
+	ca, at := newAuthority(t), free(t, 3)
+	ca.issue("127.0.0.1", time.Hour)
+	onlyAda := func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+		if identity, _ := gateway.Identity(ctx); identity != "ada" {
+			return nil, status.Error(codes.PermissionDenied, "not ada")
+		}
+		return next(ctx, request)
+	}
+	page := func(mux *http.ServeMux, _ *cluster.Cluster) { mux.Handle("GET /", http.NotFoundHandler()) }
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() {
+		assert.NoError(t, command(ctx, append(ca.flags(), "-bind", at[0], "-gateway", at[1], "-api", at[2]), environment(nil), io.Discard,
+			service.WithGateway(gateway.WithInterceptors(onlyAda, nil)), service.WithRoutes(page)))
+	})
+	secure, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem")}.Load()
+	require.NoError(t, err)
+	conn := connect(t, at[1], credentials.NewTLS(secure))
+	awaitServing(ctx, t, conn)
+	_, err = visit(ctx, conn, "bob")
+	assert.Equal(t, codes.PermissionDenied, status.Code(err))
+	post := func(secure *tls.Config, user string) string {
+		request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+at[2]+"/workshop.user.User/Visit", strings.NewReader("{}"))
+		require.NoError(t, err)
+		request.Header = http.Header{"Content-Type": {"application/json"}, "Grain-Identity": {user}}
+		response, err := (&http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}).RoundTrip(request)
+		if err != nil {
+			return "no response"
+		}
+		defer response.Body.Close()
+		return response.Status
+	}
+	assert.Equal(t, "200 OK", post(secure, "ada"))
+	assert.Equal(t, "403 Forbidden", post(secure, "bob"))
+	assert.Equal(t, "no response", post(&tls.Config{RootCAs: secure.RootCAs}, "ada"))
 }

@@ -26,7 +26,9 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes/kubetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -123,7 +125,7 @@ func (k *kubelet) start(name, ip string) *pod {
 		}
 	}
 	ready := fmt.Sprintf("http://%s:%d%s", ip, port, container.ReadinessProbe.HTTPGet.Path)
-	require.Eventually(k, func() bool { return fetch(k.Context(), ready, io.Discard) == nil }, time.Minute, 50*time.Millisecond, "%s did not become ready", name)
+	require.Eventually(k, func() bool { return probe(k.Context(), ready, io.Discard) == nil }, time.Minute, 50*time.Millisecond, "%s did not become ready", name)
 	return p
 }
 
@@ -196,15 +198,9 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	}
 
 	t.Setenv("SSL_CERT_FILE", k.account+"/ca.crt")
-	c, err := parseConfig([]string{"-provider", "kubernetes", "-kubernetes", server.URL, "-kubernetes-token-file", k.account + "/token",
-		"-kubernetes-namespace", "default", "-lookup", "partition"}, environment(nil), io.Discard)
-	require.NoError(t, err)
-	provider, err := c.provider.provider(t.Context())
-	require.NoError(t, err)
-	lookup, _, err := c.identityLookup()
-	require.NoError(t, err)
+	provider := kubernetes.New(kubernetes.WithConfig(kubernetes.Config{Server: server.URL, TokenFile: k.account + "/token", Namespace: "default"}))
 	client := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
-		cluster.Configure(c.cluster, provider, lookup, remote.Configure("127.0.0.1", 0)))
+		cluster.Configure("workshop", provider, partition.New(), remote.Configure("127.0.0.1", 0)))
 	require.NoError(t, client.Connect(t.Context()))
 	defer client.Close()
 

@@ -2,156 +2,74 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"log/slog"
-	"os"
-	"os/signal"
-	"syscall"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/cmd/internal/ledger"
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
-	defer stop()
-	exit(command(ctx, os.Args[1:]))
+func main() { service.Main("member", nil, new(member).install) }
+
+// member adds the user kind, the load client and the learner's lookup to package service. It
+// implements [program.Member].
+type member struct {
+	flags   *flag.FlagSet
+	kinds   string
+	ledger  string
+	load    int    // number of users to send requests to; 0 means run as a member
+	observe string // address of the load client's HTTP server
 }
 
-// command runs the subcommand named by the first argument, or else the mode selected by
-// the flags.
-func command(ctx context.Context, args []string) error {
-	if len(args) > 0 && args[0] == "admin" {
-		return runAdmin(ctx, args[1:], os.Getenv, os.Stdout)
-	}
-	if len(args) > 0 && args[0] == "state" {
-		return showState(ctx, args[1:], os.Getenv, os.Stdout, os.Stderr)
-	}
-	c, err := parseConfig(args, os.Getenv, os.Stderr)
-	switch {
-	case err != nil:
-		return err
-	case c.version:
-		printLine(os.Stdout, "member "+version())
-		return nil
-	case c.probe != "":
-		return c.runProbe(ctx, os.Stdout)
-	}
-	if err := c.runParent(os.Stdout); err != nil {
-		return err
-	}
-	return run(ctx, c, os.Stdout)
+// install is the [service.Option] that turns a service into the member command.
+func (m *member) install(p *program.Program) { p.Member, p.Flags = m, append(p.Flags, m.define) }
+
+func (m *member) define(flags *flag.FlagSet) {
+	m.flags = flags
+	flags.StringVar(&m.kinds, "kinds", "user", "comma-separated `kinds` to host; available: "+names(knownKinds("", nil, nil)))
+	flags.StringVar(&m.ledger, "ledger", "", "`URL` of the ledger served by a -load client (default: no ledger)")
+	flags.IntVar(&m.load, "load", 0, "run as a load client that sends about one request per second to each of this many `users`")
+	flags.StringVar(&m.observe, "observe", "127.0.0.1:0", "`host:port` on which a -load client serves the ledger "+
+		"(/ledger) and its report (/report)")
 }
 
-// exit prints err and exits with status 1, unless err is nil or flag.ErrHelp.
-func exit(err error) {
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-	case err != nil:
-		printLine(os.Stderr, forOperator(err.Error()))
-		os.Exit(1)
-	}
-}
+// setting returns the value of one of package service's flags.
+func (m *member) setting(name string) string { return m.flags.Lookup(name).Value.String() }
 
-// run joins the cluster, serves until ctx is done, and then leaves. It logs JSON lines to
-// out, and keeps running if out blocks.
-func run(ctx context.Context, c *config, out io.Writer) error {
-	ctx, leave := context.WithCancel(ctx) // "member admin drain" also triggers a shutdown
-	defer leave()
-	reporter := c.dashboard.reporter(c.name, leave)
-	system := actor.NewSystem(actor.WithLogger(c.logger(reporter.Log(c.logHandler(out)))))
-	logger := system.Logger() // never blocks
-	c.tls.logger = logger
-	c.warn(logger, os.Environ())
-	closeStore, err := c.openStore(ctx, logger)
-	if err != nil {
-		return err
-	}
-	defer closeStore()
-	config, err := c.clusterConfig(ctx)
-	if err != nil {
-		return err
-	}
-	health, withHealth := serveHealth()
-	defer health.Shutdown()
-	config.Remote = config.Remote.With(withHealth)
-	node, dashboardServer, err := c.node(ctx, system, config, reporter)
-	if err != nil {
-		return err
-	}
-	defer dashboardServer.serve(ctx, logger)()
-	stop, err := c.monitor.serve(ctx, node, config.Remote.TLS, logger)
-	if err != nil {
-		return err
-	}
-	defer stop()
-	closeGateway, err := c.gateway.serve(ctx, node, config, logger)
-	if err != nil {
-		return err
-	}
-	defer closeGateway()
-	unsubscribe := system.Events().Subscribe(func(event any) { logEvent(logger, event) })
-	defer unsubscribe()
-	if c.load > 0 {
-		return runClient(ctx, c, logger, node)
-	}
-	if err := startNode(ctx, node.Join, node.Ready, logger); err != nil {
-		return err
-	}
-	c.up(ctx, node, health, logger)
-	closeGateway()
-	return c.leave(ctx, node, logger)
-}
+func (m *member) Load() int { return m.load }
 
-// logHandler returns a handler that writes JSON lines to out.
-func (c *config) logHandler(out io.Writer) slog.Handler {
-	return slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr})
-}
-
-// logger returns a logger that adds the member's name, if it has one, to each record.
-func (c *config) logger(handler slog.Handler) *slog.Logger {
-	if c.name == "" {
-		return slog.New(handler)
+func (m *member) Kinds(store state.Store) ([]cluster.Kind, error) {
+	var errs []error
+	if m.load < 0 {
+		errs = append(errs, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", m.load))
 	}
-	return slog.New(handler).With("name", c.name)
-}
-
-// up logs that the member is up and tracks its readiness until ctx is done.
-func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
-	me, _ := node.Self()
-	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(), "kinds", c.kinds, "version", version())
-	health.track(ctx, node.Ready, logger)
-	health.Shutdown()
-}
-
-// leave hands off the member's activations and leaves the cluster.
-func (c *config) leave(ctx context.Context, node *cluster.Cluster, logger *slog.Logger) error {
-	logger.Info("draining", "timeout", c.drain.String())
-	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.drain)
-	defer cancel()
-	if err := node.Leave(drain); err != nil {
-		return err
-	}
-	logger.Info("left")
-	return nil
-}
-
-func logEvent(logger *slog.Logger, event any) {
-	switch e := event.(type) {
-	case *cluster.MemberJoined:
-		logger.Info("member joined", "id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch)
-	case *cluster.MemberLeft:
-		level := slog.LevelInfo
-		if e.Lost {
-			level = slog.LevelWarn
+	var records *ledger.Client
+	if m.ledger != "" {
+		if u, err := url.Parse(m.ledger); err != nil || u.Scheme != "http" || u.Host == "" {
+			errs = append(errs, fmt.Errorf("member: invalid -ledger URL %q; use http://host:port/ledger", m.ledger))
 		}
-		logger.Log(context.Background(), level, "member left",
-			"id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch, "lost", e.Lost)
-	case *actor.DeadLetter:
-		logger.Debug("dead letter", "to", e.To.String(), "message", fmt.Sprintf("%T", e.Message), "reason", e.Reason)
+		records = ledger.Dial(m.ledger)
 	}
+	known := knownKinds(m.setting("name"), records, store)
+	var kinds []cluster.Kind
+	for _, name := range program.List(m.kinds) {
+		if kind, ok := known[name]; !ok {
+			errs = append(errs, fmt.Errorf("member: unknown kind %q in -kinds; available kinds: %s", name, names(known)))
+		} else if m.load == 0 { // a client hosts nothing
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds, errors.Join(errs...)
+}
+
+func names(kinds map[string]cluster.Kind) string {
+	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
 }

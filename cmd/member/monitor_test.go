@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc/credentials/insecure"
 )
 
 // Probes and Prometheus need no certificate, even when the cluster uses mutual TLS.
@@ -22,7 +21,7 @@ func TestRun_ProbesAndMetricsOverHTTP(t *testing.T) {
 	defer cancel()
 	fetch := func(path string) (string, error) {
 		var text bytes.Buffer
-		err := probe(ctx, "http://"+at[2]+path, insecure.NewCredentials(), &text)
+		err := probe(ctx, "http://"+at[2]+path, &text)
 		return text.String(), err
 	}
 	pace := time.NewTicker(50 * time.Millisecond)
@@ -44,7 +43,6 @@ func TestRun_HTTPPortInUse(t *testing.T) {
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
-	c, err := parseConfig([]string{"-http", l.Addr().String(), "-cluster", t.Name()}, environment(nil), io.Discard)
-	require.NoError(t, err)
-	require.ErrorContains(t, run(t.Context(), c, io.Discard), "choose another port")
+	args := []string{"-http", l.Addr().String(), "-cluster", t.Name()}
+	require.ErrorContains(t, run(t.Context(), args, io.Discard), "choose another port")
 }

@@ -26,13 +26,13 @@ func TestLoad_LogsWhyUsersAreUnavailable(t *testing.T) {
 		want  string
 	}{
 		{"members without a ledger", []cluster.Kind{knownKinds("m1", nil, nil)["user"]}, "no ledger is configured; start all members with -ledger"},
-		{"members without users", nil, "add it with -kinds"},
+		{"members without users", nil, "none of 1 members hosts kind"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				var logs bytes.Buffer
-				logger := slog.New(slog.NewTextHandler(&logs, &slog.HandlerOptions{ReplaceAttr: replaceAttr}))
+				logger := slog.New(slog.NewTextHandler(&logs, nil))
 				w := checker.New(3)
 				l := &load{node: c.AddClient().Cluster, ledger: ledger.New(w), checker: w, outageLog: newOutageLog(logger)}
 				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second)
@@ -69,25 +69,5 @@ func TestOutageLog_LogsStartAndEnd(t *testing.T) {
 		assert.NotContains(t, logs.String(), "again")
 		s.answered("2")
 		assert.Contains(t, logs.String(), "all users are available again")
-	})
-}
-
-// A node that is slow to join logs the reason.
-func TestStartNode_LogsSlowStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var logs bytes.Buffer
-		after := func(d time.Duration) func(context.Context) error {
-			return func(context.Context) error {
-				testkit.Advance(d)
-				return nil
-			}
-		}
-		unavailable := func() error { return errors.New("no member is up") }
-		logger := slog.New(slog.NewTextHandler(&logs, nil))
-		assert.NoError(t, startNode(t.Context(), after(time.Second), unavailable, logger))
-		testkit.Advance(time.Minute)
-		assert.Empty(t, logs.String())
-		assert.NoError(t, startNode(t.Context(), after(time.Minute), unavailable, logger))
-		assert.Equal(t, 1, strings.Count(logs.String(), "no member is up"), logs.String())
 	})
 }

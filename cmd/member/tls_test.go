@@ -19,6 +19,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
 )
 
 // authority is a test CA that writes its certificates to a temporary directory.
@@ -83,9 +85,7 @@ func (a *authority) flags() []string {
 // probeMember probes a member, as -probe does.
 func probeMember(ctx context.Context, t *testing.T, target string, flags ...string) error {
 	t.Helper()
-	c, err := parseConfig(append([]string{"-probe", target}, flags...), environment(nil), io.Discard)
-	require.NoError(t, err)
-	return c.runProbe(ctx, io.Discard)
+	return run(ctx, append([]string{"-probe", target}, flags...), io.Discard)
 }
 
 // Members and probes authenticate with certificates, and a running member picks up a
@@ -117,7 +117,7 @@ func TestRun_MutualTLS(t *testing.T) {
 // presentedCertificate returns the certificate that the member at address presents.
 func presentedCertificate(ctx context.Context, t *testing.T, address string, ca *authority) *x509.Certificate {
 	t.Helper()
-	config, err := (&tlsConfig{cert: ca.file("cert.pem"), key: ca.file("key.pem"), authorities: ca.file("ca.pem"), serverName: "members.test"}).load()
+	config, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem"), ServerName: "members.test"}.Load()
 	require.NoError(t, err)
 	config.NextProtos = []string{"h2"}
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
@@ -143,9 +143,7 @@ func TestConfig_InvalidTLSAndHTTPFlags(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			c, err := parseConfig(row.args, environment(nil), io.Discard)
-			require.NoError(t, err)
-			_, err = c.clusterConfig(t.Context())
+			err := run(t.Context(), row.args, io.Discard)
 			for _, want := range row.want {
 				require.ErrorContains(t, err, want)
 			}

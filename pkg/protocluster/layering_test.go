@@ -148,6 +148,10 @@ var layers = []layer{
 	{pkg: "state/memory", ours: []string{"actor", "cluster", "state"}},
 	{pkg: "state/sqlite", ours: []string{"actor", "cluster", "state", "state/internal/", "internal/background"}, modules: []string{"modernc.org/sqlite"}},
 	{pkg: "state/postgres", ours: []string{"actor", "cluster", "state", "state/internal/"}, modules: []string{"github.com/jackc/pgx/v5/"}},
+	{
+		pkg: "service", ours: []string{"actor", "admin", "cluster/", "dashboard", "internal/ports", "monitor", "remote/", "state/"},
+		modules: []string{grpc, "github.com/jackc/pgx/v5/", "github.com/protocluster/workshop/internal/"},
+	},
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"io"
@@ -26,7 +26,7 @@ func forOperator(text string) string {
 		"set TokenFile", "set -kubernetes-token-file",
 		`WithAdvertised("host:port")`, "-advertise host:port",
 		"WithAdvertised", "-advertise",
-		"WithKinds (or WithClusterKind)", "-kinds",
+		"WithKinds (or WithClusterKind)", "-kinds (or the kinds passed to service.Main)",
 		"set Bind", "set -bind",
 		"set Advertise to", "set -bind to",
 		"neither Bind nor", "neither -bind nor",

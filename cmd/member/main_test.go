@@ -8,36 +8,43 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/pkg/protocluster/service"
 )
 
 func environment(values map[string]string) func(string) string {
 	return func(name string) string { return values[name] }
 }
 
-func TestParseConfig_FlagOverridesEnvironment(t *testing.T) {
-	env := environment(map[string]string{"MEMBER_NAME": "from-env", "MEMBER_LOG_LEVEL": "debug", "MEMBER_DRAIN": "3s"})
-	c, err := parseConfig([]string{"-name", "from-flag"}, env, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.name != "from-flag" || c.logLevel != slog.LevelDebug || c.drain != 3*time.Second {
-		t.Errorf("name, log level, drain = %q, %v, %v; want from-flag, DEBUG, 3s", c.name, c.logLevel, c.drain)
-	}
-	if c.cluster != "workshop" || c.address != "127.0.0.1:0" || c.kinds != "user" {
-		t.Errorf("cluster, address, kinds = %q, %q, %q; want the defaults", c.cluster, c.address, c.kinds)
-	}
+// command runs the member command with the given environment and output.
+func command(ctx context.Context, args []string, env func(string) string, out io.Writer, opts ...service.Option) error {
+	return service.Run(ctx, "member", nil, append(opts, new(member).install, func(p *program.Program) {
+		p.Args, p.Getenv, p.Stdout, p.Stderr = args, env, out, out
+	})...)
 }
 
-func TestParseConfig_Help(t *testing.T) {
+func run(ctx context.Context, args []string, out io.Writer) error {
+	return command(ctx, args, environment(nil), out)
+}
+
+func runAdmin(ctx context.Context, args []string, env func(string) string, out io.Writer) error {
+	return command(ctx, append([]string{"admin"}, args...), env, out)
+}
+
+func probe(ctx context.Context, target string, out io.Writer) error {
+	return run(ctx, []string{"-probe", target}, out)
+}
+
+func TestRun_Help(t *testing.T) {
 	var out bytes.Buffer
-	_, err := parseConfig([]string{"-help"}, environment(nil), &out)
+	err := run(t.Context(), []string{"-help"}, &out)
 	if !errors.Is(err, flag.ErrHelp) {
 		t.Errorf("error = %v, want flag.ErrHelp", err)
 	}
@@ -95,42 +102,13 @@ func TestConfig_ReportsAllErrors(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			c, err := parseConfig(row.args, environment(nil), io.Discard)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, err = c.clusterConfig(t.Context())
+			err := run(t.Context(), row.args, io.Discard)
 			for _, want := range row.want {
 				if !strings.Contains(fmt.Sprint(err), want) {
 					t.Errorf("error does not contain %q:\n%v", want, err)
 				}
 			}
 		})
-	}
-}
-
-func TestConfig_SelectsProviderAndLookup(t *testing.T) {
-	env := environment(map[string]string{"MEMBER_PROVIDER": "consul", "MEMBER_CONSUL": "127.0.0.1:8501", "MEMBER_CONSUL_PREFIX": "rooms"})
-	c, err := parseConfig([]string{"-lookup", "partition"}, env, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	config, err := c.clusterConfig(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, ok := config.Provider.(cluster.ViewStore); !ok {
-		t.Errorf("provider is %T, want a cluster.ViewStore", config.Provider)
-	}
-	if _, ok := config.Lookup.(*partition.Lookup); !ok {
-		t.Errorf("lookup is %T, want *partition.Lookup", config.Lookup)
-	}
-}
-
-func TestParseConfig_InvalidEnvironmentAndArguments(t *testing.T) {
-	_, err := parseConfig([]string{"start"}, environment(map[string]string{"MEMBER_DRAIN": "soon"}), io.Discard)
-	if err == nil || !strings.Contains(err.Error(), `MEMBER_DRAIN="soon"`) || !strings.Contains(err.Error(), `unexpected argument "start"`) {
-		t.Errorf("error = %v, want one that names MEMBER_DRAIN and the argument", err)
 	}
 }
 
@@ -153,14 +131,11 @@ func (w *upWatcher) Write(line []byte) (int, error) {
 }
 
 func TestRun_JoinsAndLeaves(t *testing.T) {
-	c, err := parseConfig([]string{"-name", "m1", "-bind", "127.0.0.1:0", "-cluster", t.Name()}, environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	args := []string{"-name", "m1", "-bind", "127.0.0.1:0", "-cluster", t.Name()}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	log := &upWatcher{cancel: cancel}
-	if err := run(ctx, c, log); err != nil {
+	if err := run(ctx, args, log); err != nil {
 		t.Fatal(err)
 	}
 	var messages []string
@@ -184,11 +159,8 @@ func TestRun_JoinsAndLeaves(t *testing.T) {
 }
 
 func TestRun_ReportsAllClusterConfigErrors(t *testing.T) {
-	c, err := parseConfig([]string{"-cluster", "", "-address", "127.0.0.1:99999"}, environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = run(t.Context(), c, io.Discard)
+	args := []string{"-cluster", "", "-address", "127.0.0.1:99999"}
+	err := run(t.Context(), args, io.Discard)
 	if err == nil {
 		t.Fatal("run succeeded with an empty cluster name and an invalid port")
 	}
@@ -196,5 +168,67 @@ func TestRun_ReportsAllClusterConfigErrors(t *testing.T) {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("error does not mention %s:\n%v", want, err)
 		}
+	}
+}
+
+// blockedWriter is a writer that blocks, like a full pipe.
+type blockedWriter struct{ forever chan struct{} }
+
+func (f blockedWriter) Write(p []byte) (int, error) {
+	<-f.forever
+	return len(p), nil
+}
+
+// A blocked log must not stop a member from serving, reloading its certificate or
+// exiting.
+func TestRun_BlockedLog(t *testing.T) {
+	ca, at := newAuthority(t), free(t, 2)
+	ca.issue("127.0.0.1", time.Hour)
+	args := append(ca.flags(), "-cluster", t.Name(), "-address", at[0], "-bind", at[1], "-log-level", "debug")
+	out := blockedWriter{make(chan struct{})}
+	defer close(out.forever)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	ended := make(chan error, 1)
+	go func() { ended <- run(ctx, args, out) }()
+	pace := time.NewTicker(50 * time.Millisecond)
+	defer pace.Stop()
+	for probeMember(ctx, t, at[0], ca.flags()...) != nil && ctx.Err() == nil {
+		<-pace.C
+	}
+	if ctx.Err() != nil {
+		t.Error("the member is not up after a minute")
+	}
+	ca.issue("127.0.0.1", 2*time.Hour)
+	if err := probeMember(ctx, t, at[0], ca.flags()...); err != nil {
+		t.Errorf("probe after certificate renewal: %v", err)
+	}
+	cancel()
+	select {
+	case err := <-ended:
+		if err != nil {
+			t.Errorf("run = %v", err)
+		}
+	case <-time.After(30 * time.Second):
+		t.Error("the member did not exit")
+	}
+}
+
+// With a store, visit counts survive a restart of the member.
+func TestRun_VisitsArePersisted(t *testing.T) {
+	path, want := filepath.Join(t.TempDir(), "shop.db"), int64(0)
+	for _, name := range []string{"first", "restarted"} {
+		t.Run(name, func(t *testing.T) {
+			at := free(t, 2)
+			startMember(t, "-cluster", "shop", "-store", path, "-bind", at[0], "-gateway", at[1])
+			conn := connect(t, at[1], insecure.NewCredentials())
+			awaitServing(t.Context(), t, conn)
+			for range 2 {
+				want++
+				if got, err := visit(t.Context(), conn, "123"); err != nil || got != want {
+					t.Errorf("Visit = %v, %v, want visit %d", got, err, want)
+				}
+			}
+		})
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"bytes"
@@ -12,7 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 // Check reflects the member's readiness immediately, and each change is logged once.
@@ -60,68 +63,19 @@ func TestReadiness_TracksMember(t *testing.T) {
 	})
 }
 
-// blockedWriter is a writer that blocks, like a full pipe.
-type blockedWriter struct{ forever chan struct{} }
-
-func (f blockedWriter) Write(p []byte) (int, error) {
-	<-f.forever
-	return len(p), nil
-}
-
-// A blocked log must not stop a member from serving, reloading its certificate or
-// exiting.
-func TestRun_BlockedLog(t *testing.T) {
-	ca, at := newAuthority(t), free(t, 2)
-	ca.issue("127.0.0.1", time.Hour)
-	c, err := parseConfig(append(ca.flags(), "-cluster", t.Name(), "-address", at[0], "-bind", at[1], "-log-level", "debug"),
-		environment(nil), io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out := blockedWriter{make(chan struct{})}
-	defer close(out.forever)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, c, out) }()
-	pace := time.NewTicker(50 * time.Millisecond)
-	defer pace.Stop()
-	for probeMember(ctx, t, at[0], ca.flags()...) != nil && ctx.Err() == nil {
-		<-pace.C
-	}
-	if ctx.Err() != nil {
-		t.Error("the member is not up after a minute")
-	}
-	ca.issue("127.0.0.1", 2*time.Hour)
-	if err := probeMember(ctx, t, at[0], ca.flags()...); err != nil {
-		t.Errorf("probe after certificate renewal: %v", err)
-	}
-	cancel()
-	select {
-	case err := <-ended:
-		if err != nil {
-			t.Errorf("run = %v", err)
-		}
-	case <-time.After(30 * time.Second):
-		t.Error("the member did not exit")
-	}
-	began := time.Now()
-	if printLine(out, "the end"); time.Since(began) > 10*writeTimeout {
-		t.Errorf("writing to a blocked output took %v", time.Since(began))
-	}
-}
-
 // Errors must refer to flags rather than to the library's Go options.
 func TestForOperator(t *testing.T) {
-	at := free(t, 2)
+	if text := forOperator((&cluster.NoHostError{Members: make([]cluster.Member, 1)}).Error()); !strings.Contains(text, "add it with -kinds") {
+		t.Errorf("missing kind = %q, want it to name -kinds", text)
+	}
 	for _, row := range []struct {
 		args []string
 		want string
 	}{
-		{[]string{"-provider", "consul", "-consul", at[0]}, "see -consul and CONSUL_HTTP_ADDR"},
-		{[]string{"-address", "0.0.0.0:0"}, "-advertise"},
+		{[]string{"-provider", "consul", "-consul", unusedAddress(t)}, "see -consul and CONSUL_HTTP_ADDR"},
+		{[]string{"-address", "0.0.0.0:0", "-bind", "127.0.0.1:0"}, "-advertise"},
 	} {
-		c, err := parseConfig(append(row.args, "-cluster", t.Name()), environment(nil), io.Discard)
+		c, err := parse(append(row.args, "-cluster", t.Name()), environment(nil), io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,4 +93,35 @@ func TestForOperator(t *testing.T) {
 			t.Errorf("logged error = %q", a.Value)
 		}
 	}
+}
+
+func TestPrintLine_GivesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		blocked, out := io.Pipe()
+		defer blocked.Close()
+		began := time.Now()
+		if printLine(out, "the end"); time.Since(began) != writeTimeout {
+			t.Errorf("writing to a blocked output took %v, want %v", time.Since(began), writeTimeout)
+		}
+	})
+}
+
+// A node that is slow to join logs the reason.
+func TestStartNode_LogsSlowStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var logs bytes.Buffer
+		after := func(d time.Duration) func(context.Context) error {
+			return func(context.Context) error {
+				<-time.After(d)
+				return nil
+			}
+		}
+		unavailable := func() error { return errors.New("no member is up") }
+		logger := slog.New(slog.NewTextHandler(&logs, nil))
+		assert.NoError(t, startNode(t.Context(), after(time.Second), unavailable, logger))
+		<-time.After(time.Minute)
+		assert.Empty(t, logs.String())
+		assert.NoError(t, startNode(t.Context(), after(time.Minute), unavailable, logger))
+		assert.Equal(t, 1, strings.Count(logs.String(), "no member is up"), logs.String())
+	})
 }

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"io"
@@ -16,10 +16,9 @@ func TestParent_InvalidFlags(t *testing.T) {
 	}{
 		{nil, ""},
 		{[]string{"-parent"}, "-provider automanaged does not have; remove -parent, or use -provider consul"},
-		{[]string{"-parent", "-provider", "consul", "-load", "3"}, "cannot be used with -load 3"},
 		{[]string{"-parent", "-provider", "consul", "-tls-cert", "x"}, "add -tls-key"},
 	} {
-		c, err := parseConfig(row.args, environment(nil), io.Discard)
+		c, err := parse(row.args, environment(nil), io.Discard)
 		require.NoError(t, err)
 		err = c.runParent(io.Discard)
 		if row.want == "" {

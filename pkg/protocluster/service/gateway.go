@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -17,33 +17,41 @@ import (
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 )
 
-// maxRequestBytes limits a gateway request. The services of this program take
-// only tiny messages.
-const maxRequestBytes = 16 << 10
+// gracePeriod is how long a leaving member waits for its callers' calls. It equals the default
+// request timeout.
+const gracePeriod = 5 * time.Second
 
-// gatewayConfig holds the flags of the gRPC gateway.
+// gatewayConfig holds the flags of the gRPC gateway, and those that it shares with the API port.
 type gatewayConfig struct {
 	address     string // "" means disabled
 	authorities string // CA file for callers; "" means -tls-ca
 	maxCalls    uint
+	maxBytes    uint
+	options     []gateway.Option // from WithGateway
 }
 
-func (c *gatewayConfig) flags(flags *flag.FlagSet) {
+func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
 	flags.StringVar(&c.address, "gateway", "", "`host:port` to serve the hosted kinds on as ordinary gRPC services; "+
 		"with -tls-cert, callers need a client certificate (default: disabled)")
-	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to gateway "+
-		"callers (default: -tls-ca)")
-	flags.UintVar(&c.maxCalls, "gateway-max-calls", 2048, "maximum `number` of concurrent gateway calls")
+	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to callers "+
+		"of -gateway and -api (default: -tls-ca)")
+	flags.UintVar(&c.maxCalls, "gateway-max-calls", 2048, "maximum `number` of concurrent calls on each of -gateway and -api")
+	flags.UintVar(&c.maxBytes, "gateway-max-bytes", maxBytes, "maximum size of a request to -gateway or -api, in `bytes`")
 }
 
-func (c *gatewayConfig) check(load int, secure bool) error {
-	if c.authorities != "" && (c.address == "" || !secure) {
-		return errors.New("member: -gateway-ca requires -gateway and -tls-cert")
+func (c *gatewayConfig) limits() gateway.Limits {
+	return gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32)), MaxRequestBytes: uint32(min(c.maxBytes, math.MaxInt32))}
+}
+
+func (c *gatewayConfig) check(load int, secure, api bool) error {
+	if c.authorities != "" && (c.address == "" && !api || !secure) {
+		return errors.New("member: -gateway-ca requires -tls-cert, and -gateway or -api")
 	}
 	if c.address == "" {
 		return nil
@@ -65,8 +73,7 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	if c.address == "" {
 		return func() {}, nil
 	}
-	opts := append(gateway.Limits{MaxCalls: uint32(min(c.maxCalls, math.MaxUint32))}.ServerOptions(),
-		grpc.MaxRecvMsgSize(maxRequestBytes), grpc.StreamInterceptor(untilLeaving(leaving)))
+	opts := append(c.limits().ServerOptions(), grpc.StreamInterceptor(untilLeaving(leaving)))
 	if config.Remote.TLS != nil {
 		secure, err := c.forCallers(config.Remote.TLS)
 		if err != nil {
@@ -75,12 +82,12 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 		opts = append(opts, grpc.Creds(credentials.NewTLS(secure)))
 	}
 	server := grpc.NewServer(opts...)
-	if err := gateway.Register(server, node, config.Kinds); err != nil {
+	if err := gateway.Register(server, node, config.Kinds, c.options...); err != nil {
 		return nil, fmt.Errorf("member: -gateway: %w", err)
 	}
 	gateway.RegisterHealth(server, node)
 	reflection.Register(server)
-	listener, err := listen(leaving, c.address)
+	listener, err := program.Listen(leaving, c.address)
 	if err != nil {
 		return nil, fmt.Errorf("member: -gateway %s: %w; choose another port", c.address, err)
 	}
@@ -93,7 +100,6 @@ func (c *gatewayConfig) serve(leaving context.Context, node *cluster.Cluster, co
 	}()
 	logger.Info("gateway", "address", listener.Addr().String())
 	return func() {
-		const gracePeriod = 5 * time.Second // the default request timeout
 		timer := time.AfterFunc(gracePeriod, server.Stop)
 		defer timer.Stop()
 		server.GracefulStop()

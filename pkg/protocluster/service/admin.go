@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"bytes"
@@ -7,19 +7,20 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"net"
 	"strings"
 
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/admin"
 )
 
-// runAdmin implements "member admin". It reads the same environment variables as the
+// runAdmin implements the admin subcommand. It reads the same environment variables as the
 // member, so it needs no flags when run in a member's container.
-func runAdmin(ctx context.Context, args []string, env func(string) string, out io.Writer) error {
+func runAdmin(ctx context.Context, p *program.Program) error {
+	args, env, out, name := p.Args[1:], p.Getenv, p.Stdout, p.Name+" admin"
 	var at, token string
 	var secure tlsConfig
-	flags := flag.NewFlagSet("member admin", flag.ContinueOnError)
+	flags := flag.NewFlagSet(name, flag.ContinueOnError)
 	flags.SetOutput(out)
 	flags.StringVar(&at, "at", "", "`host:port` of any member of the cluster (default: the port of MEMBER_ADDRESS on this machine)")
 	flags.StringVar(&token, "dashboard-token", "", "the members' dashboard `token`; prefer setting MEMBER_DASHBOARD_TOKEN")
@@ -34,7 +35,7 @@ func runAdmin(ctx context.Context, args []string, env func(string) string, out i
 		return err
 	}
 	var answer bytes.Buffer
-	err = admin.Run(ctx, admin.Config{Address: address, TLS: config, Token: token, Command: "member admin"}, commandArgs, &answer)
+	err = admin.Run(ctx, admin.Config{Address: address, TLS: config, Token: token, Command: name}, commandArgs, &answer)
 	if errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(&answer, "\nConnection flags:")
 		flags.SetOutput(&answer)

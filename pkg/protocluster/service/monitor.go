@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/monitor"
 )
@@ -46,12 +47,12 @@ func (c *monitorConfig) serve(ctx context.Context, node *cluster.Cluster, secure
 	if c.address == "" {
 		return func() {}, nil
 	}
-	listener, err := listen(ctx, c.address)
+	listener, err := program.Listen(ctx, c.address)
 	if err != nil {
 		return nil, fmt.Errorf("member: -http %s: %w; choose another port", c.address, err)
 	}
 	handler := monitor.Handler(node, monitor.Config{Profiles: c.profiles, TLS: secure})
-	server := newHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := program.NewHTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
 			w = operatorWriter{w}
 		}

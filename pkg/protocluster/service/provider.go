@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
@@ -72,12 +73,12 @@ func (c *providerConfig) provider(ctx context.Context) (cluster.Provider, error)
 	}
 	switch c.name {
 	case providerAutomanaged:
-		return automanaged.NewWith(automanaged.Config{Bind: c.bind, Seeds: list(c.seeds)}), c.checkUnusedFlags()
+		return automanaged.NewWith(automanaged.Config{Bind: c.bind, Seeds: program.List(c.seeds)}), c.checkUnusedFlags()
 	case providerConsul:
 		provider = consul.New(consul.WithConfig(consul.Config{Address: c.consul, TokenFile: c.consulTokenFile, Prefix: c.consulPrefix}))
 	case providerEtcd:
 		provider = etcd.New(etcd.WithConfig(etcd.Config{
-			Endpoints: list(c.etcd), Username: c.etcdUser, PasswordFile: c.etcdPasswordFile, Prefix: c.etcdPrefix,
+			Endpoints: program.List(c.etcd), Username: c.etcdUser, PasswordFile: c.etcdPasswordFile, Prefix: c.etcdPrefix,
 		}))
 	case providerKubernetes:
 		provider = kubernetes.New(kubernetes.WithConfig(kubernetes.Config{

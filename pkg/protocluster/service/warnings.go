@@ -1,10 +1,13 @@
-package main
+package service
 
 import (
 	"flag"
 	"log/slog"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 // variableName returns the name of the environment variable that sets a flag.
@@ -41,19 +44,25 @@ func lint(flags *flag.FlagSet, environ []string) (unknown, padded []string) {
 func (c *config) warn(logger *slog.Logger, environ []string) {
 	unknown, padded := lint(c.flagSet, environ)
 	for _, name := range unknown {
-		logger.Warn("ignoring unknown environment variable; run member -help for the list of flags", "variable", name)
+		logger.Warn("ignoring unknown environment variable; run "+c.program.Name+" -help for the list of flags", "variable", name)
 	}
 	for _, name := range padded {
 		logger.Warn("value has leading or trailing whitespace and is used as is; remove the whitespace",
 			"flag", "-"+name, "variable", variableName(name))
 	}
-	if c.gateway.address == "" {
+}
+
+// warnExposed logs the risks of serving kinds to callers outside the cluster.
+func (c *config) warnExposed(logger *slog.Logger, kinds []cluster.Kind) {
+	public := c.api.address != "" && !isLoopback(c.api.address)
+	if c.gateway.address == "" && !public {
 		return
 	}
-	if c.limits.maxActive == 0 {
+	if slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Service != nil && k.MaxActive == 0 }) {
 		logger.Warn("gateway callers can create activations until memory runs out; set -max-active and -idle-timeout")
 	}
-	if c.tls.cert != "" && (c.gateway.authorities == "" || c.gateway.authorities == c.tls.authorities) {
+	if certificates := c.tls.cert != "" && (c.gateway.address != "" || !c.api.plaintext); certificates &&
+		(c.gateway.authorities == "" || c.gateway.authorities == c.tls.authorities) {
 		logger.Warn("certificates of gateway callers are also accepted on the member port; set -gateway-ca to a separate CA")
 	}
 }

@@ -1,46 +1,41 @@
-package main
+package service
 
 import (
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"log/slog"
-	"maps"
 	"net"
-	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/internal/ledger"
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
 // config holds the settings from the command line and the environment.
 type config struct {
+	program *program.Program
+
 	cluster     string
 	name        string
 	address     string
 	advertise   string
 	provider    providerConfig
 	lookup      string
-	kinds       string
-	ledger      string
 	store       string
 	openedStore state.Store // set by openStore
 	logLevel    slog.Level
 	drain       time.Duration
 	parent      bool
 
-	load    int    // number of users to send requests to; 0 means run as a member
-	observe string // address of the load client's HTTP server
 	probe   string // if set, probe this target and exit
 	version bool   // if set, print the version and exit
 
@@ -51,6 +46,7 @@ type config struct {
 	monitor   monitorConfig
 	dashboard dashboardConfig
 	gateway   gatewayConfig
+	api       apiConfig
 }
 
 // Values of -lookup.
@@ -58,16 +54,14 @@ const (
 	lookupDisthash  = "disthash"
 	lookupPartition = "partition"
 	lookupChapter4  = "chapter4" // the learner's implementation from the workshop
-	lookups         = lookupDisthash + ", " + lookupPartition + " or " + lookupChapter4
 )
 
 const usage = `Usage:
 
-  member [flags]              run one member of a cluster
-  member -load N [flags]      run a client that generates load
-  member -probe TARGET        check a running member (accepts the -tls flags)
-  member admin COMMAND        inspect a cluster or drain its members
-  member state KIND/IDENTITY  print a virtual actor's stored state
+  %[1]s [flags]              run one member of a cluster
+%[2]s  %[1]s -probe TARGET        check a running member (accepts the -tls flags)
+  %[1]s admin COMMAND        inspect a cluster or drain its members
+  %[1]s state KIND/IDENTITY  print a virtual actor's stored state
 
 On SIGTERM or SIGINT, a member finishes its queued work, leaves the cluster and
 exits with status 0.
@@ -79,20 +73,42 @@ Flags:
 
 `
 
-// parseConfig parses args, with the environment providing defaults. It writes help and
-// flag errors to out.
-func parseConfig(args []string, env func(string) string, out io.Writer) (*config, error) {
-	c := &config{drain: 10 * time.Second}
-	flags := c.flags(out)
+func (c *config) usage() string {
+	if c.program.Member == nil {
+		return fmt.Sprintf(usage, c.program.Name, "")
+	}
+	return fmt.Sprintf(usage, c.program.Name, "  member -load N [flags]      run a client that generates load\n")
+}
+
+// lookups lists the valid values of -lookup.
+func (c *config) lookups() string {
+	if c.program.Member == nil {
+		return lookupDisthash + " or " + lookupPartition
+	}
+	return lookupDisthash + ", " + lookupPartition + " or " + lookupChapter4
+}
+
+// load returns the member command's -load, which is positive if the node is a client.
+func (c *config) load() int {
+	if c.program.Member == nil {
+		return 0
+	}
+	return c.program.Member.Load()
+}
+
+// parseConfig parses the program's arguments, with its environment providing defaults.
+func parseConfig(p *program.Program) (*config, error) {
+	c := &config{program: p, drain: 10 * time.Second, gateway: gatewayConfig{options: p.Gateway}}
+	flags := c.flags()
 	c.flagSet = flags
-	errs := []error{environ(flags, env)}
-	if err := flags.Parse(args); err != nil {
+	errs := []error{environ(flags, p.Getenv)}
+	if err := flags.Parse(p.Args); err != nil {
 		return nil, errors.Join(append(errs, err)...)
 	}
 	if flags.NArg() > 0 {
 		errs = append(errs, fmt.Errorf("member: unexpected argument %q; all settings are flags (see -help)", flags.Arg(0)))
 	}
-	return c, errors.Join(errs...)
+	return c, errors.Join(append(errs, c.complete())...)
 }
 
 // environ sets each flag whose environment variable is not empty.
@@ -110,31 +126,27 @@ func environ(flags *flag.FlagSet, env func(string) string) error {
 }
 
 // flags returns a flag set that fills in c.
-func (c *config) flags(out io.Writer) *flag.FlagSet {
-	flags := flag.NewFlagSet("member", flag.ContinueOnError)
-	flags.SetOutput(out)
+func (c *config) flags() *flag.FlagSet {
+	flags := flag.NewFlagSet(c.program.Name, flag.ContinueOnError)
+	flags.SetOutput(c.program.Stderr)
+	d := defaultsOf(c.program)
 	flags.Usage = func() {
-		fmt.Fprint(out, usage)
+		fmt.Fprint(flags.Output(), c.usage())
 		flags.PrintDefaults()
 	}
-	flags.StringVar(&c.cluster, "cluster", "workshop", "cluster `name`; only nodes with the same cluster name join each other")
+	flags.StringVar(&c.cluster, "cluster", d.cluster, "cluster `name`; only nodes with the same cluster name join each other")
 	flags.StringVar(&c.name, "name", "", "display `name` of this member (default: its address)")
 	flags.StringVar(&c.address, "address", "127.0.0.1:0", "`host:port` to listen on for other nodes; port 0 picks a free port")
 	flags.StringVar(&c.advertise, "advertise", "", "`host:port` at which other nodes reach this member (default: -address)")
 	c.provider.flags(flags)
-	flags.StringVar(&c.lookup, "lookup", lookupDisthash, "placement `strategy`: "+lookups+
-		"; partition guarantees a single activation and requires -provider "+storeProviders)
-	flags.StringVar(&c.kinds, "kinds", "user", "comma-separated `kinds` to host; available: "+names(knownKinds("", nil, nil)))
-	flags.StringVar(&c.ledger, "ledger", "", "`URL` of the ledger served by a -load client (default: no ledger)")
-	flags.StringVar(&c.store, "store", "", "`database` for the users' visit counts: a SQLite file shared by members on "+
-		"one machine, or a PostgreSQL URL or connection string (default: counts are kept in memory)")
+	flags.StringVar(&c.lookup, "lookup", d.lookup, "placement `strategy`: "+c.lookups()+
+		"; partition guarantees a single activation and requires -provider "+storeProviders+d.lookupHelp)
+	flags.StringVar(&c.store, "store", d.store, "`database` for the virtual actors' state: a SQLite file shared by members on "+
+		"one machine, or a PostgreSQL URL or connection string; if empty, state is kept in memory")
 	flags.TextVar(&c.logLevel, "log-level", slog.LevelInfo, "minimum log `level`: debug, info, warn or error")
 	flags.DurationVar(&c.drain, "drain", c.drain, "maximum `duration` of a graceful shutdown")
 	flags.BoolVar(&c.parent, "parent", false, "run the member as a child process and report its exit to the other "+
 		"members, which then fail over immediately instead of after a second")
-	flags.IntVar(&c.load, "load", 0, "run as a load client that sends about one request per second to each of this many `users`")
-	flags.StringVar(&c.observe, "observe", "127.0.0.1:0", "`host:port` on which a -load client serves the ledger "+
-		"(/ledger) and its report (/report)")
 	flags.StringVar(&c.probe, "probe", "", "check a `target` and exit: for a member's host:port, exit with status 0 if "+
 		"it is ready; for an HTTP URL, print the response")
 	flags.BoolVar(&c.version, "version", false, "print the version and exit")
@@ -142,7 +154,11 @@ func (c *config) flags(out io.Writer) *flag.FlagSet {
 	c.tls.flags(flags)
 	c.monitor.flags(flags)
 	c.dashboard.flags(flags)
-	c.gateway.flags(flags)
+	c.gateway.flags(flags, d.maxRequestBytes)
+	c.api.flags(flags, d.api)
+	for _, define := range c.program.Flags {
+		define(flags)
+	}
 	return flags
 }
 
@@ -166,24 +182,18 @@ func (c *config) clusterConfig(ctx context.Context) (*cluster.Config, error) {
 	if err != nil {
 		errs = append(errs, err)
 	}
-	if c.load < 0 {
-		errs = append(errs, fmt.Errorf("member: -load %d must not be negative; omit it to run a member", c.load))
-	}
 	secure, err := c.tls.load()
-	errs = append(errs, err, c.limits.check(), c.monitor.check(), c.dashboard.check(), c.gateway.check(c.load, c.tls.cert != ""))
+	errs = append(errs, err, c.limits.check(), c.monitor.check(), c.dashboard.check(),
+		c.gateway.check(c.load(), c.tls.cert != "", c.api.address != ""), c.api.check(c.load()))
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 	for i, k := range kinds {
-		k.IdleTimeout, k.MaxActive = c.limits.idleTimeout, c.limits.maxActive
 		kinds[i] = adapt(k)
-	}
-	if c.load > 0 {
-		kinds = nil // a client hosts nothing
 	}
 	at := remote.Configure(host, port, remote.WithAdvertised(c.advertise), remote.WithTLS(secure))
 	return cluster.Configure(c.cluster, provider, lookup, at, cluster.WithKinds(kinds...),
-		cluster.WithMaxIdentityBytes(c.limits.maxIdentityBytes)), nil
+		cluster.WithMaxIdentityBytes(c.limits.maxIdentityBytes)).With(c.program.Cluster...), nil
 }
 
 func splitAddress(address string) (host string, port int, err error) {
@@ -208,44 +218,22 @@ func (c *config) identityLookup() (cluster.IdentityLookup, func(cluster.Kind) cl
 			"-provider %s, or -lookup %s", lookupPartition, providerAutomanaged, storeProviders, lookupDisthash)
 	case c.lookup == lookupPartition:
 		return partition.New(), unchanged, nil
-	case c.lookup == lookupChapter4:
-		return chapter4()
+	case c.lookup == lookupChapter4 && c.program.Member != nil:
+		return c.program.Member.Chapter4()
 	}
-	return nil, nil, fmt.Errorf("member: unknown -lookup %q; use %s", c.lookup, lookups)
+	return nil, nil, fmt.Errorf("member: unknown -lookup %q; use %s", c.lookup, c.lookups())
 }
 
-func (c *config) hostedKinds() ([]cluster.Kind, error) {
-	var records *ledger.Client
-	if c.ledger != "" {
-		u, err := url.Parse(c.ledger)
-		if err != nil || u.Scheme != "http" || u.Host == "" {
-			return nil, fmt.Errorf("member: invalid -ledger URL %q; use http://host:port/ledger", c.ledger)
-		}
-		records = ledger.Dial(c.ledger)
+// hostedKinds returns the program's kinds, with the limits of the flags applied.
+func (c *config) hostedKinds() (kinds []cluster.Kind, err error) {
+	if c.program.Member != nil {
+		kinds, err = c.program.Member.Kinds(c.openedStore)
+		return c.limits.apply(kinds), err
 	}
-	known := knownKinds(c.name, records, c.openedStore)
-	var kinds []cluster.Kind
-	for _, name := range list(c.kinds) {
-		kind, ok := known[name]
-		if !ok {
-			return nil, fmt.Errorf("member: unknown kind %q in -kinds; available kinds: %s", name, names(known))
-		}
-		kinds = append(kinds, kind)
+	if c.openedStore == nil {
+		c.openedStore = memory.New()
 	}
-	return kinds, nil
-}
-
-func names(kinds map[string]cluster.Kind) string {
-	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
-}
-
-// list splits a comma-separated list, trimming spaces and dropping empty items.
-func list(s string) []string {
-	var items []string
-	for item := range strings.SplitSeq(s, ",") {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, item)
-		}
-	}
-	return items
+	reminders := state.Reminders(c.openedStore)
+	kinds = slices.DeleteFunc(slices.Clone(c.program.Kinds(c.openedStore)), func(k cluster.Kind) bool { return k.Name == reminders.Name })
+	return append(c.limits.apply(kinds), reminders), nil
 }

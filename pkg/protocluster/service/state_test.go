@@ -1,11 +1,10 @@
-package main
+package service
 
 import (
 	"bytes"
 	"context"
 	"flag"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,13 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
-	"github.com/protocluster/workshop/cmd/internal/ports"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
@@ -51,7 +45,7 @@ func TestShowState(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			var out bytes.Buffer
-			if err := showState(context.WithoutCancel(t.Context()), row.args, environment(nil), &out, io.Discard); err != nil {
+			if err := command(t.Context(), testProgram(append([]string{"state"}, row.args...), environment(nil), &out)); err != nil {
 				out.WriteString(err.Error())
 			}
 			for _, want := range row.want {
@@ -63,45 +57,8 @@ func TestShowState(t *testing.T) {
 	}
 }
 
-// With a store, visit counts survive a restart of the member.
-func TestRun_VisitsArePersisted(t *testing.T) {
-	path, want := filepath.Join(t.TempDir(), "shop.db"), int64(0)
-	for range 2 {
-		c, err := parseConfig([]string{"-store", path}, environment(nil), io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		closeStore, err := c.openStore(t.Context(), slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		kinds, err := c.hostedKinds()
-		if err != nil {
-			t.Fatal(err)
-		}
-		config := cluster.Configure("shop", test.NewTestProvider(test.NewInMemAgent()), disthash.New(), remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...))
-		node := cluster.New(actor.NewSystem(), config)
-		if err := node.Join(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		for range 2 {
-			want++
-			visited, err := cluster.Request[*userpb.Visited](t.Context(), node, kinds[0].ID("123"), &userpb.Visit{})
-			if err != nil || visited.GetVisits() != want {
-				t.Errorf("Visit = %v, %v, want visit %d", visited, err, want)
-			}
-		}
-		if err := node.Close(); err != nil { // no handoff
-			t.Error(err)
-		}
-		closeStore()
-	}
-}
-
 // A member waits for a database that is still starting, and logs that it is waiting.
 func TestOpenStore_WaitsForServer(t *testing.T) {
-	free, err := ports.Free(t.Context(), 1)
-	require.NoError(t, err)
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()
 	logs := writer(func(line []byte) {
@@ -109,8 +66,8 @@ func TestOpenStore_WaitsForServer(t *testing.T) {
 		assert.Contains(t, string(line), "connection refused")
 		enough()
 	})
-	c := &config{store: fmt.Sprintf("postgres://user@127.0.0.1:%d/shop?sslmode=disable", free[0])}
-	_, err = c.openStore(ctx, slog.New(slog.NewTextHandler(logs, nil)))
+	c := &config{program: new(program.Program), store: fmt.Sprintf("postgres://user@%s/shop?sslmode=disable", unusedAddress(t))}
+	_, err := c.openStore(ctx, slog.New(slog.NewTextHandler(logs, nil)))
 	require.ErrorContains(t, err, "member: -store: postgres: open shop on 127.0.0.1")
 	require.Error(t, ctx.Err(), "openStore returned without waiting")
 	c.store = "postgres://user@127.0.0.1:none/shop"
@@ -127,7 +84,7 @@ func (w writer) Write(line []byte) (int, error) {
 
 func TestStoreAt_AddressIsNeverAFileName(t *testing.T) {
 	t.Chdir(t.TempDir())
-	host, port, _ := strings.Cut(free(t, 1)[0], ":")
+	host, port, _ := strings.Cut(unusedAddress(t), ":")
 	for where, want := range map[string]string{
 		"host=" + host + " port=" + port + " password=hunter2": "connection refused",
 		"host=" + host + " port=x password='a hunter2":         "invalid connection string",
@@ -147,7 +104,7 @@ func TestStoreAt_AddressIsNeverAFileName(t *testing.T) {
 // A SQLite file that an earlier version named after a connection string holds data.
 func TestOpenStore_KeepsUsingMisnamedFile(t *testing.T) {
 	t.Chdir(t.TempDir())
-	c := &config{store: "host=127.0.0.1 port=x password=hunter2"}
+	c := &config{program: new(program.Program), store: "host=127.0.0.1 port=x password=hunter2"}
 	require.NoError(t, os.WriteFile(c.store, nil, 0o600))
 	var log bytes.Buffer
 	closeStore, err := c.openStore(t.Context(), slog.New(slog.NewTextHandler(&log, nil)))
@@ -160,6 +117,6 @@ func TestOpenStore_KeepsUsingMisnamedFile(t *testing.T) {
 func TestShowState_HelpOmitsPassword(t *testing.T) {
 	var out bytes.Buffer
 	env := environment(map[string]string{"MEMBER_STORE": "postgres://shop:hunter2@127.0.0.1/shop"})
-	require.ErrorIs(t, showState(t.Context(), []string{"-help"}, env, &out, &out), flag.ErrHelp)
+	require.ErrorIs(t, command(t.Context(), testProgram([]string{"state", "-help"}, env, &out)), flag.ErrHelp)
 	assert.NotContains(t, out.String(), "hunter2")
 }

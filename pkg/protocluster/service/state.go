@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -26,9 +27,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 
-const stateUsage = `member state prints the stored state of a virtual actor. For example:
+const stateUsage = `%[1]s state prints the stored state of a virtual actor. For example:
 
-  member state -store shop.db user/123
+  %[1]s state -store shop.db user/123
 
 It only reads the store, and does not need a running cluster.
 
@@ -49,7 +50,7 @@ const (
 // openStore opens the store named by -store, if any. It waits for an unreachable server,
 // which may be starting at the same time as the member.
 func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore func(), err error) {
-	if c.store == "" || c.load > 0 {
+	if c.store == "" || c.load() > 0 {
 		return func() {}, nil
 	}
 	if isMisnamedFile(c.store) {
@@ -139,23 +140,23 @@ func openPostgres(ctx context.Context, where string, create bool) (closingStore,
 	return postgres.Open(ctx, where, postgres.WithoutMigration())
 }
 
-// showState implements "member state".
-func showState(ctx context.Context, args []string, env func(string) string, out, errs io.Writer) error {
-	flags := flag.NewFlagSet("member state", flag.ContinueOnError)
-	flags.SetOutput(errs)
+// showState implements the state subcommand.
+func showState(ctx context.Context, p *program.Program) error {
+	flags := flag.NewFlagSet(p.Name+" state", flag.ContinueOnError)
+	flags.SetOutput(p.Stderr)
 	flags.Usage = func() {
-		fmt.Fprint(errs, stateUsage)
+		fmt.Fprintf(p.Stderr, stateUsage, p.Name)
 		flags.PrintDefaults()
 	}
 	where := flags.String("store", "", "`database` to read: a SQLite file, or a PostgreSQL URL or connection string "+
 		"(default: MEMBER_STORE)")
 	events := flags.Int("events", 10, "`number` of recent events to show")
-	if err := flags.Parse(args); err != nil {
+	if err := flags.Parse(p.Args[1:]); err != nil {
 		return err
 	}
-	*where = cmp.Or(*where, env("MEMBER_STORE")) // as a default value, -help would print it
+	*where = cmp.Or(*where, p.Getenv("MEMBER_STORE")) // as a default value, -help would print it
 	if flags.NArg() != 1 || *where == "" {
-		return errors.New("member: state requires a store and one identity, as in: member state -store shop.db user/123")
+		return fmt.Errorf("member: state requires a store and one identity, as in: %s state -store shop.db user/123", p.Name)
 	}
 	id, err := cluster.ParseIdentity(flags.Arg(0))
 	if err != nil {
@@ -166,7 +167,7 @@ func showState(ctx context.Context, args []string, env func(string) string, out,
 		return fmt.Errorf("member: -store: %w", err)
 	}
 	defer store.Close()
-	return describe(ctx, store, id, *events, out)
+	return describe(ctx, store, id, *events, p.Stdout)
 }
 
 // describe prints the stored state of id and its most recent events.

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -27,10 +27,10 @@ func (c *dashboardConfig) flags(flags *flag.FlagSet) {
 	flags.BoolVar(&c.published, "dashboard-published", false, "let the dashboard listen on any address without a "+
 		"token, for a container whose port is published only on loopback; requests must still use a loopback host "+
 		"name")
-	flags.BoolVar(&c.reports, "dashboard-reports", true, "respond to member admin and to other nodes' dashboards; "+
+	flags.BoolVar(&c.reports, "dashboard-reports", true, "respond to the admin subcommand and to other nodes' dashboards; "+
 		"always on with -dashboard")
 	flags.BoolVar(&c.names, "dashboard-names", false, "let dashboards and admin commands list identities by name")
-	flags.StringVar(&c.token, "dashboard-token", "", "`token` that protects the dashboard and member admin, required "+
+	flags.StringVar(&c.token, "dashboard-token", "", "`token` that protects the dashboard and admin commands, required "+
 		"for a non-loopback -dashboard; prefer setting it in the environment, where other users cannot see it")
 }
 

@@ -1,0 +1,137 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+)
+
+// apiConfig holds the flags of the public HTTP port.
+type apiConfig struct {
+	address   string // "" means disabled
+	origins   string
+	plaintext bool
+	nextFree  bool // whether address is the default, and so may be replaced if it is in use
+}
+
+func (c *apiConfig) flags(flags *flag.FlagSet, address string) {
+	usage := "`host:port` to serve the hosted kinds on over HTTP and JSON; with -tls-cert, callers need a client certificate"
+	if address == "" {
+		usage += " (default: disabled)"
+	}
+	flags.StringVar(&c.address, "api", address, usage)
+	flags.StringVar(&c.origins, "api-origins", "", "comma-separated `origins` of other sites whose pages may call -api, "+
+		"such as https://shop.example")
+	flags.BoolVar(&c.plaintext, "api-plaintext", false, "serve -api without TLS or client certificates even with -tls-cert, "+
+		"for use behind a proxy")
+}
+
+func (c *apiConfig) check(load int) error {
+	if c.address == "" {
+		return nil
+	}
+	if load > 0 {
+		return errors.New("member: -api cannot be used with -load, which runs a client")
+	}
+	if _, _, err := net.SplitHostPort(c.address); err != nil {
+		return fmt.Errorf("member: invalid -api %q: %w; use host:port, such as 127.0.0.1:8080", c.address, err)
+	}
+	return nil
+}
+
+// listen opens the port. If the default port is in use, typically by another copy of the
+// service, it takes the first free one of the next nine.
+func (c *apiConfig) listen(ctx context.Context, logger *slog.Logger) (net.Listener, error) {
+	listener, err := program.Listen(ctx, c.address)
+	if err == nil {
+		return listener, nil
+	}
+	host, port, _ := splitAddress(c.address)
+	for next := port + 1; c.nextFree && next < port+10; next++ {
+		if listener, err := program.Listen(ctx, net.JoinHostPort(host, strconv.Itoa(next))); err == nil {
+			logger.Warn("the default -api port is in use, so using another", "default", port, "port", next)
+			return listener, nil
+		}
+	}
+	return nil, fmt.Errorf("member: -api %s: %w; choose another port", c.address, err)
+}
+
+// apiHandler returns the handler for the typed grains among kinds and for the program's own
+// routes. The routes have their own mux, so that their patterns cannot conflict with the
+// grains' paths.
+func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kinds []cluster.Kind) (http.Handler, error) {
+	mux, routes := http.NewServeMux(), http.NewServeMux()
+	for _, add := range c.program.Routes {
+		add(routes, node)
+	}
+	typed := slices.DeleteFunc(slices.Clone(kinds), func(k cluster.Kind) bool { return k.Service == nil })
+	if len(typed) == 0 {
+		return routes, nil
+	}
+	opts := append([]gateway.Option{
+		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
+	}, c.gateway.options...)
+	grains, err := gateway.NewHandler(node, typed, c.gateway.limits(), opts...)
+	if err != nil || len(c.program.Routes) == 0 {
+		return grains, err
+	}
+	for _, k := range typed {
+		mux.Handle("/"+string(k.Service.FullName())+"/", grains)
+	}
+	mux.Handle("/grain.js", grains)
+	mux.Handle("/", routes)
+	return mux, nil
+}
+
+// serveAPI starts the public HTTP server. The grains' streams end when leaving is done. The
+// returned function stops the server after waiting briefly for requests in flight.
+func (c *config) serveAPI(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
+	stop func(), err error,
+) {
+	if c.api.address == "" {
+		return func() {}, nil
+	}
+	handler, err := c.apiHandler(leaving, node, config.Kinds)
+	if err != nil {
+		return nil, fmt.Errorf("member: -api: %w", err)
+	}
+	server, scheme := c.gateway.limits().HTTPServer(handler), "http"
+	server.ErrorLog = slog.NewLogLogger(logger.Handler(), slog.LevelWarn)
+	serve := server.Serve
+	if config.Remote.TLS != nil && !c.api.plaintext {
+		if server.TLSConfig, err = c.gateway.forCallers(config.Remote.TLS); err != nil {
+			return nil, err
+		}
+		serve, scheme = func(l net.Listener) error { return server.ServeTLS(l, "", "") }, "https"
+	}
+	listener, err := c.api.listen(leaving, logger)
+	if err != nil {
+		return nil, err
+	}
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		if err := serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			logger.Error("API server failed", "error", err)
+		}
+	})
+	logger.Info("api", "url", scheme+"://"+listener.Addr().String()+"/")
+	return func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(leaving), gracePeriod)
+		defer cancel()
+		if server.Shutdown(ctx) != nil {
+			_ = server.Close() // the listener is already closed
+		}
+		serving.Wait()
+	}, nil
+}

@@ -1,0 +1,25 @@
+// Package service runs your kinds as a production cluster member. It provides what the member
+// command does: flags and environment variables, a provider, a store, TLS, probes, metrics,
+// admin commands, a dashboard, gRPC and HTTP gateways, and graceful shutdown. See [Main] and
+// its example.
+//
+// # Defaults
+//
+// Without flags, a service keeps its state in a SQLite file in the working directory, and
+// listens only on loopback addresses. It serves its typed grains over HTTP and JSON on port
+// 8080, or on the next free port. Copies that use the same file form a cluster. With Consul,
+// etcd or Kubernetes as the provider, a virtual actor is never active twice.
+//
+// The -api port serves only the grains and the handlers from [WithRoutes]. Probes and metrics
+// (-http), the dashboard (-dashboard) and gRPC (-gateway) have their own ports, which are off
+// by default. Admin commands use the member port (-address). Run a service with -help to list
+// its flags.
+//
+// # Shutdown
+//
+// A member that is shutting down reports that it is not ready, ends its callers' streams, and
+// waits up to 5 seconds for other calls. It then hands off its virtual actors within -drain,
+// and leaves the cluster. [Run] waits for the goroutines of its servers before it returns.
+//
+// To read the code, start with service.go and run.go. Each group of flags has its own file.
+package service

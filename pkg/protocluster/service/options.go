@@ -1,0 +1,48 @@
+package service
+
+import (
+	"flag"
+	"net/http"
+
+	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+)
+
+// An Option configures [Main] or [Run].
+type Option func(*program.Program)
+
+// WithRoutes adds HTTP handlers, such as a web page, to the -api port. The function is called
+// once, before node joins the cluster. The gateway's interceptors don't apply to these
+// handlers. By default, the port serves only the typed grains.
+func WithRoutes(add func(mux *http.ServeMux, node *cluster.Cluster)) Option {
+	return func(p *program.Program) { p.Routes = append(p.Routes, add) }
+}
+
+// WithFlags defines additional flags, which are parsed before the kinds are created. Like the
+// built-in flags, each has an environment variable, such as MEMBER_BANK_URL for -bank-url.
+func WithFlags(define func(*flag.FlagSet)) Option {
+	return func(p *program.Program) { p.Flags = append(p.Flags, define) }
+}
+
+// WithCluster adds cluster options, such as filters. They take precedence over the flags.
+func WithCluster(opts ...cluster.Option) Option {
+	return func(p *program.Program) { p.Cluster = append(p.Cluster, opts...) }
+}
+
+// WithRemote adds options for the connections between nodes, such as [remote.WithTypes]. They
+// take precedence over the flags.
+func WithRemote(opts ...remote.Option) Option {
+	return WithCluster(func(c *cluster.Config) { c.Remote = c.Remote.With(opts...) })
+}
+
+// WithGateway adds gateway options, which apply to both gRPC and HTTP. Use it with
+// [gateway.WithInterceptors] to authorize calls. By default, anyone who can connect can call
+// every grain.
+func WithGateway(opts ...gateway.Option) Option {
+	return func(p *program.Program) { p.Gateway = append(p.Gateway, opts...) }
+}
+
+// WithArgs sets the command line, without the program's name. The default is os.Args[1:].
+func WithArgs(args ...string) Option { return func(p *program.Program) { p.Args = args } }

@@ -1,0 +1,137 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+// run joins the cluster, serves until ctx is done, and then leaves. It logs JSON lines to
+// out, and keeps running if out blocks.
+func run(ctx context.Context, c *config, out io.Writer) error {
+	ctx, leave := context.WithCancel(ctx) // "admin drain" also triggers a shutdown
+	defer leave()
+	reporter := c.dashboard.reporter(c.name, leave)
+	system := actor.NewSystem(actor.WithLogger(c.logger(reporter.Log(c.logHandler(out)))))
+	logger := system.Logger() // never blocks
+	c.tls.logger = logger
+	c.warn(logger, os.Environ())
+	closeStore, err := c.openStore(ctx, logger)
+	if err != nil {
+		return err
+	}
+	defer closeStore()
+	config, err := c.clusterConfig(ctx)
+	if err != nil {
+		return err
+	}
+	health, withHealth := serveHealth()
+	defer health.Shutdown()
+	config.Remote = config.Remote.With(withHealth)
+	node, dashboardServer, err := c.node(ctx, system, config, reporter)
+	if err != nil {
+		return err
+	}
+	defer dashboardServer.serve(ctx, logger)()
+	stop, err := c.monitor.serve(ctx, node, config.Remote.TLS, logger)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	closeGateways, err := c.serveGateways(ctx, node, config, logger)
+	if err != nil {
+		return err
+	}
+	defer closeGateways()
+	unsubscribe := system.Events().Subscribe(func(event any) { logEvent(logger, event) })
+	defer unsubscribe()
+	if c.load() > 0 {
+		return c.program.Member.RunClient(ctx, node, func() error { return startNode(ctx, node.Connect, node.Ready, logger) }, logger)
+	}
+	if err := startNode(ctx, node.Join, node.Ready, logger); err != nil {
+		return err
+	}
+	c.up(ctx, node, health, logger)
+	closeGateways()
+	return c.leave(ctx, node, logger)
+}
+
+// serveGateways starts the gRPC gateway and the API port. The returned function stops both
+// concurrently, and may be called more than once.
+func (c *config) serveGateways(leaving context.Context, node *cluster.Cluster, config *cluster.Config, logger *slog.Logger) (
+	stop func(), err error,
+) {
+	c.warnExposed(logger, config.Kinds)
+	stopGRPC, err := c.gateway.serve(leaving, node, config, logger)
+	if err != nil {
+		return nil, err
+	}
+	stopAPI, err := c.serveAPI(leaving, node, config, logger)
+	if err != nil {
+		stopGRPC()
+		return nil, err
+	}
+	return func() {
+		var stopping sync.WaitGroup
+		stopping.Go(stopGRPC)
+		stopAPI()
+		stopping.Wait()
+	}, nil
+}
+
+// logHandler returns a handler that writes JSON lines to out.
+func (c *config) logHandler(out io.Writer) slog.Handler {
+	return slog.NewJSONHandler(out, &slog.HandlerOptions{Level: c.logLevel, ReplaceAttr: replaceAttr})
+}
+
+// logger returns a logger that adds the member's name, if it has one, to each record.
+func (c *config) logger(handler slog.Handler) *slog.Logger {
+	if c.name == "" {
+		return slog.New(handler)
+	}
+	return slog.New(handler).With("name", c.name)
+}
+
+// up logs that the member is up and tracks its readiness until ctx is done.
+func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
+	me, _ := node.Self()
+	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(),
+		"kinds", strings.Join(me.Kinds, ","), "version", version())
+	health.track(ctx, node.Ready, logger)
+	health.Shutdown()
+}
+
+// leave hands off the member's activations and leaves the cluster.
+func (c *config) leave(ctx context.Context, node *cluster.Cluster, logger *slog.Logger) error {
+	logger.Info("draining", "timeout", c.drain.String())
+	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.drain)
+	defer cancel()
+	if err := node.Leave(drain); err != nil {
+		return err
+	}
+	logger.Info("left")
+	return nil
+}
+
+func logEvent(logger *slog.Logger, event any) {
+	switch e := event.(type) {
+	case *cluster.MemberJoined:
+		logger.Info("member joined", "id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch)
+	case *cluster.MemberLeft:
+		level := slog.LevelInfo
+		if e.Lost {
+			level = slog.LevelWarn
+		}
+		logger.Log(context.Background(), level, "member left",
+			"id", e.Member.ID, "address", e.Member.Address, "epoch", e.Epoch, "lost", e.Lost)
+	case *actor.DeadLetter:
+		logger.Debug("dead letter", "to", e.To.String(), "message", fmt.Sprintf("%T", e.Message), "reason", e.Reason)
+	}
+}
