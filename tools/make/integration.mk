@@ -26,8 +26,8 @@ test-lab: images ## Test the lab with real containers (4 min)
 BROWSER := $(GO) test -C tools/browser -v -count=1 -timeout=10m
 
 .PHONY: test-page test-lab-page pictures
-test-page: $(CONSUL) ## Test the dashboard and the classroom page in Chromium; screenshots go to .bin/artifacts
-	$(BROWSER) -tags=integration -run='^Test(Page|Room)$$' .
+test-page: $(CONSUL) ## Test the dashboard, the classroom page and the HTTP gateway in Chromium; screenshots go to .bin/artifacts
+	$(BROWSER) -tags=integration -run='^Test(Page|Room|Connect)$$' .
 test-lab-page: ## Test the dashboard of a running lab in Chromium
 	$(BROWSER) -tags=integration,containers -run='^TestLabPage$$' .
 pictures: $(CONSUL) ## Regenerate the screenshots in the docs

@@ -1,0 +1,94 @@
+//go:build integration
+
+package browser_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"github.com/protocluster/workshop/tools/browser"
+)
+
+// startGateways starts four members that allow origin to call /open/, and returns them by URL.
+func startGateways(t *testing.T, origin string) map[string]*os.Process {
+	t.Helper()
+	program, source := filepath.Join(t.TempDir(), "member"), "./pkg/protocluster/cluster/gateway/testdata/member"
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", program, source).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	seed, members := httptest.NewServer(nil), map[string]*os.Process{}
+	seed.Close() // only its free port is needed
+	for range 4 {
+		command := exec.CommandContext(t.Context(), program, seed.Listener.Addr().String(), origin)
+		out, err := command.StdoutPipe()
+		if err != nil || command.Start() != nil {
+			t.Fatalf("cannot start %s", command)
+		}
+		t.Cleanup(func() { _ = command.Wait() })
+		var url string
+		if _, err := fmt.Fscanln(out, &url); err != nil {
+			t.Fatalf("%s printed no URL: %v", command, err)
+		}
+		members[url] = command.Process
+	}
+	return members
+}
+
+// TestConnect calls the HTTP gateway from curl and from web pages, while members fail.
+func TestConnect(t *testing.T) {
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<p>Shop") }))
+	defer site.Close()
+	members := startGateways(t, site.URL)
+	var first, host string
+	for first = range members {
+		break
+	}
+	out, err := exec.CommandContext(t.Context(), "curl", "-sS", "-H", "Content-Type: application/json", "-H", "Grain-Identity: Zoë",
+		"-d", `{"count": 1}`, first+"/counter.Counter/Add").CombinedOutput()
+	if _, scanErr := fmt.Sscanf(string(out), `{"total":"1","note":%q}`+"\n", &host); err != nil || scanErr != nil {
+		t.Fatalf("curl printed %q (errors: %v, %v), want a total of 1", out, err, scanErr)
+	}
+	b := openTab(t, browser.Screen{Width: 800, Height: 600})
+	check := func(what, body, want string) {
+		t.Helper()
+		if got := value[string](b, fmt.Sprintf(`(async (gateway) => { %s })(%q).catch((e) => e.code ?? e.name)`, body, first)); got != want {
+			t.Fatalf("%s: got %q, want %q", what, got, want)
+		}
+	}
+	b.load(site.URL)
+	const post = `await fetch(gateway + "/counter.Counter/Add", { method: "POST", body: '{"count": 100}', mode: %q,
+		headers: { "Content-Type": "application/json", "Grain-Identity-Bin": "Wm/Dqw" } }); return "sent"`
+	check("CORS off", fmt.Sprintf(post, "cors"), "TypeError")
+	check("CORS off, without a preflight", fmt.Sprintf(post, "no-cors"), "sent")
+	check("CORS on", `window.grain = await import(gateway + "/open/grain.js");
+		return (await grain.call("counter.Counter/Add", "Zoë", { count: 1 })).total`, "2")
+	check("an error", `return grain.call("counter.Counter/Add", "Zoë", { cuont: 1 }).catch((e) => e.code + e.notExecuted)`, "invalid_argumenttrue")
+	check("a permanent stream error", `await grain.watch("counter.Counter/Watch", "").next()`, "invalid_argument")
+
+	var others []string
+	for url := range members {
+		if url != host {
+			others = append(others, url)
+		}
+	}
+	check("watch", fmt.Sprintf(`Object.assign(window, { plain: [], cursor: [], retries: 0 });
+		const servers = [%q, %q, %q].map((url) => url + "/open"), method = "counter.Counter/Watch";
+		(async () => { for await (const m of grain.watch(method, "Zoë", {}, { servers, onRetry: () => retries++ })) plain.push(m) })();
+		(async () => { for await (const m of grain.watch(method, "Zoë", (last) => (window.after = last, {}), { servers })) cursor.push(m) })();
+		return ""`, others[0], others[1], others[2]), "")
+	b.await("the first messages", `plain[0].total === "2" && cursor[0].total === "2"`)
+	_ = members[host].Kill()
+	b.await("the streams to follow the grain without a new connection",
+		`plain[1].note !== plain[0].note && retries === 0 && cursor[1].note !== cursor[0].note && after.total === "2"`)
+	for i, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {
+		value[int](b, `retries = plain.length = cursor.length = 0`)
+		_ = members[others[i]].Signal(signal)
+		b.await(fmt.Sprintf("the stream to move to another member after its gateway was %v", signal), `retries > 0 && plain.length > 0`)
+	}
+}
