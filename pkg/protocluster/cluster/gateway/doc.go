@@ -1,5 +1,5 @@
-// Package gateway exposes typed grains as ordinary gRPC services, so that programs in any
-// language can call them.
+// Package gateway exposes typed grains as ordinary gRPC and HTTP services, so that
+// browsers and programs in any language can call them.
 //
 // A member or a client of the cluster calls [Register] to add the services to its own
 // gRPC server. Callers name the grain in the metadata key grain-identity, or in
@@ -7,20 +7,25 @@
 // call, with its deadline, to the member that hosts the grain. For a unary method, it
 // passes the metadata key idempotency-key to [cluster.WithIdempotencyKey].
 //
+// [NewHandler] serves the same services over HTTP, using the Connect protocol. Both
+// protocols share one call path, so what follows applies to both, with HTTP headers in
+// place of metadata.
+//
 // # Configuring the server
 //
 // Create the server with the options from [Limits.ServerOptions], because gRPC's defaults
 // let one caller exhaust the node's memory. For TLS, add grpc.Creds; the configuration
 // passed to remote.WithTLS works, with ClientAuth set if callers must present
-// certificates. Authorize calls in interceptors, using [Identity] to find out which grain
-// is called. Streaming methods pass through the stream interceptors, and all others
-// through the unary interceptors. [RegisterHealth] adds a health service, and gRPC's
-// reflection package lists the registered services.
+// certificates. Authorize calls with [WithInterceptors], using [Identity] to find out
+// which grain is called. Streaming methods pass through the stream interceptors, and all
+// others through the unary interceptors. [RegisterHealth] adds a health service, and
+// gRPC's reflection package lists the registered services.
 //
 // # Errors
 //
-// The gateway retries calls and ends streams in the same way as a generated client. A
-// status error returned by a grain reaches the caller with its code and message. Other
+// The gateway retries calls and ends streams in the same way as a generated client, unless
+// the metadata "grain-resume: true" asks it to reopen an interrupted stream. A status error
+// returned by a grain reaches the caller with its code and message. Other
 // failures have these codes:
 //
 //   - InvalidArgument: the identity is missing or invalid, or the idempotency key is
@@ -40,5 +45,5 @@
 // Error messages may name members and their addresses. Rewrite them in an interceptor if
 // callers must not see those.
 //
-// The package starts no long-lived goroutines.
+// The package starts one goroutine for the heartbeats of each open JSON stream.
 package gateway

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
@@ -110,13 +112,26 @@ func TestNewHandler(t *testing.T) {
 			w.expect(body, row.want)
 		}
 	}, gateway.WithHeaders("Tenant"), gateway.WithOrigins("https://Shop.example:443/"))
+}
+
+func TestWithOrigins(t *testing.T) {
+	node := cluster.New(actor.NewSystem(), nil)
+	handler, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{})
+	require.NoError(t, err)
+	loopback := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv6loopback})
+	for origin, want := range map[string]int{"http://localhost:80": 200, "https://proxied.example": 200, "http://rebound.example": 403} {
+		r, w := httptest.NewRequestWithContext(loopback, http.MethodGet, origin+"/grain.js", nil), httptest.NewRecorder()
+		r.Header.Set("Origin", origin)
+		handler.ServeHTTP(w, r)
+		assert.Equal(t, want, w.Code, origin)
+	}
 	for _, origin := range []string{"*", "null", "shop.example", "https://*.example", "https://shop.example/cart"} {
-		_, err := gateway.NewHandler(new(cluster.Cluster), []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithOrigins(origin))
+		_, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithOrigins(origin))
 		assert.ErrorContains(t, err, "use scheme://host[:port]")
 	}
 }
 
-// One pair of interceptors protects both kinds of method, and its error details reach a Connect client.
+// One pair of interceptors protects both protocols, and its error details reach a Connect client.
 func TestWithInterceptors(t *testing.T) {
 	authorize := func(ctx context.Context, proceed func() error) error {
 		if identity, _ := gateway.Identity(ctx); identity == "Zoë" {
@@ -132,10 +147,16 @@ func TestWithInterceptors(t *testing.T) {
 	stream := func(server any, s grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 		return authorize(s.Context(), func() error { return next(server, s) })
 	}
-	serveHTTP(t, gateway.Limits{}, func(t *testing.T, _ *testkit.Cluster, w web) {
+	opts := []gateway.Option{gateway.WithInterceptors(unary, nil), gateway.WithInterceptors(nil, stream)}
+	serveHTTP(t, gateway.Limits{}, func(t *testing.T, c *testkit.Cluster, w web) {
+		server := grpc.NewServer()
+		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}, opts...))
+		_, err := counterpb.NewCounterClient(dial(t, c, server)).Add(call(t, "1"), &counterpb.AddRequest{Count: 1})
+		assert.Equal(t, codes.PermissionDenied, status.Code(err))
+
 		add := connect.NewClient[counterpb.AddRequest, counterpb.Count](w, base+"Add")
 		request := connect.NewRequest(&counterpb.AddRequest{Count: 3})
-		_, err := add.CallUnary(t.Context(), request)
+		_, err = add.CallUnary(t.Context(), request)
 		var denied *connect.Error
 		require.ErrorAs(t, err, &denied)
 		require.Len(t, denied.Details(), 1)
@@ -152,7 +173,7 @@ func TestWithInterceptors(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, counts.Receive(), counts.Err())
 		assert.Equal(t, int64(3), counts.Msg().GetTotal())
-	}, gateway.WithInterceptors(unary, nil), gateway.WithInterceptors(nil, stream))
+	}, opts...)
 }
 
 func TestNewHandler_StreamsAndLimits(t *testing.T) {
