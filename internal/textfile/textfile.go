@@ -21,14 +21,19 @@ func Read(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := string(data)
+	return []byte(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(string(Decode(data)))), nil
+}
+
+// Decode converts data that starts with a byte-order mark to UTF-8 without the mark. It
+// returns other data unchanged.
+func Decode(data []byte) []byte {
 	switch {
 	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
-		text = decodeUTF16(data, binary.LittleEndian)
+		data = []byte(decodeUTF16(data, binary.LittleEndian))
 	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
-		text = decodeUTF16(data, binary.BigEndian)
+		data = []byte(decodeUTF16(data, binary.BigEndian))
 	}
-	return []byte(strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text)), nil
+	return bytes.TrimPrefix(data, []byte("\ufeff"))
 }
 
 func decodeUTF16(data []byte, order binary.ByteOrder) string {

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // A codec is the Connect codec named "json" or "proto". It leaves requests encoded, so that
@@ -67,7 +69,7 @@ func (e *encoded) decode(ctx context.Context, request any) error {
 	}
 	data, unmarshal, format := e.data, proto.Unmarshal, "a binary message"
 	if e.codec == "json" {
-		data, unmarshal, format = bytes.TrimPrefix(data, []byte("\ufeff")), protojson.Unmarshal, "a JSON object in UTF-8"
+		data, unmarshal, format = textfile.Decode(data), protojson.Unmarshal, "a JSON object"
 	}
 	if len(data) == 0 {
 		return nil
@@ -81,6 +83,6 @@ func (e *encoded) decode(ctx context.Context, request any) error {
 	for i := range descriptor.Fields().Len() {
 		fields = append(fields, descriptor.Fields().Get(i).JSONName())
 	}
-	return rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: invalid %s: %.200s; send %s with these fields: %s", descriptor.FullName(),
-		strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")), format, cmp.Or(strings.Join(fields, ", "), "none")))
+	return rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: invalid %s: %.200s; send %s with these fields: %s",
+		descriptor.FullName(), strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")), format, cmp.Or(strings.Join(fields, ", "), "none")))
 }

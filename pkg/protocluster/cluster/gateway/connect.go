@@ -26,7 +26,7 @@ func (m *method) connect(limits Limits) http.Handler {
 	}
 	var next http.Handler
 	if unary, stream := m.unary(), m.stream(); m.streams {
-		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *connect.ServerStream[decoded]) error {
+		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *replies) error {
 			t := transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}
 			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), in, out}))
 		}, opts...)
@@ -112,13 +112,15 @@ func addMetadata(header http.Header, md metadata.MD) error {
 	return nil
 }
 
+type replies = connect.ServerStream[decoded]
+
 // serverStream implements [grpc.ServerStream] for a Connect stream.
 type serverStream struct {
 	transport
 
 	ctx context.Context //nolint:containedctx // gRPC streams carry their context
 	in  *encoded
-	out *connect.ServerStream[decoded]
+	out *replies
 }
 
 func (s *serverStream) Context() context.Context  { return s.ctx }

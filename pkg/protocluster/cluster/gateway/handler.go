@@ -87,6 +87,11 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r = r.Clone(r.Context()); !target.negotiate(w, r) {
 		return
 	}
+	defer func() {
+		if w.Header().Get("Content-Type") == jsonType && w.Header().Get("Content-Encoding") == "" {
+			_, _ = io.WriteString(w, "\n") // for terminals
+		}
+	}()
 	body, err := h.read(w, r)
 	if err != nil {
 		reject(w, r, err)
@@ -100,9 +105,6 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	target.ServeHTTP(w, r)
-	if w.Header().Get("Content-Type") == jsonType && w.Header().Get("Content-Encoding") == "" {
-		_, _ = io.WriteString(w, "\n") // for terminals
-	}
 }
 
 // read admits a call and returns its body. Unless read fails, the call counts toward MaxCalls.

@@ -84,6 +84,7 @@ func TestNewHandler(t *testing.T) {
 			want            string
 		}{
 			{"POST Add \ufeff{\"count\":2}", "Content-Type: application/json; charset=UTF-8", 200, false, `{"total":"2","note":""}` + "\n"},
+			{"POST Add \xff\xfe{\x00}\x00", "A: b", 200, false, `"total":"2"`}, // UTF-16
 			{`POST Add {"note":"header"}`, "Tenant: acme", 200, false, `"acme|"`},
 			{`POST Add {"note":"deadline"}`, "Connect-Timeout-Ms: 7000", 200, false, `"7s"`},
 			{`POST Add {"note":"hang"}`, "A: b", 504, false, "deadline_exceeded"},
@@ -93,9 +94,9 @@ func TestNewHandler(t *testing.T) {
 			{"POST Add", "Grain-Identity-Bin: !", 400, true, "base64"},
 			{"POST Add", "Idempotency-Key: ", 400, true, "idempotency-key must have one nonempty"},
 			{"POST Add {}", "Content-Type: application/x-www-form-urlencoded", 415, true, "-H 'Content-Type: application/json'"},
-			{`POST Add {"cuont":1}`, "A: b", 400, true, `unknown field \"cuont\"; send a JSON object in UTF-8 with these fields: count, note`},
+			{`POST Add {"cuont":1}`, "A: b", 400, true, `unknown field \"cuont\"; send a JSON object with these fields: count, note`},
 			{"POST Add {count:1}", "A: b", 400, true, "syntax error (line 1:2)"},
-			{"POST Add " + strings.Repeat("x", 200), "A: b", 429, true, "limit of 100 bytes"},
+			{"POST Add " + strings.Repeat("x", 200), "A: b", 429, true, "limit of 100 bytes\"}\n"},
 			{"POST add", "A: b", 404, true, "use one of /counter.Counter/Add, "},
 			{"GET Add", "A: b", 405, true, "use POST"},
 			{"GET Total?count=1", "A: b", 400, true, "--data-urlencode"},

@@ -27,7 +27,7 @@ func newOrigins(given []string) (origins, error) {
 		origin = strings.TrimSuffix(strings.ToLower(origin), "/")
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || origin != u.Scheme+"://"+u.Host || strings.Contains(origin, "*") {
-			return nil, fmt.Errorf("gateway: invalid origin %q; use scheme://host[:port] without wildcards, such as https://shop.example", origin)
+			return nil, fmt.Errorf("gateway: invalid origin %q; use scheme://host[:port] without wildcards", origin)
 		}
 		o = append(o, strings.TrimSuffix(origin, map[string]string{"http": ":80", "https": ":443"}[u.Scheme]))
 	}
