@@ -83,6 +83,7 @@ func (e *encoded) decode(ctx context.Context, request any) error {
 	for i := range descriptor.Fields().Len() {
 		fields = append(fields, descriptor.Fields().Get(i).JSONName())
 	}
+	cause := strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:"))
 	return rejected(ctx, status.Errorf(codes.InvalidArgument, "gateway: invalid %s: %.200s; send %s with these fields: %s",
-		descriptor.FullName(), strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")), format, cmp.Or(strings.Join(fields, ", "), "none")))
+		descriptor.FullName(), cause, format, cmp.Or(strings.Join(fields, ", "), "none")))
 }
