@@ -24,7 +24,7 @@ type (
 	// it.
 	Restarting struct{}
 	// Stopping is sent when the actor begins to stop, while its children are still
-	// running. Save state here. It is not sent if [System.Kill] stops the actor.
+	// running. Save state here. It is not sent if the actor's node has lost the right to host it.
 	Stopping struct{}
 	// Stopped is always the last message, and is sent after the actor's children have
 	// stopped. Release resources here.

@@ -37,15 +37,15 @@ func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.
 	}
 }
 
-// GaveUp reports that requester, a future on another node, has stopped waiting for its reply.
+// gaveUp reports that requester, a future on another node, has stopped waiting for its reply.
 // It is intended for [Transport] implementations.
-func (s *System) GaveUp(requester *PID) { s.cancellations.tell(requester) }
+func (s *System) gaveUp(requester *PID) { s.cancellations.tell(requester) }
 
-// StandIn returns a future that relays its result to requester, whose request this node is
+// standIn returns a future that relays its result to requester, whose request this node is
 // forwarding to a third node. The future fails after timeout, and is canceled if requester
 // cancels. A timeout is relayed only if requester is itself a future. StandIn is intended for
 // [Transport] implementations.
-func (s *System) StandIn(requester *PID, timeout time.Duration) *Future {
+func (s *System) standIn(requester *PID, timeout time.Duration) *Future {
 	f := s.NewFuture(timeout)
 	l := &listener{func(why error) { f.expire(0, why) }}
 	s.cancellations.listen(requester, l)

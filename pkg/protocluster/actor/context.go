@@ -17,7 +17,7 @@ import (
 // other methods may be called only by the handler.
 //
 // As a [context.Context], a Context is done when the actor is told to stop (for a
-// [PoisonPill], when the pill is handled), when [System.Suspend] is called, or when the
+// [PoisonPill], when the pill is handled), when its node loses its lease, or when the
 // sender's deadline passes. To detect that the sender canceled earlier, use
 // [WhileAwaited]. The Contexts of [Stopping] and [Stopped] are never done.
 type Context struct {
@@ -214,6 +214,9 @@ func (c Context) Poison(pid *PID) { c.Send(pid, &PoisonPill{}) }
 // Watch arranges for this actor to receive [*Terminated] when the actor at pid stops or
 // its node becomes unreachable. If that actor does not exist, the message is sent
 // immediately. An actor always watches its children.
+//
+// A watch belongs to a name. If you reuse the name of a watched actor, wait for its
+// Terminated before you watch the new actor, or that message ends the new watch too.
 func (c Context) Watch(pid *PID) {
 	extras := c.cell.ensureExtras()
 	if extras.watching == nil {
@@ -276,7 +279,7 @@ func (c Context) HandleNext(es []Envelope) {
 	var first messages
 	for _, e := range es {
 		if limit := int(c.cell.limit); limit > 0 && int(c.cell.waiting.Load())+first.Len() >= limit {
-			c.System().Refuse(c.Self(), e, &RejectedError{Reason: ErrMailboxFull})
+			c.System().refuse(c.Self(), e, &RejectedError{Reason: ErrMailboxFull})
 		} else if FutureOf(e.Sender).MarkSent() {
 			first.Add(e.Message, attached{e.Sender, e.Meta})
 		}
@@ -293,7 +296,7 @@ func (c Context) Deadline() (time.Time, bool) {
 }
 
 // Done returns a channel that is closed when the actor is told to stop, when
-// [System.Suspend] is called, or when the deadline passes.
+// its node loses its lease, or when the deadline passes.
 func (c Context) Done() <-chan struct{} { return c.scope().Done() }
 
 // Err returns [context.Canceled] or [context.DeadlineExceeded] once Done is closed, and

@@ -7,16 +7,16 @@ import (
 )
 
 // A Guard decides whether an actor may continue to run, typically by checking that its
-// node holds a lease.
+// node holds a lease. It is intended for package cluster.
 //
 // Admit is called right before the actor handles a mailbox message (including a
 // [PoisonPill]), [Terminated] or [ReceiveTimeout]. If it returns false, the actor handles
-// no more messages until [System.Resume] is called and Admit returns true. The actor can
-// still start, restart and stop in the meantime. Update the guard's state before calling
-// Resume or [System.Suspend].
+// no more messages until it is resumed and Admit returns true. The actor can still start,
+// restart and stop in the meantime. Update the guard's state before resuming or suspending
+// the actor.
 //
 // A guarded actor's replies are held until the handler returns, and are sent only if
-// Admit then returns true. Otherwise, they are sent after a successful Resume, in order
+// Admit then returns true. Otherwise, they are sent after the actor resumes, in order
 // and before the next message is handled. A reply is any message that the actor's
 // [Context] sends to the current sender, or the [PanicError] for a waiting caller.
 // Messages to other actors and messages sent with [System.Send] are never held.
@@ -25,8 +25,8 @@ import (
 // returns false. Otherwise, it is sent immediately and may overtake the handler's
 // replies.
 //
-// After [System.Finish] or a PoisonPill, the actor waits for its held replies to be sent
-// before it stops. After a stop, it calls Admit once more and drops the replies if the
+// In a graceful stop, the actor waits for its held replies to be sent
+// before it stops. After [System.Stop], it calls Admit once more and drops the replies if the
 // result is false. Their callers get [ErrUnknownOutcome].
 //
 // Admit is called concurrently, twice per request. It must be fast and must not block or
@@ -39,27 +39,27 @@ type Guard interface {
 // By default, an actor has no guard.
 func WithGuard(g Guard) PropsOption { return func(p *Props) { p.guard = g } }
 
-// Resume makes a local actor that was blocked by its [Guard] consult the guard again.
-func (s *System) Resume(pid *PID) {
+// resume makes a local actor that was blocked by its [Guard] consult the guard again.
+func (s *System) resume(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.postSystem(inTurn(c.readmit))
 	}
 }
 
-// Suspend cancels the Contexts of a local actor's current and past messages, with
+// suspend cancels the Contexts of a local actor's current and past messages, with
 // [ErrSuspended] as the cause. Later messages are not affected. Suspend does not keep the
 // actor from handling messages; use a [Guard] for that.
-func (s *System) Suspend(pid *PID) {
+func (s *System) suspend(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.life.Suspend()
 	}
 }
 
-// Kill stops a local actor that is no longer allowed to save its state or reply. The
+// kill stops a local actor that is no longer allowed to save its state or reply. The
 // actor receives [Stopped] but not [Stopping], and its held replies are dropped. After
-// Kill returns, the actor starts handling no message other than Stopped. Its children are
+// kill returns, the actor starts handling no message other than Stopped. Its children are
 // killed too.
-func (s *System) Kill(pid *PID) {
+func (s *System) kill(pid *PID) {
 	if c := s.local(pid); c != nil {
 		c.kill()
 	}

@@ -196,7 +196,7 @@ func (c *cell) disposeUndelivered(rest []Envelope) {
 		return
 	}
 	for _, e := range rest {
-		c.system.Refuse(&c.pid, e, ErrStopped)
+		c.system.refuse(&c.pid, e, ErrStopped)
 	}
 }
 

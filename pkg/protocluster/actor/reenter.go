@@ -58,9 +58,9 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	})
 }
 
-// Busy reports whether a local actor is handling a message, has queued messages, or has
+// busy reports whether a local actor is handling a message, has queued messages, or has
 // pending continuations. It does not block.
-func (s *System) Busy(pid *PID) bool {
+func (s *System) busy(pid *PID) bool {
 	c := s.local(pid)
 	return c != nil && (c.work.Load() == busy || c.pending.Load() > 0)
 }
@@ -124,11 +124,11 @@ func (c *cell) poisoned() {
 	c.startFinishTimer()
 }
 
-// Finish stops a local actor after its current message and its pending continuations,
+// finishActor stops a local actor after its current message and its pending continuations,
 // waiting up to 30 seconds for the latter. Unlike [System.Stop], it does not cancel the
 // actor's Contexts in the meantime. Other queued messages are not handled.
 // [WithPoisonedChildren] applies as it does to a [PoisonPill].
-func (s *System) Finish(pid *PID) {
+func (s *System) finishActor(pid *PID) {
 	c := s.local(pid)
 	if c == nil {
 		return

@@ -57,7 +57,7 @@ type tick struct {
 // tick queues t. It runs on the timer's goroutine.
 func (c *cell) tick(t *tick) {
 	if err := c.post(Envelope{Message: t}); err != nil && err != ErrStopped { //nolint:errorlint // post returns ErrStopped unwrapped
-		c.system.Refuse(&c.pid, Envelope{Message: t.message}, err)
+		c.system.refuse(&c.pid, Envelope{Message: t.message}, err)
 	}
 }
 

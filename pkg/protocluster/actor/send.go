@@ -24,8 +24,8 @@ func (s *System) TrySend(to *PID, message any) error {
 	return s.send(to, Envelope{Message: message})
 }
 
-// TrySendEnvelope is like [System.TrySend], but takes an [Envelope].
-func (s *System) TrySendEnvelope(to *PID, e Envelope) error { return s.send(to, e) }
+// trySendEnvelope is like [System.TrySend], but takes an [Envelope].
+func (s *System) trySendEnvelope(to *PID, e Envelope) error { return s.send(to, e) }
 
 // Ask sends message to an actor and waits for the reply until ctx is done. If the actor
 // replies with an error, Ask returns it in a [*ReplyError]. If there is no reply, the
@@ -36,19 +36,19 @@ func (s *System) TrySendEnvelope(to *PID, e Envelope) error { return s.send(to, 
 // messages while it waits. If the request would deadlock, Ask returns a [*CycleError]
 // immediately.
 func (s *System) Ask(ctx context.Context, to *PID, message any) (any, error) {
-	return s.AskUntil(ctx, time.Time{}, to, message)
+	return s.askUntil(ctx, time.Time{}, to, message)
 }
 
-// AskUntil is like [System.Ask] with a deadline. The zero time means none. It is cheaper
+// askUntil is like [System.Ask] with a deadline. The zero time means none. It is cheaper
 // than deriving a context with a deadline.
-func (s *System) AskUntil(ctx context.Context, until time.Time, to *PID, message any) (any, error) {
-	return s.AskWith(ctx, until, to, message, nil)
+func (s *System) askUntil(ctx context.Context, until time.Time, to *PID, message any) (any, error) {
+	return s.askWith(ctx, until, to, message, nil)
 }
 
-// AskWith is like [System.AskUntil], but also sends the Header and Method of meta, which
+// askWith is like askUntil, but also sends the Header and Method of meta, which
 // may be nil. AskWith does not retain meta, but the header must not be modified
 // afterward.
-func (s *System) AskWith(ctx context.Context, until time.Time, to *PID, message any, meta *Meta) (any, error) {
+func (s *System) askWith(ctx context.Context, until time.Time, to *PID, message any, meta *Meta) (any, error) {
 	f := s.NewFuture(0)
 	if meta != nil {
 		f.meta.Header, f.meta.Method = meta.Header, meta.Method
@@ -69,9 +69,9 @@ func (s *System) AskWith(ctx context.Context, until time.Time, to *PID, message 
 	return f.outcome()
 }
 
-// GiveWay yields to running actors briefly, or until done returns true. Calling it before
+// giveWay yields to running actors briefly, or until done returns true. Calling it before
 // waiting for an actor often avoids the cost of blocking and waking up.
-func (s *System) GiveWay(done func() bool) { s.workers.GiveWay(done) }
+func (s *System) giveWay(done func() bool) { s.workers.GiveWay(done) }
 
 // Ask is like [System.Ask], but returns the reply as type R. A reply of another type is
 // an error.
@@ -93,7 +93,7 @@ func (s *System) RequestFuture(to *PID, message any, timeout time.Duration) *Fut
 }
 
 // SendEnvelope sends e to an actor. If the message is rejected immediately, SendEnvelope
-// returns the error and also reports it as [System.Refuse] does.
+// returns the error and also fails the request or publishes a [DeadLetter].
 func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	if c := cellOf(to); c != nil && c.system == s && c.limit == 0 && FutureOf(e.Sender).MarkSent() &&
 		c.user.Push(e.Message, attached{e.Sender, e.Meta}, c.unchecked(e.Sender)) == nil {
@@ -104,7 +104,7 @@ func (s *System) SendEnvelope(to *PID, e Envelope) error {
 	}
 	err := s.send(to, e)
 	if err != nil {
-		s.Refuse(to, e, err)
+		s.refuse(to, e, err)
 	}
 	return err
 }
@@ -184,11 +184,11 @@ func (c *cell) accept(e Envelope) error {
 	return c.post(e)
 }
 
-// Refuse reports that e could not be delivered to an actor. If e is a request, it fails
+// refuse reports that e could not be delivered to an actor. If e is a request, it fails
 // with err, on whichever node the caller runs. Otherwise, Refuse publishes a
 // [DeadLetter]. It is intended for code that accepted a message and cannot pass it on.
 // err should match [ErrNotDelivered].
-func (s *System) Refuse(to *PID, e Envelope, err error) {
+func (s *System) refuse(to *PID, e Envelope, err error) {
 	switch f := FutureOf(e.Sender); {
 	case f != nil:
 		f.Fail(err)
@@ -210,10 +210,10 @@ func (s *System) Receive(id string, e Envelope) error {
 	return s.deliver(s.registry.Get(id), id, e)
 }
 
-// ReceiveRun is like [System.Receive] for a sequence of remote messages to one actor. It
+// receiveRun is like [System.Receive] for a sequence of remote messages to one actor. It
 // queues either all of them, in order, or none, and reports which. It always returns
 // false for a mailbox with an explicit limit. After false, call Receive for each message.
-func (s *System) ReceiveRun(id string, run []Envelope) bool {
+func (s *System) receiveRun(id string, run []Envelope) bool {
 	c := cellOf(s.registry.Get(id))
 	at := func(i int) (any, attached) { return run[i].Message, attached{run[i].Sender, run[i].Meta} }
 	if c == nil || c.limit > 0 {

@@ -80,9 +80,9 @@ func unwrapped(item any) any {
 	return item
 }
 
-// Queued returns the approximate number of messages in a local actor's mailbox. It may
+// queued returns the approximate number of messages in a local actor's mailbox. It may
 // omit up to a few hundred messages that the actor has dequeued as a batch.
-func (s *System) Queued(pid *PID) int {
+func (s *System) queued(pid *PID) int {
 	if c := s.local(pid); c != nil {
 		return c.queued()
 	}
@@ -197,7 +197,7 @@ func (c *cell) shed(message any, with attached) bool {
 	if left >= need || behind == 0 || grains.IsPrivate(message) {
 		return false
 	}
-	c.system.Refuse(&c.pid, Envelope{message, with.sender, with.meta}, c.tooLate(m, wait))
+	c.system.refuse(&c.pid, Envelope{message, with.sender, with.meta}, c.tooLate(m, wait))
 	return true
 }
 

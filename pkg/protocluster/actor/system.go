@@ -104,7 +104,7 @@ func NewSystem(opts ...SystemOption) *System {
 }
 
 // ID returns the system's random ID, which distinguishes a node from earlier nodes at the
-// same address. It changes only when [System.Rename] is called.
+// same address. It changes only when a removed node rejoins its cluster.
 func (s *System) ID() string {
 	if id := s.renamed.Load(); id != nil {
 		return *id
@@ -112,9 +112,9 @@ func (s *System) ID() string {
 	return s.id
 }
 
-// Rename changes the system's ID. Package cluster calls it when a removed node rejoins as
+// rename changes the system's ID. Package cluster calls it when a removed node rejoins as
 // a new member, so that the system ID matches the member ID.
-func (s *System) Rename(id string) { s.renamed.Store(&id) }
+func (s *System) rename(id string) { s.renamed.Store(&id) }
 
 // Address returns the node's host:port, or "local" until [System.Attach] is called.
 func (s *System) Address() string { return s.attachment.Load().address }
@@ -221,10 +221,10 @@ func (s *System) ended() {
 	}
 }
 
-// Caller returns the PID of the actor whose handler is running on the calling goroutine,
+// callerPID returns the PID of the actor whose handler is running on the calling goroutine,
 // or nil if there is none in this system. It returns nil on goroutines that a handler
 // started.
-func (s *System) Caller() *PID {
+func (s *System) callerPID() *PID {
 	if c := s.caller(); c != nil {
 		return &c.pid
 	}
@@ -369,9 +369,9 @@ func waitFor(ctx context.Context, done <-chan struct{}, who string) error {
 	}
 }
 
-// HandleMissing registers take to be called for messages to nonexistent local actors
+// handleMissing registers take to be called for messages to nonexistent local actors
 // whose IDs start with prefix. take returns true if it accepted the message, and must not
 // block. A nil take removes the handler for prefix.
-func (s *System) HandleMissing(prefix string, take func(id string, e Envelope) bool) {
+func (s *System) handleMissing(prefix string, take func(id string, e Envelope) bool) {
 	s.missing.Add(prefix, take)
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -42,7 +43,7 @@ func (r *Remote) own(sender *actor.PID, meta *actor.Meta) *actor.PID {
 	if meta != nil && !meta.Deadline.IsZero() {
 		wait = max(time.Until(meta.Deadline), 1)
 	}
-	return r.system.StandIn(sender, wait).PID()
+	return r.system.Internal(bridge.Key{}).StandIn(sender, wait).PID()
 }
 
 // reportLostReply tells a waiting caller why its reply could not be sent.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -25,7 +26,7 @@ func TestDirect_KeepsOrderWithTheActor(t *testing.T) {
 					got[i] = append(got[i], m)
 				}
 			})
-			b.system.HandleMissing(grains.Direct+name, func(id string, e actor.Envelope) bool {
+			b.system.Internal(bridge.Key{}).HandleMissing(grains.Direct+name, func(id string, e actor.Envelope) bool {
 				return id == grains.Direct+name && b.system.SendEnvelope(pid, e) == nil
 			})
 		}

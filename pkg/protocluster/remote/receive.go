@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/link"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
@@ -16,7 +17,7 @@ type inbound struct{ *Remote }
 // undeliverable message and continues with the rest.
 func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotepb.Signal) {
 	for batch.Next() {
-		if batch.DeliverRun(r.system) {
+		if batch.DeliverRun(r.system.Internal(bridge.Key{})) {
 			continue
 		}
 		m, err := batch.Message()
@@ -80,4 +81,6 @@ func (r *Remote) MayStop(address string) error {
 }
 
 // GaveUp notifies interested handlers that a caller at address has stopped waiting.
-func (r inbound) GaveUp(address, requester string) { r.system.GaveUp(actor.NewPID(address, requester)) }
+func (r inbound) GaveUp(address, requester string) {
+	r.system.Internal(bridge.Key{}).GaveUp(actor.NewPID(address, requester))
+}

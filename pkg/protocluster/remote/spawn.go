@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -80,5 +81,5 @@ func (r *Remote) rejectMisaddressed(ctx actor.Context) {
 	if r.warnings.first("reserved " + typ) {
 		r.system.Logger().Warn("remote: dropped a message sent to a reserved actor name", "type", typ, "cause", err)
 	}
-	r.system.Refuse(ctx.Self(), ctx.Envelope(), err)
+	r.system.Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), err)
 }

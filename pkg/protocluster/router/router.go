@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
 
 // A Routing selects the routees that receive a message. Each router has its own Routing
@@ -150,7 +151,7 @@ func (r *router) Receive(ctx actor.Context) {
 func (r *router) route(ctx actor.Context, routing Routing) {
 	to, err := r.pick(ctx, routing)
 	if err != nil {
-		ctx.System().Refuse(ctx.Self(), ctx.Envelope(), err)
+		ctx.System().Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), err)
 	}
 	for _, pid := range to {
 		ctx.Forward(pid)

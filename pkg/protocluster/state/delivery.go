@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 )
 
@@ -51,7 +52,7 @@ func (a *activation) remind(ctx actor.Context, m *statepb.Reminder, next actor.R
 		return
 	}
 	if !a.flush(ctx) { // the batch may cancel the reminder
-		ctx.System().Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
+		ctx.System().Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
 		return
 	}
 	// The scheduler reads ahead, so its copy may be stale.

@@ -20,6 +20,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -437,7 +438,7 @@ func TestReminders_KilledBeforeStart(t *testing.T) {
 	system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	pid := system.Spawn(state.Reminders(memory.New()).Props.With(actor.WithLifecycle(func(ctx actor.Context, next actor.ReceiveFunc) {
 		if _, ok := ctx.Message().(*actor.Started); ok {
-			system.Kill(ctx.Self())
+			system.Internal(bridge.Key{}).Kill(ctx.Self())
 			return
 		}
 		next(ctx)

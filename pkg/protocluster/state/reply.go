@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 )
 
 // A heldReply is a reply that is waiting for the state to be saved.
@@ -58,7 +59,7 @@ func (a *activation) reply(from actor.Context, r heldReply) {
 	a.mu.Unlock()
 	switch {
 	case holding:
-	case from.System().Caller() == from.Self() && a.failure != nil: // r may reveal unsaved state
+	case from.System().Internal(bridge.Key{}).Caller() == from.Self() && a.failure != nil: // r may reveal unsaved state
 		from.Stop(from.Self())
 		a.report(step{a.currentRequest(), from}, a.failure)
 	default: // sent by a goroutine, which cannot see the state, or while stopping or restarting

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -76,7 +77,7 @@ func (h *nodeHooks) call(next cluster.CallFunc) cluster.CallFunc {
 // exitIfKilled ends the calling handler if its member has been killed. The handler would
 // otherwise see its call fail and could react, which a dead process cannot.
 func (h *nodeHooks) exitIfKilled() {
-	if h.killed() && h.node.System().Caller() != nil {
+	if h.killed() && h.node.System().Internal(bridge.Key{}).Caller() != nil {
 		runtime.Goexit()
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/grains"
 )
 
@@ -44,7 +45,7 @@ func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 		switch ctx.Message().(type) {
 		case *actor.Started:
 			if started = l.add(ctx.Self()); !started {
-				ctx.System().Kill(ctx.Self())
+				ctx.System().Internal(bridge.Key{}).Kill(ctx.Self())
 				return
 			}
 		case *actor.Stopped:
@@ -83,6 +84,6 @@ func (l *lifeline) kill(system *actor.System) {
 	l.actors = make(map[*actor.PID]bool)
 	l.mu.Unlock()
 	for pid := range actors {
-		system.Kill(pid)
+		system.Internal(bridge.Key{}).Kill(pid)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
 )
 
@@ -194,7 +195,7 @@ func (o *outlet) wait(ctx context.Context) error {
 		}
 		// A handler must not wait for the reader to consume held messages,
 		// because they are released only when the handler returns.
-		if len(o.queue) < streamBuffer || o.holding && o.system.Caller() == o.grain {
+		if len(o.queue) < streamBuffer || o.holding && o.system.Internal(bridge.Key{}).Caller() == o.grain {
 			o.mu.Unlock()
 			return nil
 		}

@@ -56,7 +56,7 @@ type cursor struct {
 	meta    []meta // metadata of the current and later messages
 }
 
-// A RunReceiver receives runs of messages. actor.System implements it.
+// A RunReceiver receives runs of messages. The result of actor.System.Internal implements it.
 type RunReceiver interface {
 	// ReceiveRun accepts all of the messages for one actor, or none and returns false.
 	ReceiveRun(id string, run []actor.Envelope) bool

@@ -1,0 +1,58 @@
+package actor
+
+import (
+	"context"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/bridge"
+)
+
+// Internal gives the other packages of this library access to operations that programs do
+// not need. Its argument can be named only inside the library.
+func (s *System) Internal(bridge.Key) internals { return internals{s} } //nolint:revive // unexported, to stay out of the docs
+
+// internals exports methods of System to the library. It is a struct rather than an
+// interface, so that calls are inlined and their arguments do not escape.
+type internals struct{ s *System }
+
+func (i internals) AskUntil(ctx context.Context, until time.Time, to *PID, message any) (any, error) {
+	return i.s.askUntil(ctx, until, to, message)
+}
+
+func (i internals) AskWith(ctx context.Context, until time.Time, to *PID, message any, meta *Meta) (any, error) {
+	return i.s.askWith(ctx, until, to, message, meta)
+}
+
+func (i internals) TrySendEnvelope(to *PID, e Envelope) error { return i.s.trySendEnvelope(to, e) }
+
+func (i internals) GiveWay(done func() bool) { i.s.giveWay(done) }
+
+func (i internals) Refuse(to *PID, e Envelope, err error) { i.s.refuse(to, e, err) }
+
+func (i internals) ReceiveRun(id string, run []Envelope) bool { return i.s.receiveRun(id, run) }
+
+func (i internals) GaveUp(requester *PID) { i.s.gaveUp(requester) }
+
+func (i internals) StandIn(requester *PID, timeout time.Duration) *Future {
+	return i.s.standIn(requester, timeout)
+}
+
+func (i internals) HandleMissing(prefix string, take func(id string, e Envelope) bool) {
+	i.s.handleMissing(prefix, take)
+}
+
+func (i internals) Rename(id string) { i.s.rename(id) }
+
+func (i internals) Caller() *PID { return i.s.callerPID() }
+
+func (i internals) Busy(pid *PID) bool { return i.s.busy(pid) }
+
+func (i internals) Queued(pid *PID) int { return i.s.queued(pid) }
+
+func (i internals) Resume(pid *PID) { i.s.resume(pid) }
+
+func (i internals) Suspend(pid *PID) { i.s.suspend(pid) }
+
+func (i internals) Finish(pid *PID) { i.s.finishActor(pid) }
+
+func (i internals) Kill(pid *PID) { i.s.kill(pid) }
