@@ -1,0 +1,89 @@
+package trace
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"text/template"
+)
+
+// DirVariable is the environment variable that names the directory for traces. The value [Off]
+// disables them.
+const (
+	DirVariable = "TESTKIT_TRACES"
+	Off         = "off"
+)
+
+// Attr is the test attribute that holds the path of a test's trace.
+const Attr = "tracefile"
+
+//go:embed viewer
+var viewer embed.FS
+
+var (
+	embedded   = regexp.MustCompile(`<script id="trace" type="application/json">(.*)</script>`)
+	unsafeName = regexp.MustCompile(`[^\pL\pN_.-]+`)
+)
+
+// Save writes t's page to a file named after name, and returns the file's path. The directory is
+// $TESTKIT_TRACES, or else dir, or else a new temporary directory. If traces are disabled, Save
+// returns an empty path.
+func (t *Trace) Save(dir, name string) (file string, err error) {
+	switch chosen := os.Getenv(DirVariable); {
+	case chosen == Off:
+		return "", nil
+	case chosen != "":
+		dir = chosen
+	case dir == "":
+		if dir, err = os.MkdirTemp("", "testkit-trace-"); err != nil {
+			return "", err
+		}
+	}
+	const maxName = 200 // file systems allow 255 bytes
+	name = unsafeName.ReplaceAllString(name[:min(len(name), maxName)], "-")
+	if file, err = filepath.Abs(filepath.Join(dir, name+".html")); err != nil {
+		return "", err
+	}
+	return file, t.WriteFile(file)
+}
+
+// WriteFile writes t's page to file, creating its directory if necessary.
+func (t *Trace) WriteFile(file string) error {
+	data, err := json.Marshal(t) // escapes "<", so no text can end the script element
+	if err != nil {
+		return err
+	}
+	page, err := template.ParseFS(viewer, "viewer/*")
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	if err := page.ExecuteTemplate(&b, "viewer.html", string(data)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
+		return err
+	}
+	return os.WriteFile(file, b.Bytes(), 0o600)
+}
+
+// ReadFile returns the trace in a page that [Trace.WriteFile] wrote.
+func ReadFile(file string) (*Trace, error) {
+	page, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	m := embedded.FindSubmatch(page)
+	if m == nil {
+		return nil, fmt.Errorf("%s does not contain a trace", file)
+	}
+	t := new(Trace)
+	if err := json.Unmarshal(m[1], t); err != nil {
+		return nil, fmt.Errorf("reading the trace in %s: %w", file, err)
+	}
+	return t, nil
+}

@@ -1,0 +1,38 @@
+package trace_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+func TestSave_RoundTrips(t *testing.T) {
+	t.Setenv(trace.DirVariable, "")
+	const text = "</script><!-- {{.}}\n\u2028"
+	dir, want := t.TempDir(), &trace.Trace{Title: text, Events: []trace.Event{{At: 1, Lane: text, Kind: trace.Message, Lost: true}}}
+	file, err := want.Save(dir, "TestA/../b: c")
+	require.NoError(t, err)
+	assert.Equal(t, filepath.Join(dir, "TestA-..-b-c.html"), file)
+	got, err := trace.ReadFile(file)
+	require.NoError(t, err)
+	assert.Equal(t, want, got)
+
+	require.NoError(t, os.WriteFile(file, []byte("<p>"), 0o600))
+	_, err = trace.ReadFile(file)
+	assert.ErrorContains(t, err, "does not contain a trace")
+}
+
+func TestSave_FollowsEnvironment(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "new")
+	for value, want := range map[string]string{dir: filepath.Join(dir, "a.html"), trace.Off: ""} {
+		t.Setenv(trace.DirVariable, value)
+		file, err := new(trace.Trace).Save(t.TempDir(), "a")
+		require.NoError(t, err)
+		assert.Equal(t, want, file)
+	}
+}

@@ -1,0 +1,62 @@
+// Package trace defines the record of one test run, and writes it as a self-contained HTML page
+// that draws the run. The exercises and testkit.Explore both use it.
+//
+// The page is viewer.html with viewer.css, the scripts and the trace inlined. There is no build
+// step. Start with model.js, which derives bars and rows from the events.
+package trace
+
+import "time"
+
+// A Trace is one run of a test.
+type Trace struct {
+	Title    string   `json:"title"`
+	Claim    string   `json:"claim"`              // the invariant under test
+	Failure  *Failure `json:"failure,omitempty"`  // nil if the run passed
+	Seed     uint64   `json:"seed,omitempty"`     // of an exercise's test
+	Schedule string   `json:"schedule,omitempty"` // of testkit.Explore
+	Replay   string   `json:"replay,omitempty"`   // a command that repeats the run
+	Untimed  bool     `json:"untimed,omitempty"`  // times vary between runs, so comparisons ignore them
+	Events   []Event  `json:"events"`             // in order of time
+
+	// Reference is a run of the reference solution with the same seed or schedule.
+	Reference *Trace `json:"reference,omitempty"`
+}
+
+// A Failure explains how the claim was violated. It follows the last event.
+type Failure struct {
+	At       time.Duration `json:"at"`
+	Happened string        `json:"happened"`
+	Got      string        `json:"got,omitempty"`
+	Want     string        `json:"want,omitempty"`
+	Lesson   string        `json:"lesson,omitempty"`
+}
+
+// An Event is one step of a run. Its times are measured from the start of the run.
+type Event struct {
+	At       time.Duration `json:"at"`
+	Lane     string        `json:"lane"` // a member, caller or store; empty for the test itself
+	Kind     Kind          `json:"kind,omitempty"`
+	Identity string        `json:"identity,omitempty"` // the actor that the event concerns, if any
+	Text     string        `json:"text,omitempty"`
+
+	To      string        `json:"to,omitempty"`      // the lane that a Message was sent to, if known
+	Took    time.Duration `json:"took,omitempty"`    // how long a Message was in flight
+	Lost    bool          `json:"lost,omitempty"`    // the Message never arrived
+	Routine bool          `json:"routine,omitempty"` // background traffic, hidden by default
+	Until   time.Duration `json:"until,omitempty"`   // when a Lease expires
+}
+
+// A Kind determines how an [Event] is drawn. The zero Kind is a plain note.
+type Kind string
+
+// The kinds of events.
+const (
+	Message Kind = "message" // a message from Lane arrives or is lost
+	Start   Kind = "start"   // an activation of Identity begins
+	Stop    Kind = "stop"    // the oldest activation of Identity ends, or all of them if Identity is empty
+	Lease   Kind = "lease"   // the lane's lease now expires at Until
+	View    Kind = "view"    // Text is what the lane now knows about the cluster
+	Fault   Kind = "fault"   // a fault begins, and lasts until the lane's next Recover
+	Kill    Kind = "kill"    // a Fault that ends the lane's activations
+	Recover Kind = "recover"
+)

@@ -1,0 +1,52 @@
+// The sequence diagram shows one step per row, with a column for each lane. Only the rows on the
+// screen exist in the document. Vertical positions are in rows, and horizontal ones in lanes.
+
+// element appends an HTML element to parent. All text from a trace enters the page here or in shape.
+function element(parent, name, className = "", text = "", style = {}) {
+  const e = Object.assign(document.createElement(name), { className, textContent: text });
+  for (const [key, value] of Object.entries(style)) e.style.setProperty(`--${key}`, value);
+  parent.append(e);
+  return e;
+}
+
+// drawRows fills parent with the rows from first to last, and the bars that cross them.
+function drawRows(parent, view, first, last, current) {
+  const { rows, run } = view, column = new Map(run.lanes.map((lane, n) => [lane, n + 0.5]));
+  const rowOf = (i) => {
+    const n = search(rows, (e) => e.i >= i);
+    return rows[n]?.i === i ? n + 0.5 : n;
+  };
+  parent.replaceChildren();
+  for (const x of column.values()) element(parent, "i", "lifeline", "", { x });
+  const visible = view.spans.filter((s) => s.from <= rows[last].i && s.to >= rows[first].i).slice(-500);
+  for (const s of visible.filter((s) => column.has(s.lane) || s.type === "outage")) {
+    const from = Math.max(first - 1, rowOf(s.from)), to = Math.min(last + 2, rowOf(s.to));
+    const classes = ["bar", s.type, s.unleased && "unleased", s.killed && "killed", !column.has(s.lane) && "wide"];
+    element(parent, "i", classes.filter(Boolean).join(" "), "", { x: column.get(s.lane) ?? 0, y: from, rows: to - from, track: s.track ?? 0 }).title = s.text;
+  }
+  for (let n = first; n <= last; n++) {
+    const e = rows[n], row = element(parent, "div", "row", "", { y: n });
+    Object.assign(row, { id: `row-${n}`, role: "option", title: describe(e), ariaLabel: describe(e), ariaSelected: n === current });
+    Object.assign(row, { ariaPosInSet: n + 1, ariaSetSize: rows.length });
+    Object.assign(row.dataset, { row: n, kind: e.kind ?? "note" });
+    for (const [name, on] of Object.entries({ future: n > current, lost: e.lost, differs: e === run.differs })) row.classList.toggle(name, !!on);
+    element(row, "time", "", run.timed ? seconds(e.at) : n + 1);
+    const x = column.get(e.lane), to = column.get(e.to);
+    if (x === undefined) {
+      element(row, "p", "banner", e.text);
+      continue;
+    }
+    let start = x;
+    if (e.kind === "message" && to !== x) {
+      const target = to ?? (x > 1 ? x - 1 : x + 0.6), end = e.lost ? target - Math.sign(target - x) * 0.3 : target;
+      element(row, "i", end > x ? "arrow" : "arrow left", "", { x: Math.min(x, end), lanes: Math.abs(end - x) });
+      start = Math.min(x, end);
+    } else {
+      element(row, "i", "dot", "", { x });
+    }
+    // Text that would run off the right edge goes to the left of its lane.
+    const flip = e.kind !== "message" && x > column.size / 2 && column.size - x < 1;
+    const text = element(row, "p", flip ? "text flip" : "text", label(e), { x: start, shift: view.tracks(e.lane) });
+    if (e.identity && run.identities.length > 1 && !`${e.lane} ${e.text}`.includes(e.identity)) element(text, "small", "", ` ${e.identity}`);
+  }
+}

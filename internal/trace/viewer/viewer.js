@@ -1,0 +1,202 @@
+// The page's state and controls. With the query "?slide", the page shows only a large timeline.
+const $ = (id) => document.getElementById(id);
+const trace = JSON.parse($("trace").textContent);
+const slide = location.search === "?slide";
+const runs = [trace, trace.reference].filter(Boolean).map(newRun);
+let view, timeline, cursor, veil, current = 0, player;
+
+const rem = () => parseFloat(getComputedStyle(document.documentElement).fontSize);
+const rowHeight = () => Math.round(rem() * 2.1);
+const step = () => view.rows[current];
+
+// show displays run with the current filters, at the first row for which position is true.
+function show(run, position) {
+  view = viewOf(run, $("identity").value, $("everything").checked);
+  if (!view.rows.length) view.rows = view.steps = [{ lane: "", i: 0, at: 0, text: "No events were recorded." }];
+  const failed = run.trace.failure;
+  $("verdict").textContent = failed ? "Violated" : "Holds";
+  document.body.classList.toggle("failed", !!failed);
+  $("yours").ariaPressed = run === runs[0];
+  $("reference").ariaPressed = run !== runs[0];
+  $("lanes").replaceChildren();
+  for (const lane of run.lanes) {
+    element($("lanes"), "b", failed && lane && mentions(failed.happened, lane) ? "involved" : "", laneName(lane)).title = lane;
+  }
+  for (const item of document.querySelectorAll("[data-shows]")) {
+    const { shows } = item.dataset;
+    item.hidden = !view.spans.some((s) => s.type === shows || s[shows]) && !view.steps.some((e) => e[shows]);
+  }
+  explain(run);
+  layOut();
+  go(search(view.rows, position), true);
+}
+
+// layOut draws everything that depends on the size of the window.
+function layOut() {
+  const { lanes } = view.run, box = $("timeline"), em = rem();
+  Object.entries({ row: `${rowHeight()}px`, count: Math.max(1, lanes.length), total: view.rows.length })
+    .forEach(([name, value]) => $("sequence").style.setProperty(`--${name}`, value));
+  box.hidden = !slide && !view.spans.length && view.rows.length < 30 || !lanes.length;
+  const laneHeight = slide ? (box.clientHeight - em * 3.1) / lanes.length : em * Math.max(1.4, Math.min(3.2, 10 / lanes.length));
+  timeline = drawTimeline(view, { width: box.clientWidth, em, laneHeight });
+  veil = shape(timeline.svg, "rect", { width: "100%", height: timeline.bottom, fill: "#fff", opacity: slide ? 0.88 : 0.55, class: "moving" });
+  cursor = shape(timeline.svg, "rect", { width: 2, height: timeline.bottom, fill: color.ink, class: "moving" });
+  box.replaceChildren(timeline.svg);
+}
+
+// go makes row n the current step, and scrolls to it.
+function go(n, center) {
+  current = Math.max(0, Math.min(view.rows.length - 1, n));
+  const e = step(), box = $("sequence"), top = current * rowHeight(), room = box.clientHeight - $("lanes").offsetHeight - rowHeight();
+  box.scrollTop = center ? top - room * 0.6 : Math.min(Math.max(box.scrollTop, top - room + rowHeight()), top - rowHeight());
+  box.setAttribute("aria-activedescendant", `row-${current}`);
+  redrawRows();
+  const x = timeline.x(e), atEnd = current === view.rows.length - 1;
+  cursor.style.translate = `${x - 1}px`;
+  cursor.style.opacity = atEnd ? 0 : 1;
+  veil.style.translate = `${atEnd ? innerWidth : x + rem() / 2}px`;
+  $("caption").textContent = slide ? `${seconds(e.at)}  ${describe(e)}` : `Step ${current + 1} of ${view.rows.length}`;
+
+  document.body.classList.toggle("stepping", !atEnd);
+
+  const known = $("known");
+  known.replaceChildren();
+  element(known, "h2", "", view.run.timed ? `At ${seconds(e.at)}` : `At step ${current + 1}`);
+  if (e.kind !== "failure") element(known, "p", "now", describe(e));
+  const list = element(known, "dl");
+  for (const [lane, facts] of knownAt(view, e).filter(([, facts]) => facts.length)) {
+    element(list, "dt", "", laneName(lane));
+    const values = element(list, "dd");
+    for (const [className, text] of facts) element(values, "span", className, text);
+  }
+  known.hidden = e.kind === "failure" && !list.children.length;
+}
+
+function redrawRows() {
+  const box = $("sequence"), last = view.rows.length - 1, first = Math.min(last, Math.max(0, Math.floor(box.scrollTop / rowHeight()) - 1));
+  drawRows($("rows"), view, first, Math.min(last, first + Math.ceil(box.clientHeight / rowHeight()) + 2), current);
+}
+
+// link appends a button that goes to step e of run.
+function link(parent, run, e, prefix = "") {
+  const text = e.kind === "failure" ? "the test fails" : describe(e);
+  element(parent, "button", "link", `${prefix}${run.timed ? `${seconds(e.at)} ` : ""}${text}`).onclick = () => jump(run, e);
+}
+
+function jump(run, e) {
+  pause();
+  show(run, (row) => row.i >= e.i);
+}
+
+// explain fills in the panels about run's failure and its difference from the reference solution.
+function explain(run) {
+  const { failure } = run.trace, panel = $("failure");
+  panel.replaceChildren();
+  if (!(panel.hidden = !failure)) {
+    element(panel, "h2", "", "What went wrong");
+    element(panel, "p", "happened", failure.happened);
+    const values = element(panel, "dl");
+    for (const name of failure.got || failure.want ? ["got", "want"] : []) {
+      element(values, "dt", "", name);
+      element(values, "dd", "", failure[name]);
+    }
+    element(panel, "p", "lesson", failure.lesson);
+    const faults = run.steps.filter((e) => isFault(e) || (e.lost && run.trace.schedule));
+    for (const e of faults.slice(-3)) link(panel, run, e);
+  }
+  const other = $("difference");
+  other.replaceChildren();
+  if ((other.hidden = runs.length < 2)) return;
+  element(other, "h2", "", "First difference");
+  if (!run.differs) element(other, "p", "", "Both runs recorded the same steps. They differ only in the result that the test checked.");
+  else runs.forEach((r, n) => link(other, r, r.differs, n ? "Reference: " : "Your run: "));
+}
+
+function pause() {
+  player = clearTimeout(player);
+  $("play").textContent = "Play";
+}
+
+// play advances through the rows, pausing longer at anything other than a message.
+function play() {
+  if (player) return pause();
+  const advance = (n) => {
+    go(n);
+    if (current === view.rows.length - 1) return pause();
+    player = setTimeout(() => advance(current + 1), step().kind === "message" && view.rows.length > 60 ? 120 : slide ? 1100 : 700);
+  };
+  $("play").textContent = "Pause";
+  advance(current === view.rows.length - 1 ? 0 : current + 1);
+}
+
+function move(n) {
+  pause();
+  go(n);
+}
+
+function refilter() {
+  const { i } = step();
+  show(view.run, (row) => row.i >= i);
+}
+
+// switchTo shows the other run at the same moment.
+function switchTo(run) {
+  const e = step(), n = current;
+  if (!run || run === view.run) return;
+  if (e === view.run.differs) return jump(run, run.differs);
+  show(run, (row) => (run.timed ? row.at >= e.at : row.i >= n));
+}
+
+const keys = {
+  arrowleft: () => move(current - 1), arrowup: () => move(current - 1),
+  arrowright: () => move(slide && current === view.rows.length - 1 ? 0 : current + 1), arrowdown: () => move(current + 1),
+  pageup: () => move(current - 10), pagedown: () => move(current + 10),
+  home: () => move(0), end: () => move(Infinity), " ": play,
+  "/": () => $("identity").focus(),
+  m: () => $("everything").click(),
+  r: () => switchTo(runs.find((run) => run !== view.run)),
+  d: () => view.run.differs && jump(view.run, view.run.differs),
+};
+
+addEventListener("keydown", (event) => {
+  const key = event.key.toLowerCase(), control = event.target.localName;
+  if (slide || !Object.hasOwn(keys, key) || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (control === "select" ? !["arrowleft", "arrowright"].includes(key) : key === " " && ["button", "input"].includes(control)) return;
+  event.preventDefault();
+  keys[key]();
+});
+addEventListener("resize", () => { layOut(); go(current); });
+$("back").onclick = keys.arrowleft;
+$("forward").onclick = keys.arrowright;
+$("play").onclick = play;
+$("identity").onchange = $("everything").onchange = refilter;
+$("yours").onclick = () => switchTo(runs[0]);
+$("reference").onclick = () => switchTo(runs[1]);
+$("sequence").onscroll = redrawRows;
+$("rows").onclick = (event) => {
+  const row = event.target.closest(".row");
+  if (row) move(Number(row.dataset.row));
+  if (row?.dataset.kind === "fold") $("everything").click();
+};
+$("timeline").onclick = (event) => {
+  const x = event.clientX - timeline.svg.getBoundingClientRect().left;
+  move(search(view.rows, (e) => timeline.x(e) >= x - 3));
+};
+
+document.documentElement.classList.toggle("slide", slide);
+document.title = trace.title;
+$("title").textContent = [trace.title, trace.seed && `seed ${trace.seed}`, trace.schedule].filter(Boolean).join(" · ");
+$("claim").textContent = trace.claim;
+if (!($("replay").hidden = !trace.replay)) {
+  element($("replay"), "h2", "", "Replay");
+  element($("replay"), "code", "", trace.replay);
+}
+if (!($("runs").hidden = $("compare-keys").hidden = runs.length < 2)) markDifference(runs);
+const identities = [...new Set(runs.flatMap((run) => run.identities))];
+for (const identity of identities) element($("identity"), "option", "", identity).value = identity;
+$("identity").hidden = identities.length < 2;
+$("everything").parentElement.hidden = runs.every((run) => run.steps.length <= 60 && !run.steps.some((e) => e.routine));
+// A long run opens filtered to the identity that its failure is about.
+const culprits = identities.filter((identity) => mentions(trace.failure?.happened.slice(0, 1000) ?? "", identity));
+if (culprits.length === 1 && runs[0].steps.filter((e) => !e.routine).length > 60) $("identity").value = culprits[0];
+show(runs[0], () => false);
