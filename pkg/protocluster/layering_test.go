@@ -156,7 +156,7 @@ var layers = []layer{
 	{pkg: "integration"},
 	{pkg: "integration/internal/checker", modules: []string{"golang.org/x/sys/"}},
 	{pkg: "integration/internal/faultnet", ours: []string{"remote"}},
-	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc}},
+	{pkg: "testkit", ours: []string{"actor", "remote", "cluster/", "internal/", "state", "state/memory"}, modules: []string{protobuf, grpc, "github.com/protocluster/workshop/internal/trace"}},
 }
 
 // inTests lists additional packages that in-package tests may import. External tests

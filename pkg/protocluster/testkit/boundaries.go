@@ -92,6 +92,7 @@ func (h *nodeHooks) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 		id, _ := cluster.IdentityOf(ctx)
 		switch ctx.Message().(type) {
 		case *actor.Started:
+			h.trial.recordLease(h.node)
 			h.trial.note(h.node, eventStart, id, "")
 		case *actor.Stopped:
 			h.trial.note(h.node, eventStop, id, "")

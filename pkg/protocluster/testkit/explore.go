@@ -67,7 +67,11 @@ type Scenario struct {
 // TESTKIT_REPLAY, which applies to every call of Explore, so give each call its own test or
 // subtest.
 //
-// Otherwise, Explore logs what it covered. It marks the test as skipped if the search was
+// A failure or a replay also names an HTML file that draws the run. The file is written to the
+// directory in the environment variable TESTKIT_TRACES, or else to a new temporary directory.
+// Set the variable to "off" to write no file.
+//
+// If no run fails, Explore logs what it covered. It marks the test as skipped if the search was
 // incomplete: the budget ran out, or most of the points did not recur in later runs.
 func Explore(t *testing.T, s Scenario) {
 	t.Helper()

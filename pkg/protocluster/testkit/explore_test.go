@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
@@ -87,6 +88,25 @@ func TestExplore_ReportsFailure(t *testing.T) {
 	assert.Contains(t, again.Text, "has 25, want 15")
 }
 
+func TestExplore_DrawsFailure(t *testing.T) {
+	r := testkit.Search(t, small(retriedDeposit(true)), "lose@reply:wallet/ada#1")
+	page, err := trace.ReadFile(r.Text[strings.LastIndex(r.Text, "\t")+1:])
+	require.NoError(t, err)
+	assert.Equal(t, "Check: wallet/ada has 25, want 15", page.Failure.Happened)
+	var arrows []string
+	for _, e := range page.Events {
+		if e.Kind == trace.Message {
+			arrows = append(arrows, fmt.Sprintf("%s>%s %.14s %t", e.Lane, e.To, e.Text, e.Lost))
+		}
+	}
+	assert.Equal(t, []string{
+		"store>member 0 load version 0 false", `client>member 0 Deposit {Ref:" false`, "member 0>store save version 1 false",
+		"member 0>client reply lost true",
+		"client>member 0 again: Deposit false", "member 0>store save version 2 false", "member 0>client reply int 20 false",
+	}, arrows[:7])
+	assert.True(t, slices.ContainsFunc(page.Events, func(e trace.Event) bool { return e.Kind == trace.Lease && e.Until > e.At }))
+}
+
 func TestExplore_ReportsCoverage(t *testing.T) {
 	s := small(cardPayment(false))
 	s.Random = 3
@@ -133,6 +153,7 @@ func TestExplore_ReplaysFromEnvironment(t *testing.T) {
 		skipped := false
 		t.Run("", func(t *testing.T) {
 			t.Setenv("TESTKIT_REPLAY", schedule)
+			t.Setenv(trace.DirVariable, trace.Off)
 			defer func() { skipped = t.Skipped() }()
 			testkit.Explore(t, small(cardPayment(false)))
 		})

@@ -1,6 +1,11 @@
 package testkit
 
-import "testing"
+import (
+	"os"
+	"testing"
+
+	page "github.com/protocluster/workshop/internal/trace"
+)
 
 // A Report is what Explore would report to the test.
 type Report struct {
@@ -12,6 +17,9 @@ type Report struct {
 // schedule.
 func Search(t *testing.T, s Scenario, replay string) Report {
 	t.Helper()
+	if os.Getenv(page.DirVariable) == "" {
+		t.Setenv(page.DirVariable, t.TempDir())
+	}
 	r := explore(t, s, replay)
 	return Report{r.failed, r.incomplete, r.text}
 }

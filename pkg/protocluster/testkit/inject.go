@@ -64,11 +64,12 @@ func (r *trial) reach(n *Node, b boundary, id cluster.Identity) (injection, bool
 	if !ok {
 		return f, false
 	}
+	r.recordLease(n)
 	text, repair := r.inject(f, n)
-	r.record(lane, eventFault, id, fmt.Sprintf("%s (%v)", text, f))
+	r.record(event{lane: lane, kind: eventFault, identity: id, text: fmt.Sprintf("%s (%v)", text, f), fault: f})
 	if repair != nil {
 		r.repairs.Go(func() {
-			r.record(lane, eventRecovery, cluster.Identity{}, repair())
+			r.record(event{lane: lane, kind: eventRecovery, text: repair()})
 			r.locked(func() {
 				delete(r.disrupted, lane)
 				r.calmSince = time.Now()

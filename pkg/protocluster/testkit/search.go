@@ -147,16 +147,17 @@ func (e *search) replay(plan schedule) report {
 	var o outcome
 	for i := 1; i <= confirmations; i++ {
 		if o = e.run(plan); o.err != nil {
-			return report{failed: true, text: fmt.Sprintf("%v\n\nThe replay failed on attempt %d.", o, i)}
+			return report{failed: true, text: fmt.Sprintf("%v\n\nThe replay failed on attempt %d.%s", o, i, o.savePage(e.t))}
 		}
 	}
 	for _, f := range plan.faults {
 		if !slices.Contains(o.injected, f) {
 			return report{incomplete: true, text: fmt.Sprintf("testkit: the replay differed: it passed, but never injected %v. "+
-				"Unset %s to search again.\n\n%v", f, replayVariable, o.trace)}
+				"Unset %s to search again.\n\n%v%s", f, replayVariable, o.trace, o.savePage(e.t))}
 		}
 	}
-	return report{text: fmt.Sprintf("testkit: schedule %v passed %d times, and no other was tried.\n\n%v", plan, confirmations, o.trace)}
+	return report{text: fmt.Sprintf("testkit: schedule %v passed %d times, and no other was tried.\n\n%v%s",
+		plan, confirmations, o.trace, o.savePage(e.t))}
 }
 
 func (e *search) report() report {
@@ -167,8 +168,8 @@ func (e *search) report() report {
 				"something that Explore does not control, such as random numbers or the goroutine scheduler.", e.reproduced, confirmations)
 		}
 		return report{failed: true, text: fmt.Sprintf(
-			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run this in the package's directory:\n\n\t%s",
-			e.failure, e.coverage(), verdict, replayCommand(e.t.Name(), e.failure.plan))}
+			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run this in the package's directory:\n\n\t%s%s",
+			e.failure, e.coverage(), verdict, replayCommand(e.t.Name(), e.failure.plan), e.failure.savePage(e.t))}
 	}
 	r := report{incomplete: e.overBudget || 2*e.missed > e.singles, text: "testkit: found no failure. Explore " + e.coverage()}
 	if e.overBudget {

@@ -3,6 +3,7 @@ package testkit
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -20,6 +21,8 @@ type event struct {
 	kind     eventKind
 	identity cluster.Identity // zero if the event concerns no single actor
 	text     string
+	until    time.Duration // for eventLease, when the lease expires
+	fault    injection     // for eventFault
 }
 
 type eventKind string
@@ -38,6 +41,7 @@ const (
 	eventFault    eventKind = "FAULT"
 	eventRecovery eventKind = "recover"
 	eventCheck    eventKind = "check"
+	eventLease    eventKind = "lease" // omitted from the table
 )
 
 // A trace is the events of one run, in order.
@@ -48,6 +52,7 @@ type trace []event
 func (t trace) String() string {
 	var b strings.Builder
 	w, omitted := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0), 0
+	t = slices.DeleteFunc(slices.Clone(t), func(e event) bool { return e.kind == eventLease })
 	for i, e := range t {
 		if i >= maxPrinted/2 && i < len(t)-maxPrinted/2 && e.kind != eventFault {
 			omitted++

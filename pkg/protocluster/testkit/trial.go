@@ -18,6 +18,9 @@ import (
 // stepTimeout limits Scenario.Run and Scenario.Check, in virtual time.
 const stepTimeout = time.Hour
 
+// leaseInterval is how often the members' leases are recorded.
+const leaseInterval = 250 * time.Millisecond
+
 // A trial is one run of a scenario under a schedule.
 type trial struct {
 	scenario Scenario
@@ -77,11 +80,16 @@ func (r *trial) run(ctx context.Context, client *Node) {
 	}
 	r.locked(func() { r.began, r.armed = time.Now(), true })
 	defer r.locked(func() { r.began = time.Time{} })
+	ctx, cancel := context.WithCancel(ctx)
+	var recorder sync.WaitGroup
+	defer recorder.Wait()
+	defer cancel()
+	recorder.Go(func() { r.recordLeases(ctx) })
 	r.failWith(step(ctx, "Run", r.scenario.Run, client))
 	r.settle()
 	r.failWith(r.awaitReady(ctx))
 	if r.err == nil {
-		r.record("test", eventCheck, cluster.Identity{}, "the faults are over")
+		r.record(event{lane: "test", kind: eventCheck, text: "the faults are over"})
 		r.failWith(step(ctx, "Check", r.scenario.Check, client))
 	}
 }
@@ -149,18 +157,41 @@ func (r *trial) failWith(err error) {
 }
 
 // record adds an event to the trace.
-func (r *trial) record(lane string, kind eventKind, id cluster.Identity, text string) {
+func (r *trial) record(e event) {
 	r.locked(func() {
 		if !r.began.IsZero() {
-			r.trace = append(r.trace, event{time.Since(r.began), lane, kind, id, text})
+			e.at = time.Since(r.began)
+			e.until += e.at
+			r.trace = append(r.trace, e)
 		}
 	})
+}
+
+// recordLeases records the time left on each member's lease, periodically until ctx is done.
+func (r *trial) recordLeases(ctx context.Context) {
+	for tick := time.Tick(leaseInterval); ctx.Err() == nil; {
+		var members []*Node
+		r.locked(func() { members = slices.Clone(r.cluster.nodes[:r.scenario.Members]) })
+		for _, n := range members {
+			r.recordLease(n)
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *trial) recordLease(n *Node) {
+	if left := n.Stats().Lease; left > 0 && !n.life.killed.Load() {
+		r.record(event{lane: r.lane(n), kind: eventLease, until: left})
+	}
 }
 
 // note records an event on n, unless n has been killed.
 func (r *trial) note(n *Node, kind eventKind, id cluster.Identity, text string) {
 	if !n.life.killed.Load() {
-		r.record(r.lane(n), kind, id, text)
+		r.record(event{lane: r.lane(n), kind: kind, identity: id, text: text})
 	}
 }
 
