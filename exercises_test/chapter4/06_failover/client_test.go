@@ -7,8 +7,10 @@ import (
 	"time"
 
 	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
+	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 const (
@@ -36,9 +38,9 @@ func (w *world) try(a *account, deposit int) {
 			w.deposit(a)
 		}
 	})
-	w.client.Send(entry.proc, func() {
+	w.client.SendLabeled(entry.proc, requestLabel(a.id, deposit), func() {
 		entry.request(a.id, deposit, func(err error) {
-			entry.proc.Send(w.client, func() {
+			entry.proc.SendLabeled(w.client, replyLabel(a.id, deposit, err), func() {
 				if answered {
 					return
 				}
@@ -56,6 +58,17 @@ func (w *world) try(a *account, deposit int) {
 			})
 		})
 	})
+}
+
+func requestLabel(id cluster.Identity, deposit int) sim.Label {
+	return sim.Label{Identity: id.String(), Text: fmt.Sprint("deposit ", deposit)}
+}
+
+func replyLabel(id cluster.Identity, deposit int, err error) sim.Label {
+	if err != nil {
+		return sim.Label{Identity: id.String(), Text: fmt.Sprintf("deposit %d rejected: %v", deposit, err)}
+	}
+	return sim.Label{Identity: id.String(), Text: fmt.Sprintf("deposit %d ok", deposit)}
 }
 
 // gap returns the longest interval between from and to in which no deposit was

@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -49,6 +50,7 @@ type ack struct {
 // newWorld returns a newly started cluster of n1, n2 and n3.
 func newWorld(s *story.Story, r *rand.Rand, accounts int) *world {
 	w := &world{Sim: sim.New(r), s: s, database: make(map[cluster.Identity][]int)}
+	w.Draw = s.Draw
 	w.client = w.Process("client")
 	w.registry = newRegistry(w)
 	for i, name := range []string{"n1", "n2", "n3"} {
@@ -181,6 +183,7 @@ func (r *registry) look() {
 func (r *registry) change(members []cluster.Member) {
 	slices.SortFunc(members, func(a, b cluster.Member) int { return strings.Compare(a.ID, b.ID) })
 	r.view = &cluster.View{Epoch: r.view.Epoch + 1, Members: members}
+	r.w.s.Draw(trace.Event{Kind: trace.View, Lane: r.proc.Name, Text: fmt.Sprintf("publishes epoch %d: %s", r.view.Epoch, list(r.view))})
 	for _, m := range members {
 		n := r.w.node(m.ID)
 		r.proc.Send(n.proc, n.ask)

@@ -10,6 +10,7 @@ import (
 	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
@@ -82,6 +83,7 @@ func (n *node) handleView(view *cluster.View, sent time.Time) {
 	}
 	n.lastSeen = max(n.lastSeen, view.Epoch)
 	n.lease = failover.Lease{Epoch: view.Epoch, Until: sent.Add(term)}
+	n.w.s.Draw(trace.Event{Kind: trace.Lease, Lane: n.proc.Name, Until: n.w.since(n.lease.Until)})
 	if n.view == nil || view.Epoch > n.view.Epoch {
 		n.install(view)
 	}
@@ -157,9 +159,9 @@ func (n *node) request(id cluster.Identity, deposit int, done func(error)) {
 		target = o.ID
 	}
 	to, epoch := n.w.node(target), n.lastSeen
-	n.proc.Send(to.proc, func() {
+	n.proc.SendLabeled(to.proc, requestLabel(id, deposit), func() {
 		to.serve(id, deposit, epoch, func(err error) {
-			to.proc.Send(n.proc, func() {
+			to.proc.SendLabeled(n.proc, replyLabel(id, deposit, err), func() {
 				if n.cache[id] = target; err != nil {
 					delete(n.cache, id)
 				}
@@ -228,9 +230,9 @@ func (n *node) handOff(id cluster.Identity, done func()) {
 		}
 		waits++
 		o := n.w.node(m.ID)
-		n.proc.Send(o.proc, func() {
+		n.proc.SendLabeled(o.proc, sim.Label{Identity: id.String(), Text: "release"}, func() {
 			newest := o.release(id, epoch)
-			o.proc.Send(n.proc, func() {
+			o.proc.SendLabeled(n.proc, sim.Label{Identity: id.String(), Text: "released"}, func() {
 				n.lastSeen = max(n.lastSeen, newest)
 				one()
 			})

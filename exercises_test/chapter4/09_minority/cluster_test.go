@@ -11,6 +11,7 @@ import (
 	minority "github.com/protocluster/workshop/chapters/chapter4/09_minority"
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -52,6 +53,7 @@ type node struct {
 
 func newWorld(s *story.Story, r *rand.Rand, members int) *world {
 	w := &world{Sim: sim.New(r), s: s, acts: make(map[cluster.Identity][]time.Duration)}
+	w.Draw = s.Draw
 	for i := range 4 {
 		w.ids = append(w.ids, cluster.Identity{Kind: "user", Identity: fmt.Sprint(i + 1)})
 	}
@@ -127,6 +129,7 @@ func (n *node) install(members []cluster.Member) {
 	}
 	n.w.s.Note(n.id, "sees %s", strings.Join(names, " "))
 	n.quorum.Change(time.Now(), n.view)
+	n.drawLease()
 	for _, id := range n.w.ids {
 		if !n.owns(id) {
 			n.stop(id)
@@ -145,8 +148,13 @@ func (n *node) ask(o *node) {
 				Happened: fmt.Sprintf("Granted on %s rejected a vote from %s, which is up in its view.", n.id, o.id),
 				Lesson:   "Accept votes from both current and proposed voters.", Read: "the-voting-set",
 			})
+			n.drawLease()
 		})
 	})
+}
+
+func (n *node) drawLease() {
+	n.w.s.Draw(trace.Event{Kind: trace.Lease, Lane: n.id, Until: n.w.until(n)})
 }
 
 // leased reports whether n has a lease.
@@ -154,6 +162,7 @@ func (n *node) leased() bool { return time.Now().Before(n.quorum.Until(time.Now(
 
 // lapse stops all activations if the lease has expired.
 func (n *node) lapse() {
+	n.drawLease()
 	if leaseless := !n.leased(); leaseless != n.leaseless {
 		n.leaseless = leaseless
 		n.w.s.Note(n.id, "%s", map[bool]string{true: "loses its lease", false: "has a lease"}[leaseless])
@@ -209,12 +218,12 @@ func (n *node) start(id cluster.Identity) {
 	}
 	for _, m := range n.view.Members {
 		o := n.w.node(m.ID)
-		n.proc.Send(o.proc, func() {
+		n.proc.SendLabeled(o.proc, sim.Label{Identity: id.String(), Text: "release"}, func() {
 			if o != n {
 				o.markSeen(n)
 				o.stop(id)
 			}
-			o.proc.Send(n.proc, one)
+			o.proc.SendLabeled(n.proc, sim.Label{Identity: id.String(), Text: "released"}, one)
 		})
 	}
 }

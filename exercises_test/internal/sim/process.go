@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
 
 // Process is a simulated process that can be paused and killed.
 type Process struct {
@@ -29,20 +33,39 @@ func (p *Process) After(d time.Duration, f func()) {
 
 // Send sends a message from p, calling f on the receiver if and when it arrives. A
 // message from p to itself arrives immediately and is never lost.
-func (p *Process) Send(to *Process, f func()) {
+func (p *Process) Send(to *Process, f func()) { p.SendLabeled(to, Label{Text: "heartbeat"}, f) }
+
+// Label describes a message in the trace. A message without an identity is background traffic.
+type Label struct{ Identity, Text string }
+
+// SendLabeled is like [Process.Send], but describes the message in the trace.
+func (p *Process) SendLabeled(to *Process, m Label, f func()) {
 	if p == to {
 		p.After(0, f)
 		return
 	}
-	c := p.sim.linkState(p.Name, to.Name)
-	if c.cut || p.killed {
-		return
-	}
-	p.sim.push(c.arrival(), func() {
-		if !c.cut {
-			to.run(f)
+	c, sent := p.sim.linkState(p.Name, to.Name), time.Now()
+	draw := func(lost bool) {
+		if p.sim.Draw != nil {
+			p.sim.Draw(trace.Event{
+				Kind: trace.Message, Lane: p.Name, To: to.Name, Identity: m.Identity, Text: m.Text, Routine: m.Identity == "",
+				Took: time.Since(sent), Lost: lost,
+			})
 		}
-	})
+	}
+	switch {
+	case p.killed:
+	case c.cut:
+		draw(true)
+	default:
+		p.sim.push(c.arrival(), func() {
+			if c.cut || to.killed {
+				draw(true)
+				return
+			}
+			to.run(func() { draw(false); f() })
+		})
+	}
 }
 
 // Pause defers all of p's events until it is resumed.

@@ -6,11 +6,15 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Sim is one simulation run. It is not safe for concurrent use.
 type Sim struct {
+	// Draw, if not nil, is called for each message when it is handled or lost.
+	Draw func(trace.Event)
+
 	begin time.Time
 	base  uint64 // seed for all randomness
 	queue queue

@@ -22,14 +22,19 @@
 // reported as the test attribute "trace", and must be the same whenever the seed is. The
 // digest ignores the order of notes recorded at the same instant.
 //
+// A failing test that has notes also writes a page to .workshop/traces that draws them, with a lane
+// for each participant. Notes such as "starts user/1", "paused" and "killed" become bars; see
+// vocabulary. Use [Story.Draw] to add messages and leases.
+//
 // These environment variables control a run:
 //
 //   - WORKSHOP_SEED runs only the given seed.
 //   - WORKSHOP_SEEDS sets the number of seeds, and WORKSHOP_FIRST sets the first one.
-//   - WORKSHOP_TRACE prints the full trace of every test.
+//   - WORKSHOP_TRACE prints the full trace of every test, and writes its page.
 //   - WORKSHOP_STEPS prints each note immediately, in case the test crashes.
 //   - WORKSHOP_WIDTH sets the terminal width.
+//   - TESTKIT_TRACES sets the directory for pages, or is "off".
 //
-// [Story.Note] and [Story.Did] are safe for concurrent use. [Story.Need], [Story.Fatal]
+// [Story.Note], [Story.Draw] and [Story.Did] are safe for concurrent use. [Story.Need], [Story.Fatal]
 // and [Story.Settle] can end the test, so they must be called from the test's goroutine.
 package story

@@ -22,6 +22,9 @@ func (s *Story) reportPanic() {
 		return
 	}
 	fmt.Fprintf(s.t.Output(), "%s\nThe code panicked after:\n  %s\n", s.headline(), strings.Join(table, "\n  "))
+	if page := s.savePage(&Failure{Happened: "The code panicked."}); page != "" {
+		fmt.Fprintln(s.t.Output(), "trace:   "+page)
+	}
 }
 
 // panicking reports whether the calling goroutine is panicking. It must be called from a

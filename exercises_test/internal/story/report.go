@@ -35,8 +35,8 @@ func proseWidth() int { return min(textWidth, tableWidth()) }
 // headline returns the claim, wrapped to fit.
 func (s *Story) headline() string { return strings.Join(wrap(s.claim, proseWidth()), "\n") }
 
-// report formats the report for f.
-func (s *Story) report(f Failure) string {
+// report formats the report for f. If page is not empty, it is the file that shows the trace.
+func (s *Story) report(f Failure, page string) string {
 	width := proseWidth()
 	head := wrap(s.claim, width)
 	head = append(head, wrap(f.Happened, width)...)
@@ -44,6 +44,9 @@ func (s *Story) report(f Failure) string {
 		head = append(append(append(head, ""), field("got", f.Got)...), field("want", f.Want)...)
 	}
 	tail := append([]string{""}, wrap(f.Lesson, width)...)
+	if page != "" {
+		tail = append(tail, "trace:   "+page)
+	}
 	tail = append(tail, "replay:  "+s.replay(), "read:    "+s.read(f))
 	if !s.place.hintless {
 		tail = append(tail, "hint:    go tool workshop hint "+s.place.exercise)

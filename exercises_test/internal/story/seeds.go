@@ -104,6 +104,7 @@ func (s *Story) print() {
 	if os.Getenv(traceVariable) == "" {
 		return
 	}
+	s.savePage(nil)
 	out := s.t.Output()
 	fmt.Fprintln(out, s.headline())
 	if s.seed != 0 {

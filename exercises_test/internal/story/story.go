@@ -3,7 +3,6 @@ package story
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/chapters/todo"
+	"github.com/protocluster/workshop/internal/trace"
 )
 
 // Story records one run of an exercise test.
@@ -28,6 +28,7 @@ type Story struct {
 
 	mu     sync.Mutex
 	events []event // guarded by mu
+	drawn  []drawn // guarded by mu
 }
 
 // Failure describes how a test's claim was violated.
@@ -68,6 +69,7 @@ func (s *Story) Note(who, format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
+	s.drawn = append(s.drawn, drawn{trace.Event{At: s.elapsed(), Lane: who, Text: e.what}, true})
 	if os.Getenv(stepsVariable) != "" {
 		s.printStep(e)
 	}
@@ -105,7 +107,7 @@ func (s *Story) Need(err error, f Failure) {
 }
 
 // learnerFrame matches a stack frame in the learner's code.
-var learnerFrame = regexp.MustCompile(`/chapters/chapter\d+/\w+/(\w+\.go:\d+)`)
+var learnerFrame = regexp.MustCompile(`/chapters/(?:chapter\d+|capstone)/\w+/(\w+\.go:\d+)`)
 
 // panicked describes where the learner's actor panicked, or returns "" if err is not
 // about such a panic. It recognizes an *actor.PanicError by its fields, so that this
@@ -136,6 +138,9 @@ func (s *Story) unwritten(err error) string {
 		return fmt.Sprintf("This test needs exercise %s, which is not implemented yet. "+
 			"To work on it first, run: go tool workshop test %[1]s", stub.Exercise)
 	}
+	if strings.HasPrefix(s.place.chapter, "chapters/capstone/") { // all stages share one package
+		return "Not implemented yet. Write your solution in chapters/capstone/boxoffice."
+	}
 	return "Not implemented yet. Write your solution in " + s.place.chapter + "."
 }
 
@@ -150,19 +155,8 @@ func (s *Story) Fatal(f Failure) {
 	if t != nil && f.Misconception != "" {
 		t.Attr("misconception", f.Misconception)
 	}
-	fmt.Fprint(s.t.Output(), s.report(f))
-	if t != nil {
-		s.saveTrace(t)
-	}
+	fmt.Fprint(s.t.Output(), s.report(f, s.savePage(&f)))
 	s.t.FailNow()
-}
-
-// saveTrace writes the full trace to the test's artifact directory, for go test -artifacts.
-func (s *Story) saveTrace(t *testing.T) {
-	file := filepath.Join(t.ArtifactDir(), "trace.txt")
-	if err := os.WriteFile(file, []byte(s.claim+"\n\n"+strings.Join(s.timeline(math.MaxInt), "\n")+"\n"), 0o600); err != nil {
-		t.Logf("failed to save the trace: %v", err)
-	}
 }
 
 // place locates an exercise. It is derived from the test's working directory.
@@ -193,7 +187,7 @@ func placeOf(dir string) place {
 	chapter, exercise := parts[len(parts)-2], parts[len(parts)-1]
 	number, _, _ := strings.Cut(exercise, "_")
 	return place{
-		exercise: strings.TrimPrefix(chapter, "chapter") + "." + strings.TrimPrefix(number, "0"),
+		exercise: strings.NewReplacer("chapter", "", "capstone", "6").Replace(chapter) + "." + strings.TrimPrefix(number, "0"),
 		chapter:  "chapters/" + chapter + "/" + exercise,
 		tests:    "./exercises_test/" + chapter + "/" + exercise,
 	}

@@ -1,0 +1,104 @@
+package story
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+// vocabulary lists the wordings of notes that the trace viewer draws as more than text. The
+// first match applies.
+var vocabulary = []struct {
+	wording *regexp.Regexp
+	kind    trace.Kind
+}{
+	{regexp.MustCompile(`^(is )?killed$|then is killed$|^crashes$`), trace.Kill},
+	{regexp.MustCompile(`^(is )?(paused|cut off)|^partition:|are disconnected`), trace.Fault},
+	{regexp.MustCompile(`^(resumes|restarts|reconnected|rejoins|healed|comes up)\b`), trace.Recover},
+	{regexp.MustCompile(`^starts($| \w+/\w)`), trace.Start},
+	{regexp.MustCompile(`^stops \w+/|^(\S+ )?has (ended|stopped)|^(start fails|exits|learns it was removed|loses its lease)`), trace.Stop},
+	{regexp.MustCompile(`^sees `), trace.View},
+}
+
+var (
+	identityWording = regexp.MustCompile(`\b[a-z]+/\w+`)
+	requestWording  = regexp.MustCompile(`^asks? (n\d) for `)
+	lossWording     = regexp.MustCompile(`\bis lost$`)
+)
+
+// Draw adds an event at the current time to the page that shows the trace. Unlike a note, the
+// event is not part of the report's table or the digest, so use Draw for messages and leases.
+func (s *Story) Draw(e trace.Event) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.At = s.elapsed()
+	s.drawn = append(s.drawn, drawn{e, false})
+}
+
+// drawn is an event on the page. A note is interpreted only if the page is written.
+type drawn struct {
+	trace.Event
+
+	note bool
+}
+
+// elapsed returns the time since the story began, or 0 if the test does not run in a bubble.
+func (s *Story) elapsed() time.Duration { return s.at(event{at: time.Since(s.begin)}) }
+
+// interpret derives the kind and the identity of a note from its wording.
+func interpret(e trace.Event) trace.Event {
+	e.Identity = identityWording.FindString(e.Text + " " + e.Lane)
+	for _, v := range vocabulary {
+		if v.wording.MatchString(e.Text) {
+			e.Kind = v.kind
+			return e
+		}
+	}
+	if m := requestWording.FindStringSubmatch(e.Text); m != nil {
+		e.Kind, e.To = trace.Message, m[1]
+	} else if lossWording.MatchString(e.Text) {
+		e.Kind, e.Lost = trace.Message, true
+	}
+	return e
+}
+
+// savePage writes the page that shows the trace, and returns its path for the report. It returns
+// "" if there is no page. The failure is nil if the test passed.
+func (s *Story) savePage(f *Failure) string {
+	t, ok := s.t.(*testing.T)
+	s.mu.Lock()
+	all := slices.Clone(s.drawn)
+	s.mu.Unlock()
+	if !ok || len(all) == 0 {
+		return ""
+	}
+	page := trace.Trace{Title: s.place.exercise + " " + t.Name(), Claim: s.claim, Seed: s.seed, Replay: s.replay(), Untimed: s.untimed}
+	for _, e := range all {
+		if e.note {
+			e.Event = interpret(e.Event)
+		}
+		page.Events = append(page.Events, e.Event)
+	}
+	if f != nil {
+		page.Failure = &trace.Failure{At: s.elapsed(), Happened: f.Happened, Lesson: f.Lesson}
+		if f.Got != nil || f.Want != nil {
+			page.Failure.Got, page.Failure.Want = fmt.Sprint(f.Got), fmt.Sprint(f.Want)
+		}
+	}
+	root, _ := filepath.Abs(filepath.Join("..", "..", "..")) // here has already found the working directory
+	file, err := page.Save(filepath.Join(root, ".workshop", "traces"), page.Title)
+	if err != nil {
+		t.Logf("failed to save the trace: %v", err)
+	}
+	if err != nil || file == "" {
+		return ""
+	}
+	t.Attr(trace.Attr, file)
+	return strings.TrimPrefix(file, root+string(filepath.Separator))
+}

@@ -1,0 +1,39 @@
+package story
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+func TestFatal_WritesPage(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "internal.story-TestChild_Failing.html")
+	assert.Contains(t, child(t, "TestChild_Failing", trace.DirVariable+"="+dir), "trace:   "+file+"\n")
+	page, err := trace.ReadFile(file)
+	require.NoError(t, err)
+	assert.Equal(t, uint64(2), page.Seed)
+	assert.Equal(t, "no activation before 30.500s", page.Failure.Want)
+	require.Len(t, page.Events, 3)
+	assert.Equal(t, trace.Event{At: 20500 * time.Millisecond, Lane: "n2", Kind: trace.Kill, Text: "killed"}, page.Events[1])
+}
+
+func TestInterpret(t *testing.T) {
+	for _, want := range []trace.Event{
+		{Text: "starts user/1, lease 2.000s", Kind: trace.Start, Identity: "user/1"},
+		{Text: "starts", Lane: "user/2", Kind: trace.Start, Identity: "user/2"},
+		{Text: "user/1#2 has ended", Kind: trace.Stop, Identity: "user/1"},
+		{Text: "learns it was removed", Kind: trace.Stop},
+		{Text: "cut off from n2", Kind: trace.Fault},
+		{Text: "ask n1 for cart/7", Kind: trace.Message, To: "n1", Identity: "cart/7"},
+		{Text: "makes the payment; the reply is lost", Kind: trace.Message, Lost: true},
+		{Text: "starts a 10s job"},
+	} {
+		assert.Equal(t, want, interpret(trace.Event{Lane: want.Lane, Text: want.Text}))
+	}
+}
