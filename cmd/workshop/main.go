@@ -44,6 +44,7 @@ func commands() []command {
 		{"reset", "[exercise]", "restore the stub, keeping a copy of your code", reset},
 		{"generate", "[exercise]", "generate Go code from an exercise's .proto file", generate},
 		{"replay", "SEED [exercise]", "show every step of a failure or a limitation", replay},
+		{"trace", "[exercise]", "step through a failing test in your browser", showTrace},
 		{"predict", "[exercise]", "predict the test results, then run the tests", predict},
 		{"report", "[exercise …]", "run all tests and summarize the results", report},
 		{"update", "[remote]", "update the workshop, keeping your solutions and progress", update},

@@ -110,6 +110,9 @@ func (a *app) firstFailure(r *suite.Result) error {
 	for _, line := range first.Output {
 		fmt.Fprintln(a.out, strings.TrimRight(line, " "))
 	}
+	if first.TraceFile != "" {
+		fmt.Fprintf(a.out, "\nStep through this failure: go tool workshop trace %s\n", r.Exercise.ID)
+	}
 	b, err := misconception.Match(r)
 	if err != nil || b == nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/internal/trace"
 )
 
 // event is one line of go test -json output. See cmd/test2json and cmd/go/internal/test.
@@ -126,6 +127,7 @@ func (r *Result) addTest(e event) {
 			t.Ended = Unfinished
 		}
 	case "pass", "fail", "skip":
+		t.subtestFailed = t.subtestFailed || e.Action == "fail" && t.TraceFile != ""
 		if !sub {
 			t.Ended, t.Elapsed = worse(t.Ended, Outcome(e.Action)), seconds(e.Elapsed)
 		}
@@ -136,6 +138,10 @@ func (t *Test) attribute(key, value string) {
 	switch key {
 	case "misconception":
 		t.Misconception = value
+	case trace.Attr:
+		if !t.subtestFailed {
+			t.TraceFile = value
+		}
 	case "trace":
 		t.Nondeterministic = t.Nondeterministic || t.Trace != "" && t.Trace != value
 		t.Trace = value

@@ -28,8 +28,11 @@ type Test struct {
 	Steps            []string // its last steps, if Options.Steps was set
 	Misconception    string   // the misconception named by its failure, or ""
 	Trace            string   // digest of its trace
+	TraceFile        string   // page that shows its trace, preferably of a failure, or ""
 	Nondeterministic bool     // the digest differed between runs
 	Elapsed          time.Duration
+
+	subtestFailed bool // TraceFile is final
 }
 
 // Story returns the test's failure report without any crash output that follows it. It

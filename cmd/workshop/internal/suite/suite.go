@@ -13,33 +13,37 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/internal/console"
+	"github.com/protocluster/workshop/internal/trace"
 )
 
 // Options configures a test run. The zero value runs the tests as a learner would.
 type Options struct {
-	Overlay string        // file for go test -overlay; "" tests the learner's own code
-	Race    bool          // enable the race detector
-	Shuffle bool          // run the tests in random order
-	First   bool          // stop each exercise at its first failure, and skip go vet
-	Fresh   bool          // bypass the test cache
-	Count   int           // number of runs; 0 means 1
-	Run     string        // pattern of test names; "" means all
-	Seed    uint64        // run only this seed; 0 means the default seeds
-	Seeds   int           // number of seeds; 0 means each test's default
-	From    uint64        // first seed; 0 means 1
-	Trace   bool          // also print the traces of passing tests
-	Faults  string        // fault schedule for 5.4 to replay; "" means use $SCHEDULE, if set
-	Steps   bool          // collect each test's last steps, even if it crashes
-	Price   bool          // also measure cost metrics, for exercises that have them
-	Width   int           // terminal width for test reports; 0 means the default
-	Timeout time.Duration // per exercise; 0 means [Timeout]
-	Offline bool          // disable module and toolchain downloads
+	Overlay  string        // file for go test -overlay; "" tests the learner's own code
+	Race     bool          // enable the race detector
+	Shuffle  bool          // run the tests in random order
+	First    bool          // stop each exercise at its first failure, and skip go vet
+	Fresh    bool          // bypass the test cache
+	Count    int           // number of runs; 0 means 1
+	Run      string        // pattern of test names; "" means all
+	Seed     uint64        // run only this seed; 0 means the default seeds
+	Seeds    int           // number of seeds; 0 means each test's default
+	From     uint64        // first seed; 0 means 1
+	Trace    bool          // also print the traces of passing tests
+	TraceDir string        // directory for trace pages; "" means .workshop/traces, or none with an Overlay
+	Schedule string        // schedule for testkit.Explore to replay; "" means search
+	Faults   string        // fault schedule for 5.4 to replay; "" means use $SCHEDULE, if set
+	Steps    bool          // collect each test's last steps, even if it crashes
+	Price    bool          // also measure cost metrics, for exercises that have them
+	Width    int           // terminal width for test reports; 0 means the default
+	Timeout  time.Duration // per exercise; 0 means [Timeout]
+	Offline  bool          // disable module and toolchain downloads
 }
 
 // Timeout returns the default timeout for exercises, which stops infinite loops. An exercise
@@ -56,6 +60,11 @@ func Timeout(exercises ...*course.Exercise) time.Duration {
 func Run(ctx context.Context, root string, exercises []*course.Exercise, o Options) ([]*Result, error) {
 	if len(exercises) == 0 {
 		return nil, nil
+	}
+	if o.TraceDir == "" {
+		if o.TraceDir = filepath.Join(root, ".workshop", "traces"); o.Overlay != "" {
+			o.TraceDir = trace.Off // don't overwrite the traces of the learner's own code
+		}
 	}
 	cmd := exec.CommandContext(ctx, "go", o.arguments(exercises)...)
 	cmd.Dir = root
@@ -133,7 +142,7 @@ func (o Options) environment() []string {
 	variables := []string{
 		"WORKSHOP_SEED=" + number(o.Seed), "WORKSHOP_SEEDS=" + number(uint64(max(o.Seeds, 0))), "WORKSHOP_TRACE=" + flag(o.Trace),
 		"WORKSHOP_STEPS=" + flag(o.Steps), "WORKSHOP_FIRST=" + number(o.From), "WORKSHOP_WIDTH=" + number(uint64(max(o.Width, 0))),
-		"WORKSHOP_PRICE=" + flag(o.Price),
+		"WORKSHOP_PRICE=" + flag(o.Price), trace.DirVariable + "=" + o.TraceDir, "TESTKIT_REPLAY=" + o.Schedule,
 	}
 	if o.Faults != "" {
 		variables = append(variables, "SCHEDULE="+o.Faults)

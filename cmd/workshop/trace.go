@@ -1,0 +1,123 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+// showTrace runs an exercise's tests, and opens the trace of the first failure in a browser.
+func showTrace(ctx context.Context, a *app, args []string) error {
+	o, compare, open := suite.Options{Fresh: true}, true, true
+	names, err := flags("trace", args, func(f *flag.FlagSet) {
+		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`, and show one even if it passes")
+		f.Uint64Var(&o.Seed, "seed", 0, "run only this `seed`; 0 means each test's default seeds")
+		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed")
+		f.BoolVar(&open, "open", open, "open the trace in a browser")
+	})
+	if err != nil {
+		return err
+	}
+	e, err := a.one("trace", names)
+	if err != nil {
+		return err
+	}
+	if err := matches(e, o.Run); err != nil {
+		return err
+	}
+	o.Trace = o.Run != ""
+	r, err := a.try(ctx, e, o)
+	if err != nil {
+		return err
+	}
+	t := tracedTest(r)
+	switch {
+	case t == nil && r.Ended == suite.Passed:
+		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.ID)
+	case t == nil:
+		return errors.Join(a.result(r), errors.New("there is no trace, because the tests stopped before they recorded a step"))
+	}
+	if compare && e.HasCode() {
+		if err := a.addReference(ctx, e, t); err != nil {
+			fmt.Fprintf(a.stderr, "The trace omits the reference solution: %v\n", err)
+		}
+	}
+	fmt.Fprintf(a.out, "%s\n%s\n", a.paint(bold, words(t.Name)), t.TraceFile)
+	if !open || browse(ctx, t.TraceFile) != nil {
+		fmt.Fprintln(a.out, "Open this file in a browser.")
+	}
+	return ctx.Err()
+}
+
+// tracedTest returns the first failed test that has a trace, or else the first passing one, or nil.
+func tracedTest(r *suite.Result) (passing *suite.Test) {
+	for _, name := range r.Exercise.Tests {
+		switch t := r.Test(name); {
+		case t == nil || t.TraceFile == "":
+		case t.Ended != suite.Passed:
+			return t
+		case passing == nil:
+			passing = t
+		}
+	}
+	return passing
+}
+
+// addReference repeats t's run with the reference solutions, and adds the result to t's trace.
+func (a *app) addReference(ctx context.Context, e *course.Exercise, t *suite.Test) error {
+	own, err := trace.ReadFile(t.TraceFile)
+	if err != nil {
+		return err
+	}
+	var plan variant.Plan
+	for _, other := range a.course.Exercises() { // an exercise may build on earlier ones
+		if other.HasCode() {
+			err = errors.Join(err, plan.Solution(other))
+		}
+		if other == e {
+			break
+		}
+	}
+	overlay, writeErr := plan.Write(a.course.Root)
+	dir, dirErr := os.MkdirTemp("", "workshop-reference-")
+	defer os.RemoveAll(dir)
+	if err := errors.Join(err, writeErr, dirErr); err != nil {
+		return err
+	}
+	a.note("Running the reference solution…")
+	defer a.erase()
+	_, err = suite.Run(ctx, a.course.Root, []*course.Exercise{e}, suite.Options{
+		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
+	})
+	if err != nil {
+		return err
+	}
+	if own.Reference, err = trace.ReadFile(filepath.Join(dir, filepath.Base(t.TraceFile))); err != nil {
+		return fmt.Errorf("its run left no trace: %w", err)
+	}
+	return own.WriteFile(t.TraceFile)
+}
+
+// browse opens file in $BROWSER, or else in the default browser. It does not wait for the browser.
+func browse(ctx context.Context, file string) error {
+	command := []string{"xdg-open"}
+	switch {
+	case os.Getenv("BROWSER") != "":
+		command = []string{os.Getenv("BROWSER")}
+	case runtime.GOOS == "darwin":
+		command = []string{"open"}
+	case runtime.GOOS == "windows":
+		command = []string{"rundll32", "url.dll,FileProtocolHandler"}
+	}
+	return exec.CommandContext(context.WithoutCancel(ctx), command[0], append(command[1:], file)...).Start()
+}
