@@ -1,0 +1,207 @@
+// Package released_test checks that the databases written by each release still open.
+//
+// The files in testdata are dumps of what TestWrite stored when it ran on a release. To add
+// one, copy this directory into that release's source tree and run
+//
+//	go test -run=TestWrite -sqlite=FILE -postgres=URL
+//
+// Then dump the databases with "sqlite3 FILE .dump" and "pg_dump --inserts --no-owner".
+// From the second dump, delete the session settings, the psql commands and "public.".
+package released_test
+
+import (
+	"context"
+	"database/sql"
+	"flag"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
+	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
+)
+
+var (
+	sqliteFile  = flag.String("sqlite", "", "the SQLite file that TestWrite fills")
+	postgresURL = flag.String("postgres", "", "the PostgreSQL database that TestWrite fills")
+)
+
+type (
+	profile struct {
+		Name   string
+		Number int64
+		Tags   map[string][]byte
+		Born   time.Time
+	}
+	deposit struct{ Cents int64 }
+	account struct{ Cents, Deposits int64 }
+)
+
+const identity = "zoë/'1'"
+
+var stored = profile{
+	Name: `Zoë "O'Neil" 名`, Number: 1<<62 + 1, Tags: map[string][]byte{"key": {0, 255}},
+	Born: time.Date(1990, 2, 3, 4, 5, 6, 7, time.UTC),
+}
+
+// kinds returns a kind with state and reminders, and a kind with a journal. The names of
+// the reminders that fire are sent to fired.
+func kinds(store state.Store, fired chan<- string) (profiles, accounts cluster.Kind) {
+	profiles = cluster.NewKind("profile", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case profile:
+			*state.Of[profile](ctx) = m
+			ctx.Respond(m)
+		case state.Reminder:
+			state.Remind(ctx, m)
+			ctx.Respond(*state.Of[profile](ctx))
+		case *state.Reminder:
+			fired <- m.Name
+		case string:
+			ctx.Respond(*state.Of[profile](ctx))
+		}
+	}), state.Keep(store, state.Type[profile]{Version: 2}))
+	apply := func(a *account, d *deposit) { a.Cents, a.Deposits = a.Cents+d.Cents, a.Deposits+1 }
+	accounts = cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(deposit); ok {
+			state.Raise(ctx, &m)
+			ctx.Respond(*state.Of[account](ctx))
+		}
+	}), state.KeepJournal(store, state.Journal[account, deposit]{Apply: apply, Every: 4}))
+	return profiles, accounts
+}
+
+func join(t *testing.T, kinds ...cluster.Kind) *cluster.Cluster {
+	t.Helper()
+	node := cluster.New(actor.NewSystem(), cluster.Configure("released", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
+		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...)))
+	require.NoError(t, node.Join(t.Context()))
+	t.Cleanup(func() { assert.NoError(t, node.Leave(context.Background())) })
+	return node
+}
+
+func ask[R any](t *testing.T, node *cluster.Cluster, kind cluster.Kind, message any) R {
+	t.Helper()
+	reply, err := cluster.Request[R](t.Context(), node, kind.ID(identity), message)
+	require.NoError(t, err)
+	return reply
+}
+
+// write stores a state, two overdue reminders, and a snapshot with later events.
+func write(t *testing.T, store state.Store) {
+	t.Helper()
+	profiles, accounts := kinds(store, nil)
+	node := join(t, profiles, accounts)
+	ask[profile](t, node, profiles, stored)
+	ask[profile](t, node, profiles, state.Reminder{Name: "once", At: stored.Born})
+	ask[profile](t, node, profiles, state.Reminder{Name: "yearly", At: stored.Born, Every: 365 * 24 * time.Hour})
+	for cents := range int64(6) {
+		ask[account](t, node, accounts, deposit{cents + 1})
+	}
+}
+
+// check verifies everything that write stored, and that it can still be changed.
+func check(t *testing.T, store state.Store) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	fired := make(chan string, 10)
+	profiles, accounts := kinds(store, fired)
+	node := join(t, profiles, accounts, state.Reminders(store))
+	assert.Equal(t, stored, ask[profile](t, node, profiles, "get"))
+	assert.Equal(t, account{Cents: 28, Deposits: 7}, ask[account](t, node, accounts, deposit{7}))
+
+	var names []string
+	for len(names) < 2 {
+		select {
+		case name := <-fired:
+			names = append(names, name)
+		case <-ctx.Done():
+			t.Fatalf("reminders that fired: %q, want two", names)
+		}
+	}
+	assert.ElementsMatch(t, []string{"once", "yearly"}, names)
+
+	var events []int64
+	err := state.Follow(ctx, store, "account", state.Type[deposit]{}, 0, func(_ state.Event, d *deposit) error {
+		if events = append(events, d.Cents); len(events) == 7 {
+			cancel()
+		}
+		return nil
+	})
+	assert.Equal(t, []int64{1, 2, 3, 4, 5, 6, 7}, events, "Follow returned %v", err)
+}
+
+func openSQLite(t *testing.T, path string) state.Store {
+	t.Helper()
+	store, err := sqlite.Open(t.Context(), path)
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, store.Close()) })
+	return store
+}
+
+func openPostgres(t *testing.T, url string) state.Store {
+	t.Helper()
+	store, err := postgres.Open(t.Context(), url)
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, store.Close()) })
+	return store
+}
+
+// eachDump runs f as a subtest for each file in testdata that matches pattern.
+func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join("testdata", pattern))
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		dump, err := os.ReadFile(file)
+		require.NoError(t, err)
+		t.Run(filepath.Base(file), func(t *testing.T) { f(t, string(dump)) })
+	}
+}
+
+func TestSQLite(t *testing.T) {
+	eachDump(t, "*.sqlite.sql", func(t *testing.T, dump string) {
+		path := filepath.Join(t.TempDir(), "state.db")
+		db, err := sql.Open("sqlite", path)
+		require.NoError(t, err)
+		_, err = db.ExecContext(t.Context(), dump)
+		require.NoError(t, err)
+		require.NoError(t, db.Close())
+		check(t, openSQLite(t, path))
+	})
+}
+
+func TestPostgres(t *testing.T) {
+	server := postgrestest.Start(t, "fsync = off")
+	eachDump(t, "*.postgres.sql", func(t *testing.T, dump string) {
+		url := server.URL()
+		server.Exec(url, dump)
+		check(t, openPostgres(t, url))
+	})
+}
+
+// TestWrite creates the databases for new dumps if the flags name them. Otherwise it checks
+// that this version reads its own data in the same way.
+func TestWrite(t *testing.T) {
+	if *sqliteFile != "" {
+		write(t, openSQLite(t, *sqliteFile))
+		write(t, openPostgres(t, *postgresURL))
+		return
+	}
+	store := openSQLite(t, filepath.Join(t.TempDir(), "state.db"))
+	t.Run("write", func(t *testing.T) { write(t, store) })
+	check(t, store)
+}
